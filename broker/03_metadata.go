@@ -19,9 +19,10 @@ import (
 // auto.create.topics.enable allow it. If it cannot be created now, it fails with
 // UNKNOWN_TOPIC_OR_PARTITION and the client retries.
 //
-// Versions: 0 an empty list means all topics; 1 null means all and empty means none; 4 the client
-// can disable auto-creation; 7 leader epochs (KIP-320); 8 authorized operations (KIP-430); 10 topic
-// IDs (KIP-516); 12 lookup by topic ID.
+// In version 0 an empty topic list means all topics. From version 1, null means all and empty means
+// none. Version 4 lets the client disable auto-creation. Version 7 adds leader epochs (KIP-320),
+// version 8 authorized operations (KIP-430), version 10 topic IDs (KIP-516), and version 12 lookup
+// by topic ID.
 func (s *Shard) metadata(t *task.Task, q *session.Request,
 	body *kmsg.MetadataRequest) kmsg.Response {
 	if code := checkMetadataRequest(body); code != kafka.None {
@@ -84,7 +85,7 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 		result := kmsg.NewMetadataResponseTopic()
 		result.Topic = kmsg.StringPtr(name)
 		result.IsInternal = controller.IsInternal(name)
-		result.AuthorizedOperations = d.operations // as if the topic existed
+		result.AuthorizedOperations = d.operations // set even though the topic does not exist
 		result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 		results = append(results, result)
 	}
@@ -93,8 +94,8 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 	}
 	allowed := body.Version < 4 || body.AllowAutoTopicCreation
 	for i, code := range s.createAutomatically(t, q, missing, allowed) {
-		// Describe a topic that was just created. Kafka creates it asynchronously and reports it as
-		// missing, but here it already exists, and a client that waits for it to appear would be misled.
+		// If the topic now exists, describe it. Kafka creates topics asynchronously and reports them as
+		// missing in this response. Here creation has already finished, so that error would be wrong.
 		if topic := s.ctx.Image.Topic(missing[i]); topic != nil {
 			results[indexes[i]] = d.describe(topic)
 			continue
@@ -181,8 +182,8 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 			Replicas: brokerIDs(p.Replicas), ISR: brokerIDs(p.ISR),
 			OfflineReplicas: brokerIDs(controller.OfflineReplicas(d.shard.ctx.Image, p)),
 		}
-		// Report no leader if the leader is unreachable or its replica is offline. The latter happens on
-		// a standalone node, which stays leader of the partitions on a failed disk.
+		// Report no leader if the leader is unreachable or its replica is offline. A leader's replica can
+		// be offline on a standalone node, which remains the leader of partitions whose disk has failed.
 		if !d.isReachable(p.Leader) ||
 			len(d.shard.store.Dirs) > 1 && slices.Contains(partition.OfflineReplicas, partition.Leader) {
 			partition.Leader = int32(kafka.NoBroker)
@@ -220,7 +221,9 @@ func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []st
 	allowed bool) []kafka.ErrorCode {
 	creation := controller.NewAutoCreation(s.ctx.View(s.ctx.Image), names, allowed)
 	if creation.Request == nil {
-		s.cluster.AwaitMetadataApplied(t) // another shard may have told a client that these topics exist
+		// Wait for pending metadata: another shard may already have told a client that these topics
+		// exist.
+		s.cluster.AwaitMetadataApplied(t)
 		return creation.Codes
 	}
 	response := s.cluster.SendToController(t, q.Caller, creation.Request)

@@ -25,8 +25,9 @@ const clientNameBytesMax = 255
 // An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range
 // of ApiVersions itself.
 //
-// Versions: 3 client software name and version (KIP-511), features (KIP-584); 4 features with
-// minimum level 0 (KIP-1022); 5 the expected cluster ID and node ID (KIP-1242).
+// Version 3 adds the client's software name and version (KIP-511), and features (KIP-584). Version
+// 4 adds features with minimum level 0 (KIP-1022). Version 5 adds the cluster ID and node ID that
+// the client expects (KIP-1242).
 func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	body *kmsg.ApiVersionsRequest) kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
@@ -71,7 +72,7 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 }
 
 // addFeatures adds the supported and finalized features. Before version 4 it omits features with
-// minimum level 0, which those clients reject (KIP-1022).
+// minimum level 0, because older clients reject them (KIP-1022).
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	response.FinalizedFeaturesEpoch = int64(s.ctx.Image.Provenance().LastOffset)
 	var supported []record.Feature

@@ -32,7 +32,7 @@ func TestAuthorizationAllocatesNothing(t *testing.T) {
 	}
 	l := newLoad(t, 9, config.FlushBackground, withAuthorizer()...)
 	l.setACL(kmsg.ACLPermissionTypeAllow, kmsg.ACLOperationAll)
-	steady(l.produceRound) // the indexes of new logs grow often
+	steady(l.produceRound) // warm up: the indexes of new logs allocate often as they grow
 	if got := steady(l.wakeRound); got > 0 || l.conns[0].spliced == 0 {
 		t.Errorf("%v allocations, %d bytes fetched", got, l.conns[0].spliced)
 	}

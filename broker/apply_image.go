@@ -66,7 +66,8 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 			s.partitions.SetRoute(change)
 		}
 	}
-	// From here on the task may yield, so the routes must already match the image.
+	// The steps below may yield, letting requests run. The routes were updated first so that those
+	// requests find them consistent with the new image.
 	for _, change := range changes.Topics {
 		if change.New != nil {
 			s.partitions.SetRoles(t, change)
@@ -103,8 +104,8 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 	s.partitions.ConfigureCleaner()
 }
 
-// finishApplying waits until all queued images are applied, and blocks further partition changes
-// for shutdown.
+// finishApplying waits until all queued images are applied. It is called at shutdown, and returns
+// without calling EndChange, so that no further partition change can start.
 func (s *Shard) finishApplying(t *task.Task) {
 	for s.partitions.BeginChange(t); len(s.updates) > 0; s.partitions.BeginChange(t) {
 		s.partitions.EndChange()

@@ -49,11 +49,11 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		return err
 	}
 	recovered := t.Now()
-	// Bind the listeners before creating the journals. Apache Kafka can start on the directory only
-	// while it has no journals, so a bind failure should come first.
 	if _, caches := s.ctx.World.Network.(env.Resolver); caches && s.ctx.Node.Cluster != nil {
 		s.ctx.World.Loop.Spawn("resolve the names of peers", s.cluster.PrefetchNames)
 	}
+	// Bind the listeners before creating the journals, so that a bind failure leaves no journals
+	// behind. Apache Kafka cannot start on a directory that contains Odradek's journals.
 	listeners, err := s.sessions.Listen(t)
 	if err != nil {
 		return err

@@ -111,8 +111,8 @@ func TestUnknownLogsArePreserved(t *testing.T) {
 	_ = third
 }
 
-// A partition whose records may be elsewhere stays offline across restarts, and the error explains
-// where to find them.
+// If a partition's log is missing or cannot be identified, the partition stays offline across
+// restarts, because its records may still exist somewhere. The error explains what is wrong.
 func TestMissingLogStaysOffline(t *testing.T) {
 	const dir = testTopic + "-0"
 	removeState := func(disk *disktest.Disk) {

@@ -45,8 +45,8 @@ func (c *committers) round() {
 	c.runUntilIdle()
 }
 
-// A commit allocates only its stored offset and its response. All other allocations occur once per
-// turn of the event loop.
+// Each commit allocates only its stored offset and its response. All other allocations are shared
+// by the commits in one turn of the event loop.
 func TestOffsetCommitAllocations(t *testing.T) {
 	const conns, each, turn = 256, 4, 20
 	c := newCommitters(t, "1", conns)

@@ -47,8 +47,8 @@ func (c *committers) codes() (codes []kafka.ErrorCode) {
 	return codes
 }
 
-// Commits of one turn share a batch, which is split if it would be too large. Only a commit that is
-// too large on its own is rejected.
+// Offset commits that arrive in one turn of the event loop share a batch, which is split if it
+// would be too large. Only a commit that is too large on its own is rejected.
 func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	c := newCommitters(t, "1", 5)
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{5}) {

@@ -9,7 +9,8 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// conditions collects the node's faults for DescribeLogDirs. It skips blocked shards.
+// conditions collects the node's faults for DescribeLogDirs. It skips shards that have stopped
+// responding, so that the request does not hang.
 func (s *Shard) conditions(t *task.Task) (all dirstate.Conditions) {
 	var responding []int
 	found := make([]dirstate.Conditions, s.ctx.World.Shards.Count())

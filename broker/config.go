@@ -20,7 +20,7 @@ type Config struct {
 	// ClusterID is the cluster ID for a new log directory. If empty, one is generated.
 	ClusterID string
 	// Lost lists permanently lost voters. A quorum without a majority cannot remove voters, so the
-	// operator starts a surviving node once with this list to remove them.
+	// operator starts a surviving node once with this list, which forces their removal.
 	Lost []kafka.BrokerID
 	// FirstUsers are the initial SCRAM credentials, used if this node bootstraps the metadata.
 	FirstUsers []*record.UserScramCredentialRecord

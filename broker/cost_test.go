@@ -26,7 +26,8 @@ const (
 type load struct {
 	*testNode
 	conns []*testConn
-	// writer never fetches, because a Produce would wait for an earlier Fetch on its connection.
+	// writer is a connection that only produces. On the others, a Produce would wait for the
+	// connection's parked Fetch.
 	writer   *testConn
 	produces [][]byte
 	fetches  [][]byte
@@ -93,7 +94,7 @@ func (l *load) totals() (responses int, spliced int64) {
 
 // After warm-up, Produce, Fetch and long polls allocate nothing between request and response.
 func TestRequestsAllocateNothing(t *testing.T) {
-	suite.LongOnly(t) // rotating the small journal files of the quick suite allocates
+	suite.LongOnly(t) // the quick suite's small journal files rotate often, which allocates
 	const rounds = 20
 	for _, version := range []int16{9, 13} {
 		for _, policy := range []string{config.FlushBackground, config.FlushDurable} {

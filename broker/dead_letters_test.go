@@ -74,8 +74,8 @@ func TestDeadLetterContents(t *testing.T) {
 	const origin = "{.topic emails} {.partition 0} "
 	const rejected = " {.group g} {.delivery.count 1} {.message Offset rejected by client.}]"
 	for settings, lastSize := range map[string]string{
-		"":                      "5000", // created automatically
-		"max.message.bytes=500": "5000", // fits when compressed
+		"":                      "5000", // the topic is created automatically
+		"max.message.bytes=500": "5000", // the record copy fits when compressed
 		"max.message.bytes=500 compression.type=uncompressed": "0",
 	} {
 		n := newTestNode(t, 1, config.Entry{Name: config.DeadLetterAutoCreate, Value: "true"})
@@ -103,8 +103,8 @@ func TestDeadLetterFailureLogsItsRemedy(t *testing.T) {
 		{"dlq.missing", "", "create the topic", 0},
 		{"dlq.private", "retention.ms=-1", "set " + deadLetterOptIn, 0},
 		{"dlq.compacted", deadLetterOptIn + "cleanup.policy=compact", "set cleanup.policy=delete", 0},
-		// The last dead letter has a longer error message, so it alone exceeds max.message.bytes even
-		// without a copy of the original record.
+		// Only the last dead letter exceeds max.message.bytes, because its error message is longer. It is
+		// too large even without a copy of the original record.
 		{"dlq.small", deadLetterOptIn + "max.message.bytes=250 compression.type=uncompressed",
 			"raise max.message.bytes", 2},
 	} {

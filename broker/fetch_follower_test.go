@@ -10,8 +10,10 @@ import (
 	"odradek/replica"
 )
 
-// The leader has deleted the records that would reveal a follower's divergence. It must not send
-// the follower a high watermark until the new log start offset is flushed and can be sent too.
+// The leader has deleted the records that would reveal a follower's divergence. A Fetch response
+// must then include the new log start offset, or the follower would apply the high watermark to its
+// divergent records. The fetch therefore fails with OFFSET_NOT_AVAILABLE until the leader has
+// flushed that offset.
 func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	n := newTestNode(t, 1)
 	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID

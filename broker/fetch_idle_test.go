@@ -114,7 +114,8 @@ func TestLaterFetchCompletesTheLongPollOfItsSession(t *testing.T) {
 }
 
 // A follower of an idle partition counts as caught up as of its last fetch. After a long idle
-// period, an append removes it from the ISR unless it has kept fetching that partition.
+// period, an append makes the leader propose to remove the follower from the ISR, unless the
+// follower has kept fetching that partition.
 func TestIdleFollowerIsCaughtUpAsOfItsLastFetch(t *testing.T) {
 	const lag = 10 * time.Second
 	for _, c := range []struct{ fetches, forgets, stays bool }{

@@ -16,7 +16,8 @@ import (
 // fetch immediately.
 func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	const wait = time.Second
-	// Kafka was measured at up to 3 ms late when idle, and later under load.
+	// The constants late and later are the minimum and maximum delay of an empty response after
+	// max_wait. In measurements, Kafka responded up to 3 ms late when idle, and later under load.
 	const late, later = 3 * time.Millisecond, 10 * time.Millisecond
 	for _, c := range []struct {
 		name     string
@@ -54,8 +55,8 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	}
 }
 
-// A record wakes waiting fetches in the turn that acknowledges it, under any flush policy. The next
-// turn may be much later.
+// A record wakes waiting fetches in the turn that acknowledges it, under any flush policy. Waking
+// them in the next turn of the event loop could add a long delay.
 func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
 	for _, policy := range []string{config.FlushDurable, config.FlushBackground} {
 		n := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})

@@ -140,7 +140,8 @@ func (c *testConn) sync(joined *kmsg.JoinGroupResponse) kafka.ErrorCode {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 3, "readers", joined.MemberID, joined.Generation
 	assignment := kmsg.NewSyncGroupRequestGroupAssignment()
-	// The assignment exceeds the space reserved for the segment.
+	// The assignment is larger than the disk space reserved for the segment, so writing it fails on a
+	// full disk.
 	assignment.MemberID, assignment.MemberAssignment = joined.MemberID, make([]byte, 128<<10)
 	q.GroupAssignment = append(q.GroupAssignment, assignment)
 	var r kmsg.SyncGroupResponse
@@ -221,7 +222,7 @@ func TestDeleteGroupWithManyOffsets(t *testing.T) {
 	commit.Topics = append(commit.Topics, topic)
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"readers"}
-	c.roundTrip(find, wire.KeyFindCoordinator) // creates the topic
+	c.roundTrip(find, wire.KeyFindCoordinator) // creates the offsets topic
 	c.roundTrip(commit, wire.KeyOffsetCommit)
 	running, _ := n.coordinatorOf("readers")
 	count := func() (stored int) {

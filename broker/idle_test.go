@@ -22,7 +22,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		}
 	}
 	waiting.receive(n.fetchWaiting(0, 10*idle, 1))
-	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // truncated
+	closing.receive([]byte{0, byte(wire.KeyFetch), 0, 13, 0, 0, 0, 1}) // a truncated request
 	n.runUntilIdle()
 	if !closing.closing || closing.closed {
 		t.Fatalf("half a request: ending %v, closed %v", closing.closing, closing.closed)

@@ -144,7 +144,7 @@ func TestLargeBatchQueueIsBounded(t *testing.T) {
 	long := largeBatch(7, 0)
 	// filler takes the rest of the 64 MiB queue. It is not validated while it is queued.
 	filler := make(batch.Batch, 64<<20-len(long))
-	for round := range 2 { // the first round must release all queue space
+	for round := range 2 { // the second round checks that the first freed all queue space
 		first, second := n.send(0, long), n.send(0, filler)
 		second.expectNone("up to the limit")
 		n.send(0, smallBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)

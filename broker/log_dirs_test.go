@@ -25,7 +25,7 @@ type diskNode struct {
 	disks  map[string]*disktest.Disk
 	boots  uint64
 	halted error
-	// home is the disk on which each partition was created.
+	// home holds, for each partition, the name of the disk on which it was created.
 	home []string
 }
 
@@ -43,7 +43,8 @@ func newDiskNode(t *testing.T) *diskNode {
 	return n
 }
 
-// boot kills the previous process and starts a new one. Unknown names are new, empty disks.
+// boot kills the previous process and starts a new one. The arguments name its disks; a name that
+// is not in n.disks gets a new, empty disk.
 func (n *diskNode) boot(metadata string, dirs ...string) {
 	for _, name := range append(dirs, metadata) {
 		n.disks[name] = cmp.Or(n.disks[name], disktest.New()).Kill()
@@ -124,7 +125,8 @@ func (n *diskNode) editProperties(disk, old, replacement string) {
 	n.write(disk, "meta.properties", []byte(strings.Replace(string(text), old, replacement, 1)))
 }
 
-// copyToA copies the files with a suffix from the partitions of a disk to disk a.
+// copyToA copies the partitions that were not created on disk a from the given disk to disk a. It
+// copies only files whose names end in suffix, and returns the partitions' directory names.
 func (n *diskNode) copyToA(from *disktest.Disk, suffix string) (dirs []string) {
 	for p, home := range n.home {
 		if home == "a" {
@@ -267,9 +269,9 @@ func (n *diskNode) moveUnreported() {
 	}
 }
 
-// After a move, the node restarts with the target disk but without the source disk, which the
-// metadata still lists. The moved logs stay offline until the source returns or its loss is
-// accepted.
+// After a move, the node restarts with the target disk but without the source disk, where the
+// metadata still places the logs. The moved logs stay offline until the source disk returns or the
+// operator accepts its loss.
 func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 	for name, resolve := range map[string]func(n *diskNode){
 		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },

@@ -20,8 +20,8 @@ const listOffsetsTimeout = 2 * time.Second
 // AskForMetrics handles a request from the node's metrics endpoint. The endpoint reads offsets and
 // groups like a client but bypasses the listeners, so it needs no certificate, credentials or ACL.
 // payload is a frame without its length prefix. done receives a complete frame, or nil if the
-// request is not an allowed read. ListOffsets is forwarded to the broker at the given address;
-// other requests are handled locally.
+// request is not an allowed read. The parameter to is the address of the target broker. Only
+// ListOffsets is forwarded there; other requests are handled locally.
 //
 // It must be called on the thread of shard 0, after the node is ready.
 func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []byte)) {
@@ -36,7 +36,8 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 		return
 	}
 	if versions, ok := body.(*kmsg.ApiVersionsRequest); ok {
-		versions.ClusterID = nil // skip the identity check: the request may name another broker
+		// skip the cluster and node ID check: the request may be meant for another broker
+		versions.ClusterID = nil
 	}
 	caller := &kafka.Caller{Principal: acl.Node()}
 	if s.ctx.Node.Cluster != nil {
@@ -82,7 +83,7 @@ func (s *Shard) sendToBroker(t *task.Task, to env.Address, q kmsg.Request) kmsg.
 		p := s.dialer.NewBrokerPeer(to, fmt.Sprintf("broker-%d-metrics", s.ctx.Node.NodeID))
 		p.Expect(s.ctx.ClusterID, broker.ID)
 		defer p.Close()
-		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // nil on error
+		response, _ := p.Ask(t, q, t.Now().Plus(listOffsetsTimeout)) // response is nil on error
 		return response
 	}
 	return nil

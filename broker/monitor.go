@@ -213,7 +213,7 @@ func blockedOn(w task.Wait) string {
 	return "a retry: the controller or another node is unavailable"
 }
 
-// checkRequests logs each request that has reached longWait since the previous check.
+// checkRequests logs each request whose waiting time has passed longWait since the previous check.
 func (m *Monitor) checkRequests() {
 	world := m.shard.ctx.World
 	elapsed := world.Loop.Now().Since(m.checked)
@@ -239,7 +239,7 @@ type wait struct {
 }
 
 // due records whether the condition currently holds, and reports whether the caller should call log
-// now. When a wait that was logged ends, due logs that itself.
+// now. When a condition that was logged stops holding, due itself logs "wait ended".
 func (w *wait) due(world *env.World, waiting bool) bool {
 	now := world.Loop.Now()
 	if !waiting {

@@ -46,7 +46,7 @@ func (p *partitionWaits) scan(s *Shard) {
 	if p.tracked == nil {
 		p.tracked = map[*partitions.Hosted]bool{}
 	}
-	list, added := s.partitions.Unsorted() // avoids the sort in All
+	list, added := s.partitions.Unsorted() // cheaper than s.partitions.All, which sorts
 	for range min(len(list)+len(added), shard.PartitionsPerTurn-len(p.waits)) {
 		var hosted *partitions.Hosted
 		if p.cursor = (p.cursor + 1) % (len(list) + len(added)); p.cursor < len(list) {

@@ -79,7 +79,8 @@ func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
 		return clock
 	}
 	c := n.connect()
-	for _, want := range []int32{0, 1000} { // the burst is 100 ms, and a request takes 80 ms
+	// the quota allows a burst of 100 ms; each request takes 80 ms
+	for _, want := range []int32{0, 1000} {
 		r := exchange[*kmsg.ListOffsetsResponse](c, &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1})
 		if r.ThrottleMillis != want || c.muted() != (want > 0) {
 			t.Errorf("throttled for %d ms, not %d; muted: %v", r.ThrottleMillis, want, c.muted())
@@ -114,7 +115,7 @@ func TestBrokerConnectionRateDelaysConnections(t *testing.T) {
 			all = append(all, n.connect())
 		}
 		n.loop.Turn(n.Now().Plus(5 * time.Second))
-		for i, c := range all { // newTestNode used 1 of the burst of 10 connections
+		for i, c := range all { // the burst is 10 connections, and newTestNode has used one
 			if c.muted() != (i >= 9+5) || c.closed != (i > 9+10) {
 				t.Errorf("%s, connection %d: closed %v, muted %v", name, i, c.closed, c.muted())
 			}

@@ -25,7 +25,7 @@ func TestRestoredMetadataReusesNoProducerID(t *testing.T) {
 				n.boot("m", "a", "b")
 			}
 			used := map[int64]bool{}
-			for range 3 { // the same backup each time
+			for range 3 { // each round restores the same backup
 				r := n.response(kmsg.NewPtrInitProducerIDRequest()).(*kmsg.InitProducerIDResponse)
 				if r.ErrorCode != 0 || used[r.ProducerID] {
 					t.Fatalf("producer ID %d, error %d; earlier IDs: %v", r.ProducerID, r.ErrorCode, used)

@@ -44,7 +44,7 @@ func (c *waitingClient) code(t *rapid.T) kafka.ErrorCode {
 	case "produce":
 		r = &kmsg.ProduceResponse{Version: 9}
 	case "fetch":
-		return kafka.None // the output omits the records and cannot be decoded
+		return kafka.None // testConn drops the records, so a Fetch response cannot be decoded
 	case "delete":
 		r = &kmsg.DeleteRecordsResponse{Version: 2}
 	}

@@ -149,7 +149,7 @@ func (n *testNode) fetchFromBoth(epoch int32) (all []partitionResult) {
 		partition := kmsg.NewFetchRequestTopicPartition()
 		partition.Partition, partition.CurrentLeaderEpoch = p, epoch
 		if hosted := n.shard.partitions.Get(kafka.TopicPartition{Topic: n.topic}); p == 0 {
-			partition.FetchOffset = int64(hosted.HighWatermark()) // testConn does not keep records
+			partition.FetchOffset = int64(hosted.HighWatermark()) // fetch nothing: testConn drops records
 		}
 		topic.Partitions = append(topic.Partitions, partition)
 	}

@@ -63,7 +63,7 @@ func TestShareStateIsPrunedAndRemovedWithItsTopic(t *testing.T) {
 			for start := range kafka.Offset(9) {
 				client.Write(run, key, persister.Update{StartOffset: start, Ranges: want.Ranges})
 			}
-			expectLog(run, 10, 11) // pruning leaves one snapshot and does not rewrite it
+			expectLog(run, 10, 11) // pruning deletes all but one snapshot of the share state
 
 			n.shard.router.LostLeadership(state)
 			if _, code := client.Read(run, key, 0); code != kafka.ErrCoordinatorNotAvailable {

@@ -27,8 +27,8 @@ func (s *Shard) Stop(done func(clean bool)) {
 	s.ctx.World.Loop.Spawn(stopTask, func(t *task.Task) { done(s.stopAll(t)) })
 }
 
-// abort implements shard.Context.Refuse. It halts the node, first closing the log directories if
-// startup has opened their journals and the failure is not an I/O error.
+// abort implements shard.Context.Refuse. It halts the node. If the node is still starting and has
+// opened its journals, abort first closes the log directories, unless reason is an I/O error.
 func (s *Shard) abort(reason error) {
 	w := s.ctx.World
 	switch {
@@ -64,7 +64,7 @@ func (s *Shard) stopAll(t *task.Task) (clean bool) {
 }
 
 // stopServing closes the listeners. It runs on every shard before any shard releases its
-// partitions, because a response built after that could be incomplete. See
+// partitions, because a response built while partitions are being released could be incomplete. See
 // session.Server.BeginTask.
 func (s *Shard) stopServing() {
 	s.ctx.Stopping = true
@@ -72,7 +72,7 @@ func (s *Shard) stopServing() {
 }
 
 // stop closes the shard's logs and journals. It returns nil if one of the shard's logs could not be
-// opened. The journal must then be kept, because it alone has the state of that log.
+// opened. The journal must then be kept, because it has the only copy of that log's state.
 func (s *Shard) stop(t *task.Task) []storage.Closed {
 	// Wait until no task opens or writes a log.
 	s.store.AwaitChanges(t)

@@ -44,7 +44,8 @@ type testNode struct {
 // testTopic is the topic that every test node starts with.
 const testTopic = "orders"
 
-// journalOptions gives the quick suite small journal files, whose creation dominates most tests.
+// journalOptions returns small journal files for the quick suite, because creating the files takes
+// most of the time in most tests.
 func journalOptions(t testing.TB) journal.Options {
 	if _, benchmark := t.(*testing.B); benchmark || suite.Long() {
 		return journal.Options{FileBytes: 16 << 20}

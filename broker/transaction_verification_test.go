@@ -38,10 +38,10 @@ func TestTransactionVerificationCanBeDisabled(t *testing.T) {
 	}
 }
 
-// Kafka 4.0 sends transaction markers without a transaction version. Suppose one arrives during
-// verification with the epoch being verified. Under transaction version 2 it belongs to the
-// previous transaction, so verification succeeds. Under older versions it ends the current
-// transaction, so verification fails.
+// Kafka 4.0 sends transaction markers without a transaction version. In this test such a marker
+// arrives while the leader verifies a producer, and has that producer's epoch. Under transaction
+// version 2 the marker belongs to the previous transaction, so verification succeeds. Under older
+// versions it ends the current transaction, so verification fails.
 func TestUnversionedMarkerDuringVerification(t *testing.T) {
 	for _, version2 := range []bool{true, false} {
 		n := newTestNode(t, 1)

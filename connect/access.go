@@ -130,8 +130,8 @@ func (a Access) ReadFile(path string) ([]byte, error) {
 	return contents, nil
 }
 
-// openRoot returns the allowed directory that contains path, and the name within it. The
-// os.Root stops a link that is created after the path was resolved.
+// openRoot returns the allowed directory that contains path, and the name within it. The os.Root
+// prevents an escape through a link that is created after the path was resolved.
 func (a Access) openRoot(path string) (*os.Root, string, error) {
 	absolute, err := filepath.Abs(path)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"odradek/internal/base/editdistance"
 )
 
-// typoDistanceMax is how far an unknown key may be from the setting that is suggested for it.
+// typoDistanceMax is the largest edit distance at which a setting is suggested for an unknown key.
 const typoDistanceMax = 2
 
 // Config is an immutable set of validated settings. A getter returns the configured value, else the
@@ -50,7 +50,7 @@ func NewConfig(settings []Setting, values map[string]string) (Config, error) {
 	return c, errors.Join(problems...)
 }
 
-// find returns the setting with the name, or else with the longest prefix of it.
+// find returns the setting called name, or else the longest Prefix setting that matches name.
 func (c Config) find(name string) (best Setting, found bool) {
 	for _, s := range c.settings {
 		if s.Name == name {
@@ -91,25 +91,25 @@ func (c Config) String(name string) string {
 	return s.Default
 }
 
-// Bool returns a Boolean.
+// Bool returns the value of a setting of type Boolean.
 func (c Config) Bool(name string) bool { return c.String(name) == "true" }
 
-// Int returns a Short or an Int.
+// Int returns the value of a setting of type Short or Int.
 func (c Config) Int(name string) int { return int(c.Int64(name)) }
 
-// Int64 returns a Long.
+// Int64 returns the value of a setting of type Long.
 func (c Config) Int64(name string) int64 {
-	n, _ := strconv.ParseInt(c.String(name), 10, 64) // validated, or empty
+	n, _ := strconv.ParseInt(c.String(name), 10, 64) // the value is valid, or empty and read as 0
 	return n
 }
 
-// Float64 returns a Double.
+// Float64 returns the value of a setting of type Double.
 func (c Config) Float64(name string) float64 {
-	f, _ := strconv.ParseFloat(c.String(name), 64) // validated, or empty
+	f, _ := strconv.ParseFloat(c.String(name), 64) // the value is valid, or empty and read as 0
 	return f
 }
 
-// Duration returns a number of milliseconds, limited to 100 years.
+// Duration interprets a setting as milliseconds. The result is limited to 100 years.
 func (c Config) Duration(name string) time.Duration {
 	const limit = 100 * 365 * 24 * 3600 * 1000
 	return time.Duration(max(min(c.Int64(name), limit), -limit)) * time.Millisecond
@@ -118,7 +118,7 @@ func (c Config) Duration(name string) time.Duration {
 // List returns the non-empty elements of a List.
 func (c Config) List(name string) []string { return splitList(c.String(name)) }
 
-// Prefixed returns the explicit settings that start with prefix, with it removed from their keys.
+// Prefixed returns the explicit settings that start with prefix. The returned keys omit the prefix.
 func (c Config) Prefixed(prefix string) map[string]string {
 	values := map[string]string{}
 	for name, value := range c.values {

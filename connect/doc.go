@@ -5,9 +5,9 @@
 // handles conversion, transforms, offsets, transactions, fencing and restarts. To test a connector
 // without a worker, pass the result of [Plugin.NewTask] to its open function.
 //
-// The methods of one source or sink are never called concurrently. Their context is the one that it
-// was opened with, which is cancelled before Close. After an error, the worker closes the source or
-// sink, and later opens another at the committed offsets.
+// The methods of one source or sink are never called concurrently. They receive the context that
+// was passed to the open function, which is cancelled before Close. After an error, the worker
+// closes the source or sink, and later opens another at the committed offsets.
 //
 // Read plugin.go first, then source.go or sink.go. See docs/connect.md.
 package connect

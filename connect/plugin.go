@@ -17,8 +17,8 @@ type Plugin struct {
 	// Validate checks what Settings cannot express, without I/O. It should return a *SettingError,
 	// or several joined with errors.Join.
 	Validate func(Config) error
-	// Tasks returns the number of tasks, from 1 to limit, which is tasks.max. Without it, a source
-	// has one task and a sink has limit tasks.
+	// Tasks returns the number of tasks, from 1 to limit, which is tasks.max. If Tasks is nil, a
+	// source has one task and a sink has limit tasks.
 	Tasks func(config Config, limit int) int
 
 	// OpenSource opens a source that continues from Task.Offsets.
@@ -43,7 +43,8 @@ func (p Plugin) Configure(values map[string]string) (Config, error) {
 }
 
 // NewTask returns the only task of a connector, for a test to adjust and open. The task has no
-// offsets and no access, tolerates no rejected record, and discards its log and its commits.
+// offsets and may access no files or hosts. Its Reject always returns the error, and its log and
+// commits are discarded.
 func (p Plugin) NewTask(connector string, values map[string]string) (*Task, error) {
 	config, err := p.Configure(values)
 	if err != nil {

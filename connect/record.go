@@ -10,7 +10,7 @@ import (
 // Record is a record with a decoded key and value.
 type Record struct {
 	Topic string
-	// Partition counts only with HasPartition. Otherwise the worker chooses a source record's
+	// Partition is used only if HasPartition is set. Otherwise the worker chooses a source record's
 	// partition from its encoded key, as Kafka's producer does.
 	Partition    int32
 	HasPartition bool

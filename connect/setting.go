@@ -42,8 +42,8 @@ type Setting struct {
 	Default string
 	// Required rejects a missing or empty value.
 	Required bool
-	// Values, if any, are the supported values, or elements of a List. They match in any case, and
-	// Config returns them as they are spelled here.
+	// Values, if set, lists the supported values or, for a List, the supported elements. Matching
+	// ignores case, and Config returns the spelling given here.
 	Values []string
 	// Prefix makes the setting stand for all keys that start with Name, such as "headers.".
 	Prefix bool
@@ -59,7 +59,8 @@ type SettingError struct {
 // Error implements error.
 func (e *SettingError) Error() string { return e.Name + ": " + e.Message }
 
-// normalize validates a value. Errors do not quote it, since it may come from a config provider.
+// normalize validates a value and returns its canonical form. Errors do not quote the value, since
+// it may come from a config provider.
 func (s Setting) normalize(value string) (string, error) {
 	trimmed := strings.TrimSpace(value)
 	switch s.Type {
@@ -81,7 +82,7 @@ func (s Setting) normalize(value string) (string, error) {
 		return s.normalizeList(trimmed)
 	case String, Password:
 		if len(s.Values) == 0 {
-			return value, nil // white space may be meant, as in a separator
+			return value, nil // white space may be significant, as in a separator
 		}
 	}
 	return s.match(trimmed)

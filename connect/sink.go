@@ -5,8 +5,9 @@ import "context"
 // NoOffset is the offset of a partition for which nothing has been committed.
 const NoOffset = -1
 
-// Sink writes to another system. It is opened for one assignment of partitions and closed when that
-// ends. It receives each record at least once; a Resumer or Checkpointer can achieve exactly once.
+// Sink writes to another system. It is opened for one assignment of partitions and closed when the
+// assignment ends. It receives each record at least once; a Resumer or Checkpointer can achieve
+// exactly-once delivery.
 type Sink interface {
 	// Write writes or buffers records, which are in offset order within each partition. The slice
 	// is reused after the call. Its elements may be copied and kept, but each one retains the
@@ -24,7 +25,7 @@ type SinkOffset struct {
 	TopicPartition
 	// TopicID changes when the topic is deleted and created again. Commits ignore it.
 	TopicID [16]byte
-	// Offset is that of the next record, or NoOffset.
+	// Offset is the offset of the next record to consume, or NoOffset.
 	Offset int64
 	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default.
 	Metadata string
@@ -40,9 +41,9 @@ type Resumer interface {
 
 // Checkpointer is a Sink that keeps records buffered across calls of Flush.
 type Checkpointer interface {
-	// Checkpoint follows each Flush; both are also called about once a second while the task is
-	// idle. It receives the position of each assigned partition, which is past filtered records
-	// and transaction markers, and returns the offsets to commit. Omitted partitions keep theirs.
-	// With closing set, the assignment is about to end.
+	// Checkpoint is called after each Flush; both are also called about once a second while the task
+	// is idle. It receives the position of each assigned partition, which is past filtered records and
+	// transaction markers, and returns the offsets to commit. An omitted partition keeps its committed
+	// offset. If closing is set, the assignment is about to end.
 	Checkpoint(ctx context.Context, consumed []SinkOffset, closing bool) ([]SinkOffset, error)
 }

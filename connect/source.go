@@ -13,8 +13,8 @@ type Source interface {
 	Close() error
 }
 
-// Batch is records and the offsets that follow them. It commits atomically, in order, and possibly
-// together with later batches. Either part may be empty.
+// Batch holds records and the source offsets after them. Batches commit atomically and in order,
+// possibly several at a time. Records or Offsets may be empty.
 type Batch struct {
 	Records []Record
 	Offsets []SourceOffset

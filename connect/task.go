@@ -11,7 +11,7 @@ import (
 // Task holds the identity, settings and callbacks with which a source or sink is opened.
 type Task struct {
 	Connector string
-	// Index is from 0 to Count-1. The tasks of a source divide its partitions by these two.
+	// Index is from 0 to Count-1. The tasks of a source use both to divide its partitions.
 	Index, Count int
 	Config       Config
 	Logger       *slog.Logger
@@ -22,15 +22,16 @@ type Task struct {
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset
 
-	// Reject reports a record that a sink can never write. If it returns nil, errors.tolerance
-	// allows the sink to skip the record, and any dead letter is durable. Otherwise the sink must
-	// return the error, which names the record's position. It only uses the record's Origin.
+	// Reject reports a record that a sink can never write. A nil result means that errors.tolerance
+	// allows the sink to skip the record, and that its dead letter, if any, is durable. Otherwise the
+	// sink must return the error, which names the record's position. Reject uses only the record's
+	// Origin.
 	//
 	// Reject and Commit may be called only while a method of the sink other than Close is running.
 	Reject func(record SinkRecord, cause error) error
-	// Commit commits offsets and metadata for a Checkpointer at once, and fails if the partitions
-	// have been reassigned. Use it to record an intent before a side effect. The sink must return
-	// its error; the next sink learns from Resume whether the commit took effect.
+	// Commit immediately commits offsets and metadata for a Checkpointer, and fails if the partitions
+	// have been reassigned. Use it to record an intent before a side effect. If Commit fails, the sink
+	// must return the error; the next sink learns from Resume whether the commit took effect.
 	Commit func([]SinkOffset) error
 }
 

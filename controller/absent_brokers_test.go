@@ -15,7 +15,8 @@ import (
 )
 
 // newSurvivor returns node 1 of a three-broker Apache Kafka cluster, restarted as a standalone
-// node. Its topic's partitions were led by 1, 2 and 3, and the last ISR excludes 1.
+// node. The three partitions of its topic were led by brokers 1, 2 and 3. The ISR of the third
+// partition excludes broker 1.
 func newSurvivor(t *testing.T) *node {
 	n := newNode(t)
 	n.addBrokers(t, 3)
@@ -216,7 +217,7 @@ func TestLoweredTransactionVersionSurvivesRestart(t *testing.T) {
 }
 
 // A broker that registered before metadata.version supported directories lists no directories. An
-// election must not remove its leaderships.
+// election must not mistake its replicas for offline and remove its leaderships.
 func TestElectionKeepsLeaderWithoutDirectories(t *testing.T) {
 	n := newSurvivor(t)
 	b := n.view.Image.Broker(1)

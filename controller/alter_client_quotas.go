@@ -76,7 +76,8 @@ func repeatsKey(ops []kmsg.AlterClientQuotasRequestEntryOp) bool {
 type quotaAlteration struct {
 	image   *image.Image
 	records []record.Record
-	// count and bytes are the number of existing and added quotas, and the size of their names.
+	// count is the number of quotas, including those that this request has added so far. bytes is the
+	// total size of their entity names.
 	count, bytes int
 }
 
@@ -186,7 +187,7 @@ func (e quotaEntity) check() *fault {
 	}
 	if byAddress && len(e) > 1 {
 		return faultf(code, "Invalid quota entity combination, IP entity shouldnot be combined with"+
-			" User or ClientId") // Kafka's spelling
+			" User or ClientId") // "shouldnot" is Kafka's typo
 	}
 	return nil
 }

@@ -48,8 +48,9 @@ func AlterConfigs(v View, _ *kafka.Caller,
 //   - UNKNOWN_TOPIC_OR_PARTITION: the topic does not exist.
 //   - POLICY_VIOLATION: too many groups have overrides.
 //
-// Unknown broker settings are stored, as Kafka stores them for plug-ins, unless they name an
-// unsupported setting or closely resemble a supported one.
+// Unknown broker settings are stored, as Kafka does for plug-ins. A name is rejected, however, if
+// it is a Kafka setting that Odradek does not support, a topic or group setting, or a likely
+// misspelling of a supported setting.
 //
 // With validate_only the response is the same, but there are no records.
 func IncrementalAlterConfigs(v View, _ *kafka.Caller,
@@ -235,8 +236,9 @@ func unknownResource(kind record.ResourceType) *fault {
 	return faultf(kafka.ErrInvalidRequest, "Unknown resource type %d", kind)
 }
 
-// checkBrokerName accepts the empty name and this node's ID. A request about another broker must be
-// sent to that broker or to the controller.
+// checkBrokerName validates the name of a broker resource. It accepts the empty name, which means
+// all brokers, and this node's ID. A cluster's controller also accepts any registered broker's ID.
+// what and unexpected are parts of Kafka's error messages.
 func (v View) checkBrokerName(name, what, unexpected string) *fault {
 	if name == "" {
 		return nil
@@ -245,7 +247,8 @@ func (v View) checkBrokerName(name, what, unexpected string) *fault {
 	if err != nil {
 		return faultf(kafka.ErrInvalidRequest, "%s must be an integer, but it is: %s", what, name)
 	}
-	// A cluster's controller handles requests for all brokers.
+	// A cluster's controller handles requests for all brokers. v.Random identifies the controller: it
+	// is set only in the controller's View.
 	isController := v.Random != nil && v.Layers().Clustered() && name == strconv.FormatInt(id, 10)
 	if isController && v.Image.Broker(kafka.BrokerID(id)) != nil {
 		return nil
@@ -297,7 +300,8 @@ func (a *alteration) changeList(setting kmsg.IncrementalAlterConfigsRequestResou
 	return nil
 }
 
-// withAll appends the elements of more that items lacks. Both lists may be long.
+// withAll appends the elements of more that items lacks. It uses a map because both lists may be
+// long.
 func withAll(items, more []string) []string {
 	has := make(map[string]bool, len(items)+len(more))
 	for _, item := range items {
@@ -439,8 +443,8 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 	return nil
 }
 
-// readOnlySetting returns Kafka's error for a read-only setting. It adds a reason if Kafka would
-// allow the change.
+// readOnlySetting returns Kafka's error for a read-only setting. If the setting is read-only only
+// in Odradek, the message also explains why.
 func readOnlySetting(definition *config.Definition) *fault {
 	const format = "Cannot update these configs dynamically: [%s]"
 	if definition.FixedHere != "" {

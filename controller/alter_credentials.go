@@ -101,7 +101,7 @@ func (v View) newCredential(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 		return nil, faultf(code, "Too many iterations")
 	case len(u.Salt) > saltBytesMax:
 		return nil, faultf(code, "The salt is longer than %d bytes", saltBytesMax)
-	case len(u.SaltedPassword) == 0: // any client could authenticate with it
+	case len(u.SaltedPassword) == 0: // anyone could authenticate with an empty one
 		return nil, faultf(code, "The salted password must not be empty")
 	}
 	return sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), nil

@@ -11,8 +11,8 @@ import (
 )
 
 // AlterPartition handles an AlterPartition request, versions 2 to 3, in which a leader proposes a
-// new ISR. The whole request fails with STALE_BROKER_EPOCH if the broker has registered again
-// since. Partition errors are checked in this order:
+// new ISR. The whole request fails with STALE_BROKER_EPOCH if its broker epoch is not that of the
+// sender's current registration. Partition errors are checked in this order:
 //   - UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
 //   - NOT_CONTROLLER: the leader has newer epochs than this controller (KAFKA-14154);
 //   - FENCED_LEADER_EPOCH, INVALID_REQUEST if the sender is not the leader, INVALID_UPDATE_VERSION;
@@ -21,10 +21,11 @@ import (
 //     stalled log directory;
 //   - NEW_LEADER_ELECTED: the change succeeded and moved the leadership.
 //
-// A leader that cannot read its log gives up leadership by omitting itself from the ISR. A
+// Odradek extends the request, because Kafka brokers can report only whole log directories as
+// failed. A leader that cannot read its log gives up leadership by omitting itself from the ISR. A
 // non-leader that has lost records sends an empty ISR to stop being a candidate for leader (see
-// MayDisqualify). Both are Odradek extensions: Kafka brokers report only whole log directories as
-// failed. An entry with a LogReport is for unclean recovery.
+// MayDisqualify). A replica of a leaderless partition attaches a LogReport, which describes its log
+// for unclean recovery.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,
@@ -124,7 +125,8 @@ func (v View) alterPartition(from kafka.BrokerID, topic *image.Topic,
 	c.recovered = !recovering
 	change := c.record()
 	if !stays && (change == nil || change.Leader == kafka.NoBroker) {
-		return nil, kafka.ErrIneligibleReplica // a leader with a corrupt log is better than none
+		// no other replica can lead, so keep the leader despite its bad log
+		return nil, kafka.ErrIneligibleReplica
 	}
 	if change != nil && change.Leader != record.LeaderUnchanged && change.Leader != from {
 		return change, kafka.ErrNewLeaderElected

@@ -10,7 +10,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// reassignmentMessageBytesMax limits the messages in one response; see electionMessageBytesMax.
+// reassignmentMessageBytesMax limits the total size of the error messages in one response. Beyond
+// it, partitions get only an error code.
 const reassignmentMessageBytesMax = 16 << 20
 
 // AlterPartitionReassignments handles an AlterPartitionReassignments request, versions 0 to 1. In a
@@ -36,7 +37,7 @@ func AlterPartitionReassignments(v View, _ *kafka.Caller,
 		response.ErrorCode = int16(timedOut.code)
 	}
 	if len(request.Topics) == 0 {
-		response.ErrorMessage = new(string) // empty, as in Kafka
+		response.ErrorMessage = new(string) // empty rather than null, as in Kafka
 	}
 	var records []record.Record
 	changed := map[kafka.TopicPartition]bool{}

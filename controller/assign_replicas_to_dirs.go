@@ -11,7 +11,8 @@ import (
 )
 
 // assignReplicasToDirs handles an AssignReplicasToDirs request, in which a broker reports the log
-// directories of its replicas. A replica goes offline or online with its new directory.
+// directories of its replicas. A replica is then online if its new directory is online, and offline
+// otherwise.
 //
 // The request fails with UNSUPPORTED_VERSION before metadata.version 3.7-IV2, or with
 // STALE_BROKER_EPOCH. A partition fails with UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION,

@@ -15,8 +15,8 @@ func (v View) Authorizer() *acl.Authorizer {
 }
 
 // Allows returns a function that reports whether the caller may perform an operation on a named
-// resource. Without an authorizer it allows everything. It is for handlers that check permissions
-// as they run; the request as a whole has already been authorized.
+// resource. Without an authorizer it allows everything. Requests are authorized before they reach
+// this package, so only handlers with further per-resource checks need it.
 func (v View) Allows(caller *kafka.Caller, operation acl.Operation,
 	resource acl.ResourceType) func(name string) bool {
 	authorizer := v.Authorizer()

@@ -26,7 +26,7 @@ func (v View) ElectUnclean() []record.Record {
 	for topic := range v.Image.Topics() {
 		for p, partition := range topic.Partitions() {
 			if partition.Leader == kafka.NoBroker && v.unclean(topic) {
-				e.elect(topic, kafka.Partition(p)) // without a live replica it stays leaderless
+				e.elect(topic, kafka.Partition(p)) // does nothing if no replica is live
 				records, e.records = append(records, e.records...), nil
 			}
 		}

@@ -92,7 +92,8 @@ func TestRestartBumpsEpochs(t *testing.T) {
 	}
 }
 
-// A controlled shutdown of Kafka leaves the broker's partitions without a leader.
+// Registration elects the broker for its leaderless partitions, which a controlled shutdown of
+// Kafka leaves behind.
 func TestRegistrationElectsLeaderOfLeaderlessPartition(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 1)
@@ -106,8 +107,8 @@ func TestRegistrationElectsLeaderOfLeaderlessPartition(t *testing.T) {
 	}
 }
 
-// After Kafka 4.3 stops, a partition with one replica has an empty ISR, and the replica is in the
-// ELR or at least the last known ELR.
+// After Kafka 4.3 stops, a partition with one replica has an empty ISR. The replica is in the ELR,
+// or after an unclean shutdown only in the last known ELR. Registration must still elect it.
 func TestRegistrationElectsEligibleReplica(t *testing.T) {
 	one, other := []kafka.BrokerID{1}, []kafka.BrokerID{2}
 	none := []kafka.BrokerID{}
@@ -141,7 +142,8 @@ func TestRegistrationElectsEligibleReplica(t *testing.T) {
 	}
 }
 
-// Registration assigns a partition to the broker's log directory, unless it is missing there.
+// Registration assigns a partition to the broker's log directory, unless the broker reports the
+// partition as missing from that directory.
 func TestRegistrationUpdatesPartitionDirectory(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 2)

@@ -41,11 +41,13 @@ func Features() []record.Feature {
 	}
 }
 
-// Bootstrap returns the bootstrap records that the metadata log still lacks. An existing log gets
-// group.version and transaction.version only if this node last ran Odradek 0.1, which lacked them.
-// It gets share.version and streams.version from completeUpgrade. The levels of a cluster that
-// Apache Kafka created are never raised. Only a new log gets firstUsers, so that a deleted user
-// does not reappear.
+// Bootstrap returns the bootstrap records that the metadata log still lacks.
+//
+// A new log gets all feature levels and firstUsers. An existing log never gets firstUsers, so that
+// a deleted user does not reappear. An existing log gets group.version and transaction.version only
+// if this node last ran Odradek 0.1, which lacked those features. Its share.version and
+// streams.version are added later, by completeUpgrade. The levels of a cluster that Apache Kafka
+// created are never raised.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record
@@ -116,8 +118,8 @@ type Registration struct {
 // Each partition that the node led before, or may lead now, gets a new leader epoch, so that the
 // batches of this incarnation cannot be confused with those of the previous one.
 //
-// A log directory from Apache Kafka may list other brokers. They no longer exist, and are fenced
-// here because nothing else would fence them and new partitions would be placed on them.
+// A log directory from Apache Kafka may list other brokers. Those brokers no longer exist, so the
+// records fence them. Otherwise they would stay active, and new partitions would be placed on them.
 func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	random Random) []record.Record {
 	epoch := kafka.BrokerEpoch(next)
@@ -173,13 +175,14 @@ func RegisterBroker(v View, registration Registration, next kafka.Offset,
 	return records
 }
 
-// directories returns a corrected directory assignment for a partition that was moved or linked
-// into the broker's log directory, and otherwise nil. Without the correction, Kafka would treat the
-// replica as lost along with its old directory. Metadata without directories is left unchanged.
+// directories returns the partition's directory list with this broker's entry set to LogDir, or nil
+// if no correction is needed. An operator may have moved or linked the partition into LogDir from
+// another directory. If the metadata still named the old directory, Apache Kafka would treat the
+// replica as lost. Metadata without directories is left unchanged.
 func (r *Registration) directories(topic kafka.TopicID, p kafka.Partition,
 	partition *image.Partition) []record.UUID {
 	if r.LogDirs != nil {
-		return nil // the broker sends AssignReplicasToDirs
+		return nil // a broker with several directories uses AssignReplicasToDirs instead
 	}
 	at := slices.Index(partition.Replicas, r.BrokerID)
 	if at < 0 || at >= len(partition.Directories) || partition.Directories[at] == r.LogDir ||

@@ -10,7 +10,8 @@ import (
 // registrationBytesMax bounds a registration, whose record has to fit into one metadata batch.
 const registrationBytesMax = 1 << 20
 
-// withPeerValidation wraps decisions so that they reject requests that no correct node sends.
+// withPeerValidation wraps decisions so that they reject malformed requests from other nodes with
+// INVALID_REQUEST. A correct node never sends such a request.
 func withPeerValidation(decisions []Decision) []Decision {
 	for i, d := range decisions {
 		decisions[i].Decide = func(v View, caller *kafka.Caller, q kmsg.Request) (

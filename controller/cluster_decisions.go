@@ -7,8 +7,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Decisions lists the APIs that cluster nodes send to the active controller, in addition to those
-// of the package-level Decisions. now returns the current time.
+// Decisions lists the handlers for requests that only cluster nodes send to the active controller.
+// The package-level function Decisions lists the rest. now returns the current time.
 func (s *Sessions) Decisions(now func() kafka.Instant) []Decision {
 	return withPeerValidation([]Decision{
 		newDecision(AlterPartition, func(r *kmsg.AlterPartitionResponse, each func(*int16)) {

@@ -17,8 +17,9 @@ const aclsMax = 1_000_000
 // CreateACLs handles a CreateAcls request, versions 1 to 3.
 //
 // Each entry is created or fails with INVALID_REQUEST or POLICY_VIOLATION. An existing entry
-// succeeds without a record. A value that is valid only in filters fails the whole request with
-// UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer every entry gets SECURITY_DISABLED.
+// succeeds without a record. A value that is valid only in filters, such as ANY or MATCH, fails the
+// whole request with UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer every entry gets
+// SECURITY_DISABLED.
 func CreateACLs(v View, _ *kafka.Caller,
 	request *kmsg.CreateACLsRequest) ([]record.Record, *kmsg.CreateACLsResponse) {
 	requestErr := v.checkAuthorizer()

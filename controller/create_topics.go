@@ -162,7 +162,8 @@ func (c *topicCreation) checkName(name string) *fault {
 	if problem := CheckTopicName(name); problem != "" {
 		return faultf(kafka.ErrInvalidTopicException, "%s", problem)
 	}
-	// A topic also collides with itself, so check for the more specific error first.
+	// Check for existence first: Colliding would also match an existing topic of the same name, and
+	// give a less specific error.
 	if c.view.Image.Topic(name) != nil {
 		return faultf(kafka.ErrTopicAlreadyExists, "Topic '%s' already exists.", name)
 	}
@@ -238,7 +239,7 @@ func (c *topicCreation) assignManually(
 		return nil, faultf(kafka.ErrInvalidRequest, "A manual partition assignment was specified,"+
 			" but numPartitions was not set to -1.")
 	}
-	// The map is never iterated, only indexed from 0 upwards.
+	// given is only indexed, never iterated, so the map's order cannot affect the result.
 	given := make(map[int32][]kafka.BrokerID, len(topic.ReplicaAssignment))
 	factor := 0
 	for _, assignment := range topic.ReplicaAssignment {

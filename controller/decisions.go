@@ -8,14 +8,14 @@ import (
 )
 
 // Decision is the controller's handler for one API. It needs only the request and its caller, so
-// any node can forward them to the active controller in an Envelope.
+// any node can forward the request to the active controller in an Envelope.
 type Decision struct {
 	// Key is the API key.
 	Key int16
 	// Decide returns the records to append and the response to send once they are committed.
 	Decide func(v View, caller *kafka.Caller, request kmsg.Request) ([]record.Record, kmsg.Response)
-	// Fail replaces every success in a response with code, because the records could not be written.
-	// Existing errors are kept.
+	// Fail replaces every success in a response with code. It is called if the records could not be
+	// written. Existing errors are kept.
 	Fail func(response kmsg.Response, code kafka.ErrorCode)
 }
 
@@ -121,8 +121,8 @@ func credentialDecisions() []Decision {
 	}
 }
 
-// newDecision wraps a handler for requests of type Q. codes must call each with every error code in
-// a response.
+// newDecision wraps a handler for requests of type Q. The codes function must pass a pointer to
+// every error code in a response to its callback, so that Fail can overwrite them.
 func newDecision[Q kmsg.Request, R kmsg.Response](
 	decide func(View, *kafka.Caller, Q) ([]record.Record, R),
 	codes func(response R, each func(code *int16))) Decision {

@@ -54,7 +54,8 @@ func TestFailedWriteReportsNoSuccess(t *testing.T) {
 	}
 }
 
-// Clients check different error codes of a response, and ElectLeaders v0 has no top-level code.
+// Fail must set the error code at every level of a response: clients differ in which one they
+// check, and ElectLeaders v0 has no top-level code.
 func TestFailSetsEveryErrorCode(t *testing.T) {
 	for _, decision := range controller.Decisions() {
 		response := kmsg.ResponseForKey(decision.Key)

@@ -102,7 +102,8 @@ func (d *topicDeletion) delete(
 			return deletionResult(nil, topic.TopicID, plainFault(kafka.ErrUnknownTopicID)), true
 		}
 		if d.names.count[found.Name] == 1 {
-			return kmsg.DeleteTopicsResponseTopic{}, false // the entry with the name reports the error
+			// also requested by name; the error is reported there
+			return kmsg.DeleteTopicsResponseTopic{}, false
 		}
 		return d.remove(found.Name, found.ID), true
 	}

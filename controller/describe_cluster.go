@@ -9,11 +9,11 @@ import (
 // Bit sets of all supported operations. broker/authorize reduces them to the caller's authorized
 // operations. Source: KIP-430, Kafka's AclEntry.supportedOperations.
 const (
-	// ClusterOperations: create, alter, describe, cluster action, describe and
-	// alter configs, idempotent write.
+	// ClusterOperations has the bits for CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS,
+	// ALTER_CONFIGS and IDEMPOTENT_WRITE.
 	ClusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12
-	// TopicOperations: read, write, create, delete, alter, describe, describe and
-	// alter configs.
+	// TopicOperations has the bits for READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS
+	// and ALTER_CONFIGS.
 	TopicOperations = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11
 )
 
@@ -83,7 +83,8 @@ func DescribeControllers(clusterID string, leader kafka.BrokerID,
 	return response
 }
 
-// checkEndpointType rejects a request for an endpoint type other than have.
+// checkEndpointType rejects a request whose endpoint type differs from have, the type of the
+// listener that received it.
 func checkEndpointType(request *kmsg.DescribeClusterRequest, have int8) *fault {
 	wanted := request.EndpointType
 	mismatch := kafka.ErrMismatchedEndpointType

@@ -26,8 +26,8 @@ const repeatedConfigBytesMax = 16 << 20
 //
 // Errors are per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST
 // for another broker. An unknown resource type fails the whole request with INVALID_REQUEST. As in
-// Kafka, a repeated resource is described again, but beyond repeatedConfigBytesMax it gets
-// INVALID_REQUEST.
+// Kafka, a repeated resource is described again, but once the repeats exceed
+// repeatedConfigBytesMax, further repeats get INVALID_REQUEST.
 //   - v1: each value's source, and synonyms on request (KIP-226).
 //   - v3: the type, and documentation on request (KIP-569).
 func DescribeConfigs(v View, _ *kafka.Caller,
@@ -147,8 +147,8 @@ func (d *description) wanted(name string) bool {
 	return len(d.resource.ConfigNames) == 0 || slices.Contains(d.resource.ConfigNames, name)
 }
 
-// describeOwn adds the settings of a topic, group or subscription. own is the source to report for
-// its overrides.
+// describeOwn adds the settings of a topic, group or subscription. The parameter own is the config
+// source to report for values that the resource itself overrides.
 func (d *description) describeOwn(definitions []config.Definition, overrides *image.Config,
 	own config.Source) {
 	for i := range definitions {
@@ -169,7 +169,8 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 			}
 			sets = append(sets, d.synonyms(names[0], names)...)
 		} else if own == config.FromGroup {
-			// Unlike a topic setting, a group setting without a synonym lists its own default.
+			// A group setting without a broker synonym lists its default as a synonym. Topic settings do
+			// not.
 			sets = append(sets, config.Set{Name: definition.Name, Value: definition.Default,
 				Source: config.FromDefault})
 		}
@@ -276,9 +277,10 @@ func (d *description) describeExtra(allBrokers bool) {
 	})
 }
 
-// synonyms returns the values set for any of names, in order of precedence, starting at the first
-// value for name itself. It returns nil if only a synonym is set, because Kafka shows nothing in
-// that case.
+// synonyms returns the configured values of a setting and its synonyms, in order of precedence.
+// name is the setting, and names lists it with its synonyms. The result starts at the first value
+// that is set under name itself. If name has no value the result is nil, because Kafka then lists
+// no synonyms.
 func (d *description) synonyms(name string, names []string) []config.Set {
 	sets := d.layers.Find(names...)
 	at := slices.IndexFunc(sets, func(s config.Set) bool { return s.Name == name })

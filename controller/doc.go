@@ -5,11 +5,12 @@
 //
 //	func CreateTopics(v View, caller, request) (records, response)
 //
-// It reads a View (the metadata image and the configuration) and returns the records to append
-// and the response to send once they are committed. It has no side effects: state changes only
-// when image.Delta.Apply applies the records. A failed or validate-only request produces no
-// records. The records of one request must be committed atomically. Decisions is the table of
-// these functions; it needs no state from the node that received the request.
+// It reads a View (the metadata image and the configuration) and returns the records to append and
+// the response to send once they are committed. It has no side effects: state changes only when
+// image.Delta.Apply applies the records. A failed or validate-only request produces no records. The
+// records of one request must be committed atomically. Decisions returns the table of these
+// functions. They need no state from the broker that received the request, so any broker can
+// forward it.
 //
 // The caller must process requests serially, each against an image that includes all earlier
 // records, committed or not. Otherwise two requests could create the same topic. Responses are

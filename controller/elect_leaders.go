@@ -14,9 +14,9 @@ const (
 	uncleanElection   = 1
 )
 
-// electionMessageBytesMax limits the total size of the messages in one response. Later partitions
-// get only an error code. A small request can list 200,000 partitions of an unknown topic with a
-// long name.
+// electionMessageBytesMax limits the total size of the error messages in one response. Beyond it,
+// partitions get only an error code. Without the limit, a small request that lists 200,000
+// partitions of an unknown topic would get the topic's name, which may be long, repeated for each.
 const electionMessageBytesMax = 16 << 20
 
 // ElectLeaders handles an ElectLeaders request, versions 0 to 2. A preferred election moves

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Broker 1 is live and broker 2 is not. The script electleaders in jepsen/oracle compares the
-// healthy cases with Kafka.
+// Broker 1 is live and broker 2 is not. Elections among live brokers are compared with Kafka by the
+// electleaders script in jepsen/oracle.
 func TestElectsOnlyLiveBrokers(t *testing.T) {
 	n := newNode(t)
 	n.makeTopic(t, "a", 5)

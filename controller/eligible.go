@@ -20,15 +20,16 @@ import (
 //	1 is fenced           3        3         1             no leader without the ELR
 //	2 catches up          3        2,3
 //
-// A leader commits no record that an ELR member lacks. That rule depends on no setting, so no data
-// is lost if nodes disagree on min.insync.replicas. Source: KIP-966.
+// A leader does not advance the high watermark past a record that an ELR member lacks. The leader
+// does this regardless of its own min.insync.replicas, so no data is lost if nodes disagree on that
+// setting. Source: KIP-966.
 const (
 	// EligibleFeature at level 1 makes the controller maintain the ELR.
 	EligibleFeature = "eligible.leader.replicas.version"
 	// eligibleFrom is the first metadata.version that supports the ELR, 4.0-IV1.
 	eligibleFrom = 23
 	// DurableFeature is registered by a broker that flushes records before acknowledging them, and so
-	// stays in the ELR after a crash. It is never finalized.
+	// stays in the ELR after a crash. The feature only describes the broker, and is never finalized.
 	DurableFeature = "odradek.durable.acknowledgements"
 )
 
@@ -46,7 +47,7 @@ func BootstrapCluster(img *image.Image) []record.Record {
 		return nil
 	}
 	for range img.Controllers() {
-		return nil // an existing cluster, possibly created by Apache Kafka
+		return nil // a controller has registered, so the cluster is not new
 	}
 	for b := range img.Brokers() {
 		if (View{Image: img}).hasFeature(b.ID, EligibleFeature) {
@@ -56,14 +57,15 @@ func BootstrapCluster(img *image.Image) []record.Record {
 	return []record.Record{&record.FeatureLevelRecord{Name: EligibleFeature, Level: 1}}
 }
 
-// eligible returns the ELR after the change. The new ISR must already be set.
+// eligible returns the ELR after the change. c.isr must already hold the new ISR.
 func (c *partitionChange) eligible(unclean bool) []kafka.BrokerID {
 	next := []kafka.BrokerID{}
 	if unclean || len(c.isr) > 0 && !c.underMinISR() {
 		return next
 	}
 	for _, id := range slices.Concat(c.old.ELR, c.old.ISR) {
-		// If Apache Kafka left the ISR empty, keep its ELR regardless of the brokers' features.
+		// Normally only a broker with DurableFeature or RecoveryFeature is eligible. If the ISR is empty,
+		// as Apache Kafka can leave it, keep the ELR regardless of features.
 		if c.mayBeEligible(id) && !slices.Contains(c.isr, id) &&
 			(len(c.isr) == 0 || c.view.hasFeature(id, DurableFeature) ||
 				c.view.hasFeature(id, RecoveryFeature)) {
@@ -113,8 +115,9 @@ func (c *partitionChange) electEligible() bool {
 	return at >= 0
 }
 
-// disqualify removes a replica that has lost records from the ISR and the ELR. If it is the last
-// ISR member, an ELR member replaces it; disqualify reports false if there is none.
+// disqualify removes a replica that has lost records from the ISR and the ELR. If the replica is
+// the last ISR member, an ELR member takes its place. It reports false if there is no such
+// substitute, or if the partition is in unclean recovery and the replica is in the last known ELR.
 func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	c.disqualified = id
 	if NeedsRecovery(c.old) {
@@ -130,8 +133,9 @@ func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	return len(c.old.ELR) > 0
 }
 
-// MayDisqualify reports whether a non-leader may disqualify itself: it is in the ELR, or it is the
-// last ISR member and the ELR is not empty.
+// MayDisqualify reports whether a non-leader that has lost records may ask to be removed from the
+// ISR and the ELR. It may if it is in the ELR, or if it is the last ISR member and an ELR member
+// can take its place.
 func MayDisqualify(p *image.Partition, id kafka.BrokerID) bool {
 	return p.Leader != id && len(p.ELR) > 0 &&
 		(slices.Contains(p.ELR, id) || slices.Equal(p.ISR, []kafka.BrokerID{id}))

@@ -8,8 +8,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// ErrorResponse fails a whole request for the controller or the quorum leader. It sets every error
-// field that a client may check, and returns nil for other APIs.
+// ErrorResponse returns a response that fails a whole request with code, in every error field that
+// a client may check. It supports the APIs of the controller and the quorum leader, and returns nil
+// for all others.
 func ErrorResponse(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorCode,
 	message *string) kmsg.Response {
 	e := requestError{int16(code), message}

@@ -32,7 +32,8 @@ func (v View) unsupportedReason(feature string, level int16) string {
 	return ""
 }
 
-// rangeOf returns a feature's supported range, which is only level 0 if features lacks it.
+// rangeOf returns the supported levels of the named feature. If features lacks it, Min and Max are
+// 0.
 func rangeOf(features []record.Feature, name string) record.Feature {
 	for _, f := range features {
 		if f.Name == name {

@@ -54,8 +54,8 @@ func (n *node) wantUpgrade(t *testing.T, wantErr string) {
 
 func TestFeatureUpgradeNeedsEveryVoter(t *testing.T) {
 	n := newOlderCluster(t)
-	n.registerController(t, 9, 1, 0) // not a voter
-	n.registerController(t, 1, 1, 0) // also registered as a broker
+	n.registerController(t, 9, 1, 0) // ignored: node 9 is not a voter
+	n.registerController(t, 1, 1, 0) // ignored: node 1's broker registration counts instead
 	n.wantUpgrade(t, "")
 	n.registerController(t, 2, 1, 0)
 	n.wantUpgrade(t, "Controller 2 does not support this feature.")

@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// A broker that is fenced or in controlled shutdown leads no partition, and leaves every ISR of
-// which it is not the last member.
+// A broker that is fenced or in controlled shutdown leads no partition. It also leaves every ISR,
+// except where it is the last member.
 
 // leaveAll returns the changes that remove a broker from all leaderships and ISRs.
 func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
@@ -75,7 +75,7 @@ func (v View) with(records []record.Record) View {
 	delta := v.Image.Begin()
 	for _, r := range records {
 		if delta.Apply(r) != nil {
-			return v // the records will be rejected when they are written
+			return v // invalid records; they will also be rejected when they are written
 		}
 	}
 	if next, _, err := delta.Finish(v.Image.Provenance()); err == nil {
@@ -108,7 +108,8 @@ func (v View) PreferLeaders() (records []record.Record) {
 }
 
 // replicationFactor returns the value of a replication factor setting for new topics. In a cluster,
-// an unset one defaults to the number of registered or expected brokers, up to 3.
+// an unset setting defaults to the number of brokers, up to 3. That number is the larger of the
+// registered brokers and expected, the number that the caller expects to register.
 func (v View) replicationFactor(setting string, expected int) int16 {
 	layers := v.Layers()
 	if _, source, _ := layers.BrokerValue(setting); source != config.FromDefault ||

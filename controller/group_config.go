@@ -71,7 +71,7 @@ type groupBudget struct {
 	counted bool
 	groups  int
 	bytes   int
-	// subscriptions counts client metrics subscriptions in the same way.
+	// subscriptions counts the existing client metrics subscriptions plus those that the request adds.
 	subscriptions int
 }
 

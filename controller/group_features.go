@@ -28,7 +28,7 @@ func (v View) StreamsGroupsEnabled() bool {
 }
 
 // ConsumerGroupsEnabled reports whether every broker can coordinate groups of the consumer
-// protocol. Apache Kafka, unlike Odradek, requires group.version 1.
+// protocol. An Odradek broker always can; an Apache Kafka broker only if group.version is 1.
 func ConsumerGroupsEnabled(img *image.Image) bool {
 	if level, _ := img.Feature(GroupVersionFeature); level > 0 {
 		return true
@@ -45,12 +45,13 @@ func isGroupFeature(name string) bool {
 	return name == ShareVersionFeature || name == StreamsVersionFeature
 }
 
-// completeUpgrade returns the records that enable the share and streams features when the last node
-// without support for them registers again with it. previous holds the features of that node's old
-// registration.
+// completeUpgrade returns the records that enable share.version and streams.version at the end of a
+// rolling upgrade, when the last node that lacked them registers with support for them. previous
+// holds the features of that node's old registration.
 //
-// Snapshots do not distinguish a disabled feature from one that was never enabled. Enabling
-// features only at this transition ensures that a feature disabled by an operator stays off.
+// Snapshots do not distinguish a disabled feature from one that was never enabled. The features are
+// therefore enabled only at the moment when the upgrade completes, so that one that an operator
+// disables later stays off.
 func (v View) completeUpgrade(previous []record.Feature,
 	registration record.Record) (records []record.Record) {
 	for _, name := range []string{ShareVersionFeature, StreamsVersionFeature} {
@@ -67,7 +68,7 @@ func (v View) completeUpgrade(previous []record.Feature,
 
 // comesFromKafka reports whether Apache Kafka has run the cluster. The evidence is a
 // metadata.version below ownMetadataFrom, or a node that registered both as a broker and as a
-// controller.
+// controller. An Odradek node with both roles registers only as a broker.
 func comesFromKafka(img *image.Image) bool {
 	for c := range img.Controllers() {
 		if img.Broker(c.ControllerID) != nil {

@@ -54,7 +54,7 @@ func (n *node) startVersion(t *testing.T, id int32, upgraded bool) {
 func TestTheLastUpgradedNodeEnablesGroupFeatures(t *testing.T) {
 	for first, last := range map[int32]int32{2: 3, 3: 2} {
 		n := newOlderCluster(t)
-		n.startVersion(t, first, false) // admitted although the features are enabled
+		n.startVersion(t, first, false) // an old node may register while the features are on
 		n.startVersion(t, last, false)
 		n.disableGroupFeatures(t)
 		n.startVersion(t, first, true)

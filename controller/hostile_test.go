@@ -52,7 +52,7 @@ func TestRecordBytesLimit(t *testing.T) {
 	if len(records) != 0 || response.Resources[0].ErrorCode != int16(kafka.ErrPolicyViolation) {
 		t.Errorf("%d records, code %d", len(records), response.Resources[0].ErrorCode)
 	}
-	// The total over many requests is also limited.
+	// The total size of group names is also limited across requests, by configuredNamesBytesMax.
 	rejected := 0
 	for from := 0; from < 1500; from += 100 {
 		for i := range 100 {

@@ -13,12 +13,12 @@ import (
 
 // A broker reports its full and stalled log directories in its heartbeats. A replica in such a
 // directory is called impaired. Its partition gets a healthy leader, and the replica leaves the ISR
-// so that writes do not wait for it. Nothing changes unless the ISR has a healthy member, because
-// the impaired replica may still serve reads and deletions. A broker that cannot apply metadata
-// requests to be fenced.
+// so that writes do not wait for it. If the ISR has no healthy member, the partition is left
+// unchanged, because an impaired replica may still serve reads and deletions. A broker that cannot
+// apply metadata at all asks to be fenced, by setting WantFence in its heartbeats.
 
 // diskFullTag is an empty tagged field of BrokerHeartbeat that reports a full disk. Odradek 0.3
-// uses it because it has no dirstate.Report.
+// sends this tag because that release predates dirstate.Report.
 const diskFullTag = 10_000
 
 // ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
@@ -40,7 +40,7 @@ func reportIn(q *kmsg.BrokerHeartbeatRequest) dirstate.Report {
 	return report
 }
 
-// Impaired returns the report in a broker's last heartbeat. s may be nil.
+// Impaired returns the directory states that a broker reported in its last heartbeat. s may be nil.
 func (s *Sessions) Impaired(id kafka.BrokerID) dirstate.Report {
 	if s == nil {
 		return nil
@@ -76,8 +76,9 @@ func (s *Sessions) hasReported(id kafka.BrokerID) bool {
 	return known
 }
 
-// noBrokerAppliesMetadata reports whether a broker cannot apply metadata and no other active broker
-// can either. Fencing it would not help, because no healthy broker could take over its partitions.
+// noBrokerAppliesMetadata reports whether broker id and all other active brokers are unable to
+// apply metadata. Fencing id would then not help, because no healthy broker could take over its
+// partitions.
 func (s *Sessions) noBrokerAppliesMetadata(img *image.Image, id kafka.BrokerID) bool {
 	for b := range img.Brokers() {
 		if b.Active() && s.Impaired(b.ID).Of(dirstate.Node) == 0 {
@@ -118,8 +119,8 @@ func (c *partitionChange) isImpaired(id kafka.BrokerID) bool {
 }
 
 // dropImpaired removes impaired replicas from the ISR, except those in keep. An internal topic can
-// still write to the reserved space of a full disk, so its full (but not stalled) replicas stay if
-// min.insync.replicas needs them.
+// still write to the reserved space of a full disk, so its replicas on full disks stay if the ISR
+// would otherwise fall below min.insync.replicas. Stalled replicas have no such exception.
 func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 	drop := func(reason dirstate.State, needed func() bool) {
 		for _, id := range c.isr {
@@ -135,9 +136,10 @@ func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 	})
 }
 
-// rejectsImpairedJoiners removes the impaired replicas that a healthy leader tries to add to the
-// ISR. It reports whether the request must fail: either no change remains, or this controller has
-// not yet had a heartbeat from a joining replica.
+// rejectsImpairedJoiners removes from the proposed ISR the impaired replicas that a healthy leader
+// tries to add. It reports whether the AlterPartition request must fail. The request fails if it
+// would change nothing without those replicas, or if a joining replica's health is unknown because
+// its broker has not yet sent this controller a heartbeat.
 func (c *partitionChange) rejectsImpairedJoiners() bool {
 	requested := len(c.isr)
 	if !c.isImpaired(c.old.Leader) {
@@ -164,8 +166,8 @@ func (v View) firstLeader(isr []kafka.BrokerID) kafka.BrokerID {
 	return isr[max(0, slices.IndexFunc(isr, healthy))]
 }
 
-// placeable returns a predicate for the preferred brokers of new replicas: active brokers with a
-// healthy directory, or all active brokers if none is healthy.
+// placeable returns a predicate that selects the brokers to prefer for new replicas: active brokers
+// with a healthy directory, or all active brokers if none is healthy.
 func (v View) placeable() func(*image.Broker) bool {
 	healthy := func(b *image.Broker) bool { return b.Active() && v.Sessions.brokerState(b.ID) == 0 }
 	for b := range v.Image.Brokers() {

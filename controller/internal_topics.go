@@ -70,10 +70,10 @@ func shareStateTopic(v View) kmsg.CreateTopicsRequestTopic {
 		setting{config.UncleanLeaderElection, "false"})
 }
 
-// coordinatorReplicas returns the replication factor of a coordinator's topic. The first client
-// triggers its creation, possibly before all nodes have registered. Configured voters therefore
-// count as brokers, and clients retry until they have registered. Otherwise the topic would
-// permanently have too few replicas.
+// coordinatorReplicas returns the replication factor of a coordinator's topic. The first client may
+// trigger the topic's creation before all nodes have registered. Counting only the registered
+// brokers would then leave the topic with too few replicas permanently, so the configured voters
+// count as brokers too. Creation fails, and clients retry, until enough nodes have registered.
 func (v View) coordinatorReplicas(setting string) int16 {
 	return v.replicationFactor(setting, v.Layers().StaticVoterCount())
 }

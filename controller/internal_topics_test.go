@@ -71,7 +71,8 @@ func TestLargestOffsetsTopicCanBeCreated(t *testing.T) {
 	}
 }
 
-// The first client may arrive before most nodes have registered.
+// The first client may arrive before most nodes have registered. Creating the offsets topic then
+// fails, unless a lower replication factor is configured.
 func TestTheOffsetsTopicWaitsForTheVoters(t *testing.T) {
 	settings := []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},

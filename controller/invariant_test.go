@@ -69,7 +69,8 @@ func encode(records []record.Record) []string {
 	return all
 }
 
-// mayWriteNothing reports whether a request can succeed without records, by repeating a value.
+// mayWriteNothing reports whether a request can succeed without producing records, as when it sets
+// a setting to its current value.
 func mayWriteNothing(request kmsg.Request) bool {
 	_, alters := request.(*kmsg.IncrementalAlterConfigsRequest)
 	return alters

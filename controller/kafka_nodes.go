@@ -11,7 +11,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Registered features that describe a node. They are never finalized.
+// Features that a node registers only to describe itself. They are never finalized.
 const (
 	// OwnFeaturePrefix is the name prefix of features that Apache Kafka does not have.
 	OwnFeaturePrefix = "odradek."
@@ -23,8 +23,8 @@ const (
 )
 
 // RunsKafka reports whether a node's latest registration is from Apache Kafka. For a node with both
-// roles it uses the broker registration, because Odradek does not replace its controller
-// registration.
+// roles it uses the broker registration: after a switch from Kafka to Odradek, the node's old
+// controller registration remains in the metadata.
 func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
 	if b := img.Broker(id); b != nil {
 		return registeredByKafka(b.Features)
@@ -34,8 +34,9 @@ func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
 }
 
 // registeredByKafka reports whether a registration's features are those of Apache Kafka. Most
-// Odradek nodes register a feature with OwnFeaturePrefix. The exceptions also differ from Kafka: a
-// standalone node lacks kraft.version, and Odradek 0.2 and earlier lack share.version.
+// Odradek nodes register a feature with OwnFeaturePrefix. The remaining Odradek nodes are
+// recognized because they lack a feature that Kafka registers: a standalone node lacks
+// kraft.version, and Odradek 0.2 and earlier lack share.version.
 func registeredByKafka(features []record.Feature) bool {
 	newest := rangeOf(features, MetadataVersionFeature).Max
 	if newest == 0 || slices.ContainsFunc(features,

@@ -28,8 +28,9 @@ func (s *Sessions) register(now kafka.Instant, v View, q *kmsg.BrokerRegistratio
 	[]record.Record, *kmsg.BrokerRegistrationResponse) {
 	id := kafka.BrokerID(q.BrokerID)
 	before, replaced := v.Image.Broker(id), s.replaced[id]
-	// Reject a replaced incarnation only until the session expires, because a broker restored from an
-	// old copy of its disk may reuse an incarnation ID.
+	// Reject a replaced incarnation only while the broker has a live session, or for one session
+	// timeout after the replacement. The rejection cannot be permanent: a broker restored from an old
+	// copy of its disk may reuse an incarnation ID, and must be able to register eventually.
 	if before != nil && before.IncarnationID != q.IncarnationID &&
 		slices.Contains(replaced.ids, q.IncarnationID) &&
 		(s.Live(now, id) || now.Since(replaced.at) < s.timeout) {

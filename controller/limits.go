@@ -14,11 +14,11 @@ const (
 	// recordsPerRequestMax limits the records of one request, which are committed together. Kafka has
 	// the same limit.
 	recordsPerRequestMax = 10_000
-	// recordBytesPerRequestMax limits their size. Names may be long, and a metadata batch must fit
-	// into the journal.
+	// recordBytesPerRequestMax limits the total size of one request's records. Names may be long, and
+	// a metadata batch must fit into the journal.
 	recordBytesPerRequestMax = 8 << 20
-	// partitionsPerTopicMax keeps directory names within file system limits, which partition 100000 of
-	// a topic with the longest name would exceed.
+	// partitionsPerTopicMax keeps partition numbers to five digits. With six, the directory name for a
+	// topic with the longest name would exceed file system limits.
 	partitionsPerTopicMax = 100_000
 	// partitionsMax limits the cluster's partitions. Each needs a directory, open files and memory,
 	// possibly all on one node.
@@ -26,12 +26,13 @@ const (
 	// configuredGroupsMax limits the groups with overrides. Clients can configure groups that do not
 	// exist, and each stays in the metadata.
 	configuredGroupsMax = 100_000
-	// configuredNamesBytesMax limits the total size of their names, each of which may be 32 KB.
+	// configuredNamesBytesMax limits the total size of the names of groups with overrides. Each name
+	// may be 32 KB.
 	configuredNamesBytesMax = 32 << 20
-	// settingsMax limits the settings of one resource, and exceeds the number of known settings of any
-	// type. A topic or group that reaches it must have an unknown setting, so it is rejected without
-	// collecting the rest. A broker may have unknown settings, and is rejected when it reaches the
-	// limit.
+	// settingsMax limits the settings of one resource. For a topic or group, settings beyond the limit
+	// are simply dropped: there are fewer known settings than this, so validation is certain to find
+	// an unknown one and fail. A broker may store unknown settings, so checkBroker enforces the limit
+	// with an error.
 	settingsMax = 1000
 	// configValueBytesMax is the longest value that the metadata log can store. A request cannot
 	// contain a longer one, but can build one by appending to a list.

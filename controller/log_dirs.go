@@ -65,10 +65,10 @@ func hasAnyDir(b *image.Broker, dirs []record.UUID) bool {
 		func(dir record.UUID) bool { return slices.Contains(b.LogDirs, dir) })
 }
 
-// registerDirs returns the partition changes for a registering broker that no longer has some
-// directories that held replicas. If its only disk was replaced, the replicas move to the new
-// directory. Otherwise they go offline until the broker assigns them, because recreating the
-// replicas of a failed disk could fill the remaining disks.
+// registerDirs returns the partition changes for a broker that registers without some directories
+// that held its replicas. If the broker's only disk was replaced, the replicas move to the new
+// directory. Otherwise they go offline until the broker sends AssignReplicasToDirs for them,
+// because recreating the replicas of a failed disk could fill the remaining disks.
 func (v View) registerDirs(r *record.RegisterBrokerRecord) []record.Record {
 	replaced := !hasAnyDir(v.Image.Broker(r.BrokerID), r.LogDirs)
 	if len(r.LogDirs) == 1 && (replaced || isSingleDir(r.Features)) {
@@ -96,8 +96,9 @@ func (v View) excludeOffline(b *image.Broker) (records []record.Record) {
 	return records
 }
 
-// changedDirs returns the change of a broker's directories that a heartbeat reports, or nil. Its
-// LogDirs is empty, but not nil, if no directory is left.
+// changedDirs returns the record that applies the offline and cordoned directories reported in a
+// heartbeat, or nil if nothing has changed. If all directories are offline, the record's LogDirs is
+// empty but not nil.
 func changedDirs(img *image.Image,
 	q *kmsg.BrokerHeartbeatRequest) *record.BrokerRegistrationChangeRecord {
 	b := img.Broker(kafka.BrokerID(q.BrokerID))
@@ -124,20 +125,24 @@ func changedDirs(img *image.Image,
 		LogDirs: online, CordonedLogDirs: cordoned}
 }
 
-// heartbeatWithDirs handles the offline and cordoned directories of a heartbeat, and then the rest.
+// heartbeatWithDirs applies the offline and cordoned directories that a heartbeat reports, and then
+// calls Heartbeat.
 func (v View) heartbeatWithDirs(s *Sessions, now kafka.Instant, q *kmsg.BrokerHeartbeatRequest) (
 	[]record.Record, *kmsg.BrokerHeartbeatResponse) {
 	change := changedDirs(v.Image, q)
 	if change == nil {
 		return v.Heartbeat(s, now, q)
 	}
-	if change.LogDirs != nil && len(change.LogDirs) == 0 { // a record cannot remove the last directory
+	// In the record, an empty LogDirs means unchanged, so it cannot remove the last directory. Fence
+	// the broker instead.
+	if change.LogDirs != nil && len(change.LogDirs) == 0 {
 		fenced := *q
 		fenced.WantFence = true
 		return v.Heartbeat(s, now, &fenced)
 	}
-	// The broker's record comes last. If only some records are committed, the next heartbeat then
-	// produces the rest.
+	// The change to the broker's registration comes last. If only a prefix of the records is
+	// committed, the directory still appears online, so the next heartbeat produces the remaining
+	// records.
 	records := append(v.excludeOffline(&image.Broker{ID: change.BrokerID, LogDirs: change.LogDirs}),
 		change)
 	next := v.with(records)

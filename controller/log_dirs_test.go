@@ -36,7 +36,8 @@ func numberedDirs(numbers ...byte) [][16]byte {
 }
 
 // reportDirs sends an ordinary heartbeat, and then a heartbeat with offline and cordoned
-// directories. Sessions.Renew must not handle the second if it changes anything.
+// directories. As in the real controller, the second goes to the fast path, Sessions.Renew, first.
+// Renew must decline it if the directories have changed.
 func (c *threeBrokers) reportDirs(id byte, offline, cordoned [][16]byte) {
 	s := NewSessions(0, time.Second, c.view.Image)
 	q := &kmsg.BrokerHeartbeatRequest{BrokerID: int32(id), BrokerEpoch: int64(id)}

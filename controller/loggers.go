@@ -13,8 +13,9 @@ import (
 const RootLogger = "root"
 
 // ValidateLoggers validates a request whose resources are all of type BROKER_LOGGER, with Kafka's
-// errors. A resource without an error is empty or sets RootLogger of this node to a valid level.
-// The caller applies it: log levels are not metadata. Source: KIP-412.
+// errors. A resource that passes either has no settings or sets this node's RootLogger to a valid
+// level. The caller must apply that level itself, because log levels are not stored in the
+// metadata. Source: KIP-412.
 func ValidateLoggers(v View,
 	request *kmsg.IncrementalAlterConfigsRequest) *kmsg.IncrementalAlterConfigsResponse {
 	response := request.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)

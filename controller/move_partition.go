@@ -13,8 +13,8 @@ import (
 //	                  4 fetches, and the leader adds it to the ISR
 //	                  replicas 4,2,3, in a new leader epoch; 1 deletes its log
 //
-// The first partition change that allows the last step performs it; see partitionChange.complete.
-// Source: KIP-455.
+// The last step is part of whichever partition change first makes it possible, usually the ISR
+// expansion; see partitionChange.complete. Source: KIP-455.
 
 // move returns the record that starts a reassignment, or nil if nothing changes.
 func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
@@ -46,9 +46,11 @@ func originalReplicas(p *image.Partition) []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
 }
 
-// lastCompleteReplicas returns the replicas that have all committed records, or nil if one of them
-// is in stay. It is non-nil if an earlier reassignment added them and the other replicas then fell
-// behind. They must not be removed until another replica has joined the ISR.
+// lastCompleteReplicas returns the replicas that a reassignment must keep, in addition to those in
+// stay, to avoid losing committed records. It returns nil if a replica in stay has all committed
+// records. Otherwise it returns the replicas that do: an earlier reassignment added them, and the
+// other replicas then fell behind. They must not be removed until another replica has joined the
+// ISR.
 func lastCompleteReplicas(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
 	holders := p.ISR
 	if len(holders) == 0 { // Apache Kafka can leave the ISR empty

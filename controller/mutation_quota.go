@@ -36,7 +36,8 @@ func NewMutationQuota(b *quota.Bucket, now kafka.Instant, request kmsg.Request) 
 	return m
 }
 
-// charge charges one topic's partitions. A strict quota that is already exceeded rejects the topic.
+// charge charges the quota for one topic's partitions. If strict is set and the quota is already
+// exceeded, it returns THROTTLING_QUOTA_EXCEEDED instead.
 func (m *MutationQuota) charge(partitions int) *fault {
 	if m == nil {
 		return nil

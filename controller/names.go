@@ -4,7 +4,8 @@ import "slices"
 
 // names detects duplicate names in a request.
 type names struct {
-	// count is looked up, never ranged over.
+	// count is the number of occurrences of each name. It is never iterated, because map order is not
+	// deterministic.
 	count map[string]int
 	// twice lists the duplicates in order of detection.
 	twice []string

@@ -108,17 +108,18 @@ func (c *partitionChange) record() *record.PartitionChangeRecord {
 }
 
 // losesReplica reports whether the change removes a replica, including one that a cancelled
-// reassignment had added. That bumps the leader epoch: the broker deletes its log, and if it is
-// added again, the leader must not rely on its old fetch position.
+// reassignment had added. A removal bumps the leader epoch, which makes the leader discard the
+// replica's fetch position. The removed broker deletes its log, so that position would be wrong if
+// the broker were added again.
 func (c *partitionChange) losesReplica() bool {
 	return slices.ContainsFunc(c.old.Replicas,
 		func(id kafka.BrokerID) bool { return !slices.Contains(c.replicas, id) })
 }
 
 // complete completes a reassignment once the ISR has all added replicas and at least one target
-// replica. A reassignment that lowers the replication factor waits for all target replicas, or the
-// ISR could become too small for writes (KAFKA-15665). Other reassignments do not wait for an old
-// replica that is offline (KAFKA-19975).
+// replica. If the reassignment lowers the replication factor, all target replicas must be in the
+// ISR, or the ISR could become too small for writes (KAFKA-15665). Other reassignments do not wait
+// for a target replica that was already a replica before, even if it is offline (KAFKA-19975).
 func (c *partitionChange) complete() {
 	if len(c.adding)+len(c.removing) == 0 {
 		return
@@ -162,7 +163,7 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 		inSync = c.old.ELR
 		if len(inSync) == 0 && len(c.old.LastKnownELR) == 1 &&
 			!c.view.hasFeature(c.old.LastKnownELR[0], RecoveryFeature) {
-			inSync = c.old.LastKnownELR // this broker does not support unclean recovery
+			inSync = c.old.LastKnownELR // this broker lacks unclean recovery, so elect it as Kafka does
 		}
 	}
 	can := func(id kafka.BrokerID) bool { return slices.Contains(inSync, id) && c.mayLead(id) }

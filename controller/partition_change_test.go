@@ -159,7 +159,7 @@ func TestPartitionMoves(t *testing.T) {
 }
 
 // Broker 2 is lagging when the partition is reassigned to 1 and 2. Broker 3 stays until 2 has
-// caught up, or 1 would be the only ISR member.
+// caught up, because otherwise 1 would be the only ISR member.
 func TestMoveToFewerReplicasWaitsForAll(t *testing.T) {
 	c := newThreeBrokers(t)
 	c.setISR(1, 3)
@@ -202,7 +202,8 @@ func TestMoveAwayFromTheOnlyReplicaInSync(t *testing.T) {
 	}
 }
 
-// A broker that has lost its disk returns with a new log directory, and leads no lost partition.
+// A broker that has lost its disk returns with a new log directory. Its replica is now empty, so it
+// must neither lead nor stay in the ISR.
 func TestReplacedDiskIsNotInSync(t *testing.T) {
 	c := newThreeBrokers(t)
 	q := kmsg.NewPtrBrokerRegistrationRequest()

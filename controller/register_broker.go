@@ -12,7 +12,7 @@ import (
 
 // RegisterRequest handles a BrokerRegistration request, versions 0 to 4, which a broker in a
 // cluster sends at startup. The broker stays fenced until its heartbeats show that it has caught up
-// with the metadata. live is set if its previous incarnation may still be running.
+// with the metadata. live is set if its previous incarnation may still be running. The errors are:
 //   - INCONSISTENT_CLUSTER_ID;
 //   - DUPLICATE_BROKER_REGISTRATION: another process with the same ID has a live session. This does
 //     not apply if both have a log directory in common: only one process can open a directory, so
@@ -81,7 +81,7 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			}
 		}
 	}
-	// Metadata from Apache Kafka may have other features, which this implementation ignores.
+	// Check only the features that Odradek knows. Metadata from Apache Kafka may have others.
 	for _, feature := range ClusterFeatures() {
 		level, finalized := v.Image.Feature(feature.Name)
 		known := slices.ContainsFunc(request.Features,
@@ -89,9 +89,9 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
 					level <= f.MaxSupportedVersion
 			})
-		// Admit a broker without share and streams groups, since it preserves their records. This allows
-		// a downgrade, and lets such a broker restart during the upgrade of a cluster in which Kafka
-		// enabled those features.
+		// Admit a broker that does not support share.version or streams.version, since it still preserves
+		// the records of share and streams groups. This allows a downgrade. It also lets such a broker
+		// restart during a rolling upgrade if Apache Kafka had already enabled those features.
 		if finalized && !known && !isGroupFeature(feature.Name) {
 			return kafka.ErrUnsupportedVersion
 		}

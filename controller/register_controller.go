@@ -18,7 +18,7 @@ const controllerRecordFrom = 15
 func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistrationRequest) (
 	[]record.Record, *kmsg.ControllerRegistrationResponse) {
 	response := request.ResponseKind().(*kmsg.ControllerRegistrationResponse)
-	response.ErrorMessage = kmsg.StringPtr("") // as in Kafka
+	response.ErrorMessage = kmsg.StringPtr("") // empty rather than null, as in Kafka
 	if level, ok := v.Image.Feature(MetadataVersionFeature); ok && level < controllerRecordFrom {
 		response.ErrorCode = int16(kafka.ErrUnsupportedVersion)
 		response.ErrorMessage = kmsg.StringPtr("Controller registration requires metadata.version 3.7.")

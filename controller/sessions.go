@@ -19,7 +19,8 @@ type Sessions struct {
 	// slowTimeout replaces timeout for brokers with a long heartbeat interval.
 	slowTimeout time.Duration
 	brokers     []session
-	// These maps change only within a decision, so another decision may read them on a worker thread.
+	// The following maps are modified only by decisions (request handlers, see Decision), which run
+	// one at a time. A decision may therefore read the maps even while it runs on a worker thread.
 	reports    map[kafka.BrokerID]dirstate.Report
 	recoveries map[kafka.TopicPartition]*recovery
 	replaced   map[kafka.BrokerID]replacedIncarnations
@@ -31,7 +32,8 @@ type session struct {
 	lastContact kafka.Instant
 	// slow is set for Apache Kafka and for a broker with SlowHeartbeatFeature.
 	slow bool
-	// silent is set until a broker that was unfenced at failover contacts this controller.
+	// silent is set for a session inherited from the previous controller, until the broker contacts
+	// this controller.
 	silent bool
 	// inFlight counts the heartbeats that await a response. The broker cannot send another meanwhile.
 	inFlight int
@@ -42,11 +44,14 @@ type session struct {
 	shutdownOffset kafka.Offset
 }
 
-// NewSessions returns the sessions of a new active controller. Each unfenced broker starts with
-// half a session timeout, or a full one if its heartbeats are slow. Without a session, a broker
-// that crashed while there was no controller would lead forever (KAFKA-18138). Half is enough,
-// because live brokers contact a new controller at once. A silent broker may be the previous
-// controller, and the cluster has then already waited for it to time out.
+// NewSessions returns the sessions of a new active controller. Every unfenced broker gets one,
+// because a broker that crashed while there was no controller would otherwise lead forever
+// (KAFKA-18138).
+//
+// These sessions start with only half the timeout left, unless the broker's heartbeats are slow.
+// Half is enough, because live brokers contact a new controller at once. It also shortens the
+// outage if the dead broker was the previous controller, whose failure has already taken one
+// timeout to detect.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
 	s := &Sessions{timeout: timeout, slowTimeout: timeout,
 		reports:    map[kafka.BrokerID]dirstate.Report{},
@@ -135,10 +140,11 @@ func (s *Sessions) Live(now kafka.Instant, id kafka.BrokerID) bool {
 	})
 }
 
-// defersRegistration reports whether a restarted broker must retry, because this controller is new
-// and another unfenced broker has neither contacted it nor been fenced yet. Registering removes a
-// broker from its ISRs. After an outage of the whole cluster, the brokers that return would
-// otherwise leave a dead one as the last ISR member, and its partitions without a leader.
+// defersRegistration reports whether a restarted broker must retry its registration later. That is
+// the case while this controller is new and some other unfenced broker has neither contacted it nor
+// been fenced. The delay matters after an outage of the whole cluster, because registering removes
+// a broker from its ISRs. Without the delay, the brokers that return first could leave a dead
+// broker as the last ISR member, and the partition would have no leader.
 func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 	q *kmsg.BrokerRegistrationRequest) bool {
 	before := img.Broker(kafka.BrokerID(q.BrokerID))
@@ -152,7 +158,7 @@ func (s *Sessions) defersRegistration(now kafka.Instant, img *image.Image,
 		return other.silent && b != nil && b.Epoch == other.epoch && !b.Fenced
 	})
 	if defers {
-		own.lastContact = now // so that the silent broker expires before this one
+		own.lastContact = now // keep this session alive until the silent broker's has expired
 	}
 	return defers
 }
@@ -204,8 +210,8 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 			BrokerEpoch: b.Epoch, InControlledShutdown: record.Set}), response
 	case b.InControlledShutdown:
 		if session.shutdownOffset == kafka.NoOffset {
-			// The previous controller started the shutdown. Use the last offset, because the log may be
-			// idle.
+			// The previous controller started the shutdown, at an unknown offset. Wait for the last written
+			// offset rather than the next one, which an idle log would never reach.
 			session.shutdownOffset = v.Next - 1
 		}
 		response.ShouldShutdown = !v.leads(b.ID) && s.allApplied(v.Image, session.shutdownOffset)
@@ -219,9 +225,9 @@ func (v View) Heartbeat(s *Sessions, now kafka.Instant, request *kmsg.BrokerHear
 	return nil, response
 }
 
-// Renew handles a heartbeat that changes nothing, from a broker that is active in both the
-// committed and the proposed metadata. The response depends on no uncommitted record, and Renew may
-// be called during another decision. It returns nil if the request needs View.Heartbeat.
+// Renew is a fast path for a heartbeat that changes nothing, from a broker that is active in both
+// the committed and the proposed metadata. Its response depends on no uncommitted record, so it may
+// be called while a decision is in progress. It returns nil if the request needs View.Heartbeat.
 func (s *Sessions) Renew(now kafka.Instant, committed, proposed *image.Image,
 	q *kmsg.BrokerHeartbeatRequest) *kmsg.BrokerHeartbeatResponse {
 	session := s.find(q)

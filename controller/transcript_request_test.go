@@ -37,7 +37,7 @@ func replicas(c *script.Command, key string) []int32 {
 	return ids
 }
 
-// parseRequest returns a block's request, or nil if it has only settings.
+// parseRequest returns a block's request, or nil if the block has only "node" and "brokers" lines.
 func parseRequest(ids *ids, b block) kmsg.Request {
 	all := slices.DeleteFunc(slices.Clone(b), func(c *script.Command) bool {
 		return c.Name == "node" || c.Name == "brokers"

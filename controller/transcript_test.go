@@ -30,8 +30,8 @@ import (
 //	go test ./controller -run Transcripts -rewrite            writes ours: and log:
 //	go test ./controller -run Transcripts/NAME -rewrite -kafka HOST:PORT   writes kafka:
 //
-// The second command needs a broker with node.id 1 and those settings. It first deletes all topics
-// and dynamic configs of that broker.
+// The second command needs a broker with node.id 1 and the transcript's "node" settings. It first
+// deletes all topics and dynamic configs of that broker.
 var kafkaAddr = flag.String("kafka", "", "address of an Apache Kafka broker to record")
 
 // block is the lines of one request. Its output follows the last line.
@@ -139,7 +139,8 @@ func (n *node) addBrokers(t testing.TB, count int) {
 	n.unfence(t, count)
 }
 
-// unfence unfences brokers 1 to count. Registering a standalone broker fences the others.
+// unfence unfences brokers 1 to count. Tests need it because controller.RegisterBroker, which is
+// meant for a standalone node, fences all other brokers.
 func (n *node) unfence(t testing.TB, count int) {
 	for id := 1; id <= count; id++ {
 		n.apply(t, []record.Record{&record.BrokerRegistrationChangeRecord{BrokerID: kafka.BrokerID(id),

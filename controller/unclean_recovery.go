@@ -24,7 +24,8 @@ import (
 //
 // Source: KIP-966, "Unclean Recovery". Apache Kafka 4.3 elects the last candidate instead.
 
-// RecoveryTimeout is long enough for machines that boot together after a power outage.
+// RecoveryTimeout is how long unclean recovery waits for the reports of replicas other than the
+// last candidate. It is long enough for machines that boot together after a power outage.
 const RecoveryTimeout = time.Minute
 
 // logReportTag is the tagged field of an AlterPartition partition that holds a LogReport.
@@ -35,10 +36,11 @@ const (
 
 // LogReport describes a replica's log for unclean recovery.
 type LogReport struct {
-	// LastEpoch is the leader epoch of the last record, and EpochStart its first offset.
+	// LastEpoch is the leader epoch of the last record, and EpochStart is the first offset of that
+	// epoch.
 	LastEpoch  kafka.LeaderEpoch
 	EpochStart kafka.Offset
-	// The log has [Start, End). End is NoOffset if the log is missing or corrupt.
+	// The log holds the offsets [Start, End). End is NoOffset if the log is missing or corrupt.
 	Start, End kafka.Offset
 }
 
@@ -83,7 +85,8 @@ type replicaReport struct {
 	brokerEpoch kafka.BrokerEpoch
 }
 
-// recoverPartition stores a report, and returns the election once enough replicas have reported.
+// recoverPartition stores a replica's report. Once enough replicas have reported, it returns the
+// record that elects a leader, and until then nil.
 func (c *partitionChange) recoverPartition(from kafka.BrokerID,
 	report LogReport) *record.PartitionChangeRecord {
 	v, id := c.view, kafka.TopicPartition{Topic: c.topic, Partition: c.id}
@@ -162,17 +165,19 @@ func (c *partitionChange) mostComplete() kafka.BrokerID {
 	if len(reports) == 0 {
 		return kafka.NoBroker
 	}
-	// A crash only shortens the last candidate's log, so records that conflict with that log were
-	// never committed, even if their epoch is higher. This does not apply to a broker with
-	// DurableFeature. Its unclean restart means that it runs on an old copy of its disk.
+	// Drop the logs that diverge from the last candidate's log. A crash can only shorten the last
+	// candidate's log, so records that conflict with it were never committed, even if their epoch is
+	// higher. This does not hold if the last candidate has DurableFeature. Such a broker loses nothing
+	// in a crash, so its unclean restart means that it runs on an old copy of its disk.
 	if last := reports[0]; slices.Contains(c.old.LastKnownELR, last.broker) &&
 		last.Start < last.End && !c.view.hasFeature(last.broker, DurableFeature) {
 		reports = slices.DeleteFunc(reports, func(r replicaReport) bool {
 			return r.LastEpoch > last.LastEpoch && r.EpochStart < last.End
 		})
 	}
-	// Ignore the epoch of a log whose records have all been deleted elsewhere, so that it does not
-	// outrank an empty log, which has no epoch.
+	// deleted is the highest log start offset among the replicas. A log that ends at or before it
+	// holds only deleted records. Ignore such a log's epoch, so that it does not outrank an empty log,
+	// which has no epoch.
 	epoch := func(r replicaReport) kafka.LeaderEpoch {
 		if r.End <= deleted {
 			return kafka.NoLeaderEpoch

@@ -30,21 +30,23 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 	case before == nil:
 		return previous == UncleanEpoch
 	case previous < 0:
-		// The broker sent no epoch, as Odradek before 0.3 never does. The restart is clean if the
-		// previous process had DurableFeature, unless the new process is Apache Kafka, which does not
+		// The broker sent no epoch; Odradek before 0.3 never sends one. The restart is clean only if the
+		// previous process had DurableFeature and the new process is not Apache Kafka, which does not
 		// replay Odradek's journal.
 		return !v.hasFeature(id, DurableFeature) || registeredByKafka(featuresOf(request))
 	}
-	// A higher epoch is clean too. The log directory can be newer than the metadata after a majority
-	// of the voters was lost.
+	// An epoch above the registered one also counts as clean: the log directory can be newer than the
+	// metadata after a majority of the voters was lost.
 	return previous < before.Epoch
 }
 
-// excludeUnclean returns the records that remove a broker from every ISR and ELR. A partition left
-// with neither begins unclean recovery. registerDirs handles replicas whose directory is gone.
+// excludeUnclean returns the records that remove a broker from every ISR and ELR. If that empties
+// both the ISR and the ELR of a partition, unclean recovery begins. Replicas whose directory is not
+// in dirs are skipped, because registerDirs handles them.
 func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	level, _ := v.Image.Feature(MetadataVersionFeature)
-	// Without the ELR feature, a Kafka controller elects no leader for an empty ISR.
+	// Unclean recovery leaves the ISR empty. Avoid that if the ELR feature is off and Apache Kafka may
+	// become the controller, because Kafka would then never elect a leader for the partition.
 	_, keepsELR := v.Image.Feature(EligibleFeature)
 	recovers := level >= eligibleFrom && (keepsELR || !v.hasKafkaVoter())
 	for topic := range v.Image.Topics() {

@@ -38,7 +38,8 @@ func TestRestartsUncleanly(t *testing.T) {
 		"unregistered, complete":         {unregistered, 5, false},
 		"unregistered, crashed":          {unregistered, 0, true},
 	} {
-		// The new process's flush policy has no bearing on the records that the old one lost.
+		// The new process registers DurableFeature, which must not matter: only the old process could
+		// have lost records.
 		q := &kmsg.BrokerRegistrationRequest{BrokerID: test.broker, PreviousBrokerEpoch: test.previous,
 			Features: []kmsg.BrokerRegistrationRequestFeature{{Name: DurableFeature}}}
 		if got := c.view.RestartsUncleanly(q); got != test.unclean {
@@ -47,7 +48,8 @@ func TestRestartsUncleanly(t *testing.T) {
 	}
 }
 
-// inRecovery returns a cluster in which the last candidate, broker 1, has restarted uncleanly.
+// inRecovery returns a cluster whose partition needs unclean recovery: broker 1, the last member of
+// its ISR, has restarted uncleanly. Broker 1 registers with the given features.
 func inRecovery(t *testing.T, features ...string) *threeBrokers {
 	c := newThreeBrokers(t)
 	c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})

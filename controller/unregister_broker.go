@@ -8,9 +8,9 @@ import (
 )
 
 // UnregisterBroker handles an UnregisterBroker request, version 0, which removes a permanently lost
-// broker. The broker leaves every ISR of which it is not the last member, and its partitions get
-// another leader from the ISR, or none. On a standalone node, other brokers come from an Apache
-// Kafka log directory and have led nothing since startup.
+// broker. The broker leaves every ISR, except where it is the last member, and its partitions get
+// another leader from the ISR, or none. A standalone node needs no elections: any other broker that
+// it knows is left over from an Apache Kafka log directory, and leads nothing.
 //
 // The errors are BROKER_ID_NOT_REGISTERED for an unknown broker, and INVALID_REQUEST for the active
 // controller while it has the broker role. Source: KIP-631.

@@ -31,7 +31,7 @@ func UpdateFeatures(v View, _ *kafka.Caller,
 	for _, update := range request.FeatureUpdates {
 		kind := update.UpgradeType
 		if request.Version == 0 {
-			kind = upgrade // Kafka also ignores AllowDowngrade
+			kind = upgrade // version 0 has only AllowDowngrade, which Kafka also ignores
 		}
 		if problem := v.checkFeature(update.Feature, update.MaxVersionLevel, kind); problem != nil {
 			response.ErrorCode, response.ErrorMessage = problem.fields()
@@ -46,7 +46,7 @@ func UpdateFeatures(v View, _ *kafka.Caller,
 			records = append(records, &record.FeatureLevelRecord{Name: update.Feature, Level: level})
 		}
 		response.Results = append(response.Results, kmsg.UpdateFeaturesResponseResult{
-			Feature: update.Feature, ErrorMessage: kmsg.StringPtr("NONE")}) // as in Kafka
+			Feature: update.Feature, ErrorMessage: kmsg.StringPtr("NONE")}) // Kafka's message on success
 	}
 	if request.ValidateOnly {
 		return nil, response
@@ -95,15 +95,15 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type" +
 			" to either safe or unsafe downgrade.")
 	case name == TransactionVersionFeature && level == 0:
-		// An Odradek 0.2 controller would raise level 0 again when it becomes active.
+		// Reject level 0, because an Odradek 0.2 controller would raise it again on becoming active.
 		return invalid("Use level 1: clients behave the same, and it persists across controller" +
 			" restarts.")
 	case name == TransactionVersionFeature:
-		return nil // clients of all levels are served
+		return nil // safe to lower: the broker serves clients of every level
 	case isGroupFeature(name):
-		return nil // the groups keep their state
+		return nil // safe to disable: the groups keep their state
 	case name == EligibleFeature:
-		return nil // see SettleEligible
+		return nil // safe to disable: SettleEligible then clears the ELRs
 	case name == GroupVersionFeature:
 		return invalid("To disable the consumer protocol, remove it from" +
 			" group.coordinator.rebalance.protocols.")

@@ -26,8 +26,8 @@ type View struct {
 	Random Random
 	// Mutations is the quota for the current request, or nil.
 	Mutations *MutationQuota
-	// Sessions holds the brokers' reports, and Now is the controller's monotonic time. They are set
-	// only for decisions in a cluster.
+	// Sessions holds the brokers' heartbeat state and the reports on their directories and logs. Now
+	// is the controller's monotonic time. Both are set only for decisions in a cluster.
 	Sessions *Sessions
 	Now      kafka.Instant
 }

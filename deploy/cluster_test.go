@@ -35,7 +35,7 @@ type container struct {
 	*cluster
 	host         string
 	command, env []string
-	// mounts alternates between paths in the container and local directories.
+	// mounts holds pairs of a path in the container and the local directory that stands for it.
 	mounts []string
 	// live and ready are the URLs of the probes.
 	live, ready string
@@ -70,7 +70,8 @@ func (n *container) mount(path string) string {
 
 var hostPort = regexp.MustCompile(`([\w.-]*):(\d{4,5})\b`)
 
-// localize maps the addresses and paths in text. An address without a host is the container's own.
+// localize replaces the deployment's addresses and paths in text with their local equivalents. An
+// address without a host, such as :9092, refers to this container.
 func (n *container) localize(text string) string {
 	text = hostPort.ReplaceAllStringFunc(text, func(address string) string {
 		host, port, _ := strings.Cut(address, ":")
@@ -108,7 +109,7 @@ func (n *container) shell(script string) (out string) {
 
 func (n *container) start() { n.process = start(n.t, n.exec(n.command...)) }
 
-// stop requires a clean shutdown.
+// stop shuts the node down, and fails the test unless it exits cleanly.
 func (n *container) stop() { check(n.t, n.process.Stop(syscall.SIGTERM, 2*time.Minute)) }
 
 // awaitProbe waits for a response whose status code and body begin with want.

@@ -4,7 +4,7 @@
 // local process, with its addresses mapped to loopback and its volumes to temporary directories.
 // They are skipped unless ODRADEK_TEST_SERVERS=1; `make deploy` runs them.
 //
-// What it must never do: contact a container engine or a Kubernetes cluster.
+// The tests must never contact a container engine or a Kubernetes cluster.
 //
-// Read cluster_test.go first. The page is docs/deployment.md.
+// Read cluster_test.go first. See also docs/deployment.md.
 package deploy

@@ -144,7 +144,7 @@ func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 		}
 	}
 	n.shell("echo one | odradek produce orders; odradek consume orders --group mail --max 1")
-	n.shell("! odradek topics create orders") // for the error metric
+	n.shell("! odradek topics create orders") // fails on purpose, so that the error metric has data
 
 	p.checkRules(string(rules))
 	p.checkDashboard(r["ConfigMap/odradek-dashboard"].Data["odradek.json"], job)

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// manifest has the fields that the tests read, of all kinds of Kubernetes objects.
+// manifest is a Kubernetes object of any kind, reduced to the fields that the tests read.
 type manifest struct {
 	Kind     string
 	Metadata struct{ Name, Namespace string }
@@ -57,7 +57,7 @@ type podSpec struct {
 	}
 }
 
-// release has manifests by KIND/NAME.
+// release holds the manifests of a Helm release, keyed by KIND/NAME.
 type release map[string]manifest
 
 // render runs helm template for the release odradek in the namespace data.
@@ -71,7 +71,8 @@ func render(t *testing.T, args ...string) release {
 			return r
 		}
 		check(t, err)
-		encoded, err := json.Marshal(document) // unlike YAML, JSON matches fields without tags
+		// via JSON, which matches camelCase keys without struct tags
+		encoded, err := json.Marshal(document)
 		check(t, err)
 		var m manifest
 		check(t, json.Unmarshal(encoded, &m))

@@ -39,7 +39,8 @@ func parseRules(t *testing.T, text string) (rules []rule) {
 	return rules
 }
 
-// scrapeConfig takes a job name and a list of targets.
+// scrapeConfig is a format string for a Prometheus config. Its arguments are a job name and a list
+// of targets.
 const scrapeConfig = `
 global: {scrape_interval: 15s, evaluation_interval: 15s}
 rule_files: [alerts.yaml]
@@ -51,7 +52,7 @@ type prometheus struct {
 	process *process.Process
 }
 
-// startPrometheus shortens the intervals and the alerts' delays to a second.
+// startPrometheus starts Prometheus, with all intervals and alert delays shortened to one second.
 func startPrometheus(t *testing.T, config, rules string) *prometheus {
 	durations := regexp.MustCompile(`(_interval|for): \d+[sm]`)
 	dir, address := t.TempDir(), loopback.MustFreeAddress(t)
@@ -98,7 +99,7 @@ func (p *prometheus) checkRules(text string) {
 	}
 }
 
-// checkDashboard requires data for every variable and panel.
+// checkDashboard checks that the query of every dashboard variable and panel returns data.
 func (p *prometheus) checkDashboard(text, job string) {
 	var dashboard struct {
 		Templating struct {

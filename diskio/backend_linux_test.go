@@ -59,7 +59,8 @@ func coldAndResident(t *testing.T, o Options) {
 	})
 }
 
-// Readahead adds pages to the page cache before their data has been read.
+// Readahead adds pages to the page cache before their data has been read. Prefetch must wait for
+// the data, so that a following ReadNow succeeds.
 func TestPrefetchWaitsForPendingReadahead(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		created, err := d.Create("a")
@@ -203,7 +204,8 @@ func TestMoreWritesThanSlots(t *testing.T) {
 }
 
 func TestSyncDirWithoutFreeDescriptor(t *testing.T) {
-	// The reserve would open and close descriptors in the background.
+	// Disable the disk space reserve, whose monitor would open and close descriptors in the
+	// background.
 	onDiskWith(t, t.TempDir(), Options{Way: WayBest, NoReserve: true}, func(tk *task.Task, d *Disk) {
 		must(t, d.MakeDir("topic-0"))
 		create(t, d, "topic-0/file", 0)

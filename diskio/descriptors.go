@@ -41,7 +41,8 @@ func (d *Directory) openError(err error) error {
 	return err
 }
 
-// Deleted files may hold at most 1/deletedDivisor of Options.FilesMax.
+// deletedDivisor limits the deleted files that are still open to 1/deletedDivisor of
+// Options.FilesMax.
 const deletedDivisor = 32
 
 // mayHoldDeleted reports whether another deleted file may stay open until a worker has freed its

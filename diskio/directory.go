@@ -65,8 +65,9 @@ type Options struct {
 	// NoReserve skips the reserve files that keep metadata writable on a full disk. It is for
 	// short-lived directories.
 	NoReserve bool
-	// Guarded, if set, enables Disk.Guard, which abandons hung calls while the value is true. The
-	// goroutines of the shards must not be locked to their threads.
+	// Guarded, if not nil, enables Disk.Guard. While its value is true, a shard stops waiting for a
+	// file system call that hangs. With Guarded, the goroutines of the shards must not be locked to
+	// their threads.
 	Guarded *atomic.Bool
 }
 
@@ -78,8 +79,8 @@ type Directory struct {
 	root    int
 	lock    int
 	workers *workers
-	// closers is a separate pool that closes the files of a guarded directory, so that a close does
-	// not queue behind syncs.
+	// closers is a separate pool that closes files if Options.Guarded is set, so that a close does not
+	// queue behind syncs.
 	closers *workers
 	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
@@ -114,7 +115,7 @@ func Open(path string, options Options) (*Directory, error) {
 	}
 	lock, err := takeLock(root, path)
 	if err != nil {
-		_ = unix.Close(root) // read-only
+		_ = unix.Close(root) // opened read-only, so no data can be lost
 		return nil, err
 	}
 	return &Directory{
@@ -185,7 +186,8 @@ func (d *Directory) closeAndRemove(paths []string) error {
 	d.closers.close()
 	d.workers.close()
 	d.reclaimer.close()
-	for f := range d.held { // pinned by messages between shards that were never delivered
+	// Close the files that are still pinned by cross-shard messages that were never delivered.
+	for f := range d.held {
 		f.holds.Store(1)
 		f.release()
 	}
@@ -209,8 +211,8 @@ func (d *Directory) setHeld(f *File, held bool) {
 	}
 }
 
-// reactorOf returns the reactor of a task's shard. That need not be the shard that opened the file,
-// because a shard may send another shard's file.
+// reactorOf returns the reactor of the shard that runs t. That need not be the shard that opened
+// the file: a shard may prefetch another shard's file to send it to a client.
 func (d *Directory) reactorOf(t *task.Task) Reactor {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()

@@ -19,7 +19,8 @@ import (
 	"odradek/core/task"
 )
 
-// holdVariable makes the test binary hold a lock instead of running tests.
+// holdVariable is an environment variable that makes the test binary lock a directory instead of
+// running tests.
 const holdVariable = "DISKIO_TEST_HOLD"
 
 func TestMain(m *testing.M) {

@@ -17,7 +17,7 @@ import (
 	"odradek/core/task"
 )
 
-// vectorsMax is the maximum number of pieces per system call.
+// vectorsMax is the maximum number of buffers that WriteVector passes to one system call.
 const vectorsMax = 256
 
 // Disk implements env.Disk for one shard. Only that shard's thread may use it.
@@ -25,7 +25,7 @@ type Disk struct {
 	directory *Directory
 	reactor   Reactor
 	backend
-	// runner is nil unless the directory is guarded.
+	// runner makes the calls that may hang. It is nil unless Options.Guarded is set.
 	runner *runner
 	// hasCommitted is set by the first WriteThrough, and disables readahead.
 	hasCommitted bool
@@ -97,7 +97,7 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(fd, &stat); err != nil {
-		_ = unix.Close(fd) // never used
+		_ = unix.Close(fd) // nothing was written, so the error does not matter
 		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
 	}
 	if d.runner != nil {
@@ -310,7 +310,7 @@ func spaceOf(fd int) Room {
 	}
 	block := int64(stat.Bsize)
 	r := Room{Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block}
-	if int64(stat.Files) > 0 { // some network file systems report the maximum for no limit
+	if int64(stat.Files) > 0 { // some network file systems report MaxUint64 for no limit
 		r.FreeInodes, r.TotalInodes = int64(stat.Ffree), int64(stat.Files)
 	}
 	return r

@@ -3,7 +3,7 @@
 // A Directory is a locked log directory. Each shard accesses it through its own Disk, which
 // delivers completions to the shard's thread through a Reactor. File syncs, directory syncs and
 // prefetches run on the Directory's worker goroutines. Each Directory has its own workers and
-// rings, so a slow device does not hold up the queued I/O of another.
+// rings, so one slow device does not hold up the queued I/O of another.
 //
 // # Linux backend
 //
@@ -17,7 +17,7 @@
 //
 // A device may serve requests in order, so background I/O is kept small to protect commit latency:
 // deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and
-// readahead stops at a shard's first commit (read.go).
+// readahead is disabled after a shard's first journal commit (read.go).
 //
 // # Hung file systems
 //

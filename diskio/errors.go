@@ -38,7 +38,8 @@ func syncError(err error) error {
 	return fmt.Errorf("%w (%v)", env.ErrIO, err)
 }
 
-// IsFull reports whether err is a full disk or quota, as opposed to other cases of env.ErrNoSpace.
+// IsFull reports whether err means a full disk or an exceeded quota. env.ErrNoSpace is broader: it
+// also covers a lack of descriptors, for example.
 func IsFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
 
 // InUseError reports that the log directory is already locked.

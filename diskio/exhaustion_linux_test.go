@@ -114,7 +114,8 @@ func TestExhaustionContract(t *testing.T) {
 	}
 }
 
-// The next process finds the reserve, and notices the shortage before it needs a file.
+// After a restart, the directory finds the existing reserve files, and detects the inode shortage
+// before any call has failed.
 func TestInodeReserveSurvivesRestart(t *testing.T) {
 	mount := smallFileSystem(t)
 	if mount == "" {

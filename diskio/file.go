@@ -29,7 +29,8 @@ type File struct {
 	closed bool
 	// noNowait is set if RWF_NOWAIT is unsupported, as on tmpfs. Reads then use pread.
 	noNowait atomic.Bool
-	// changing is set in a guarded directory during a call that locks the inode.
+	// changing is set while a write, truncation or allocation holds the inode lock; see MayBlock. It
+	// is used only with Options.Guarded.
 	changing atomic.Bool
 	through
 	zeroing
@@ -185,7 +186,7 @@ func (d *Disk) gather(pieces [][]byte, skip int) (count, total int) {
 }
 
 // Truncate sets the file's size. The caller must first close any connection that has pinned a range
-// beyond it.
+// beyond the new size.
 func (f *File) Truncate(size int64) error {
 	if f.closed {
 		return f.opError("truncate", kafka.Position(size), env.ErrClosed)
@@ -213,8 +214,9 @@ func (f *File) Preallocate(size int64) error {
 		return nil // already allocated or written
 	}
 	if before == 0 && f.disk.directory.copiesOnWrite {
-		// With copy-on-write, overwriting needs free space and fails on a full disk. Disabling
-		// copy-on-write also disables data checksums, but the journal has its own checksums.
+		// With copy-on-write, even overwriting preallocated blocks needs free space and would fail on a
+		// full disk. Disabling copy-on-write also disables the file system's data checksums, but the
+		// journal has its own.
 		disableCopyOnWrite(f.fd)
 	}
 	err := retry(func() error { return allocate(f.fd, before, size) })

@@ -32,7 +32,8 @@ func (d *Disk) Guard() env.Disk {
 // guarded reports whether a hung call must not block the shard.
 func (d *Directory) guarded() bool { return d.options.Guarded != nil }
 
-// runOrWait runs call immediately. If it hangs in a guarded directory, only the task waits.
+// runOrWait runs call immediately. If call hangs and Options.Guarded is set, t waits for it while
+// the shard's other tasks keep running.
 func (d *Disk) runOrWait(t *task.Task, call func()) {
 	if d.runner == nil {
 		call()
@@ -40,18 +41,19 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 	}
 	done := new(task.Future[struct{}])
 	if !d.runner.Run(call, func() { done.Resolve(struct{}{}, nil) }) {
-		_, _ = done.Await(t, kafka.Never, "a hung file system") // no deadline
+		_, _ = done.Await(t, kafka.Never, "a hung file system") // cannot fail without a deadline
 	}
 }
 
-// MayBlock reports whether sending a range could block behind a modification of the file. A
-// modification holds the inode lock, and may hang. Any shard may call it.
+// MayBlock reports whether sending a range with sendfile could block the shard. That is so if the
+// range is not cached and the file is being modified. The modification holds the inode lock and may
+// hang, and the read would wait behind it. Any shard may call MayBlock.
 func (f *File) MayBlock(position kafka.Position, length int64) bool {
 	return f.changing.Load() && !f.Resident(position, length)
 }
 
-// beginChange marks the file as being modified, for MayBlock. It applies only to guarded
-// directories.
+// beginChange marks the file as being modified, for MayBlock. It does nothing unless
+// Options.Guarded is set.
 func (f *File) beginChange() {
 	if f.disk.runner != nil {
 		f.changing.Store(true)

@@ -48,8 +48,8 @@ func TestGuardContract(t *testing.T) {
 	})
 }
 
-// A call that returns at about its timeout resumes the shard exactly once. If it is abandoned, its
-// return is reported exactly once.
+// Whether a call returns just before or just after its timeout, the shard is resumed exactly once.
+// If the call is abandoned, its return is reported exactly once.
 func TestRunnerRacesWithItsTimer(t *testing.T) {
 	onDiskWith(t, t.TempDir(), guardedOptions(), func(tk *task.Task, d *Disk) {
 		d.runner.tick = time.Microsecond

@@ -13,10 +13,12 @@ import (
 )
 
 // Like disk space (reserve.go), inodes have a reserve. It consists of empty, numbered files
-// directly in the log directory, because Apache Kafka would reject an unknown subdirectory. A call
-// that needs an inode consumes just one file, so that other programs cannot claim the rest.
+// directly in the log directory, because Apache Kafka would reject an unknown subdirectory. When no
+// inode is free, a call that needs one consumes a single reserve file. Releasing the whole reserve
+// at once would let other programs take the inodes.
 const (
-	// inodePrefix contains a character that is illegal in topic names.
+	// inodePrefix starts the name of each reserve file. The + is illegal in topic names, so the names
+	// cannot clash with a partition directory.
 	inodePrefix = ".odradek.inode+"
 	// reserveInodesMax covers the journals of many shards and the first commit to each partition of
 	// the internal topics. The reserve takes at most 1/inodesDivisor of all inodes.
@@ -30,14 +32,14 @@ type inodeReserve struct {
 	// mutex serializes updates of held.
 	mutex sync.Mutex
 	held  atomic.Int64
-	// out is set when inodes run short. It is cleared once the reserve is complete and the number of
-	// free inodes is twice its size.
+	// out is set when inodes run short. It is cleared once the reserve is refilled and at least twice
+	// as many inodes are free as the reserve holds.
 	out atomic.Bool
 }
 
 func inodeName(n int64) string { return inodePrefix + strconv.FormatInt(n, 10) }
 
-// find counts the files left by an earlier process.
+// find sets held to the number of reserve files that an earlier process left.
 func (r *inodeReserve) find(root int) {
 	r.root = root
 	var stat unix.Stat_t
@@ -88,7 +90,9 @@ func (s *spaceReserve) checkInodes(r Room) {
 	}
 	if complete := s.inodes.held.Load() >= wanted; complete && free >= 2*wanted {
 		s.setOutOfInodes(false)
-	} else if free < wanted && r.Free >= r.reserveBytes() { // XFS and ZFS derive inodes from bytes
+		// The next branch reports an inode shortage only if enough bytes are free, because XFS and ZFS
+		// also report few free inodes when they are merely short of bytes.
+	} else if free < wanted && r.Free >= r.reserveBytes() {
 		s.setOutOfInodes(true)
 	}
 }
@@ -111,8 +115,9 @@ func (s *spaceReserve) lacksInodes(err error) bool {
 	return true
 }
 
-// create opens a new file. If no inode is free, it renames a reserve file. That cannot replace an
-// existing file, because the open would have failed with EEXIST.
+// create opens a new file. If no inode is free, it renames a reserve file to name instead. The
+// rename cannot replace an existing file: if name existed, the open would have failed with EEXIST,
+// not for lack of an inode.
 func (s *spaceReserve) create(name string, flags int) (int, error) {
 	fd, err := openBeneath(s.root, name, flags)
 	if !s.lacksInodes(err) {
@@ -132,7 +137,8 @@ func (s *spaceReserve) create(name string, flags int) (int, error) {
 // freed inodes.
 const makeDirTries = 4
 
-// makeDir creates a directory. If no inode is free, it deletes a reserve file.
+// makeDir creates a directory. If no inode is free, it deletes a reserve file to free one and
+// retries.
 func (s *spaceReserve) makeDir(name string) error {
 	remove := func(spare string) error { return unix.Unlinkat(s.root, spare, 0) }
 	for try := 0; ; try++ {

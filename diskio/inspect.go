@@ -20,7 +20,7 @@ func (d *Disk) Inspect(t *task.Task, dirs []string, file string) ([][]env.Entry,
 	if checkName(file) != nil {
 		return entries, contents
 	}
-	// This fails only if the job never starts.
+	// The job returns nil, so an error means that it never started. All entries then stay nil.
 	_ = d.directory.onWorker(t, "directories to be read", func(*worker) error {
 		for i, dir := range dirs {
 			fd, err := d.openDir(dir)
@@ -44,7 +44,7 @@ func readSmall(dir int, name string) (contents []byte, ok bool) {
 	}
 	var buffer [inspectedBytesMax + 1]byte
 	n, err := unix.Read(fd, buffer[:])
-	_ = unix.Close(fd) // read-only
+	_ = unix.Close(fd) // opened read-only, so no data can be lost
 	if err != nil || n > inspectedBytesMax {
 		return nil, false
 	}

@@ -51,9 +51,10 @@ func pathOf(name string) string {
 	return name
 }
 
-// openBeneath opens a validated name below root. It rejects symbolic links that escape root, except
-// on Linux before 5.6. A directory directly below root may be such a link, because operators move
-// partitions to other disks that way.
+// openBeneath opens a validated name below root. It rejects symbolic links that point outside root,
+// except on Linux before 5.6, which cannot check that. One kind of link is always allowed: a link
+// to a directory, placed directly in root. Operators use such links to move partitions to other
+// disks.
 func openBeneath(root int, name string, flags int) (int, error) {
 	fd, err := openConfined(root, name, flags)
 	first, rest, below := strings.Cut(name, "/")
@@ -65,7 +66,7 @@ func openBeneath(root int, name string, flags int) (int, error) {
 		return -1, err
 	}
 	fd, err = openConfined(linked, rest, flags)
-	_ = unix.Close(linked) // read-only
+	_ = unix.Close(linked) // opened read-only, so no data can be lost
 	return fd, err
 }
 
@@ -84,9 +85,10 @@ var errCaseConflict = fmt.Errorf("the name differs from an existing one only in 
 	"file system is case-insensitive; use another topic name or a case-sensitive volume (%w)",
 	env.ErrNoSpace)
 
-// checkExactName verifies that a name which the file system reports as existing has an entry with
-// the same spelling. On a case-insensitive file system, env.ErrExist for Orders-0 would otherwise
-// make the caller move the live partition orders-0 away as a stray directory.
+// checkExactName is called after mkdir has failed with EEXIST. It returns errCaseConflict unless an
+// entry has exactly this name, including case. On a case-insensitive file system, env.ErrExist for
+// Orders-0 would otherwise make the caller move the live partition orders-0 away as a stray
+// directory.
 func (d *Disk) checkExactName(name string) error {
 	dir, base := path.Split(name)
 	fd, err := d.openDir(strings.TrimSuffix(dir, "/"))

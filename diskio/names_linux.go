@@ -32,5 +32,6 @@ func openConfined(root int, name string, flags int) (int, error) {
 	}
 }
 
-// openToHold is the open flag for a descriptor that only refers to a file.
+// openToHold is the open flag for a descriptor that keeps a reference to a file but is not used to
+// read or write it.
 const openToHold = unix.O_PATH

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openToHold are the open flags for a descriptor that only refers to a file. O_NONBLOCK keeps a
-// named pipe from blocking.
+// openToHold are the open flags for a descriptor that keeps a reference to a file but is not used
+// to read or write it. O_NONBLOCK keeps the open from blocking on a named pipe.
 const openToHold = unix.O_RDONLY | unix.O_NONBLOCK
 
 // openConfined opens a name below root one component at a time. It fails with EXDEV at any symbolic
@@ -21,7 +21,7 @@ func openConfined(root int, name string, flags int) (int, error) {
 		if err != nil {
 			return -1, err
 		}
-		defer func() { _ = unix.Close(dir) }() // read-only
+		defer func() { _ = unix.Close(dir) }() // opened read-only, so no data can be lost
 		return openConfined(dir, rest, flags)
 	}
 	fd, err := openPlain(root, name, flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, fileMode)

@@ -7,8 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// pins tracks the parts of a file that connections still need. Any shard may pin and unpin. There
-// is one range per queued response that refers to the file, and truncation is checked against them.
+// pins tracks the parts of a file that connections still need. Any shard may pin and unpin. ranges
+// has one entry per queued response that refers to the file. Truncate asserts that it removes none
+// of these ranges.
 type pins struct {
 	mutex    sync.Mutex
 	filePins int

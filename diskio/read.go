@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// prefetchesMax is the number of prefetches after which ReadAt reads on a worker instead. This
-	// happens when memory is so scarce that pages are evicted before use.
+	// prefetchesMax is how often ReadAt prefetches a range and retries before it falls back to
+	// readCopy. The limit is reached when memory is so scarce that prefetched pages are evicted before
+	// they are read.
 	prefetchesMax = 4
 	// probeStep is the distance between the bytes that probe samples on kernels without cachestat
 	// (before Linux 6.5).
@@ -70,8 +71,9 @@ func (f *File) readSome(p []byte, position int64) (int, unix.Errno) {
 	return n, 0
 }
 
-// eofOrCold interprets a read of 0 bytes. It returns EAGAIN before the end of the file, because
-// Linux 5.9 and 5.10 also return 0 for an uncached page. Source: preadv2(2), Bugs.
+// eofOrCold interprets a read of 0 bytes. It returns 0 if position is at or past the end of the
+// file, and otherwise EAGAIN: on Linux 5.9 and 5.10, reading an uncached page also returns 0 bytes.
+// Source: preadv2(2), Bugs.
 func (f *File) eofOrCold(position int64) unix.Errno {
 	var stat unix.Stat_t
 	err := retry(func() error { return unix.Fstat(f.fd, &stat) })
@@ -107,8 +109,8 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 	return f.readCopy(t, p, position)
 }
 
-// sequence detects sequential reads. Readahead is used only during startup, since it would delay
-// commits later.
+// sequence detects sequential reads, for readahead. Readahead is used only during startup. After
+// that it would compete with journal commits for the device.
 type sequence struct {
 	// next is the end of the last prefetched range, and window the current readahead size.
 	next, window int64
@@ -161,8 +163,9 @@ func (f *File) Resident(position kafka.Position, length int64) bool {
 	if errno != 0 {
 		return f.probe(int64(position), length)
 	}
-	// cachestat also counts pages that are still being read. Readahead completes in order, so checking
-	// the last page is enough.
+	// The page count is not sufficient, because cachestat also counts pages that are still being read
+	// from the device. Also try to read the last byte: readahead completes in order, so if that
+	// succeeds, the whole range has arrived.
 	var one [1]byte
 	first, last := int64(position)/pageBytes, (int64(position)+length-1)/pageBytes
 	if cached < last-first+1 {
@@ -186,8 +189,10 @@ func (f *File) probe(position, length int64) bool {
 }
 
 // Prefetch loads a range into the page cache. Another shard may call it while the file is pinned.
-// It always reads the range: Resident may count pages that are still being read, and a caller would
-// use up its retries before they arrive.
+//
+// It reads the range even if Resident reports it as cached. Resident may count pages that are still
+// being read from the device. If Prefetch returned at once for those, a caller that alternates it
+// with ReadNow would use up its retries before the pages arrive.
 func (f *File) Prefetch(t *task.Task, position kafka.Position, length int64) error {
 	if !f.isOpen() {
 		return f.opError("read", position, env.ErrClosed)

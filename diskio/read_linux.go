@@ -12,7 +12,7 @@ import (
 // load blocks until a range is in the page cache.
 func (w *worker) load(fd int, position, length int64) error {
 	if length >= readaheadBytesMin {
-		// Request the whole range at once, and the next one in advance. This is a hint.
+		// Hint that the kernel should read the whole range at once, and as much again after it.
 		_ = unix.Fadvise(fd, position, 2*length, unix.FADV_WILLNEED)
 	}
 	err := sendToNull(fd, position, length)

@@ -16,7 +16,7 @@ func (w *worker) load(fd int, position, length int64) error {
 	return w.readAndDiscard(fd, position, length)
 }
 
-// rawReadNow makes its caller fall back to pread.
+// rawReadNow always returns EOPNOTSUPP, so that readSome falls back to pread.
 func rawReadNow(int, []byte, int64) (int, unix.Errno) { return 0, unix.EOPNOTSUPP }
 
 func cachePages(int, int64, int64) (int64, unix.Errno) { return math.MaxInt64, 0 }

@@ -13,9 +13,9 @@ import (
 // writes for 0.4 s. A large file is therefore truncated in steps, each followed by an equally long
 // pause. Freeing the same segment in steps took 2.2 s, with a longest stall of 12 ms.
 const (
-	// reclaimStepBytes is the size of a step. Files are truncated only to multiples of it, because the
-	// kernel zeroes the rest of a partly truncated page, which a socket may still be sending. With 4
-	// KiB base pages, page cache folios are at most 2 MiB.
+	// reclaimStepBytes is the size of a step. Files are truncated only to multiples of it, so that no
+	// page cache folio is cut in two: the kernel would zero the cut-off part, which a socket may still
+	// be sending. With 4 KiB base pages, a folio is at most 2 MiB.
 	reclaimStepBytes = 4 << 20
 	// reclaimWaitingMax bounds the queue. Further descriptors are closed immediately.
 	reclaimWaitingMax = 256
@@ -99,7 +99,7 @@ func truncateInSteps(fd int, pause func(time.Duration) bool) {
 		begin := time.Now()
 		err := retry(func() error { return unix.Ftruncate(fd, size) })
 		if err != nil || !pause(time.Since(begin)) {
-			return // close frees the rest
+			return // closing the descriptor frees the remaining blocks
 		}
 	}
 }

@@ -60,8 +60,7 @@ func TestLargeFileIsTruncatedInSteps(t *testing.T) {
 	}
 }
 
-// A deleted file must stay intact while any process has it open. Only the last holder may truncate
-// it.
+// A deleted file must not be truncated while another descriptor, in any process, has it open.
 func TestFileWithAnotherReaderIsNotTruncated(t *testing.T) {
 	for _, last := range []int{unix.O_RDWR, unix.O_PATH} {
 		fds, content := removedFile(t, last, unix.O_RDONLY)

@@ -13,15 +13,15 @@ import (
 	"odradek/core/env"
 )
 
-// A full disk rejects only new records. The node must still be able to start, commit and delete, so
-// a reserve file holds some space. The first call that finds the disk full deletes the file and is
-// retried. The file is recreated once twice its size is free.
+// On a full disk, the node rejects new records, but must still be able to start, commit offsets and
+// delete data. A reserve file holds some space for that. The first call that finds the disk full
+// deletes the file and is retried. The file is recreated once twice its size is free.
 //
 //	| other files | reserve file | free space |
 //
 // The disk counts as full when the reserve has been released or the free space is smaller than the
-// reserve. Other programs may fill the disk too, and some file systems do not honour reserved
-// space.
+// reserve. The second condition is needed because other programs may fill the disk too, and some
+// file systems do not honour reserved space.
 const (
 	reserveName = "odradek.room-kept-aside"
 	// reserveBytesMax covers the writes of a node that is rejecting records: metadata, committed
@@ -30,13 +30,13 @@ const (
 	reserveDivisor  = 64
 	// noiseWriteBytes is the write size of fillWithNoise.
 	noiseWriteBytes = 1 << 20
-	// checkIntervalMin and checkIntervalMax bound the interval between free space checks. The interval
-	// is the time in which writes at fillBytesPerSecond would fill the disk.
+	// checkIntervalMin and checkIntervalMax bound the interval between free space checks. Within these
+	// bounds, the interval is the time in which writes at fillBytesPerSecond would fill the disk.
 	checkIntervalMin   = 50 * time.Millisecond
 	checkIntervalMax   = time.Second
 	fillBytesPerSecond = 4 << 30
-	// releaseGrace is how long after the reserve file was deleted a failed call is still retried,
-	// since the call may have started before the deletion.
+	// releaseGrace is the period after the deletion of the reserve file during which a call that finds
+	// the disk full is still retried. Such a call may have started before the space was freed.
 	releaseGrace = time.Second
 )
 
@@ -231,9 +231,9 @@ func (s *spaceReserve) release() bool {
 	return err == nil
 }
 
-// shouldRetry reports whether to retry a failed call. If the disk is full, the first failure
-// releases the reserve, and the second makes the file system commit the freed space. tries counts
-// the call's failures.
+// shouldRetry reports whether to retry a failed call. If the disk is full, it deletes the reserve
+// file after the call's first failure. After the second, it makes the file system commit the
+// deletion, so that the freed blocks become usable. tries counts the call's failures.
 func (s *spaceReserve) shouldRetry(err error, tries *int) bool {
 	if !IsFull(err) || errors.Is(err, env.ErrNoInodes) {
 		return false

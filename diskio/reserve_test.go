@@ -28,8 +28,8 @@ func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReser
 	return a
 }
 
-// A call that finds the disk full is retried, and the next check restores the reserve. The test's
-// real disk is never full.
+// A call that finds the disk full is retried, and the next check restores the reserve. The test
+// fakes ENOSPC: the real disk has enough space throughout.
 func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	dir := t.TempDir()
 	var reports []Room
@@ -63,7 +63,8 @@ func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	}
 }
 
-// The disk becomes full below the reserve's size and recovers at twice that size.
+// The disk counts as full once the free space falls below the reserve's size, and stays so until
+// twice that size is free.
 func TestFullHysteresis(t *testing.T) {
 	a := allocatedReserve(t, t.TempDir(), nil)
 	const total = 6400 << 20
@@ -80,7 +81,7 @@ func TestFullHysteresis(t *testing.T) {
 	}
 }
 
-// Other errors are not retried, and a disk that stays full eventually fails the call.
+// Only ENOSPC and EDQUOT are retried. If the disk stays full, the call fails after three attempts.
 func TestOnlyFullDiskReleasesReserve(t *testing.T) {
 	for _, c := range []struct {
 		err   error

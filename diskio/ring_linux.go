@@ -194,7 +194,7 @@ func (r *ring) register(opcode uintptr, argument unsafe.Pointer, count uintptr) 
 // and keeps its slot until it completes.
 func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 	for len(r.free) == 0 {
-		_ = r.slotFreed.Wait(t, kafka.Never, "a free io_uring slot") // no deadline
+		_ = r.slotFreed.Wait(t, kafka.Never, "a free io_uring slot") // cannot fail without a deadline
 	}
 	slot := r.free[len(r.free)-1]
 	r.free = r.free[:len(r.free)-1]
@@ -206,7 +206,7 @@ func (r *ring) write(t *task.Task, f *File, p []byte, position int64) error {
 	r.submit(w)
 	defer r.leave(w)
 	for !w.done {
-		_ = w.ended.Wait(t, kafka.Never, "a durable write") // no deadline
+		_ = w.ended.Wait(t, kafka.Never, "a durable write") // cannot fail without a deadline
 	}
 	return w.err
 }
@@ -233,7 +233,9 @@ func (r *ring) submit(w *ringWrite) {
 		token:     uint64(w.slot),
 	}
 	if w.file.disk.runner != nil {
-		r.submissions[at].flags = submitAsync // older kernels block the submitter on a frozen file system
+		// Have a kernel thread make the write. Otherwise older kernels would block the shard in the
+		// submission if the file system is frozen.
+		r.submissions[at].flags = submitAsync
 	}
 	r.submitArray[at] = at
 	atomic.StoreUint32(r.submitTail, tail+1)
@@ -242,7 +244,8 @@ func (r *ring) submit(w *ringWrite) {
 		if errno == 0 && n == 1 {
 			return
 		}
-		// After an interruption or a temporary lack of memory, the entry is still queued.
+		// The call was interrupted, or the kernel is temporarily short of memory. The entry is still in
+		// the submission queue, so retrying the call is enough.
 		retriable := errno == 0 || errno == unix.EINTR || errno == unix.EAGAIN || errno == unix.EBUSY
 		assert.That(retriable, "io_uring accepts a valid submission")
 		r.reap()
@@ -294,7 +297,7 @@ func (r *ring) close() {
 	for r.busy > 0 {
 		_, _, errno := unix.Syscall6(unix.SYS_IO_URING_ENTER, uintptr(r.fd), 0, 1, enterGetEvents, 0, 0)
 		if errno != 0 && errno != unix.EINTR {
-			break // closing the ring cancels them
+			break // closing the ring cancels the remaining writes
 		}
 		r.reap()
 	}

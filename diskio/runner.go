@@ -7,25 +7,27 @@ import (
 	"time"
 )
 
-// Handing each write to another thread would cost more than the write. A runner instead makes the
-// call in a coroutine on the shard's own thread. If the call hangs, the goroutine of a timer calls
-// the coroutine's yield function, which resumes the shard on another thread:
+// A runner keeps a hung file system call from blocking its shard. Handing each write to another
+// thread would cost more than the write, so the runner makes the call in a coroutine (iter.Pull) on
+// the shard's own thread. If the call hangs, a timer's goroutine calls the coroutine's yield
+// function, which resumes the shard on another thread:
 //
 //	shard      next ........................ continues
 //	coroutine       call ---------------------------------- returns, posts, exits
 //	timer             tick  tick  ...  yield ............................... exits
 //
-// The shard's goroutine must therefore not be locked to its thread, and the call must not use
-// RawSyscall, which keeps the P and blocks the garbage collector.
+// The shard's goroutine must therefore not be locked to its thread. The call must not use
+// RawSyscall, which keeps its scheduler slot (P) while it hangs and so blocks the garbage
+// collector.
 
 const (
 	// Timeouts are counted in ticks, so that a pause of the process does not look like a hang.
 	watchTick = 100 * time.Millisecond
 	// hangTicks is the timeout of a call. It is below the default timeouts of fetches and elections.
 	hangTicks = 10
-	// slowTicks is a longer timeout that replaces hangTicks for slowPeriod after a slow call. A call
-	// is slow if it took at least half of hangTicks but returned within slowTicks. slowTicks is below
-	// the default broker session timeout.
+	// slowTicks replaces hangTicks as the timeout for slowPeriod after a slow call. It is longer than
+	// hangTicks, but below the default broker session timeout. A call counts as slow if it took at
+	// least half of hangTicks but returned within slowTicks.
 	slowTicks  = 50
 	slowPeriod = time.Minute
 )
@@ -36,9 +38,10 @@ type runner struct {
 	// enabled is Options.Guarded.
 	enabled *atomic.Bool
 	tick    time.Duration
-	// current is nil before the first call and after an abandoned one.
+	// current is the coroutine that makes the calls. It is nil before the first call, and after a call
+	// was abandoned (the shard stopped waiting for it).
 	current *coroutine
-	// slowUntil is the end of slowPeriod, or nil.
+	// slowUntil is the time until which slowTicks applies. It is nil if no call has been slow.
 	slowUntil atomic.Pointer[time.Time]
 	abandoned sync.WaitGroup
 }
@@ -82,7 +85,7 @@ func (r *runner) Run(call, returned func()) bool {
 
 func (r *runner) newCoroutine() *coroutine {
 	c := &coroutine{runner: r, resumed: make(chan struct{})}
-	c.timer = time.AfterFunc(time.Hour, c.watch) // serve resets the timer
+	c.timer = time.AfterFunc(time.Hour, c.watch) // placeholder duration; serve resets the timer
 	c.next, c.stop = iter.Pull(c.serve)
 	return c
 }
@@ -95,7 +98,9 @@ func (c *coroutine) serve(yield func(bool) bool) {
 		c.call()
 		ticks := c.ticks.Swap(0)
 		if ticks == 0 {
-			<-c.resumed // so that exiting wakes the timer's goroutine instead of the shard
+			// The call was abandoned. Wait until the shard has resumed, so that the coroutine's exit wakes
+			// the timer's goroutine and not the shard.
+			<-c.resumed
 			return
 		}
 		if ticks > hangTicks/2 {

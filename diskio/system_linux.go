@@ -9,8 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// rawBytesMax is the longest write that uses RawSyscall. A longer one would delay the garbage
-// collector, and the scheduler's overhead is negligible compared with its copy.
+// rawBytesMax is the longest write that uses RawSyscall, which bypasses the Go scheduler. A longer
+// raw call would delay the garbage collector, and would save little compared with the cost of
+// copying the data.
 const rawBytesMax = 64 << 10
 
 // pageCacheWrite writes to the page cache.
@@ -27,7 +28,7 @@ func pageCacheWrite(fd int, p []byte, position int64) (int, unix.Errno) {
 	return int(n), errno
 }
 
-// pageCacheWriteVector is pageCacheWrite for several pieces of total bytes.
+// pageCacheWriteVector is like pageCacheWrite for several buffers. total is their combined length.
 func pageCacheWriteVector(
 	fd int, vectors []unix.Iovec, total int, position int64,
 ) (int, unix.Errno) {
@@ -100,18 +101,21 @@ func skipAccessTimes(fd int) {
 }
 
 func adviseHugePages(memory []byte) {
-	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // small pages work too
+	_ = unix.Madvise(memory, unix.MADV_HUGEPAGE) // only a hint: normal pages work too
 }
 
-// soleOwner reports whether fd is the only open descriptor of a deleted file in any process. If so,
-// the returned descriptor may truncate it. The kernel grants a write lease only to a sole opener,
-// and a deleted file cannot be opened again.
+// soleOwner reports whether fd is the only open descriptor of a deleted file in any process. It
+// tests this by requesting a write lease, which the kernel grants only if the file is open nowhere
+// else. The result stays true, because a deleted file cannot be opened again.
+//
+// The caller must use the returned descriptor in place of fd. If alone is true, the file can be
+// truncated through it.
 func soleOwner(fd int) (writable int, alone bool) {
 	flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
 	if err == nil && flags&unix.O_PATH != 0 {
 		writable, err = unix.Open(fmt.Sprintf("/proc/self/fd/%d", fd), unix.O_RDWR|unix.O_CLOEXEC, 0)
 		if err == nil {
-			_ = unix.Close(fd) // an O_PATH descriptor
+			_ = unix.Close(fd) // replaced: an O_PATH descriptor cannot truncate
 			fd = writable
 		}
 	}

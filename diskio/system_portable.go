@@ -43,7 +43,8 @@ func pageCacheWriteVector(fd int, vectors [][]byte, total int, position int64) (
 }
 
 // allocateKeepingSize is unsupported, because APFS is copy-on-write and cannot guarantee that a
-// later write succeeds. Logs then write each batch immediately.
+// later write succeeds. Without that guarantee, a log writes each batch immediately instead of
+// deferring the write.
 func allocateKeepingSize(int, int64, int64) error { return errors.ErrUnsupported }
 
 // commitFreedSpace makes the blocks of files deleted from root available for reuse.

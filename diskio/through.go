@@ -18,8 +18,8 @@ type through struct {
 	// direct is a second descriptor, opened with O_DIRECT, or 0 if there is none. It also has O_DSYNC
 	// unless synced is set.
 	direct int
-	// synced is set if fdatasync follows each write. On Btrfs, an O_DSYNC write to a file without
-	// copy-on-write costs 4 device flushes instead of 2.
+	// synced is set if fdatasync follows each write, in place of O_DSYNC. This is faster on Btrfs,
+	// where an O_DSYNC write to a file without copy-on-write costs 4 device flushes instead of 2.
 	synced bool
 }
 

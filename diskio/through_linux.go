@@ -14,7 +14,7 @@ import (
 func (d *Disk) openRing() error {
 	ring, err := newRing()
 	if err != nil {
-		return nil // workers write instead
+		return nil // not an error: writes fall back to the workers
 	}
 	if err := d.reactor.Watch(ring.eventfd, ring.reap); err != nil {
 		ring.close()
@@ -47,7 +47,7 @@ func (f *File) chooseWay() {
 	if f.way == WayCached {
 		return
 	}
-	// The path in /proc stays valid after the file is renamed or deleted.
+	// Reopen the file through /proc, which works even if it has been renamed or deleted.
 	flags := unix.O_RDWR | unix.O_DIRECT | unix.O_CLOEXEC
 	if f.disk.directory.copiesOnWrite {
 		f.way, f.synced = WayDirect, true

@@ -157,7 +157,7 @@ func TestPinFromAnyThread(t *testing.T) {
 func TestWriteThroughHardlyAllocates(t *testing.T) {
 	const reactorAllocs = 3 // from Watch and Post
 	for way, allocsMax := range map[Way]float64{WayRing: 0, WayDirect: 4} {
-		options := Options{Way: way, NoReserve: true} // creating the reserve allocates
+		options := Options{Way: way, NoReserve: true} // the reserve's monitor would add allocations
 		onDiskWith(t, t.TempDir(), options, func(tk *task.Task, d *Disk) {
 			f := create(t, d, "a", 16*env.BlockSize)
 			p := d.Buffer(env.BlockSize)

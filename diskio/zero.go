@@ -11,8 +11,9 @@ import (
 const (
 	// zeroStepBytes is the size of one background write. It is small because commits queue behind it.
 	zeroStepBytes = 64 << 10
-	// smallWriteBytesMax is the largest write that benefits from zeroing. A larger write, and the
-	// zeroing of its blocks, each take longer than the metadata update that zeroing avoids.
+	// smallWriteBytesMax is the largest write that benefits from zeroing (see type zeroing). Zeroing
+	// saves one update of file system metadata. For a larger write, that update is short compared with
+	// the write itself, and shorter than zeroing the write's blocks.
 	smallWriteBytesMax = 32 << 10
 )
 
@@ -20,8 +21,9 @@ const (
 // WriteThrough. The first write to an allocated block requires a durable update of file system
 // metadata. A small commit to zeroed blocks avoids that update and takes half the time.
 //
-// A zeroing step delays a concurrent commit as much as the update would. The steps therefore run
-// back to back until the end of the file, so that later commits are not delayed at all.
+// The zeros are written in steps of zeroStepBytes. A step delays a concurrent commit as much as the
+// metadata update would, so spreading the steps over time would gain nothing. Instead they run back
+// to back until the end of the file, after which commits are not delayed at all.
 //
 //	0            frontier        frontier+step            end
 //	| written or zeroed | being zeroed | allocated, not written |
@@ -60,7 +62,7 @@ func (z *zeroing) expectZeroing(from, to int64) {
 // that overlaps it. It then continues zeroing.
 func (f *File) claim(t *task.Task, start, end int64) {
 	for f.stepEnd > 0 && start < f.stepEnd && end > f.stepEnd-zeroStepBytes {
-		_ = f.stepDone.Wait(t, kafka.Never, "new blocks to be zeroed") // no deadline
+		_ = f.stepDone.Wait(t, kafka.Never, "new blocks to be zeroed") // cannot fail without a deadline
 	}
 	f.frontier = max(f.frontier, end)
 	f.smallWrites = end-start <= smallWriteBytesMax

@@ -30,8 +30,9 @@ func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	all.overrides = overrides
 }
 
-// isHostOrListenerLimit reports whether err is the limit of the connection's host or listener, as
-// opposed to a node-wide limit. Evicting an arbitrary other connection would then not free a slot.
+// isHostOrListenerLimit reports whether err means that the connection limit of one host or one
+// listener is reached, as opposed to a node-wide limit. In that case, evicting an arbitrary other
+// connection would not free a slot.
 func isHostOrListenerLimit(err error) bool {
 	return errors.Is(err, ErrTooManyOfHost) || errors.Is(err, errListenerFull)
 }

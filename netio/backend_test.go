@@ -15,7 +15,8 @@ import (
 	"odradek/netio"
 )
 
-// The node stops with an established, a silent, a handshaking and a lingering connection.
+// The node is stopped while it has four connections: one established, one that has sent nothing,
+// one in its TLS handshake, and one lingering after a failed handshake.
 func TestStopLeavesNoGoroutineOrDescriptor(t *testing.T) {
 	sure(0, sure(net.Listen("tcp", "127.0.0.1:0")).Close()) // starts the runtime's poller
 	goroutines, open := runtime.NumGoroutine(), len(descriptors(t))

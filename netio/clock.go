@@ -28,8 +28,8 @@ func (c *clock) Wall() kafka.Timestamp {
 	return c.wall
 }
 
-// read returns the monotonic time. It never returns zero, so a turn's instant differs from the
-// initial wallAt.
+// read returns the monotonic time. It never returns zero, which is wallAt's initial value, so the
+// first call of Wall always reads the system's clock.
 func (c *clock) read() kafka.Instant {
 	return kafka.Instant(time.Since(c.start)) + 1
 }

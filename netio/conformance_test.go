@@ -33,7 +33,7 @@ func (h harness) Directory(t testing.TB) envtest.Directory { return h.newDir(t) 
 // Run boots a node and runs a body on each shard.
 func (h harness) Run(t testing.TB, on envtest.Directory, bodies ...envtest.Body) {
 	t.Helper()
-	// Allocating the reserve file would dominate each of these hundreds of starts.
+	// Skip the disk space reserve: allocating its file would dominate the hundreds of node starts.
 	directory, err := diskio.Open(on.(string),
 		diskio.Options{Way: h.way, NoReserve: true, Guarded: h.guarded})
 	if err != nil {

@@ -22,7 +22,7 @@ type connState uint8
 
 const (
 	connOpen connState = iota
-	// connEnding means that the peer has sent EOF. This turn's responses are still sent.
+	// connEnding means that the peer has sent EOF. The responses queued in this turn are still sent.
 	connEnding
 	// connEnded means that the socket is closed. Door.Closed has been called or is pending.
 	connEnded
@@ -45,8 +45,8 @@ type conn struct {
 	state   connState
 	// cause is the error for Door.Closed.
 	cause error
-	// closeAfterSend is set by CloseAfterSend. No more frames are then delivered, and no more chunks
-	// queued.
+	// closeAfterSend is set by CloseAfterSend. From then on, no more frames are delivered and no more
+	// data is queued for sending.
 	closeAfterSend bool
 	// index is the connection's position in shard.conns.
 	index int

@@ -61,8 +61,8 @@ type attempt struct {
 	connector
 }
 
-// connect waits until one socket is connected. It closes all other sockets, even if the task is
-// cancelled.
+// connect tries the host's addresses and returns the first attempt that succeeds. It closes the
+// sockets of all other attempts, even if the task is cancelled.
 func (s *Shard) connect(
 	t *task.Task, to env.Address, options *env.Options, deadline kafka.Instant,
 ) (winner *attempt, err error) {

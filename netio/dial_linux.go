@@ -16,7 +16,7 @@ type connector struct {
 	watched bool
 }
 
-// connect starts connecting. Unless it fails, the shard calls finish later.
+// connect starts connecting. If it returns nil, the shard calls a.finish with the result later.
 func (a *attempt) connect(options *env.Options) (err error) {
 	sa, family := sockaddr(a.at)
 	a.fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)

@@ -19,15 +19,17 @@
 // # Memory
 //
 // Each shard has a buffer pool outside the Go heap (memory.go). Small frames are read in bulk into
-// a scratch buffer and copied once, which is cheap in the CPU cache, so a retained frame holds only
-// its own bytes. A large frame is read directly into its buffer, which grows as data arrives. An
-// idle connection holds no buffer.
+// a scratch buffer. Each is then copied to a buffer of its own, so that a retained frame does not
+// keep other frames' bytes in memory. The copy is cheap, because the data is in the CPU cache. A
+// large frame is read directly into its buffer, which grows as data arrives. An idle connection
+// holds no buffer.
 //
 // # Sending
 //
-// On Linux, buffers are sent with sendmsg and file ranges with zero-copy sendfile. Once a socket
-// has been full, each range is checked against the page cache and prefetched by a disk worker if
-// necessary, so a slow consumer cannot block the shard on disk I/O.
+// On Linux, buffers are sent with sendmsg and file ranges with zero-copy sendfile. After a socket's
+// send buffer has filled up, the ranges that waited in the queue may have left the page cache. The
+// shard then checks each range before sending it, and a disk worker prefetches any that is missing,
+// so a slow consumer cannot block the shard on disk I/O.
 //
 // The kernel autotunes socket buffers unless env.Options set them. TCP pacing is disabled for peers
 // on the same machine (tuning_linux.go).
@@ -35,15 +37,17 @@
 // # TLS
 //
 // Each handshake runs on a goroutine (tls_handshake.go), up to a limit per listener
-// (tls_accept.go). After it, the shard encrypts and decrypts in memory (tls_conn.go) and reads file
-// ranges in steps instead of using sendfile. crypto/tls buffers one or two records per connection.
+// (tls_accept.go). After the handshake, the shard encrypts and decrypts in memory (tls_conn.go) and
+// reads file ranges in steps instead of using sendfile. crypto/tls buffers one or two records per
+// connection.
 //
 // # Load balancing
 //
 // Shards that listen on the same address share one socket. One shard accepts, and assigns each new
 // connection to the shard that has the fewest connections on that listener. SO_REUSEPORT would hash
-// a few connections unevenly, and EPOLLEXCLUSIVE favors one shard. With many partitions per
-// connection, balance matters more than the one message that a hand-off costs.
+// a few connections unevenly, and EPOLLEXCLUSIVE favors one shard. Handing a connection to another
+// shard costs one message, which is worthwhile because one connection can carry the traffic of many
+// partitions.
 //
 // # Invariants
 //

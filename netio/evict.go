@@ -13,9 +13,10 @@ import (
 // limit may evict it.
 const evictionAgeMin = 250 * time.Millisecond
 
-// evictable is a connection that a node at its connection limit may close to admit a new one.
-// Either its TLS handshake has not started, or Options.InitialFrameBytesMax still applies to it.
-// Without eviction, an attacker could lock out all clients with idle connections.
+// evictable is an unauthenticated connection, which a node at its connection limit may close to
+// admit a new one. A connection counts as unauthenticated if its TLS handshake has not started, or
+// if Options.InitialFrameBytesMax still applies to it. Without eviction, an attacker could lock out
+// all clients with idle connections.
 type evictable struct {
 	since kafka.Instant
 	// end closes the connection and removes it from Shard.evictable.
@@ -37,7 +38,7 @@ func (s *Shard) evictOldest() bool {
 		return false
 	}
 	oldest.end()
-	s.notifyAllClosed() // updates the connection counts
+	s.notifyAllClosed() // so that the caller's retry sees the lower connection count
 	return true
 }
 
@@ -72,8 +73,8 @@ func (l *listener) handleAccepted(fd socket, peer netip.AddrPort) {
 	}
 }
 
-// evictOnOtherShards tries the other shards in turn until one evicts a connection to admit the new
-// one. The accepting shard holds only its own share of the evictable connections.
+// evictOnOtherShards asks the other shards in turn to evict a connection, until one makes room for
+// the new one. This is needed because each shard can evict only its own connections.
 func (l *listener) evictOnOtherShards(others []*listener, fd socket, peer netip.AddrPort,
 	limitErr error) {
 	for i, next := range others {

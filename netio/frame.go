@@ -6,7 +6,8 @@ import "odradek/core/env"
 const framesKeptMax = 4096
 
 // pooledFrame pairs a frame with its buffer. It is the frame's env.FramePool, so the buffer can be
-// freed even if the owner re-sliced the payload. Both structs are reused.
+// freed even if the owner re-sliced the payload. The shard reuses both the pooledFrame and its
+// env.Frame.
 type pooledFrame struct {
 	shard  *Shard
 	frame  *env.Frame

@@ -84,7 +84,7 @@ func TestLengthPrefixDoesNotPreallocate(t *testing.T) {
 		c := dial(t, address)
 		_, _ = c.Write(append(binary.BigEndian.AppendUint32(nil, 100<<20), 1, 2, 3))
 	}
-	expectEcho(t, dial(t, address), "still here") // queued after the others on the only shard
+	expectEcho(t, dial(t, address), "still here") // one shard, so the other connections are read first
 	const each = 64 << 10
 	if grown := residentBytes(t) - before; grown > 100*each {
 		t.Fatalf("100 announcements of 100 MiB took %d KiB", grown>>10)
@@ -173,7 +173,8 @@ func TestConnectionLimits(t *testing.T) {
 	}
 }
 
-// The server closes after a response while further requests are unread in its socket.
+// The server closes after a response while further requests are unread in its socket. The client
+// must still receive the whole response.
 func TestResetDoesNotOvertakeLastResponse(t *testing.T) {
 	response := framed(make([]byte, 1<<20))
 	address := listening(t, 1, highLimits(), func(*env.World) env.Door {

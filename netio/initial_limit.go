@@ -7,8 +7,9 @@ import (
 	"odradek/core/env"
 )
 
-// limitedCopiedBytesMax replaces copiedBytesMax while a connection is under the initial frame limit
-// (Options.InitialFrameBytesMax), which applies until it has authenticated.
+// limitedCopiedBytesMax is the amount of buffered response data above which an unauthenticated
+// connection delivers no more requests. It replaces copiedBytesMax for as long as the initial frame
+// limit (Options.InitialFrameBytesMax) applies.
 const limitedCopiedBytesMax = pieceBytesMin
 
 var _ env.FrameLimiter = (*conn)(nil)
@@ -40,9 +41,10 @@ func (c *conn) addBuffered(bytes int64) {
 	}
 }
 
-// evictLimited closes connections under the initial frame limit, largest buffers first. Throttling
-// them instead would block authentication for every new client. It frees memory down to half of
-// limitedBytesMax, so that it runs rarely.
+// evictLimited frees memory by closing unauthenticated connections (those still under the initial
+// frame limit), largest buffers first. Throttling them instead would block authentication for every
+// new client. It stops when the remaining ones hold at most half of limitedBytesMax, so that it
+// need not run again soon.
 func (s *Shard) evictLimited() {
 	var holders []*conn
 	for _, c := range s.conns {

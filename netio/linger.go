@@ -16,9 +16,10 @@ const (
 	lingerTimeout = 2 * time.Second
 )
 
-// linger is a socket whose last response has been passed to the kernel. Closing it with unread
-// requests would send a reset, which may overtake the response. Instead, the shard shuts down the
-// write side, discards further input, and closes the socket when the peer does.
+// linger is a socket that is kept open briefly after its last response has been passed to the
+// kernel. Closing a socket with unread requests would send a TCP reset, which may overtake the
+// response. Instead, the shard shuts down the write side, discards further input, and closes the
+// socket when the peer closes its end.
 type linger struct {
 	shard *Shard
 	fd    socket

@@ -60,7 +60,8 @@ func (all *listeners) uncount(listener string, host netip.Addr) {
 	}
 }
 
-// group is a listening socket and the shards that share it. Only the acceptor polls the socket.
+// group is a listening socket and the shards that share it. Only one member, the acceptor, polls
+// the socket and accepts connections.
 type group struct {
 	// pendingEvictions counts the new connections that wait for an eviction on another shard.
 	pendingEvictions atomic.Int32
@@ -95,8 +96,9 @@ type listener struct {
 	handshakes *handshakes
 }
 
-// Listen opens a listening socket, or shares the one that another shard opened for the same
-// address, even if its port is 0. It may block to resolve a host name, so call it during startup.
+// Listen opens a listening socket. If another shard has already called Listen with the same
+// address, even one with port 0, the two share that shard's socket. Listen may block to resolve a
+// host name, so call it during startup.
 func (s *Shard) Listen(at env.Address, options env.Options, door env.Door) (env.Listener, error) {
 	host, port, err := splitAddress(at)
 	if err != nil {

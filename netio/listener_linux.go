@@ -17,7 +17,8 @@ const backlogMax = 4096
 // listenSocket is a listening socket.
 type listenSocket struct {
 	fd int
-	// algorithm is the congestion control for remote peers, or "" if local peers use the same.
+	// algorithm is the system's TCP congestion control, which unpace has replaced on this socket. It
+	// is restored on connections from other machines. It is "" if nothing was replaced.
 	algorithm string
 	// spare is a reserved descriptor, or -1 if it could not be opened. When the process runs out of
 	// descriptors, the listener closes it in order to accept and reject a connection that would
@@ -103,7 +104,7 @@ func (l *listener) ready(uint32) {
 			l.backOff()
 			return
 		}
-		// Any other error belongs to a connection that failed while queued.
+		// Any other error concerns only one connection, which failed while queued, so keep accepting.
 	}
 }
 

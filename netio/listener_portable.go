@@ -71,9 +71,9 @@ func (s *listenSocket) accept() {
 
 func (s *listenSocket) close() {
 	close(s.closing)
-	_ = s.tcp.Close() // holds no data
+	_ = s.tcp.Close() // a listening socket has no data to lose
 	for conn := range s.accepted {
-		_ = conn.Close() // never used
+		_ = conn.Close() // the connection was never used, so no data is lost
 	}
 	s.running.Wait()
 }

@@ -13,12 +13,13 @@ import (
 // machineLookupTimeout bounds each of the two steps in which MachineHost uses the name service.
 const machineLookupTimeout = 3 * time.Second
 
-// MachineHost returns the host by which other machines most likely reach this machine. Like Apache
-// Kafka, it prefers the canonical host name, provided that the name resolves to a local interface.
-// If needsName is set, as certificates require, it always returns the name.
+// MachineHost returns the host name or address by which other machines most likely reach this
+// machine. It blocks, and is meant for startup.
 //
-// Otherwise it returns the local address on the route to one of the peers (host:port), or the
-// address of the first interface. It blocks, and is meant for startup.
+// Like Apache Kafka, it returns the canonical host name if that name resolves to a local interface.
+// If needsName is set, as certificates require, it always returns the name. Otherwise it falls back
+// to the local address on the route to one of the peers (host:port), and then to the address of the
+// first interface.
 func MachineHost(ctx context.Context, peers []string, needsName bool) string {
 	name, resolved := machineName(ctx)
 	if needsName {
@@ -27,8 +28,9 @@ func MachineHost(ctx context.Context, peers []string, needsName bool) string {
 	return chooseHost(name, resolved, interfaceAddresses(), routeSources(ctx, peers))
 }
 
-// chooseHost implements the selection for MachineHost. own holds the local addresses that other
-// machines can reach.
+// chooseHost implements the selection for MachineHost. resolved holds the addresses of name, own
+// the local addresses that other machines can reach, and routed the local addresses on the routes
+// to the peers.
 func chooseHost(name string, resolved, own, routed []netip.Addr) string {
 	isOwn := func(ip netip.Addr) bool { return slices.Contains(own, ip.Unmap()) }
 	if slices.ContainsFunc(resolved, isOwn) {
@@ -76,15 +78,15 @@ func interfaceAddresses() (own []netip.Addr) {
 	return own
 }
 
-// routeSources returns the local addresses on the routes to peers. Connecting a UDP socket sends
-// nothing.
+// routeSources returns the local addresses on the routes to peers. It finds each by connecting a
+// UDP socket, which selects a route without sending a packet.
 func routeSources(ctx context.Context, peers []string) (sources []netip.Addr) {
 	ctx, cancel := context.WithTimeout(ctx, machineLookupTimeout)
 	defer cancel()
 	for _, peer := range peers {
 		if c, err := new(net.Dialer).DialContext(ctx, "udp", peer); err == nil {
 			sources = append(sources, c.LocalAddr().(*net.UDPAddr).AddrPort().Addr())
-			_ = c.Close() // never used
+			_ = c.Close() // nothing was sent, so no data is lost
 		}
 	}
 	return sources

@@ -13,10 +13,12 @@ const (
 	// chunkBytes is the unit of allocation from the kernel: one huge page.
 	chunkBytes = 1 << orderMax
 	orderMax   = 21
-	// orderMin is the order of the smallest buffer. Its 256 bytes fit a small request or response.
+	// orderMin is the order (log2 of the size) of the smallest buffer. Its 256 bytes fit a small
+	// request or response.
 	orderMin = 8
-	// cachedBytesMax bounds the free buffers of each size that are cached instead of merged with their
-	// buddies. At the smallest size, it covers the requests that wait for one group commit.
+	// cachedBytesMax limits, for each buffer size, the free bytes that are cached for reuse instead of
+	// merged into larger blocks. At the smallest size, the cache has enough buffers for all the
+	// requests that wait for one group commit.
 	cachedBytesMax = 256 << 10
 	// largeBytesMax bounds the total size of the pooled buffers larger than chunkBytes.
 	largeBytesMax = 16 << 20
@@ -25,11 +27,11 @@ const (
 	trimInterval = time.Second
 )
 
-// buffer is a block of memory outside the Go heap, with a single owner. It is limited to four words
-// so that the compiler keeps it in registers, because it is passed several times per frame.
+// buffer is a block of memory outside the Go heap, with a single owner. A buffer is passed several
+// times per frame, so the struct is limited to four words, which the compiler keeps in registers.
 type buffer struct {
 	bytes []byte
-	chunk *chunk // nil if mapped separately
+	chunk *chunk // nil if the buffer is larger than a chunk and has its own mapping
 }
 
 // order returns log2 of the buffer's size. The buffer must belong to a chunk.
@@ -161,7 +163,7 @@ func (m *memory) trim() {
 func (m *memory) canTrim() bool { return m.freeChunks > 0 || len(m.large) > 0 }
 
 // chunkWith returns the first chunk with a free block of at least the given order, or maps a new
-// chunk. First fit lets the later chunks drain.
+// chunk. Preferring earlier chunks lets the later ones become empty, so that trim can unmap them.
 func (m *memory) chunkWith(order int) *chunk {
 	for _, c := range m.chunks {
 		if c.freeOrders>>order != 0 {

@@ -9,8 +9,9 @@ import (
 	"odradek/internal/base/admission"
 )
 
-// memoryWaitTimeout is how long the first connection in the queue waits for memory under
-// BufferedBytesMax. After that, the connections that hold the most memory are closed.
+// memoryWaitTimeout is how long the first connection in Shard.waitingForMemory waits for the
+// shard's usage to fall below BufferedBytesMax. After that, the connections that hold the most
+// memory are closed.
 const memoryWaitTimeout = 10 * time.Second
 
 // errMemoryEvicted closes a connection whose memory is needed by waiting connections.
@@ -21,10 +22,12 @@ func (c *conn) overLimit() bool {
 	return c.options.BufferedBytesMax > 0 && c.shard.bufferedBytes >= c.options.BufferedBytesMax
 }
 
-// admits reports whether a connection may be read. Above BufferedBytesMax, the read must need no
-// new memory or fit in the reserve for small frames. If most of the memory holds partial frames,
-// which cannot be released until they are complete, one connection may exceed the limit to finish
-// its frame. If that does not help either, onMemoryTimeout closes connections.
+// admits reports whether a connection may be read. Once the shard has reached BufferedBytesMax, a
+// read is allowed only if it needs no new memory or fits in the reserve for small frames.
+//
+// There is one exception, which avoids a deadlock. If most of the memory holds partial frames,
+// which cannot be released until they are complete, one connection (s.exempt) may exceed the limit
+// to finish its frame. If that does not help either, onMemoryTimeout closes connections.
 func (s *Shard) admits(c *conn) bool {
 	if !c.overLimit() || c.readsInPlace() || c.takeReserve() {
 		return true
@@ -42,25 +45,28 @@ func (s *Shard) admits(c *conn) bool {
 // the rest of a frame whose full size is already counted.
 func (c *conn) readsInPlace() bool {
 	if c.body.bytes == nil {
-		return c.encryption == nil // TLS reads whole records
+		return c.encryption == nil // with TLS, even reading the length buffers a whole record
 	}
 	return c.charged >= int64(c.size)
 }
 
-// takeReserve allocates the current frame from the reserve if it fits; see package admission.
+// takeReserve allocates the current frame from the reserve, the extra memory above BufferedBytesMax
+// that is kept for small frames (see package admission). It reports whether the frame fits.
 func (c *conn) takeReserve() bool {
 	if c.delivered > 0 {
 		return false
 	}
 	sizeMax := admission.Limit(c.options.BufferedBytesMax).ReserveFrameBytes(c.shard.bufferedBytes)
 	if c.body.bytes == nil {
-		// With TLS the frame's size is unknown before a read, so use the previous frame's size.
+		// With TLS the frame's size is unknown before a read, so estimate it as the previous frame's
+		// size.
 		return int64(min(cmp.Or(c.latest, scratchBytes), scratchBytes)) <= sizeMax
 	}
 	return int64(c.size) <= sizeMax && c.resizeBody(c.size)
 }
 
-// endExemption ends c's exemption, if any, so that another connection may read over the limit.
+// endExemption ends c's permission to read over the memory limit (see admits), if c has it, so that
+// another connection can get it.
 func (s *Shard) endExemption(c *conn) {
 	if s.exempt == c {
 		s.exempt = nil
@@ -111,9 +117,12 @@ func (s *Shard) startMemoryTimer() {
 }
 
 // onMemoryTimeout runs when memoryTimer fires. If the queue of throttled connections has not
-// advanced, it closes the connections that hold the most memory, until usage would fall to half of
-// the limit. Otherwise long-polling or incomplete requests could lock out all other clients.
-// Delivered frames are released only after Door.Closed.
+// advanced, it closes the connections that hold the most memory. Without this, long-polling or
+// incomplete requests could lock out all other clients.
+//
+// It closes enough connections to bring usage down to half of the limit. The loop adds up the
+// memory that they hold instead of rereading bufferedBytes, because delivered frames are released
+// only later, after Door.Closed.
 func (s *Shard) onMemoryTimeout() {
 	s.memoryTimerSet = false
 	if len(s.waitingForMemory) == 0 || s.closing {

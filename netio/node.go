@@ -27,14 +27,16 @@ type Disk interface {
 type Config struct {
 	// Shards is the number of event loops, at least 1.
 	Shards int
-	// KeepGOMAXPROCS stops Start from calling RaiseGOMAXPROCS. The node works at any value.
+	// KeepGOMAXPROCS stops Start from calling RaiseGOMAXPROCS. The node works with any GOMAXPROCS.
 	KeepGOMAXPROCS bool
-	// SharedThreads lets the shards move between threads, as diskio.Options.Guarded requires.
+	// SharedThreads runs the shards as ordinary goroutines instead of locking each to an OS thread.
+	// diskio.Options.Guarded requires this.
 	SharedThreads bool
 	// ConnectionsMax caps the node's accepted connections regardless of LimitConnections, to leave
 	// descriptors for the rest of the process. Zero means no limit.
 	ConnectionsMax int
-	// PooledBytesMax, if positive, lowers the total size of the large free buffers that a shard keeps.
+	// PooledBytesMax, if positive, limits the total size of the large free buffers that a shard keeps
+	// for reuse. It can only lower the built-in limit, largeBytesMax.
 	PooledBytesMax int64
 	// Refused, if set, receives the reason for a rejected connection: ErrNodeFull, ErrTooMany or
 	// ErrTooManyOfHost. It is called on any thread, at most once a minute per reason.
@@ -146,7 +148,8 @@ func (n *Node) Wait() error {
 	n.resolver.cancel()
 	n.resolver.running.Wait()
 	n.helpers.Wait()
-	// Unmap only now. Until here, other shards and helpers may read a stopped shard's frames.
+	// Unmap the shards' buffers only now that all threads have exited. Until then, other shards and
+	// helpers may still read a stopped shard's frames.
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	for _, s := range n.shards {

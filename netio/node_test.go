@@ -209,7 +209,7 @@ func TestStopClosesConnectionsAndCancelsTasks(t *testing.T) {
 	}
 }
 
-// The request handler itself stops the node.
+// A response is still sent if the request handler itself stops the node.
 func TestStopSendsLastResponse(t *testing.T) {
 	var n *netio.Node
 	address := make(chan env.Address, 1)

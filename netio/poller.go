@@ -72,8 +72,9 @@ func (p *poller) remove(t token, fd socket) {
 	p.unregister(t)
 }
 
-// dispatch calls the handlers of the first n events. It rotates the starting point, because the
-// last handlers may find the turn's budget exhausted and the next poll keeps the same order.
+// dispatch calls the handlers of the first n events, starting at a different event each turn. The
+// poller reports events in a stable order, so with a fixed start the same connections would always
+// come last and find the turn's budget used up.
 func (p *poller) dispatch(n int) {
 	for i := range n {
 		t, events := p.event((p.turn + i) % n)

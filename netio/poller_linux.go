@@ -16,7 +16,8 @@ import (
 // eventsPerPoll is the maximum number of events from one epoll_wait. It bounds the work of a turn.
 const eventsPerPoll = 512
 
-// Readiness events. eventFailed is always reported. Events are level-triggered by default.
+// Readiness events. eventFailed is reported even if not requested. Events are level-triggered by
+// default.
 const (
 	eventRead       = unix.EPOLLIN
 	eventWrite      = unix.EPOLLOUT
@@ -32,7 +33,8 @@ type poller struct {
 	events []unix.EpollEvent
 	// millisOnly is set if epoll_pwait2 is missing (before Linux 5.11) or blocked by seccomp.
 	millisOnly bool
-	// timeout is the argument of epoll_pwait2. It must not move, as a stack variable could.
+	// timeout is the argument of epoll_pwait2. It is a field because the call takes its address as a
+	// uintptr, and a stack variable could move.
 	timeout unix.Timespec
 	idle    idleDetector
 }
@@ -45,7 +47,7 @@ func newPoller() (*poller, error) {
 	return &poller{epoll: epoll, events: make([]unix.EpollEvent, eventsPerPoll)}, nil
 }
 
-func (p *poller) close() { _ = unix.Close(p.epoll) } // holds no data
+func (p *poller) close() { _ = unix.Close(p.epoll) } // an epoll descriptor has no data to lose
 
 // add starts delivering the given events of fd to h.
 func (p *poller) add(fd socket, events uint32, h handler) (token, error) {
@@ -71,7 +73,7 @@ func (p *poller) change(t token, fd socket, events uint32) {
 	assert.That(errno == 0, "epoll_ctl modifies a registered descriptor")
 }
 
-// detach allows an unregistered socket to be added again.
+// detach removes a socket from the epoll instance, so that it can be added again.
 func (p *poller) detach(fd socket) {
 	_ = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, fd, nil) // fails only if already detached
 }
@@ -92,9 +94,11 @@ func (p *poller) poll() int {
 }
 
 // sleep waits for events for at most the given duration. It uses a regular system call, which
-// releases the P to the garbage collector and other goroutines. A raw call is no faster, and would
-// need runtime.Gosched after each interruption. io_uring interrupts the sleep at every completion,
-// so that would double the cost of a commit.
+// releases the P (the Go scheduler's processor) to the garbage collector and other goroutines.
+//
+// RawSyscall would be no faster, and would need a runtime.Gosched each time the sleep is
+// interrupted. Every io_uring completion interrupts it, so those calls would double the cost of a
+// journal commit.
 func (p *poller) sleep(timeout time.Duration) int {
 	n, errno := p.wait(timeout)
 	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {
@@ -132,11 +136,12 @@ func (p *poller) wait(timeout time.Duration) (int, unix.Errno) {
 // interrupter lets any thread interrupt a poller's sleep.
 type interrupter struct {
 	eventfd int
-	// closing keeps a late interrupt from writing to a descriptor number that has been reused.
+	// closing is read-locked by interrupt and locked by close, so that a late interrupt cannot write
+	// to a descriptor number that has been reused.
 	closing sync.RWMutex
 }
 
-// open connects to a poller. The caller calls close even after an error.
+// open creates the eventfd and registers it with p. The caller calls close even after an error.
 func (i *interrupter) open(p *poller) (err error) {
 	if i.eventfd, err = unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC); err != nil {
 		return fmt.Errorf("create eventfd: %w", err)
@@ -155,6 +160,6 @@ func (i *interrupter) interrupt() {
 func (i *interrupter) close() {
 	i.closing.Lock()
 	defer i.closing.Unlock()
-	_ = unix.Close(i.eventfd) // holds no data
+	_ = unix.Close(i.eventfd) // an eventfd has no data to lose
 	i.eventfd = -1
 }

@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Readiness events. eventFailed is always reported. Events are level-triggered by default.
+// Readiness events. eventFailed is reported even if not requested. Events are level-triggered by
+// default.
 const (
 	eventRead = 1 << iota
 	eventWrite
@@ -34,7 +35,8 @@ type poller struct {
 	descriptors []socket
 
 	mutex sync.Mutex
-	// queue holds the registrations that the next poll checks. spare is its second buffer.
+	// queue holds the registrations that the next poll checks. poll swaps it with spare to avoid
+	// allocating.
 	queue, spare []*registration
 }
 
@@ -96,7 +98,7 @@ func (p *poller) addDescriptor(fd int, h handler) error {
 	}
 	file := os.NewFile(uintptr(duplicate), "watched")
 	if err := file.SetReadDeadline(time.Time{}); err != nil {
-		_ = file.Close() // never used
+		_ = file.Close() // the duplicate was never used, so no data is lost
 		return fmt.Errorf("watch descriptor %d: it must be non-blocking and pollable: %w", fd, err)
 	}
 	s := newSocket(file)
@@ -143,7 +145,7 @@ func (p *poller) poll() int {
 		if p.slots[r.token.slot].generation != r.token.generation {
 			continue
 		}
-		r.queued.Store(false) // before the check, so that a concurrent change is not lost
+		r.queued.Store(false) // clear before checking, so that a concurrent signal is not lost
 		if events := r.source.readiness(r.requested); events != 0 {
 			p.events = append(p.events, event{r.token, events})
 			if r.requested&edgeTriggered == 0 {

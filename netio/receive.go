@@ -15,8 +15,9 @@ const (
 	// scratchBytes is the size of the shard's buffer for reading small frames in bulk. It fits in the
 	// L1 and L2 caches.
 	scratchBytes = 64 << 10
-	// After a frame of at least bulkFrameBytes, the next read is limited to bulkScratchBytes, so that
-	// only the head of the next frame is copied.
+	// After a frame of at least bulkFrameBytes, the next frame is probably large too. The next read
+	// into the scratch buffer is then limited to bulkScratchBytes, so that only the head of that frame
+	// is copied and the rest is read directly into its own buffer.
 	bulkFrameBytes   = 2 * scratchBytes
 	bulkScratchBytes = 8 << 10
 	// A frame with at least directBytesMin outstanding is read directly into its own buffer. A smaller
@@ -24,24 +25,28 @@ const (
 	directBytesMin = 16 << 10
 	// readBytesPerTurnMax is one connection's read budget per turn, so that a fast sender cannot
 	// starve the others. The connection may exceed it by finishBytesMax to finish a large frame.
-	// Interleaved large frames would each need a buffer, and would evict each other from the CPU cache
-	// before being processed.
+	// Without that allowance, large frames of several connections would be read in alternation. Each
+	// frame would need its own buffer, and the frames would evict each other from the CPU cache before
+	// being processed.
 	readBytesPerTurnMax = 256 << 10
 	finishBytesMax      = 2 << 20
-	// workPerTurnMax is the shard's read budget per turn in bytes, about 2 ms of work. Each frame
-	// costs an extra frameWork. The remaining data is read in the next turn.
+	// workPerTurnMax is the shard's read budget per turn in bytes, about 2 ms of work. Each frame is
+	// charged frameWork bytes in addition to its size. Data beyond the budget is read in the next
+	// turn.
 	workPerTurnMax = 8 << 20
 	frameWork      = 2 << 10
-	// Connections with frames up to smallFrameBytes, such as heartbeats, share smallWorkReserve when
-	// bulk transfers have used up the turn. Sends of that size are never deferred.
+	// When the turn's read budget is used up, connections whose frames are at most smallFrameBytes,
+	// such as heartbeats, may together read another smallWorkReserve. Likewise, a send of at most
+	// smallFrameBytes is never deferred to the next turn.
 	smallFrameBytes  = 1 << 10
 	smallWorkReserve = workPerTurnMax / 8
 	// initialBodyBytesMax bounds the initial buffer of an incomplete frame. The buffer grows by
 	// growthFactor as data arrives.
 	initialBodyBytesMax = 32 << 10
 	growthFactor        = 4
-	// preallocatedBytesMax bounds the buffer that is allocated up front for a frame. A connection gets
-	// at most the size of its largest complete frame so far.
+	// preallocatedBytesMax limits the buffer that is allocated for a frame before its data arrives.
+	// Preallocation is also limited to the size of the connection's largest complete frame so far; see
+	// bodyCapacity.
 	preallocatedBytesMax = 4 << 20
 )
 
@@ -58,7 +63,8 @@ type receiving struct {
 	body     buffer
 	size     int
 	received int
-	// lender is the door that provided body, or nil if body comes from the shard's pool.
+	// lender is the connection's handler (c.door) if the handler supplied the buffer in body. It is
+	// nil if the buffer comes from the shard's pool.
 	lender env.StreamingDoor
 	// stash.bytes[stashFrom:stashTo] holds data that was read but could not be delivered. The socket
 	// is not read until the stash is empty.
@@ -180,7 +186,7 @@ func (c *conn) mayRead() bool {
 	return false
 }
 
-// mayDeliver reports whether another frame may be delivered to the door.
+// mayDeliver reports whether another frame may be delivered to the connection's handler.
 func (c *conn) mayDeliver() bool {
 	return c.state == connOpen && !c.paused && !c.closeAfterSend && !c.shard.closing &&
 		c.unsent <= int64(c.options.UnsentBytesMax) &&
@@ -260,7 +266,8 @@ func (c *conn) parseNextFrame(in []byte) (rest []byte) {
 	return nil
 }
 
-// borrowBody reports whether the door has provided the buffer of the current frame.
+// borrowBody requests a buffer for the current frame from the connection's handler, and reports
+// whether the handler supplied one.
 func (c *conn) borrowBody() bool {
 	if door, ok := c.door.(env.StreamingDoor); ok && c.options.BufferedBytesMax == 0 {
 		if c.body.bytes = door.FrameBuffer(c.size); c.body.bytes != nil {

@@ -17,9 +17,9 @@ import (
 	"odradek/core/task"
 )
 
-// A lookup runs on its own goroutine and outlives the dial that started it, because a name service
-// may take longer than any timeout between nodes. While it is slow or down, dials use the last
-// result.
+// A DNS lookup runs on its own goroutine and outlives the dial that started it, because the lookup
+// may take longer than the dial's deadline. While the name service is slow or down, dials use the
+// last result.
 const (
 	// lookupTimeout bounds one lookup.
 	lookupTimeout = 30 * time.Second
@@ -29,7 +29,8 @@ const (
 	// dialMaxAge and prefetchMaxAge are the ages at which Dial and Prefetch refresh a result.
 	dialMaxAge     = 500 * time.Millisecond
 	prefetchMaxAge = 10 * time.Second
-	// nameMaxAge is the age at which an unused name leaves the cache.
+	// nameMaxAge is the age at which an unused name leaves the cache. It is also passed to refresh by
+	// callers that accept any cached result.
 	nameMaxAge = time.Hour
 )
 
@@ -83,7 +84,8 @@ func (r *resolver) refresh(to env.Address, maxAge time.Duration) resolvedName {
 	return state
 }
 
-// update runs a lookup and stores its result. Addresses that remain keep their order.
+// update runs a lookup and stores its result. Addresses that were already known keep their dial
+// order, and new ones go last.
 func (r *resolver) update(name *resolvedName, host string, port uint16) {
 	found, err := r.resolve(host)
 	r.mutex.Lock()
@@ -150,7 +152,8 @@ func (s *Shard) find(t *task.Task, to env.Address, deadline kafka.Instant) (
 			<-done
 			s.Post(func() { finished.Resolve(struct{}{}, nil) })
 		})
-		_, _ = finished.Await(t, deadline, "a host name to be looked up") // checked below
+		// the switch below handles a timeout
+		_, _ = finished.Await(t, deadline, "a host name to be looked up")
 		name = s.node.resolver.refresh(to, nameMaxAge)
 	}
 	switch {

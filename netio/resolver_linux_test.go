@@ -58,7 +58,7 @@ func TestDialUsesCacheDuringDNSOutage(t *testing.T) {
 		}
 		return nil, &net.DNSError{IsTimeout: true}
 	}, func(tk *task.Task, s *Shard) {
-		defer close(results) // Wait joins the lookups
+		defer close(results) // unblocks the running lookup, which Node.Wait waits for
 		port := listenOn(s, "127.0.0.2:0", &localsDoor{})
 		listenOn(s, "127.0.0.3"+port, &localsDoor{})
 		name := "peer.test" + port

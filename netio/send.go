@@ -15,7 +15,7 @@ import (
 // Limits of the send path.
 const (
 	// sendBytesPerTurnMax is the approximate send budget of one connection per turn, and
-	// allBytesPerTurnMax that of the shard. They amount to a few milliseconds.
+	// allBytesPerTurnMax that of the shard. Sending that much takes a few milliseconds.
 	sendBytesPerTurnMax = 4 << 20
 	allBytesPerTurnMax  = 16 << 20
 	// vectorsMax is the maximum number of pieces per system call.
@@ -28,8 +28,9 @@ const (
 	inlineRangeBytesMax = 8 << 10
 	// rangeStepBytes is the maximum length of one sendFile call.
 	rangeStepBytes = 1 << 20
-	// residencyBytesMax is the length covered by one page cache check, and residencyTTL is how long
-	// its result is trusted. Recently cached pages are unlikely to be evicted next.
+	// residencyBytesMax is how many bytes of a file one page cache check covers. residencyTTL is how
+	// long the result is trusted: pages that were just found in the cache are unlikely to be evicted
+	// that soon.
 	residencyBytesMax = 8 << 20
 	residencyTTL      = 10 * time.Millisecond
 	// copiedBytesMax is the amount of buffered response data above which an accepted connection
@@ -51,7 +52,8 @@ type piece struct {
 	position int64
 	left     int64
 	sent     int64
-	// The file is assumed to be cached up to position residentTo until the time residentUntil.
+	// The page cache is assumed to hold the file up to position residentTo. The assumption expires at
+	// residentUntil.
 	residentTo    int64
 	residentUntil kafka.Instant
 }
@@ -65,7 +67,8 @@ type sending struct {
 	dirty bool
 	// blocked is set while the socket's send buffer is full.
 	blocked bool
-	// bufferFixed is set once growSendBuffer has nothing more to do.
+	// bufferFixed is set once the socket's send buffer will grow no further, so that block stops
+	// calling growSendBuffer.
 	bufferFixed bool
 	// warming is set while a task prefetches the next range.
 	warming bool
@@ -80,7 +83,7 @@ type realFile interface {
 	Descriptor() int
 	// MayBlock reports whether sending a cached range could wait for a write.
 	MayBlock(position kafka.Position, length int64) bool
-	// PinRange keeps a range readable until UnpinRange. Any shard may call them.
+	// PinRange keeps a range readable until UnpinRange. Any shard may call either method.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
 }
@@ -291,7 +294,7 @@ func (c *conn) sendRange(p *piece) (sent int64) {
 	}
 	c.advance(p, int64(n))
 	if int64(n) < step {
-		c.block() // if a signal caused the short write, the next poll unblocks it
+		c.block() // short write: assume a full socket; if it is not full, the next poll unblocks c
 	}
 	return int64(n)
 }
@@ -306,8 +309,8 @@ func (c *conn) advance(p *piece, n int64) {
 	}
 }
 
-// isInMemory reports whether the next step of a range can be sent without waiting
-// for the device.
+// isInMemory reports whether the next step bytes of a file range are in the page cache, so that
+// sending them does not wait for the disk.
 func (p *piece) isInMemory(step int64, now kafka.Instant) bool {
 	if p.position+step <= p.residentTo && now < p.residentUntil {
 		return true
@@ -380,7 +383,7 @@ func (c *conn) warm(p *piece, length int64) {
 		if err != nil {
 			c.end(err)
 		}
-		if c.state != connEnded { // otherwise the piece has been freed
+		if c.state != connEnded { // if the connection has ended, p has been freed
 			p.markResident(length, t.Now())
 			c.markDirty()
 		}

@@ -64,8 +64,8 @@ type Shard struct {
 	deliveredBytes int64
 	framesOut      int
 	lingers        int
-	// limitedBytes is the part of bufferedBytes held by open connections under the initial frame
-	// limit. limitedBytesMax bounds it.
+	// limitedBytes is the part of bufferedBytes held by unauthenticated connections, to which
+	// Options.InitialFrameBytesMax applies. If it exceeds limitedBytesMax, some of them are evicted.
 	limitedBytes, limitedBytesMax int64
 	// workLeft and sendLeft are the turn's remaining receive and send budgets in bytes.
 	workLeft int
@@ -73,7 +73,7 @@ type Shard struct {
 
 	// trimAt is the next time at which idle buffers are unmapped.
 	trimAt kafka.Instant
-	// more is set when the loop has ready tasks after a turn.
+	// more is set if tasks were still ready to run at the end of the last turn.
 	more bool
 	// closing is set during shutdown. It blocks new connections, frames and messages.
 	closing bool
@@ -231,7 +231,7 @@ func (s *Shard) step() {
 	s.more = s.loop.Turn(now)
 	s.mail.wakeReceivers()
 	if s.stop.Load() {
-		return // after Stop, shutDown flushes; after a halt, nothing is sent
+		return // do not flush: after Stop, shutDown flushes; after a halt, nothing may be sent
 	}
 	s.flush()
 	if s.limitedBytes > s.limitedBytesMax {
@@ -269,7 +269,7 @@ func (s *Shard) sleep() int {
 		}
 	}
 	n := s.poller.sleep(timeout)
-	if n == 0 { // a timeout or an interruption; io_uring interrupts before it posts its event
+	if n == 0 { // io_uring can interrupt the sleep before its eventfd is readable, so poll again
 		n = s.poller.poll()
 	}
 	return n
@@ -295,7 +295,7 @@ func (s *Shard) flush() {
 			c.flush()
 		}
 	}
-	s.dirty = slices.Insert(s.dirty, 0, deferred...) // they go first in the next turn
+	s.dirty = slices.Insert(s.dirty, 0, deferred...) // deferred connections go first in the next turn
 	clear(s.dirtyNow)
 	for i, c := range s.ending {
 		s.ending[i] = nil
@@ -328,7 +328,7 @@ func (s *Shard) catch() {
 // shutDown cancels the tasks and releases the shard's resources. Unless the node has failed, it
 // first sends pending responses and calls Door.Closed for each connection.
 func (s *Shard) shutDown() {
-	defer s.catch() // a defer of an unwound task may panic as well
+	defer s.catch() // a cancelled task's deferred call may panic too
 	s.closing = true
 	s.posts.close()
 	graceful := s.node.failure() == nil

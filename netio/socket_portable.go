@@ -38,7 +38,8 @@ type netSocket struct {
 	registration atomic.Pointer[registration]
 	// full is set when a write returns EAGAIN, until the runtime reports free buffer space.
 	full atomic.Bool
-	// failure is the errno that a peek consumed. Later reads return it.
+	// failure is the errno of an earlier read or peek. The kernel reports a socket error only once, so
+	// it is kept for later reads.
 	failure atomic.Uintptr
 	waiters sync.WaitGroup
 }
@@ -47,9 +48,10 @@ func newSocket(conn pollable) socket {
 	raw, err := conn.SyscallConn()
 	assert.That(err == nil, "an open connection has a descriptor")
 	s := &netSocket{conn: conn, raw: raw}
-	// The runtime repeats a callback that returns false after each event, until conn is closed.
+	// raw.Read and raw.Write call their callback again after each readiness event for as long as it
+	// returns false, so both goroutines run until conn is closed.
 	s.waiters.Go(func() {
-		_ = raw.Read(func(uintptr) bool { // the readiness check finds any error
+		_ = raw.Read(func(uintptr) bool { // ignore the error: the readiness method detects it later
 			s.registration.Load().signal()
 			return false
 		})
@@ -141,7 +143,7 @@ func (s *netSocket) read(systemCall func(fd int) (int, error)) (int, unix.Errno)
 }
 
 func (s *netSocket) write(systemCall func(fd int) (int, error)) (int, unix.Errno) {
-	s.full.Store(true) // before the call, so that an event right after it is not lost
+	s.full.Store(true) // set before the call, so that a write event right after it is not lost
 	n, errno := s.call(systemCall)
 	if errno != unix.EAGAIN {
 		s.full.Store(false)
@@ -231,11 +233,12 @@ func (b *sendBuffers) setVector(i int, bytes []byte) { b.vectors[i] = bytes }
 
 // sendVectors sends the first count vectors.
 func (b *sendBuffers) sendVectors(s socket, count int, _ bool) (int, unix.Errno) {
-	defer clear(b.vectors[:count]) // their memory may be unmapped later
+	defer clear(b.vectors[:count]) // drop references to buffers that may be unmapped later
 	return s.write(func(fd int) (int, error) { return unix.Writev(fd, b.vectors[:count]) })
 }
 
-// sendFile copies a file range to the socket until it is full. It returns 0 at the end of the file.
+// sendFile copies a file range to the socket, stopping early if the socket is full. It returns 0 at
+// the end of the file.
 func (b *sendBuffers) sendFile(s socket, file int, position int64, length int) (int, unix.Errno) {
 	sent := 0
 	for sent < length {
@@ -254,5 +257,5 @@ func (b *sendBuffers) sendFile(s socket, file int, position int64, length int) (
 	return sent, 0
 }
 
-// growSendBuffer leaves the buffer to the operating system.
+// growSendBuffer does nothing: the portable backend lets the operating system size the buffer.
 func growSendBuffer(socket) (final bool) { return true }

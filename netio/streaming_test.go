@@ -23,8 +23,9 @@ func (d *lendingDoor) FrameBuffer(size int) []byte { return d.buffer[:size] }
 
 func (d *lendingDoor) FrameProgress(prefix []byte) { d.progress(prefix) }
 
-// The sender sends the rest of a frame only after the door has seen its first part. The sender then
-// closes the connection in the middle of a second frame.
+// The sender sends the rest of a frame only after the connection handler (an env.StreamingDoor) has
+// seen the frame's first part. The sender then closes the connection in the middle of a second
+// frame.
 func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 	const firstPart = 100_000
 	payload := bytes.Repeat([]byte("0123456"), 50_000)
@@ -34,7 +35,7 @@ func TestStreamingDoorSeesIncompleteFrames(t *testing.T) {
 	}
 	defer l.Close()
 	seen := make(chan struct{})
-	go func() { // the door notices failures
+	go func() { // errors are ignored: they fail the checks below
 		if c, err := l.Accept(); err == nil {
 			frame := framed(payload)
 			_, _ = c.Write(frame[:4+firstPart])

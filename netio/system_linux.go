@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// These calls cannot block, so they use RawSyscall. That avoids the scheduler's bookkeeping, and a
-// hand-off of the P when a call is slow.
+// The system calls below cannot block, so they use RawSyscall. That avoids the Go scheduler's
+// bookkeeping, and keeps it from handing the shard's P (processor) to another thread during a slow
+// call.
 
 func rawRead(fd int, into []byte) (int, unix.Errno) {
 	n, _, errno := unix.RawSyscall(unix.SYS_READ, uintptr(fd),
@@ -77,7 +78,7 @@ func dedicateThread(shard int) {
 // nameThread sets the name that ps and top show.
 func nameThread(name string) {
 	if unix.Gettid() == unix.Getpid() {
-		return // the name of the main thread is the name of the process
+		return // renaming the main thread would rename the process
 	}
 	bytes := append([]byte("odradek/"+name), 0)
 	_ = unix.Prctl(unix.PR_SET_NAME, uintptr(unsafe.Pointer(&bytes[0])), 0, 0, 0) // cosmetic

@@ -22,8 +22,8 @@ const (
 	// least shardHandshakesMin.
 	handshakesMax      = 512
 	shardHandshakesMin = 64
-	// stallTimeout is how long a handshake may wait for its client while others are queued for a slot.
-	// It is checked every stallCheckInterval.
+	// stallTimeout is how long a running handshake may wait for its client while other handshakes are
+	// queued. After that, it is aborted to free its slot. The check runs every stallCheckInterval.
 	stallTimeout       = time.Second
 	stallCheckInterval = 100 * time.Millisecond
 	// helloBytesMin is how much of a long ClientHello must have arrived before its handshake starts.
@@ -54,9 +54,9 @@ var (
 //	queued    until a slot is free
 //	running   with a goroutine and buffers
 //
-// Only a running handshake costs more than a struct. Hosts are served round-robin, and each host's
-// newest connection goes first. Thus neither a flood from another host nor a backlog of abandoned
-// connections delays a new client.
+// A silent or queued connection costs only a struct. Free slots go to the hosts round-robin, and
+// each host's newest connection goes first. Thus neither a flood from another host nor a backlog of
+// abandoned connections delays a new client.
 type handshakes struct {
 	listener   *listener
 	running    []*handshake
@@ -66,7 +66,7 @@ type handshakes struct {
 	byHost map[netip.Addr]*list.Element
 	// cpu is a semaphore that limits the handshakes to one CPU per shard.
 	cpu chan struct{}
-	// check runs abortStalled. It is scheduled while checking is set.
+	// check is the timer that runs abortStalled. checking is set while the timer is pending.
 	check    *task.Timer
 	checking bool
 }
@@ -125,12 +125,12 @@ func (all *handshakes) peek(a *accepted, events uint32) {
 	closed := events&(eventPeerClosed|eventFailed) != 0
 	switch {
 	case hasData && head[0] != recordHandshake:
-		_, _ = rawWrite(a.conn.fd, []byte(alertNotTLS)) // it is closed anyway
+		_, _ = rawWrite(a.conn.fd, []byte(alertNotTLS)) // best effort: the connection is closed next
 		a.abort(errNotTLS)
 	case closed && hasData:
 		a.abort(io.EOF)
 	case closed:
-		a.abort(env.ErrClosed) // a health check, which is not logged
+		a.abort(env.ErrClosed) // no data: probably a health check, and ErrClosed is not logged
 	case !hasData || a.queued != nil || n < recordHeaderBytes:
 	case n >= min(recordHeaderBytes+int(binary.BigEndian.Uint16(head[3:])), helloBytesMin):
 		all.enqueue(a)

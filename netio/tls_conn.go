@@ -18,8 +18,8 @@ const (
 	// crypto/tls cipher adds to it.
 	recordBytesMax    = 16 << 10
 	recordOverheadMax = 128
-	// stepBufferBytes is the size of a step's buffers, which fit in the L2 cache. stepBytesMax bounds
-	// one system call and leaves space for one more record.
+	// stepBufferBytes is the size of a step's buffers, which fit in the L2 cache. stepBytesMax is the
+	// most that one step reads or encrypts. It leaves room in the buffer for one more record.
 	stepBufferBytes = 256 << 10
 	stepBytesMax    = stepBufferBytes - 2*recordBytesMax
 	// controlBytesMax bounds the ciphertext that a peer may send without application data. Otherwise
@@ -46,9 +46,10 @@ type encryption struct {
 	drained bool
 	// ended is set once the peer has sent close_notify.
 	ended bool
-	// in is the ciphertext that tls has not consumed yet. It is empty between reads.
+	// in is the ciphertext that crypto/tls has not consumed yet. It is empty between reads.
 	in []byte
-	// controlBytes counts the ciphertext that tls has consumed since it last returned plaintext.
+	// controlBytes counts the ciphertext that crypto/tls has consumed since it last returned
+	// plaintext.
 	controlBytes int
 	// out.bytes[outFrom:outTo] is unsent ciphertext. outPlain is the size of its plaintext, which
 	// still counts in conn.unsent.
@@ -93,7 +94,7 @@ func (t transport) Read(into []byte) (int, error) {
 	case t.handshake != nil:
 		return t.handshake.read(into)
 	case len(t.in) == 0:
-		return 0, unix.EAGAIN // a temporary error, so tls keeps its partial record
+		return 0, unix.EAGAIN // a temporary error, so crypto/tls keeps its partial record
 	case t.controlBytes > controlBytesMax:
 		return 0, errControlRecords
 	}

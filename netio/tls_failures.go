@@ -42,7 +42,8 @@ func (n *Node) handshakeFailed(c *conn, err error) {
 	case isHangUp(err):
 		cause = "the other node closed the connection; its listener may not have TLS"
 	}
-	kind := strings.Join(strings.FieldsFunc(cause, unicode.IsDigit), "") // lengths and times vary
+	// Ignore digits when deduplicating, so that causes that differ only in a number count as one.
+	kind := strings.Join(strings.FieldsFunc(cause, unicode.IsDigit), "")
 	suppressed, ok := n.failures.admit(c.options.TLS+c.remote.Addr().String()+kind, time.Now())
 	if !ok {
 		return

@@ -61,7 +61,8 @@ type handshake struct {
 	received  int
 }
 
-// watch registers the socket with the poller. The shard then also aborts the handshake at shutdown.
+// watch registers the socket with the poller. Registration also ensures that the shard aborts the
+// handshake at shutdown.
 func (h *handshake) watch() (err error) {
 	const events = eventRead | eventWrite | eventPeerClosed | edgeTriggered
 	configureSocket(h.conn.fd)
@@ -131,7 +132,7 @@ func (h *handshake) finish(err error) {
 	}
 	if err != nil {
 		if h.aborted == nil || errors.Is(err, errNotTLS) {
-			c.shard.linger(c.fd) // a reset could overtake the alert that explains the failure
+			c.shard.linger(c.fd) // closing now could send a reset that overtakes the TLS alert
 		} else {
 			closeSocket(c.fd)
 		}

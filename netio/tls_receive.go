@@ -28,7 +28,7 @@ func (e *encryption) read() (n int, more bool) {
 		missing := c.size - c.received
 		size = min(sealedBytesMax(missing), stepBytesMax)
 	} else if c.latest >= bulkFrameBytes {
-		size = sealedBytesMax(recordBytesMax) // so that only the head of the next frame is copied
+		size = sealedBytesMax(recordBytesMax) // one record, so that only the next frame's head is copied
 	}
 	into := c.shard.ciphertext[:size]
 	n, errno := rawRead(c.fd, into)
@@ -45,8 +45,9 @@ func (e *encryption) read() (n int, more bool) {
 	return 0, false
 }
 
-// decrypt decrypts ciphertext and delivers its frames. Undeliverable data goes to the stash,
-// because epoll would not report a complete record left in crypto/tls.
+// decrypt decrypts ciphertext and delivers its frames. It decrypts every complete record even if
+// delivery is paused, and keeps the undelivered plaintext in the connection's stash. A record left
+// inside crypto/tls would cause no epoll event, and so might never be read.
 func (e *encryption) decrypt(ciphertext []byte) {
 	c, plaintext := e.conn, e.conn.shard.plaintext
 	e.in = ciphertext
@@ -66,7 +67,7 @@ func (e *encryption) decrypt(ciphertext []byte) {
 	e.in = nil
 	c.stashRest(c.parseFrames(plaintext[:filled]))
 	if e.outTo > 0 {
-		c.markDirty() // tls may have responded to a key update
+		c.markDirty() // crypto/tls may have queued a response to a key update
 	}
 	switch {
 	case errors.Is(err, unix.EAGAIN) || c.state != connOpen:
@@ -75,7 +76,10 @@ func (e *encryption) decrypt(ciphertext []byte) {
 			c.endOfStream()
 		}
 	default:
-		if c.listener == nil && c.largest == 0 { // TLS 1.3 reports a rejected certificate only now
+		// An error before the first frame of a dialled connection is reported as a failed handshake. In
+		// TLS 1.3, the server's rejection of the client certificate arrives only after the client has
+		// completed its handshake.
+		if c.listener == nil && c.largest == 0 {
 			c.shard.node.handshakeFailed(c, err)
 		}
 		c.end(fmt.Errorf("%w: %w", env.ErrReset, err))

@@ -7,7 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// encryptionWork is the weight of an encrypted byte in a turn's send budget.
+// encryptionWork is how many bytes of a turn's send budget each encrypted byte uses, to account for
+// the CPU cost of encryption.
 const encryptionWork = 4
 
 // sealedBytesMax returns the maximum ciphertext size for a plaintext length, if it is sent in full

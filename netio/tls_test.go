@@ -79,7 +79,7 @@ func TestNetworkConformanceWithTLS(t *testing.T) {
 	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
 		if strings.HasPrefix(c.Name, "a connection limit") {
-			continue // these cases expect Dial to succeed before the connection is closed
+			continue // these expect Dial to succeed over the limit, but a TLS handshake fails there
 		}
 		t.Run(c.Name, func(t *testing.T) { envtest.Run(t, world, c) })
 	}
@@ -103,7 +103,8 @@ func (c *corked) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// With large pieces, the request and close_notify arrive together with the end of the handshake.
+// TLS records are decoded however they are split. With the largest piece size, the request and
+// close_notify arrive together with the end of the handshake.
 func TestFragmentedTLSRecords(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		m := newMutual()
@@ -250,7 +251,7 @@ func TestEvictionReachesEveryShard(t *testing.T) {
 			address = string(<-addresses)
 		}
 		connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
-		for i := range shards { // one for each shard
+		for i := range shards { // one connection for each shard
 			if i == silent {
 				dial(t, address)
 			} else {

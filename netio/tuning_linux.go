@@ -15,18 +15,20 @@ import (
 
 // TCP tuning.
 const (
-	// pacedAlgorithm is the name prefix of congestion controls that pace with a timer.
-	// unpacedAlgorithm does not pace and is available to every user on every kernel. Pacing is useless
-	// on loopback, where a timer per 64 KiB quadruples the CPU cost of a fetch.
+	// pacedAlgorithm is the name prefix of the congestion controls that pace, that is, spread out
+	// packets with a timer. Pacing is useless on loopback, where a timer per 64 KiB quadruples the CPU
+	// cost of a fetch. Local connections therefore use unpacedAlgorithm, which is available to every
+	// user on every kernel.
 	pacedAlgorithm   = "bbr"
 	unpacedAlgorithm = "reno"
 	// segmentsPerBuffer is the number of TCP segments that a send buffer should hold. A receiver
 	// acknowledges every second segment immediately, but delays the ACK of a single segment by 40 ms.
-	// That throttles a sender whose buffer holds only one segment. Loopback has the largest segments.
+	// That throttles a sender whose buffer holds only one segment. A buffer that holds enough loopback
+	// segments, which are the largest, is large enough for any interface.
 	segmentsPerBuffer    = 4
 	loopbackSegmentBytes = 64 << 10
-	// segmentBytesMin and segmentBytesMax bound TCP_MAXSEG. A value below Ethernet's would slow real
-	// networks, and the kernel rejects larger ones.
+	// segmentBytesMin and segmentBytesMax bound TCP_MAXSEG. The minimum is Ethernet's segment size,
+	// because less would slow real networks. The kernel rejects values above the maximum.
 	segmentBytesMin = 1460
 	segmentBytesMax = 32767
 	// sendBufferLimits is the sysctl with the minimum, initial and maximum size of autotuned send
@@ -119,7 +121,8 @@ func pace(fd int, peer netip.AddrPort, before string) {
 	if before == "" || isLocalPeer(fd, peer) {
 		return
 	}
-	// The administrator may have set a different algorithm for the peer's route.
+	// Restore it only if the socket still has unpacedAlgorithm: the administrator may have set a
+	// different algorithm for the peer's route.
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
 	if err == nil && name == unpacedAlgorithm {
 		_ = unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, before) // best effort

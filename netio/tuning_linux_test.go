@@ -76,7 +76,8 @@ func TestAcceptedSocketsInheritBufferSizes(t *testing.T) {
 func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 	for _, size := range []int{1, 4096, 20000, 32768, 60000, 65536, 102400, 200000} {
 		p := newSocketPair(t, env.Options{SendBufferBytes: size})
-		// A segment is at most half of the largest window so far, and the first window is small.
+		// The kernel limits a segment to half of the largest receive window so far, and the first window
+		// is small. Transfer data first, so that the segment size reaches its maximum.
 		must(t, unix.SetsockoptInt(p.dialling, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20))
 		piece := make([]byte, 16<<10)
 		for range 100 {

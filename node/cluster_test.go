@@ -18,7 +18,7 @@ import (
 	"odradek/node/nodetest"
 )
 
-// Six shards share one P, and are killed with requests and a TLS handshake in flight.
+// Six shards run with GOMAXPROCS=1, and are killed with requests and a TLS handshake in flight.
 func TestKillUnderLoadAtGOMAXPROCS1(t *testing.T) {
 	suite.LongOnly(t)
 	previous := runtime.GOMAXPROCS(1)

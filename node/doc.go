@@ -5,9 +5,9 @@
 // A process can run any number of nodes, at any GOMAXPROCS. After Close, or a failed Start, a node
 // holds no goroutine, file descriptor or memory mapping.
 //
-// What it must never do: exit the process, handle signals, write to stdout or stderr, take settings
+// The package must never exit the process, handle signals, write to stdout or stderr, take settings
 // from the environment, or change GOMAXPROCS, resource limits, the garbage collector or the default
 // logger.
 //
-// Read node.go first, then run.go. The page is docs/embedding.md.
+// Read node.go first, then run.go. See also docs/embedding.md.
 package node

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// CheckLeaks is for the external tests.
+// CheckLeaks exports checkLeaks to the tests in package node_test.
 var CheckLeaks = checkLeaks
 
 // checkLeaks fails the test if it leaves a goroutine, descriptor or buffer mapping behind, or
@@ -22,7 +22,8 @@ func checkLeaks(t *testing.T) {
 	listen(t) // initializes the runtime's poller, which stays open
 	before, goroutines := processState(), runtime.NumGoroutine()
 	t.Cleanup(func() {
-		// The test's own clients close asynchronously, and a joined goroutine takes a moment to exit.
+		// Poll, because the test's clients close asynchronously, and a goroutine can still exist briefly
+		// after it has signalled completion.
 		deadline := time.Now().Add(20 * time.Second)
 		for processState() != before || runtime.NumGoroutine() > goroutines {
 			if runtime.Gosched(); time.Now().After(deadline) {
@@ -36,7 +37,8 @@ func checkLeaks(t *testing.T) {
 func processState() string {
 	descriptors, _ := os.ReadDir("/dev/fd")
 	name, _ := os.ReadFile("/proc/self/comm")
-	// Network and journal buffers are advised to use huge pages ("hg"); the Go heap is not.
+	// Count the node's memory mappings. Its network and journal buffers have the huge page flag ("hg")
+	// in smaps, which distinguishes them from the Go heap.
 	smaps, _ := os.ReadFile("/proc/self/smaps")
 	mappings := strings.Count(string(smaps), " hg") + strings.Count(string(smaps), "io_uring")
 	var limit syscall.Rlimit

@@ -33,8 +33,8 @@ func (r *runner) openLog() {
 
 func (r *runner) events() env.Log { return r.log.Log }
 
-// milestone logs a step of startup or shutdown. Programs parse these lines, so they keep their
-// text and appear at every level.
+// milestone logs a step of startup or shutdown, regardless of the log level. Other programs parse
+// these lines, so their text must not change.
 func (r *runner) milestone(format string, args ...any) {
 	r.log.Always(env.LevelInfo, fmt.Sprintf(format, args...))
 }
@@ -75,7 +75,8 @@ func (r *runner) logReady(listeners []config.Listener, report broker.Report) {
 	}
 }
 
-// recoveryMessage breaks down the startup time. jepsen/live parses it, across versions.
+// recoveryMessage breaks down the startup time. Package jepsen/live parses this line, also from
+// other releases, so its format must not change.
 func recoveryMessage(r broker.Report) string {
 	const precision = 100 * time.Microsecond
 	bytes := int64(0)
@@ -110,17 +111,19 @@ func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	}
 }
 
-// descriptorShortageMemory is how long the node stays unhealthy after running out of descriptors.
-const descriptorShortageMemory = 5 * time.Second
+// descriptorShortageWindow is how long the node stays unhealthy after running out of file
+// descriptors.
+const descriptorShortageWindow = 5 * time.Second
 
-// outOfDescriptors is broker.Config.OutOfDescriptors.
+// outOfDescriptors reports whether the node has recently run out of file descriptors. It implements
+// broker.Config.OutOfDescriptors.
 func (r *runner) outOfDescriptors() bool {
 	last := r.lackedDescriptors.Load()
-	return last != nil && time.Since(*last) < descriptorShortageMemory
+	return last != nil && time.Since(*last) < descriptorShortageWindow
 }
 
-// noteNoDescriptors records and logs a lack of file descriptors. It omits the file's name, so that
-// repeats are logged only once per interval.
+// noteNoDescriptors records and logs a lack of file descriptors. The message omits the file's name,
+// so that the log's rate limiter recognizes repeats.
 func (r *runner) noteNoDescriptors(cause error) {
 	r.lackedDescriptors.Store(new(time.Now()))
 	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,

@@ -3,10 +3,10 @@ package node
 import "runtime"
 
 const (
-	// shardMemoryBytes is the memory per shard below which the default number of shards is reduced.
-	// Each shard has staging, codec and network buffers that cannot shrink.
+	// shardMemoryBytes is the memory that each shard needs, because its staging, codec and network
+	// buffers cannot shrink. The default number of shards is reduced until each has this much.
 	shardMemoryBytes = 128 << 20
-	// poolMemoryDivisor gives the part of the memory that may hold large free network buffers.
+	// Large idle network buffers may use at most 1/poolMemoryDivisor of the memory limit.
 	poolMemoryDivisor = 32
 )
 
@@ -19,7 +19,7 @@ func (r *runner) defaultShards() int {
 	return int(max(1, min(int64(shards), r.memory.Bytes/shardMemoryBytes)))
 }
 
-// pooledBytesMax returns netio.Config.PooledBytesMax.
+// pooledBytesMax returns one shard's limit for idle network buffers (netio.Config.PooledBytesMax).
 func (r *runner) pooledBytesMax() int64 {
 	return r.memory.Bytes / int64(poolMemoryDivisor*r.node.Shards)
 }

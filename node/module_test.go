@@ -13,7 +13,8 @@ import (
 var externalModule = flag.Bool("external-module", false,
 	"build and test the modules in the manual, which may download dependencies")
 
-// See `make embedding`.
+// The module in docs/embedding.md has the same go and godebug directives as go.mod. With
+// -external-module, which `make embedding` passes, it is also built and tested.
 func TestDocumentedModule(t *testing.T) {
 	page := string(must(os.ReadFile("../docs/embedding.md")))
 	directives := regexp.MustCompile(`(?m)^(go|godebug) .*\n`)

@@ -42,8 +42,8 @@ type Config struct {
 	Logger *slog.Logger
 	// ClusterID is the cluster ID for a new log directory. If it is empty, one is generated.
 	ClusterID string
-	// Join has host:port addresses of nodes of a cluster to join. Unless Settings has them, the node
-	// chooses its own node.id and listeners. Pass Join again when restarting the node.
+	// Join lists the host:port addresses of nodes in the cluster to join. The node chooses its own
+	// node.id and listeners unless they are in Settings. Pass Join again when restarting the node.
 	Join []string
 }
 
@@ -71,7 +71,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	}
 	lifetime, stop := context.WithCancel(context.Background())
 	n := &Node{stop: stop, done: make(chan struct{})}
-	go n.supervise(lifetime, r) // until the node stops
+	go n.supervise(lifetime, r) // exits when the node stops
 	select {
 	case <-r.ready:
 	case <-n.done:

@@ -46,7 +46,7 @@ func must[T any](value T, err error) T {
 func start(t testing.TB, c Config) *Node {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel() // must not stop the node
+	defer cancel() // cancelling ctx after Start must not stop the node
 	n, err := Start(ctx, c)
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +148,8 @@ func TestDirectoryOfAnotherNode(t *testing.T) {
 	}
 }
 
-// The timeout grows until the first attempt to join has had time to fail.
+// When Start times out while joining, its error names the cause. The test doubles the timeout until
+// the first attempt to join has had time to fail.
 func TestJoinTimeoutReportsTheCause(t *testing.T) {
 	standalone, closed := start(t, testConfig(t)).Addrs()[0], must(loopback.FreeAddress())
 	for target, want := range map[string]string{standalone: "is standalone",
@@ -177,7 +178,7 @@ func TestLockedDirectory(t *testing.T) {
 	c := testConfig(t)
 	owner := start(t, c)
 	ctx, cancel := context.WithCancel(t.Context())
-	c.Logger = onLog("starting", cancel) // skips the retries
+	c.Logger = onLog("starting", cancel) // cancel at once, so that Start does not retry the lock
 	if _, err := Start(ctx, c); !errors.Is(err, ErrDirectoryLocked) {
 		t.Errorf("got %v", err)
 	}
@@ -197,7 +198,8 @@ type lineFunc func(string)
 
 func (f lineFunc) Write(p []byte) (int, error) { f(string(p)); return len(p), nil }
 
-// The timeouts grow until startup succeeds, so that they interrupt it at different stages.
+// The test lengthens the timeout until Start succeeds, so that the earlier attempts interrupt
+// startup at different stages.
 func TestCancelledStartLeavesAUsableDirectory(t *testing.T) {
 	checkLeaks(t)
 	c := testConfig(t)
@@ -261,8 +263,8 @@ func TestWaitReturnsFailures(t *testing.T) {
 	}
 }
 
-// Joining nodes reserve different IDs, and a replacement at a registered address gets that ID. The
-// node that they join is the single entry of its voter list.
+// Joining nodes reserve different IDs, and a node whose address is already registered gets the
+// registered ID. The cluster starts as one node that is the only entry of controller.quorum.voters.
 func TestJoin(t *testing.T) {
 	checkLeaks(t)
 	controller := must(loopback.FreeAddress())

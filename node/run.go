@@ -69,7 +69,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 	if r.limits, err = readDescriptorLimits(r.node.Shards * len(r.node.Directories())); err != nil {
 		return err
 	}
-	// This comes first, so that a wrong port fails startup before any data is touched.
+	// Open the metrics listener first, so that a wrong port fails startup before any data is touched.
 	if r.metrics, err = metrics.Listen(r.log, &r.node, r.layers().Telemetry()); err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 
 // release frees the resources of a run that ended with err.
 func (r *runner) release(err error) {
-	r.metrics.Close() // first, because a scrape uses the directories
+	r.metrics.Close() // close first: a metrics scrape uses the directories
 	switch {
 	case r.directories == nil:
 	case err != nil && !r.isReady():
@@ -194,12 +194,14 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 	return err
 }
 
-// classify makes the reason for a halt match ErrConfig if the log directory has another node ID.
+// classify wraps the reason for a halt in ErrConfig if the log directory belongs to another node
+// ID.
 func (r *runner) classify(reason error) error {
 	if !errors.Is(reason, broker.ErrMetaProperties) {
 		return reason
 	}
-	text, _ := logdir.Property(r.node.LogDir, config.NodeID) // reason covers an unreadable file
+	// Ignore a read error: if meta.properties is unreadable, reason already reports that.
+	text, _ := logdir.Property(r.node.LogDir, config.NodeID)
 	if id, err := strconv.Atoi(text); err == nil && id >= 0 && id != int(r.node.NodeID) {
 		return &nodeopts.Error{Kind: ErrConfig, Err: reason}
 	}
@@ -210,7 +212,7 @@ func (r *runner) classify(reason error) error {
 func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
 	ended := make(chan error, 1)
 	go func() { ended <- shards.Network.Wait() }()
-	clean := false // set by shard 0
+	clean := false // whether all logs were closed; set by shard 0
 	for tick, stop := time.Tick(health.TickInterval), ctx.Done(); ; {
 		select {
 		case <-tick:
@@ -243,7 +245,7 @@ func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
 // onReady is called on shard 0 when the node serves clients.
 func (r *runner) onReady(listeners []config.Listener, report broker.Report) {
 	for _, l := range listeners {
-		host := cmp.Or(l.AdvertisedHost, "localhost") // empty for a standalone wildcard listener
+		host := cmp.Or(l.AdvertisedHost, "localhost") // unset if a standalone node binds all interfaces
 		r.addrs = append(r.addrs, config.JoinHostPort(host, l.AdvertisedPort))
 	}
 	r.directories.AbandonHungCalls()
@@ -262,14 +264,15 @@ func (r *runner) isReady() bool {
 	}
 }
 
-// descriptorLimits divide the process's open file limit. Files get three quarters, of which the
-// journals and the cache of segments take two. The third is for files in transit.
+// descriptorLimits divides the process's open file limit. Files may use three quarters of it: half
+// of the limit is for the journals and the segment cache, and a quarter for files that are open
+// only temporarily. Most of the remaining quarter is for connections.
 type descriptorLimits struct{ files, segments, connections int }
 
 func readDescriptorLimits(journals int) (descriptorLimits, error) {
 	const (
 		other      = 256     // listening sockets, connections to other nodes and directories being synced
-		perJournal = 20      // 8 files with 2 descriptors each, a ring and the shard's poller
+		perJournal = 20      // 8 files with 2 descriptors each, an io_uring and the shard's poller
 		unlimited  = 1 << 30 // stands in for RLIM_INFINITY
 	)
 	var limit syscall.Rlimit

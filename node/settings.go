@@ -62,7 +62,7 @@ func (r *runner) configure(ctx context.Context) error {
 
 func (r *runner) layers() config.Layers { return config.StaticLayers(r.static) }
 
-// load sets r.static. The log is opened before joining, which may have to retry.
+// load sets r.static. It opens the log before joining a cluster, so that retries can be logged.
 func (r *runner) load(ctx context.Context) (warnings []string, err error) {
 	load := config.Load
 	joiner := &join.Joiner{Addresses: r.config.Join, Diagnose: r.options.Diagnose,
@@ -93,14 +93,15 @@ func (r *runner) sources() config.Sources {
 }
 
 // configureSingleVoter enables the quorum on a node that is the only entry of
-// controller.quorum.voters. Most such nodes never get a second broker, so one that cannot form a
-// quorum runs standalone instead of failing.
+// controller.quorum.voters. If the node cannot form a quorum, it runs standalone instead of
+// failing, because most such nodes never get a second broker.
 func (r *runner) configureSingleVoter() {
 	if r.node.Cluster != nil || r.layers().StaticVoterCount() != 1 {
 		return
 	}
 	static, node, err := r.static.WithQuorum()
-	origin, _ := logdir.Property(r.node.LogDir, broker.OriginProperty) // the broker reports errors
+	// Ignore a read error here: the broker reports it when it opens the directory.
+	origin, _ := logdir.Property(r.node.LogDir, broker.OriginProperty)
 	if err == nil && origin == "" && len(r.options.LostVoters) == 0 {
 		err = checkNewQuorum(&node, config.StaticLayers(static))
 	}
@@ -132,7 +133,8 @@ func checkNewQuorum(node *config.Node, layers config.Layers) error {
 	return l.Close()
 }
 
-// configureWildcardHost lets the wildcard listeners of a cluster member advertise this machine.
+// configureWildcardHost makes a cluster member advertise this machine's address or name for
+// listeners that are bound to all interfaces.
 func (r *runner) configureWildcardHost(ctx context.Context) {
 	if r.node.Cluster == nil {
 		return

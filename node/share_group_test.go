@@ -39,7 +39,7 @@ func TestShareGroupAdministration(t *testing.T) {
 	g.check(err)
 	coordinator := g.await(true, "Share Stable 1+2 2+1 0+3 0+0 holds 4")
 	cluster.Stop(coordinator)
-	g.connect(cluster.Addr(coordinator%3 + 1)) // kgo would keep describing at the stopped node
+	g.connect(cluster.Addr(coordinator%3 + 1)) // the old client would keep sending to the stopped node
 	g.await(false, "Share Stable 1+2 2+1 0+3 0+0 holds 4")
 	if err := g.reset(0); err != kerr.NonEmptyGroup {
 		t.Fatalf("reset with a member: %v", err)
@@ -126,7 +126,7 @@ func (g *shareGroup) heartbeat(epoch int32) {
 	g.check(kerr.ErrorForCode(response.ErrorCode))
 }
 
-// reset sets the start offsets of the first partitions.
+// reset sets the group's start offset in partition i to offsets[i].
 func (g *shareGroup) reset(offsets ...int64) error {
 	topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: "jobs"}
 	for i, offset := range offsets {
@@ -141,11 +141,14 @@ func (g *shareGroup) reset(offsets ...int64) error {
 	return kerr.ErrorForCode(response.ErrorCode)
 }
 
-// await polls until the group matches a description, which has START+LAG for each partition.
+// await polls until the group's description equals want, and returns its coordinator. A description
+// lists the group's type and state, then START+LAG for each partition ("-" if it has no start
+// offset), then "holds N" for each member that is assigned N partitions. If join is set, each poll
+// first joins the group.
 func (g *shareGroup) await(join bool, want string) (coordinator int32) {
 	g.t.Helper()
 	got := ""
-	for g.ctx.Err() == nil { // the round trips pace it
+	for g.ctx.Err() == nil { // no sleep is needed: each iteration waits for responses
 		if join {
 			g.heartbeat(0)
 		}

@@ -19,8 +19,9 @@ type ack struct {
 	tag    int
 }
 
-// ackQueue is a ring buffer of pending acknowledgements, sorted by offset. Appends arrive in that
-// order; a duplicate batch waits for an older offset and is inserted at its sorted position.
+// ackQueue is a ring buffer of pending acknowledgements, sorted by offset. New entries normally
+// belong at the end. The exception is a retried duplicate batch, which waits for the offset of the
+// original and is inserted further forward.
 type ackQueue struct {
 	ring  []ack
 	first int

@@ -16,9 +16,9 @@ func (r *Replica) OutOfSync() (ids []kafka.BrokerID) {
 	return ids
 }
 
-// HoldsTombstones reports whether another replica may lack committed records, so that tombstones
-// and transaction markers must not expire. A follower knows only the ISR. A leader also uses the
-// fetch offsets, because its metadata may be stale.
+// HoldsTombstones reports whether compaction must keep tombstones and transaction markers because
+// another replica may lack committed records. A follower decides from the ISR alone. A leader also
+// checks the followers' fetch offsets, because the ISR in its metadata may be stale.
 func (r *Replica) HoldsTombstones() bool {
 	return slices.ContainsFunc(r.followers, func(f follower) bool {
 		return !slices.Contains(r.isr, f.id) || r.role == Leader && f.end < r.highWatermark

@@ -40,8 +40,8 @@ func (f *follower) reset() {
 }
 
 // Assign applies the partition's metadata: the role, replicas, ISR and ELR. In a new leader epoch
-// all followers count as caught up, because they have not yet had a chance to fetch. So does a
-// follower that has just joined the ISR.
+// all followers count as caught up, because they have not yet had a chance to fetch. A follower
+// that has just joined the ISR also counts as caught up.
 func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 	if a.Version != r.version {
 		r.notifyChange()
@@ -63,7 +63,7 @@ func (r *Replica) Assign(now kafka.Instant, a Assignment) {
 		r.followers = append(r.followers, f)
 	}
 	if a.Version > r.version {
-		r.proposal = nil // it has been applied, or its partition epoch is stale
+		r.proposal = nil // the proposal has been applied, or its partition epoch is stale
 	}
 	r.isr, r.elr, r.version = a.ISR, a.ELR, a.Version
 	r.SetLeader(a.Leader, a.Epoch)
@@ -135,8 +135,8 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, brokerEpoch ka
 }
 
 // hasOnlyUnchecked reports whether the follower has records and all of them are below the leader's
-// log start offset. The leader has no epochs left to check them for divergence, so they may never
-// have been committed.
+// log start offset. The leader has deleted its own records at those offsets, so it cannot check the
+// follower's for divergence. They may never have been committed.
 func (f *follower) hasOnlyUnchecked(leaderStart kafka.Offset) bool {
 	return f.start >= 0 && f.start < f.end && f.end <= leaderStart
 }
@@ -153,7 +153,7 @@ type Proposal struct {
 	ISR     []Member
 	Epoch   kafka.LeaderEpoch
 	Version kafka.PartitionEpoch
-	// sent is true while the request is in flight, and after its response.
+	// sent is true once the proposal has been returned for sending. Unanswered clears it for a retry.
 	sent bool
 }
 
@@ -161,10 +161,10 @@ func (p *Proposal) has(id kafka.BrokerID) bool {
 	return slices.ContainsFunc(p.ISR, func(m Member) bool { return m.ID == id })
 }
 
-// Propose returns an ISR change to send to the controller, or nil. It expands the ISR with
-// followers that have all committed records, and shrinks it by those that have lagged for too long.
-// mayJoin reports whether the broker with that epoch is registered and active. Only one proposal is
-// pending at a time, until Refused or a metadata update resolves it.
+// Propose returns an ISR change to send to the controller, or nil. It adds followers that have all
+// committed records, and removes followers that have lagged for too long. mayJoin reports whether a
+// broker with the given broker epoch is registered and active. Only one proposal is pending at a
+// time, until Refused or a metadata update resolves it.
 func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 	mayJoin func(kafka.BrokerID, kafka.BrokerEpoch) bool) *Proposal {
 	if r.role != Leader {
@@ -202,8 +202,9 @@ func (r *Replica) Propose(now kafka.Instant, lag time.Duration,
 }
 
 // HandOver returns a proposal that removes a leader with a corrupt log from the ISR. It returns nil
-// if the ISR has no other member, or while another proposal is pending. The pending proposal may
-// have added a follower, for which the leader must keep waiting.
+// if the ISR has no other member, or while another proposal is pending. The pending proposal must
+// not be replaced: the controller may have accepted it and added a follower to the ISR, and the
+// high watermark must keep waiting for that follower.
 func (r *Replica) HandOver() *Proposal {
 	if r.role != Leader || r.proposal != nil {
 		return nil
@@ -265,8 +266,9 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 	return 0, 0, false
 }
 
-// LogCut clamps the high watermark to the log after either end was truncated to match the leader.
-// Records deleted from the start are known to be committed.
+// LogCut moves the high watermark back within the log's range after a follower has truncated either
+// end of its log to match the leader. Raising it to the log start offset is safe, because the
+// leader deletes only committed records.
 func (r *Replica) LogCut() {
 	r.highWatermark = min(max(r.highWatermark, r.Log.LogStartOffset()), r.Log.LogEndOffset())
 	r.notifyChange()

@@ -82,7 +82,7 @@ func TestEveryWaiterCompletesOnce(t *testing.T) {
 	}
 }
 
-// begin starts a wait.
+// begin starts the read, delete or produce operation op, whose waiter is called name.
 func (w *world) begin(t *rapid.T, op, name string, ends map[string]kafka.Offset,
 	readers map[string]*reader) {
 	switch op {

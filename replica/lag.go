@@ -7,16 +7,17 @@ import (
 	"odradek/core/kafka"
 )
 
-// backlogLagFactor multiplies replica.lag.time.max.ms for a follower that is making progress.
-// Backpressure slows producers in the meantime, so the follower can drain a backlog caused by a
-// burst or a drop in bandwidth. With default settings the result is half of a producer's
-// delivery.timeout.ms; waiting for a slower follower would make writes fail.
+// backlogLagFactor multiplies replica.lag.time.max.ms for a follower that is behind but making
+// progress. Backpressure slows producers during the extra time, so the follower can drain a backlog
+// caused by a burst or a drop in bandwidth. With default settings the extended limit is half of a
+// producer's delivery.timeout.ms; waiting for a slower follower would make writes fail.
 const backlogLagFactor = 6
 
 // progress tracks a follower that never reaches the end of a busy leader's log.
 type progress struct {
-	// advanced is the last time a fetch confirmed the data sent to the follower. It is also updated
-	// when nothing was sent because other partitions filled the responses.
+	// advanced is the last time that the follower's fetch offset increased. A fetch at an unchanged
+	// offset also counts if the follower was sent no records, as when other partitions fill the
+	// responses.
 	advanced kafka.Instant
 	// unconfirmed counts the bytes sent since the fetch offset last increased.
 	unconfirmed int64
@@ -69,8 +70,9 @@ func (f *follower) lags(now kafka.Instant, lag time.Duration) bool {
 		now.Since(f.caughtUp)/backlogLagFactor >= lag
 }
 
-// Replicating reports whether the high watermark waits for followers to reach an offset, and all of
-// them are healthy: in the ISR, fetching and advancing. Only then does it help to slow producers.
+// Replicating reports whether the high watermark is waiting for followers to reach offset, and all
+// those followers are healthy: in the ISR, fetching and advancing. Slowing producers helps only in
+// that case.
 func (r *Replica) Replicating(now kafka.Instant, offset kafka.Offset, lag time.Duration) bool {
 	waits := false
 	for i := range r.followers {

@@ -11,8 +11,8 @@ func (r *Replica) announceLogStart() {
 }
 
 // OwesLogStart reports whether a follower's fetch must complete now to deliver a log start offset
-// that the follower lacks. It is true once for each offset, so a follower that cannot apply it does
-// not spin.
+// that the follower lacks. It returns true only once per follower and offset, so that a follower
+// that cannot apply the offset does not fetch in a busy loop.
 func (r *Replica) OwesLogStart(id kafka.BrokerID) bool {
 	f, start := r.follower(id), r.Log.FlushedStartOffset()
 	if f == nil || f.start >= start || f.sentStart == start {

@@ -9,8 +9,8 @@ import (
 )
 
 // Retention has advanced the log start offset past the offset in a DeleteRecords request, so the
-// response reports the higher one. A follower with records below it must not join the ISR: as
-// leader it would report a lower start offset.
+// response reports the log start offset. A follower with records below the reported offset must not
+// join the ISR: if elected, it would report a lower start offset.
 func TestFollowerBelowReportedStartCannotJoinISR(t *testing.T) {
 	const other = 2
 	w := newWorld(t)
@@ -43,8 +43,9 @@ func TestFollowerBelowReportedStartCannotJoinISR(t *testing.T) {
 	}
 }
 
-// Retention has deleted the leader's records up to the follower's log end offset. The follower's
-// records may be from a deposed leader, and it would serve them if it were elected.
+// Retention has deleted the leader's records up to the follower's log end offset. The leader
+// therefore cannot check the follower's records, which may come from a deposed leader. The follower
+// must delete them before it joins the ISR, or it would serve them if elected.
 func TestFollowerDeletesUncheckedRecordsBeforeItJoins(t *testing.T) {
 	const other = 2
 	w := newWorld(t)
@@ -65,7 +66,8 @@ func TestFollowerDeletesUncheckedRecordsBeforeItJoins(t *testing.T) {
 	}
 }
 
-// A delayed fetch reports a stale log start offset for the follower.
+// A delayed fetch reports a stale log start offset for the follower. A later DeleteRecords response
+// must still not report a lower start offset than an earlier one did.
 func TestLateFetchDoesNotLowerReportedStart(t *testing.T) {
 	const other = 2
 	w := newWorld(t)

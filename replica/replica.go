@@ -24,8 +24,8 @@ type Replica struct {
 	epoch  kafka.LeaderEpoch
 	// leaderStart is the log end offset at which this broker became leader.
 	leaderStart kafka.Offset
-	// deletedTo is the highest log start offset that may have been reported to a client. A follower
-	// that still has records below it cannot join the ISR.
+	// deletedTo is the highest log start offset that may have been reported in a DeleteRecords
+	// response. A follower that still has records below it cannot join the ISR.
 	deletedTo kafka.Offset
 	// announcedStart is the log start offset for which followers were last woken.
 	announcedStart kafka.Offset
@@ -41,7 +41,8 @@ type Replica struct {
 	// leader election.
 	highWatermark kafka.Offset
 
-	// waiting is empty unless the role is Leader, except for waiting.watches.
+	// waiting holds the pending waits. Only a leader has any, except that a follower may have entries
+	// in waiting.watches.
 	waiting waiting
 	// changeWatches end at the next change; see WatchChange.
 	changeWatches watchList
@@ -86,8 +87,8 @@ func (r *Replica) ISR() []kafka.BrokerID { return r.isr }
 func (r *Replica) HighWatermark() kafka.Offset { return r.highWatermark }
 
 // LastStableOffset returns the first offset that is not yet visible to read_committed consumers.
-// Every transaction with a record below it has its marker below the high watermark. It never
-// exceeds the high watermark, and advances only when that does.
+// Every transaction with a record below this offset has its marker below the high watermark. The
+// offset never exceeds the high watermark, and advances only when the high watermark does.
 func (r *Replica) LastStableOffset() kafka.Offset { return r.Log.LastStableOffset(r.highWatermark) }
 
 // LowWatermark returns the lowest flushed log start offset in the maximal ISR and the ELR. All of
@@ -175,16 +176,18 @@ func (r *Replica) AwaitAcknowledged(t *task.Task, offset kafka.Offset,
 	return r.await(t, &r.waiting.acks, offset, deadline)
 }
 
-// DeleteRecords advances the log start offset to before, and blocks until the low watermark reaches
-// it. It returns the start offset to report to the client; a replica with records below that cannot
-// join the ISR. It fails with ErrNotLeader, task.ErrDeadline or a log error.
+// DeleteRecords advances the log start offset to the offset before, and blocks until the low
+// watermark reaches that offset. It returns the start offset to report to the client. From then on,
+// a replica that still has records below the returned offset cannot join the ISR. It fails with
+// ErrNotLeader, task.ErrDeadline or a log error.
 func (r *Replica) DeleteRecords(t *task.Task, before kafka.Offset,
 	deadline kafka.Instant) (kafka.Offset, error) {
 	assert.That(before <= r.highWatermark, "only committed records are deleted")
 	if err := r.Log.DeleteRecords(before); err != nil {
 		return 0, err
 	}
-	// A delayed fetch can move LowWatermark below an offset that was already reported.
+	// Wait until the low watermark also reaches deletedTo, which a client may already have seen. The
+	// low watermark can fall back below deletedTo if a delayed fetch reports a stale log start offset.
 	before = max(before, r.deletedTo)
 	if r.role != Leader || before > r.LowWatermark() {
 		if err := r.await(t, &r.waiting.deletions, before, deadline); err != nil {

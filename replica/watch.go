@@ -48,8 +48,8 @@ func (l *watchList) add(w *Watch) {
 	l.last = w
 }
 
-// notify calls the currently registered watchers, oldest first. A callback may end its own watches,
-// but not those of another watcher.
+// notify calls the currently registered watchers, oldest first. A callback may end watches of its
+// own Watcher, but not watches of another Watcher.
 func (l *watchList) notify() {
 	end := l.last
 	for w := l.first; w != nil; {

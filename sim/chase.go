@@ -10,19 +10,20 @@ import (
 )
 
 const (
-	// chasedWithin bounds the delay from HasNews to the crash. Within that time, the new data may
-	// reach all, some or none of the peers.
+	// chasedWithin bounds the delay from Node.HasNews, which reports unreplicated data, to the crash.
+	// Within that time, the new data may reach all, some or none of the peers.
 	chasedWithin = 2 * time.Millisecond
-	// chasedNewsMax bounds the number of HasNews calls that are skipped before the crash. Skipping
-	// some gives followers time to learn of their peers' progress.
+	// chasedNewsMax bounds the number of HasNews calls that are skipped before the crash. Each skipped
+	// call delays the crash, which gives followers time to learn of their peers' progress.
 	chasedNewsMax = 6
 	// chaseTimeout is how long to wait for those HasNews calls before crashing the leader anyway.
 	chaseTimeout = 300 * time.Millisecond
 )
 
-// chase crashes the node with the most leaderships when it has unreplicated data, and then does the
-// same to its successor, for a total of times crashes. Leadership therefore changes quickly, and
-// old leaders return. chase reports whether it found a leader.
+// chase crashes the node with the most leaderships at a moment when it has unreplicated data. It
+// then repeats this with whichever node has the most leaderships next; times is the total number of
+// crashes. Leadership therefore changes quickly, and old leaders return. chase reports whether it
+// found a leader.
 func (m *nemesis) chase(times int, pick chance.Stream) bool {
 	first := m.leader()
 	if first == nil || len(m.targets) < 2 {

@@ -34,8 +34,8 @@ func lineAt(lines []string, i int) string {
 	return lines[i]
 }
 
-// differenceTries limits the reruns used to capture a divergence in detail. Nondeterminism need not
-// recur at the same event.
+// differenceTries limits the reruns used to capture a divergence in detail. Several may be needed,
+// because a rerun can diverge at a different event.
 const differenceTries = 8
 
 // RunTwice runs a config twice. It returns the first run's report and, if the runs diverge, the

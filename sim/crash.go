@@ -15,13 +15,14 @@ import (
 // operation.
 type pendingCrash struct {
 	kind fault.Kind
-	// where describes the trigger for the event log, such as the disk place. It may be empty.
+	// where describes the trigger for the event log, such as a disk.Place. It may be empty.
 	where string
 	over  bool
 }
 
-// A crash targets one of the first few disk operations after a delay. Selecting mainly by time lets
-// the crash hit the same operation after shrinking has removed much of the run.
+// A scheduled crash waits for a random delay (see crashWithinTime) and then hits one of the next
+// crashWithinOperations disk operations. The operation is chosen mainly by time, not by count, so
+// that the crash still hits the same operation after Shrink has removed much of the run.
 const (
 	crashWithinOperations = 8
 	crashWithinTime       = 20 * time.Millisecond

@@ -27,7 +27,7 @@ func (n *Node) AddDisk(path string) LogDir {
 	return LogDir{Path: path, Disk: d}
 }
 
-// Disks returns Disk followed by all disks that were added.
+// Disks returns the node's first disk, followed by those from AddDisk.
 func (n *Node) Disks() []*disk.Disk { return n.disks }
 
 func (n *Node) eachDisk(do func(*disk.Disk)) {

@@ -21,8 +21,8 @@ type Failure struct {
 	Reason string
 	// Detail holds debugging information, such as the stack of a panic.
 	Detail string
-	// Rule names the violated rule. Expected states its guarantee and Came the observed behaviour,
-	// both for a reader who does not know the checker.
+	// Rule names the violated rule. Expected states what the rule guarantees, and Came describes what
+	// happened instead. Both are written for a reader who does not know the checker.
 	Rule, Expected, Came string
 	// About names the affected partition, topic or group, or is empty if unknown.
 	About string

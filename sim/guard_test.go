@@ -12,7 +12,7 @@ import (
 
 func TestGuardContract(t *testing.T) {
 	h := &harness{}
-	for range 4 { // the seeds differ in when an abandoned call takes effect
+	for range 4 { // Each iteration has a new seed, which varies when an abandoned call takes effect.
 		guardtest.Suite(t, func(t *testing.T, body func(*task.Task, guardtest.Subject)) {
 			on := h.Directory(t).(*simulated)
 			h.Run(t, on, func(tk *task.Task, w *env.World) {

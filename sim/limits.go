@@ -8,7 +8,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// limitDescriptors sets the descriptor limit slightly above or below the number in use.
+// limitDescriptors sets the node's file descriptor limit, for duration d, to slightly above or
+// below the number of descriptors in use.
 func (m *nemesis) limitDescriptors(n *Node, pick *chance.Stream, d time.Duration) string {
 	table := n.disk.Descriptors()
 	most := max(table.Open()+int(pick.Below(9))-4, 0)

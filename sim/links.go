@@ -44,8 +44,9 @@ func (w *World) LimitBandwidth(a, b *Node, bytesPerSecond int64) {
 	w.network.LimitBandwidth(b.index, a.index, bytesPerSecond)
 }
 
-// PointName simulates a stale DNS record: on node from, the host name of node of resolves to node
-// at. Open connections are unaffected. Passing the same node as of and at restores the record.
+// PointName simulates a stale DNS record. When the node "from" looks up the host name of the node
+// "of", it gets the address of the node "at". Open connections are unaffected. To restore the
+// record, pass the same node for "of" and "at".
 func (w *World) PointName(from, of, at *Node) {
 	w.network.PointName(from.index, of.index, at.index)
 }

@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// lostWithin bounds the delay from a write to the node's crash or isolation. Half of the time
-	// lostSoonWithin applies instead, so that the write is not yet durable.
+	// lostWithin bounds the delay from a write to the node's crash or isolation. Half of the time the
+	// bound is lostSoonWithin instead, so that the fault comes before the write is durable.
 	lostWithin     = 3 * time.Millisecond
 	lostSoonWithin = 100 * time.Microsecond
-	// unreplicatedFor is how long a node may be isolated from its peers before that fault. It is long
-	// enough for the node to acknowledge a write that no follower will ever receive.
+	// unreplicatedFor is the delay from the write to the fault if the node is first cut off from its
+	// peers. It is long enough for the node to acknowledge a write that no follower will ever receive.
 	unreplicatedFor = 10 * time.Millisecond
 )
 
@@ -71,7 +71,8 @@ func (n *Node) lose(pick *chance.Stream) bool {
 	return true
 }
 
-// cutOff isolates the node from the other fault targets for d, and reports whether there are any.
+// cutOff isolates the node from the other fault targets for d. It returns false if there is no
+// other target.
 func (n *Node) cutOff(d time.Duration) (fired bool) {
 	w := n.world
 	for _, other := range w.nemesis.targets {

@@ -12,9 +12,9 @@ import (
 	"odradek/sim/schedule"
 )
 
-// nemesis injects faults over time. Each kind has its own timeline. At each tick the plan decides
-// whether the fault fires, and the decision's value selects the victim and the parameters. Removing
-// one decision does not shift the others.
+// nemesis injects faults over time. Each fault kind has its own timeline of ticks. At each tick the
+// fault plan decides whether the fault fires, and that decision's random value selects the victim
+// and the parameters. Shrink can therefore remove one decision without changing the others.
 type nemesis struct {
 	world     *World
 	targets   []*Node
@@ -22,7 +22,7 @@ type nemesis struct {
 	stopped   bool
 	stalls    []*stall
 	timelines []*timeline
-	// transitions counts the transitions that programs have reported, by name.
+	// transitions counts, by name, the state transitions that programs have reported (transition.go).
 	transitions map[string]occurrences
 }
 
@@ -347,5 +347,6 @@ func (w *World) Calm() {
 	}
 }
 
-// ResetSilentConnections resets the half-open connections that faults have left. Calm does not.
+// ResetSilentConnections resets the half-open connections that faults have left. Calm does not
+// reset them.
 func (w *World) ResetSilentConnections() { w.network.ResetSilent() }

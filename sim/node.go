@@ -34,11 +34,13 @@ type Node struct {
 	disks []*disk.Disk
 	// LogDirs, when set, are the log directories of the next process.
 	LogDirs []LogDir
-	// Places, when set, are the disk places that the program is known to reach. Crashes target them.
+	// Places, when set, lists the disk operations that the program is known to perform. Crashes target
+	// them.
 	Places []disk.Place
 	// OnTerminate, when set, requests a clean shutdown of the program.
 	OnTerminate func()
-	// OnEnd, when set, is called when a process ends before the run does. It must only observe.
+	// OnEnd, when set, is called when a process ends before the run does. It must not change the
+	// simulation.
 	OnEnd func()
 	// Leading, when set, returns the number of leaderships that the node holds.
 	Leading func() int
@@ -50,7 +52,7 @@ type Node struct {
 	process *process
 	// incarnations counts the processes so far.
 	incarnations int
-	// skew is the wall clock's offset, the sum of jumps.
+	// skew is the wall clock's offset from simulated time: the sum of all clock jumps.
 	skew  time.Duration
 	jumps []Jump
 	// restarts is set if the node restarts automatically after its process exits.
@@ -59,7 +61,8 @@ type Node struct {
 	// staysDown is set if the last process exited under KeepDown. It suppresses a restart that is
 	// still scheduled from an earlier exit.
 	staysDown bool
-	// failsStart injects a disk error into the next startup, if the plan decides so.
+	// failsStart is set by FailNextStart. The next startup may then get a disk error even after faults
+	// have ended; the fault plan decides.
 	failsStart bool
 	haltReason error
 }
@@ -128,8 +131,8 @@ func (n *Node) jump(by time.Duration) {
 // Up reports whether the node's program runs.
 func (n *Node) Up() bool { return n.process != nil }
 
-// Doomed reports whether the node's process has crashed during this turn. It keeps running until
-// the turn ends, but its actions have no effect.
+// Doomed reports whether the node's process has crashed during the current turn of an event loop.
+// The process keeps running until the turn ends, but its actions have no effect.
 func (n *Node) Doomed() bool {
 	return n.Up() &&
 		slices.ContainsFunc(n.process.shards, func(s *shard) bool { return s.lane.Gone() })
@@ -205,8 +208,8 @@ func (n *Node) AfterTurn(shard int, observe func()) {
 	lane.AfterTurn = append(lane.AfterTurn, observe)
 }
 
-// startIn boots the node after d, unless it is up by then. Before Calm, it does nothing if a start
-// is already scheduled.
+// startIn boots the node after d, unless the node is up by then. While faults are still active
+// (before World.Calm), startIn does nothing if a start is already scheduled.
 func (n *Node) startIn(d time.Duration) {
 	if n.starting && !n.world.calm {
 		return
@@ -274,8 +277,9 @@ func (n *Node) newShard(index int) *shard {
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
-		// Run the work after the delay. If another task wrongly modifies the work's memory in the
-		// meantime, the work then observes the change.
+		// Simulate a worker thread by sleeping first and running the work afterwards. If another task
+		// wrongly modifies the work's memory in the meantime, the work sees the change, which exposes the
+		// race.
 		t.Sleep(another.Tail(workerTime))
 		work()
 	}

@@ -52,8 +52,9 @@ func (m *nemesis) partition(pick *chance.Stream) bool {
 	return true
 }
 
-// rollingRestart shuts the targets down cleanly, one after another. The pause is sometimes too
-// short for the previous node to restart. It returns false if there is only one target.
+// rollingRestart shuts the targets down cleanly, one after another. The pause between two shutdowns
+// is sometimes too short for the previous node to restart. It returns false if there is only one
+// target.
 func (m *nemesis) rollingRestart(pick *chance.Stream) bool {
 	if len(m.targets) < 2 {
 		return false

@@ -21,7 +21,7 @@ type Report struct {
 	Failure *Failure
 	// Hash identifies the run. Equal seeds produce equal hashes.
 	Hash string
-	// Checkpoints are the rolling hash after each trace.Window events.
+	// Checkpoints holds the value of the rolling hash after every window of trace.Window events.
 	Checkpoints []uint64
 	Events      uint64
 	Simulated   time.Duration
@@ -39,7 +39,7 @@ type Report struct {
 	Story []string
 	// Recording is the full record of the run, if Config.Record is set.
 	Recording *trace.Recording
-	// flags are the other flags that a replay needs.
+	// flags are the "sim run" flags that a replay needs besides --nodes and --seed.
 	flags string
 }
 
@@ -50,7 +50,7 @@ type FaultCount struct {
 }
 
 // storyNotes is the number of most recent program events that Report.Story keeps. Faults and other
-// world events (alarms) are kept separately.
+// world events (alarms) do not count towards this limit.
 const storyNotes = 40
 
 // Close ends the run and stops every program. A file or connection left open fails the run. The
@@ -117,7 +117,8 @@ func (w *World) endAll() {
 	}
 }
 
-// settleFaults checks that every planned fault either fired or was voided.
+// settleFaults checks that every planned fault either fired or was recorded as having no effect
+// (void).
 func (w *World) settleFaults() {
 	w.voidPendingFaults()
 	for _, k := range fault.All() {

@@ -83,7 +83,8 @@ func TestQuietWorldHasNoFaults(t *testing.T) {
 	}
 }
 
-// Every fault kind fires for some seed, given the kinds that it depends on.
+// Every fault kind fires for some seed. Besides the kind under test, each run enables the kinds,
+// such as power loss, without which some other kinds cannot fire.
 func TestEveryKindOfFaultFires(t *testing.T) {
 	suite.LongOnly(t)
 	for _, k := range fault.All() {

@@ -84,8 +84,9 @@ func (s *shrinker) keep(r *Report) {
 	}
 }
 
-// signature returns a key that is equal for equivalent failures. It is the rule name or, for rules
-// that can be violated in many ways, the reason without its digits and leading name.
+// signature returns a key that is equal for equivalent failures. For a checker's rule it is the
+// rule's name. The built-in rules can be violated in many ways, so for them it is the reason,
+// without digits and without any "name: " prefix.
 func signature(f *Failure) string {
 	if f == nil {
 		return ""
@@ -179,7 +180,8 @@ func (s *shrinker) failsWithout(out func(d fault.Decision) bool) bool {
 }
 
 // minimise removes ever smaller chunks of a list as long as the run still fails (ddmin; Zeller and
-// Hildebrandt, 2002). Every kept run updates the list.
+// Hildebrandt, 2002). list points to s.faults or s.operations, so s.keep replaces its contents
+// whenever a smaller run fails.
 func (s *shrinker) minimise(list *[]fault.Decision) {
 	for part := (len(*list) + 1) / 2; part > 0; {
 		dropped := false

@@ -76,7 +76,7 @@ type response struct {
 	last uint64
 }
 
-// listenerDoor is a shard's connection handler. It forwards requests to shard 0.
+// listenerDoor is a shard's connection handler (an env.Door). It forwards requests to shard 0.
 type listenerDoor struct{ world *env.World }
 
 func (d *listenerDoor) Opened(env.Conn) {}

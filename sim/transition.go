@@ -10,17 +10,19 @@ import (
 )
 
 // The window after a state transition, in which a node has acted on new state that is not yet
-// durable or known to its peers, lasts microseconds. Faults at random times almost never hit it.
-// So a program reports its transitions by name, each run targets a few of the names, and a fault
-// follows the transition at once, a few disk operations later, or within a network round trip.
+// durable or known to its peers, lasts microseconds. Faults at random times almost never hit it. So
+// a program reports its transitions by name, and each run targets a few of the names. A fault
+// follows a targeted transition at once, a few disk operations later, or within a network round
+// trip.
 const (
 	// A run targets one in targetedOneIn transition names.
 	targetedOneIn = 3
 	// The first eagerTransitions occurrences of a name are all candidates for a fault. Later
 	// occurrences are increasingly unlikely to be, so that frequent transitions do not dominate.
 	eagerTransitions = 3
-	// A fault follows within up to 1<<transitionStepBits disk operations, or within up to
-	// 1<<transitionDelayBits microseconds. Every order of magnitude is equally likely.
+	// A fault follows the transition within 1<<transitionStepBits disk operations or
+	// 1<<transitionDelayBits microseconds. Every order of magnitude below these limits is equally
+	// likely.
 	transitionStepBits  = 4
 	transitionDelayBits = 14
 	// One in peerOneIn faults hits a random node instead of the node that made the transition.

@@ -23,20 +23,23 @@ type Config struct {
 	Intensity uint32
 	// Replay, if not nil, is replayed instead of making random decisions.
 	Replay []fault.Decision
-	// ReplayByTime matches decisions by time instead of by exact position.
+	// ReplayByTime applies each decision in Replay at its recorded time instead of at its exact
+	// position in the run.
 	ReplayByTime bool
 	// Network and Disk take their defaults if zero.
 	Network network.Config
 	Disk    disk.Config
-	// TurnCost is the duration of a shard's turn. If zero, the seed chooses it.
+	// TurnCost is the simulated duration of one turn of a shard's event loop. If zero, the seed
+	// chooses it.
 	TurnCost time.Duration
 	// Nodes is the number of brokers in a campaign's cluster. Zero means 1. The world itself ignores
 	// it.
 	Nodes int
 	// Workload selects a campaign's clients; see campaign.Workloads. The world itself ignores it.
 	Workload string
-	// Rules, if not empty, are the only checker rules that fail the run. This shows whether a rule
-	// detects a bug that other rules detect sooner. Panics and a failure to heal always fail the run.
+	// Rules, if not empty, are the only checker rules that fail the run. Use it to test whether one
+	// rule detects a bug when other rules would otherwise report the bug first. Panics and a failure
+	// to recover after faults always fail the run.
 	Rules []string
 	// Record adds a Recording to the report. It changes nothing else.
 	Record bool
@@ -55,7 +58,8 @@ type World struct {
 	noise     chance.Stream
 	nodes     []*Node
 	nemesis   *nemesis
-	// pendingCrashes is not part of nemesis, because a startup can schedule a crash before Unleash.
+	// pendingCrashes holds the planned crashes. It is not part of nemesis, because a startup can
+	// schedule a crash before Unleash creates the nemesis.
 	pendingCrashes []*pendingCrash
 	reached        []disk.Reached
 	sites          sites

@@ -37,9 +37,9 @@ func Aggregate[K, V, A any](
 	return foldStream(in, "Aggregate", name, table.Aggregator(initial, add), codec, options)
 }
 
-// storedInput is input for a step that also stores the values.
+// storedInput is like input, but also requires a value codec, for a step that stores the values.
 func (g *Grouped[K, V]) storedInput(step, name string) *Stream[K, V] {
-	if !g.stream.rekeyed { // repartitioning reports the same mistake
+	if !g.stream.rekeyed { // a rekeyed stream's codec is checked when it is repartitioned
 		requireCodec(g.stream.topology, step, "value", g.stream.codecs.Value)
 	}
 	return g.input(step, name)

@@ -43,8 +43,8 @@ func Run(ctx context.Context, t *Topology, config Config) error {
 	return app.Run(ctx)
 }
 
-// NewApp returns an instance, or the mistakes in the topology or the configuration. It uses neither
-// the network nor the disk.
+// NewApp validates the topology and the configuration, and returns an instance. It uses neither the
+// network nor the disk.
 func NewApp(t *Topology, config Config) (*App, error) {
 	g, err := cmp.Or(t, &Topology{}).build()
 	if err != nil {
@@ -73,7 +73,7 @@ func NewApp(t *Topology, config Config) (*App, error) {
 // Run returns an error only if a retry cannot help: for example mismatched partition counts, a
 // deleted changelog, missing permissions, or running instances whose source topics or stores differ
 // from this one's. After a [*RecordError], the records before the failed one have been committed,
-// unless it was a coalesced update that failed.
+// unless the failure occurred in a coalesced update.
 func (a *App) Run(ctx context.Context) error {
 	if a.started.Swap(true) {
 		return errors.New("the App has already been run; create another with NewApp")
@@ -145,7 +145,8 @@ func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, proce
 	return e.Run()
 }
 
-// views is an iterator over the threads' views. It holds each thread's lock in turn.
+// views is an iterator over the threads' views. It holds a thread's read lock while it yields that
+// thread's view.
 func (a *App) views(yield func(*engine.View) bool) {
 	for i := range a.threads {
 		if !a.threads[i].read(yield) {

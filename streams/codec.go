@@ -39,7 +39,7 @@ func JSON[T any]() Codec[T] { return jsonCodec[T]{} }
 // from the zero value, and can return null.
 func Nullable[T any](codec Codec[T]) Codec[*T] {
 	if codec == nil {
-		return nil // the step that receives it reports the mistake
+		return nil // the step that receives the nil codec reports the error
 	}
 	return nullableCodec[T]{codec}
 }
@@ -98,7 +98,7 @@ type jsonCodec[T any] struct{}
 
 // Append implements Codec.
 func (jsonCodec[T]) Append(dst []byte, v T) ([]byte, error) {
-	data, err := json.Marshal(&v) // a pointer finds the marshalers that Decode's pointer mirrors
+	data, err := json.Marshal(&v) // &v finds pointer-receiver marshalers, as in Decode
 	return append(dst, data...), err
 }
 
@@ -138,7 +138,7 @@ func inheritCodec[To, From any](codec flow.Codec[From]) flow.Codec[To] {
 	return inherited
 }
 
-// givenCodecs pairs the codec arguments of a step, and records a mistake if one is nil.
+// givenCodecs pairs the codec arguments of a step, and records an error if either is nil.
 func givenCodecs[K, V any](
 	t *Topology, step string, key Codec[K], value Codec[V],
 ) flow.Codecs[K, V] {

@@ -25,7 +25,7 @@ func checkEncoding[T any](t *testing.T, codec streams.Codec[T], value T, want st
 		t.Fatalf("Append(%v) = %q, %v; want %q", value, data, err, ">"+want)
 	}
 	got, err := codec.Decode(data[1:])
-	clear(data) // the result must not alias it
+	clear(data) // detects a decoded value that still points into data
 	if err != nil || !reflect.DeepEqual(got, value) {
 		t.Fatalf("Decode(%q) = %v, %v; want %v", want, got, err, value)
 	}

@@ -20,7 +20,7 @@ import (
 const (
 	bootstrapVariable = "ODRADEK_BOOTSTRAP"
 	bootstrapDefault  = "127.0.0.1:9092"
-	// addressBytesMax bounds what every member receives about every other one.
+	// addressBytesMax limits Config.Address, because every assignment includes all members' addresses.
 	addressBytesMax = 1024
 )
 
@@ -45,8 +45,9 @@ type Config struct {
 	// Standbys is the number of other processes that keep a copy of each store, to take over without
 	// a long restore. Give all instances the same value.
 	Standbys int
-	// ReplicationFactor applies to the topics that the application creates. The default is the
-	// number of live brokers, at most 3; with a single broker, it is that broker's default.
+	// ReplicationFactor applies to the topics that the application creates. The default is the number
+	// of live brokers, at most 3; with a single broker, it is that broker's
+	// default.replication.factor.
 	ReplicationFactor int
 
 	// OnError is the policy for records that cannot be processed. The default stops the instance.
@@ -76,7 +77,7 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// resolve validates c and fills in the defaults that the engine does not know.
+// resolve validates c and fills in the defaults, except those that the engine applies itself.
 func (c Config) resolve() (Config, error) {
 	err := errors.Join(
 		checkRange("Standbys", c.Standbys, 1, math.MaxInt16),

@@ -30,8 +30,8 @@
 // # Null
 //
 // Callbacks receive the zero value for a null key or value, and a nil pointer, interface or []byte
-// that they return is null. A step leaves null the part that it does not replace. Use [Nullable] to
-// tell null from the zero value.
+// that they return is null. A null key or value stays null unless the step replaces it. Use
+// [Nullable] to tell null from the zero value.
 //
 // # Time
 //

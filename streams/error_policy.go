@@ -2,24 +2,23 @@ package streams
 
 import "odradek/streams/internal/task"
 
-// ErrorPolicy decides what happens when a record fails to decode or encode, has a timestamp
-// outside 1970 to 2262, or makes a callback return an error or panic.
-// The zero value stops the application
+// ErrorPolicy decides what happens when a record fails to decode or encode, has a timestamp outside
+// 1970 to 2262, or makes a callback return an error or panic. The zero value stops the application
 // with a [*RecordError]; after a restart, the same record is processed again.
 //
 // Under every policy, the record's store writes, timers, output and effect on stream time are
-// rolled back. The unit is one record of one topic, so a failure after a repartition topic leaves
-// the steps before that topic in effect. A timer or a closed window that fails is skipped or
-// dead-lettered alone, without the record that advanced the time.
+// rolled back. The rollback covers one record of one topic, so a failure after a repartition topic
+// does not undo the steps before that topic. If a timer or a closed window fails, the policy
+// applies to that timer or window, not to the record that advanced the time.
 //
 // The policy does not cover output that the broker rejects, for example as too large.
 type ErrorPolicy struct {
 	// Skip counts the failure and continues.
 	Skip bool
-	// DeadLetterTopic, if set, implies Skip and receives each failed record in the same transaction
-	// as other output. A dead letter has the original key, value, timestamp and headers, followed
-	// by [HeaderErrorTopic] and the related headers. That of a timer has the timer's key, and its
-	// name as the value; that of a closed window has the encoded result.
+	// DeadLetterTopic, if set, implies Skip and receives each failed record in the same transaction as
+	// other output. A dead letter has the original key, value, timestamp and headers, followed by
+	// [HeaderErrorTopic] and the related headers. For a timer, the dead letter has the timer's key,
+	// and the timer's name as its value. For a closed window, it has the encoded result.
 	DeadLetterTopic string
 }
 

@@ -54,7 +54,8 @@ func AggregateTable[K, V, A any](
 		table.Aggregator(initial, add), table.Aggregator(initial, subtract), codec)
 }
 
-// foldTable takes no TTL: a restarted aggregate would subtract rows that it never added.
+// foldTable adds the store and the step of a grouped table's aggregation. It accepts no TTL: an
+// aggregate that restarted after expiry would subtract rows that it never added.
 func foldTable[K, V, A any](
 	g *GroupedTable[K, V], step, name string, add, subtract table.Fold[K, V, A], codec flow.Codec[A],
 ) *Table[K, A] {

@@ -16,7 +16,7 @@ type State string
 const (
 	StateStarting    State = "starting"    // waiting for brokers, topics or the first assignment
 	StateRebalancing State = "rebalancing" // waiting for a later assignment
-	StateRestoring   State = "restoring"   // an active task is not running yet; the others are
+	StateRestoring   State = "restoring"   // an active task is restoring; other tasks keep running
 	StateRunning     State = "running"     // processing or waiting for input
 	StateStandby     State = "standby"     // following the changelogs of another member's task
 	StateStopped     State = "stopped"     // Run has returned
@@ -51,8 +51,8 @@ type TaskMetrics struct {
 	Subtopology int
 	Partition   int32
 	State       State
-	// Lag is the number of input offsets that a running task has yet to process, or else the number
-	// of changelog offsets that remain to be restored.
+	// Lag is the number of input offsets that a running task has yet to process. For any other task,
+	// it is the number of changelog offsets that remain to be restored.
 	Lag int64
 	// StreamTime is zero unless the task is running and has seen a record.
 	StreamTime time.Time

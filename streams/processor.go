@@ -35,8 +35,8 @@ type Timer[K any] struct {
 	Key  K
 	Name string
 	Time time.Time
-	// WallClock makes Time refer to [Context.Now] instead of stream time. Such a timer fires also
-	// without input, and after a restart if it became due meanwhile.
+	// WallClock makes Time refer to [Context.Now] instead of stream time. Such a timer fires even
+	// without input. If it becomes due while the application is down, it fires after the restart.
 	WallClock bool
 }
 
@@ -95,8 +95,9 @@ func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t timer.Timer) {
 	}
 }
 
-// Context gives a [Processor] its output of L and W, its timers with keys of K, and its stores. It
-// is valid only during the call that received it, on that goroutine.
+// Context lets a [Processor] emit records with keys of type L and values of type W, set timers with
+// keys of type K, and access its stores. It is valid only during the call that received it, on that
+// goroutine.
 //
 // The current time is that of the record or event-time timer. For a wall-clock timer it is stream
 // time, so that the wall clock does not close windows downstream.

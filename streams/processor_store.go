@@ -106,7 +106,7 @@ func (s *Store[K, V]) partition(c AnyContext) *storePartition[K, V] {
 	return nil
 }
 
-// storePartition is a Store as one processor of one task sees it.
+// storePartition is one partition of a Store, opened for one processor of one task.
 type storePartition[K, V any] struct {
 	spec   *graph.Store
 	store  *store.Store
@@ -126,8 +126,8 @@ func (p *storePartition[K, V]) scan(from, to []byte) iter.Seq2[K, V] {
 // scope is the part of a Context that stores need.
 type scope struct {
 	op     *task.Operator
-	stores []any // of *storePartition
-	time   int64 // the current time
+	stores []any // each element is a *storePartition
+	time   int64 // the current time as Context defines it, in Unix milliseconds
 }
 
 func openScope(op *task.Operator, stores []AnyStore) scope {

@@ -160,7 +160,8 @@ func TestIdleAdvanceFiresTimers(t *testing.T) {
 	a.pipe("a", "clocks", 0, "a=2000/72000@0")
 }
 
-// Timers behave like a sorted list, whatever commits, restarts and failed records intervene.
+// Timers must match a sorted-list model across any sequence of commits, restarts and failed
+// records.
 func TestTimersMatchModel(t *testing.T) {
 	type pending struct {
 		clock, key string

@@ -18,7 +18,7 @@ func (a *App) MetricsHandler() http.Handler {
 type exposition struct {
 	out         io.Writer
 	application string
-	name        string // of the current family
+	name        string // name of the current metric family
 }
 
 func (e *exposition) write(m Metrics) {

@@ -15,8 +15,8 @@ import (
 var (
 	// ErrNotLocal is wrapped by the error of a query for a key that another instance owns.
 	ErrNotLocal = errors.New("another instance owns the key; query the one that Owner returns")
-	// ErrUnavailable is wrapped by the error of a query while the instance is starting, restoring
-	// the store or stopped. Some queries also fail with it during a rebalance.
+	// ErrUnavailable is wrapped by the error of a query while the instance is starting, is restoring
+	// the store, or has stopped. Some queries also fail with it during a rebalance.
 	ErrUnavailable = errors.New("the store is not available; retry once the instance is running")
 )
 
@@ -118,7 +118,8 @@ func (q queryTarget) owned(v *engine.View) (partitions []int32) {
 type Owner struct {
 	// Address is that instance's Config.Address.
 	Address string
-	// Local means that it is this instance. Every instance owns all keys of a global table.
+	// Local reports whether the owner is this instance. Every instance owns all keys of a global
+	// table.
 	Local bool
 }
 

@@ -33,7 +33,8 @@ type KeyValue[K, V any] struct {
 	Value V
 }
 
-// publicRecord copies the headers, so that a callback cannot change those of other steps.
+// publicRecord converts an internal record to a Record for a callback. It copies the headers, so
+// that the callback cannot change the headers that other steps see.
 func publicRecord[K, V any](r flow.Record[K, V]) Record[K, V] {
 	headers := copyHeaders[Header](r.Headers)
 	return Record[K, V]{r.Key, r.Value, r.NullKey, r.NullValue, timeOf(r.Time), headers}

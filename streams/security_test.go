@@ -19,7 +19,8 @@ import (
 	"odradek/streams"
 )
 
-// startSecureBroker starts a SASL_SSL broker with ACLs, and returns a source of client options.
+// startSecureBroker starts a SASL_SSL broker with ACLs. It returns the broker's addresses and a
+// function that builds the client options for a user.
 func startSecureBroker(t *testing.T) ([]string, func(user, password string) []kgo.Opt) {
 	authority, err := certs.NewAuthority("test", time.Now().Add(time.Hour))
 	if err != nil {

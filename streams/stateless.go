@@ -53,8 +53,8 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 	return derive(s, yes, false), derive(s, no, false)
 }
 
-// Merge interleaves streams, preserving the order within each. The result has the first known
-// codecs. The inputs need equal partition counts only if a stateful step follows.
+// Merge interleaves streams, preserving the order within each. The result takes each codec from the
+// first input that has one. The inputs need equal partition counts only if a stateful step follows.
 func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	inputs := append([]*Stream[K, V]{s}, others...)
 	var parents []*graph.Node
@@ -102,7 +102,7 @@ func TryMapValues[K, V, W any](s *Stream[K, V], f func(V) (W, error)) *Stream[K,
 	return derive(s, flow.Then(s.port, "TryMapValues", open), false)
 }
 
-// FlatMapValues replaces each record by one for each returned value, with the same key.
+// FlatMapValues emits one record for each value that f returns, with the input record's key.
 func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	s.topology.requireFunc("FlatMapValues", f != nil)
 	null := flow.NullOf[W]()
@@ -145,8 +145,8 @@ func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 	return derive(s, flow.Then(s.port, "Map", open), true)
 }
 
-// FlatMap replaces each record by one for each returned pair. A later stateful step repartitions
-// the stream.
+// FlatMap emits one record for each pair that f returns. A later stateful step repartitions the
+// stream.
 func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *Stream[L, W] {
 	s.topology.requireFunc("FlatMap", f != nil)
 	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()

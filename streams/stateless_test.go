@@ -35,7 +35,7 @@ func newTextApp(
 	return &textApp{d, t, in, out}
 }
 
-// pipe processes a record, in which "-" is null, and checks the output.
+// pipe processes one record and checks the output. A key or value of "-" stands for null.
 func (a *textApp) pipe(key, value string, millis int64, want string) {
 	a.t.Helper()
 	a.in.PipeRecord(textRecord{
@@ -75,7 +75,7 @@ func TestStatelessSteps(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		step        func(textStream) textStream
-		plain, null string // the output for k=ab and for a null key and value
+		plain, null string // expected output for the record k=ab, and for an all-null record
 	}{
 		{"Filter", func(s textStream) textStream { return s.Filter(hasKey) }, "k=ab@1", ""},
 		{"Repartition", func(s textStream) textStream {

@@ -10,7 +10,8 @@ import (
 	"odradek/streams/internal/store"
 )
 
-// A scan copies at most one page under the lock, so that a slow visitor delays no commit.
+// A scan copies entries in pages of this size, and holds the thread's lock only while it copies
+// one. A slow callback therefore does not delay commits.
 const (
 	pageEntriesMax = 512
 	pageBytesMax   = 1 << 20
@@ -105,7 +106,7 @@ func (s *StoreView[K, V]) scan(from, to []byte, visit func(K, V) bool) error {
 
 // page is the position of a scan in one partition.
 type page struct {
-	from, to []byte // the keys that remain
+	from, to []byte // the key range that is still to be scanned
 	more     bool
 	entries  []store.Record
 }

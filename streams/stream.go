@@ -14,7 +14,7 @@ type Stream[K, V any] struct {
 	topology *Topology
 	port     *flow.Port[flow.Record[K, V]]
 	codecs   flow.Codecs[K, V]
-	rekeyed  bool // a record may be in another partition than its key selects
+	rekeyed  bool // the key may have changed since the records were partitioned
 }
 
 // From returns the stream of a topic's records. A topology reads each topic at most once.
@@ -65,9 +65,9 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 }
 
 // Repartition moves each record to its key's partition of the internal topic
-// <application>-<name>-repartition. If partitions is 0, the topic has as many partitions as the
-// topics that it is joined with, or else as its input. Records with a null key pass through,
-// whereas Kafka Streams drops them.
+// <application>-<name>-repartition. If partitions is 0, the topic takes the partition count of the
+// topics that it is joined with or, without a join, of its input. Records with a null key pass
+// through, whereas Kafka Streams drops them.
 //
 // Stateful steps repartition a stream whose key may have changed. Call Repartition to share one
 // topic among them, to change the parallelism, or if the producer used another partitioner.
@@ -95,7 +95,7 @@ func (s *Stream[K, V]) repartition(step, name string, dropNullKeys bool) *Stream
 	return &Stream[K, V]{topology: s.topology, port: port, codecs: s.codecs}
 }
 
-// requireCodec records a mistake if the codec of a step's input is unknown.
+// requireCodec records an error if the codec of a step's input is unknown.
 func requireCodec[T any](t *Topology, step, part string, codec flow.Codec[T]) {
 	if codec == nil {
 		t.builder.Errorf("%s needs a codec for the %s type %v; call WithCodecs on its input",

@@ -22,7 +22,7 @@ type JoinWindows struct {
 // Join emits combine(l, r) for each pair of matching records, with the later of their times. It
 // drops records with a null key or value. The streams must be co-partitioned.
 //
-// Both streams are kept in the store name. A stream whose key may have changed is repartitioned
+// Both streams are kept in the named store. A stream whose key may have changed is repartitioned
 // under the name <name>-left or <name>-right.
 func Join[K, L, R, V any](
 	left *Stream[K, L], right *Stream[K, R], name string, windows JoinWindows, combine func(L, R) V,
@@ -83,7 +83,7 @@ func (s *Stream[K, V]) joinInput(step, name string, outer bool) *Stream[K, V] {
 	return s.partitioned(step, name, !outer)
 }
 
-// clonePointer returns a pointer that a callback may keep.
+// clonePointer returns a pointer to a copy of *p, which a callback may keep, or nil if p is nil.
 func clonePointer[T any](p *T) *T {
 	if p == nil {
 		return nil

@@ -85,7 +85,7 @@ func (t *Table[K, V]) requireValueCodec(step string) {
 	}
 }
 
-// requireGivenCodec records a mistake if the only codec argument of a step is nil.
+// requireGivenCodec records an error if the only codec argument of a step is nil.
 func requireGivenCodec[T any](t *Topology, step string, codec Codec[T]) {
 	givenCodecs(t, step, codec, codec)
 }

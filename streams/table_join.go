@@ -37,7 +37,7 @@ func joinTable[K, L, R, Out any](
 // updates the result, with the later of the two timestamps. The tables must be co-partitioned.
 //
 // To combine two views of the same table, use [MapTableValues] instead. As in Kafka Streams, a join
-// sees both of them change at once, so it repeats updates and can miss a deletion.
+// of two such views sees both sides change at once, so it repeats updates and can miss a deletion.
 func JoinTables[K, L, R, Out any](
 	left *Table[K, L], right *Table[K, R], join func(L, R) Out,
 ) *Table[K, Out] {
@@ -72,7 +72,8 @@ func joinTables[K, L, R, Out any](
 //
 // The join adds the store <name>-subscriptions and the repartition topics <name>-subscriptions and
 // <name>-responses. Results pass through both topics, and are skipped if the left row changes
-// meanwhile. To detect that, left's value codec must encode equal values as equal bytes.
+// meanwhile. For the join to detect such a change, left's value codec must encode equal values as
+// equal bytes.
 func JoinForeignKey[K, L, F, R, Out any](
 	left *Table[K, L], right *Table[F, R], name string,
 	foreignKey func(K, L) (F, bool), join func(L, R) Out, codec Codec[Out],
@@ -81,7 +82,7 @@ func JoinForeignKey[K, L, F, R, Out any](
 }
 
 // LeftJoinForeignKey is [JoinForeignKey] with a row for each key of left. It passes nil if the row
-// references nothing, or a right row that does not exist.
+// references nothing or references a right row that does not exist.
 func LeftJoinForeignKey[K, L, F, R, Out any](
 	left *Table[K, L], right *Table[F, R], name string,
 	foreignKey func(K, L) (F, bool), join func(L, *R) Out, codec Codec[Out],

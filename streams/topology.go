@@ -8,9 +8,9 @@ import (
 
 // Topology describes an application: the topics that it reads, its steps and its output.
 //
-// Building a topology never fails at once. Mistakes are collected with their file and line, and
-// are returned before any processing. Build a topology on one goroutine, and do not change it
-// once it runs.
+// The functions that build a topology do not return errors. They record each error with its file
+// and line, and [Topology.Err] and [NewApp] return them. Build a topology on one goroutine, and do
+// not change it once it runs.
 type Topology struct {
 	handle
 	builder *graph.Builder
@@ -39,13 +39,14 @@ func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
 	t.builder.IdleMillis = wait.Milliseconds()
 }
 
-// Err returns the topology's mistakes, or nil.
+// Err returns the errors in the topology, or nil.
 func (t *Topology) Err() error {
 	_, err := t.build()
 	return err
 }
 
-// String lists the subtopologies with their steps, topics and stores, or else the mistakes.
+// String lists the subtopologies with their steps, topics and stores. For an invalid topology it
+// returns the error text.
 func (t *Topology) String() string {
 	g, err := t.build()
 	if err != nil {
@@ -54,7 +55,7 @@ func (t *Topology) String() string {
 	return g.String()
 }
 
-// Mermaid returns the topology as a Mermaid flowchart, or "" if it has mistakes.
+// Mermaid returns the topology as a Mermaid flowchart, or "" if it is invalid.
 func (t *Topology) Mermaid() string {
 	g, err := t.build()
 	if err != nil {
@@ -65,7 +66,7 @@ func (t *Topology) Mermaid() string {
 
 func (t *Topology) build() (*graph.Graph, error) { return t.builder.Build() }
 
-// requireFunc records a mistake unless a step's callback is set.
+// requireFunc records an error unless a step's callback is set.
 func (t *Topology) requireFunc(step string, set bool) {
 	if !set {
 		t.builder.Errorf("%s: the function is nil", step)

@@ -10,8 +10,8 @@ import (
 	"odradek/streams/internal/window"
 )
 
-// WindowView reads the committed aggregates of a window or session store, as [StoreView] does for
-// a key-value store. It has the open windows, also with [Windows.EmitOnClose], and the closed ones
+// WindowView reads the committed aggregates of a window or session store, as [StoreView] does for a
+// key-value store. It includes open windows, even with [Windows.EmitOnClose], and closed windows
 // within [Windows.Retention].
 //
 // Processing continues during a query, so a large result is not a snapshot: a session that grows

@@ -16,7 +16,8 @@ import (
 	"odradek/streams"
 )
 
-// The event times are decades old, and each instance starts without local state.
+// Each run starts an instance without local state, so the second must restore the sessions from the
+// changelog, although their event times are decades old.
 func TestQueryWindowsAfterRestore(t *testing.T) {
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("in", 3),
@@ -45,8 +46,8 @@ func TestQueryWindowsAfterRestore(t *testing.T) {
 	}
 }
 
-// runUntilSessions runs an instance until it has the wanted sessions: all those of key a, and those
-// of all keys at second 100.
+// runUntilSessions runs an instance until two queries return want: all sessions of key a, and the
+// sessions of all keys at second 100.
 func runUntilSessions(t *testing.T, bootstrap []string, want string) {
 	topology := streams.NewTopology("app")
 	in := streams.From(topology, "in", streams.String, streams.String).GroupByKey()

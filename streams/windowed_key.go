@@ -24,12 +24,12 @@ func windowOf(start, end time.Time) window.Window {
 	return window.Window{Start: start.UnixMilli(), End: end.UnixMilli()}
 }
 
-// TimeWindowed returns the codec for the keys of tumbling, hopping or sliding windows of a size.
-// Like Java's TimeWindowedSerde, it writes the inner key and then the start in Unix milliseconds,
-// as an [Int64]. Only the inner key selects the partition.
+// TimeWindowed returns the codec for the keys of tumbling, hopping or sliding windows of the given
+// size. Like Java's TimeWindowedSerde, it writes the inner key and then the start in Unix
+// milliseconds, as an [Int64]. Only the inner key selects the partition.
 func TimeWindowed[K any](key Codec[K], size time.Duration) Codec[Windowed[K]] {
 	if key == nil {
-		return nil // the step that receives it reports the mistake
+		return nil // the step that receives the nil codec reports the error
 	}
 	return windowedCodec[K]{inner: key, size: size}
 }

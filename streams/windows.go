@@ -12,8 +12,8 @@ const windowsPerRecordMax = 100_000
 // Windows defines how [WindowedBy] groups records by event time. Durations are whole milliseconds.
 //
 // A window closes when the highest time that the aggregation has seen in the partition, for any
-// key, passes the window's end plus its grace; see also [Topology.AdvanceWhenIdle]. A closed
-// window ignores records. A record that misses any of its windows is counted as late.
+// key, passes the window's end plus its grace; see also [Topology.AdvanceWhenIdle]. A closed window
+// ignores records. A record is counted as late if any of its windows has closed.
 type Windows struct {
 	kind                            window.Kind
 	size, advance, grace, retention time.Duration
@@ -40,7 +40,8 @@ func SlidingWindows(size time.Duration) Windows { return Windows{kind: window.Sl
 func SessionWindows(gap time.Duration) Windows { return Windows{kind: window.Session, size: gap} }
 
 // Grace returns windows that stay open longer, for out-of-order records. The default is 0.
-// Repartitioning reorders the records of different partitions, so it usually calls for a grace.
+// Repartitioning reorders the records of different partitions, so it usually requires a grace
+// period.
 func (w Windows) Grace(grace time.Duration) Windows {
 	w.grace = grace
 	return w
@@ -62,7 +63,7 @@ func (w Windows) Retention(retention time.Duration) Windows {
 	return w
 }
 
-// spec converts the windows, and records their mistakes.
+// spec converts w to a window.Spec, and records any errors in t.
 func (w Windows) spec(t *Topology) window.Spec {
 	const step = "WindowedBy"
 	if w.kind == 0 {
@@ -86,7 +87,8 @@ func (w Windows) spec(t *Topology) window.Spec {
 	return spec
 }
 
-// windowMillis converts a duration, and records a mistake if it is too short or too precise.
+// windowMillis converts d to milliseconds. It records an error if d is less than least or is not a
+// whole number of milliseconds.
 func (t *Topology) windowMillis(step, what string, d, least time.Duration) int64 {
 	if d < least {
 		t.builder.Errorf("%s: %s is %v; pass at least %v", step, what, d, least)

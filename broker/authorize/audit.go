@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// A shard logs at most this many denials and changes per auditWindow. The budgets are separate, so
-	// that an unauthorized client cannot keep changes out of the log.
+	// A shard logs at most this many denials and changes per auditWindow. The limits are separate, so
+	// that a flood of denied requests cannot crowd changes out of the log.
 	denialLinesMax = 20
 	changeLinesMax = 1000
 	auditWindow    = 10 * time.Second

@@ -24,7 +24,9 @@ func TestGroupPermissionsDoNotCoverTopics(t *testing.T) {
 		wire.KeyAlterShareGroupOffsets, wire.KeyDeleteShareGroupOffsets} {
 		api, _ := wire.Lookup(key)
 		response, handled := authorizeFilled(t, key, api.Max, []acl.Entry{allow(acl.All, acl.Group)})
-		// The handler may see the group's name, but not the topic's.
+		// The group and the topic are both named "secret". The handler may see the group but not the
+		// topic, so its request may contain the name at most once. Error 29 is
+		// TOPIC_AUTHORIZATION_FAILED.
 		if bytes.Count(handled, []byte(secret)) > 1 ||
 			!bytes.Contains(response, []byte(`"ErrorCode":29`)) {
 			t.Errorf("%s: handled %q, response %s", api.Name, handled, response)

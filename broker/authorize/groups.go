@@ -11,7 +11,8 @@ import (
 )
 
 func (g *Guard) joinGroup(q *kmsg.JoinGroupRequest) kmsg.Response {
-	return g.handleIfGroupAllowed(&kmsg.JoinGroupRequest{}, q.Group) // a denial omits the member ID
+	// Pass an empty request, so that the error response does not echo the client's member ID.
+	return g.handleIfGroupAllowed(&kmsg.JoinGroupRequest{}, q.Group)
 }
 
 func (g *Guard) heartbeat(q *kmsg.HeartbeatRequest) kmsg.Response {

@@ -17,7 +17,8 @@ type Guard struct {
 	View  controller.View
 	Audit *Audit
 	// AtControllers is set if the request arrived on a controller listener. Forwarded is set if it
-	// arrived in an Envelope, in which case the forwarding node has already logged its changes.
+	// arrived in an Envelope, in which case the forwarding node has already written the request's
+	// changes to its audit log.
 	AtControllers, Forwarded bool
 
 	subject acl.Subject
@@ -103,7 +104,8 @@ func (g *Guard) may(operation acl.Operation, resource acl.ResourceType, name str
 }
 
 // notLoaded reports whether the caller must be denied because the node has not loaded the ACLs yet.
-// A handler that reads ACLs from the metadata image cannot detect this state.
+// Handlers that read ACLs from the metadata image need this check, because they cannot distinguish
+// "not loaded" from "no ACLs".
 func (g *Guard) notLoaded() bool {
 	return g.Authorizer.Entries == nil && !g.Authorizer.IsSuperUser(&g.subject)
 }
@@ -129,8 +131,8 @@ func (g *Guard) topicError(byID bool, name string, id kafka.TopicID) kafka.Error
 // operationsOmitted is Kafka's value for authorized operations that were not requested.
 const operationsOmitted = -1 << 31
 
-// limitOperations restricts the authorized operations in a response to the caller's. Handlers fill
-// them in as if everything were allowed.
+// limitOperations reduces a response's authorized-operations bit field to the operations that the
+// caller may perform. Handlers fill in the field as if everything were allowed.
 func (g *Guard) limitOperations(bits *int32, resource acl.ResourceType, name string) {
 	switch {
 	case *bits == operationsOmitted:

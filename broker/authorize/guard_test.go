@@ -42,8 +42,8 @@ func fill(v reflect.Value) {
 	}
 }
 
-// authorizeFilled authorizes a filled request. It returns the response and the encoded request that
-// reached the handler, or nil if the handler was not called.
+// authorizeFilled authorizes a request whose fields were set by fill. It returns the response and
+// the encoded request that reached the handler, or nil if the handler was not called.
 func authorizeFilled(t *testing.T, key, version int16,
 	entries []acl.Entry) (response, handled []byte) {
 	q := kmsg.RequestForKey(key)

@@ -23,8 +23,10 @@ func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 		denied = g.removeDeniedTopics(q)
 	}
 	return amend(g, func(r *kmsg.MetadataResponse) {
+		// No requested topic is left. Discard the handler's result, because in version 0 it treats an
+		// empty list as all topics.
 		if !all && len(q.Topics) == 0 {
-			r.Topics = nil // in version 0 the handler treats an empty list as all topics
+			r.Topics = nil
 		}
 		removeDenied(&r.Topics, func(t kmsg.MetadataResponseTopic) bool {
 			return !all || !g.hidesTopic(*t.Topic)
@@ -73,8 +75,9 @@ func deniedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {
 	return topic
 }
 
-// describeTopicPartitions adds the denied topics to a page. The handler itself skips topics that
-// the caller may not describe, because the page size and cursor must not depend on them.
+// describeTopicPartitions adds an error entry for each requested topic that the caller may not
+// describe. The handler, rather than the Guard, leaves those topics out of the page, because the
+// page size and cursor must not depend on them.
 func (g *Guard) describeTopicPartitions(q *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
 	if g.notLoaded() {
 		g.handle = q.ResponseKind

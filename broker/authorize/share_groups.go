@@ -61,7 +61,7 @@ func (g *Guard) describeShareGroupOffsets(q *kmsg.DescribeShareGroupOffsetsReque
 			removeDenied(&group.Topics, func(t shareOffsetsTopic) bool { return !g.hidesTopic(t.Topic) })
 			if group.ErrorCode == 0 {
 				group.Topics = append(group.Topics, deniedTopics[group.GroupID]...)
-				delete(deniedTopics, group.GroupID) // repeating a group must not multiply the response
+				delete(deniedTopics, group.GroupID) // add them only once, even if the request repeats the group
 			}
 		}
 		for _, group := range denied {

@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// streamsGroupHeartbeat does not authorize the creation of internal topics: only the handler knows
-// which are missing.
+// streamsGroupHeartbeat authorizes the group and the topics of its topology. The handler checks the
+// permission to create internal topics, because only it knows which of them do not exist yet.
 func (g *Guard) streamsGroupHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
 	hasHidden := func(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
 		return g.deniesAny(slices.Concat(s.SourceTopics, s.RepartitionSinkTopics),

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// createDelegationToken only writes the audit log. The controller authorizes the request when it
-// validates it.
+// createDelegationToken denies nothing, because the controller authorizes the request while
+// validating it. The call to require serves only to write the audit log.
 func (g *Guard) createDelegationToken(*kmsg.CreateDelegationTokenRequest) kmsg.Response {
 	return amend(g, func(r *kmsg.CreateDelegationTokenResponse) {
 		code := kafka.ErrorCode(r.ErrorCode)
@@ -19,8 +19,8 @@ func (g *Guard) createDelegationToken(*kmsg.CreateDelegationTokenRequest) kmsg.R
 	})
 }
 
-// describeDelegationToken closes the connection until the ACLs are loaded. Otherwise the handler
-// would disclose other users' tokens based on the possibly stale ACLs on disk.
+// describeDelegationToken closes the connection if the ACLs are not loaded yet. Otherwise the
+// handler would disclose other users' tokens based on the possibly stale ACLs on disk.
 func (g *Guard) describeDelegationToken(*kmsg.DescribeDelegationTokenRequest) kmsg.Response {
 	if g.notLoaded() {
 		return nil

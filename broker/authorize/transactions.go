@@ -102,7 +102,8 @@ func (g *Guard) describeTransactions(q *kmsg.DescribeTransactionsRequest) kmsg.R
 	return amend(g, func(r *kmsg.DescribeTransactionsResponse) {
 		for i := range r.TransactionStates {
 			state := &r.TransactionStates[i]
-			state.Topics = slices.Clone(state.Topics) // duplicate IDs share this slice
+			// clone first: entries for a repeated ID share this slice
+			state.Topics = slices.Clone(state.Topics)
 			removeDenied(&state.Topics, func(t kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
 				return !g.hidesTopic(t.Topic)
 			})

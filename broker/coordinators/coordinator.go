@@ -32,8 +32,8 @@ type Coordinator struct {
 	expireAfter kafka.Instant
 
 	lastTicket coordinator.Ticket
-	// arrived holds the requests for the next step, and current those of the running step. Each
-	// connection has at most one such request, which bounds their number.
+	// arrived holds the requests for the next step, and current those of the running step. Both lists
+	// are bounded, because each connection has at most one request in them.
 	arrived, current requests
 	// waiting holds the callers whose responses were deferred to a later step.
 	waiting opaque.Map[coordinator.Ticket, Caller]
@@ -103,7 +103,7 @@ func (c *Coordinator) run(t *task.Task) {
 			}
 			t.Yield()
 		default:
-			// A timeout here means that an expiration is due.
+			// Ignore the error: a timeout means that an expiration is due, which the next iteration handles.
 			_ = c.work.Wait(t, c.nextDeadline(), "requests to a coordinator")
 		}
 	}

@@ -12,8 +12,8 @@
 // Requests that arrive during a step are batched into the next, as far as the state machine allows,
 // and share one flush.
 //
-// A failed append has no effect. If the state machine has changed state outside its records, it is
-// reloaded from the log.
+// A failed append has no effect. If the failed step also changed in-memory state that no record
+// describes, the state machine is reloaded from the log.
 //
 // Invariants: each request completes exactly once. No response, even to a read, exposes state that
 // a crash or a leader change could undo. The state equals a replay of the log.

@@ -6,7 +6,8 @@ import (
 	"odradek/core/task"
 )
 
-// job is background work that the broker runs between two steps.
+// job is background work that runs between two steps. A step is one decision of the state machine
+// and the write of its records; see step.go.
 type job struct {
 	run  func(t *task.Task)
 	done task.Future[kafka.ErrorCode]
@@ -27,9 +28,10 @@ func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCo
 	return code
 }
 
-// Ask runs a step that is not triggered by a request, and waits until its records are appended. It
-// repeats the step while the decision has More set, letting requests run in between. An error code
-// means that the work was interrupted or that the last records could not be written.
+// Ask runs a step that is not triggered by a request, and waits until its records are appended.
+// decide returns the step's decision. Ask repeats the step while that decision has More set,
+// letting requests run in between. An error code means that the work was interrupted or that the
+// last records could not be written.
 func (c *Coordinator) Ask(t *task.Task,
 	decide func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
 	for more := true; more; t.Yield() {

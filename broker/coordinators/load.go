@@ -11,8 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// Loaded is the trace event for a coordinator that has replayed its log. Any state that was not in
-// a record is lost. The subject is the topic.
+// Loaded is the trace event for a coordinator that has replayed its log. State that an earlier
+// coordinator kept only in memory is gone at that point. The event's subject is the topic name.
 const Loaded = "coordinator loaded"
 
 // Loads is the trace event for a coordinator that starts loading. It rejects requests until Loaded.

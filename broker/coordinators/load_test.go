@@ -26,8 +26,9 @@ func (c *txnCounter) ApplyEnd(producer kafka.ProducerID, committed bool) {
 	c.calls = append(c.calls, fmt.Sprintf("end of %d, committed: %v", producer, committed))
 }
 
-// A transactional state machine receives open records and transaction markers; any other skips the
-// markers. Unknown record types are skipped, and a malformed record is an error.
+// When the log is replayed, a transactional state machine receives the records of open transactions
+// and the transaction markers. For other state machines the markers are skipped. Unknown record
+// types are skipped, and a malformed record is an error.
 func TestReplay(t *testing.T) {
 	record := func(b *batch.Builder, key, value string) batch.Batch {
 		b.Append(0, []byte(key), []byte(value))

@@ -87,8 +87,8 @@ func (w *world) submitRandom(t *rapid.T) {
 	w.play(line)
 }
 
-// checkState compares the state machine with a replay of the log, unless it is loading or in the
-// middle of a step.
+// checkState compares the state machine with a replay of the log. It skips the check while the
+// coordinator is loading or in the middle of a step.
 func (w *world) checkState(t *rapid.T) {
 	if w.coordinator == nil || w.coordinator.Refusal() != kafka.None || w.log.congested {
 		return

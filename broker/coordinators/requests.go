@@ -9,7 +9,8 @@ import (
 // requests is a list of requests in arrival order. Invariant: their tickets are consecutive.
 type requests struct {
 	bodies []coordinator.Request
-	// callers[i] waits for the response to bodies[i]. It is nil once completed or deferred.
+	// callers[i] waits for the response to bodies[i]. It is nil once the request has completed, or has
+	// moved to Coordinator.waiting.
 	callers []Caller
 }
 

@@ -52,7 +52,7 @@ func (w *world) forget() {
 	})
 }
 
-// play executes one step.
+// play executes one script command.
 func (w *world) play(line string) { w.execute(script.Parse(w.t, line)) }
 
 func (w *world) execute(c *script.Command) {

@@ -185,8 +185,8 @@ type leaderLog struct {
 	term int
 }
 
-// Append implements Log. It detects a decision based on stale state, whose total does not follow
-// from the previous record.
+// Append implements Log. It fails the test if a record's total is not the previous total plus its
+// increment, which means that the decision was based on stale state.
 func (l leaderLog) Append(b batch.Batch) (code kafka.ErrorCode, congested bool) {
 	if l.term != l.world.term {
 		l.world.t.Fatal("a stopped coordinator wrote to the log")

@@ -61,8 +61,8 @@ func (c *Cache) Want(s *Session, key Key, wanted Wanted) { s.want(key, wanted) }
 func (c *Cache) Forget(s *Session, key Key) { s.forget(key) }
 
 // Create returns an empty session, to be filled with Want. It returns nil if the cache is full and
-// no session can be evicted; the client then continues with full fetches. Session IDs are taken
-// from random.
+// no session can be evicted; the client then continues with full fetches. size is the number of
+// partitions that the session will have, and random generates its ID.
 func (c *Cache) Create(now kafka.Instant, topicIDs bool, size int, random func() uint64) *Session {
 	if !c.ensureSlot(now, size) {
 		return nil
@@ -85,7 +85,7 @@ func (c *Cache) Remove(id int32) {
 		return
 	}
 	c.sessions[id].removed = true
-	c.sessions[id].ActivateAll() // cancels the subscriptions
+	c.sessions[id].ActivateAll() // cancels the idle partitions' subscriptions
 	delete(c.sessions, id)
 	for i, other := range c.ids {
 		if other == id {

@@ -7,7 +7,8 @@ import (
 	"odradek/core/assert"
 )
 
-// Subscription watches an idle partition, and calls Activate when it changes.
+// Subscription watches an idle partition, and calls Partition.Activate when the partition changes.
+// An idle partition has nothing to return, so fetches skip it.
 type Subscription interface {
 	// Cancel is called once, when the partition becomes active or leaves the session.
 	Cancel()
@@ -27,7 +28,8 @@ func (s *Session) Active() []*Partition {
 // Omissions counts the consecutive responses that have omitted the partition since Activate.
 func (p *Partition) Omissions() int { return int(p.omissions) }
 
-// SetIdle excludes an active partition from Active. It keeps its position in the serving order.
+// SetIdle excludes an active partition from Active until subscription reports a change. The
+// partition keeps its position in the serving order.
 func (p *Partition) SetIdle(subscription Subscription) {
 	assert.That(p.subscription == nil && !p.forgotten, "only an active partition becomes idle")
 	p.subscription = subscription

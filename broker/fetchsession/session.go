@@ -7,8 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Key identifies a partition within a session, by topic ID from Fetch v13 and by name before. The
-// unused field is zero.
+// Key identifies a partition within a session. From Fetch version 13 it uses Topic, and in earlier
+// versions Name. The unused field is zero.
 type Key struct {
 	Topic     kafka.TopicID
 	Name      string
@@ -95,8 +95,8 @@ func (p *Partition) Resolve(exists bool) (everExisted bool) {
 	return p.resolved
 }
 
-// want adds a partition or updates its fetch parameters. A partition that a follower lists again is
-// included in the next response, because the follower may have ignored the previous one.
+// want adds a partition or updates its fetch parameters. If a follower lists a partition again, the
+// next response always includes it, because the follower may have ignored the previous response.
 func (s *Session) want(key Key, wanted Wanted) {
 	if p := s.index[key]; p != nil {
 		p.Wanted = wanted
@@ -172,7 +172,8 @@ func (s *Session) Tell(p *Partition, a Answered) (include bool) {
 		a.HighWatermark != p.highWatermark || a.LogStartOffset != p.logStartOffset
 	p.highWatermark, p.logStartOffset = a.HighWatermark, a.LogStartOffset
 	if a.Error != kafka.None {
-		// The response after an error must include the partition too.
+		// Clear the recorded high watermark, so that the next response also includes the partition, even
+		// if nothing has changed.
 		p.highWatermark = kafka.NoOffset
 		include = true
 	}

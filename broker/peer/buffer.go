@@ -2,9 +2,9 @@ package peer
 
 import "slices"
 
-// oversizedMax is the number of consecutive small responses, each under a quarter of the buffer,
-// after which the buffer is released. One small response is not enough, because large and small
-// responses alternate under load.
+// oversizedMax is the number of consecutive small responses after which the buffer is released. A
+// response is small if it fills less than a quarter of the buffer. Releasing after just one would
+// be wasteful, because large and small responses alternate under load.
 const oversizedMax = 64
 
 // responseBuffer holds the last response and is reused for the next. For a follower, allocating,

@@ -7,7 +7,7 @@
 // Each connection starts with ApiVersions, because the peer may run another release of Odradek, or
 // Apache Kafka, and may have been replaced since the last connection.
 //
-// It never retries a request, because only the caller knows whether that is safe.
+// A Peer never retries a request, because only the caller knows whether that is safe.
 //
 // Read peer.go, and see docs/architecture.md.
 package peer

@@ -24,8 +24,8 @@ const (
 var ErrWrongNode = errors.New("another node listens at this address")
 
 // Expect makes every new connection verify the peer's identity before sending credentials or
-// requests. An address can be reassigned to another node, and a connection to that node would
-// otherwise stay open indefinitely. Expect returns p.
+// requests. An address can be reassigned to another node, and without this check a connection to
+// the wrong node would stay open indefinitely. Expect returns p.
 func (p *Peer) Expect(clusterID string, id kafka.BrokerID) *Peer {
 	p.clusterID, p.id = clusterID, id
 	return p

@@ -22,7 +22,7 @@ func (p *Peer) authenticate(t *task.Task, c *connection, timeout time.Duration) 
 		return nil
 	}
 	done := false
-	defer func() { // also when the task is cancelled
+	defer func() { // deferred so that it also runs if the task is cancelled
 		if !done {
 			c.close()
 		}

@@ -21,8 +21,8 @@ const (
 	// unsentBytesMax limits the send queue. At most a few requests are in flight.
 	unsentBytesMax = 64 << 20
 	// initialDialTimeout is the timeout of the first connection attempt. It doubles with each retry.
-	// It is short because all requests to the peer wait for the attempt, and lost packets would
-	// otherwise block them until the first request's deadline.
+	// The timeout is short because all requests to the peer wait for the attempt. With a long one,
+	// lost packets would block them all until the first request's deadline.
 	initialDialTimeout = time.Second
 )
 
@@ -37,7 +37,7 @@ var errInterrupted = errors.New("interrupted")
 type Peer struct {
 	// LogIn, if set, is called for each new connection, and again before its session expires.
 	LogIn LogIn
-	// TLS is env.Options.TLS for its connections.
+	// TLS is passed as env.Options.TLS when the Peer dials.
 	TLS string
 	// OnProgress, if set, is called when more of an incomplete response has arrived. A request polls
 	// for progress several times within its timeout, and at least every ProgressInterval if that is
@@ -87,8 +87,9 @@ func (p *Peer) Connected() bool { return p.conn != nil }
 // Ask sends a request, in the version that VersionFor selects, and waits for the response. The
 // caller owns the response's memory until it calls Recycle.
 //
-// The deadline is not absolute. The time until it serves as an inactivity timeout, which restarts
-// after each step of connecting and whenever more of a large request or response is transferred.
+// The deadline is not absolute. The time from the call to the deadline is used as an inactivity
+// timeout, which restarts after each step of connecting and whenever more of a large request or
+// response is transferred.
 //
 // Errors wrap ErrGone. After any error other than ErrUnsupported, the connection is closed.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
@@ -100,7 +101,8 @@ func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.R
 	}
 	version, err := p.VersionFor(q)
 	if err != nil {
-		if p.MaxVersion(q.Key()) < 0 && !c.served { // the address may belong to the wrong listener
+		// The peer lacks this API, so the address may be that of the wrong listener.
+		if p.MaxVersion(q.Key()) < 0 && !c.served {
 			c.close()
 			p.logFailure(t.Now(), err)
 		}
@@ -178,7 +180,7 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 	}
 }
 
-// connection is one connection to a peer. It implements env.Door.
+// connection is one connection to a peer. It implements env.Door, the network's callback interface.
 type connection struct {
 	peer    *Peer
 	conn    env.Conn
@@ -246,7 +248,7 @@ func (c *connection) Closed(_ env.Conn, cause error) { c.end(cause) }
 
 // Received implements env.Door. Responses arrive in request order.
 func (c *connection) Received(_ env.Conn, frame *env.Frame) {
-	payload := frame.Payload // the decoded response points into it
+	payload := frame.Payload // the decoded response keeps references to payload
 	if !c.inPlace {
 		payload = c.peer.responses.copyOf(payload)
 	}

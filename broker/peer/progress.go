@@ -16,7 +16,7 @@ const (
 	// sendingUnit is the number of bytes that must be sent to count as progress. Otherwise a small
 	// request that a dead peer never acknowledges would extend its own timeout.
 	sendingUnit = 4 << 10
-	// responseChecks is how many progress intervals the transfer of a response should take.
+	// responseChecks is the target for the transfer time of a response, measured in progress checks.
 	responseChecks = 3
 	// responseBytesMin and responseBytesInitial are the minimum and initial ResponseBytes.
 	responseBytesMin     = 16 << 10
@@ -39,7 +39,7 @@ func (c *connection) roundTrip(t *task.Task, q kmsg.Request, timeout time.Durati
 	reason := "a response to " + kmsg.NameForKey(q.Key())
 	var sendingBefore, receivingBefore int64
 	for checks := 0; ; {
-		// Done is checked next
+		// The result is ignored: Done distinguishes a response from a timeout.
 		_, _ = sent.response.Await(t, min(deadline, t.Now().Plus(interval)), reason)
 		if sent.response.Done() {
 			p.adaptResponseBytes(sent.responseBytes, checks)
@@ -69,8 +69,8 @@ func (c *connection) inTransit() (sending, receiving int64) {
 	return sending, receiving
 }
 
-// Interrupt closes the connection unless a response is arriving. It cancels a long poll without
-// discarding a transfer.
+// Interrupt closes the connection unless a response is arriving. It thus cancels a long poll, but
+// never discards a partly received response.
 func (p *Peer) Interrupt() {
 	if c := p.conn; c != nil {
 		if _, receiving := c.inTransit(); receiving == 0 {
@@ -79,9 +79,9 @@ func (p *Peer) Interrupt() {
 	}
 }
 
-// Wake ends a follower's long poll early by sending an ApiVersions request after it and discarding
-// the response. An Odradek leader completes the long poll when that request arrives. Apache Kafka
-// does not, and responds to both requests in order.
+// Wake ends a follower's long poll early. It sends an ApiVersions request on the same connection,
+// and discards the ApiVersions response. An Odradek leader completes the long poll when that
+// request arrives. Apache Kafka does not, and responds to both requests in order.
 func (p *Peer) Wake() {
 	if c := p.conn; c != nil && !p.dialing && len(c.pending) > 0 && c.woken != c.next {
 		c.send(p.formatter, kmsg.NewPtrApiVersionsRequest())

@@ -74,15 +74,15 @@ func lowestVersion(request kmsg.Request) int16 {
 			return 1
 		}
 	case *kmsg.ProduceRequest:
-		return 13 // needs TopicID
+		return 13 // the first version with topic IDs
 	case *kmsg.FetchRequest:
-		return 15 // needs ReplicaState
+		return 15 // the first version with ReplicaState
 	case *kmsg.AlterPartitionRequest:
-		return 3 // needs NewEpochISR
+		return 3 // the first version with NewEpochISR
 	case *kmsg.AddPartitionsToTxnRequest:
-		return 4 // needs Transactions
+		return 4 // the first version with Transactions
 	case *kmsg.UpdateFeaturesRequest:
-		return 1 // needs ValidateOnly
+		return 1 // the first version with ValidateOnly
 	}
 	return 0
 }
@@ -91,7 +91,7 @@ func lowestVersion(request kmsg.Request) int16 {
 // also confirms that it is the expected node.
 func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout time.Duration) error {
 	done := false
-	defer func() { // also when the task is cancelled
+	defer func() { // deferred so that it also runs if the task is cancelled
 		if !done {
 			c.close()
 		}
@@ -124,9 +124,11 @@ func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout tim
 }
 
 // softwareOf identifies the peer's implementation from its ApiVersions response, whose APIs must
-// already be in p.apis. Without SoftwareTag, the supported APIs distinguish Legacy from a Kafka
-// that supports identityVersion: such a Kafka broker supports ShareFetch, and no Kafka listener
-// supports both Produce and Envelope.
+// already be in p.apis.
+//
+// A peer that supports identityVersion but sends no SoftwareTag is either Legacy or a recent Apache
+// Kafka. It is Legacy if it supports Produce and either supports Envelope or lacks ShareFetch. No
+// listener of a recent Kafka offers either combination of APIs.
 func (p *Peer) softwareOf(r *kmsg.ApiVersionsResponse) Software {
 	tagged := false
 	r.UnknownTags.Each(func(tag uint32, _ []byte) { tagged = tagged || tag == SoftwareTag })

@@ -28,8 +28,8 @@ func (q *Quorum) isOtherCluster(id *string) bool {
 func (q *Quorum) SoleVoter() bool { return len(q.Voters()) == 1 && q.Votes() }
 
 // rejectsElection reports whether a candidate or leader belongs to another quorum with the same
-// cluster ID, and logs it if so. A sole voter rejects unknown nodes, because no voter can be added
-// without its knowledge.
+// cluster ID, and logs it if so. A sole voter rejects unknown nodes, because it would know of any
+// voter that had been added.
 func (q *Quorum) rejectsElection(from, epoch int32) bool {
 	id := kafka.BrokerID(from)
 	if q.SoleVoter() && !q.everVoted(func(v record.VoterNode) bool { return v.ID == id }) {

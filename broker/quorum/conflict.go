@@ -13,9 +13,9 @@ import (
 	"odradek/core/task"
 )
 
-// A majority that starts on empty directories begins a second metadata history under the same
-// cluster ID, and Raft would mistake one history for an outdated copy of the other. So a node
-// probes a peer's history (probe.go):
+// If a majority of the voters start on empty directories, they begin a second metadata history
+// under the same cluster ID, and Raft would mistake one history for an outdated copy of the other.
+// So a node probes a peer's history (probe.go):
 //   - on each new connection and before each pre-vote,
 //   - before it accepts a new epoch from the peer, and
 //   - before it applies the first Fetch response of a leader's epoch.
@@ -23,15 +23,17 @@ import (
 // The node exchanges nothing else with a peer of another history. If that peer is a leader, and
 // this node's own history has no leader, the node stops.
 
-// lineageMachine is a Machine that tracks the lineage of its log.
+// lineageMachine is a Machine that tracks the lineage of its log: the data that distinguishes one
+// metadata history from another.
 type lineageMachine interface {
 	Lineage() lineage.Lineage
 	LeaderCommitted(to kafka.Offset)
 	Conflict(fatal error)
 }
 
-// conflictTimeouts is the number of fetch timeouts for which the only reachable leader must have
-// another history before the node stops. A leader that has lost its majority resigns sooner.
+// conflictTimeouts is how long, in fetch timeouts, a conflict must last before this node stops.
+// Throughout that time, the only reachable leader must have another history. If that leader has
+// lost its majority, it resigns before the time is up, and so cannot make this node stop.
 const conflictTimeouts = 3
 
 const conflictRemedy = "if nodes run on empty directories because their disks are not mounted, " +
@@ -42,13 +44,13 @@ var errUnverified = errors.New("the leader's history is not verified")
 
 // probeResult is the result of the last probe on the connection to a peer.
 type probeResult struct {
-	// epoch and leader are the peer's.
+	// epoch and leader are the current epoch and leader according to the peer.
 	epoch  kafka.LeaderEpoch
 	leader kafka.BrokerID
 	// verified is set if the peer leads that epoch and has this node's history.
 	verified bool
-	// committed is the last batch that the peer knows to be committed, and empty is set if it
-	// reports that there is none.
+	// committed is the last batch that the peer knows to be committed. empty is set if the peer
+	// reports that it has no committed batch.
 	committed image.Provenance
 	empty     bool
 }
@@ -80,7 +82,7 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 	response, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
 	switch {
 	case errors.Is(err, errOtherQuorum) && !votes && !fetches:
-		_ = q.checkPeer(t, h, to, e.To, q.probeEpoch(), false) // only to report a conflict
+		_ = q.checkPeer(t, h, to, e.To, q.probeEpoch(), false) // probe only to log any history conflict
 	case err != nil:
 	case fetches && response.Code == kafka.None:
 		if !q.isVerified(e.To, response.Epoch) {
@@ -118,15 +120,17 @@ func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
 }
 
 // mayRequestVote reports whether a voter's vote can be trusted. Raft assumes that no voter loses
-// its state, and a static quorum has no directory IDs to detect such a loss. These rules reject
-// only elections that could lose committed records.
+// its state, and a static quorum has no directory IDs to detect such a loss. So this node requests
+// no votes while it lacks a batch that any voter reports as committed, and none from a voter that
+// has lost its log. These two rules prevent only elections that could lose committed records.
 func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {
 			return false
 		}
 	}
-	// A quorum of two voters is exempt, because each voter has all committed records.
+	// Do not count on a voter that once had a log and now has none. A quorum of two voters is exempt,
+	// because each voter has all committed records.
 	if q.probes[id].empty && len(q.Voters()) > 2 && !q.Reconfigurable() &&
 		slices.Contains(h.Lineage().Nodes, id) {
 		q.World.Log.Warn("a voter has lost its metadata log and cannot vote until it has caught up",
@@ -137,9 +141,10 @@ func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 	return true
 }
 
-// stopIfAheadOfFork stops a node that has rejected the leader of a recovered quorum, and reports
-// whether it did. The fork lacks records that the node has applied, and a running process cannot
-// undo them. A restart discards them, unless they are in a snapshot.
+// stopIfAheadOfFork stops this node if the leader that it has rejected belongs to a fork, a quorum
+// that was recovered with --lost-voters. It reports whether it stopped the node. The fork lacks
+// records that this node has applied, and a running process cannot undo applied records. A restart
+// discards those records, unless they are already in a snapshot.
 func (q *Quorum) stopIfAheadOfFork(leader kafka.BrokerID) bool {
 	h, ok := q.Machine.(lineageMachine)
 	if !ok || h.Lineage().IsEmpty() || q.Epoch()-h.Lineage().Last.LeaderEpoch < GenerationGap {
@@ -177,13 +182,16 @@ func (q *Quorum) rejectsLeader(t *task.Task, id kafka.BrokerID, epoch kafka.Lead
 	return to != nil && errors.Is(q.checkPeer(t, h, to, id, epoch, false), lineage.ErrMetadataHistory)
 }
 
-// checkPeer probes a peer in an epoch that it has reached, and records the result. The error wraps
+// checkPeer probes a peer and records the result. The probe carries epoch, which must not exceed
+// the peer's own epoch, because a higher one would depose a leader. The error wraps
 // lineage.ErrMetadataHistory if the peer has another history.
 func (q *Quorum) checkPeer(t *task.Task, h lineageMachine, to *peer.Peer, id kafka.BrokerID,
 	epoch kafka.LeaderEpoch, mayDownload bool) error {
 	began := t.Now()
 	p := &probe{q: q, to: to, id: id, own: h.Lineage(), mayDownload: mayDownload}
-	if p.own.IsEmpty() && mayDownload { // the peer has just served a Fetch
+	// Skip the probe: this node has no history to compare. mayDownload is set only after the peer has
+	// served a Fetch, so the peer is known to be the leader.
+	if p.own.IsEmpty() && mayDownload {
 		q.probes[id] = probeResult{epoch: epoch, leader: id, verified: true, committed: p.own.Last}
 		return nil
 	}

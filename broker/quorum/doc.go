@@ -13,8 +13,8 @@
 // the Machine interprets other records.
 //
 // Invariants: a vote is durable before it is granted. A follower reports only flushed offsets. The
-// committed offset never decreases. No response of a leader is applied until that leader is known
-// to have this node's committed records; see conflict.go.
+// committed offset never decreases. A follower applies a leader's responses only once it knows that
+// the leader has the follower's committed records; see conflict.go.
 //
 // Read quorum.go, then effects.go, and see docs/replication.md. Source: KIP-595, KIP-630.
 package quorum

@@ -111,8 +111,9 @@ func (q *Quorum) send(e *raft.Send) {
 		reused, deadline := to.Connected(), t.Now().Plus(wait)
 		response, err := q.exchangeChecked(t, to, e, deadline)
 		if begins && reused && errors.Is(err, peer.ErrGone) && t.Now() < deadline {
-			// The connection may lead to a previous process. A voter on a new disk waits only briefly for
-			// this request before it bootstraps a cluster.
+			// The reused connection may be stale because the voter has restarted, so retry at once on a new
+			// one. A voter on a new disk waits only briefly for BeginQuorumEpoch before it bootstraps its
+			// own cluster.
 			response, err = q.exchangeChecked(t, to, e, deadline)
 		}
 		if err != nil {

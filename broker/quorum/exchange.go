@@ -210,7 +210,7 @@ func (q *Quorum) fetchMessage(r *raft.Fetch) kmsg.Request {
 	m.ReplicaState.ID, m.ReplicaState.Epoch = int32(r.From.ID), -1
 	limit := int32(q.World.Limit("fetched bytes of metadata", 1, fetchBytesMax))
 	if r == q.flushing {
-		limit = 1 // the records will be discarded
+		limit = 1 // a keep-alive Fetch, whose records are discarded
 	}
 	m.MaxWaitMillis, m.MaxBytes = int32(r.MaxWait/time.Millisecond), limit
 	m.SessionEpoch = -1

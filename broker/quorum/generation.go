@@ -12,10 +12,11 @@ import (
 )
 
 // A node that continues without a majority of its voters forks the metadata history. Raft cannot
-// reconcile the two branches: the higher epoch would overwrite the other, and equal epochs would
-// hide different records. So a fork skips millions of epochs, which starts a new generation. Nodes
-// of different generations reject each other. The epoch is durable and part of every message, so
-// detecting a fork needs neither a high watermark nor a new field.
+// reconcile the two branches: the branch with the higher epoch would overwrite the other, and with
+// equal epochs Raft would not notice that the records differ. So a fork skips millions of epochs,
+// which starts a new generation. Nodes of different generations reject each other. The epoch is
+// durable and part of every message, so detecting a fork needs neither a high watermark nor a new
+// field.
 
 // GenerationGap is the minimum distance between epochs of different generations.
 const GenerationGap = 1 << 20
@@ -24,8 +25,9 @@ const GenerationGap = 1 << 20
 // before it follows a later generation.
 const orphanTimeouts = 5
 
-// ForkEpoch returns the first epoch of a fork. The rank, counted from 0, separates forks that
-// different survivors create from the same quorum.
+// ForkEpoch returns the first epoch of a fork that follows the epoch last. Each surviving voter has
+// its own rank, counted from 0, so that two survivors that fork the same quorum get different
+// generations.
 func ForkEpoch(last kafka.LeaderEpoch, rank int) kafka.LeaderEpoch {
 	return last + kafka.LeaderEpoch(2*GenerationGap*(1+rank))
 }
@@ -39,11 +41,12 @@ func (q *Quorum) isFork(epoch kafka.LeaderEpoch) bool {
 	return epoch >= 0 && ahead <= -GenerationGap || ahead >= GenerationGap && hasHistory
 }
 
-// keepOldCopy completes the advice to empty a directory.
+// keepOldCopy is appended to log messages that advise restarting with an empty log directory.
 const keepOldCopy = "keep the old directories, which may have the only replica of a partition"
 
-// rejectsFork is like isFork, but also logs the fork. A request from a fork gets
-// INCONSISTENT_CLUSTER_ID, which carries no epoch, because Apache Kafka would follow a higher one.
+// rejectsFork is like isFork, but also logs the fork. Callers reject a request from a fork with
+// INCONSISTENT_CLUSTER_ID, because that response carries no epoch. If it carried a higher epoch, an
+// Apache Kafka node would adopt that epoch.
 func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool {
 	if !q.isFork(epoch) {
 		return false
@@ -64,7 +67,8 @@ func (q *Quorum) rejectsFork(from kafka.BrokerID, epoch kafka.LeaderEpoch) bool 
 // isOrphan reports whether this node is an observer that has lost its quorum.
 func (q *Quorum) isOrphan() bool {
 	isSelf := func(v record.VoterNode) bool { return q.Self.Is(identityOf(v)) }
-	// A removal that is not committed may still be truncated.
+	// If the latest voter set is not committed, this node's removal from it may still be undone by a
+	// truncation.
 	uncertain := len(q.Sets) > 0 && q.Sets[len(q.Sets)-1].From >= q.HighWatermark()
 	return !q.Votes() && !(uncertain && q.everVoted(isSelf)) &&
 		q.World.Loop.Now().Since(q.fetched) >= orphanTimeouts*kafka.Milliseconds(q.Cluster.FetchMs)
@@ -84,8 +88,8 @@ func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	response, err := q.exchange(t, to, e, deadline)
 	rejected := err == nil && response.Code == kafka.ErrInconsistentClusterID
 	if rejected {
-		// A peer of any generation responds to a Fetch at offset 0 with its epoch, which distinguishes a
-		// fork from another cluster.
+		// The peer is either in another cluster or in a fork of this one. Send a Fetch at offset 0 to
+		// find out: a node of this cluster responds to that with its epoch, whatever its generation.
 		response, err = q.exchange(t, to, &raft.Send{To: e.To, Request: &raft.Fetch{From: q.Self}},
 			deadline)
 	}
@@ -118,8 +122,9 @@ func (q *Quorum) exchangeWithin(t *task.Task, to *peer.Peer, e *raft.Send,
 	return nil, errOtherQuorum
 }
 
-// Outsider reports whether a leader may belong to another cluster, generation or history: either
-// its last response showed that, or this process has not fetched from it yet.
+// Outsider reports whether a leader may belong to another cluster, generation or history. That is
+// so if the leader's last response showed such a mismatch, or if this process has not yet fetched
+// from the leader.
 func (q *Quorum) Outsider(id kafka.BrokerID) bool {
 	return q.outsiders[id] || q.HighWatermark() == kafka.NoOffset || q.isUnverifiedLeader(id)
 }

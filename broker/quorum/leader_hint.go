@@ -6,8 +6,8 @@ import (
 )
 
 // leaderHint is a leader's endpoint, learned from a request or response. It takes precedence over
-// the log, because the leader may have become a voter or changed its address in a record that this
-// node can only fetch from that leader.
+// the endpoints in the log's voter set, because the leader may have become a voter or changed its
+// address in a record that this node can only fetch from that leader.
 type leaderHint struct {
 	at    config.Voter
 	epoch kafka.LeaderEpoch

@@ -8,9 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// Two rules keep a slow node from causing an election:
-//
-//   - A local stall counts as at most one tick against the fetch timeout.
+// Two rules keep a slow node from causing an election. A tick is a quarter of the fetch timeout.
+//   - A stall of this node counts as at most one tick against the fetch timeout.
 //   - A follower that waits for its disk repeats its last Fetch every tick. The repeated request
 //     reports no new offset, and the records in its response are discarded.
 const (

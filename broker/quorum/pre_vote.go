@@ -9,7 +9,8 @@ import (
 
 // emulatePreVote emulates a pre-vote for a voter that does not support it, such as Kafka 3.9. The
 // pre-vote counts as granted if the voter responds to a Fetch and is not the leader, because such a
-// voter would join any election. An isolated node therefore still does not raise its epoch.
+// voter would join any election. As with a real pre-vote, an isolated node gets no responses and so
+// does not raise its epoch.
 func (q *Quorum) emulatePreVote(t *task.Task, to *peer.Peer, id kafka.BrokerID, vote *raft.Vote,
 	deadline kafka.Instant) (*raft.Answer, error) {
 	fetched, err := q.exchange(t, to, &raft.Send{To: id, Request: &raft.Fetch{Epoch: vote.Epoch,

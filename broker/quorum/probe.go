@@ -15,10 +15,12 @@ import (
 	"odradek/core/task"
 )
 
-// A probe is a Fetch, without a replica ID, of a batch that this node knows to be committed. Every
-// leader serves it, Apache Kafka included, and must have that batch or a snapshot that descends
-// from it. Only a leader serves records, so an Odradek node in any role also adds its lineage to
-// the response.
+// A probe checks that a peer has this node's metadata history. It is a Fetch, without a replica ID,
+// of a batch that this node knows to be committed. Every leader serves it, Apache Kafka included,
+// and must have that batch or a snapshot that descends from it.
+//
+// Only a leader serves records. So that other peers can be checked too, an Odradek node in any role
+// adds its lineage, a summary of its history, to the response.
 
 // lineageTag is the tagged field of a Fetch response that has the lineage.
 const lineageTag = 10_001
@@ -32,18 +34,19 @@ type probe struct {
 	// mayDownload allows fetching the snapshot of a leader that reports no lineage.
 	mayDownload bool
 
-	// response is the last response. theirs is empty unless reported is set.
+	// response is the peer's last response. reported is set if that response included the peer's
+	// lineage. theirs is that lineage, or empty if none was reported.
 	response *raft.Answer
 	theirs   lineage.Lineage
 	reported bool
-	// verified is as in probeResult.
+	// verified is set if the peer is the leader and has this node's history.
 	verified bool
 }
 
 // probeEpoch returns an epoch of this node's generation that is too low to depose a leader.
 func (q *Quorum) probeEpoch() kafka.LeaderEpoch { return max(q.Epoch()-GenerationGap/2, 0) }
 
-// run returns an error that wraps lineage.ErrMetadataHistory if the histories differ.
+// run probes the peer. The error wraps lineage.ErrMetadataHistory if the histories differ.
 func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 	want := p.own.Last
 	if err := p.fetch(t, epoch, want, false); err != nil {
@@ -54,13 +57,16 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 		p.verified = leads()
 		return p.compareLineages()
 	}
-	// A deposed leader may lack recent commits, but has the same records below its high watermark.
+	// A deposed leader may lack recent commits, so ask it for the first batch of this node's log
+	// instead of the last committed batch. Below its high watermark, even a deposed leader must have
+	// the same records as this node.
 	deposed := p.response.Epoch < max(p.q.Epoch(), want.LeaderEpoch)
 	if deposed {
 		want = p.q.firstBatch(t, want)
 	}
 	if leaderEpoch := p.response.Epoch; deposed || leaderEpoch != epoch {
-		// An Odradek leader that reports no lineage would list a fetcher without an ID as an observer.
+		// Send this node's ID to an Odradek leader that reports no lineage. Such a leader would otherwise
+		// list the anonymous fetcher as an observer.
 		named := !p.reported && p.to.Software() != peer.Kafka
 		if err := p.fetch(t, leaderEpoch, want, named); err != nil {
 			return err
@@ -82,7 +88,8 @@ func (p *probe) run(t *task.Task, epoch kafka.LeaderEpoch) error {
 	return nil
 }
 
-// fetch requests the batch that ends with want.
+// fetch requests the batch that ends at want.LastOffset. If named is set, the request includes this
+// node's ID.
 func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenance,
 	named bool) error {
 	fetch := &raft.Fetch{Epoch: epoch, From: raft.NoVoter(), HighWatermark: kafka.NoOffset,
@@ -199,8 +206,9 @@ func (p *probe) compareLineages() error {
 	return nil
 }
 
-// completeProbe adds this node's lineage to the response to a probe. It keeps only the header of
-// the batch, which may be too large to cross a slow link within the fetch timeout.
+// completeProbe adds this node's lineage to the response to a probe. It also cuts the records down
+// to the first batch header, because the whole batch may be too large to cross a slow link within
+// the fetch timeout.
 func (q *Quorum) completeProbe(response *kmsg.FetchResponse) {
 	if h, ok := q.Machine.(lineageMachine); ok {
 		response.UnknownTags.Set(lineageTag, h.Lineage().Encode())

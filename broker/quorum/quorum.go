@@ -22,7 +22,8 @@ import (
 type Machine interface {
 	// Leads is called when this node becomes the leader. The Machine appends the epoch's first record.
 	Leads(t *task.Task, epoch kafka.LeaderEpoch) error
-	// Ceded is called when this node stops leading the epoch. Its appends may be truncated.
+	// Ceded is called when this node stops leading the epoch. The records that the Machine appended in
+	// that epoch may later be truncated.
 	Ceded(epoch kafka.LeaderEpoch)
 	// Committed is called when the high watermark advances.
 	Committed(to kafka.Offset)
@@ -54,8 +55,8 @@ type Config struct {
 	Sets  []VoterSet
 	// Founds is set if no voter set is configured or stored, so that this node bootstraps a cluster.
 	Founds bool
-	// WithoutLost is set if an operator has declared other voters lost, so this node may be the only
-	// voter.
+	// WithoutLost is set if an operator has declared other voters lost (--lost-voters). This node is
+	// then allowed to run as the only voter.
 	WithoutLost bool
 	// EpochMin is the ForkEpoch of this node's latest fork, or 0.
 	EpochMin kafka.LeaderEpoch
@@ -71,8 +72,8 @@ type Quorum struct {
 	Config
 	node      *raft.Node
 	stateFile *nodefile.File
-	// events queues the input of the Raft node. priorityEvents are delivered first, because the node
-	// must not act on a log whose voter set it does not know.
+	// events queues the input of the Raft node. priorityEvents report new voter sets and are delivered
+	// first, because the node must not act on a log whose voter set it does not know.
 	events         task.Queue[raft.Event]
 	priorityEvents []raft.Event
 	// flushed is set while a Flushed event is queued.
@@ -99,7 +100,7 @@ type Quorum struct {
 	// pending holds, by tag, the requests that await the Raft node's response.
 	pending map[int]*pendingRequest
 	tags    int
-	// visible is returned by Told.
+	// visible is the election state after the last completed step; see Told.
 	visible raft.State
 	// stateChanged is notified when the epoch, leader or vote changes.
 	stateChanged task.Signal
@@ -222,7 +223,8 @@ func (q *Quorum) Leader() kafka.BrokerID { return q.node.State().Leader }
 // Epoch returns the highest epoch that the node has seen.
 func (q *Quorum) Epoch() kafka.LeaderEpoch { return q.node.State().Epoch }
 
-// Told returns the election state that other nodes may have seen. It must be on disk.
+// Told returns the election state that other nodes may have seen. That state is always on disk
+// already.
 func (q *Quorum) Told() raft.State { return q.visible }
 
 // Idle reports whether the node has finished its work and is waiting for an event.

@@ -73,7 +73,8 @@ func (q *Quorum) voter(id int32, directory [16]byte) raft.Voter {
 
 // isAddressed reports whether a request names this node's ID and directory ID. A node whose disk
 // was replaced must not vote under its former directory ID. The check also applies with a static
-// voter configuration, because the new log does not yet show that the cluster uses kraft.version 1.
+// voter configuration, because the cluster may use kraft.version 1 (directory IDs), and the empty
+// log on a replaced disk does not show that yet.
 func (q *Quorum) isAddressed(id int32, directory [16]byte) bool {
 	return (id < 0 || kafka.BrokerID(id) == q.Self.ID) &&
 		q.Self.Is(raft.Voter{ID: q.Self.ID, Directory: directory})
@@ -215,7 +216,7 @@ func (q *Quorum) Fetch(t *task.Task, request *wire.FetchRequest) kmsg.Response {
 		p.SnapshotID.Epoch, p.SnapshotID.EndOffset = int32(result.Snapshot.Epoch),
 			int64(result.Snapshot.End)
 	default:
-		// Apache Kafka sets only the limit of the whole request.
+		// Apache Kafka leaves the partition's byte limit at 0, so fall back to the request's limit.
 		bytesMax := cmp.Or(int(from.MaxBytes), int(request.MaxBytes))
 		records, err := q.read(t, from.FetchOffset, min(bytesMax, fetchBytesMax))
 		if err != nil || q.Epoch() != result.Epoch {
@@ -231,8 +232,8 @@ func (q *Quorum) Fetch(t *task.Task, request *wire.FetchRequest) kmsg.Response {
 	topic.Topic, topic.TopicID = kafka.MetadataTopic, kafka.MetadataTopicID()
 	topic.Partitions = append(topic.Partitions, p)
 	response.Topics = append(response.Topics, topic)
-	// This is a probe. A voter that has lost its vote also sends no replica ID, but it does send a
-	// directory ID.
+	// A Fetch with neither a replica ID nor a directory ID is a probe (probe.go). Check both fields,
+	// because a voter that has lost its saved vote also omits the replica ID.
 	if request.ReplicaID < 0 && from.ReplicaDirectoryID == [16]byte{} {
 		q.completeProbe(response)
 	}

@@ -47,10 +47,12 @@ type stateVoter struct {
 	VoterID int32 `json:"voterId"`
 }
 
-// ErrState means that quorum-state is unreadable. Continuing could cast two votes in one epoch.
+// ErrState means that quorum-state is unreadable. If the node continued without the file, it could
+// vote twice in one epoch.
 var ErrState = errors.New("cannot read the quorum state")
 
-// ErrStateCorrupt is wrapped together with ErrState, unless the file has a newer format version.
+// ErrStateCorrupt means that quorum-state is corrupt. Errors that wrap it also wrap ErrState. A
+// file with a newer format version causes only ErrState.
 var ErrStateCorrupt = errors.New("corrupt file")
 
 func corruptState(name string, cause any) error {
@@ -82,8 +84,8 @@ type Saved struct {
 	State raft.State
 	// Voters is the value of controller.quorum.voters when the file was written.
 	Voters []kafka.BrokerID
-	// Ours is set if Odradek wrote the file. It is detected only in version 0, where Apache Kafka puts
-	// clusterId first.
+	// Ours is set if Odradek wrote the file. It is detected only in version 0 files, from the field
+	// order: Apache Kafka puts clusterId first, and Odradek does not.
 	Ours bool
 	// Text is the file as it was read, or nil if it is missing.
 	Text []byte

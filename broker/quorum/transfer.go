@@ -36,8 +36,9 @@ func (q *Quorum) dial(id kafka.BrokerID, at env.Address) *peer.Peer {
 	return p
 }
 
-// WatchTransfer counts a voter as fetching while it receives a response to Fetch or FetchSnapshot,
-// which the caller is about to send over conn.
+// WatchTransfer is called just before a Fetch or FetchSnapshot response is sent over conn. As long
+// as the transfer makes progress, the leader treats the receiving voter as if it were still
+// fetching.
 func (q *Quorum) WatchTransfer(conn env.Conn, to kafka.BrokerID, response kmsg.Response) {
 	transfer, ok := conn.(env.TransferConn)
 	before := payloadBytes(response)

@@ -59,8 +59,8 @@ func (q *Quorum) recordDirectory(id kafka.BrokerID, directory kafka.TopicID) {
 	}
 }
 
-// DirectoryHeard returns this node's directory ID, or the one in a voter's last Fetch request, or
-// zero if that voter has not fetched.
+// DirectoryHeard returns the directory ID in a voter's last Fetch request, or zero if that voter
+// has not fetched. For this node's ID it returns its own directory ID.
 func (q *Quorum) DirectoryHeard(id kafka.BrokerID) kafka.TopicID { return q.directories[id] }
 
 func identityOf(v record.VoterNode) raft.Voter {
@@ -167,7 +167,7 @@ func (q *Quorum) Add(t *task.Task, node record.VoterNode) kafka.ErrorCode {
 	return q.changeTo(t, node, &raft.Change{Add: identityOf(node)})
 }
 
-// Update changes a voter's endpoints. It returns as Add does.
+// Update changes a voter's endpoints. It returns when the change is committed or rejected.
 func (q *Quorum) Update(t *task.Task, node record.VoterNode) kafka.ErrorCode {
 	return q.changeTo(t, node, &raft.Change{Update: identityOf(node)})
 }
@@ -183,7 +183,7 @@ func (q *Quorum) changeTo(t *task.Task, node record.VoterNode,
 	return q.change(t, change)
 }
 
-// Remove removes a voter. It returns as Add does.
+// Remove removes a voter. It returns when the change is committed or rejected.
 func (q *Quorum) Remove(t *task.Task, voter record.Voter) kafka.ErrorCode {
 	return q.change(t, &raft.Change{Remove: identityOf(record.VoterNode{Voter: voter})})
 }

@@ -7,8 +7,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// Changes counts ISR changes and leader elections. Only one node counts each: the leader for an ISR
-// change, and the active controller for an election.
+// Changes counts ISR changes and leader elections. Each event is counted by only one node: an ISR
+// change by the partition's leader, and an election by the active controller.
 type Changes struct{ shrinks, expands, elections, unclean int64 }
 
 // Count counts the changes between two images.
@@ -28,8 +28,9 @@ func (c *Changes) Count(topics []image.TopicChange, self kafka.BrokerID, isContr
 			}
 			if isController && now.Leader != old.Leader && now.Leader != kafka.NoBroker {
 				c.elections++
-				// Count the election as unclean only if the new ISR is just the leader. If several changes were
-				// merged, a leader that is missing from the old ISR may have joined it before its election.
+				// Count the election as unclean only if the new ISR is just the leader. The two images may be
+				// several changes apart, so a leader that is missing from the old ISR may still have joined it
+				// before its election.
 				c.unclean += One(len(now.ISR) == 1 && !slices.Contains(old.ISR, now.Leader) &&
 					!slices.Contains(old.ELR, now.Leader))
 			}

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// stepBits divides each doubling of a duration into 8 buckets.
+	// The histogram has 1<<stepBits buckets between one power of two and the next.
 	stepBits = 3
 	steps    = 1 << stepBits
 	// microsBits bounds durations at 2^32 microseconds, more than an hour.
@@ -38,7 +38,8 @@ func (l *Latency) Merge(other *Latency) {
 }
 
 // Quantile returns an upper bound for a quantile, given in thousandths. It covers only the
-// durations observed since earlier, a previous copy of l, and returns zero if there are none.
+// durations observed since the copy of l passed as earlier was taken, and returns zero if there are
+// none.
 func (l *Latency) Quantile(thousandths int64, earlier *Latency) time.Duration {
 	left, i := ((l.Count-earlier.Count)*thousandths+999)/1000, 0
 	for ; i < len(l.buckets)-1; i++ {

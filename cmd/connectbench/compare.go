@@ -16,12 +16,13 @@ const (
 	mirrorName      = "mirror"
 	transactionName = "transaction"
 
-	// The names of the two sides, which also prefix their topics.
+	// The names of the two sides of a comparison: Odradek (Go) and Kafka Connect (Java). Each side's
+	// topics have its name as a prefix.
 	goSide   = "go"
 	javaSide = "java"
 )
 
-// workload generates the input of one worker.
+// workload generates the input of one Connect worker.
 type workload interface {
 	// open starts the source system and the connector.
 	open(context.Context, *worker) error
@@ -36,7 +37,7 @@ func newWorkload(name string) workload {
 		mirrorName: new(mirror), transactionName: new(transaction)}[name]
 }
 
-// comparison is the measured round of one workload.
+// comparison holds the results of one workload's measured round.
 type comparison struct {
 	Workload string        `json:"workload"`
 	Records  int64         `json:"records"`
@@ -69,7 +70,7 @@ func (b *bench) compareAll(ctx context.Context) (_ measure.Report, failures erro
 	return all, failures
 }
 
-// compare runs one side after the other against the same broker.
+// compare runs a workload with Kafka Connect and then with Odradek, against the same broker.
 func (b *bench) compare(ctx context.Context, name string) (comparison, error) {
 	c, dir := comparison{Workload: name}, filepath.Join(b.Dir, name)
 	defer os.RemoveAll(dir)
@@ -88,7 +89,8 @@ func (b *bench) compare(ctx context.Context, name string) (comparison, error) {
 	return c, err
 }
 
-// runSide warms up a worker and measures one round. The first side to run sets c.Records.
+// runSide warms up a worker and measures one round. The first side to run chooses the number of
+// records, c.Records, and the second side uses the same number.
 func (b *bench) runSide(
 	ctx context.Context, c *comparison, w *worker,
 ) (u measure.Usage, err error) {
@@ -120,7 +122,7 @@ func (b *bench) runSide(
 		c.Records = b.transactionRows
 	case c.Records == 0:
 		c.Records, err = b.WarmUp(round)
-	default: // Go needs only to reach its steady heap size
+	default: // the Go side needs only one warm-up round, to reach its steady heap size
 		_, err = round(c.Records)
 	}
 	if phase = "measured"; err != nil {

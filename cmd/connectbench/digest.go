@@ -14,7 +14,8 @@ import (
 
 var hashSeed = maphash.MakeSeed()
 
-// stream identifies a partition. The topic name omits the side's prefix.
+// stream identifies a partition. The topic name omits the prefix "go." or "java.", so that both
+// sides' output can be compared with the same digest.
 type stream struct {
 	topic     string
 	partition int32

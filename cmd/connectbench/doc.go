@@ -6,5 +6,5 @@
 //
 // It never reports a round whose output differs from the expected output.
 //
-// Read compare.go first. The method is in docs/measurements.md.
+// Read compare.go first. The methodology is described in docs/measurements.md.
 package main

@@ -21,7 +21,7 @@ const (
 	keyBytes, headerBytes, valueBytes = 16, 8, 100
 )
 
-// mirror copies a topic from a second broker.
+// mirror is the workload that copies a topic from a second broker.
 type mirror struct {
 	source   *node.Node
 	producer *kgo.Client

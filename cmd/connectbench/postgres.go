@@ -10,8 +10,9 @@ import (
 	"odradek/internal/testserver"
 )
 
-// schema creates pgbench's tables. Its transaction assigns balances instead of adding to them, so
-// that the transaction's number determines every event.
+// schema creates pgbench's tables and a procedure that runs a variant of pgbench's transaction. The
+// variant assigns balances instead of adding to them, so that every change event can be computed
+// from the transaction's number.
 const schema = `
 CREATE TABLE accounts (aid int PRIMARY KEY, bid int, abalance int, filler char(84));
 CREATE TABLE tellers (tid int PRIMARY KEY, bid int, tbalance int, filler char(84));
@@ -73,7 +74,8 @@ func (d *database) exec(ctx context.Context, sql string) error {
 	return err
 }
 
-// await resumes the worker, sends the request, and waits until an SQL condition holds.
+// await resumes the paused worker process, calls request once unless it is nil, and waits until an
+// SQL condition holds.
 func (d *database) await(
 	ctx context.Context, condition string, request func(context.Context) error,
 ) error {
@@ -111,7 +113,8 @@ func (d *database) startStreaming(ctx context.Context) error {
 	})
 }
 
-// wantEvent adds a change event. The first of values is the key, unless keyColumn is empty.
+// wantEvent adds an expected change event to want. The event's "after" row is the format string
+// row, filled in with values. values[0] is also the record's key, unless keyColumn is empty.
 func wantEvent(want *digest, table, operation, keyColumn, row string, values ...any) {
 	r := kgo.Record{Value: fmt.Appendf(nil,
 		`{"before":null,"after":{`+row+`},"source":{},"op":"`+operation+`"}`, values...)}
@@ -126,7 +129,8 @@ func wantAccount(want *digest, operation string, id, balance int64) {
 		`"aid":%d,"bid":1,"abalance":%d,"filler":"%84s"`, id, balance, "")
 }
 
-// changes streams pgbench's transaction of three updates and an insert.
+// changes is the workload that streams pgbench's transactions, each with three updates and an
+// insert.
 type changes struct{ database }
 
 func (c *changes) open(ctx context.Context, w *worker) error {
@@ -158,7 +162,7 @@ func (c *changes) prepare(ctx context.Context, records int64, want *digest) erro
 	return c.exec(ctx, fmt.Sprintf("CALL transfers(%d)", records))
 }
 
-// transaction streams one large transaction. It has a single round.
+// transaction is the workload that streams one large transaction, in a single round.
 type transaction struct{ database }
 
 func (t *transaction) prepare(ctx context.Context, records int64, want *digest) error {
@@ -171,7 +175,7 @@ func (t *transaction) prepare(ctx context.Context, records int64, want *digest) 
 	return t.exec(ctx, fmt.Sprintf(insertAccounts, records))
 }
 
-// snapshot reads a table with a new connector in each round.
+// snapshot is the workload that reads a whole table, with a new connector in each round.
 type snapshot struct {
 	database
 	rounds int

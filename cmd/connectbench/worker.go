@@ -20,7 +20,8 @@ import (
 	"odradek/internal/base/loopback"
 )
 
-// javaProperties configures a distributed worker, the only kind with exactly-once sources.
+// javaProperties configures a Kafka Connect worker in distributed mode, the only mode that supports
+// exactly-once sources.
 const javaProperties = `bootstrap.servers=%s
 listeners=http://%s
 group.id=java-connect
@@ -87,7 +88,8 @@ func (w *worker) stop() {
 	}
 }
 
-// runUntil resumes the worker for a step that is not measured.
+// runUntil resumes the paused worker process, lets it run until done returns true, and pauses it
+// again. Its resource usage is not recorded.
 func (w *worker) runUntil(ctx context.Context, done func(context.Context) (bool, error)) error {
 	if _, err := w.process.Round(ctx, done); err != nil {
 		return fmt.Errorf("%s: %w", w.side, err)
@@ -95,15 +97,15 @@ func (w *worker) runUntil(ctx context.Context, done func(context.Context) (bool,
 	return nil
 }
 
-// createOutput creates and consumes a topic whose name is prefixed with the side.
+// createOutput creates the topic SIDE.NAME, and subscribes the output consumer to it.
 func (w *worker) createOutput(ctx context.Context, name string, partitions int32) error {
 	_, err := kadm.NewClient(w.output).CreateTopic(ctx, partitions, 1, nil, w.side+"."+name)
 	w.output.AddConsumeTopics(w.side + "." + name)
 	return err
 }
 
-// createConnector creates a connector on the worker, which must be running. javaTuning applies only
-// to Java.
+// createConnector creates a connector on the worker, which must be running. The settings in
+// javaTuning are added to config only on the Java side.
 func (w *worker) createConnector(
 	ctx context.Context, name string, config, javaTuning map[string]string,
 ) error {
@@ -126,7 +128,8 @@ func (w *worker) request(ctx context.Context, method, path string, body []byte) 
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	request.Close = true // a paused worker would close an idle connection when it resumes
+	// Do not reuse the connection: after being paused, the worker would close it as idle.
+	request.Close = true
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
@@ -139,7 +142,8 @@ func (w *worker) request(ctx context.Context, method, path string, body []byte) 
 	return errors.Join(fmt.Errorf("%s %s: %s: %s", method, path, response.Status, text), err)
 }
 
-// round resumes the worker until it has committed the expected output.
+// round resumes the worker, lets it run until it has committed the expected output, and returns its
+// resource usage.
 func (w *worker) round(ctx context.Context, want *digest) (measure.Usage, error) {
 	got, first := newDigest(), w.onResume
 	return w.process.Round(ctx, func(ctx context.Context) (done bool, err error) {

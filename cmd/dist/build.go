@@ -22,7 +22,7 @@ var files embed.FS
 func file(name string) []byte {
 	contents, err := files.ReadFile("files/" + name)
 	if err != nil {
-		panic(err) // the files are embedded
+		panic(err) // a bug: the files are embedded at compile time
 	}
 	return contents
 }
@@ -49,7 +49,8 @@ func describeRelease() (release, error) {
 		return release{}, err
 	}
 	commitTime := time.Unix(unix, 0).UTC()
-	tag, _ := output("git", "describe", "--tags", "--exact-match") // most commits have none
+	// Ignore the error: git describe fails for an untagged commit, and tag is then empty.
+	tag, _ := output("git", "describe", "--tags", "--exact-match")
 	commit, err := output("git", "rev-parse", "HEAD")
 	if err != nil {
 		return release{}, err

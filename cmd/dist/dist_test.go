@@ -93,7 +93,8 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// The unit's ExecStartPost must write an environment file that the unit reads and the node accepts.
+// The systemd unit's ExecStartPost command must write the file that its EnvironmentFile names, with
+// a setting that makes later starts require initialized log directories.
 func TestUnitRequiresInitializedDirectoriesAfterTheFirstStart(t *testing.T) {
 	dir := t.TempDir()
 	unit := string(file("odradek.service"))

@@ -33,8 +33,8 @@ type (
 		Layers        []*descriptor `json:"layers,omitempty"`
 		Manifests     []*descriptor `json:"manifests,omitempty"`
 	}
-	// dockerImage is an entry of manifest.json, which Docker's classic image store reads instead
-	// of the index. That store has one architecture per tag.
+	// dockerImage is an entry of manifest.json, which Docker's classic image store reads instead of
+	// the OCI index.json. That store has one architecture per tag.
 	dockerImage struct {
 		Config           string
 		RepoTags, Layers []string

@@ -13,8 +13,8 @@ const licenseDir = "usr/share/doc/odradek/licenses/"
 
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)\b`)
 
-// licenses returns the licenses and notices of Go and of all third-party code that the packages in
-// dir are built from. A dependency that has none is an error.
+// licenses returns the license and notice files of Go and of every third-party dependency of
+// packages, which are resolved in dir. It fails if a dependency has no such file.
 func licenses(dir string, environment []string, packages ...string) ([]entry, error) {
 	const format = "{{if and .Module (not .Module.Main)}}" +
 		"{{.ImportPath}}\t{{.Module.Path}}\t{{.Dir}}{{end}}"
@@ -23,7 +23,7 @@ func licenses(dir string, environment []string, packages ...string) ([]entry, er
 	if err != nil {
 		return nil, fmt.Errorf("list the dependencies of %s: %w", packages[0], err)
 	}
-	// Some distributions remove the license from GOROOT.
+	// Use an embedded copy of Go's license, because some distributions remove it from GOROOT.
 	texts := map[string][]byte{"go/LICENSE": file("go-license")}
 	for line := range strings.Lines(listed) {
 		fields := strings.SplitN(strings.TrimSpace(line), "\t", 3)
@@ -38,7 +38,8 @@ func licenses(dir string, environment []string, packages ...string) ([]entry, er
 	return tree, nil
 }
 
-// readLicenses adds the texts in a package's directory and in its parents within the module.
+// readLicenses adds to texts the license files in a package's directory and in its parent
+// directories, up to the module root.
 func readLicenses(texts map[string][]byte, importPath, module, dir string) error {
 	found := false
 	for at := importPath; strings.HasPrefix(at, module); at, dir = path.Dir(at), filepath.Dir(dir) {

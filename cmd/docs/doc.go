@@ -9,8 +9,8 @@
 // `core/env.File.WriteThrough`. An unexported symbol is checked only if it is written as a
 // call: `journal.replay()`. Pages named in Go comments must also exist.
 //
-// The command never modifies other pages, except that -stories replaces the code block after a
-// marker such as `<!-- story of seed 42 -->`; see stories.go.
+// The command never modifies pages outside docs/reference, except that -stories replaces the code
+// block after a marker such as `<!-- story of seed 42 -->`; see stories.go.
 //
 // Read main.go first.
 package main

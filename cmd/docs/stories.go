@@ -28,13 +28,14 @@ var storyMark = regexp.MustCompile(`^<!-- story of seed (\d+) -->$`)
 
 const fence = "```"
 
-// excerpt is a story on a page: lines[from:to] of its file.
+// excerpt locates a story embedded in a Markdown file: it occupies lines[from:to].
 type excerpt struct {
 	seed     uint64
 	from, to int
 }
 
-// excerpts returns the stories of a file, and reports each marker without a code block.
+// excerpts returns the stories embedded in a file, and the file's lines. It records a problem for
+// each marker that has no code block.
 func (r *repository) excerpts(file string) ([]excerpt, []string, error) {
 	lines, err := r.lines(file)
 	if err != nil {

@@ -20,8 +20,8 @@ type symbols struct {
 
 func newSymbols() *symbols { return &symbols{map[string]map[string]bool{}} }
 
-// add reads the declarations of a Go file. It skips test files, and files with syntax errors, which
-// the compiler reports.
+// add reads the declarations of a Go file. It skips test files. It also skips files with syntax
+// errors, because the compiler reports those.
 func (s *symbols) add(root, file string) error {
 	if strings.HasSuffix(file, "_test.go") {
 		return nil

@@ -19,15 +19,16 @@ const breaksDir = "docs/breaks"
 type bug struct {
 	name string
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
-	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" lists
-	// rules, one of them must detect the bug.
+	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
+	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
+	// bug.
 	runs runKind
 	// test is the patch's "# test:" header: a package and a directed test to run instead of seeds.
 	test string
 	// files holds the patched sources, keyed by path relative to the repository root.
 	files map[string][]byte
-	// build is the build that contains the bug, and number enables the bug in it. number is 0 if the
-	// build contains only this bug.
+	// build is the build that contains the bug. If several bugs share it, number selects this bug at
+	// run time. number is 0 if the bug has a build of its own.
 	build
 	number int
 	// problem is set if the patch does not apply or build.
@@ -142,7 +143,7 @@ func printDiffs(prefixes []string) error {
 }
 
 // compare returns the bug's change to each file, and reports whether the bug can use the shared
-// build.
+// build. It can if it compiles and changes only imports and function bodies.
 func (b *bug) compare(packages []*mutate.Package) (map[string]mutate.Change, bool) {
 	found := map[string]mutate.Change{}
 	for _, p := range packages {

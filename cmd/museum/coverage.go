@@ -16,15 +16,16 @@ import (
 	"odradek/cmd/museum/mutate"
 )
 
-// runCPUMax is the CPU time limit of a run that has no baseline to compare with.
+// runCPUMax is the CPU time limit of a run when no unmutated run of the same seed is available to
+// derive a limit from.
 const runCPUMax = 5 * time.Minute
 
-// seedCoverage holds each seed's result and code coverage on the unmutated tree. A mutated run is
-// identical to its baseline until it reaches the mutation, so seeds that never reach it can be
-// skipped.
+// seedCoverage holds each seed's result and code coverage on the unmutated source: the seed's
+// baseline. A mutated run is identical to its baseline until it reaches the mutation, so seeds that
+// never reach it can be skipped.
 //
 // Seeds are measured on demand. The results are cached in the user's cache directory, keyed by a
-// hash of the seeds binary.
+// hash of the binary built from cmd/museum/seeds.
 type seedCoverage struct {
 	packages []*mutate.Package
 	dir      string
@@ -121,7 +122,8 @@ func (c *seedCoverage) readBlocks(name string) (err error) {
 			return err
 		}
 	}
-	// Write atomically, because a partial file would misalign the counters.
+	// Write atomically: a block's index in the file is the index of its coverage counter, so the list
+	// must be complete.
 	if err := os.WriteFile(name+".new", text.Bytes(), 0o644); err != nil {
 		return err
 	}
@@ -209,8 +211,8 @@ func (c *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
 	return nil
 }
 
-// reaching returns the baseline runs in [from, to] that reach a mutation. It omits failing
-// baselines, which prove nothing.
+// reaching returns the baseline runs in [from, to] that reach a mutation. It omits seeds that fail
+// even without a mutation.
 func (c *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []runResult) {
 	c.lock.Lock()
 	defer c.lock.Unlock()
@@ -232,9 +234,9 @@ func hasAny(reached []byte, counters []int) bool {
 	return false
 }
 
-// countersOf returns the counters that show whether a run may have reached a mutation: if they are
-// all zero, it has not. The result is the counter of the innermost enclosing block or, for a
-// mutation between blocks, all counters of the function.
+// countersOf returns the indexes of the coverage counters that show whether a run may have reached
+// a mutation. If they are all zero, the run did not reach it. The result is the counter of the
+// innermost enclosing block or, if the mutation is in no block, all counters of its function.
 func countersOf(blocks []block, m *mutate.Mutation) []int {
 	at := position{m.At.Line, m.At.Column}
 	from := position{m.FunctionFrom.Line, m.FunctionFrom.Column}

@@ -14,9 +14,9 @@ import (
 // bugVariable is the environment variable that enables a bug, by its number, in a test binary.
 const bugVariable = "ODRADEK_PLANTED_BUG"
 
-// directedTests runs the tests that patches name in their "test" header. Such a test is used
-// instead of a seed if fewer than 1 in 1,000 seeds detect the bug. Any simulator change would
-// invalidate that seed, and finding another could take hours.
+// directedTests runs the tests that patches name in their "test" header. A patch names a test if
+// fewer than 1 in 1,000 seeds detect its bug. A recorded seed would stop detecting such a rare bug
+// after any change to the simulator, and finding another could take hours.
 type directedTests struct {
 	// dir holds the test binaries.
 	dir string

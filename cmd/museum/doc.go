@@ -9,8 +9,9 @@
 //
 // It prints the failing seed and the failure for each bug. The exit status is 1 if a bug survives,
 // if a patch no longer applies or builds, or, with --known, if a seed also fails without the bug.
-// Patches that change only imports and function bodies share one build. A bug that random seeds
-// rarely trigger names a directed test instead; see directed.go.
+// Each bug is a patch. Patches that change only imports and function bodies share one build. A bug
+// that random seeds rarely trigger names a Go test written to trigger it (a directed test) instead;
+// see directed.go.
 //
 // # Mutation testing
 //

@@ -90,7 +90,7 @@ type runner struct {
 	process *process
 }
 
-// run repeats a baseline run with the given mutations enabled.
+// run repeats a baseline (unmutated) run with the mutations in numbers enabled.
 func (r *runner) run(baseline runResult, numbers []int) (result runResult, err error) {
 	if r.process == nil {
 		if r.process, err = startProcess(r.ctx, r.binary); err != nil {

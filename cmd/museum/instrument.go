@@ -157,8 +157,9 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	return replaced
 }
 
-// switchesSource declares a package's array of switches, one for each mutation. seedsProgram sets
-// them for each run; a test binary reads bugVariable at startup.
+// switchesSource is the template of a file that declares a package's switches: an array with one
+// bool for each mutation. seedsProgram sets the switches before each run. A test binary sets one at
+// startup, from the environment variable bugVariable.
 const switchesSource = `package %s
 
 import (
@@ -187,7 +188,7 @@ func importable(replaced map[string][]byte, path string, variables ...string) st
 			source = fmt.Appendf(source, "var %s = %sp.%s\n", name, operator, name)
 		}
 		path = path[:i] + "/museumbridge" + strings.TrimPrefix(path[i:], "/internal")
-		_, dir, _ := strings.Cut(path, "/") // removes the module name
+		_, dir, _ := strings.Cut(path, "/") // dir is the import path without the module name
 		replaced[filepath.Join(dir, "bridge.go")] = source
 	}
 }
@@ -214,7 +215,7 @@ func blocksOf(name string, instrumented []byte) (blocks []block) {
 		number := func(i, base int) int {
 			n, err := strconv.ParseInt(string(found[i]), base, 64)
 			if err != nil {
-				panic(err) // the pattern matched only a few digits
+				panic(err) // cannot happen: blockLine matches only digits, and the numbers are small
 			}
 			return int(n)
 		}

@@ -33,7 +33,7 @@ func appendLine(file *os.File, value any) error {
 	if err != nil {
 		return err
 	}
-	// The leading newline terminates any partial line.
+	// Start with a newline, in case a killed process left a partial line at the end of the file.
 	_, err = file.Write(append(append([]byte("\n"), line...), '\n'))
 	return err
 }

@@ -26,8 +26,8 @@ type outcome struct {
 	Seed  uint64 `json:"seed,omitempty"`
 	Rule  string `json:"rule,omitempty"`
 	// Seeds is the last seed evaluated. Runs counts the seeds that reached the mutation and were run.
-	// Differed counts the runs that differed from the baseline in any way, such as a byte sent to a
-	// client, a disk write or the time of an event.
+	// Differed counts the runs that differed from the unmutated run of the same seed in any way, such
+	// as a byte sent to a client, a disk write or the time of an event.
 	Seeds    uint64 `json:"seeds"`
 	Runs     int    `json:"runs"`
 	Differed int    `json:"differed"`

@@ -12,7 +12,8 @@ import (
 
 // museum checks that the simulator detects the planted bugs in breaksDir.
 type museum struct {
-	// known tries the seeds in knownFile first. write records newly found seeds there.
+	// known is --known: try the seeds in knownFile first. write is --write: record newly found seeds
+	// in that file.
 	known, write bool
 	budget       uint64
 	jobs         int
@@ -111,7 +112,7 @@ func (m *museum) search(b *bug) error {
 				return err
 			}
 			if with.Verdict == "endless" || !b.runs.detects(*with) {
-				continue // an exceeded limit proves nothing, since large healthy runs come close to it
+				continue // not a detection: large runs without a bug also come close to the CPU and heap limits
 			}
 			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
 			if err != nil {

@@ -80,8 +80,8 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 	return p, p.command.Start()
 }
 
-// run runs one seed with the given mutations enabled. The number 0 means none. If the process exits
-// without a result, the broker's code crashed it unrecoverably and the verdict is "died".
+// run runs one seed with the given mutations enabled. The number 0 means none. If the simulated
+// broker's code crashes the process before it prints a result, the verdict is "died".
 func (p *process) run(seed uint64, cpuLimit time.Duration, k runKind,
 	numbers ...int) (runResult, error) {
 	mutations := "0"

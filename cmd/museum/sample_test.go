@@ -94,7 +94,7 @@ func f(a, b int) int {
 		{"b++", "{\n\t\tb++"},
 		{"return b", "\n\t\treturn b"},
 		{"return a", "return a"},
-		{"b - 1", ""}, // between blocks
+		{"b - 1", ""}, // a case expression is in no block, so all counters are selected
 	} {
 		p := at(c.text)
 		counters := countersOf(blocks, &mutate.Mutation{File: "p.go",

@@ -14,8 +14,8 @@ type tally struct {
 	// within[i] counts the mutations detected within bounds[i] runs.
 	within [3]int
 	tests  int
-	// survived counts the undetected mutations. Of those, unchanged altered no run, and unreached were
-	// never executed.
+	// survived counts the undetected mutations. Two subsets are also counted: unchanged, for those
+	// that were executed but altered no run, and unreached, for those never executed.
 	survived, unchanged, unreached int
 }
 
@@ -43,7 +43,8 @@ func (t *tally) add(o *outcome) {
 	}
 }
 
-// printTable prints the outcomes by kind and by package. Unfinished mutations are only counted.
+// printTable prints the outcomes by kind and by package. It leaves unfinished mutations out of the
+// table and prints only their number.
 func printTable(out io.Writer, outcomes []*outcome, finished func(*outcome) bool) {
 	kinds, packages := map[string]*tally{}, map[string]*tally{}
 	overall, pending := &tally{}, 0

@@ -9,10 +9,12 @@ import (
 
 // Most runs reach a mutation without being changed by it, so testing each mutation alone would
 // waste most of the time. Mutations that have rarely changed a run are therefore tested in groups.
-// If the run's hash matches the baseline, no mutation in the group changed it. Otherwise the group
-// is bisected. A failure or difference is only ever attributed to a mutation that ran alone.
+// If the run's hash matches that of the baseline (the same seed without mutations), no mutation in
+// the group changed it. Otherwise the group is bisected. A failure or difference is only ever
+// attributed to a mutation that ran alone.
 
-// A mutation is quiet if it has changed at most one in quietOneIn runs.
+// A mutation is quiet, and so may be tested in a group, if it has changed at most 1 of every
+// quietOneIn runs.
 const quietOneIn = 8
 
 // candidate is a mutation under evaluation, with the number that enables it in the build.

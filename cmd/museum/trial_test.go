@@ -18,9 +18,9 @@ func quietCandidates(count int) (all []*candidate) {
 	return all
 }
 
-// runFakeTrial runs a fake trial. The mutation with the number in differs changes the run's hash,
-// and the one with the number in fails makes the run fail. It returns the mutations enabled in each
-// run.
+// runFakeTrial evaluates the candidates against a fake simulator, and returns the mutation numbers
+// enabled in each run. differs is the number of a mutation that changes the run's hash, and fails
+// is the number of one that makes the run fail.
 func runFakeTrial(t *testing.T, all []*candidate, differs, fails int) (runs [][]int) {
 	one := &trial{baseline: runResult{Seed: 7, Verdict: "pass"}, reached: all, lock: &sync.Mutex{}}
 	err := one.evaluate(func(a runResult, numbers []int) (runResult, error) {

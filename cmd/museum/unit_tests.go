@@ -24,7 +24,7 @@ const testTimeout = "5m"
 const longTests = "LONG_TESTS=1"
 
 // unitTests evaluates a mutation with the Go tests of its package and of the packages that import
-// it, excluding the simulator's.
+// it, except the simulator's packages.
 type unitTests struct {
 	lock sync.Mutex
 	// importers maps an import path to the packages whose code or tests import it.
@@ -56,8 +56,8 @@ func (o *unitTests) evaluate(ctx context.Context, dir string, m *mutate.Mutation
 		if failed == "" {
 			continue
 		}
-		// A test that also fails without the mutation proves nothing. The go command caches a passing
-		// result, so later mutations do not repeat this run.
+		// Count the failure only if the tests pass without the mutation. The go command caches a passing
+		// result, so this second run is not repeated for later mutations.
 		if clean, err := runTests(ctx, p); err != nil || clean == "" {
 			j.Test = strings.TrimPrefix(p, "odradek/") + " " + failed
 			return err

@@ -74,8 +74,8 @@ func TestHealthFindsAnOfflinePartitionOfAStandaloneNode(t *testing.T) {
 	b.runLine(t, "odradek topics create a --partitions 2")
 	b.runLine(t, `printf 'x\n' | odradek produce a --partition 1`)
 	b.stop(t)
-	// The broker does not open a partition if its topic ID is neither readable from partition.metadata
-	// nor saved in odradek.log-states.
+	// Make a-1 go offline by destroying both copies of its topic ID: the one in odradek.log-states and
+	// the one in its partition.metadata. Without the ID, the broker does not open the partition.
 	if err := os.Remove(filepath.Join(b.dir, "odradek.log-states")); err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,9 @@ func TestMigrateCheckChangesNothing(t *testing.T) {
 	if err := os.WriteFile(file, []byte("log.dirs="+b.dir+","+added), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	before := b.runLine(t, "odradek voters describe") // includes the end of the metadata log
+	// The output includes the metadata log's end offset, so it changes if the check writes any
+	// metadata.
+	before := b.runLine(t, "odradek voters describe")
 	line := "odradek migrate check --timeout 1m --config " + file
 	clitest.ExpectText(t, b.runLine(t, "tty "+line), "broker 1: Odradek", "belongs to node 1",
 		"a-0: offline while node 1 is down", "the check passed")

@@ -8,7 +8,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// Each log is large enough to need several fetches. The topics are deleted afterwards.
+// The benchmark reports a read rate for both kinds of consumer and deletes its topics. With --bytes
+// 3MiB, reading a log takes several fetches.
 func TestBenchCommitted(t *testing.T) {
 	b := startTestBroker(t)
 	defer b.stop(t)

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// Each phase is measured, and neither topics nor the quota are left behind.
+// The benchmark measures each of its three phases, and then deletes its topics and its quota.
 func TestBenchQuota(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -44,7 +44,9 @@ func TestBenchTransactionsAtARate(t *testing.T) {
 		"--producers", "3", "--records", "1", "--time", "500ms", "--rate", "20")
 	read, errs, _ := runCommandAt(b.address, false, "", "consume", "odradek-bench-transactions",
 		"--committed", "--until-end", "--format", "x\n")
-	if n := strings.Count(read, "x"); n == 0 || n > 31 { // including the warm-up
+	// The measured 500 ms contain 10 transactions at this rate. The bound is higher because the
+	// warm-up also commits transactions.
+	if n := strings.Count(read, "x"); n == 0 || n > 31 {
 		t.Errorf("%d transactions at 20 a second: %s", n, errs)
 	}
 }

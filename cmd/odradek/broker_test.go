@@ -47,7 +47,7 @@ type testBroker struct {
 
 func startTestBroker(t testing.TB, settings ...string) *testBroker {
 	t.Helper()
-	address := loopback.MustFreeAddress(t) // stays reserved, so that the broker can restart
+	address := loopback.MustFreeAddress(t) // the port stays reserved, so the broker can restart on it
 	return startTestBrokerAt(t, filepath.Join(t.TempDir(), "data"), address, settings...)
 }
 
@@ -59,7 +59,8 @@ func restartTestBroker(t *testing.T, b *testBroker) *testBroker {
 
 func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *testBroker {
 	t.Helper()
-	// One shard makes producer IDs predictable. Groups do not wait for more members.
+	// Use one shard to make producer IDs predictable, and no initial rebalance delay so that groups
+	// form at once.
 	b := startCommand(t, append([]string{"serve", "--listeners", "PLAINTEXT://" + address,
 		"--log.dirs", dir, "--shards", "1", "--group.initial.rebalance.delay.ms", "0"}, settings...)...)
 	b.dir, b.address = dir, b.awaitLog(t, `listens on PLAINTEXT://(\S+)`)

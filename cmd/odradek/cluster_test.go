@@ -29,7 +29,7 @@ func TestClusterShrinksToOneVoter(t *testing.T) {
 	second := startTestBroker(t, append(withControllers(t), "--join", first.address)...)
 	clitest.ExpectText(t, first.runLine(t, "odradek cluster remove 2 --voter-only"), "not a voter")
 	third := startTestBroker(t, append(withControllers(t), "--join", first.address)...)
-	// Voter changes and fencing are asynchronous.
+	// Poll with eventually, because voter changes and broker fencing are asynchronous.
 	first.eventually(t, "tty odradek cluster health", "Controllers: 1.*, 2.*, 3.*tolerates")
 	third.stop(t)
 	first.eventually(t, "odradek cluster remove 3", "removed node 3")

@@ -26,7 +26,8 @@ func stopConnect(t *testing.T, p *testBroker) {
 	}
 }
 
-// appendText appends to a file in dir, with DIR replaced, and returns its path.
+// appendText appends text to the named file in dir, and returns the file's path. Each "DIR" in text
+// is replaced with dir.
 func appendText(t *testing.T, dir, name, text string) string {
 	file, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {

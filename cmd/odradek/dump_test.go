@@ -167,7 +167,8 @@ func TestDumpNeverPanics(t *testing.T) {
 	})
 }
 
-// Dumping a log directory suggests a partition directory, but only on a terminal.
+// When given a whole log directory, dump-log hints that records are in partition directories. It
+// prints the hint only on a terminal.
 func TestDumpLogDirectoryHint(t *testing.T) {
 	node := t.TempDir()
 	for _, partition := range []string{"__consumer_offsets-3", "sample-0"} {

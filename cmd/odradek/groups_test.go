@@ -79,7 +79,7 @@ func (b *testBroker) mustRun(t *testing.T, stdin string, args ...string) string 
 }
 
 // Two members share a topic. One is interrupted while records arrive, commits and leaves. The other
-// resumes from its offsets, and each record is consumed exactly once.
+// resumes from those committed offsets, and each record is consumed exactly once.
 func TestGroupSharesATopic(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -42,7 +42,8 @@ func TestConsumeReportsBrokerOutage(t *testing.T) {
 	}
 }
 
-// Without the connection monitor, the client would retry authentication indefinitely.
+// consume exits with an error when its user is removed. The client library alone would retry
+// authentication forever; the command's connection monitor stops it.
 func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
 	b := startTestBroker(t, bothListeners)
 	defer b.stop(t)

@@ -59,7 +59,8 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	expect("odradek queues describe mail --json", `"workers":0,"backlog":0,"inFlight":0,`)
 }
 
-// --until-empty reports why it is waiting, and exits after the suggested repair.
+// When the dead-letter topic has been deleted, `queues work --until-empty` reports why it is
+// waiting and suggests a repair command. It exits once that command has been run.
 func TestWorkExplainsStalledDeadLetters(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

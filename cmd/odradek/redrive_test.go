@@ -28,8 +28,8 @@ type redriveFixture struct {
 	*testBroker
 	t      *testing.T
 	client *kgo.Client
-	// letters counts the dead letters written so far. Each uses the current count as its source
-	// offset.
+	// letters counts the dead letters written so far. Each new dead letter uses this count as the
+	// source offset in its headers.
 	letters int
 }
 
@@ -72,8 +72,9 @@ func (f *redriveFixture) expect(line string, parts ...string) {
 	}
 }
 
-// addDeadLetters writes dead letters for jobs of a topic, alternating between its partitions every
-// two jobs. An empty value produces a dead letter without a copy of the job.
+// addDeadLetters writes one dead letter per value to dlq.jobs. Their headers name topic as the
+// source, and partitions 0, 0, 1, 1, 0 and so on. An empty value produces a dead letter without a
+// copy of the job.
 func (f *redriveFixture) addDeadLetters(topic string, values ...string) {
 	var records []*kgo.Record
 	for _, value := range values {
@@ -94,7 +95,7 @@ func (f *redriveFixture) addDeadLetters(topic string, values ...string) {
 // expectJobs checks the values in the topic jobs, in any order.
 func (f *redriveFixture) expectJobs(committed bool, want ...string) {
 	f.t.Helper()
-	// wait for the transaction markers
+	// Wait until the transaction has ended, so that its markers are in the log.
 	f.eventually(f.t, "odradek transactions list", "Complete|Empty")
 	out, stderr, _ := runCommandAt(f.address, false, "", "consume", "jobs",
 		fmt.Sprint("--committed=", committed))
@@ -119,7 +120,7 @@ func hexJob(size int) string {
 	return hex.EncodeToString(data)
 }
 
-// onWrite calls a function after each request of a transaction has been sent.
+// onWrite is a client hook that is called after each request of a transaction has been sent.
 type onWrite func(key kmsg.Key)
 
 func (f onWrite) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration,
@@ -174,7 +175,8 @@ func TestConcurrentRedrivesAbortNothing(t *testing.T) {
 	f.expectJobs(false, jobs...)
 }
 
-// The first redrive loses its lock in the middle of a transaction, and a second one runs.
+// A redrive is paused in the middle of a transaction and loses its lock. A second redrive then runs
+// and fences the first, so that each job is republished only once.
 func TestRedriveFencesAPausedRedrive(t *testing.T) {
 	f := newRedriveFixture(t)
 	jobs := numbered("job", 6)
@@ -209,8 +211,8 @@ func (f *redriveFixture) expireLock() {
 	}
 }
 
-// Each round stops a redrive one request later than the previous round, and a second redrive
-// finishes the work.
+// Each round stops a redrive partway, one request later than in the previous round. A second
+// redrive then finishes the work, and no job may be republished twice.
 func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 	suite.LongOnly(t)
 	for _, how := range []string{"interrupt", "kill"} {
@@ -229,7 +231,7 @@ func TestStoppedRedriveRepeatsNothing(t *testing.T) {
 					}
 				}))}
 				if how == "kill" {
-					options = append(options, kgo.WithContext(ctx)) // no further request is sent
+					options = append(options, kgo.WithContext(ctx)) // the client sends nothing once stop is called
 				}
 				if err := f.redrive(ctx, options...); err == nil {
 					t.Errorf("step %d: the redrive was not stopped", step)

@@ -40,7 +40,7 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			return err
 		}
 		name := entry.Name()
-		// CI changes bin and node_modules while this test runs.
+		// Skip bin and node_modules too, because CI changes them while this test runs.
 		if entry.IsDir() && (name == "testdata" || name == "bin" || name == "node_modules" ||
 			strings.HasPrefix(name, ".") && len(name) > 2) {
 			return fs.SkipDir

@@ -53,7 +53,8 @@ func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 	}
 	all := append(others, first)
 	for _, b := range all {
-		b.cancel() // stop all nodes at once, or the last one would be left without a controller
+		// Stop all nodes at once. Otherwise the last node would find no controller during its shutdown.
+		b.cancel()
 	}
 	for _, b := range all {
 		b.stop(t)

@@ -28,8 +28,9 @@ var releasedProgram = flag.String("released", "", "regenerate testdata/released 
 //	(cd /tmp/released && go build -o odradek ./cmd/odradek)
 //	go test ./cmd/odradek -run MakeReleased -released /tmp/released/odradek
 //
-// The second directory continues from the first and then simulates a power loss, so that the
-// records written since that restart exist only in the journal.
+// It saves two data directories. The first is saved after a clean shutdown. For the second, it
+// restarts the broker on the same data, writes more records and simulates a power loss, so that
+// those records exist only in the journal.
 func TestMakeReleasedDirectories(t *testing.T) {
 	if *releasedProgram == "" {
 		t.Skip("generating testdata/released requires -released PROGRAM")
@@ -111,8 +112,8 @@ odradek configs alter topic cut max.message.bytes=2000000
 odradek topics delete gone
 `
 
-// compactKeyed writes to the topic until it has been compacted, then disables further compaction. A
-// compaction may still be running until the broker stops.
+// compactKeyed writes to the topic "keyed" until compaction has removed a record, then disables
+// further compaction. A compaction that has already started may continue until the broker stops.
 func (b *testBroker) compactKeyed(t *testing.T) {
 	for written := 0; written == strings.Count(b.mustRun(t, "", "consume", "keyed"),
 		"\n"); written += 3 {
@@ -156,7 +157,8 @@ func (b *testBroker) interrupt(t *testing.T, process *os.Process) {
 	}
 }
 
-// saveFixture records a broker's state, stops the broker and archives its directory.
+// saveFixture records a broker's state, calls end to stop the broker, and archives the broker's
+// directory.
 func saveFixture(t *testing.T, b *testBroker, name string, end func()) {
 	text := snapshotOf(t, b.address)
 	end()
@@ -184,7 +186,8 @@ func logSizes(t *testing.T, dir string) map[string]int64 {
 	return sizes
 }
 
-// originalSize is the PAX record that holds a file's size before trailing zeros were trimmed.
+// originalSize is the key of the tar (PAX) header record that holds a file's size before pack
+// trimmed its trailing zeros.
 const originalSize = "ODRADEK.size"
 
 // pack writes the files of a directory to an archive.

@@ -43,7 +43,8 @@ func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
 				if diff := cmp.Diff(string(want), snapshotOf(t, b.address)); diff != "" {
 					t.Errorf("%s start (-released +now):\n%s", start, diff)
 				}
-				// The producer's last batch is recognized as a duplicate.
+				// Resend the idempotent producer's last batch. The broker must recognise it as a duplicate and
+				// return its original offset.
 				if offset := sendIdempotent(t, b.address, last); offset != int64(last) {
 					t.Errorf("%s start: batch %d is at offset %d when sent again", start, last, offset)
 				}
@@ -64,8 +65,9 @@ var releasedStates = []struct {
 // keepOffsetsFlags prevents the offsets of empty groups from expiring.
 var keepOffsetsFlags = []string{"--offsets.retention.minutes", "2147483647"}
 
-// The idempotent producer sends single-record batches with timestamps in the year 2200, because
-// producer state expires a day after the last timestamp.
+// The idempotent producer sends single-record batches. Producer state expires a day after the
+// producer's last timestamp, so the timestamps are in the year 2200. This keeps the state in the
+// saved directories valid whenever the test runs.
 const (
 	idempotentTopic = "idempotent"
 	idempotentTime  = 7_258_118_400_000

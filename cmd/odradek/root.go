@@ -42,7 +42,8 @@ const (
 	groupInside  = "inside"
 )
 
-// The help lists commands in registration order. cobra has only a global switch for that.
+// Make the help list commands in registration order. This is done in init because cobra's sorting
+// switch is global.
 func init() { cobra.EnableCommandSorting = false }
 
 // newRoot builds the command tree. Register new commands here.

@@ -112,8 +112,8 @@ func TestMetricsCountClientRequests(t *testing.T) {
 	}
 }
 
-// scrape returns the lines of metrics that begin with a prefix and do not contain a
-// word.
+// scrape fetches the metrics at url, and returns the lines that start with prefix and do not
+// contain the string without.
 func scrape(t *testing.T, url, prefix, without string) []string {
 	t.Helper()
 	response, err := http.Get(url)

@@ -9,8 +9,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
-// Startup warns about a partition directory without partition.metadata, whose records are not
-// served.
+// If a partition directory has no partition.metadata, the broker does not serve its records, and
+// warns about the directory at startup.
 func TestServeNamesStrayDirectories(t *testing.T) {
 	dir := t.TempDir()
 	stray := filepath.Join(dir, "orders-0")

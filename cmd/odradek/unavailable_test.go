@@ -16,9 +16,11 @@ import (
 )
 
 // startDegradedCluster starts a two-node cluster and stops the second node. It returns the first
-// node and a function that restarts the second. In topic t, partition 0 is healthy, partition 1 has
-// a restarted leader below min.insync.replicas and an uncommitted record, and partition 2 has no
-// leader.
+// node and a function that restarts the second. Topic t then has three partitions:
+//   - Partition 0 is healthy.
+//   - Partition 1 has an uncommitted record, its leader has restarted, and its ISR is smaller than
+//     min.insync.replicas.
+//   - Partition 2 has no leader.
 func startDegradedCluster(t *testing.T) (first *testBroker, restartSecond func()) {
 	settings := append(withControllers(t), "--offsets.topic.replication.factor", "1")
 	first = startTestBroker(t, settings...)

@@ -53,7 +53,8 @@ func (t *target) transport() oracle.Transport {
 	return tcpTransport{t.bootstrap}
 }
 
-// play runs the named scripts in order. Without names, it runs all scripts for the target's kind.
+// play runs the named scripts in order. Without names, it runs all cluster scripts if --controllers
+// is set, all security scripts if --secure is set, and otherwise all single-broker scripts.
 func (t *target) play(names []string, each func(name, transcript string) error) error {
 	if len(names) == 0 && len(t.controllers) > 0 {
 		names = oracle.ClusterNames()

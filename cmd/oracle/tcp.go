@@ -75,7 +75,8 @@ func (c *tcpConn) Receive() (reply []byte, closed bool, err error) {
 	return reply, false, nil
 }
 
-func (c *tcpConn) Close() { _ = c.conn.Close() } // nothing is buffered on this side
+// Close ignores the error, because there is nothing to flush.
+func (c *tcpConn) Close() { _ = c.conn.Close() }
 
 // classifyReadError distinguishes a timeout from a closed connection. A reset counts as closed.
 func classifyReadError(err error) ([]byte, bool, error) {

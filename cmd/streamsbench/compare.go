@@ -7,7 +7,7 @@ import (
 	"odradek/cmd/internal/measure"
 )
 
-// comparison is the measured round of one query with one kind of store.
+// comparison holds the results of the measured round for one query and one kind of store.
 type comparison struct {
 	Query         string        `json:"query"`
 	Store         string        `json:"store"`
@@ -50,8 +50,8 @@ func (b *bench) compare(ctx context.Context, t *testbed) (comparison, error) {
 	return c, err
 }
 
-// warmUp runs rounds until the last application, normally Java, has run for the
-// warm-up time. It returns the size of the measured round.
+// warmUp runs rounds until the last application, normally Java, has run for the warm-up time. It
+// returns the number of records for the measured round.
 func (b *bench) warmUp(ctx context.Context, t *testbed, apps []*application) (int64, error) {
 	return b.WarmUp(func(records int64) (measure.Usage, error) {
 		if err := b.round(ctx, t, "warm-up", records, apps...); err != nil {
@@ -72,7 +72,8 @@ func (b *bench) round(
 	return measure.Round(ctx, b.Progress, label, apps...)
 }
 
-// growthStep is the usage of a round after which the Pebble store holds Keys keys.
+// growthStep is the resource usage of one round of the growth query. Keys is the number of keys in
+// the Pebble store after that round.
 type growthStep struct {
 	Keys int64 `json:"keys"`
 	measure.Usage

@@ -7,5 +7,5 @@
 //
 // It never reports a comparison whose two outputs differ.
 //
-// Read compare.go first. The method is in docs/measurements.md.
+// Read compare.go first. The methodology is described in docs/measurements.md.
 package main

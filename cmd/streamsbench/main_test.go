@@ -17,7 +17,8 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestMain lets the test binary be the application process.
+// TestMain runs the benchmark application instead of the tests if the test binary is invoked as
+// memoryapp or diskapp.
 func TestMain(m *testing.M) {
 	if strings.HasSuffix(os.Args[0], "app") {
 		workload.Main(nil)

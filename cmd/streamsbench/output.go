@@ -83,7 +83,8 @@ func (t *testbed) readOutput(ctx context.Context, id string) (digest, error) {
 	return d.digest(), nil
 }
 
-// compareOutputs returns the number of results, if both outputs are equal.
+// compareOutputs returns the number of results. It fails if the outputs of Go and Java differ or
+// are empty.
 func (t *testbed) compareOutputs(ctx context.Context) (int, error) {
 	var java digest
 	javaErr := make(chan error)

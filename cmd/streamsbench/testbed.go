@@ -67,10 +67,11 @@ func (b *bench) withTestbed(
 	return nil
 }
 
-// application is a contender that consumes the input.
+// application is the Go or Java stream processor that is being measured.
 type application = measure.Contender[measure.Usage]
 
-// start runs an application until stop is called. Each of its turns lasts until it has caught up.
+// start launches an application, which runs until stop is called. Each call to the returned
+// application's Turn resumes the process and waits until it has processed all input.
 func (t *testbed) start(id string, command []string) (_ *application, stop func(), _ error) {
 	arguments := []string{t.query.Name, t.store, t.address, filepath.Join(t.dir, id)}
 	p, err := measure.Start(slices.Concat(command, arguments), 0) // exits when its stdin closes
@@ -79,7 +80,8 @@ func (t *testbed) start(id string, command []string) (_ *application, stop func(
 	}
 	caughtUp := func(ctx context.Context) (bool, error) {
 		done, err := t.caughtUp(ctx, id)
-		if kerr.IsRetriable(err) || errors.Is(err, kerr.GroupIDNotFound) { // still starting
+		// the application is still starting
+		if kerr.IsRetriable(err) || errors.Is(err, kerr.GroupIDNotFound) {
 			return false, nil
 		}
 		return done, err
@@ -114,6 +116,6 @@ func (t *testbed) caughtUp(ctx context.Context, id string) (bool, error) {
 	}
 	topic := strings.Join([]string{id, t.query.Repartition, "repartition"}, "-")
 	ends, err := t.admin.ListEndOffsets(ctx, topic)
-	// The last offset is a transaction marker.
+	// The topic ends with a transaction marker, so the committed offset may stay one below the end.
 	return committed[topic][0].At >= ends[topic][0].Offset-1, errors.Join(err, ends.Error())
 }

@@ -21,7 +21,7 @@ type allow struct {
 var wholeFileRules = []string{"file-length", "doc-file", "banned-name"}
 
 // readAllows parses a file's exemptions. An exemption in a declaration's doc comment covers the
-// declaration. Any other covers its own line and the next.
+// declaration. Any other exemption covers its own line and the next line.
 func (t *tree) readAllows(f *file) {
 	declarations := docsOf(f.syntax)
 	for _, group := range f.syntax.Comments {
@@ -111,8 +111,9 @@ func (f *file) exempts(x finding) bool {
 	return exempt
 }
 
-// allowed returns the contents of the golden file: the number of exemptions per rule, followed by
-// each exemption and its reason. It omits line numbers, so that unrelated edits do not change it.
+// allowed returns the contents of testdata/allowed.golden: the number of exemptions per rule,
+// followed by each exemption and its reason. It omits line numbers, so that unrelated edits do not
+// change it.
 func (t *tree) allowed() string {
 	var out strings.Builder
 	var lines []string

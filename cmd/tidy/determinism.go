@@ -79,7 +79,8 @@ func checkBannedImports(t *tree) {
 	t.eachDeterministic(func(p *pkg, f *file) {
 		t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 			if path == "log/slog" && !inBroker(p.dir) {
-				return // client libraries write to their caller's logger
+				// the stream engine may import slog: it is a client library that writes to its caller's logger
+				return
 			}
 			for _, b := range bannedImports {
 				below := strings.HasSuffix(b.name, "/") && strings.HasPrefix(path, b.name)
@@ -185,7 +186,7 @@ func isSentinel(name string, value ast.Expr) bool {
 func checkSignatures(t *tree) {
 	t.eachDeterministic(func(p *pkg, f *file) {
 		if !inBroker(p.dir) {
-			return // client libraries use kgo's plain offsets and timestamps
+			return // the stream engine is exempt: like franz-go, it uses plain int64 offsets and timestamps
 		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			fn, ok := n.(*ast.FuncType)
@@ -212,7 +213,8 @@ func checkSignatures(t *tree) {
 }
 
 // checkSleepingTests reports tests that sleep, which makes them slow on a fast machine and flaky on
-// a slow one. It matches the package by name, since test files are not type-checked.
+// a slow one. It recognises package time only by the identifier "time", since test files are not
+// type-checked.
 func checkSleepingTests(t *tree) {
 	t.eachFile(func(_ *pkg, f *file) {
 		if !f.test {

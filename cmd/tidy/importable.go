@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// legacyPackages are importable only because the Go API must stay compatible. The list is closed:
-// a new package is either internal, or meant for users and listed in the root doc.go.
+// legacyPackages are not meant for users, but stay importable because the released Go API must
+// remain compatible. Do not add to the list: a new package is either internal, or meant for users
+// and listed in the root doc.go.
 const legacyPackages = `
 	broker, broker/authorize, broker/coordinators, broker/fetchsession, broker/peer, broker/quorum,
 	broker/stats, controller, controller/balance, controller/raft, replica,
@@ -58,7 +59,7 @@ func (p *pkg) importable() bool {
 func checkImportable(t *tree) {
 	listed, legacy := t.userPackages(), fields(legacyPackages)
 	if listed == nil {
-		return // the tree is a test fixture for another rule
+		return // no package list: the tree is a test fixture for another rule
 	}
 	found := map[string]bool{}
 	for _, p := range t.packages {

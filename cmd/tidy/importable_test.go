@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestLegacyPackagesAreClosed checks that the list does not grow and has no stale name that a new
-// package could reuse.
+// TestLegacyPackagesAreClosed checks that legacyPackages does not grow and has no stale name that a
+// new package could reuse.
 func TestLegacyPackagesAreClosed(t *testing.T) {
 	const count = 87 // may only decrease
 	legacy := fields(legacyPackages)

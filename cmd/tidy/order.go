@@ -9,8 +9,8 @@ import (
 )
 
 // importOrder is the layering of the repository's packages. "a < b" means that b may import a and
-// everything that a may import. Names in the same tier may not import each other. A name also
-// covers its subpackages, unless they are listed separately.
+// everything that a may import. Names in the same comma-separated list may not import each other. A
+// name also covers its subpackages, unless they are listed separately.
 //
 // This is the architecture. Do not change it to make a build pass: a change here needs a row in
 // docs/design.md.
@@ -98,8 +98,8 @@ const testOrder = `
 `
 
 // moduleOrder lists the packages that may import each third-party module, as "modules < packages".
-// A ^ before a package adds all packages that may import it. "tests" matches every test file. The
-// relation is not transitive.
+// "^p" stands for package p and every package that importOrder allows to import p. "tests" matches
+// every test file. The relation is not transitive.
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
 		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
@@ -141,7 +141,7 @@ const moduleOrder = `
 // order is the transitive closure of a parsed importOrder.
 type order struct {
 	names []string
-	below map[string]map[string]bool // the names that each name may import
+	below map[string]map[string]bool // maps each name to the set of names that it may import
 }
 
 // parseOrder parses statements of the form "a, b < c < d;". A # starts a comment.
@@ -200,7 +200,8 @@ func (o *order) close() {
 	}
 }
 
-// nameOf returns the longest name that covers a package, or "".
+// nameOf returns the name in the order that applies to the package in dir: dir itself or its
+// closest listed ancestor. It returns "" if there is none.
 func (o *order) nameOf(dir string) string {
 	best := ""
 	for _, name := range o.names {

@@ -10,8 +10,8 @@ import (
 
 // Hard size limits. Split code that exceeds them by role, by API or by type.
 const (
-	functionLinesMax = 70  // one screen
-	fileLinesMax     = 600 // one concept
+	functionLinesMax = 70  // a function should fit on one screen
+	fileLinesMax     = 600 // a file should cover one concept
 	testLinesMax     = 1000
 	columnsMax       = 100 // in runes; a tab counts as one
 )

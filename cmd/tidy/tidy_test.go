@@ -69,7 +69,8 @@ func TestFixtures(t *testing.T) {
 	}
 }
 
-// Files of other platforms are checked too, and deterministic packages may not have any.
+// Files that a build constraint limits to another platform are checked too. Deterministic packages
+// may not have such files.
 func TestFilesOfOtherPlatformsAreChecked(t *testing.T) {
 	const constraint = "//go:build plan9\n\npackage p\n"
 	root := t.TempDir()
@@ -199,7 +200,7 @@ func TestParseOrder(t *testing.T) {
 	}
 }
 
-// A cycle would let all of its packages import each other.
+// A cycle in importOrder would let all packages in the cycle import each other.
 func TestImportOrderHasNoCycle(t *testing.T) {
 	o := parseOrder(importOrder)
 	for _, name := range o.names {
@@ -209,9 +210,11 @@ func TestImportOrderHasNoCycle(t *testing.T) {
 	}
 }
 
-// TestInternalLayers checks the layering that importOrder itself must keep: internal/base imports
-// only itself, the libraries in internal import only core and lower layers, and nothing at or below
-// the broker imports internal/app.
+// TestInternalLayers checks that importOrder itself keeps these rules:
+//   - internal/base imports no other layer.
+//   - The libraries (the packages in internal, except internal/base and internal/app) import only
+//     each other, core and internal/base.
+//   - Nothing at or below the broker imports internal/app.
 func TestInternalLayers(t *testing.T) {
 	under := func(name string, dirs ...string) bool {
 		return slices.ContainsFunc(dirs, func(dir string) bool {

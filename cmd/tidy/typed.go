@@ -76,7 +76,8 @@ func checkTypes(t *tree) {
 			Uses:  map[*ast.Ident]types.Object{},
 		}
 		config := types.Config{Importer: from, Error: func(err error) { t.reportTypeError(p, err) }}
-		// config.Error receives the errors. info is still filled in as far as possible.
+		// Ignore the returned error: the Error callback above reports every error. Check still fills in
+		// info as far as possible.
 		_, _ = config.Check(t.module+"/"+p.dir, t.fset, files, info)
 		for _, f := range p.files {
 			if f.built && !f.test {
@@ -133,8 +134,8 @@ func (t *tree) checkRange(f *file, n *ast.RangeStmt, info *types.Info) {
 	}
 }
 
-// coreOf returns the underlying type. For a type parameter whose constraint has one embedded
-// element, it returns the underlying type of that element's first term.
+// coreOf returns the underlying type of typ. For a type parameter with a constraint such as
+// ~map[K]V, it returns the type in the constraint, or the first one if the constraint is a union.
 func coreOf(typ types.Type) types.Type {
 	parameter, ok := typ.(*types.TypeParam)
 	if !ok {

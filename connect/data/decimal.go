@@ -95,7 +95,7 @@ func ParseDecimal(text string, scale int) ([]byte, error) {
 	var n big.Int
 	n.SetString(digits+strings.Repeat("0", int(shift)), 10)
 	if negative {
-		n.Sub(&n, big.NewInt(1)) // -n is the complement of n-1
+		n.Sub(&n, big.NewInt(1)) // in two's complement, -n is n-1 with all bits inverted
 	}
 	unscaled := n.FillBytes(make([]byte, n.BitLen()/8+1))
 	if negative {

@@ -38,13 +38,14 @@ func (t Type) String() string {
 
 // The schema names of Kafka's logical types.
 const (
-	// DecimalName is bytes: a big-endian two's-complement integer, with the parameter "scale".
+	// DecimalName marks bytes that hold a big-endian two's-complement integer. The schema parameter
+	// "scale" is the number of decimal places.
 	DecimalName = "org.apache.kafka.connect.data.Decimal"
-	// DateName is an int32: days since the epoch.
+	// DateName marks an int32 that counts days since the epoch.
 	DateName = "org.apache.kafka.connect.data.Date"
-	// TimeName is an int32: milliseconds since midnight.
+	// TimeName marks an int32 that counts milliseconds since midnight.
 	TimeName = "org.apache.kafka.connect.data.Time"
-	// TimestampName is an int64: milliseconds since the epoch.
+	// TimestampName marks an int64 that counts milliseconds since the epoch.
 	TimestampName = "org.apache.kafka.connect.data.Timestamp"
 )
 
@@ -56,10 +57,10 @@ type Schema struct {
 	Doc        string
 	Optional   bool
 	Default    any         // nil if there is none
-	Parameters []Parameter // ordered, because a key's bytes choose its partition
+	Parameters []Parameter // ordered: the order affects an encoded record key, and so its partition
 	Fields     []Field     // of a struct
 	Key        *Schema     // of a map
-	Value      *Schema     // of a map, or the elements of an array
+	Value      *Schema     // the schema of a map's values or an array's elements
 }
 
 // Field is one member of a struct schema.

@@ -77,7 +77,8 @@ func newClient(task *connect.Task, o *options) (*client, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A profile verifies one fixed host, and the token endpoint may be on another.
+		// Use Go's standard certificate verification. The profile's own check accepts one fixed host, but
+		// the OAuth token endpoint may be on another.
 		t := profile.Client("")
 		t.RootCAs, t.InsecureSkipVerify, t.VerifyConnection = t.ClientCAs, false, nil
 		transport.TLSClientConfig = t
@@ -89,7 +90,8 @@ func newClient(task *connect.Task, o *options) (*client, error) {
 	}}, nil
 }
 
-// checkRedirect follows a redirect only if it keeps the body, and keeps credentials on their host.
+// checkRedirect allows a redirect only to the same method, scheme and host, so that the body is
+// preserved and credentials do not reach another host.
 func checkRedirect(next *http.Request, via []*http.Request) error {
 	if first := via[0]; len(via) > maxRedirects || next.Method != first.Method ||
 		next.URL.Scheme != first.URL.Scheme || next.URL.Host != first.URL.Host {
@@ -111,7 +113,7 @@ func (c *client) send(ctx context.Context, r request) error {
 		case !f.retriable:
 			return f
 		case retries == c.task.Config.Int("max.retries"):
-			if !c.wait(ctx, f.retryAfter) { // the task's restart is a retry too
+			if !c.wait(ctx, f.retryAfter) { // honour Retry-After before the task fails and restarts
 				return ctx.Err()
 			}
 			return fmt.Errorf("%w (after %d retries)", f, retries)
@@ -179,7 +181,8 @@ func (c *client) do(ctx context.Context, r request, header http.Header) (respons
 		if withURL, ok := errors.AsType[*url.Error](err); ok {
 			err = withURL.Err
 		}
-		// net/http quotes the parts of a malformed response, which may echo the request.
+		// Cut the error at its first quotation: net/http quotes parts of a malformed response, which may
+		// echo secrets from the request.
 		cause, _, _ := strings.Cut(err.Error(), ` "`)
 		f := &failure{message: "request to " + req.URL.Host + ": " + cause, retriable: true}
 		if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
@@ -188,11 +191,11 @@ func (c *client) do(ctx context.Context, r request, header http.Header) (respons
 		return response{}, f
 	}
 	defer res.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes)) // the status decides
+	body, _ := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes)) // only the status matters
 	return response{res.StatusCode, res.Header, body}, nil
 }
 
-// retryAfter returns the delay that a response asks for. A date counts from the server's clock.
+// retryAfter returns the delay in the Retry-After header. A date is relative to the server's clock.
 func retryAfter(header http.Header, now time.Time) time.Duration {
 	value := header.Get("Retry-After")
 	if seconds, err := strconv.ParseFloat(value, 64); err == nil && seconds >= 0 {

@@ -20,7 +20,8 @@ import (
 	_ "odradek/internal/base/suite/fixedseed"
 )
 
-// openSink opens a sink that may reach only server. URL in the settings stands for its address.
+// openSink opens a sink that may reach only server. The text "URL" in settings is replaced by the
+// server's URL.
 func openSink(server *httptest.Server, settings string) (*sink, error) {
 	values := map[string]string{"http.api.url": server.URL, "retry.backoff.ms": "0"}
 	for setting := range strings.FieldsSeq(settings) {
@@ -66,7 +67,8 @@ func send(server *httptest.Server, settings string, key any, values ...any) erro
 	return s.Write(context.Background(), records(key, values...))
 }
 
-// checkError expects no error if want is empty. No error may contain a secret.
+// checkError checks that err contains want, or is nil if want is empty. It also fails if err
+// contains a secret.
 func checkError(t rapid.TB, err error, want string) {
 	t.Helper()
 	text := fmt.Sprint(err)

@@ -82,7 +82,7 @@ func (c *client) excerpt(body []byte) string {
 	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	var pairs []string
 	for _, secret := range slices.DeleteFunc(secrets, func(s string) bool { return s == "" }) {
-		quoted, _ := json.Marshal(secret) // a string cannot fail
+		quoted, _ := json.Marshal(secret) // encoding a string cannot fail
 		for _, form := range []string{secret, url.QueryEscape(secret),
 			string(quoted[1 : len(quoted)-1]), strings.ReplaceAll(secret, "/", `\/`)} {
 			pairs = append(pairs, form, "[hidden]")

@@ -17,7 +17,7 @@ import (
 // maxVariableBytes bounds an escaped key in a URL. Servers commonly limit a request line to 8 KiB.
 const maxVariableBytes = 4096
 
-// target is what the records of one request have in common.
+// target is the method and URL, which all records of one request share.
 type target struct{ method, url string }
 
 // item is an encoded record.
@@ -48,7 +48,8 @@ func (o *options) encode(record *connect.SinkRecord) (it item, err error) {
 	return it, err
 }
 
-// expand replaces a variable by a value that stays one path segment or query value.
+// expand replaces a variable with a value, escaped so that it stays one path segment or query
+// value.
 func expand(template, variable string, value data.Value) (string, error) {
 	if !strings.Contains(template, variable) {
 		return template, nil
@@ -57,7 +58,8 @@ func expand(template, variable string, value data.Value) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Some servers decode %2F before they resolve dot segments.
+	// Reject dot segments such as "..", although slashes are escaped: some servers decode %2F before
+	// they resolve the path.
 	segments := "/" + strings.ReplaceAll(string(text), `\`, "/") + "/"
 	if value.Data == nil || strings.Trim(segments, "./") == "" || strings.Contains(segments, "/../") {
 		return "", errors.New(variable + " is null, empty or a relative path, so it cannot be in a URL")
@@ -86,7 +88,8 @@ func asText(value data.Value) ([]byte, error) {
 	return data.AppendJSON(nil, value)
 }
 
-// asJSON embeds text that is a JSON object or array, so that a JSON topic needs no converter.
+// asJSON encodes value as JSON. Text that is already a JSON object or array is embedded without
+// quoting, so that a JSON topic needs no converter.
 func asJSON(value data.Value) ([]byte, error) {
 	if text, ok := rawText(value); ok && utf8.Valid(text) {
 		var compact bytes.Buffer
@@ -97,7 +100,8 @@ func asJSON(value data.Value) ([]byte, error) {
 	return data.AppendJSON(nil, value)
 }
 
-// join returns a request body. It is not reused: a transport may read it after the response.
+// join builds a request body from items. It allocates a new buffer each time, because the HTTP
+// transport may still read the body after the response has arrived.
 func (o *options) join(items []item) []byte {
 	if items[0].method == http.MethodDelete {
 		return nil

@@ -128,7 +128,7 @@ func (p *parser) statuses(name string) map[int]bool {
 		if !isRange {
 			last = first
 		}
-		low, _ := strconv.Atoi(strings.TrimSpace(first)) // an error is out of range
+		low, _ := strconv.Atoi(strings.TrimSpace(first)) // 0 on error, which is rejected below
 		high, _ := strconv.Atoi(cmp.Or(strings.TrimSpace(last), "599"))
 		if !p.check(400 <= low && low <= high && high <= 599,
 			name, "must list statuses from 400 to 599, such as 404,420-429,500-") {

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// commitInterval limits what a crash repeats when a slow endpoint makes one Write long.
+	// commitInterval is how often progress is committed during a long Write to a slow endpoint. It
+	// limits the requests that are repeated after a crash.
 	commitInterval = time.Second
 	rangesPrefix   = "http-sink "
 )
@@ -34,20 +35,20 @@ type partition struct {
 	connect.TopicPartition
 	topicID [16]byte
 	next    int64   // the offset after the last record that was handled or added to batch
-	ends    []int64 // the ends of the committed ranges, ascending; no batch crosses one
+	ends    []int64 // end offsets of the ranges (see doc.go), ascending; no batch crosses one
 	dirty   bool    // there is progress to commit
 	batch   []item
 	bytes   int
 }
 
-// position is the offset to commit, which is always between batches.
+// position returns the offset to commit, which is always at a batch boundary.
 func (p *partition) position() connect.SinkOffset {
 	o := connect.SinkOffset{TopicPartition: p.TopicPartition, Offset: p.next}
 	if len(p.batch) > 0 {
 		o.Offset = p.batch[0].origin.Offset
 	}
 	if len(p.ends) > 0 {
-		ends, _ := json.Marshal(p.ends) // integers cannot fail
+		ends, _ := json.Marshal(p.ends) // encoding integers cannot fail
 		o.Metadata = rangesPrefix + string(ends)
 	}
 	return o
@@ -94,7 +95,8 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) error {
 		p := s.partitions[records[i].Origin.TopicPartition]
 		if err := s.write(ctx, p, &records[i], ends[p.TopicPartition]); err != nil {
 			if ctx.Err() == nil {
-				// Otherwise each restart would repeat the requests before the failing one.
+				// Commit the progress so far. Otherwise each restart would repeat the requests that preceded
+				// the failed one.
 				_ = s.commit()
 			}
 			return err
@@ -103,7 +105,7 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) error {
 	return nil
 }
 
-// write handles a record, and starts a range up to end if the record is outside the current one.
+// write handles a record. If no range covers the record, it starts a range that extends to end.
 func (s *sink) write(ctx context.Context, p *partition, r *connect.SinkRecord, end int64) error {
 	if err := s.advance(ctx, p, r.Origin.Offset); err != nil {
 		return err
@@ -135,7 +137,8 @@ func (s *sink) advance(ctx context.Context, p *partition, offset int64) error {
 	return nil
 }
 
-// addRanges commits batch boundaries, which must happen before a request depends on them.
+// addRanges adds batch boundaries. If idempotency keys depend on the boundaries, it commits them
+// before any request uses them.
 func (s *sink) addRanges(p *partition, ends ...int64) error {
 	p.ends, p.dirty = slices.Compact(slices.Concat(ends, p.ends)), true
 	if s.batchRecords == 1 || s.keyHeader == "" {
@@ -194,8 +197,8 @@ func (s *sink) sendBatch(ctx context.Context, p *partition) error {
 	return s.commit()
 }
 
-// deliver sends the first n records of the batch and removes them. It halves a rejected request
-// until the invalid records are alone.
+// deliver sends the first n records of the batch and removes them. It bisects a rejected request to
+// isolate the invalid records.
 func (s *sink) deliver(ctx context.Context, p *partition, n int) error {
 	first, end := p.batch[0].origin, p.batch[n-1].origin.Offset+1
 	err := s.client.send(ctx, s.newRequest(p, p.batch[:n]))
@@ -225,7 +228,7 @@ func (s *sink) deliver(ctx context.Context, p *partition, n int) error {
 func (s *sink) newRequest(p *partition, items []item) request {
 	body, hash := s.join(items), sha256.New()
 	fmt.Fprintf(hash, "%q %x %s %d ", s.task.Connector, p.topicID, items[0].origin, len(items))
-	hash.Write(body) // a record that a transform corrects must not get the cached rejection
+	hash.Write(body) // a corrected record needs a new key, to avoid a cached rejection
 	return request{items[0].target, body, hex.EncodeToString(hash.Sum(nil)[:16])}
 }
 
@@ -242,7 +245,9 @@ func (s *sink) commit() error {
 	return s.task.Commit(offsets)
 }
 
-// Flush implements connect.Sink. Write leaves a batch unsent only while it repeats a range.
+// Flush implements connect.Sink. It does nothing. Write leaves a batch unsent only while it resends
+// a range of offsets after a restart, and that batch must wait for its remaining records to be the
+// same as before.
 func (s *sink) Flush(context.Context) error { return nil }
 
 // Checkpoint implements connect.Checkpointer.
@@ -254,7 +259,8 @@ func (s *sink) Checkpoint(
 		if o.Offset == connect.NoOffset {
 			continue
 		}
-		// Compaction or a filter may have removed the last record of a repeated range.
+		// Advance to the consumed offset, which sends a waiting batch if its range has ended. Write
+		// cannot detect that end if compaction or a filter has removed the range's last record.
 		if err := s.advance(ctx, p, o.Offset); err != nil {
 			return nil, err
 		}

@@ -16,17 +16,19 @@ import (
 
 var errCrash = errors.New("crash")
 
-// world is an endpoint that deduplicates by key, and a consumer group.
+// world models the sink's surroundings: an endpoint that deduplicates by idempotency key, and a
+// consumer group.
 type world struct {
 	*rapid.T
 	keys     map[string]bool
 	applied  []string
 	rejected map[int64]bool
 	group    connect.SinkOffset
-	steps    int // until the task crashes
+	steps    int // steps left until the task crashes
 }
 
-// step applies an effect. The crash loses the response of the last step.
+// step applies an effect unless the task has crashed. The step at which the task crashes applies
+// its effect, but returns errCrash.
 func (w *world) step(effect func()) error {
 	if w.steps--; w.steps >= 0 {
 		effect()

@@ -105,7 +105,8 @@ func (c *checkpointer) listGroups(ctx context.Context) error {
 	return nil
 }
 
-// checkpointGroup returns the records of the checkpoints that have changed, also with an error.
+// checkpointGroup translates a group's offsets, and returns a record for each changed checkpoint.
+// The records are valid even if it also returns an error.
 func (c *checkpointer) checkpointGroup(
 	ctx context.Context, group string,
 ) (records []connect.Record, _ error) {
@@ -133,8 +134,9 @@ func (c *checkpointer) checkpointGroup(
 	return records, errors.Join(offsets.Error(), c.advance(ctx, group, checkpoints))
 }
 
-// advance moves a target group forward. The coordinator rejects a commit without a member ID while
-// the group has members, which leaves no race with a consumer that joins.
+// advance moves a group's offsets forward in the target cluster. There is no race with a joining
+// consumer, because the coordinator rejects a commit without a member ID while the group has
+// members.
 func (c *checkpointer) advance(
 	ctx context.Context, group string, checkpoints map[connect.TopicPartition]checkpoint,
 ) error {
@@ -159,7 +161,7 @@ func (c *checkpointer) advance(
 	return nil
 }
 
-// record encodes a checkpoint as Kafka's RemoteClusterUtils reads it.
+// record encodes a checkpoint in the format that Kafka's RemoteClusterUtils reads.
 func (c *checkpointer) record(group string, point checkpoint) connect.Record {
 	const version = 0
 	key := appendString(appendString(nil, group), point.Topic)

@@ -147,8 +147,9 @@ func (s *source) growTarget(ctx context.Context, topic kadm.TopicDetail, existin
 	return nil
 }
 
-// start begins to consume partitions. It stores their positions at once, so that records that are
-// deleted from now on are noticed, and so that the offset maps are exact after a crash.
+// start begins consuming partitions. It stores their positions at once, without waiting for a
+// record. After a crash, the next task can then detect that uncopied records were deleted, and keep
+// the offset maps exact.
 func (s *source) start(
 	ctx context.Context, ready kadm.TopicsSet, sources, targets kadm.TopicDetails,
 ) error {

@@ -1,8 +1,8 @@
 // Package mirror copies topics and consumer group offsets from another Kafka cluster to the
 // worker's cluster. Its connectors take the class names and settings of MirrorMaker 2.
 //
-// It never writes to the source cluster, skips lost source records without failing the task, or
-// moves a group past a mirrored record that the group has not read.
+// It never writes to the source cluster, and never moves a group past a mirrored record that the
+// group has not read. If source records are lost before they are copied, the task fails.
 //
 // Read source.go first, then checkpoint.go. See docs/connectors/mirror.md.
 package mirror

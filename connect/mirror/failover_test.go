@@ -26,7 +26,8 @@ type orderWriter struct {
 	transactions, records int
 }
 
-// write gives a quarter of the records the same key if overwrite is set.
+// write runs the given number of transactions. If overwrite is set, a quarter of the records share
+// one key, so that compaction removes them.
 func (w *orderWriter) write(transactions int, overwrite bool) {
 	for range transactions {
 		var records []*kgo.Record
@@ -49,8 +50,9 @@ func (w *orderWriter) write(transactions int, overwrite bool) {
 	}
 }
 
-// startOrders returns a source with compaction gaps. $ODRADEK_TEST_MIRROR_SOURCE selects another
-// broker, such as Apache Kafka. It must be empty, and have a short log.cleaner.backoff.ms.
+// startOrders returns a writer for a source cluster whose "orders" topic has compaction gaps.
+// $ODRADEK_TEST_MIRROR_SOURCE selects an external broker as the source, such as Apache Kafka. That
+// broker must be empty, and have a short log.cleaner.backoff.ms.
 func startOrders(t *testing.T) *orderWriter {
 	w := &orderWriter{}
 	if broker := os.Getenv("ODRADEK_TEST_MIRROR_SOURCE"); broker != "" {
@@ -129,7 +131,7 @@ func TestFailoverSkipsNoRecord(t *testing.T) {
 	last := west.run(settings)
 	source, target := awaitCopy(east, west)
 	last.stop()
-	orders.write(3, false) // the mirror lags
+	orders.write(3, false) // not copied yet, so the mirror lags behind the source
 
 	end := source[len(source)-1].Offset + 1
 	offsets := []int64{end, end + 30}
@@ -157,7 +159,7 @@ func TestFailoverSkipsNoRecord(t *testing.T) {
 			kgo.ConsumeTopics("east.orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
 		for unread := all[countBefore(all, offset):]; len(unread) > 0; {
 			fetches := consumer.PollRecords(west.ctx, 1)
-			west.must(fetches.Err()) // a timeout if a record was skipped
+			west.must(fetches.Err()) // times out if the translated offset skipped a record
 			if slices.EqualFunc(fetches.Records(), unread[:1], sameRecord) {
 				unread = unread[1:]
 			}
@@ -182,7 +184,7 @@ func TestOnlyInactiveGroupsMoveAndOnlyForward(t *testing.T) {
 		east.commit(group, "t", 0, 2)
 	}
 	west.run(west.groupsFrom(east))
-	west.awaitCommit("idle", "east.t", 0) // the last group of a round
+	west.awaitCommit("idle", "east.t", 0) // "idle" sorts last, so the other groups are done too
 	for group, want := range map[string]int64{"active": -1, "ahead": copies[3].Offset,
 		"connect-sink": -1, "expired": 1, "idle": copies[2].Offset} {
 		if got := west.committed(group, "east.t", 0); got != want {

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// pollTimeout is how long an idle Poll waits, and so the precision of schedules.
+	// pollTimeout is how long an idle Poll waits. Schedules are checked between polls, so it is also
+	// their precision.
 	pollTimeout = 100 * time.Millisecond
 	// compactedSegmentBytes limits the uncompacted part of the connectors' own topics.
 	compactedSegmentBytes = "16777216"
@@ -36,7 +37,7 @@ func dial(ctx context.Context, options ...[]kgo.Opt) (*cluster, error) {
 	}
 	admin := kadm.NewClient(client)
 	var metadata kadm.Metadata
-	if err = client.Ping(ctx); err == nil { // unlike other requests, it is not retried
+	if err = client.Ping(ctx); err == nil { // fail fast: unlike other requests, Ping is not retried
 		metadata, err = admin.BrokerMetadata(ctx)
 	}
 	if err != nil {
@@ -65,7 +66,8 @@ func (c *cluster) createCompactedTopic(ctx context.Context, name string, replica
 		"cleanup.policy": new("compact"), "segment.bytes": new(compactedSegmentBytes)})
 }
 
-// link is what the tasks of both connectors share: two clusters, and how their topics relate.
+// link holds the clients of the source and target clusters and the topic naming. The tasks of both
+// connectors use it.
 type link struct {
 	task           *connect.Task
 	names          naming

@@ -14,8 +14,8 @@ import (
 
 const (
 	// mapTopic is a compacted topic in the target cluster with one record for each segment of each
-	// offset map. Segments are written after their records have committed, and remain true
-	// whichever task writes them, so they need neither transactions nor fencing.
+	// offset map. Segments are written after their records have committed, and are valid whichever
+	// task writes them, so they need neither transactions nor fencing.
 	mapTopic = "mm2-offset-maps.internal"
 	// bufferedSegmentsMax bounds the segments that wait to be written.
 	bufferedSegmentsMax = 1 << 17
@@ -42,9 +42,11 @@ type segmentKey struct {
 
 func segmentRecord(id mapID, start int64, segment *offsetmap.Segment) *kgo.Record {
 	r := &kgo.Record{Topic: mapTopic}
-	r.Key, _ = binary.Append(nil, binary.BigEndian, segmentKey{Map: id, Start: start}) // fixed size
+	// cannot fail: the type has a fixed size
+	r.Key, _ = binary.Append(nil, binary.BigEndian, segmentKey{Map: id, Start: start})
 	if segment != nil {
-		r.Value, _ = binary.Append(nil, binary.BigEndian, segment) // fixed size
+		// cannot fail: the type has a fixed size
+		r.Value, _ = binary.Append(nil, binary.BigEndian, segment)
 	}
 	return r
 }
@@ -56,7 +58,8 @@ type mapReader struct {
 	next    int64
 }
 
-// catchUp reads to the end of the topic, if it is among the cluster's topics.
+// catchUp reads mapTopic to its end. It does nothing if mapTopic is not in topics, the cluster's
+// topic list.
 func (m *mapReader) catchUp(ctx context.Context, c *cluster, topics kadm.TopicDetails) error {
 	if !topics.Has(mapTopic) {
 		return nil
@@ -81,7 +84,8 @@ func (m *mapReader) catchUp(ctx context.Context, c *cluster, topics kadm.TopicDe
 	return nil
 }
 
-// apply ignores a malformed record: a missing segment costs only precision.
+// apply adds a record to the maps. It ignores a malformed record, because a missing segment only
+// makes translation less precise.
 func (m *mapReader) apply(r *kgo.Record) {
 	m.next = r.Offset + 1
 	var key segmentKey

@@ -24,7 +24,7 @@ func compilePatterns(list []string) (compiled patterns, _ error) {
 }
 
 func patternsOf(c connect.Config, setting string) patterns {
-	compiled, _ := compilePatterns(c.List(setting)) // validated
+	compiled, _ := compilePatterns(c.List(setting)) // validate has checked the patterns
 	return compiled
 }
 
@@ -70,7 +70,8 @@ func (n naming) selects(topic string) bool {
 }
 
 // isCycle reports whether a topic's prefixes show that it came from the target cluster. With
-// identity naming, originHeader shows that for each record instead.
+// identity naming, topics have no prefixes, and cycles are detected per record through
+// originHeader.
 func (n naming) isCycle(topic string) bool {
 	parts := strings.Split(topic, n.separator)
 	return !n.identity && slices.ContainsFunc(parts[:len(parts)-1], func(alias string) bool {
@@ -78,8 +79,8 @@ func (n naming) isCycle(topic string) bool {
 	})
 }
 
-// owns divides partitions or groups among tasks. The result does not depend on which others
-// exist, so tasks agree even if their metadata differs.
+// owns reports whether a partition or group belongs to task. The result does not depend on which
+// other partitions or groups exist, so tasks agree even if their metadata differs.
 func owns(task *connect.Task, name string, partition int32) bool {
 	hash := uint64(crc32.ChecksumIEEE([]byte(name))) + uint64(partition)
 	return hash%uint64(task.Count) == uint64(task.Index)

@@ -14,7 +14,7 @@ import (
 // partition is the state of one source partition.
 type partition struct {
 	connect.TopicPartition
-	// next is the offset to read next, and epoch the leader epoch before it, or -1.
+	// next is the offset to read next. epoch is the leader epoch of the previous record, or -1.
 	next  int64
 	epoch int32
 	// sourceID and targetID are the topic IDs that next belongs to, or "" if they are unknown.
@@ -73,7 +73,8 @@ func checkOffsets(c connect.Config, offsets []connect.SourceOffset) error {
 	return nil
 }
 
-// discontinuity returns the error for a partition that only an operator may resume.
+// discontinuity returns the error for a partition that cannot be copied further until an operator
+// intervenes.
 func (p *partition) discontinuity(format string, args ...any) error {
 	return fmt.Errorf("cannot continue %s at offset %d: %s; add the topic to topics.exclude, or "+
 		"stop the connector and alter this partition's offset (deleting it copies from the "+
@@ -88,7 +89,7 @@ func idText(id kadm.TopicID) string {
 	return id.String()
 }
 
-// checkIDs compares the topic IDs that are known on both sides of the comparison.
+// checkIDs returns an error if the source or target topic ID has changed. It ignores unknown IDs.
 func (p *partition) checkIDs(source, target kadm.TopicID) error {
 	if id := idText(source); id != "" && p.sourceID != "" && id != p.sourceID {
 		return p.discontinuity("the source topic was deleted and recreated")

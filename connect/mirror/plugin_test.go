@@ -37,7 +37,8 @@ func (s *site) newTask(source string, settings ...string) *connect.Task {
 	return task
 }
 
-// expectOutcome polls until the task fails or describe returns text, which must contain want.
+// expectOutcome polls until the task fails or describe returns a non-empty text. The error or the
+// text must contain want.
 func (s *site) expectOutcome(task *connect.Task, want string, describe func(connect.Batch) string) {
 	s.Helper()
 	source, err := mirror.Source().OpenSource(s.ctx, task)
@@ -69,9 +70,12 @@ func TestStoredOffsetIsCheckedAgainstTheLog(t *testing.T) {
 	cluster.Leader("t", 0)
 	east.produce("t", 0, "c d e")
 	for want, offset := range map[string]map[string]any{
-		"t-0 offset 3":          {"offset": int64(2)}, // as an operator or Java writes it
+		// only "offset", as an operator or MirrorMaker 2 stores it
+		"t-0 offset 3":          {"offset": int64(2)},
 		"truncated to offset 5": {"offset": int64(8)},
-		"truncated to offset 2": {"offset": int64(3), "leader_epoch": int64(0)}, // and has grown again
+		// Offset 3 exists, but epoch 0 ended at offset 2: as if the log had been truncated and had grown
+		// again.
+		"truncated to offset 2": {"offset": int64(3), "leader_epoch": int64(0)},
 		"an offset must be":     {"offset": "3"},
 	} {
 		task := west.newTask(east.broker)

@@ -17,8 +17,9 @@ import (
 // flushTimeout is how long a closing task waits for its last segments to be written.
 const flushTimeout = 2 * time.Second
 
-// span is records of a batch that have consecutive source offsets. With a count of zero it is a
-// position, and later records are copied to targetMin or after it.
+// span is a sequence of records in a batch with consecutive source offsets. A span with a count of
+// zero is a position span: it states that source records from offset start onward will be copied to
+// target offset targetMin or later.
 type span struct {
 	partition *partition
 	start     int64
@@ -40,9 +41,9 @@ type progress struct {
 	client     *kgo.Client
 	repeatsMax int64
 	identity   bool
-	// stored is what mapTopic contained when the task started.
+	// stored holds the offset maps read from mapTopic when the task started.
 	stored mapReader
-	// uncommitted has the spans of each batch that the worker holds, which it bounds.
+	// uncommitted holds the spans of each uncommitted batch. The worker bounds the number of batches.
 	uncommitted [][]span
 	changed     map[*partition]bool
 	writeErr    atomic.Pointer[error]
@@ -55,7 +56,8 @@ func (g *progress) open(ctx context.Context, l *link) error {
 	if err != nil {
 		return fmt.Errorf("list the target cluster's topics: %w", err)
 	}
-	// Another task may have just created the topic. It then has nothing that this one needs.
+	// Reading can fail if another task has just created the topic. A task without offsets ignores that
+	// error, because it needs no stored maps.
 	err = g.stored.catchUp(ctx, l.target, topics)
 	if err != nil && (len(l.task.Offsets) > 0 || !kerr.IsRetriable(err)) {
 		return err
@@ -65,15 +67,17 @@ func (g *progress) open(ctx context.Context, l *link) error {
 		l.task.Config.Int("offset-syncs.topic.replication.factor"))
 }
 
-// expect notes a batch that Poll returns. The worker does not report empty ones.
-func (g *progress) expect(spans []span) {
+// enqueue queues the spans of a batch that Poll returns. It skips empty batches, whose commits the
+// worker does not report.
+func (g *progress) enqueue(spans []span) {
 	if len(spans) > 0 {
 		g.uncommitted = append(g.uncommitted, spans)
 	}
 }
 
-// committed adds the oldest batch to the maps. Positions wait for the commit like records: it
-// proves that no newer task had copied anything when targetMin was read.
+// committed adds the oldest uncommitted batch to the offset maps. targets holds the target offsets
+// of its records. Even a position span is added only now, because the commit proves that this task
+// had not been fenced, so no newer task had copied anything when targetMin was read.
 func (g *progress) committed(targets []int64) {
 	for _, s := range g.uncommitted[0] {
 		offsets := s.partition.offsets
@@ -95,15 +99,16 @@ func (g *progress) committed(targets []int64) {
 	g.uncommitted[0], g.uncommitted = nil, g.uncommitted[1:]
 }
 
-// addPosition avoids extending the last segment over transaction markers, because only the end of
-// a segment translates exactly, and a group that has caught up is at its last record.
+// addPosition adds a position span to the offset map. It avoids extending the last segment past
+// trailing transaction markers. A caught-up group's offset is just after the last record, and
+// translates exactly only if the segment ends there.
 func (g *progress) addPosition(s span) {
 	offsets := s.partition.offsets
 	last, _ := offsets.Last()
 	position := offsetmap.Run(s.start, max(s.targetMin, last.TargetEnd), 0)
 	if s.targetMin != connect.NoOffset {
 		offsets.Append(position, 0)
-	} else if g.identity { // the opposite direction translates past the records that were skipped
+	} else if g.identity { // let reverse translation move past records that were skipped as cycles
 		offsets.Append(position, g.repeatsMax)
 	}
 	g.changed[s.partition] = true

@@ -111,7 +111,7 @@ func validate(c connect.Config, settings []connect.Setting) error {
 	return errors.Join(problems...)
 }
 
-// checkSetting returns what is wrong with a setting, or "".
+// checkSetting returns an error message for an invalid setting, or "".
 func checkSetting(c connect.Config, s connect.Setting) string {
 	value, alias := c.String(s.Name), strings.HasSuffix(s.Name, ".alias")
 	switch {

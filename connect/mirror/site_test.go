@@ -29,7 +29,7 @@ import (
 const identity = "replication.policy.class=" +
 	"org.apache.kafka.connect.mirror.IdentityReplicationPolicy"
 
-// TestMain lets the test binary be a worker process: worker BROKER NAME=VALUE...
+// TestMain runs a worker instead of the tests if the arguments are "worker BROKER NAME=VALUE...".
 func TestMain(m *testing.M) {
 	if len(os.Args) < 3 || os.Args[1] != "worker" {
 		m.Run()
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 		log.Fatal(worker.RunConnector(context.Background(), workerConfig(os.Args[2], os.Stderr),
 			settingsOf(os.Args[3:]...), nil))
 	}()
-	io.Copy(io.Discard, os.Stdin) // until the test exits
+	io.Copy(io.Discard, os.Stdin) // block until the parent test exits, which closes stdin
 }
 
 func workerConfig(broker string, logs io.Writer) worker.Config {
@@ -100,7 +100,7 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// await polls for a state of the cluster, which sends no notifications.
+// await polls until condition is true, because the cluster sends no notifications.
 func (s *site) await(what string, condition func() bool) {
 	s.Helper()
 	if !wait.Until(s.ctx, 20*time.Millisecond, condition) {
@@ -108,7 +108,7 @@ func (s *site) await(what string, condition func() bool) {
 	}
 }
 
-// produce uses a new client, which accepts a recreated topic.
+// produce writes space-separated values. It uses a new client, in case the topic was recreated.
 func (s *site) produce(topic string, partition int32, values string) {
 	s.Helper()
 	client := s.newClient(kgo.ProducerBatchMaxBytes(4 << 20))

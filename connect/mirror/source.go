@@ -20,10 +20,12 @@ const (
 	batchRecordsMax = 1024
 	// fetchesMax bounds the fetch responses in flight or in memory.
 	fetchesMax = 8
-	// fetchWait also bounds how long a new partition waits for the current fetch.
+	// fetchWait is the maximum wait of a fetch. It also bounds the delay before a new partition is
+	// fetched, because the current fetch must return first.
 	fetchWait = 500 * time.Millisecond
-	// originHeader is added with identity naming. Its value is the source's cluster ID, and a
-	// record is never copied to a cluster that one of these headers names.
+	// originHeader is added to each copied record under identity naming. Its value is the source's
+	// cluster ID. To prevent cycles, a record is never copied to a cluster named in one of its origin
+	// headers.
 	originHeader = "__mirror.origin"
 )
 
@@ -97,7 +99,7 @@ func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 	if err != nil {
 		return connect.Batch{}, err
 	}
-	s.progress.expect(s.spans)
+	s.progress.enqueue(s.spans)
 	return s.batch, nil
 }
 
@@ -144,7 +146,8 @@ func (s *source) checkFetch(p *partition, id kadm.TopicID, fetched kgo.FetchPart
 	if p.fetched || len(fetched.Records) == 0 {
 		return nil
 	}
-	// The log may have changed since refresh checked it, and kgo moves a start offset into range.
+	// Check the first fetch: the log may have changed since refresh checked it, and kgo silently
+	// clamps a start offset to the log's range.
 	p.fetched = true
 	first := fetched.Records[0].Offset
 	return errors.Join(p.checkIDs(id, p.mapID.Target),
@@ -156,7 +159,7 @@ func (s *source) copyRecords(p *partition, records []*kgo.Record) {
 		return
 	}
 	for _, r := range records {
-		if r.Attrs.IsControl() || s.names.identity && slices.ContainsFunc(r.Headers, s.namesTarget) {
+		if r.Attrs.IsControl() || s.names.identity && slices.ContainsFunc(r.Headers, s.originIsTarget) {
 			continue
 		}
 		if n := len(s.spans); n == 0 || !s.spans[n-1].extend(p, r.Offset) {
@@ -172,14 +175,14 @@ func (s *source) copyRecords(p *partition, records []*kgo.Record) {
 	s.storePosition(p, connect.NoOffset)
 }
 
-// storePosition adds a partition's position to the batch. When the partition starts, targetMin is
-// the end of its mirror, and otherwise NoOffset.
+// storePosition adds a partition's position to the batch. targetMin is the target partition's end
+// offset if the partition is just starting, and NoOffset otherwise.
 func (s *source) storePosition(p *partition, targetMin int64) {
 	s.batch.Offsets = append(s.batch.Offsets, p.stored(s.names.sourceAlias))
 	s.spans = append(s.spans, span{partition: p, start: p.next, targetMin: targetMin})
 }
 
-func (s *source) namesTarget(h kgo.RecordHeader) bool {
+func (s *source) originIsTarget(h kgo.RecordHeader) bool {
 	return h.Key == originHeader && string(h.Value) == s.target.id
 }
 

@@ -89,7 +89,7 @@ func TestActiveActiveWithIdentityNaming(t *testing.T) {
 	toEast := east.run(east.topicsFrom(west, identity, "offset.lag.max=0"))
 	east.expect("t", 0, "e1 w1")
 	west.expect("t", 0, "w1 e1")
-	east.produce("t", 0, "e2") // an echo of w1 would precede its copy
+	east.produce("t", 0, "e2") // if w1 were mirrored back, it would arrive before e2
 	west.expect("t", 0, "w1 e1 e2")
 	west.produce("t", 0, "w2")
 	source, target := east.expect("t", 0, "e1 w1 e2 w2"), west.expect("t", 0, "w1 e1 e2 w2")

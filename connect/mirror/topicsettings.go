@@ -88,8 +88,8 @@ func (t *topicSettings) sync(ctx context.Context) error {
 			topics = append(topics, name)
 		}
 	}
-	// If a topic may be mirrored in both directions, a difference does not show which side is
-	// newer. Only a change that this task has observed is copied then.
+	// If a topic may be mirrored in both directions and its settings differ, it is unknown which side
+	// is newer. In that case, copy settings only after this task has seen them change in the source.
 	bidirectional := t.names.identity && sources.Has(mapTopic)
 	all, failures := t.source.admin.DescribeTopicConfigs(ctx, topics...)
 	for _, described := range all {

@@ -54,7 +54,8 @@ func (t *translator) refresh(ctx context.Context) (err error) {
 	return err
 }
 
-// translate returns false if the partition is not mirrored.
+// translate converts a group's source offset to a checkpoint. It returns false if the partition is
+// not mirrored.
 func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 	source, exists := t.sources[o.Topic]
 	target := t.targets[t.names.target(o.Topic)]
@@ -65,10 +66,13 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 	}
 	offset := forward.Downstream(o.At)
 	if reverse := t.reverse.maps[mapID{target.ID, source.ID, o.Partition}]; reverse != nil {
-		// The target also has its own records, which the group reads as copies in another order.
+		// The target also has records that were produced there and mirrored to the source. The two logs
+		// interleave the records differently, so use the earlier of the two translations to skip no
+		// unread record.
 		offset = min(offset, reverse.Upstream(o.At))
 	}
-	// An offset before the log start would make a consumer reset, by default to the end.
+	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
+	// default to the end of the log.
 	return checkpoint{connect.TopicPartition{Topic: target.Topic, Partition: o.Partition},
 		o.At, max(offset, start), o.Metadata}, true
 }

@@ -93,7 +93,7 @@ func openStore(ctx context.Context, c connect.Config, access connect.Access) (*s
 	if s.client, err = minio.NewCore(u.Host, &options); err != nil {
 		return nil, err
 	}
-	s.client.SetS3EnableDualstack(false) // it would change the host
+	s.client.SetS3EnableDualstack(false) // dual-stack would change the host that CheckURL approved
 	if exists, err := s.client.BucketExists(ctx, s.bucket); !exists {
 		s.transport.CloseIdleConnections()
 		if err == nil {

@@ -67,8 +67,9 @@ func newCredentials(c connect.Config, access connect.Access, transport http.Roun
 	return credentials.NewStaticV4(id, secret, lookup("AWS_SESSION_TOKEN")), nil
 }
 
-// readProfile returns one section of a credentials file, with its keys in upper case. The client's
-// own reader would bypass Access, and run any credential_process in the file.
+// readProfile returns one section of a credentials file, with its keys in upper case. It replaces
+// the MinIO client's file reader, which would bypass connect.Access and run any credential_process
+// in the file.
 func readProfile(contents, name string) map[string]string {
 	profile, inside := map[string]string{}, false
 	for line := range strings.Lines(strings.TrimPrefix(contents, "\uFEFF")) {

@@ -33,7 +33,7 @@ import (
 	"odradek/internal/testserver"
 )
 
-// seaweed is the real server. If it is nil, each test uses a fake.
+// seaweed is a real S3 server (SeaweedFS). If it is nil, each test uses a fake.
 var seaweed *testserver.S3Server
 
 func TestMain(m *testing.M) {
@@ -109,7 +109,7 @@ func storeAccess(settings map[string]string, dirs ...string) (connect.Access, er
 	return connect.NewAccess(dirs, []string{strings.TrimPrefix(settings["store.url"], "http://")})
 }
 
-// task starts a generation, which fences the commits of earlier tasks.
+// task returns a task of a new group generation, which fences the commits of earlier tasks.
 func (f *fixture) task(settings string, dirs ...string) *connect.Task {
 	task, err := Sink().NewTask("archive", f.with(settings))
 	check(f, err)
@@ -221,7 +221,8 @@ func (f *fixture) numbers(extension string, body io.Reader) (numbers []int64) {
 	return numbers
 }
 
-// expect compares the objects, in order of their keys, which are abbreviated.
+// expect compares the objects with want, which lists them as KEY:[NUMBERS], sorted and with
+// abbreviated keys.
 func (f *fixture) expect(want string) {
 	f.Helper()
 	short := strings.NewReplacer("t/partition=0/", "", "t/partition=1/", "", "+000000000", "+")

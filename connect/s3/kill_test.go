@@ -19,7 +19,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// workerVariable makes the test binary run a connector with the settings that it holds.
+// workerVariable is an environment variable with a connector's settings in JSON. If it is set, the
+// test binary runs that connector instead of the tests.
 const workerVariable = "S3_TEST_CONNECTOR"
 
 func runWorker(broker, encoded string) error {

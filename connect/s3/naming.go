@@ -12,9 +12,9 @@ import (
 	"odradek/connect/internal/datepattern"
 )
 
-// With the longest file name, these keep a key within S3's 1,024 bytes.
+// These limits keep an object key within S3's 1,024 bytes, even with the longest file name.
 const (
-	maxPathBytes  = 200 // each of topics.dir and the formatted path.format
+	maxPathBytes  = 200 // applies to topics.dir and to the formatted path.format
 	maxTopicBytes = 255
 )
 
@@ -47,7 +47,7 @@ type naming struct {
 // directory identifies the directory of a record within its partition.
 type directory struct {
 	topic  string // after transforms
-	period int64  // its start in local milliseconds
+	period int64  // the start of the time period, in local milliseconds
 }
 
 func newNaming(c connect.Config) (n naming, err error) {

@@ -21,7 +21,7 @@ func Sink() connect.Plugin {
 		Name:     "s3-sink",
 		Aliases:  []string{"io.confluent.connect.s3.S3SinkConnector"},
 		Settings: slices.Concat(clientSettings, credentialSettings, objectSettings, namingSettings),
-		// Keys are not stored, so by default no key is invalid.
+		// Keys are not stored, so the default is a converter that accepts any key.
 		Defaults: map[string]string{"key.converter": "ByteArrayConverter"},
 		Validate: validate,
 		OpenSink: open,

@@ -15,7 +15,7 @@ import (
 	"odradek/connect/s3/internal/objectformat"
 )
 
-// maxUploads bounds the concurrent uploads of a task, which share one commit.
+// maxUploads bounds the concurrent uploads of a task. Their intents are committed together.
 const maxUploads = 16
 
 var errTombstone = errors.New("the value is null; to skip it, set behavior.on.null.values=ignore")
@@ -37,7 +37,7 @@ type sink struct {
 	record   []byte // reused for each record
 }
 
-// object is the buffered records of one partition.
+// object holds the buffered records of one partition.
 type object struct {
 	objectformat.Buffer
 	intent    intent
@@ -45,7 +45,7 @@ type object struct {
 	directory directory
 	stem      string
 	firstTime time.Time
-	scheduled int64 // the period of rotate.schedule.interval.ms in which it began
+	scheduled int64 // the rotate.schedule.interval.ms period of its first record
 }
 
 func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {

@@ -109,9 +109,10 @@ func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
 }
 
 // TestTakeover pauses a task before and after each of its requests. Meanwhile a successor with
-// other keys and ranges finishes the partition. The first then fails, or continues as a zombie.
+// different object keys and ranges finishes the partition. The first task then fails, or continues
+// as a zombie.
 func TestTakeover(t *testing.T) {
-	const steps = 2 * 4 * 2 // objects, requests, sides
+	const steps = 2 * 4 * 2 // 2 objects, 4 requests each, paused before and after
 	for step := range steps {
 		for _, zombie := range []bool{false, true} {
 			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie) })

@@ -16,7 +16,7 @@ import (
 // rangeHeader is the object metadata that identifies the records of an object.
 const rangeHeader = "X-Amz-Meta-Kafka-Range"
 
-// intent describes an upload. It is the metadata of the committed offset Start.
+// intent describes an upload. Before the upload, it is committed as the metadata of offset Start.
 type intent struct {
 	Bucket   string `json:"bucket"`
 	Key      string `json:"key"`
@@ -64,7 +64,7 @@ func (s *store) begin(ctx context.Context, in *intent, stem, extension string) e
 		return err
 	}
 	if exists && !strings.HasPrefix(label, in.TopicID+"/") {
-		// A topic that is created again repeats its offsets. Keep the archive of the old one.
+		// A recreated topic reuses offsets, so add the topic ID to avoid overwriting the old archive.
 		in.Key = stem + "." + in.TopicID + extension
 	}
 	in.UploadID, err = s.client.NewMultipartUpload(ctx, in.Bucket, in.Key, minio.PutObjectOptions{
@@ -91,8 +91,8 @@ func (s *store) complete(ctx context.Context, in intent, part minio.ObjectPart) 
 	return err
 }
 
-// resolve ends the upload of an earlier task, and reports whether its object exists. That task may
-// still be running, but can no longer change the result.
+// resolve completes or aborts the upload of an earlier task, and reports whether the object exists.
+// The earlier task may still be running, but can no longer change the result.
 func (s *store) resolve(ctx context.Context, in intent) (uploaded bool, err error) {
 	listed, err := s.client.ListObjectParts(ctx, in.Bucket, in.Key, in.UploadID, 0, 0)
 	if err == nil && len(listed.ObjectParts) > 0 {

@@ -19,14 +19,15 @@ const (
 	warningInterval = 30 * time.Second
 )
 
-// cluster is the connections that serve operations, one at a time. The herder has its own.
+// cluster holds the connections that serve control operations, one operation at a time. The herder
+// has separate connections.
 type cluster struct {
 	gateway *franz.Gateway
 	store   *herder.Store
 	admin   *kadm.Client
 }
 
-// newCluster does not connect.
+// newCluster creates the clients. It does not connect.
 func newCluster(ctx context.Context, config *Config) (*cluster, error) {
 	g, err := franz.New(ctx, config.Logger, config.ClientOptions...)
 	if err != nil {
@@ -78,7 +79,7 @@ func (c *cluster) await(config *Config, attempt func() error) error {
 }
 
 // checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a
-// topic that it cannot describe, so that the worker needs no ACL for that.
+// topic that it cannot describe, so that the worker does not need the DescribeConfigs permission.
 func (c *cluster) checkCompacted(ctx context.Context, topics []string) error {
 	described, _ := c.admin.DescribeTopicConfigs(ctx, topics...)
 	for _, topic := range described {

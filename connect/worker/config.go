@@ -31,9 +31,11 @@ type Config struct {
 	// once, and ends any other process with that ID. The default is the host name.
 	ID string
 	// The internal topics are created if necessary. By default their names are Group followed by
-	// "-configs", "-offsets" and "-status". RunConnector adds the connector's name to the second.
+	// "-configs", "-offsets" and "-status". RunConnector also appends the connector's name to the
+	// default OffsetTopic.
 	ConfigTopic, OffsetTopic, StatusTopic string
-	// ReplicationFactor applies to the internal topics. The default is up to 3.
+	// ReplicationFactor applies to the internal topics. The default is the number of brokers, up to 3;
+	// with a single broker, it is that broker's default.
 	ReplicationFactor int16
 	// SessionTimeout is the time after which a silent worker loses its tasks. The default is 10 s.
 	SessionTimeout time.Duration
@@ -59,7 +61,7 @@ const (
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func (c *Config) setDefaults() {
-	host, _ := os.Hostname() // without one, check requires an explicit ID
+	host, _ := os.Hostname() // if this fails, check requires an explicit ID
 	c.ID = cmp.Or(c.ID, host)
 	c.Group = cmp.Or(c.Group, groupDefault)
 	c.ConfigTopic = cmp.Or(c.ConfigTopic, c.Group+"-configs")
@@ -98,8 +100,8 @@ func (c *Config) check() error {
 	return nil
 }
 
-// isInternal reports whether a topic has the state of this group or of a default one. A pattern
-// must not export it by accident, because configs can contain passwords.
+// isInternal reports whether a topic stores the state of this group or of a default group.
+// topics.regex must not match such a topic by accident, because configs can contain passwords.
 func (c *Config) isInternal(topic string) bool {
 	for _, group := range []string{c.Group, groupDefault, foregroundGroup} {
 		if topic == group+"-configs" || topic == group+"-status" ||

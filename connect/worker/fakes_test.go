@@ -20,7 +20,7 @@ const shards = 4
 // collects values.
 type fakes struct {
 	limit          atomic.Int64
-	opened, closed atomic.Int64 // sources
+	opened, closed atomic.Int64 // counts of sources opened and closed
 	collected      journal
 	altered        journal // the calls of AlterSinkOffsets
 }

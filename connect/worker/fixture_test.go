@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// longSession never expires in a test, so whatever happens does not rely on that.
+	// longSession never expires during a test, so a test that uses it cannot depend on session expiry.
 	longSession  = 20 * time.Second
 	shortSession = 600 * time.Millisecond
 	waitTimeout  = 15 * time.Second

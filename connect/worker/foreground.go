@@ -15,17 +15,18 @@ import (
 
 const (
 	foregroundGroup = groupDefault + "-run"
-	// takeoverTimeout is how long a run waits for a predecessor, which may be dead, to commit.
+	// takeoverTimeout is how long a run waits for the previous run of its connector to commit and
+	// exit. That run may be dead.
 	takeoverTimeout  = 2 * time.Second
 	progressInterval = 250 * time.Millisecond
 )
 
 var notInTopicName = regexp.MustCompile(`[^a-zA-Z0-9]`)
 
-// ErrReplaced is wrapped by the error of a RunConnector that a later one has replaced.
+// ErrReplaced is wrapped in the error that RunConnector returns when a later run takes over.
 var ErrReplaced = errors.New("another run has taken over; to run both, give them different names")
 
-// Progress is the state of a RunConnector. Counts start with the call.
+// Progress is the state of a RunConnector call. The counts cover only that call.
 type Progress struct {
 	Connector      string
 	Tasks, Running int
@@ -37,14 +38,16 @@ type Progress struct {
 
 // RunConnector runs all tasks of one connector until ctx ends, then commits and returns nil. The
 // setting "name" identifies the connector's offsets. A later run with that name and Config.Group
-// fences this one and continues from them. Settings are not stored, and Config.ID is ignored.
+// fences this run and continues from its offsets. Settings are not stored, and Config.ID is
+// ignored.
 //
 // progress, if not nil, is called a few times per second and at the end. It must not block.
 func RunConnector(
 	ctx context.Context, config Config, settings map[string]string, progress func(Progress),
 ) error {
 	config.Group, config.ID = cmp.Or(config.Group, foregroundGroup), rand.Text()
-	// In a shared topic, the open transaction of a killed run would delay the start of all others.
+	// Give each connector its own offset topic. In a shared topic, the open transaction of a killed
+	// run would delay the start of all other runs.
 	name := notInTopicName.ReplaceAllString(settings["name"], "-")
 	config.OffsetTopic = cmp.Or(config.OffsetTopic,
 		config.Group+"-offsets-"+name[:min(len(name), nameBytesMax)])
@@ -73,14 +76,15 @@ func RunConnector(
 			}
 		}
 	}
-	err = w.herd(ctx, hc, func(*herder.Task) map[string]string { return settings })
+	err = w.runHerder(ctx, hc, func(*herder.Task) map[string]string { return settings })
 	if errors.Is(err, herder.ErrReplaced) {
 		return fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)
 	}
 	return err
 }
 
-// takeOver stores a run's unique spec, which revokes the tasks of all earlier runs.
+// takeOver stores the spec of this run. The spec contains the run's random ID, so it counts as a
+// reconfiguration, which revokes the tasks of all earlier runs.
 func (w *Worker) takeOver(ctx context.Context, name string, spec herder.Spec) error {
 	c, err := openCluster(ctx, &w.config)
 	if err != nil {

@@ -89,7 +89,8 @@ func TestConcurrentEditsAreAtomic(t *testing.T) {
 	}
 }
 
-// startZombie runs a herder whose tasks do nothing but call onStop. It returns task 1.
+// startZombie runs a herder with a source connector of two tasks, which do no work and call onStop
+// when stopped. It returns a store and the second task.
 func (f *fixture) startZombie(onStop func(*herder.Task)) (*herder.Store, *herder.Task) {
 	config := f.config("a", longSession)
 	config.setDefaults()
@@ -195,7 +196,7 @@ func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
 	f.equal(ends, "[1 0]")
 }
 
-// joinGroup joins a group, once it has no member with another protocol.
+// joinGroup joins a group, retrying until the group has no member with another protocol.
 func (f *fixture) joinGroup(group, protocolType, instance string) gateway.Member {
 	member, err := f.gateway(f.Context()).NewMember(gateway.MemberConfig{
 		Group: group, InstanceID: instance, ProtocolType: protocolType, Protocol: "other",

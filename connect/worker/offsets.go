@@ -46,7 +46,7 @@ func (o operations) ResetOffsets(ctx context.Context, name string) error {
 	return o.changeOffsets(ctx, name, nil)
 }
 
-// changeOffsets deletes all offsets if changes is nil.
+// changeOffsets applies changes to a connector's offsets, or deletes all offsets if changes is nil.
 func (o operations) changeOffsets(
 	ctx context.Context, name string, changes []control.Offset,
 ) error {

@@ -19,7 +19,8 @@ type operations struct {
 
 func (o operations) slow() operations { return operations{o.Worker, o.forOffsets} }
 
-// query runs f when the cluster is idle. If ctx ends first, f completes in the background.
+// query runs f with the worker's cluster connections once no other operation is using them. If ctx
+// ends while f runs, query returns an error and f completes in the background.
 func query[T any](ctx context.Context, o operations, f func(*cluster) (T, error)) (T, error) {
 	var zero, result T
 	done := make(chan error, 1)
@@ -49,7 +50,7 @@ func (o operations) execute(ctx context.Context, f func(*cluster) error) error {
 	return err
 }
 
-// export prepares a connector for a caller, who may modify it.
+// export returns a copy of c that the caller may modify, with Worker defaulting to this worker.
 func (o operations) export(c control.Connector) control.Connector {
 	c.Config, c.Worker = maps.Clone(c.Config), cmp.Or(c.Worker, o.config.ID)
 	return c

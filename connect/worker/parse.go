@@ -32,7 +32,7 @@ type parsed struct {
 	scrubber *redact.Scrubber
 }
 
-// parse fails with a *control.Error that has no secrets.
+// parse resolves and validates settings. It fails with a *control.Error that contains no secrets.
 func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
 	plugin, err := pipeline.Find(w.config.Plugins, settings["connector.class"])
 	if err != nil {
@@ -68,7 +68,8 @@ func (p parsed) call(f func() error) error {
 	return nil
 }
 
-// recovered keeps one connector's bug from ending every worker that receives its config.
+// recovered calls f and turns a panic into an error, so that one connector's bug does not crash
+// every worker that receives its config.
 func recovered(f func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

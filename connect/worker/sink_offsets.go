@@ -86,7 +86,8 @@ func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.Sink
 }
 
 // removeTasks fences the tasks of dead or unreachable workers by removing them from the sink's
-// group. They cannot join again, because they confirm their assignment first.
+// group. They cannot rejoin: a task first confirms that it is still assigned, and the connector is
+// stopped.
 func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string) error {
 	described, err := c.admin.DescribeGroups(ctx, group)
 	var instances []string
@@ -98,7 +99,7 @@ func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string)
 		instances = append(instances, *m.InstanceID)
 	}
 	if len(instances) > 0 {
-		// A member's own error means that it has left already.
+		// Ignore per-member errors, which mean that the member has already left.
 		_, err = c.admin.LeaveGroup(ctx, kadm.LeaveGroup(group).InstanceIDs(instances...))
 	}
 	return groupError("remove members", group, err, described.Error())

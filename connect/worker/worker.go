@@ -24,7 +24,8 @@ type Worker struct {
 	started atomic.Bool
 	member  atomic.Bool
 	stopped chan struct{}
-	// Each holds a cluster between operations. Those on offsets can be slow, so they have their own.
+	// Each channel holds one set of cluster connections while no operation is using it. Offset
+	// operations can be slow, so they have their own set.
 	general, forOffsets chan *cluster
 }
 
@@ -69,12 +70,13 @@ func (w *Worker) Run(ctx context.Context) error {
 	w.forOffsets <- c
 	defer release(w.forOffsets)
 	defer w.member.Store(false)
-	return w.herd(ctx, herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
+	return w.runHerder(ctx,
+		herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
 		func(t *herder.Task) map[string]string { return t.Config })
 }
 
-// herd completes a herder's config, and runs the herder and its tasks.
-func (w *Worker) herd(
+// runHerder fills in config, and runs a herder and its tasks.
+func (w *Worker) runHerder(
 	ctx context.Context, config herder.Config, settings func(*herder.Task) map[string]string,
 ) error {
 	g, err := franz.New(ctx, w.config.Logger, w.config.ClientOptions...)
@@ -86,7 +88,8 @@ func (w *Worker) herd(
 	config.Layout, config.WorkerID = w.config.layout(), w.config.ID
 	config.SessionTimeout, config.Logger = w.config.SessionTimeout, w.config.Logger
 	config.Spawn = func(t *herder.Task) func() {
-		// Only the herder stops a task, so that it can tell a stop from a failure.
+		// Detach the task from ctx. Only the herder may stop a task, so that it can distinguish a stop
+		// from a failure.
 		ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		tasks.Go(func() {
 			defer cancel()
@@ -100,7 +103,7 @@ func (w *Worker) herd(
 	return h.Run()
 }
 
-// runTask resolves the settings at every start, which picks up rotated secrets.
+// runTask runs a task. It resolves the settings at every start, to pick up rotated secrets.
 func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[string]string) error {
 	p, err := w.parse(settings)
 	if err != nil {

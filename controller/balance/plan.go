@@ -84,7 +84,7 @@ func (p *planner) node(id kafka.BrokerID) *Node {
 	return &p.nodes[at]
 }
 
-// fill adds replicas until the partition has count, or one on every node.
+// fill adds replicas until the partition has count replicas or every node has one.
 func (p *planner) fill(m *Move, count int) {
 	for len(m.To) < min(count, len(p.nodes)) {
 		best := slices.MinFunc(p.nodes, func(a, b Node) int {
@@ -96,8 +96,9 @@ func (p *planner) fill(m *Move, count int) {
 	}
 }
 
-// cost rates placing a replica on n: 2 if n already has one, 1 if its rack has one, and otherwise
-// 0. The replica on the replaced node does not count towards its rack.
+// cost rates placing a replica of m's partition on n: 2 if n already has one, 1 if n's rack has
+// one, and otherwise 0. replaced is the node that would give up its replica, or NoBroker. That
+// replica is ignored when comparing racks.
 func (p *planner) cost(m *Move, n Node, replaced kafka.BrokerID) int {
 	cost := 0
 	for _, id := range m.To {
@@ -148,7 +149,7 @@ func (p *planner) lessLoadedNode(m *Move, from kafka.BrokerID) kafka.BrokerID {
 }
 
 // spreadLeaders reorders replicas to balance the preferred leaders across nodes. If needed is set,
-// it changes only partitions that move anyway.
+// it reorders only partitions that the plan already changes.
 func (p *planner) spreadLeaders(needed bool) {
 	for i := range p.moves {
 		p.leaderCount[p.moves[i].To[0]]++

@@ -7,8 +7,8 @@ import (
 )
 
 // HasLeader reports whether the node leads, or has had a Fetch response from the leader within the
-// fetch timeout. State is not enough, because it names the epoch's leader even if that node is
-// dead.
+// fetch timeout. State.Leader cannot be used for this, because it still names a leader that has
+// died.
 func (n *Node) HasLeader(now kafka.Instant) bool {
 	if f, follows := n.role.(*follower); follows {
 		return now < f.leaderAliveUntil
@@ -16,9 +16,9 @@ func (n *Node) HasLeader(now kafka.Instant) bool {
 	return n.Role() == Leader
 }
 
-// Excuse extends the fetch timeouts of a leader or follower by a period since the last Step in
-// which this node could not process messages. Silence during a local stall is no evidence that a
-// peer has failed.
+// Excuse extends the fetch timeouts of a leader or follower by stall, the time since the last Step
+// during which this node could not process messages. Silence during a local stall is no evidence
+// that a peer has failed.
 func (n *Node) Excuse(stall time.Duration) {
 	switch role := n.role.(type) {
 	case *leader:

@@ -84,8 +84,8 @@ type Truncate struct{ To kafka.Offset }
 // Store appends the records of a Fetch response to the log.
 type Store struct{ Answer *Answer }
 
-// Install downloads the leader's snapshot and replaces the log with it. It may be repeated before
-// the download finishes.
+// Install downloads the leader's snapshot and replaces the log with it. The node may emit Install
+// again while the download is still running.
 type Install struct {
 	Leader   kafka.BrokerID
 	Snapshot Position
@@ -117,7 +117,8 @@ type Lead struct{ Epoch kafka.LeaderEpoch }
 // Appended.
 type AppendVoters struct{ Voters []Voter }
 
-// Cede reports that the node is no longer the leader. Its appended records may be truncated.
+// Cede reports that the node is no longer the leader. A later leader may truncate the uncommitted
+// records that this node appended.
 type Cede struct{ Epoch kafka.LeaderEpoch }
 
 // Commit reports a new high watermark.

@@ -43,7 +43,8 @@ func (f *follower) vote(n *Node, q *Vote) bool {
 	return q.Pre && n.now >= f.leaderAliveUntil && !q.Last.before(n.Log.Durable())
 }
 
-// newFetch returns a Fetch from the durable end of the log. Its wait is within the fetch timeout.
+// newFetch returns a Fetch from the durable end of the log. Its MaxWait is at most half the fetch
+// timeout.
 func (n *Node) newFetch() *Fetch {
 	return &Fetch{Epoch: n.state.Epoch, From: n.Fetcher(), Last: n.Log.Durable(),
 		HighWatermark: n.highWatermark, MaxWait: min(longPoll, n.Timing.Fetch/2)}
@@ -64,7 +65,8 @@ func (f *follower) tick(n *Node) {
 		n.send(n.peers[f.next%len(n.peers)].ID, n.newFetch())
 		return
 	}
-	// After a retry or a slow flush, a full long poll would outlast the fetch timeout.
+	// Wait at most half of the remaining fetch timeout. After a retry or a slow flush, a full long
+	// poll would outlast it.
 	q := n.newFetch()
 	q.MaxWait = min(q.MaxWait, f.until.Since(n.now)/2)
 	n.send(n.state.Leader, q)
@@ -72,8 +74,8 @@ func (f *follower) tick(n *Node) {
 
 func (f *follower) wake(*Node) kafka.Instant { return f.until }
 
-// onResponse applies the leader's Fetch response. It ignores the contents if the log has changed
-// since the request, because they may no longer match the log.
+// onResponse applies the leader's Fetch response. If the local log has changed since the request
+// was sent, the response may no longer fit it, so it only resets the fetch timeout.
 func (f *follower) onResponse(n *Node, e *Answered) {
 	q, ok := e.Request.(*Fetch)
 	if !ok || e.From != n.state.Leader || e.Answer.Code != kafka.None {
@@ -141,7 +143,7 @@ func (f *follower) store(n *Node, a *Answer) {
 	n.commit(min(a.HighWatermark, end))
 }
 
-// onLeaderDown shortens the timeout to a brief random delay, because the leader's process has
+// onLeaderDown shortens the fetch timeout to a brief random delay, because the leader's process has
 // exited. Voters that still reach the leader will reject the pre-vote.
 func (f *follower) onLeaderDown(n *Node) {
 	if n.mayCampaign() {
@@ -149,8 +151,9 @@ func (f *follower) onLeaderDown(n *Node) {
 	}
 }
 
-// onResignation handles the leader's EndQuorumEpoch. The first successor starts an election at
-// once. The delay doubles for each later one, to avoid split votes.
+// onResignation handles the leader's EndQuorumEpoch. The request lists the preferred successors in
+// order. The first starts an election at once. The others wait, each twice as long as the one
+// before, to avoid split votes.
 func (f *follower) onResignation(n *Node, q *End) {
 	if !n.mayCampaign() {
 		return

@@ -86,7 +86,8 @@ func (p hostilePeer) answer() *Answer {
 	return a
 }
 
-// step applies an event's effects on the log, and checks them.
+// step delivers an event to the node and applies the resulting log changes. It fails the test if
+// committed records are dropped or the epoch decreases.
 func (p hostilePeer) step(event Event) {
 	epoch, committed := p.node.state.Epoch, max(p.node.HighWatermark(), 0)
 	endAt := func(at Position) {

@@ -10,8 +10,9 @@ import (
 
 // leader appends to the log and serves Fetch requests.
 type leader struct {
-	// epochStart is the first offset of the epoch. Earlier records commit only together with a record
-	// of this epoch: even if a majority has them, a later leader might not.
+	// epochStart is the first offset of the epoch. Records of earlier epochs are committed only once a
+	// record of this epoch is. Until then a node that lacks them could still be elected, even if a
+	// majority has them.
 	epochStart kafka.Offset
 	followers  []progress
 	// observers are the non-voters that have fetched.
@@ -184,7 +185,7 @@ func (n *Node) compareLogs(last Position) (needsSnapshot bool, diverging *Positi
 	epoch, end := n.Log.EndOf(last.Epoch)
 	switch {
 	case epoch == kafka.NoLeaderEpoch && snapshot.End > 0 && last.End == n.Log.Start():
-		return true, nil // the epoch of the preceding record is unknown
+		return true, nil // the follower's last record precedes this log, so its epoch cannot be checked
 	case epoch == kafka.NoLeaderEpoch: // the follower's epoch predates the whole log
 		return false, &Position{Epoch: last.Epoch, End: n.Log.Start()}
 	case epoch != last.Epoch || end < last.End:

@@ -6,17 +6,18 @@ import (
 	"odradek/core/kafka"
 )
 
-// Loss is durable state that a node has lost to corruption. Its earlier votes and acknowledgements
-// still count, so it does not become a candidate until it has recovered from the other voters. The
-// caller keeps a Loss across restarts until the node has cleared it.
+// Loss describes the durable state that a node has lost to corruption. The other voters still rely
+// on the node's earlier votes and acknowledgements, so it does not become a candidate until it has
+// recovered. The caller must persist a Loss across restarts until Step has cleared it.
 type Loss struct {
 	// Log is a position at or after the end of the lost log, or zero if the log is intact. The node
 	// votes only for candidates whose logs reach this position. Its own log is recovered once it
 	// reaches the position, or has all records that a leader had committed.
 	Log Position
-	// Vote is set if the saved epoch and vote are lost. The node may have voted for any other voter in
-	// that voter's current epoch, so it must learn the epochs of all of them. Until then it grants no
-	// vote. It also fetches anonymously, so that a deposed leader cannot count it towards a majority.
+	// Vote is set if the saved epoch and vote are lost. Before the loss, the node may have voted for
+	// any other voter in that voter's current epoch. It therefore grants no vote until it has learnt
+	// the epoch of every other voter. Meanwhile it fetches without its node ID, so that a deposed
+	// leader cannot count it towards a majority.
 	Vote bool
 }
 
@@ -24,9 +25,9 @@ type Loss struct {
 type lossRecovery struct {
 	// heard lists the nodes that have reported their epoch to this process.
 	heard []kafka.BrokerID
-	// target is the position at which the log counts as caught up: the high watermark in the first
-	// Fetch response from an epoch's leader. By then the leader no longer relies on this node's fetch
-	// offset from before the loss.
+	// target is the position that this node's log must reach to count as caught up: the high watermark
+	// in the first Fetch response from an epoch's leader. Once that leader has handled a Fetch, it no
+	// longer relies on the fetch offset that this node reported before the loss.
 	target Position
 }
 
@@ -41,7 +42,7 @@ func (n *Node) Fetcher() Voter {
 // forbids reports whether the loss rules out a vote.
 func (l Loss) forbids(q *Vote) bool { return l.Vote || q.Last.before(l.Log) }
 
-// noteProgress records a response while the node recovers.
+// noteProgress updates n.recovery from a Fetch response, if the node is recovering from a Loss.
 func (n *Node) noteProgress(e *Answered) {
 	q, fetched := e.Request.(*Fetch)
 	if !fetched || n.Loss == (Loss{}) {
@@ -67,12 +68,14 @@ func (n *Node) recoverFromLoss() {
 	if !durable.before(n.Loss.Log) || caughtUp && !n.Loss.Vote {
 		n.Loss.Log = Position{}
 	}
-	// While the log is being re-replicated, its latest voter set may be outdated.
+	// Clearing Loss.Vote requires the current voter set. While the log is being re-replicated, the
+	// latest set in it may be outdated.
 	knowsVoters := n.Loss.Log == Position{} || len(n.Sets) == 0 || caughtUp
 	if n.Loss.Vote && knowsVoters && len(n.unheard()) == 0 {
 		n.Loss.Vote, r.target = false, Position{}
 		if n.state.Leader == kafka.NoBroker {
-			n.enterEpoch(n.state.Epoch+1, kafka.NoBroker) // the node may have voted in this epoch
+			// skip the current epoch: the node may have voted in it
+			n.enterEpoch(n.state.Epoch+1, kafka.NoBroker)
 		}
 	}
 	if n.Loss != (Loss{}) {
@@ -86,7 +89,8 @@ func (n *Node) recoverFromLoss() {
 	}
 }
 
-// pollEpochs requests the epochs that the node needs to recover its vote.
+// pollEpochs sends a Fetch to each voter that has not yet reported its epoch. The node needs all
+// those epochs to clear Loss.Vote.
 func (n *Node) pollEpochs() {
 	for _, id := range n.unheard() {
 		q := n.newFetch()
@@ -95,7 +99,8 @@ func (n *Node) pollEpochs() {
 	}
 }
 
-// unheard returns the voters whose epoch the node needs to recover its vote.
+// unheard returns the voters that have not yet reported their epoch, or nil unless Loss.Vote is
+// set.
 func (n *Node) unheard() (ids []kafka.BrokerID) {
 	for i := 0; n.Loss.Vote && i < len(n.peers); i++ {
 		if id := n.peers[i].ID; !slices.Contains(n.recovery.heard, id) {

@@ -55,7 +55,8 @@ func TestALossBreaksNoInvariant(t *testing.T) {
 	})
 }
 
-// Node 2 had a log up to offset 5 in epoch 2, and is in epoch 3.
+// The test checks which votes node 2 grants after a loss. It is in epoch 3, and its log ended at
+// offset 5 in epoch 2.
 func TestVoteAfterALoss(t *testing.T) {
 	end := Position{2, 5}
 	for name, c := range map[string]struct {
@@ -85,8 +86,8 @@ func TestVoteAfterALoss(t *testing.T) {
 	}
 }
 
-// A node that has lost its vote cannot recover while a voter is down, because it may have voted for
-// that voter in a later epoch.
+// A node that has lost its saved vote cannot recover while another voter is down. It may have voted
+// for that voter in an epoch that the running nodes have not seen.
 func TestALostVoteNeedsEveryVoter(t *testing.T) {
 	w := newWorld(3, 0, 1)
 	w.settle(10 * time.Second)

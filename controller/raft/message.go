@@ -66,8 +66,9 @@ type Fetch struct {
 	From  Voter
 	// Last is the end of the sender's durable log.
 	Last Position
-	// HighWatermark is the follower's high watermark, or NoOffset. Before Fetch version 18 it is
-	// math.MaxInt64, and the leader uses the value that it last sent.
+	// HighWatermark is the follower's high watermark, or NoOffset. Fetch versions before 18 lack the
+	// field, and decode as math.MaxInt64. The leader then uses the value that it last sent to this
+	// follower.
 	HighWatermark kafka.Offset
 	// MaxWait is how long the leader may park the request.
 	MaxWait time.Duration

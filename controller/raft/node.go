@@ -69,7 +69,8 @@ const longPoll = 500 * time.Millisecond
 type Node struct {
 	Config
 	state State
-	// unsaved is set if the epoch came from the log. It must be saved before the log can be truncated.
+	// unsaved is set if New took the epoch from the log because the saved epoch was lower. The first
+	// Step saves the new epoch, which would otherwise be lost if the log were truncated.
 	unsaved bool
 	role    role
 	// highWatermark is the offset below which the log is known to be committed, or NoOffset.

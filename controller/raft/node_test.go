@@ -32,8 +32,8 @@ func TestElect(t *testing.T) {
 	}
 }
 
-// Kafka before 4.1 does not send its high watermark in a Fetch. The first Fetch gets the current
-// high watermark at once, and the second is parked.
+// Kafka before 4.1 does not send its high watermark in a Fetch. The leader responds to the first
+// such Fetch at once, to report the current high watermark, and parks the second.
 func TestFetchWithoutAHighWatermarkIsParked(t *testing.T) {
 	w := newWorld(1, 0, 1)
 	w.settle(time.Second)

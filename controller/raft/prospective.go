@@ -2,8 +2,9 @@ package raft
 
 import "odradek/core/kafka"
 
-// prospective sends pre-votes to learn whether it could win an election (KIP-996). That does not
-// disrupt the quorum: the epoch stays the same, and followers in contact with a leader reject them.
+// prospective sends pre-votes to learn whether it could win an election (KIP-996). Pre-votes do not
+// disrupt the quorum: they leave the epoch unchanged, and followers in contact with a leader reject
+// them.
 type prospective struct{ poll poll }
 
 func newProspective(n *Node) *prospective { return &prospective{newPoll(n, true)} }

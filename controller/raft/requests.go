@@ -70,7 +70,8 @@ func (n *Node) onResponse(e *Answered) {
 		return
 	}
 	if e.Answer.Epoch == n.state.Epoch && n.state.Leader == kafka.NoBroker {
-		n.follow(e.Answer.Leader) // a known leader may be unreachable
+		// never back to a leader that was already known: this node may have lost contact with it
+		n.follow(e.Answer.Leader)
 	}
 	if e.Request.epoch() == n.state.Epoch {
 		n.role.onResponse(n, e)

@@ -8,8 +8,8 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestScripts runs the scripts in testdata, which are transcripts of the protocol. See transcript
-// for their output. Disk writes and messages take no time. The commands are:
+// TestScripts runs the scripts in testdata, which are transcripts of the protocol. The transcript
+// type describes their output. Disk writes and messages take no time. The commands are:
 //
 //	cluster voters=3 [observers=1]   start a new cluster; node IDs start at 1
 //	elect 2 with 1 3                 partition 2 1 3, then skip the nodes' own clocks ahead until
@@ -51,7 +51,8 @@ type player struct {
 	shown string
 }
 
-// play executes a command that applies to the cluster or its network, and passes on any other.
+// play executes a command that applies to the cluster or its network. It passes commands for a
+// single node to playOn.
 func (p *player) play(c *script.Command) {
 	switch w := p.w; c.Name {
 	case "cluster":
@@ -149,8 +150,8 @@ func (w *world) drain() {
 	}
 }
 
-// elect makes m win an election with the votes of the nodes in ids, which it partitions from the
-// rest. It advances their clocks until their current leader times out.
+// elect makes m win an election. It partitions m and the nodes in ids from the rest, then advances
+// their clocks until their fetch timeouts expire and they vote for m.
 func (w *world) elect(m *machine, ids []kafka.BrokerID) {
 	w.partition(append(ids, m.self.ID))
 	w.onlySender = m.self.ID

@@ -13,9 +13,9 @@ import (
 //	        1 -x 3  Vote request ...     one to node 3 is dropped, for the reason in parentheses
 //
 // Nodes poll and retry continuously, so idle messages are only counted. These are the empty
-// responses to expired long polls, and the messages that repeat the previous one of their stream.
-// A node's requests are printed again after it changes its role, and the response to a printed
-// request does not count as a repetition.
+// responses to expired long polls, and the messages that repeat the previous one of their stream. A
+// node's requests are printed again after it changes its role, and the response to a printed
+// request is printed even if it is a repeat.
 type transcript struct {
 	world  *world
 	hidden bool
@@ -36,7 +36,7 @@ type stream struct {
 	response bool
 }
 
-// add records a message that is about to be delivered or dropped. The transcript may be nil.
+// add records a message that is about to be delivered or dropped. It does nothing if t is nil.
 func (t *transcript) add(p *packet, delivered bool) {
 	if t == nil {
 		return
@@ -82,8 +82,8 @@ func isEmptyFetchResponse(p *packet) bool {
 		len(p.records) == 0 && a.HighWatermark == q.HighWatermark
 }
 
-// timestamp returns the first column of a line: the time, if it has changed. The transcript may be
-// nil.
+// timestamp returns the first column of a line: the time, or blanks if the time has not changed. It
+// returns "" if t is nil.
 func (t *transcript) timestamp() string {
 	if t == nil {
 		return ""

@@ -75,7 +75,7 @@ func (n *Node) become(next role, higher bool) {
 func (n *Node) enterEpoch(epoch kafka.LeaderEpoch, leader kafka.BrokerID) {
 	assert.That(epoch > n.state.Epoch, "the epoch increases")
 	if leader == n.Self.ID {
-		leader = kafka.NoBroker // this node cannot lead an epoch that it has not entered
+		leader = kafka.NoBroker // ignore the claim: a node that had won this epoch would already be in it
 	}
 	n.save(State{Epoch: epoch, Leader: leader, Voted: NoVoter()})
 	if leader == kafka.NoBroker {

@@ -40,7 +40,8 @@ func (u *unattached) vote(n *Node, q *Vote) bool {
 	return true
 }
 
-// onResponse has nothing to do: the Fetch was rejected, and the voter knows no leader either.
+// onResponse does nothing. If the response had named a leader, Node.onResponse would already have
+// made this node a follower.
 func (*unattached) onResponse(*Node, *Answered) {}
 
 func (u *unattached) tick(n *Node) {

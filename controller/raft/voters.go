@@ -17,9 +17,9 @@ type VoterSet struct {
 // newVoterLagMax is how recently a node must have been caught up to be added as a voter.
 const newVoterLagMax = time.Hour
 
-// voters returns the current voter set. A set takes effect as soon as it is in the log. If nodes
-// waited for the commit, one could commit the change with a majority of the old set and then lead
-// with a majority of the new set.
+// voters returns the current voter set. A set takes effect as soon as it is in the log, committed
+// or not. If nodes waited for the commit, some would switch to the new set while others, unaware of
+// the commit, still counted majorities in an old one.
 func (n *Node) voters() []Voter {
 	if last := len(n.Sets) - 1; last >= 0 {
 		return n.Sets[last].Voters
@@ -30,9 +30,10 @@ func (n *Node) voters() []Voter {
 // isVoter reports whether the node is in the current voter set.
 func (n *Node) isVoter() bool { return slices.ContainsFunc(n.voters(), n.Self.Is) }
 
-// mayCampaign reports whether the node may become a candidate. A removed voter still may, until its
-// removal is known to be committed. If it alone has the removal record, the others may need its
-// vote, and it would reject their shorter logs. It must then be able to win the election itself.
+// mayCampaign reports whether the node may become a candidate. A removed voter may do so until it
+// knows that its removal is committed. Suppose that only this node has the removal record: the
+// others may still need its vote, but it rejects their Vote requests because their logs are
+// shorter. A leader can then be elected only if this node becomes a candidate.
 func (n *Node) mayCampaign() bool {
 	if n.Loss != (Loss{}) {
 		return false

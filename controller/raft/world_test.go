@@ -125,7 +125,7 @@ func newWorld(voters, observers int, seed uint64) *world {
 	for _, m := range w.machines {
 		m.start(voters)
 	}
-	w.trace = nil // every node starts unattached
+	w.trace = nil // omit the initial role changes: every node starts unattached
 	return w
 }
 
@@ -179,7 +179,7 @@ func (m *machine) crash() {
 	w.inFlight = slices.DeleteFunc(w.inFlight, func(p *packet) bool {
 		return p.response != nil && p.to == m.self.ID
 	})
-	for tag := range w.tags + 1 { // in order, so that a seed replays
+	for tag := range w.tags + 1 { // iterate in tag order, not map order, to stay deterministic
 		if p := w.pending[tag]; p != nil && p.to == m.self.ID {
 			delete(w.pending, tag)
 			w.drop(p)
@@ -191,7 +191,7 @@ func (m *machine) crash() {
 func (m *machine) step(event Event) {
 	m.events = append(m.events, event)
 	if len(m.events) > 1 {
-		return // raised by an effect: the outer call processes it
+		return // step was called from an effect; the outer call will process the event
 	}
 	for ; len(m.events) > 0 && m.node != nil; m.events = m.events[1:] {
 		m.execute(m.node.Step(m.now(), m.events[0]))
@@ -293,7 +293,7 @@ func (m *machine) send(effect Effect) {
 	case *Reply:
 		request := w.pending[e.Tag]
 		delete(w.pending, e.Tag)
-		if request == nil { // a voter change
+		if request == nil { // only the reply to a voter change has no request packet
 			w.tracef("%d responds to the voter change: %v", m.self.ID, e.Answer.Code)
 			return
 		}
@@ -371,7 +371,7 @@ func votersOf(e entry) []Voter {
 	if names, ok := strings.CutPrefix(e.Value, "voters:"); ok {
 		for _, name := range strings.Split(names, ":") {
 			var v Voter
-			_, _ = fmt.Sscan(name, &v.ID) // votersText wrote it
+			_, _ = fmt.Sscan(name, &v.ID) // cannot fail: votersText wrote the number
 			voters = append(voters, v)
 		}
 	}

@@ -123,8 +123,8 @@ func (a *Authorizer) Operations(subject *Subject, resource ResourceType, name st
 // type, existing or not. It scans only the ACLs of the subject's principal and of EveryUser.
 func (a *Authorizer) AuthorizeSome(subject *Subject, operation Operation,
 	resource ResourceType) Decision {
-	// First authorize the empty name. No ACL names it, so it stands for any resource that only
-	// wildcard ACLs cover.
+	// First authorize the empty name, which stands for any resource that only wildcard ACLs cover,
+	// because no ACL has an empty name.
 	unnamed := a.Authorize(subject, Action{operation, resource, ""})
 	if unnamed.Allowed || unnamed.Reason == NotLoaded || unnamed.Reason == ByEntry {
 		return unnamed
@@ -164,9 +164,11 @@ func (s *search) literal(resource ResourceType, name string) {
 	}
 }
 
-// prefixes visits the prefixed patterns that cover a name, shortest first. It does not look up
-// every prefix: if a lookup finds a pattern that shares n bytes with the name, no unvisited pattern
-// is shorter than n bytes, because it would have sorted first.
+// prefixes visits the prefixed patterns that cover a name, shortest first.
+//
+// Each lookup returns the next pattern in sorted order. If that pattern shares its first n bytes
+// with the name, the search skips ahead to the prefix of n bytes: a pattern for one of the skipped
+// prefixes would sort earlier, so the lookup would have returned it instead.
 func (s *search) prefixes(resource ResourceType, name string) {
 	for length := 0; length <= len(name); length++ {
 		e := s.entries.After(Entry{Pattern: Pattern{resource, Prefixed, name[:length]}})
@@ -206,8 +208,8 @@ func (s *search) entry(e *Entry) {
 	}
 }
 
-// appliesTo reports whether the entry applies to an operation. Only an Allow entry implies other
-// operations.
+// appliesTo reports whether the entry applies to an operation. An Allow entry can also imply a
+// second operation, as Read implies Describe. A Deny entry cannot.
 func (e *Entry) appliesTo(operation Operation) bool {
 	switch e.Operation {
 	case operation, All:

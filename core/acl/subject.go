@@ -14,14 +14,15 @@ func Node() kafka.Principal { return kafka.Principal{Type: "Node", Name: "THIS_N
 // Subject is the principal and host of a request, in the forms that entries use.
 type Subject struct {
 	principal string
-	// hosts holds Wildcard and each spelling of the subject's address.
+	// hosts holds the values of Entry.Host that match the subject: Wildcard, the subject's address as
+	// given, and that address in Java's format.
 	hosts []string
 	node  bool
 }
 
 // NewSubject returns the Subject for a principal that connects from an IP address.
 func NewSubject(principal kafka.Principal, host string) Subject {
-	host, _, _ = strings.Cut(host, "%") // the zone of a link-local address
+	host, _, _ = strings.Cut(host, "%") // drop the zone of a link-local address, as in fe80::1%eth0
 	return Subject{principal: principal.Type + ":" + principal.Name, node: principal == Node(),
 		hosts: slices.Compact([]string{Wildcard, host, javaAddress(host)})}
 }

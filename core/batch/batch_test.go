@@ -94,7 +94,7 @@ func TestNextRejectsInvalidLengths(t *testing.T) {
 	}
 }
 
-// Compaction keeps a batch's offsets when it removes records, even all.
+// Compaction keeps a batch's offset range even if it removes all of the records.
 func TestBatchOffsetsMayExceedRecordCount(t *testing.T) {
 	b := batch.NewBuilder().At(100, 7).Compress(batch.Gzip, batch.DefaultLevel).Span(9)
 	for _, want := range []int32{0, 2} {

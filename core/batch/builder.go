@@ -89,8 +89,8 @@ func (b *Builder) At(offset kafka.Offset, epoch kafka.LeaderEpoch) *Builder {
 	return b
 }
 
-// Span fixes the last offset delta, which otherwise follows the last record. A compacted batch
-// keeps its offset range even if all its records are removed.
+// Span sets the last offset delta, which by default is the delta of the last record appended. A
+// compacted batch needs Span because it keeps its offset range even if all its records are removed.
 func (b *Builder) Span(lastOffsetDelta int32) *Builder {
 	b.header.lastOffsetDelta, b.spanned = lastOffsetDelta, true
 	return b

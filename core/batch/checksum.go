@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 )
 
-// chunkBytes is the chunk size of checksumAndScan. A chunk is still in the L1 cache when it is read
-// the second time.
+// chunkBytes is the chunk size of checksumAndScan. It is small enough that a chunk is still in the
+// L1 cache when it is scanned after being checksummed.
 const chunkBytes = 32 << 10
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
@@ -14,9 +14,10 @@ func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 // checksum computes the batch's CRC-32C, which covers everything from the attributes onwards.
 func (b Batch) checksum() uint32 { return updateChecksum(0, b[attributesAt:]) }
 
-// checksumStepBytes is the most that is passed to hash/crc32 at once. From 4,032 bytes on, its
-// amd64 code reads three distant streams, which is less than half as fast on data that is not in
-// the CPU cache. A step is seven of its shorter 504-byte rounds, plus 8 bytes for alignment.
+// checksumStepBytes is the most bytes passed to hash/crc32 in one call. For inputs of 4,032 bytes
+// or more, its amd64 code reads from three distant positions in parallel, which is less than half
+// as fast on data that is not in the CPU cache. The same code processes smaller inputs in rounds of
+// 504 bytes, so this limit is seven rounds plus 8 bytes for alignment.
 const checksumStepBytes = 7*504 + 8
 
 // updateChecksum extends a CRC-32C by p.
@@ -51,7 +52,7 @@ func (b Batch) headerSum() uint32 {
 const resealMin = 16 << 10
 
 // reseal updates the CRC after a header change. The CRC must have been valid before the change, and
-// before is the headerSum from that time.
+// the argument is the result of headerSum before the change.
 //
 // A CRC is linear: the XOR of the CRCs of two equally long messages depends only on the bits that
 // differ. Only header bits differ here, so the correction is the XOR of the two header CRCs,
@@ -83,7 +84,7 @@ func crcShift(sum uint32, count int) uint32 {
 func crcMultiply(a, b uint32) (product uint32) {
 	for ; a != 0; a <<= 1 {
 		product ^= b & -(a >> 31)
-		b = b>>1 ^ crc32.Castagnoli&-(b&1) // times x
+		b = b>>1 ^ crc32.Castagnoli&-(b&1) // multiply b by x
 	}
 	return product
 }

@@ -64,13 +64,13 @@ func ParseCodec(name string) (Codec, error) {
 	return 0, fmt.Errorf("%w: %q; use none, gzip, snappy, lz4 or zstd", ErrCodec, name)
 }
 
-// DefaultLevel selects the codec's default compression level. Level 0 has no other meaning in any
-// Kafka codec. Snappy has no levels.
+// DefaultLevel selects the codec's default compression level. No Kafka codec uses 0 for a level of
+// its own. Snappy has no levels.
 const DefaultLevel = 0
 
 // DefaultDecompressedMax is the default limit on a batch's decompressed size, in bytes: twice the
-// largest possible record. Records are read through a window, so this bounds CPU time, not memory.
-// 1 MiB of zstd can expand to eight times this limit.
+// largest possible record. Records are decompressed piece by piece (see plain.go), so this bounds
+// CPU time, not memory. Without it, 1 MiB of zstd could expand to 32 GiB.
 const DefaultDecompressedMax = 4 << 30
 
 // Codecs holds reusable scratch memory for compression and decompression. The zero value is ready
@@ -84,14 +84,14 @@ type Codecs struct {
 	// the topics of a shard may use different levels.
 	gzipWriters [gzip.BestCompression + 1]*gzip.Writer
 	zstdWriters [zstd.SpeedBestCompression + 1]*zstd.Encoder
-	// plain is the decompression buffer of Validate and Outlines. pending collects a packer's input
-	// until it is compressed.
+	// plain is the decompression buffer of Validate and Outlines. pending buffers the uncompressed
+	// records of a new batch until the packer (packer.go) compresses them.
 	plain, pending []byte
 	// kept is the decompression buffer for records that are then copied for the caller to retain.
 	// built is a Builder's compression buffer.
 	kept, built []byte
 	packed      packer
-	// window overrides windowBytes in tests, unless it is 0.
+	// window, if not 0, replaces the constant windowBytes. Only tests set it.
 	window int
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/klauspost/compress/snappy"
 )
 
-// Kafka's Java client frames snappy as the xerial library does; librdkafka and
-// others send one bare snappy block. Both are read, the framed form is written.
+// Kafka's Java client frames snappy as the xerial library does; librdkafka and others send one bare
+// snappy block. This package reads both forms, and writes the framed one:
 //
 //	 0 magic    8 bytes   82 'S' 'N' 'A' 'P' 'P' 'Y' 00
 //	 8 version  int32     1
@@ -94,7 +94,7 @@ func isXerial(src []byte) bool {
 	return len(src) >= xerialHeaderSize && string(src[:len(xerialMagic)]) == xerialMagic
 }
 
-// decompressSnappy reads either form.
+// decompressSnappy decompresses xerial-framed data or a bare block, and appends it to dst.
 func decompressSnappy(dst, src []byte, maxBytes int) ([]byte, error) {
 	if !isXerial(src) {
 		return decompressSnappyBlock(dst, src, maxBytes)
@@ -127,8 +127,9 @@ func cutXerialBlock(src []byte) (block, rest []byte, err error) {
 	return src[:length], src[length:], nil
 }
 
-// snappyReader decompresses either form one block at a time. A block can refer back to any part of
-// itself, so it is held in memory whole: at most snappyExpansionMax times its compressed size.
+// snappyReader decompresses xerial-framed data or a bare block, one block at a time. A block can
+// refer back to any part of itself, so it is held in memory whole: at most snappyExpansionMax times
+// its compressed size.
 type snappyReader struct {
 	src    []byte
 	framed bool

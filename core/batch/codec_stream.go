@@ -11,8 +11,9 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// readStep is the initial growth of a decompression buffer. The buffer then doubles, up to one step
-// beyond the limit, so a size declared in a header never determines an allocation.
+// readStep is the number of bytes by which readBounded first grows its buffer. The buffer then
+// doubles as data arrives, up to maxBytes+readStep, so a size declared in a header never determines
+// an allocation.
 const readStep = 16 << 10
 
 // readBounded reads r to the end and appends the data to dst. It returns ErrTooLarge once it has
@@ -137,8 +138,8 @@ func lz4Level(level int) lz4.CompressionLevel {
 	return lz4.Level1 << (min(max(level, 1), 9) - 1)
 }
 
-// decompressLZ4 reads LZ4 frames, with or without checksums and content size.
-// The library's block buffer, 4 MiB at most, comes on top of maxBytes.
+// decompressLZ4 reads LZ4 frames, with or without checksums and content size. The library also
+// allocates a block buffer of up to 4 MiB, which does not count towards maxBytes.
 func (c *Codecs) decompressLZ4(dst, src []byte, maxBytes int) ([]byte, error) {
 	input := bytes.NewReader(src)
 	if c.lz4Reader == nil {

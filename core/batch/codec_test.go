@@ -152,7 +152,7 @@ func TestDeclaredSizesAreNotTrusted(t *testing.T) {
 		"snappy": {batch.Snappy, binary.AppendUvarint(nil, 90<<20)},
 		"snappy block": {batch.Snappy, append([]byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01"),
 			0x7f, 0xff, 0xff, 0xff, 0)},
-		// A frame header with a content size of eight bytes, and one raw block.
+		// A frame header whose 8-byte content size field claims 90 MiB, followed by a 1-byte raw block.
 		"zstd": {batch.Zstd, append(binary.LittleEndian.AppendUint64(
 			[]byte{0x28, 0xb5, 0x2f, 0xfd, 0xe0}, 90<<20), 9, 0, 0, 'x')},
 		"gzip": {batch.Gzip, []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}},
@@ -237,7 +237,8 @@ func FuzzDecompress(f *testing.F) {
 	})
 }
 
-// Topics with different levels share a shard's codecs.
+// Topics with different compression levels share a shard's Codecs, so switching between levels must
+// not allocate new writers.
 func TestAlternatingLevelsReuseWriters(t *testing.T) {
 	src, dst := bytes.Repeat([]byte("a record "), 100), make([]byte, 0, 1000)
 	for _, codec := range []batch.Codec{batch.Gzip, batch.Zstd} {

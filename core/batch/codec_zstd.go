@@ -11,8 +11,8 @@ import (
 )
 
 // zstdWindowMax is the largest window that a frame may declare, in bytes. It is libzstd's default
-// limit, which a Java producer at level 22 declares even for a small batch. Decoding a whole buffer
-// does not allocate the window.
+// limit. A Java producer at level 22 declares a window this large even for a small batch. Only the
+// streaming decoder allocates the window; decompressZstd does not.
 const zstdWindowMax = 128 << 20
 
 // zstdDefaultLevel is Kafka's default for compression.zstd.level. Source: KIP-390.
@@ -56,9 +56,10 @@ func streamZstd(src []byte) io.Reader {
 	return reader
 }
 
-// decompressZstd reads zstd frames, with or without a content size. It allocates the output first,
-// and the library cannot exceed that capacity. If the frames' upper bound exceeds maxBytes, any
-// decoding failure is reported as ErrTooLarge.
+// decompressZstd decompresses zstd frames, with or without a declared content size. It allocates
+// the output buffer in advance, for the smaller of zstdSizeBound and maxBytes, and the library
+// cannot exceed that capacity. If zstdSizeBound exceeds maxBytes, any decoding failure is reported
+// as ErrTooLarge.
 func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	if c.zstdReader == nil {
 		reader, err := zstd.NewReader(nil,
@@ -80,7 +81,7 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	switch {
 	case err == nil && len(out) <= capacity:
 		if len(out) > 0 && &out[0] != &dst[:start+1][start] {
-			// The library allocated its own buffer anyway.
+			// The library decoded into a buffer of its own instead of dst.
 			copy(dst[start:start+len(out)], out)
 		}
 		return dst[:start+len(out)], nil

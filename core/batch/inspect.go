@@ -15,12 +15,13 @@ const recordErrorsMax = 1000
 // errorsShown is the number of record errors quoted in the response's error message.
 const errorsShown = 3
 
-// plainKeptMax is the largest decompression buffer kept for reuse: one window, plus the step that
-// detects an overflow.
+// plainKeptMax is the capacity of the largest decompression buffer kept for reuse: windowBytes,
+// plus the readStep extra bytes that readBounded allocates to detect that the output exceeds
+// windowBytes.
 const plainKeptMax = windowBytes + readStep
 
-// rebuildAtOnceMax is the most record bytes that are recompressed under Rules.AtOnce. It takes gzip
-// a few milliseconds.
+// rebuildAtOnceMax is the largest uncompressed size of the records, in bytes, for which Validate
+// rebuilds a batch if Rules.AtOnce is set. gzip compresses that much in a few milliseconds.
 const rebuildAtOnceMax = 256 << 10
 
 // validateRecords finishes Validate for a batch with a valid header. It checks the records, and
@@ -170,8 +171,10 @@ func (f recordFault) message(b Batch, record *shape, lengths [2]int32, r *Rules)
 		return "Compacted topic cannot accept message without key in topic partition " +
 			r.Partition
 	case markedLogAppendTime:
-		// Kafka's message includes the record's class. It uses PartialDefaultRecord when it skips keys
-		// and values, and that class prints -1 for null.
+		// Reproduce Kafka's message, which includes the name of the record's Java class. Kafka uses
+		// PartialDefaultRecord if a compressed batch keeps its codec, and DefaultRecord otherwise. The
+		// length of a null key or value is printed as -1 by PartialDefaultRecord, and as 0 by
+		// DefaultRecord.
 		class, least := "DefaultRecord", int32(0)
 		if b.Codec() != Uncompressed && r.Compression.target(b.Codec()) == b.Codec() {
 			class, least = "PartialDefaultRecord", -1

@@ -31,11 +31,13 @@ type Outline struct {
 // It reads about 10 bytes per record, and skips values and headers.
 type Outlines struct {
 	plain plain
-	// at is the number of window bytes that the previous block covers.
+	// at is the number of bytes at the start of plain.window that the last call to Next parsed. The
+	// next call consumes them.
 	at   int
 	left int32
 	err  error
-	// all holds the records if they all fit in the window, and is nil otherwise.
+	// all holds the uncompressed records if they fit in memory at once, in plain.window. Otherwise it
+	// is nil.
 	all []byte
 }
 
@@ -101,7 +103,9 @@ func (o *Outlines) fail(problem string) {
 // the whole decompressed batch, which may not fit in memory.
 const keyBytesMax = 64 << 10
 
-// readLong consumes the next record, which may extend beyond the window. It copies the key.
+// readLong consumes the next record from p and sets o to its outline, with a copy of the key.
+// Unlike read, it handles a record that extends beyond p.window. It returns false if the record is
+// malformed.
 func (o *Outline) readLong(p *plain) bool {
 	o.from = p.consumed
 	c, ok := p.body()
@@ -115,14 +119,15 @@ func (o *Outline) readLong(p *plain) bool {
 		o.Key = c.longKey(int(length))
 	}
 	o.Tombstone = c.skip() < 0
-	c.bad = c.bad || c.size() == 0 // the header count must follow
+	c.bad = c.bad || c.size() == 0 // a valid record has a header count after the value
 	c.skipBytes(c.size())
 	c.commit()
 	o.to = p.consumed
 	return !c.bad
 }
 
-// longKey reads a key of the given length, which may extend beyond the window.
+// longKey reads a key of the given length, which may extend beyond c.b. For a key longer than
+// keyBytesMax, it returns the first keyBytesMax bytes followed by the whole key's SHA-256.
 func (c *cursor) longKey(length int) []byte {
 	key, digest := []byte{}, sha256.New()
 	for left := length; left > 0 && !c.bad; {
@@ -147,8 +152,8 @@ func (c *cursor) longKey(length int) []byte {
 // ErrCodec.
 func (o *Outlines) Err() error { return o.err }
 
-// read parses the first record in b and returns its size, or 0 if it is malformed or needs
-// readLong.
+// read parses the first record in b into o and returns the record's size. It returns 0 if the
+// record is malformed, extends beyond b, or has a key longer than keyBytesMax.
 func (o *Outline) read(b []byte) (size int) {
 	length, n := varint32(b)
 	end := n + int(length)
@@ -168,14 +173,15 @@ func (o *Outline) read(b []byte) (size int) {
 	body = body[n:]
 	key, n := varint32(body)
 	if n == 0 || int(key) > min(len(body)-n, keyBytesMax) {
-		return 0 // malformed, or a long key
+		return 0 // malformed, or the key is long enough to need readLong
 	}
 	o.Key, body = nil, body[n:]
 	if key >= 0 {
 		o.Key, body = body[:key:key], body[key:]
 	}
 	value, n := varint32(body)
-	if n == 0 || n+int(max(value, 0)) >= len(body) { // the header count must follow
+	// a valid record has a header count after the value
+	if n == 0 || n+int(max(value, 0)) >= len(body) {
 		return 0
 	}
 	o.TimestampDelta, o.OffsetDelta, o.Tombstone = timestamp, offset, value < 0

@@ -12,7 +12,8 @@ type packer struct {
 	codecs *Codecs
 	codec  Codec
 	level  int
-	// out holds space for the header, then the output. If it exceeds bytesMax, it is incomplete.
+	// out holds space for the batch header, then the compressed records. Once its length exceeds
+	// bytesMax, Write fails and the output is incomplete.
 	out      appender
 	bytesMax int
 	// stream compresses into out. If it is nil, the input is buffered in codecs.pending.

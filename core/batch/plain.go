@@ -22,9 +22,10 @@ import (
 // window to the size of that record.
 
 const (
-	// windowBytes is the size up to which a batch is decompressed all at once.
+	// windowBytes is the largest decompressed size for which a batch is decompressed all at once.
 	windowBytes = 4 << 20
-	// sourceStep is the decompression step beyond windowBytes. It fits in the L2 cache.
+	// sourceStep is the number of bytes decompressed at a time for a batch larger than windowBytes. It
+	// fits in the L2 cache.
 	sourceStep = 128 << 10
 	// recordHeadMax is the maximum size of a record's length, attributes, deltas and key length.
 	recordHeadMax = 1 + binary.MaxVarintLen64 + 3*binary.MaxVarintLen32
@@ -36,7 +37,7 @@ type plain struct {
 	window []byte
 	// source supplies the bytes after the window. It is nil if there are none.
 	source io.Reader
-	// memory is the window's backing buffer, if that is writable.
+	// memory is the buffer that backs window. It is nil if that buffer must not be reused.
 	memory []byte
 	// retain is set if the caller keeps consumed bytes, so they must not be overwritten.
 	retain bool
@@ -65,7 +66,7 @@ func (c *Codecs) open(b Batch, retain bool, bytesMax int64) plain {
 	if errors.Is(p.err, ErrTooLarge) {
 		p.source, p.err = c.resume(b.Codec(), b.RecordBytes()), nil
 		if b.Codec() == Snappy || b.Codec() == Zstd {
-			p.window = p.window[:0] // these codecs restart from the beginning
+			p.window = p.window[:0] // discard the output so far: resume restarts these codecs
 		}
 	}
 	if retain {
@@ -142,8 +143,9 @@ const emptyReadsMax = 100
 
 func (p *plain) fail(err error) { p.err, p.source, p.window = err, nil, nil }
 
-// growWindow makes space for sourceStep more bytes. It reuses the backing buffer if that may be
-// overwritten and would be at most half full.
+// growWindow makes space for sourceStep more bytes after the window. It moves the window to the
+// start of p.memory, or to a new buffer if p.retain is set or p.memory would be more than half
+// full.
 func (p *plain) growWindow() {
 	into := p.memory[:0]
 	if p.retain || cap(into) < 2*(len(p.window)+sourceStep) {
@@ -204,8 +206,8 @@ func (p *plain) frame() ([]byte, error) {
 	return body, err
 }
 
-// shape consumes the next record, of any length, and returns its shape. The size is 0 if the record
-// is malformed.
+// shape consumes the next record, of any length, and returns the fields that a scan needs. The
+// result's size is 0 if the record is malformed.
 func (p *plain) shape() shape {
 	s, _, _ := p.lengths()
 	return s

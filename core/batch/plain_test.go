@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// manyBytes is slightly more than two windows.
+// manyBytes is slightly more than twice the decompression window (see plain.go).
 const manyBytes = 2*windowBytes + 12345
 
 // long returns a builder with highly compressible records of the given value sizes.
@@ -134,7 +134,7 @@ func TestZstdWindowLimit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// A frame without a content size declares its window size.
+			// Stream the input, so that the frame has no content size and declares its window size instead.
 			out := &appender{make([]byte, HeaderSize)}
 			w.Reset(out)
 			for _, part := range [][]byte{plain[:5000], plain[5000:]} {
@@ -161,7 +161,8 @@ func TestZstdWindowLimit(t *testing.T) {
 	}
 }
 
-// A million gaps fill the selection, so the remaining records are retained.
+// Keeping every other record fills the Selection after runsMax records. All records after that
+// point are retained.
 func TestASelectionIsBounded(t *testing.T) {
 	const count = 2*runsMax + 1000
 	b := NewBuilder().Compress(LZ4, DefaultLevel)

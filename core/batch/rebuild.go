@@ -15,7 +15,7 @@ func (c *Codecs) rebuild(b Batch, size int64, s *scanResult, target Codec, r *Ru
 	h.maxTimestamp = s.maxTimestamp
 	level := r.Level
 	if r.Compression == ProducerCompression {
-		// The topic sets no codec, so its level does not apply.
+		// The topic sets no codec, so the topic's compression level does not apply.
 		level = DefaultLevel
 	}
 	buf := make([]byte, HeaderSize, HeaderSize+min(size, rebuildAtOnceMax))

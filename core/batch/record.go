@@ -62,8 +62,8 @@ func recordFrame(b []byte) (body, rest []byte, err error) {
 type cursor struct {
 	b   []byte
 	bad bool
-	// If the record's body extends beyond b, rest is the number of further bytes and from is their
-	// source. taken is the length that b had at the last refill.
+	// If the record's body extends beyond b, from is the reader that supplies the remainder, and rest
+	// is the remainder's length in bytes. taken is len(b) just after the last refill.
 	from  *plain
 	rest  int64
 	taken int
@@ -187,7 +187,7 @@ func decodeRecord(body []byte) (Record, error) {
 		Value:          c.bytes(),
 	}
 	count := c.varint32()
-	// A header takes at least 2 bytes.
+	// Reject a header count that cannot fit in the remaining bytes: a header takes at least 2.
 	if c.bad || count < 0 || int64(count)*2 > int64(len(c.b)) {
 		return Record{}, fmt.Errorf("%w: %w: invalid field before the headers", ErrCorrupt, errRecord)
 	}
@@ -248,6 +248,6 @@ func nullableSize(v []byte) int {
 	return varintSize(int64(len(v))) + len(v)
 }
 
-// recordsMax bounds the bytes of a batch's records, since its length is an
-// int32 that counts the header, too.
+// recordsMax is the maximum size of a batch's records, in bytes. The batch's length field is an
+// int32, and also counts the header.
 const recordsMax = math.MaxInt32 - HeaderSize

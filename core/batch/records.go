@@ -14,8 +14,8 @@ type Limits struct {
 	DecompressedMax int
 	// Codecs is scratch memory to reuse. If it is nil, new memory is allocated.
 	Codecs *Codecs
-	// Passing is for callers that retain no records. A record is then valid only until the next call
-	// to Next or the next use of Codecs, which must be set.
+	// Passing avoids copying for callers that retain no records. If it is set, Codecs must be set too,
+	// and a record is valid only until the next call to Next or the next use of Codecs.
 	Passing bool
 }
 

@@ -64,8 +64,9 @@ type Rules struct {
 	CompactedTopic bool
 	// DecompressedMax bounds what the records may decompress to, in bytes.
 	DecompressedMax int64
-	// AtOnce is set if the caller cannot afford slow work. Validate then sets Deferred for a batch
-	// that exceeds the decompression window, or that is large and must be rebuilt.
+	// AtOnce is set if the caller cannot afford slow work. Validate then stops and sets
+	// Verdict.Deferred if the batch decompresses to more than windowBytes, or is large and must be
+	// rebuilt.
 	AtOnce bool
 	// ProduceVersion is the version of the Produce request.
 	ProduceVersion int16
@@ -101,8 +102,8 @@ type Verdict struct {
 	// decompression or recompression.
 	Message string
 	// Outright is set for errors that Kafka detects before the data reaches the log: the data is not
-	// exactly one batch, or the codec is too new for the request version. Kafka's response then has no
-	// log_start_offset.
+	// exactly one batch, or the codec is too new for the request version. Kafka's response to these
+	// errors has no log_start_offset.
 	Outright bool
 	// Reason briefly describes the error for simulation traces and logs. It is never sent.
 	Reason string

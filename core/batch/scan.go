@@ -38,10 +38,11 @@ func (s *scanner) begin(b Batch, plain []byte) {
 		dense: true, keyed: true}
 }
 
-// walk scans the records that start before end. It reads about 10 bytes of each.
+// walk scans the remaining records that start before byte position end of s.records. It reads about
+// 10 bytes of each record.
 func (s *scanner) walk(end int) {
-	// Work on locals, which stay in registers, so that reading a record does not wait for a store to
-	// *s.
+	// Copy the scanner's fields to local variables, which stay in registers, so that reading a record
+	// does not wait for a memory store to *s.
 	found, rest, seen := s.scanResult, s.records[s.at:], s.seen
 	for left := len(s.records) - end; seen < s.count && len(rest) > left; seen++ {
 		shape := fastShape(rest)
@@ -77,7 +78,8 @@ func (s *scanner) add(record shape) {
 	s.seen++
 }
 
-// scanAll scans all records of p. A record that extends beyond the window is read in parts.
+// scanAll scans all records of p. A record that extends beyond p.window, the bytes in memory, is
+// read in parts.
 func (s *scanner) scanAll(p *plain) {
 	for s.seen < s.count && p.ensure(1) {
 		s.records, s.at = p.window, 0
@@ -151,9 +153,10 @@ func fastShape(b []byte) shape {
 	return shape{size: end, timestampDelta: int64(delta), offsetDelta: int32(offset), keyed: key >= 0}
 }
 
-// shortVarint decodes a zigzag varint of at most 3 bytes from the low end of word. n is its size,
-// or 0 if it is longer. It uses branches on purpose: sizes repeat from record to record, so the CPU
-// predicts them and can start on the next record early.
+// shortVarint decodes a zigzag varint of at most 3 bytes from the low end of word. n is the
+// varint's size, or 0 if the varint is longer than 3 bytes. Branching is faster here than
+// branch-free code: varint sizes repeat from record to record, so the CPU predicts them and can
+// start on the next record early.
 func shortVarint(word uint64) (v, n int) {
 	u := uint32(word)
 	switch {

@@ -49,8 +49,8 @@ func (s *Selection) Keep(o *Outline) {
 	s.runs = append(s.runs, run{o.from, o.to})
 }
 
-// runsMax limits the runs of a selection. A highly compressed batch can hold a billion records,
-// with a gap after each retained one.
+// runsMax limits the byte ranges in a Selection, to bound its memory. A highly compressed batch can
+// hold a billion records, and each retained one may need a range of its own.
 const runsMax = 1 << 20
 
 // Full reports whether the selection has reached runsMax. The caller must then retain the rest of
@@ -61,9 +61,10 @@ func (s *Selection) Full() bool { return len(s.runs) >= runsMax }
 func (s *Selection) Count() int32 { return s.count }
 
 // Thin builds a batch from the selected records of b, reusing dst if it is large enough. s must be
-// non-empty and built from outlines. If horizon is not NoTimestamp, it becomes the delete horizon;
-// otherwise an existing horizon is kept. The base timestamp stays even if the first record is
-// removed. Source: Kafka, MemoryRecords.filterTo; KIP-534.
+// non-empty, and outlines must be the iterator that returned the selected records. If horizon is
+// not NoTimestamp, it becomes the delete horizon; otherwise an existing horizon is kept. The base
+// timestamp stays even if the first record is removed. Source: Kafka, MemoryRecords.filterTo;
+// KIP-534.
 func (c *Codecs) Thin(
 	dst []byte, b Batch, outlines *Outlines, s *Selection, horizon kafka.Timestamp,
 ) Batch {

@@ -12,8 +12,9 @@ import (
 //
 // records must be exactly one v2 batch. As in Kafka, an incomplete trailing batch is dropped and
 // every record is checked. A valid batch is normally returned as is, without allocating; if it is
-// uncompressed, its records are checked in the same pass as the CRC. LogAppendTime modifies records
-// in place. A different target codec, or gaps in the offsets, cause a rebuild.
+// uncompressed, its records are checked in the same pass as the CRC. Setting the batch's timestamp,
+// as under LogAppendTime, modifies the caller's bytes in place. The batch is rebuilt if the topic
+// requires another codec or the offsets have gaps.
 //
 // Errors use Kafka's codes:
 //
@@ -123,8 +124,8 @@ func singleBatch(records []byte, version int16) (Batch, fault) {
 // corruption, not an incomplete batch.
 const legacySizeMin = 14
 
-// firstSize returns the size of the first batch in b, or 0 if it is incomplete. It accepts all
-// three message formats, so that the caller can report an old format as such.
+// firstSize returns the size of the first batch in b, or 0 if that batch is incomplete. It accepts
+// message formats 0 to 2, so that the caller can distinguish an old format from corrupt data.
 func firstSize(b []byte) (int, kafka.ErrorCode) {
 	if len(b) < PrefixSize {
 		return 0, kafka.None
@@ -190,8 +191,8 @@ func checkHeader(b Batch, sum uint32) fault {
 	return fault{}
 }
 
-// timestampOutOfRange reports whether a record's timestamp is outside the topic's bounds. The
-// subtraction overflows as it does in Kafka.
+// timestampOutOfRange reports whether a record's timestamp is outside the topic's bounds. For
+// extreme timestamps the subtraction overflows; this is deliberate, to match Kafka.
 func (r *Rules) timestampOutOfRange(timestamp kafka.Timestamp) bool {
 	if timestamp == kafka.NoTimestamp {
 		return false

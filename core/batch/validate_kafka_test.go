@@ -148,7 +148,8 @@ func TestValidateLikeKafka(t *testing.T) {
 			ours := outcomeOf(t, q)
 			diff := cmp.Diff(kafkas, ours)
 			for i, d := range differences {
-				if diff == "" || !d.matches(q.name) || // some codecs do not differ
+				// a case listed in differences may match Kafka for some codecs
+				if diff == "" || !d.matches(q.name) ||
 					kafkas.Error != d.kafkas.String() || ours.Error != d.ours.String() {
 					continue
 				}

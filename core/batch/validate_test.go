@@ -148,7 +148,7 @@ func FuzzValidate(f *testing.F) {
 		b = bytes.Clone(b)
 		r := fuzzRules(choice, &codecs)
 		if choice&1 != 0 && len(b) >= HeaderSize {
-			// Otherwise most inputs would fail the CRC check.
+			// Fix the length and CRC, or most fuzzed inputs would be rejected before their records are read.
 			put32(lengthAt, int32(len(b)-PrefixSize))(b)
 			Batch(b).seal()
 		}
@@ -246,8 +246,8 @@ func BenchmarkValidate(b *testing.B) {
 	}
 }
 
-// BenchmarkValidateCold validates batches that are not in the L2 cache, like requests after the
-// kernel has copied many of them.
+// BenchmarkValidateCold validates batches that are not in the L2 cache, as happens when the kernel
+// copies many requests before the broker handles the first.
 func BenchmarkValidateCold(b *testing.B) {
 	const ringBatches = 64 // 1 MiB each
 	for _, c := range []struct {

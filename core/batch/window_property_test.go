@@ -26,7 +26,8 @@ func drawLong(t *rapid.T) Batch {
 		builder.AppendAt(delta, casesNow+kafka.Timestamp(late), Record{Key: drawField(t, "key"),
 			Value: drawField(t, "value"), Headers: []Header{{"h", drawField(t, "header")}}})
 	}
-	wrong := rapid.IntRange(0, 7).Draw(t, "wrong") // above 4: a valid batch
+	// 0 to 4 select a defect; 5 to 7 leave the batch intact
+	wrong := rapid.IntRange(0, 7).Draw(t, "wrong")
 	plain, h := builder.plain, builder.header
 	h.lastOffsetDelta = h.recordCount - 1
 	if wrong == 0 {
@@ -52,7 +53,7 @@ func drawLong(t *rapid.T) Batch {
 	return assemble(h, append(make([]byte, HeaderSize), packed...))
 }
 
-// corrupt changes one byte, with a bias towards the first and last 30.
+// corrupt changes one byte of b, with a bias towards the first and last 30 bytes.
 func corrupt(t *rapid.T, b []byte) {
 	at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
 	switch rapid.IntRange(0, 2).Draw(t, "end") {
@@ -134,7 +135,7 @@ func recordsOf(b Batch, window int) (list []string) {
 		r := records.Record()
 		line := fmt.Sprintf("%d %d %s %s", r.OffsetDelta, r.TimestampDelta, brief(r.Key),
 			brief(r.Value))
-		for _, h := range r.Headers { // corruption can change the header count of a valid record
+		for _, h := range r.Headers { // a corrupted record may still parse, with another header count
 			line += " " + brief(h.Value)
 		}
 		list = append(list, line)

@@ -10,14 +10,14 @@
 //	pass 1, KeyMap:  a -> a3, c -> c2, e -> e1       dirty records only
 //	pass 2, Thin:    b1 d1 c2 a3 e1                  from the log start offset to end
 //
-// A record is retained if it is at or after end (the key map does not cover it), or if it is
-// the latest for its key and is not an expired tombstone. A tombstone gets its delete horizon
-// when a pass first finds it to be the latest for its key. It is then retained for
-// delete.retention.ms so that consumers see the deletion (KIP-534), and longer while a replica
-// may need it (Thinning.Hold).
+// A record is retained if it is at or after end (the key map does not cover it), or if it is the
+// latest for its key and is not an expired tombstone. A tombstone gets its delete horizon when a
+// pass first finds it to be the latest for its key. The tombstone is then retained for
+// delete.retention.ms so that consumers see the deletion (KIP-534), and longer while a replica may
+// need it (Thinning.Hold).
 //
-// A batch that loses all its records is retained empty if the caller requests it. This applies
-// to the last batch of an active producer, the last batch overall and, in a cluster, the first
+// A batch that loses all its records is retained empty if the caller requests it. The caller does
+// so for the last batch of an active producer, the last batch overall and, in a cluster, the first
 // batch of a leader epoch.
 //
 // The package never drops a record that it could not decode, or a value whose key has no newer
@@ -28,8 +28,8 @@
 //
 // A pass stops before the first open transaction. The caller lists the aborted transactions
 // (Transactions.Expect); their records are removed and do not supersede other records. A
-// transaction marker is retained while any batch of its transaction remains. It then gets a
-// delete horizon, like a tombstone, and is removed when that expires.
+// transaction marker is retained while any batch of its transaction remains. Once none remains, the
+// marker gets a delete horizon, like a tombstone, and is removed when the horizon passes.
 //
 // Read keymap.go first, then thin.go. See docs/storage.md. Sources: Kafka's Cleaner,
 // SkimpyOffsetMap and CleanedTransactionMetadata; KIP-534, KIP-58, KIP-354.

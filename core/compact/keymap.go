@@ -70,7 +70,8 @@ func NewKeyMap(bytes int64, load LoadFactor) *KeyMap {
 // Reset empties the map and sizes it for the offsets [from, end), within its memory limit. It
 // reuses existing memory. Pass a new secret each time.
 func (m *KeyMap) Reset(secret Secret, from, end kafka.Offset) {
-	// Keep at least one slot empty, so that probing for a missing key terminates.
+	// Size the table so that at least one slot stays empty, or probing for a missing key would not
+	// terminate.
 	wanted, keysMax := m.slotsMax, int64(end-from)
 	if keysMax < m.slotsMax {
 		wanted = min(m.slotsMax, (keysMax+1)*millionths/m.loadMax+1)
@@ -160,9 +161,9 @@ func (m *KeyMap) find(f fingerprint, allocate bool) *slot {
 	}
 }
 
-// allocChunk allocates a chunk, reusing a spare one if possible. A short last chunk gets new memory
-// if the limit allows, because using a spare for it could force the allocation of an extra full
-// chunk later.
+// allocChunk allocates a chunk, reusing a spare one if possible. The exception is a short last
+// chunk of the table, which gets new memory if the memory limit allows. Spares are full-sized, so
+// using one for the short chunk could force the allocation of an extra full chunk later.
 func (m *KeyMap) allocChunk(chunk uint64) []slot {
 	size, last := min(slotsPerChunk, uint64(m.slots)-chunk*slotsPerChunk), len(m.spare)-1
 	useSpare := size == slotsPerChunk || m.Bytes()+int64(size)*slotSize > m.slotsMax*slotSize
@@ -175,8 +176,8 @@ func (m *KeyMap) allocChunk(chunk uint64) []slot {
 	return m.chunks[chunk]
 }
 
-// warm prefetches the home slots of prints. A large map does not fit in the CPU cache, and
-// independent loads let the cache misses overlap.
+// warm loads the first slot to probe for each fingerprint into the CPU cache. A large map does not
+// fit in the cache, and these loads are independent, so their cache misses overlap.
 func (m *KeyMap) warm(prints []fingerprint) {
 	sum := uint64(0)
 	for _, f := range prints {

@@ -12,8 +12,8 @@ import (
 type Stats struct {
 	RecordsRead, RecordsKept int64
 	BytesRead, BytesKept     int64
-	// Keyless counts the dropped records without a key. A topic can have them from before it became
-	// compacted.
+	// Keyless counts the records dropped because they have no key. A topic can contain such records if
+	// they were written before compaction was enabled.
 	Keyless int64
 }
 
@@ -32,14 +32,15 @@ type Thinning struct {
 	Work *Work
 	// Hold keeps tombstones and markers past their delete horizon. It may change between batches.
 	Hold bool
-	// Replicated is set if batches from FirstDirty on may have a delete horizon that another replica
-	// set. The pass replaces such a horizon, because consumers of this replica could still read the
-	// deleted records until this pass.
+	// Replicated is set if the batches from offset FirstDirty on may carry a delete horizon that
+	// another replica set. The pass replaces such a horizon with a new one. Until now this replica has
+	// served the values that the tombstones delete, so its consumers still need delete.retention.ms to
+	// see the tombstones.
 	Replicated bool
 	FirstDirty kafka.Offset
 
-	// Held is set once Hold has kept a record. ExpiredEnd is the offset after the last batch from
-	// which a tombstone or a marker has expired.
+	// Held is set once a tombstone or marker has been kept only because of Hold. ExpiredEnd is the
+	// offset after the last batch from which an expired tombstone or marker was removed.
 	Held       bool
 	ExpiredEnd kafka.Offset
 
@@ -51,10 +52,10 @@ type Thinning struct {
 	Left []Aborted
 }
 
-// Batch filters the log's next batch. It returns b itself, nil, or a batch with fewer records or a
-// new delete horizon that is valid until the next call. If retainEmpty is set, it returns an
-// emptied batch instead of nil. An error wraps one from package batch: b is unreadable and must not
-// be dropped.
+// Batch filters the log's next batch. It returns b if nothing changes, nil if no record remains,
+// and otherwise a new batch, valid until the next call, with fewer records or a new delete horizon.
+// If retainEmpty is set, it returns an empty batch instead of nil. An error, which comes from
+// package batch, means that b is unreadable; the caller must not drop it.
 //
 // Source: Kafka's MemoryRecords.filterTo, Cleaner.shouldRetainRecord.
 func (t *Thinning) Batch(b batch.Batch, retainEmpty bool) (batch.Batch, error) {
@@ -122,7 +123,7 @@ func (t *Thinning) control(b batch.Batch) (batch.Batch, error) {
 	return t.withHorizon(b)
 }
 
-// mayBeCopied reports whether a batch's delete horizon may be another replica's.
+// mayBeCopied reports whether another replica may have set the batch's delete horizon.
 func (t *Thinning) mayBeCopied(b batch.Batch) bool {
 	return t.Replicated && b.LastOffset() >= t.FirstDirty
 }
@@ -191,8 +192,8 @@ func (t *Thinning) data(b batch.Batch) (batch.Batch, error) {
 	return w.thin(b, &outlines, kafka.NoTimestamp), nil
 }
 
-// keeps reports whether to retain a record, and whether it is a tombstone that is the latest record
-// for its key. horizonPassed is set if the batch's delete horizon has passed.
+// keeps reports whether to retain a record, and whether the record is both a tombstone and the
+// latest for its key. horizonPassed is set if the batch's delete horizon has passed.
 func (t *Thinning) keeps(
 	b batch.Batch, o *batch.Outline, f fingerprint, horizonPassed bool,
 ) (keeps, tombstone bool) {

@@ -13,12 +13,13 @@ import (
 type Aborted struct {
 	Producer    kafka.ProducerID
 	First, Last kafka.Offset
-	// Stable is the last stable offset recorded with it in the transaction index.
+	// Stable is the last stable offset in this transaction's entry of the transaction index.
 	Stable kafka.Offset
 }
 
-// openMax limits the producers with a tracked transaction, which bounds memory to a few megabytes.
-// Once it is exceeded, only the markers of tracked aborted transactions can be discarded.
+// openMax limits the entries in Transactions.committed, to bound its memory to a few megabytes.
+// Further transactions are not tracked. From then on, a producer missing from the map may still
+// have batches in the log, so only the markers of known aborted transactions can be discarded.
 const openMax = 1 << 16
 
 // Transactions tracks transactions while a log's batches are read in order. The zero value is ready
@@ -26,8 +27,9 @@ const openMax = 1 << 16
 type Transactions struct {
 	// upcoming holds the aborted transactions that start at later offsets, sorted by First.
 	upcoming []Aborted
-	// aborted holds the aborted transactions in progress. committed holds the producers of the other
-	// transactions in progress that have a batch.
+	// Both maps hold transactions whose marker has not been reached yet, by producer ID. aborted holds
+	// the transactions that will abort. Any other transaction is added to committed when its first
+	// batch is read.
 	aborted   map[kafka.ProducerID]*ongoingAbort
 	committed map[kafka.ProducerID]struct{}
 	// overflowed is set once openMax has been exceeded.
@@ -92,8 +94,9 @@ func (t *Transactions) Data(b batch.Batch) (aborted bool) {
 	return false
 }
 
-// Marker processes a transaction marker. If the marker ends an aborted transaction that had a
-// batch, it returns that transaction. discardable is true if the transaction had no batches.
+// Marker processes a transaction marker. aborted is the transaction that the marker ends, if it was
+// aborted and has a batch in the log. discardable is true if the transaction is known to have no
+// batches left, so that the marker is no longer needed.
 func (t *Transactions) Marker(b batch.Batch) (aborted *Aborted, discardable bool) {
 	t.advanceTo(b.LastOffset())
 	id := b.ProducerID()

@@ -1,6 +1,7 @@
 package coordinator
 
-// Limits on the output of a step that can be resumed later.
+// Limits on the records that one step of a Machine adds to a Decision. They apply to steps that can
+// leave their remaining work for later, and Room enforces them.
 const (
 	// recordsMax limits the record count. Writing this many records of about 100 bytes takes a few
 	// milliseconds.
@@ -20,8 +21,8 @@ type Room struct {
 	scratch     []byte
 }
 
-// NewRoom returns a Room for d, given the partition's batch size limit. It is full at half that
-// limit, so that a caller can add a few records after each check.
+// NewRoom returns a Room for d, given the partition's batch size limit. The Room is full at half
+// that limit at the latest, so a caller can safely add a few records after each call to Full.
 func NewRoom(d *Decision, batchBytesMax int) *Room {
 	return &Room{d: d, limit: min(bytesMax, batchBytesMax/2)}
 }

@@ -23,8 +23,8 @@ type Decision struct {
 	// More is set if the step stopped at a work limit. The caller repeats the call once Records are
 	// applied. Other requests may be handled in between.
 	More bool
-	// Continues is like More for an operation that must appear atomic to the client: the caller
-	// repeats the call immediately, before any other.
+	// Continues is like More, but for an operation that must appear atomic to the client: the caller
+	// repeats the call immediately, and handles no other request in between.
 	Continues bool
 }
 

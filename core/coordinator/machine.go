@@ -61,7 +61,7 @@ type Client struct {
 	ID string
 	// Host is the client's address in Kafka's format: "/127.0.0.1".
 	Host string
-	// Topics limits the topics that the client's regular expressions can match. Nil allows all.
+	// Topics limits the topics that the client's regex subscriptions can match. Nil allows all topics.
 	Topics TopicFilter
 }
 

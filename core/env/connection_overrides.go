@@ -17,8 +17,9 @@ type ConnectionOverrides struct {
 
 // ConnectionOverrider is implemented by a Network that supports ConnectionOverrides.
 type ConnectionOverrider interface {
-	// OverrideConnectionLimits replaces the overrides for new connections. They take effect only once
-	// LimitConnections has been called. The caller must not modify overrides after this call.
+	// OverrideConnectionLimits replaces the overrides that apply to new connections. Overrides have no
+	// effect until LimitConnections has been called. The caller must not modify overrides after this
+	// call.
 	OverrideConnectionLimits(overrides ConnectionOverrides)
 }
 

@@ -24,8 +24,8 @@ var (
 	ErrClosed = errors.New("closed")
 )
 
-// Causes of ErrNoSpace other than a lack of bytes. Each also matches ErrNoSpace. The call has had
-// no effect, and may be retried.
+// These errors report the lack of a resource other than disk space. Each also matches ErrNoSpace in
+// errors.Is. Unless noted otherwise, the failed call had no effect. The call may be retried.
 const (
 	// ErrNoDescriptors means that the process or the system is at its limit of open files. Create,
 	// Open and List may return it. The disk is not full.
@@ -76,8 +76,9 @@ type Disk interface {
 	// Space returns the free and total space in bytes, for DescribeLogDirs.
 	Space() (free, total int64)
 	// Full reports whether only the disk's emergency reserve of bytes or of inodes is left.
-	// Preallocate and Reserve never use the reserve, but other calls may. Callers then skip
-	// nonessential writes, so that startup, deletions and commits can continue.
+	// Preallocate and Reserve never use the emergency reserve, but other calls may. While the disk is
+	// full, callers skip nonessential writes, which leaves the reserve for startup, deletions and
+	// commits.
 	Full() bool
 }
 
@@ -140,8 +141,8 @@ type File interface {
 	Sync(t *task.Task) error
 	// WriteThrough writes p, which must come from Disk.Buffer, and makes it durable before returning.
 	// The range must lie within Size and be aligned to BlockSize. A crash during the call leaves any
-	// mix of old and new blocks. So does ErrNoSpace, after which the write may be retried. Do not mix
-	// WriteThrough and WriteAt on one file.
+	// mix of old and new blocks. A failure with ErrNoSpace can leave such a mix too, but the write may
+	// then be retried. Do not mix WriteThrough and WriteAt on one file.
 	WriteThrough(t *task.Task, p []byte, position kafka.Position) error
 	// Preallocate extends the file to size bytes and allocates disk space for all of them. Unwritten
 	// ranges read as zeros.
@@ -165,8 +166,9 @@ type File interface {
 	Close() error
 }
 
-// PinnedFile is implemented by a File whose queued ranges are read only when they are transmitted.
-// Check it before truncating a file that a connection may be sending.
+// PinnedFile is implemented by a File whose ranges, once queued on a connection, are read only when
+// they are transmitted. Call PinnedBehind before truncating a file that a connection may be
+// sending.
 type PinnedFile interface {
 	// PinnedBehind reports whether any byte after position is pinned, either by a range queued on a
 	// connection or by a pin on the whole file.

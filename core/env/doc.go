@@ -10,13 +10,13 @@
 //
 //   - All calls and callbacks run on the shard's thread. Callbacks run between tasks; they must
 //     not block, but may spawn a task.
-//   - A call that takes a *task.Task may block that task. Any other call returns immediately:
-//     it accesses kernel memory (page cache, directory cache), never the storage device. If it
-//     hangs nevertheless, a HangingDisk stops waiting for it.
+//   - A call that takes a *task.Task may block that task. Any other call returns immediately: it
+//     accesses kernel memory (page cache, directory cache), never the storage device. If such a
+//     call hangs anyway, a Disk that implements HangingDisk stops waiting for it.
 //   - File contents are durable only after File.Sync or File.WriteThrough returns nil, and
 //     directory entries only after Disk.SyncDir does.
 //   - A failed Sync, SyncDir or WriteThrough must not be retried, because the kernel may have
-//     dropped the dirty pages. The caller fences the disk.
+//     dropped the dirty pages. The caller must treat the disk as failed and stop writing to it.
 //   - Written data survives kill -9. After a power loss, any subset of the unsynced writes may
 //     survive, in any order and torn at any point.
 //

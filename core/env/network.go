@@ -19,8 +19,9 @@ var (
 	ErrFrameTooLarge = errors.New("frame length out of bounds")
 	// ErrAddressInUse means that another listener is bound to the address.
 	ErrAddressInUse = errors.New("address in use")
-	// ErrEvicted means that a connection still subject to Options.InitialFrameBytesMax was closed to
-	// free its memory or, on a real node at its connection limit, its slot.
+	// ErrEvicted means that a connection was closed so that others can use its memory or, on a real
+	// node at its connection limit, its connection slot. Only connections that are still subject to
+	// Options.InitialFrameBytesMax are evicted.
 	ErrEvicted = errors.New("evicted to free resources for other connections")
 	// ErrHandshake means that the TLS handshake in Dial failed. The wrapping error gives the cause.
 	ErrHandshake = errors.New("TLS handshake failed")
@@ -58,17 +59,18 @@ type Options struct {
 	// UnsentBytesMax applies backpressure: while a connection has more unsent bytes than this, its
 	// incoming frames are not delivered. This bounds the memory used for a client that does not read.
 	UnsentBytesMax int
-	// BufferedBytesMax limits the total size of the shard's unreleased frames, complete or partial.
-	// Above it, only a bounded reserve of smaller frames and one frame of any size are admitted. Zero
-	// means no limit.
+	// BufferedBytesMax limits the total size of the shard's unreleased frames, complete or partial. A
+	// frame that would exceed the limit waits, with two exceptions: small frames may use a bounded
+	// reserve, and one frame of any size is admitted. Zero means no limit.
 	BufferedBytesMax int64
 	// SendBufferBytes and ReceiveBufferBytes are the kernel's socket buffer sizes (SO_SNDBUF and
 	// SO_RCVBUF), which the kernel may adjust. With zero or less, the kernel tunes them to the
 	// connection's bandwidth and latency.
 	SendBufferBytes, ReceiveBufferBytes int
-	// InitialFrameBytesMax is a lower frame limit (sasl.server.max.receive.size) that applies to
-	// accepted connections until FrameLimiter.LiftFrameLimit. Zero disables it. Such connections
-	// together buffer about InitialBufferedBytesMax; beyond that, some are closed with ErrEvicted.
+	// InitialFrameBytesMax is a lower frame limit (sasl.server.max.receive.size) that applies to an
+	// accepted connection until FrameLimiter.LiftFrameLimit is called. Zero disables it. If the
+	// connections under this limit together buffer more than about InitialBufferedBytesMax, some of
+	// them are closed with ErrEvicted.
 	InitialFrameBytesMax int
 	// TLS is the name of the listener whose certificates and TLS settings to use, or empty for
 	// plaintext. Door.Opened is called, and Dial returns, after the handshake. The simulator does not
@@ -92,8 +94,9 @@ func (o *Options) InitialBufferedBytesMax() int64 {
 
 // FrameLimiter is implemented by a Conn that supports Options.InitialFrameBytesMax.
 type FrameLimiter interface {
-	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. A frame's length is
-	// checked only after Door.Received has returned for the previous frame, and never while paused.
+	// LiftFrameLimit raises the connection's limit to Options.FrameBytesMax. The new limit covers all
+	// frames not yet delivered, because a frame's length is checked only after Door.Received has
+	// returned for the previous frame, and never while the connection is paused.
 	LiftFrameLimit()
 }
 

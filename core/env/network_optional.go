@@ -7,14 +7,16 @@ type TransferConn interface {
 	InTransit() (sending, receiving int64)
 }
 
-// StreamingDoor is implemented by a Door that processes frames while they arrive. It is used only
-// without Options.BufferedBytesMax, and not necessarily for a frame that arrives in one piece.
+// StreamingDoor is implemented by a Door that processes frames while they arrive. The network calls
+// its methods only if Options.BufferedBytesMax is 0, and may skip them for a frame that arrives in
+// one piece.
 type StreamingDoor interface {
-	// FrameBuffer returns size bytes to read the next frame into, or nil to use a pooled buffer. The
-	// network writes to them until it passes them to Door.Received or the connection closes.
+	// FrameBuffer returns a buffer of size bytes to read the next frame into, or nil to use a pooled
+	// buffer. The network writes to the buffer until the frame is passed to Door.Received or the
+	// connection closes.
 	FrameBuffer(size int) []byte
-	// FrameProgress is called with the filled part of that buffer whenever more bytes may have
-	// arrived.
+	// FrameProgress is called with the filled part of the buffer from FrameBuffer whenever more bytes
+	// may have arrived.
 	FrameProgress(prefix []byte)
 }
 
@@ -31,7 +33,7 @@ type Resolver interface {
 	Prefetch(to Address)
 	// Addresses returns the cached addresses of a name, in the order in which Dial tries them.
 	Addresses(to Address) []Address
-	// Demote makes later Dial calls for a name try the address remote last. remote is a result of
-	// Conn.Remote.
+	// Demote moves the address remote to the end of the list that Dial tries for a name. remote is a
+	// value returned by Conn.Remote.
 	Demote(to, remote Address)
 }

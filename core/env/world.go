@@ -32,14 +32,14 @@ type World struct {
 	Verifies bool
 	// Lower, if set, overrides internal limits; see Limit.
 	Lower func(name string, lowest, usual int) int
-	// ReadClock, if set, reads a clock that advances within a turn; see Precise.
+	// ReadClock, if set, reads a clock that advances even within a turn of the loop; see Precise.
 	ReadClock func() kafka.Instant
 	// Log receives events for the operator. It may be nil.
 	Log Log
 }
 
-// Precise returns Clock.Now plus the time elapsed in the current turn, for measuring work. In the
-// simulator no time elapses within a turn.
+// Precise returns Clock.Now plus the time elapsed in the loop's current turn, for measuring work.
+// In the simulator no time elapses within a turn.
 func (w *World) Precise() kafka.Instant {
 	if w.ReadClock == nil {
 		return w.Loop.Now()

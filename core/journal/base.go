@@ -12,7 +12,7 @@ import (
 	"odradek/core/task"
 )
 
-// Run is one run of a node between two recoveries.
+// Run identifies one run of a node: the period from one startup recovery to the next.
 type Run struct {
 	// Number rises by one with each run.
 	Number uint64
@@ -37,8 +37,8 @@ const (
 )
 
 // Begin starts a new run. It writes states, one State per log, to the base file, which makes all
-// older journal files obsolete. Call it once at startup, after recovery has made their contents
-// durable.
+// older journal files obsolete. Call it once at startup, after recovery has made the data in those
+// journal files durable in the logs' own files.
 //
 // It removes the files of shards that no longer exist. previous is the result of Visit, and salt is
 // a random number.
@@ -70,7 +70,7 @@ func begin(t *task.Task, disk env.Disk, shards int, base []byte) error {
 		return err
 	}
 	if err := removeIfExists(disk, statesName); err != nil {
-		return err // the base file supersedes it
+		return err // the new base file supersedes the States saved by a clean shutdown
 	}
 	return removeOtherShards(disk, shards)
 }

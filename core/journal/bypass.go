@@ -21,8 +21,8 @@ type Bypassed struct {
 	// Header is the part of the batch that is journaled. Bytes is the size of the whole batch.
 	Header []byte
 	Bytes  int
-	// Unsynced selects an UnsyncedHeader entry. Recovery must be able to detect a torn batch from
-	// Header.
+	// Unsynced selects an UnsyncedHeader entry, whose frame may be written before the segment's sync
+	// finishes. Set it only if recovery can use Header to detect a torn batch.
 	Unsynced bool
 }
 
@@ -31,7 +31,7 @@ const concurrentSyncsMax = 32
 
 // AppendHeader is like Append for a batch that bypasses the journal. The commit that writes the
 // header also syncs the segment. The caller must have passed the size of the whole batch to
-// Journal.Ready, because it counts towards Options.StagedBytesMax.
+// Journal.Ready, because the whole batch counts towards Options.StagedBytesMax.
 func (w *Writer) AppendHeader(b Bypassed, end kafka.Offset) Sequence {
 	kind := Header
 	if b.Unsynced {
@@ -60,9 +60,12 @@ func (s *kindSet) add(e *Entry) {
 	}
 }
 
-// overlapsSyncs reports whether the frame may be written while its segments are being synced. That
-// requires a frame with only appends. Replaying another kind of entry could remove the bypassed
-// batches, which a repeated recovery must check again to decide whether the commit was torn.
+// overlapsSyncs reports whether a frame with these kinds may be written while its segments are
+// being synced. The frame must have an UnsyncedHeader entry, and otherwise only Data entries.
+//
+// Other kinds are excluded because recovery reads the bypassed batches to decide whether such a
+// commit was torn. Replaying another kind of entry could remove those batches. If recovery were
+// then interrupted, the next recovery could not check them.
 func (s kindSet) overlapsSyncs() bool { return s&^(1<<Data) == 1<<UnsyncedHeader }
 
 // kindsIn returns the kinds of the entries in a frame's payload.

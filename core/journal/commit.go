@@ -47,17 +47,20 @@ func (j *Journal) writeOrFail(t *task.Task, f *frame) {
 	}
 }
 
-// sealAfter is the idle time after which the last commit is sealed. More frequent commits cost no
-// extra write; less frequent ones cost one small write each.
+// sealAfter is the idle time after which the last commit is sealed: followed by an extra frame,
+// which proves to replay that the commit completed. If commits are more frequent than this, each
+// one seals its predecessor at no cost.
 const sealAfter = time.Second
 
-// sealOverlappedAfter replaces sealAfter for a frame that was written during its segment syncs.
-// Only the seal proves that they finished, and it is cheap next to a large batch.
+// sealOverlappedAfter replaces sealAfter for a frame that was written while its segments were being
+// synced. Only a following frame proves to replay that the syncs finished. The extra write is cheap
+// compared with the large batches of such a commit.
 const sealOverlappedAfter = 10 * time.Millisecond
 
-// awaitWork waits until there are entries to commit. If the seal delay expires first, it stages a
-// Nothing entry. That frame proves that the previous one was durable, so replay cannot mistake
-// later corruption for a torn write.
+// awaitWork waits until there are entries to commit. If the last commit is unsealed and j.sealDelay
+// expires first, it stages a Nothing entry. The frame with this entry proves that the previous
+// frame was durable, so replay cannot mistake later corruption of the previous frame for a torn
+// write.
 func (j *Journal) awaitWork(t *task.Task) {
 	for len(j.full) == 0 && j.filling.entries == 0 && j.failed == nil {
 		deadline := kafka.Never

@@ -70,7 +70,7 @@ type corruptionTest struct {
 	remove string
 	// empty recreates the removed file with no contents.
 	empty    bool
-	corrupt  string // part of the error, or ""
+	corrupt  string // part of the expected error, or "" for success
 	survived int
 	torn     bool
 }
@@ -260,7 +260,7 @@ func TestSurveyReadsJournalsConcurrently(t *testing.T) {
 	}
 }
 
-// A client's record may contain the bytes of a journal frame.
+// Replay does not mistake the bytes of a journal frame inside a client's record for a real frame.
 func TestForgedFrameInsideEntryIsIgnored(t *testing.T) {
 	const block = env.BlockSize
 	victim := written(t, 3, 100, nil, killed)

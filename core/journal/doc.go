@@ -1,10 +1,11 @@
 // Package journal implements a shard's write-ahead log, with group commit.
 //
-// Making 4 KiB durable in each of 32 segment files takes 32 flushes; making the same bytes
-// durable in one file takes one. An append is therefore written both to its segment's page
-// cache, which serves reads, and to the journal, which commits it together with all concurrent
-// appends. Segments are synced lazily, and startup replays the journal to restore what they
-// lack. For a large batch only the header is journaled; see bypass.go.
+// Making 4 KiB durable in each of 32 segment files takes 32 flushes; making the same bytes durable
+// in one file takes one. An append is therefore written both to its segment's page cache, which
+// serves reads, and to the journal, which commits it together with all concurrent appends. Segments
+// are synced lazily, and startup replays the journal to restore the writes that a crash removed
+// from them. The journal also stores States: snapshots of a log's state, from which recovery
+// continues. For a large batch only the header is journaled; see bypass.go.
 //
 // The journal must never:
 //
@@ -74,8 +75,8 @@
 // and its checksum, seeded with the run's salt, matches. The salt is random and never sent to
 // clients, so a client cannot craft a record that looks like a frame.
 //
-// A frame with no entries and a nonzero next field ends a file; next is the number in the name
-// of the following file. This frame is durable before that file is written.
+// A frame with no entries and a nonzero next field ends a file; next is the number in the name of
+// the following file. This end frame is durable before the following file is written.
 //
 // # Torn writes and corruption
 //
@@ -84,19 +85,19 @@
 // generations or sequences, means that durable data is corrupt. Replay then returns ErrCorrupt
 // and truncates nothing.
 //
-// A running node finds corrupt frames with Scrub, and releases their files before a crash needs
-// them.
+// A running node finds corrupt frames with Scrub, and releases their files early, so that replay
+// after a crash does not need them.
 //
 // Corruption of the last frame looks like a torn write. After one idle second, and on close,
 // the journal therefore seals that frame by appending another with a Nothing entry. Only
 // corruption of a frame that was still unsealed at a crash goes undetected.
 //
-// A frame with UnsyncedHeader entries can reach the device before its batches. It is sealed after
-// 10 ms. Until then replay marks its entries as InDoubt, and package log checks the batches.
+// A frame with UnsyncedHeader entries can reach the device before the batches that they describe.
+// Such a frame is sealed after 10 ms. If the node crashes before that, replay marks the frame's
+// entries as InDoubt, and package log checks whether the batches are complete.
 //
-// Startup reads the files with needed entries, the remainder of the newest file, and only the
-// first block of the others: without an end frame that names a following file, there are no
-// newer entries.
+// Startup reads the files with needed entries, and the newest file to its end. It reads only the
+// first block of the other files, which cannot hold newer entries unless an end frame names them.
 //
 // # Invariants
 //

@@ -45,11 +45,13 @@ type Entry struct {
 	Position kafka.Position
 	// Data is the payload. During replay it is valid only until the callback returns.
 	Data []byte
-	// Sequence and Shard are set by Past. Entries of the base have sequence 0.
+	// Sequence and Shard are set only during replay, by Past. Entries from the base file have sequence
+	// 0.
 	Sequence Sequence
 	Shard    int
-	// InDoubt is set by Past on all entries of a last frame whose segment syncs may not have
-	// finished. If the batch of one UnsyncedHeader is torn, the caller must ignore them all.
+	// InDoubt is set during replay on all entries of the journal's last frame, if the segment syncs of
+	// that commit may not have finished. If the batch of any UnsyncedHeader among them is torn, the
+	// caller must ignore all of these entries.
 	InDoubt bool
 }
 
@@ -66,8 +68,8 @@ func putEntryHeader(dst []byte, e *Entry) {
 	binary.LittleEndian.PutUint64(dst[40:], uint64(e.Position))
 }
 
-// nextEntry splits off the first entry in payload. ok is false if there is no valid entry. Under a
-// valid checksum, a malformed entry means a bug or a forgery.
+// nextEntry splits off the first entry in payload. ok is false if there is no valid entry. If the
+// payload's checksum is valid, a malformed entry can only be a bug or a forgery.
 func nextEntry(payload []byte) (e Entry, rest []byte, ok bool) {
 	if len(payload) < entryHeaderSize {
 		return Entry{}, nil, false

@@ -16,8 +16,8 @@ import (
 // directory is the journals' subdirectory of the log directory.
 const directory = "journal"
 
-// journalFile is a preallocated journal file. It cycles through ready, current and used, and
-// becomes ready again when it is released.
+// journalFile is a preallocated journal file. It moves from Journal.ready to Journal.current to
+// Journal.used. Once no log needs its entries, it is released and becomes ready again.
 type journalFile struct {
 	file env.File
 	name string
@@ -58,8 +58,8 @@ func parseFileName(name string) (shard uint32, n int, ok bool) {
 // StartBytes is the disk space that one shard's journal needs to open with default options.
 const StartBytes = filesMin * defaultFileBytes
 
-// openFiles reuses the shard's files from earlier runs, and creates more until it has filesMin.
-// Begin has made their contents obsolete.
+// openFiles reuses the shard's files from earlier runs, whose contents Begin has made obsolete. It
+// creates more files until there are filesMin.
 func (j *Journal) openFiles(t *task.Task) error {
 	entries, err := j.disk.List(directory)
 	if err != nil {
@@ -102,8 +102,8 @@ func (j *Journal) reuseFile(n int, size int64) error {
 	return nil
 }
 
-// addFile creates a file and adds it to j.ready. Its directory entry must be durable first, because
-// the committer may use it at once, and a power loss must not lose acknowledged entries.
+// addFile creates a file and adds it to j.ready. The file's directory entry is made durable first:
+// the committer may use the file at once, and a power loss must not lose acknowledged entries.
 func (j *Journal) addFile(t *task.Task) error {
 	f, err := j.createDurable(t, j.options.FileBytes)
 	if err == nil {
@@ -192,9 +192,11 @@ func (j *Journal) advance(t *task.Task, size int64, first Sequence) error {
 
 // awaitFile waits briefly for a file to be released, and otherwise creates one.
 //
-// The janitor may itself be waiting for this commit, directly or through another task. That happens
-// if entries that skip Ready, such as State and LogStart, have used up the reserved space.
-// Exceeding FilesMax is better than a deadlock. Data entries pass Ready, so they never cause this.
+// It cannot wait indefinitely, because the janitor task, which releases files, may itself be
+// waiting for this commit, directly or through another task. That happens if entries that are
+// appended without calling Ready, such as State and LogStart, have used up the reserved space.
+// Exceeding FilesMax is better than a deadlock. Data entries never cause this, because Ready must
+// admit them first.
 func (j *Journal) awaitFile(t *task.Task) error {
 	j.janitor.Broadcast()
 	deadline := t.Now().Plus(fileRetryInterval)
@@ -234,8 +236,9 @@ func (j *Journal) janitorLoop(t *task.Task) {
 		case j.mustCreateLarge():
 			err = j.createLarge(t)
 		case j.mustRelease() && (len(j.checkpointQueue) == 0 || j.lowOnSpace()):
-			// If appends are about to block, releasing a file takes priority. Otherwise logs that roll often
-			// would starve it with checkpoint requests.
+			// If appends are about to block, release a file before running requested checkpoints. Otherwise
+			// logs that roll segments frequently could request so many checkpoints that no file would ever
+			// be released.
 			err = j.releaseOldest(t)
 		case j.mustRoll() || j.mustLeaveCurrent() && len(j.ready) > 0:
 			j.rollNext = true
@@ -252,7 +255,8 @@ func (j *Journal) janitorLoop(t *task.Task) {
 			_ = j.janitor.Wait(t, kafka.Never, "a journal file to fill")
 		}
 		if isFull(err) {
-			// A log has batches that exist only in the journal and in memory. Retry its checkpoint later.
+			// A checkpoint failed because the disk is full, so some of the log's batches exist only in the
+			// journal and in memory. Wait, then retry the checkpoint.
 			_ = j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a log checkpoint")
 		} else if err != nil {
 			j.Fail(err)
@@ -276,7 +280,8 @@ func (j *Journal) runRequestedCheckpoint(t *task.Task) error {
 	return err
 }
 
-// grow creates another file. On a full disk it sets noSpace, and the journal relies on recycling.
+// grow creates another file. On a full disk it sets noSpace instead, and the journal continues by
+// reusing released files.
 func (j *Journal) grow(t *task.Task) error {
 	err := j.addFile(t)
 	if isFull(err) {

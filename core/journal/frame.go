@@ -100,9 +100,10 @@ type frame struct {
 	// bytes is allocated by Disk.Buffer.
 	bytes []byte
 	used  int
-	// limit is the maximum of used until the next begin.
+	// limit is the number of bytes that the frame may hold. It is set by begin. Invariant: used <=
+	// limit.
 	limit int
-	// number is unique to each use of the frame.
+	// number identifies this use of the frame. It changes each time the frame is reused.
 	number  uint64
 	first   Sequence
 	entries uint32

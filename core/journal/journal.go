@@ -58,7 +58,7 @@ type Journal struct {
 	// unsealed is set if the last commit has entries other than Nothing, and so needs a following
 	// frame to prove that it completed.
 	unsealed bool
-	// sealDelay is the idle time after which that commit is sealed.
+	// sealDelay is the idle time after which the frame that follows an unsealed commit is written.
 	sealDelay time.Duration
 
 	current *journalFile
@@ -78,7 +78,8 @@ type Journal struct {
 	rollNext bool
 	// corruptUpTo is the newest generation with a corrupt file, or 0: see scrub.go.
 	corruptUpTo uint64
-	// hasBaseCopy is set once ScrubBase has written the copy, and writesBase during its writes.
+	// hasBaseCopy is set once ScrubBase has written the copy of the base file. writesBase is set while
+	// ScrubBase writes either file.
 	hasBaseCopy, writesBase bool
 	closed                  bool
 	// queue holds the tickets of the tasks in AwaitReady, oldest first. granted is the size of the
@@ -86,10 +87,11 @@ type Journal struct {
 	queue   []uint64
 	tickets uint64
 	granted int64
-	// rejectedBytes is the size of the largest entry that was rejected for lack of file space. The
-	// janitor frees space for it, and then resets it.
+	// rejectedBytes is the size of the largest entry that was rejected for lack of file space.
+	// janitorLoop releases files until such an entry fits, and then resets the field to 0.
 	rejectedBytes int64
-	// releasing is set while the janitor waits for a commit in order to release a file.
+	// releasing is set while the janitor task (janitorLoop) waits for a commit in order to release a
+	// file.
 	releasing bool
 
 	writers         writers
@@ -115,10 +117,11 @@ type Options struct {
 	// FileBytes is the size of a journal file, a multiple of env.BlockSize. No
 	// entry may be larger than half of it.
 	FileBytes int64
-	// FilesMax limits a shard's files, unless its logs' States need more; see space.go. At the limit,
-	// or on a full disk, appends are rejected until a file is released.
+	// FilesMax limits the number of a shard's files, unless its logs' States need more; see space.go.
+	// At the limit, or on a full disk, appends are rejected until a file is released.
 	FilesMax int
-	// CommitBytes is the size of a staging buffer, which limits a regular commit.
+	// CommitBytes is the size of a staging buffer, and thus the maximum size of a commit, unless a
+	// single entry is larger.
 	CommitBytes int
 	// StagedBytesMax limits the uncommitted bytes, including batches that bypass the journal.
 	StagedBytesMax int64
@@ -197,8 +200,8 @@ func Open(
 	return j, nil
 }
 
-// Append stages an entry without a Writer. No checkpoint precedes the release of its file, so the
-// caller must keep another copy of anything that it needs.
+// Append stages an entry that belongs to no Writer. The journal may release the entry's file
+// without a checkpoint, so the caller must keep another copy of any data that it needs.
 func (j *Journal) Append(e Entry) Sequence {
 	if j.failed != nil {
 		return never
@@ -368,9 +371,9 @@ func (j *Journal) stage(e *Entry) Sequence {
 	return j.appended
 }
 
-// takeFrame returns an idle or new frame with space for dataBytes of data. A buffer that was
-// allocated for an oversized State is limited to the size of a regular file, unless it is needed
-// for such a State again.
+// takeFrame returns an idle or new frame with space for dataBytes of data. An idle frame may have a
+// very large buffer, left from a State that was too large for a regular file. The frame's limit is
+// then lowered so that the frame fits in a regular file, unless dataBytes itself needs more.
 func (j *Journal) takeFrame(dataBytes int) *frame {
 	need := padded(frameHeaderSize + entryHeaderSize + dataBytes)
 	j.frames++

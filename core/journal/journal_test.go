@@ -80,8 +80,8 @@ func logOf(n int) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: kafka.TopicID{1}, Partition: kafka.Partition(n)}
 }
 
-// counter is a fake log whose nth entry is the number n, padded. It has no segments; its State
-// holds the count that the checkpoint made durable.
+// counter is a fake log without segments. The data of its nth entry is the number n followed by
+// padding. The Base of its State entries is the number of entries that the checkpoint made durable.
 type counter struct {
 	writer      *journal.Writer
 	count       int

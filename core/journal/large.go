@@ -10,11 +10,12 @@ import (
 	"odradek/core/task"
 )
 
-// The State of a log with very many producers can exceed a regular file, and then gets a large
-// file. Releasing a file rewrites the States in it, which must also work on a full disk. The
-// journal therefore keeps large files free: one for each log whose next State may need one, and one
-// more for optional States (see ReadyForSwap). If the disk fills up before they are created,
-// checkpoints wait for space (see PrepareState).
+// The State of a log with very many producers can exceed a regular journal file, and is then
+// written to a large file. Before a file is released, the logs that need it append new States, and
+// this must also work on a full disk. The journal therefore keeps large files free: one for each
+// log whose next State may need one, and one more for the States that compaction writes (see
+// ReadyForSwap). If the disk fills up before these files are created, checkpoints wait for space
+// (see PrepareState).
 
 // largeInUse returns the size of the largest file in use, or 0 if all have the regular size.
 func (j *Journal) largeInUse() (size int64) {
@@ -44,9 +45,10 @@ func (j *Journal) lacksLarge() bool {
 // mustCreateLarge reports whether the janitor should create a large file now.
 func (j *Journal) mustCreateLarge() bool { return !j.noSpace && j.lacksLarge() }
 
-// ReadyForSwap is like Ready for the State that records a compaction's segment swap. The State may
-// have any size, but may not take the last free large file. That one is reserved for checkpoints,
-// without which no file could be released and a full disk would block all commits.
+// ReadyForSwap is like Ready for the State that compaction appends when it replaces segments with
+// their cleaned copy (a swap). The State may have any size, but may not take the last free large
+// file. That file is reserved for checkpoints: without them no file could be released, and a full
+// disk would block all commits.
 func (j *Journal) ReadyForSwap(stateBytes int) error {
 	err := j.Ready(stateBytes)
 	if !errors.Is(err, ErrTooLarge) {
@@ -76,7 +78,7 @@ func (j *Journal) AwaitReadyForSwap(t *task.Task, stateBytes int) error {
 
 // PrepareState creates a large file if a State needs one and none is free, and reports whether it
 // blocked. Appending the State without a free file could stall the commits of all logs until the
-// disk has space. On a full disk it returns env.ErrNoSpace.
+// disk has space. On a full disk PrepareState returns env.ErrNoSpace.
 func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err error) {
 	if sizeOf(stateBytes) <= j.writers.regularMax || len(j.large) > 0 {
 		return false, nil

@@ -6,8 +6,8 @@ import "odradek/core/env"
 // throughput and save little memory.
 const limitedCommitBytesMin = 1 << 20
 
-// Within returns the options with the staging buffers reduced to about memoryBytes in total, but to
-// no less than two commits. It does not change the maximum size of an entry.
+// Within returns the options with the staging buffers reduced to about memoryBytes in total, but
+// large enough for at least two commits. It does not change the maximum size of an entry.
 func (o Options) Within(memoryBytes int) Options {
 	o = o.withDefaults()
 	quarter := memoryBytes / 4 / env.BlockSize * env.BlockSize

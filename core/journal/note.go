@@ -13,18 +13,19 @@ import (
 )
 
 // The note file records that a run's journals are needed, because they may hold the only copy of
-// some data. Without a note, a missing journal is normal: Apache Kafka leaves none. With a note, it
-// means data loss. Kafka ignores the file.
+// some data. If there is no note, a missing journal is normal, for example in a directory last used
+// by Apache Kafka. If there is a note, a missing journal means data loss. Kafka ignores the note
+// file.
 const (
 	noteName    = "odradek.journal-needed"
 	noteNewName = noteName + ".new"
 	// noteBytesMax limits how much of the note is read.
 	noteBytesMax = 4096
 	noteFormat   = "run=%d shards=%d\n"
-	// noteBegun is present if every journal has a durable entry. Without it, an empty journal is
-	// normal.
+	// noteBegun is a line of the note that is present if every shard's journal has a durable entry. If
+	// the line is absent, an empty journal is not an error.
 	noteBegun = "begun=true\n"
-	// noteUnserved is present until the node starts serving.
+	// noteUnserved is a line of the note that is present until the node starts serving.
 	noteUnserved = "served=false\n"
 )
 
@@ -115,7 +116,8 @@ func (p *Past) checkNote() error {
 		}
 	}
 	if problem == "" {
-		return nil // the run matches, or a later run has recovered it and has no note yet
+		// the journal is of the note's run, or of a later run that has not written its note yet
+		return nil
 	}
 	return fmt.Errorf("%w: run %d did not shut down cleanly, so the directory %s may hold the only"+
 		" copy of acknowledged records, but it %s; restore it or, to accept the loss of those records,"+

@@ -25,8 +25,9 @@ type Summary struct {
 	Run Run
 	// Shards has one element for each shard that left a journal.
 	Shards []ShardSummary
-	// Served is set by the caller of Begin. Past.Served returns it if the new run crashes before
-	// writing a note.
+	// Served reports whether a node has served requests on these logs. The caller sets it before
+	// passing the Summary to Begin, which stores it in the base file. If the new run crashes before it
+	// writes its note file (see note.go), the next startup gets the stored value from Past.Served.
 	Served bool
 }
 
@@ -85,8 +86,8 @@ func Find(t *task.Task, disk env.Disk) (*Past, error) {
 // acknowledged is durable in the logs' own files.
 func (p *Past) Stopped() bool { return p.base.run.Number > 0 && p.note == nil }
 
-// Served reports whether a node has served requests on these logs. If not, the logs are still as
-// the node found them.
+// Served reports whether an Odradek node has served requests on these logs. If not, no client has
+// changed them since the node took over the directory.
 func (p *Past) Served() bool {
 	if p.note != nil {
 		return !p.note.unserved
@@ -158,7 +159,7 @@ type oldFile struct {
 	number uint32
 	file   env.File
 	window *window
-	// generation is 0 when the file does not begin with a frame of the run.
+	// generation is 0 if the file does not begin with a frame of the run being replayed.
 	generation uint64
 	first      Sequence
 }
@@ -260,14 +261,17 @@ func (p *Past) findShards(t *task.Task) error {
 }
 
 // findChain finds the journal's last frame, verifies that no newer frame exists, and reduces
-// s.files to the files that this frame records as needed.
+// s.files to the files that the last frame records as needed.
 func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 	chain, others, end, err := p.findEnd(t, s.files)
 	if err != nil {
 		return err
 	}
 	s.torn = end.torn
-	if !end.torn { // even a torn frame proves that the previous commit finished
+	// The next frame is written only after a commit has finished, so a torn frame proves that the
+	// commit before it finished. Without a torn frame, the segment syncs of the last commit may not
+	// have finished.
+	if !end.torn {
 		s.inDoubt = end.overlapped
 	}
 	if others, err = end.mayHoldMore(chain, others); err != nil {
@@ -289,7 +293,8 @@ func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 }
 
 // mayHoldMore returns the files that could hold frames newer than the last one found. A file is
-// never written before the previous file's end frame names it.
+// never written before the previous file's end frame names it, so this is usually the named file or
+// none. chain and others are the results of findEnd.
 func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 	if len(chain) == 0 || s.ended && s.nextFile == 0 {
 		return others, nil
@@ -298,11 +303,12 @@ func (s *scanned) mayHoldMore(chain, others []*oldFile) ([]*oldFile, error) {
 		return nil, nil
 	}
 	last := chain[len(chain)-1]
-	for _, f := range slices.Concat(others, chain) { // a recycled file may still have its old frames
+	// Search chain too: the named file may be a recycled one that still starts with old frames.
+	for _, f := range slices.Concat(others, chain) {
 		if f.number != s.nextFile {
 			continue
 		}
-		if f.file.Size() < env.BlockSize { // it was preallocated before the end frame named it
+		if f.file.Size() < env.BlockSize { // files are preallocated before an end frame names them
 			return nil, fmt.Errorf("%w: %s continues in %s, which has only %d bytes", ErrCorrupt,
 				last.name, f.name, f.file.Size())
 		}
@@ -449,8 +455,9 @@ func (p *Past) header(block []byte, f *oldFile) (frameHeader, bool) {
 	return h, ok && h.run == p.base.run.Number && h.shard == f.shard && h.generation == f.generation
 }
 
-// checkTail verifies that f has no newer frame after the end of the scan. Only the last commit can
-// be torn, so such a frame means that a durable one is corrupt.
+// checkTail verifies that f has no newer frame after the position where the scan ended. Only the
+// last commit can be torn, so a newer frame means that the frame at that position was durable and
+// is now corrupt.
 func (p *Past) checkTail(t *task.Task, f *oldFile, end scanned) error {
 	if end.ended {
 		return nil
@@ -468,8 +475,8 @@ func (p *Past) checkTail(t *task.Task, f *oldFile, end scanned) error {
 	return nil
 }
 
-// checkOthers searches files in full for frames newer than end. Such a frame means that a durable
-// one is corrupt.
+// checkOthers searches files in full for frames newer than end. Such a frame means that the first
+// frame of its file was durable and is now corrupt.
 func (p *Past) checkOthers(t *task.Task, files []*oldFile, end scanned) error {
 	for _, f := range files {
 		for at := int64(env.BlockSize); at < f.file.Size(); at += env.BlockSize {

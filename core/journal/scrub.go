@@ -11,13 +11,13 @@ import (
 	"odradek/core/task"
 )
 
-// The journal is read only after a crash, when a corrupt frame prevents startup. While the node
-// runs, its logs still have all the data in the frames. A corrupt file therefore needs no repair:
-// it is released early, which checkpoints the logs that need it.
+// The journal is replayed only after a crash, and a corrupt frame would then prevent startup. The
+// scrub finds such frames while the node runs and its logs still have all the data. A corrupt file
+// needs no repair: the logs that depend on it are checkpointed, and the file is released early.
 
 // Scrub verifies the frames that replay would need, and returns the names of corrupt or missing
-// files. These are released in the background. pace is called with the size of each read; it may
-// wait, and ends the scrub by returning false.
+// files. Those files are released in the background. pace is called with the size of each read; it
+// may wait, and ends the scrub by returning false.
 func (j *Journal) Scrub(t *task.Task, pace func(bytes int64) bool) (corrupt []string, err error) {
 	for _, f := range slices.Concat(j.used, []*journalFile{j.current}, j.ready) {
 		if j.failed != nil || j.closed {
@@ -40,7 +40,8 @@ func (j *Journal) Scrub(t *task.Task, pace func(bytes int64) bool) (corrupt []st
 
 // verify checks that a file exists and has the frames that were committed to it.
 func (j *Journal) verify(t *task.Task, f *journalFile, pace func(bytes int64) bool) error {
-	file, err := j.disk.Open(f.name) // the journal's own handle would also read a deleted file
+	// reopen by name: a read through f.file would succeed even if the file was deleted
+	file, err := j.disk.Open(f.name)
 	if errors.Is(err, env.ErrNotExist) {
 		f.lost = true
 		return ErrCorrupt
@@ -93,7 +94,7 @@ func (j *Journal) abandon(f *journalFile) bool {
 		}
 	case at < 0:
 		return false
-	} // otherwise a commit may already have chosen the file; see Journal.use
+	} // No case matches the first ready file if a commit may have chosen it. use marks it corrupt.
 	j.janitor.Broadcast()
 	return true
 }
@@ -103,8 +104,9 @@ func (j *Journal) mustLeaveCurrent() bool {
 	return j.current.generation <= j.corruptUpTo && len(j.used) == 0 && !j.rollNext
 }
 
-// The base is written once per run, and nothing in memory can replace it. So the scrub keeps a
-// second copy, and restores either file from the other. Replay uses the copy if the base is lost.
+// The base file is written once per run and cannot be rebuilt from memory. The scrub therefore
+// keeps a second copy, and restores either file from the other. Replay uses the copy if the base is
+// lost.
 
 // ScrubBase verifies the run's base file and its copy, and writes the copy if there is none yet. It
 // returns the number of bytes read and the name of the repaired file, if any, or ErrCorrupt if both
@@ -153,8 +155,8 @@ func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err erro
 	return read, repaired, nil
 }
 
-// findBase reads the base file. If that is lost after a crash, it falls back to the crashed run's
-// copy.
+// findBase reads the base file. If the previous run crashed and its base file is missing or
+// corrupt, findBase reads that run's copy of the file instead.
 func (p *Past) findBase(t *task.Task) (err error) {
 	p.base, err = readBase(t, p.disk, baseName)
 	if p.note == nil || p.base.run.Number > 0 || err != nil && !errors.Is(err, ErrCorrupt) {

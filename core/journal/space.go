@@ -3,9 +3,10 @@ package journal
 import "odradek/core/env"
 
 // A journal's files hold recent entries, and one State for each log that has written in this run.
-// Releasing the oldest file rewrites the States in it at the end of the journal. That frees space
-// only if the files hold much more than the States, so the number of files grows with the States.
-// Let S be the space reserved for all States, including padding and growth:
+// Before the oldest file is released, the States in it are appended again at the end of the
+// journal. A round is one such rewrite of every State. That frees space only if the files hold much
+// more than the States, so the number of files grows with the States. Let S be the space reserved
+// for all States, including padding and growth:
 //	[used: States, S] [used: recent entries] [current] [ready: S and some slack]
 //	<-- one round rewrites at most S -->               <-- never rejected -->
 //   - Files are normally released only when more than usedMax are full, and usedMax files hold at
@@ -15,7 +16,8 @@ import "odradek/core/env"
 //     for Ready to accept an entry, so a round always ends with free space.
 
 // freeBytes returns a lower bound on the bytes of frames that fit in the current and ready files.
-// Each file may waste a tail that is too small for a frame of the given size.
+// It assumes that each file wastes a tail that is too small for a frame of the given size, or for a
+// full commit.
 func (j *Journal) freeBytes(size int64) int64 {
 	wasted := max(size, int64(j.options.CommitBytes))
 	free := max(0, j.current.left()-wasted)
@@ -25,9 +27,9 @@ func (j *Journal) freeBytes(size int64) int64 {
 	return free
 }
 
-// rollFreesSpace reports whether the rejected entry would fit if the current file were released
-// early. The other files would then hold only the rewritten States and the frames that record the
-// roll and the release.
+// rollFreesSpace reports whether the largest entry that was rejected for lack of space
+// (j.rejectedBytes) would fit if the current file were released early. The other files would then
+// hold only the rewritten States and the frames that record the roll and the release.
 func (j *Journal) rollFreesSpace() bool {
 	wasted := max(j.rejectedBytes, int64(j.options.CommitBytes)) + env.BlockSize
 	free := max(0, j.options.FileBytes-j.writers.stateReserve-2*env.BlockSize-wasted) +
@@ -43,8 +45,9 @@ func (j *Journal) mustRoll() bool {
 }
 
 // stateReserve returns the space to reserve for a log's next State, given the size of its last one.
-// The State may double and have a frame to itself. If it exceeds a regular commit, it may also
-// waste that much at the end of the previous file.
+// It allows for the State to double in size and to need a frame of its own. A State larger than a
+// regular commit gets extra space, because it may not fit in the rest of a file, which is then
+// wasted.
 func (j *Journal) stateReserve(dataBytes int) int64 {
 	const headers = frameHeaderSize + entryHeaderSize
 	if padded(headers+dataBytes) <= j.options.CommitBytes {
@@ -79,7 +82,8 @@ func (j *Journal) filesFor(bytes int64) int {
 func (j *Journal) filesTotal() int { return 1 + len(j.used) + len(j.ready) }
 
 // usedMax returns the number of full files to keep before releasing the oldest: as many as the
-// States may fill, and at least one, by which time writeback has flushed most segment data.
+// States may fill, and at least one. Keeping one delays each release, so that background writeback
+// has already flushed most of the segment data that the release must sync.
 func (j *Journal) usedMax() int { return max(1, j.filesFor(j.writers.stateReserve)) }
 
 // filesMax returns the current limit on the number of files.
@@ -100,7 +104,8 @@ func (j *Journal) mustGrow() bool {
 	case j.noSpace || len(j.ready) > 0 && !low || j.filesTotal() >= j.filesMax():
 		return false
 	case len(j.used) > j.usedMax():
-		return j.current.left() < j.current.size/4 // the pending release may finish in time
+		// Wait until the current file is 3/4 full: a pending release may supply a file before then.
+		return j.current.left() < j.current.size/4
 	case low || j.mustLeaveCurrent():
 		return true
 	}

@@ -76,7 +76,8 @@ func testSpace(t *testing.T, test spaceTest) {
 	if !ended {
 		t.Fatalf("there is no room for more than %d entries, %v", appended, j.Ready(dataBytes))
 	}
-	// Each round of States follows at least as many bytes of data, apart from a final round.
+	// Each rewrite of all States, except possibly the last, follows at least as many bytes of new
+	// data.
 	all := test.logs * test.state
 	if limit := rounds*env.BlockSize + 2*all; written > limit {
 		t.Errorf("%d bytes of States, want %d at most", written, limit)

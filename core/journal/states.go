@@ -11,11 +11,11 @@ import (
 )
 
 // A clean shutdown removes the journals: the logs' own files hold all data, and Apache Kafka
-// rejects unknown directories. It writes each log's last State to the states file, in the base
-// file's format, so that the next startup need not scan the logs.
+// rejects unknown directories. The shutdown writes each log's last State to the states file, in the
+// base file's format, so that the next startup need not scan the logs.
 //
 // Kafka ignores this file, so it goes stale if Kafka runs on the directory. To detect that, the
-// caller stores a mark that identifies the file in a place that Kafka would delete.
+// caller stores the file's mark (see markOf) in a place that Kafka deletes when it runs.
 const (
 	statesName    = "odradek.log-states"
 	statesNewName = statesName + ".new"
@@ -41,8 +41,9 @@ func markOf(run Run, bytes []byte) string {
 	return fmt.Sprintf("%d-%08x", run.Number, binary.LittleEndian.Uint32(bytes[60:]))
 }
 
-// NeedNoMore removes the note and then the journals. Their contents must be durable in the logs'
-// files. After a crash between the two steps, the states file supersedes the leftover journals.
+// NeedNoMore removes the note file (see note.go) and then the journals. The journaled data must
+// already be durable in the logs' files. After a crash between the two steps, the states file
+// supersedes the leftover journals.
 func NeedNoMore(t *task.Task, disk env.Disk) error {
 	err := removeIfExists(disk, noteName)
 	if err == nil {
@@ -88,9 +89,9 @@ func removeIfExists(disk env.Disk, name string) error {
 	return nil
 }
 
-// findStates uses the states file as the base, unless a later run has begun or a note shows an
-// unclean shutdown. A corrupt file is ignored: the logs' own files have the same information, but
-// take longer to read.
+// findStates reads the states file into p.base, unless a later run has begun or the note file (see
+// note.go) shows an unclean shutdown. A corrupt states file is ignored: the logs' own files have
+// the same information, but take longer to read.
 func (p *Past) findStates(t *task.Task) error {
 	if p.note != nil {
 		return nil
@@ -105,8 +106,8 @@ func (p *Past) findStates(t *task.Task) error {
 	return err
 }
 
-// Mark returns the mark from WriteStates if p was read from the states file, and "" otherwise. The
-// caller must call Forget unless it matches the mark that the caller stored.
+// Mark returns the mark from WriteStates if p was read from the states file, and "" otherwise. If
+// the result differs from the mark that the caller stored at shutdown, the caller must call Forget.
 func (p *Past) Mark() string {
 	if !p.fromStates {
 		return ""

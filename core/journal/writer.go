@@ -12,9 +12,9 @@ type Owner interface {
 	// tasks or from the committer, and must not block.
 	Flushed(end kafka.Offset)
 	// Checkpoint makes all earlier appends durable outside the journal. It calls Writer.Mark, syncs
-	// the log, appends a State and passes the mark to Writer.Forget. An error fails the journal,
-	// except for env.ErrNoSpace, after which Forget must not have been called and the checkpoint is
-	// retried.
+	// the log, appends a State and passes the mark to Writer.Forget. If it returns env.ErrNoSpace, it
+	// must not have called Forget, and the journal retries the checkpoint. Any other error fails the
+	// journal.
 	Checkpoint(t *task.Task) error
 }
 
@@ -32,7 +32,8 @@ type Writer struct {
 	checkpointRequested bool
 	previous            *Writer
 	next                *Writer
-	// If frame is the filling frame's number, slot is the writer's index in its touched list.
+	// frame is the number of the last frame that the writer appended to, and slot is the writer's
+	// index in that frame's touched list.
 	frame uint64
 	slot  int
 }
@@ -99,9 +100,10 @@ func (w *Writer) Forget(before Mark) {
 	w.journal.writers.add(w, before.generation)
 }
 
-// Bury detaches the owner of a deleted log, after a Delete entry with the given base. The entry is
-// rewritten at each checkpoint for the rest of the run, because the base file may still list the
-// log.
+// Bury detaches the owner of a deleted log. The caller must first append a Delete entry, and pass
+// that entry's Base as base. For the rest of the run, the journal appends the entry again whenever
+// its file is to be released. Otherwise replay could restore the log from the base file, which may
+// still list it.
 func (w *Writer) Bury(base kafka.Offset) {
 	w.Detach()
 	w.owner = &deletedOwner{w, base}
@@ -125,9 +127,10 @@ func (o *deletedOwner) Checkpoint(*task.Task) error {
 	return nil
 }
 
-// Rest detaches the owner of a closed log, whose final State is state. That State is rewritten at
-// each checkpoint for the rest of the run: it is the only record of the log's end, and the States
-// of logs that close later could wrap the journal around.
+// Rest detaches the owner of a closed log, whose final State is state. That State is the only
+// record of the log's end, and its file may be recycled while other logs are still closing. For the
+// rest of the run, the journal therefore appends the State again whenever its file is to be
+// released.
 func (w *Writer) Rest(state []byte) { w.owner = &closedOwner{w, state} }
 
 // SayAgain rewrites the final State if Rest has been called. It serves a checkpoint that was

@@ -13,8 +13,8 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// Appended is the result of Append: the offsets assigned to the batch. A fifth field would make Go
-// return it through memory, which slows small requests by 2%.
+// Appended is the result of Append: the offsets assigned to the batch. Keep it at four fields: with
+// a fifth, Go would return it through memory, which slows small requests by 2%.
 type Appended struct {
 	BaseOffset kafka.Offset
 	LastOffset kafka.Offset
@@ -57,7 +57,8 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	if int64(len(b)) > l.config.SegmentBytes {
 		return Appended{}, kafka.ErrRecordListTooLarge, nil
 	}
-	// check first: a modified batch would fail validation on retry
+	// Check for congestion before setting the base offset: validation requires it to be 0, so a retry
+	// would fail.
 	if l.move.paused || !l.mayAppend() {
 		return Appended{}, kafka.None, journal.ErrCongested
 	}
@@ -78,9 +79,9 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 	return appended, kafka.None, nil
 }
 
-// AppendFetched appends a batch from the leader unchanged, as a follower. Its base offset may be
-// above the log end offset if compaction has left a gap. If it is below, the error is ErrBadFollow.
-// Other errors are as for Append.
+// AppendFetched appends a batch from the leader unchanged, as a follower. The batch's base offset
+// may be above the log end offset if compaction has left a gap. A base offset below the log end
+// offset fails with ErrBadFollow. The other errors are those of Append.
 func (l *Log) AppendFetched(b batch.Batch) error {
 	if err := l.Failed(); err != nil {
 		return err
@@ -158,7 +159,7 @@ func (l *Log) writeFailed(err error) error {
 
 // TakeRoom reserves disk space for consecutive appends with the given total size. It returns
 // env.ErrNoSpace if the disk is too full. If only the disk's emergency reserve is left, or the file
-// system cannot preallocate, it checks instead that the bytes can be written now.
+// system cannot preallocate, it reserves nothing and only checks that the bytes can be written now.
 func (l *Log) TakeRoom(bytes int64) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)

@@ -11,9 +11,9 @@ import (
 	"odradek/core/task"
 )
 
-// Begin starts the node's next journal run, whose initial States are those of the recovered logs.
-// It also removes the clean shutdown marker; until then Kafka can still start on a directory that
-// was shut down cleanly.
+// Begin starts the node's next journal run (the journal's entries from one startup to the next),
+// whose initial States are those of the recovered logs. It also removes the clean shutdown marker.
+// Until Begin is called, Apache Kafka can still start on a directory that was shut down cleanly.
 func (r *Recovered) Begin(
 	t *task.Task, disk env.Disk, salt uint64, shards int,
 ) (journal.Run, error) {
@@ -26,13 +26,14 @@ func (r *Recovered) Begin(
 	return run, err
 }
 
-// states yields a State for each log, including the missing ones. The entries of the previous run
-// are obsolete, so the States refer to none of them.
+// states yields a State for each log, including the logs whose directories are missing.
+// SyncedSequence is reset to 0, because the previous run's journal entries are obsolete in the new
+// run.
 func (r *Recovered) states() iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
 		for _, l := range slices.Concat(r.Logs, r.missing) {
 			if l.Err != nil && !l.known {
-				continue // only its files describe this log
+				continue // the journal has no State for this log, and recovery from its files failed
 			}
 			s := *l.state
 			s.SyncedSequence, s.Truncated = 0, false

@@ -49,7 +49,7 @@ func TestSmallAppendsShareOneWrite(t *testing.T) {
 			t.Errorf("%d writes before the turn's end", *writes)
 		}
 		tt.Yield()
-		if *writes != 2 { // i*i%3 is 0 or 1
+		if *writes != 2 { // only logs 0 and 1 got batches, because i*i%3 is never 2
 			t.Errorf("%d writes for two logs", *writes)
 		}
 		*writes = 0
@@ -171,8 +171,8 @@ func TestFlushWritten(t *testing.T) {
 	}
 }
 
-// Writeback is started in whole steps, which are small at a medium load. Under Background it is
-// left to the kernel.
+// Writeback to the device starts each time another 1 MiB has been appended. At a medium append
+// rate, that step shrinks to 32 KiB. Under the Background policy, writeback is left to the kernel.
 func TestWriteBehind(t *testing.T) {
 	for _, c := range []struct {
 		policy  log.FlushPolicy
@@ -231,7 +231,8 @@ func TestAppendFromFlushCallback(t *testing.T) {
 	})
 }
 
-// A full disk fails new appends, but the buffered ones have reserved their space.
+// A full disk fails new appends. Batches that are already buffered are still written, because their
+// space was reserved.
 func TestFailedReservation(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
@@ -251,7 +252,7 @@ func TestFailedReservation(t *testing.T) {
 			}
 			return err
 		}
-		full["reserve"] = true // but writes still succeed
+		full["reserve"] = true // reservations fail, but writes still succeed
 		if err := add(); err != nil {
 			t.Fatal(err)
 		}

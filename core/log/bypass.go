@@ -17,11 +17,12 @@ import (
 //	journal   | a | header of B | c |          see recover_commit.go
 //
 // Recovery cannot rewrite such a batch, so replay must never overwrite it:
-//   - Replay recreates the segments after the durable point. Only appends to the segment with the
-//     newest State's durable point may therefore bypass the journal. A roll requests a checkpoint.
+//   - Replay recreates the segments after the durable point. An append may therefore bypass the
+//     journal only if its segment contains the durable point of the newest State. A roll requests a
+//     checkpoint, which moves that point to the new segment.
 //   - Replay repeats a truncation, and the appends that it removed. No batch therefore bypasses the
-//     journal between a truncation and the next checkpoint. If one has done so before a truncation,
-//     the truncation first syncs the files.
+//     journal between a truncation and the next checkpoint. If a batch bypassed the journal before
+//     a truncation, the truncation first syncs the files.
 
 // bypassedBytesMin is the smallest batch that bypasses the journal. docs/measurements.md has the
 // break-even point.
@@ -38,7 +39,7 @@ type bypass struct {
 
 // journalBatch appends the entry of a batch that was written to the active segment.
 func (l *Log) journalBatch(s *segment.Segment, position kafka.Position, b batch.Batch) {
-	// Control batches are always journaled, because recovery needs their record.
+	// Control batches are always journaled whole: recovery needs the marker, not just the header.
 	if len(b) >= l.home.limits.bypassedBytes && s.BufferedBytes == 0 && !b.IsControl() {
 		if s.Base == l.bypass.base {
 			l.bypass.last = l.writer.AppendHeader(s.Bypassed(position, b), l.logEndOffset)

@@ -41,7 +41,7 @@ func withBypass(t *testing.T, body func(b *bypassing)) (*disktest.Disk, []string
 			return nil
 		}
 		body(b)
-		disk = disk.Kill() // before the journal seals its last commit
+		disk = disk.Kill() // kill now, before the idle journal marks its last commit as complete
 	})
 	return disk, b.want
 }
@@ -87,8 +87,9 @@ func TestLargeBatchBypassesJournal(t *testing.T) {
 	mustRecover(t, disk, want)
 }
 
-// Replay repeats a truncation and recreates the segments after the durable point, and either would
-// overwrite a bypassed batch.
+// Journal replay repeats any truncation since the last checkpoint, and recreates any segment rolled
+// since then. Either would overwrite a batch that bypassed the journal, so after a truncation or
+// roll no batch bypasses it until the next checkpoint.
 func TestBypassWaitsForCheckpoint(t *testing.T) {
 	for name, before := range map[string]func(b *bypassing){
 		"a truncation":     func(b *bypassing) { b.truncateTo(2) },
@@ -116,7 +117,8 @@ func TestBypassWaitsForCheckpoint(t *testing.T) {
 	}
 }
 
-// A replay that fails on a full disk truncates its partial write, but not a bypassed batch.
+// A replay that fails on a full disk truncates its own partial write, but must keep a batch that
+// bypassed the journal.
 func TestRecoveryOnFullDiskKeepsBypassedBatch(t *testing.T) {
 	disk, want := withBypass(t, func(b *bypassing) {
 		b.flush(5_000)
@@ -170,7 +172,7 @@ func TestFailedSyncOfBypassedBatchFailsJournal(t *testing.T) {
 	mustRecover(t, disk, nil)
 }
 
-// recoverOnly recovers a disk without starting a run.
+// recoverOnly calls log.Recover on a disk, without opening a journal or any log.
 func recoverOnly(disk *disktest.Disk) (err error) {
 	loop := task.NewLoop(0)
 	defer loop.Close()

@@ -29,7 +29,8 @@ func (l *Log) Checkpoint(t *task.Task) error {
 		if !errors.Is(err, segment.ErrDeleting) {
 			return err
 		}
-		// Let the deletion finish, which makes the checkpoint unnecessary.
+		// The log is being deleted. Yield so that the deletion can finish; the retry then has nothing to
+		// do.
 		t.Yield()
 	}
 }
@@ -39,7 +40,8 @@ func (l *Log) checkpoint(t *task.Task) error {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
 	if l.move.departed || l.home != home {
-		return nil // the log has moved, and the calling journal has its Delete entry
+		// the log has moved to another log directory; the old journal has a Delete entry for it
+		return nil
 	}
 	if l.closed {
 		return l.writer.SayAgain(t)
@@ -51,7 +53,8 @@ func (l *Log) checkpoint(t *task.Task) error {
 		// The batches are not journaled, so recovery can get the producer state at the durable point only
 		// from a State that is captured now.
 		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.endPoint()
-		// if the directory exists, syncFiles makes it durable
+		// Deferred tells recovery that the directory may not be durable. syncFiles is about to make an
+		// existing directory durable, so set it only if there is no directory yet.
 		before.Deferred = l.chain.Status == segment.DirAbsent
 		encoded = before.Encode(make([]byte, 0, l.stateSize))
 	}
@@ -108,8 +111,9 @@ func (l *Log) endPoint() logstate.DurablePoint {
 	return logstate.DurablePoint{Location: end, Segment: s.State()}
 }
 
-// Snapshots, leader-epoch-checkpoint and the indexes can be rebuilt from durable data. A full disk
-// therefore does not fail a checkpoint: a later one writes them.
+// Producer snapshots, leader-epoch-checkpoint and the indexes can be rebuilt from durable data. If
+// the disk is too full to write them, the checkpoint therefore still succeeds, and a later
+// checkpoint writes them.
 
 // writeEpochs writes leader-epoch-checkpoint if it is outdated.
 func (l *Log) writeEpochs(t *task.Task) error {
@@ -150,7 +154,9 @@ func (l *Log) epochsAreStored(t *task.Task) (bool, error) {
 // writeSnapshots writes the pending producer snapshots.
 func (l *Log) writeSnapshots(t *task.Task) error {
 	pending := l.snapshotsNeeded()
-	// Only Truncate drops snapshots, and the maintenance lock excludes it.
+	// Take the list, and put the unwritten snapshots back below. No stale snapshot can return that
+	// way: only Truncate drops snapshots, and it cannot run while the caller holds the maintenance
+	// lock.
 	l.snapshots = nil
 	var unwritten []pendingSnapshot
 	var failed error
@@ -225,7 +231,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	if s := l.chain.Active(); s.HasReservation() {
-		l.awaitFile(t, s) // Seal opens the file to release the reservation
+		l.awaitFile(t, s) // Seal, below, must open the file to release its reserved disk space
 	}
 	if err := l.restoreBeforeClose(t); err != nil {
 		return 0, err
@@ -245,14 +251,15 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	}
 	final := l.state()
 	encoded := final.Encode(make([]byte, 0, l.stateSize))
-	// The State in the run's base still describes a log that has not changed.
+	// A log that has not changed since it was opened needs no new State: the one that the journal
+	// wrote at startup still describes it.
 	unchanged := l.stateSize == 0 && l.durable == opened && l.flushedStartOffset == l.logStartOffset
 	l.home.sometimes("an unchanged log is closed without a State", unchanged)
 	var sequence journal.Sequence
 	if !unchanged {
 		sequence = l.journalEncoded(encoded)
 	}
-	// The journal requests no further checkpoints.
+	// After Rest, the journal rewrites the final State itself and no longer calls l.Checkpoint.
 	l.closed, l.failed = true, ErrClosed
 	l.lastState = encoded
 	l.writer.Rest(encoded)

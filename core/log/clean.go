@@ -50,9 +50,9 @@ type Cleaner struct {
 	// keys is the key map, which is reused between passes.
 	keys *compact.KeyMap
 	work compact.Work
-	// throttledUntil is when the I/O so far will be within the rate limit.
+	// throttledUntil is the time until which the cleaner must pause to stay within the rate limit.
 	throttledUntil kafka.Instant
-	// buffer holds the batches that were read, and retained their compacted form.
+	// buffer holds the batches that were read. retained holds the same batches after compaction.
 	buffer, retained []byte
 }
 
@@ -87,8 +87,9 @@ func (c *Cleaner) Clean(t *task.Task, l *Log, d Dirt) (Cleaned, error) {
 	return c.CleanReplica(t, l, d, func() bool { return false })
 }
 
-// CleanReplica is Clean for a log that has other replicas. No tombstone or transaction marker
-// leaves the log while hold returns true, even if the pass began earlier. hold must not wait.
+// CleanReplica is Clean for a log that has other replicas. While hold returns true, no tombstone or
+// transaction marker is removed, even if hold returned false when the pass began. hold must not
+// block.
 func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (Cleaned, error) {
 	assert.That(d.dirty > 0 && d.end <= d.upTo,
 		"C-NotAboveHW: only records below the high watermark are compacted")
@@ -106,7 +107,7 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 	err = fmt.Errorf("compact %s from %d: %w", l.chain.Dir, d.from, err)
 	switch {
 	case l.chain.Deleting && !errors.Is(err, env.ErrIO):
-		return cleaned, ErrInterrupted // its files may have been renamed
+		return cleaned, ErrInterrupted // err may only mean that the deletion renamed the files
 	case errors.Is(err, errCorruptBatch):
 		l.compaction.uncleanable = fmt.Errorf("%w: %w", ErrUncleanable, err)
 		return cleaned, l.compaction.uncleanable
@@ -153,7 +154,8 @@ type pass struct {
 	keysSeen        int64
 	keyBytes        int64
 	filter          compact.Thinning
-	// lastOffset is the last offset of the last batch below end. That batch's header is retained.
+	// lastOffset is the last offset of the last batch below end. That batch is retained even if all of
+	// its records are removed; see keepsHeader.
 	lastOffset kafka.Offset
 	// upTo is the high watermark or last stable offset; see Log.Dirt. lastMapped has each producer's
 	// last offset in the dirty part.
@@ -163,13 +165,14 @@ type pass struct {
 	sinceYield int64
 	// keepHeaders has the result of keepsHeader for each batch of the current chunk.
 	keepHeaders []bool
-	// mapped tracks the transactions of the batches whose keys are mapped.
+	// mapped tracks which batches belong to aborted transactions while mapKeys fills the key map.
 	mapped compact.Transactions
 	// out buffers the writes to the last output segment.
 	out []byte
 }
 
-// run maps the keys of the dirty part, and then rewrites every segment below its end.
+// run fills the key map from the dirty part, and then rewrites every segment that starts below the
+// end of that part.
 func (p *pass) run() error {
 	c, l := p.cleaner, p.log
 	p.done = p.from
@@ -242,7 +245,7 @@ func (p *pass) mapKeys() error {
 			return nil
 		}
 	}
-	return nil // p.end stays: there may be a gap after the last batch
+	return nil // All keys fit. Keep p.end even if the last batch ends earlier, before an offset gap.
 }
 
 // segments returns the closed segments that overlap [from, end).

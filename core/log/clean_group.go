@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// groupSegmentsMax limits the segments that one swap replaces, because their files are removed in
-	// one turn.
+	// groupSegmentsMax limits the segments that are replaced by their compacted copy in one step (a
+	// swap), because all their files are removed in one loop turn.
 	groupSegmentsMax = 32
 	// cleanWriteBytes is the size of a write, which usually covers many batches.
 	cleanWriteBytes = 64 << 10
@@ -23,8 +23,8 @@ const (
 	positionMax = math.MaxInt32
 )
 
-// rewrite compacts every segment that starts below p.end. It works on one group at a time, and
-// swaps its output in before it starts the next.
+// rewrite compacts every segment that starts below p.end. It takes one group of segments at a time,
+// and replaces the group with its compacted copy before it starts the next.
 func (p *pass) rewrite() error {
 	for next := kafka.Offset(0); ; {
 		group, end := p.group(next)
@@ -106,7 +106,8 @@ func (p *pass) cleanGroup(group []*segment.Segment) (changed bool, err error) {
 // cleanChunk writes the retained records of a chunk of batches, and reports whether compaction
 // changed any batch.
 func (p *pass) cleanChunk(s *segment.Segment, at int64, chunk []byte) (changed bool, err error) {
-	// The worker thread must not access the producer state, so consult it first.
+	// The worker thread must not access the producer state, so call keepsHeader for every batch here,
+	// on the shard.
 	keepHeaders := p.keepHeaders[:0]
 	for b, rest := batch.Batch(nil), chunk; len(rest) > 0; {
 		b, rest, err = batch.Next(rest)
@@ -136,9 +137,9 @@ func (p *pass) cleanChunk(s *segment.Segment, at int64, chunk []byte) (changed b
 }
 
 // keepsHeader reports whether a batch is retained even if it has no records left. That applies to
-// the last batch of the pass, so that a follower's log ends at the same offset, and to batches that
-// the producer state depends on. Source: Kafka, Cleaner.cleanInto. Unlike Kafka, a replicated log
-// also retains the first batch of each leader epoch.
+// the last batch of the pass, so that a follower's log ends at the same offset as this one, and to
+// batches that the producer state depends on. Source: Kafka, Cleaner.cleanInto. Unlike Kafka, a
+// replicated log also retains the first batch of each leader epoch.
 func (p *pass) keepsHeader(b batch.Batch) bool {
 	if b.LastOffset() >= p.lastOffset {
 		return true
@@ -150,9 +151,10 @@ func (p *pass) keepsHeader(b batch.Batch) bool {
 }
 
 // beginsEpoch reports whether a batch is the first of its leader epoch. A follower that replicates
-// a compacted log learns from this batch where the previous epoch ends. Without it, that replica
-// could later, as the leader, let the previous leader keep uncommitted records. The log's oldest
-// known epoch counts too, because other replicas may know earlier ones.
+// a compacted log learns from this batch where the previous epoch ends. If the batch were removed
+// and that follower later became the leader, it would report too high an end offset for the
+// previous epoch, and the old leader would keep uncommitted records. The first batch of the log's
+// oldest known epoch counts too, because other replicas may know earlier epochs.
 func (p *pass) beginsEpoch(b batch.Batch) bool {
 	return b.LeaderEpoch() > 0 && p.log.EpochAt(b.BaseOffset()-1) != b.LeaderEpoch()
 }
@@ -167,7 +169,8 @@ func (p *pass) addOutput(base kafka.Offset) error {
 	s.Created, s.Compacting = l.home.Clock.Wall(), true
 	s.UseCleanedNames(l.compaction.swaps)
 	l.compaction.output = append(l.compaction.output, s)
-	// A crash may have left the files of a pass that no State refers to.
+	// Files with these temporary names may be left over from a pass that crashed. No State refers to
+	// them, so replace them.
 	if err := s.CreateReplacing(); err != nil {
 		return fmt.Errorf("create %s: %w", s.Name, err)
 	}
@@ -262,7 +265,8 @@ func (p *pass) syncOutput() error {
 // only closes them, because another log may soon have the directory's name.
 func (l *Log) discardOutput() {
 	for _, s := range l.compaction.output {
-		// Best effort: recovery, or a later pass with the same number, removes leftovers.
+		// Best effort: leftover files are removed by recovery, or by a later pass that reuses the swap
+		// number in their names.
 		_ = s.Retire()
 		if !l.chain.Deleting {
 			_ = s.Remove()

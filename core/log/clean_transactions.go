@@ -10,10 +10,10 @@ import (
 	"odradek/core/log/internal/segment"
 )
 
-// A pass stops at the last stable offset, so every transaction that it sees is committed or
-// aborted. It removes the records of aborted transactions. A marker stays until a pass finds no
-// record of its transaction. While an abort marker stays for that reason, the transaction also
-// stays in the .txnindex.
+// A compaction pass stops at the last stable offset, so every transaction that it sees is committed
+// or aborted. The pass removes the records of aborted transactions. It keeps a transaction's marker
+// if it finds any record of that transaction, and for an aborted transaction it then keeps the
+// .txnindex entry too.
 
 // expectAborted passes the aborted transactions that overlap [from, end) to a tracker.
 func (p *pass) expectAborted(tracker *compact.Transactions, from, end kafka.Offset) error {
@@ -39,8 +39,8 @@ func (p *pass) skipsKeys(b batch.Batch) bool {
 	return p.mapped.Data(b)
 }
 
-// keepAborted adds the transaction of an abort marker to the output segment's .txnindex, if the
-// pass saw records of it.
+// keepAborted adds an entry to the output segment's .txnindex if b is an abort marker and the pass
+// saw records of the aborted transaction.
 func (p *pass) keepAborted(s *segment.Segment, b batch.Batch) {
 	left := p.filter.Left
 	if len(left) == 0 || left[0].Last != b.LastOffset() {

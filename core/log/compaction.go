@@ -28,15 +28,16 @@ const readErrorBackoff = 10 * time.Minute
 type compaction struct {
 	// firstDirty is the offset up to which the log is compacted, or NoOffset. It is saved in the State
 	// and, after a clean shutdown, in Kafka's cleaner-offset-checkpoint. It is only a hint: a value
-	// that is too low, or outside the log as after a power loss under Background, only causes extra
-	// work.
+	// that is too low or outside the log causes extra work but no harm. It can be outside the log
+	// after a power loss under the Background flush policy.
 	firstDirty kafka.Offset
-	// swaps numbers the swaps, and is part of the temporary names of their files. Invariant: the next
-	// swap's number is above that of every file that a State refers to.
+	// swaps counts the swaps, each of which replaces a group of segments with their compacted copies.
+	// The count is part of the copies' temporary file names. Invariant: the next swap's number is
+	// above the number of every file that a State refers to.
 	swaps int64
-	// swapping has the base offsets of the current swap's new segments. It is set from the append of
-	// the swap's State until the renames are durable. Their temporary names contain the current value
-	// of swaps. swapped is signalled when the swap ends.
+	// swapping has the base offsets of the current swap's new segments, from the time the swap's State
+	// is appended until the renames are durable. The segments' temporary names contain the current
+	// value of swaps. swapped is signalled when the swap ends.
 	swapping []kafka.Offset
 	swapped  task.Signal
 	// output has the segments that a pass is writing. They are not part of the log yet.
@@ -45,7 +46,8 @@ type compaction struct {
 	forbidden int
 	// running is set during a pass.
 	running bool
-	// generation counts truncations and repairs. Each invalidates running passes and cursors.
+	// generation counts truncations and repairs. A change invalidates any running pass or
+	// verification.
 	generation int
 	// uncleanable is the error that stopped compaction of this log, or nil.
 	uncleanable error
@@ -110,7 +112,7 @@ func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	if d.from < l.logStartOffset || d.from > l.logEndOffset {
 		d.from = l.logStartOffset
 	}
-	if l.compaction.released { // a pass needs a non-empty dirty range
+	if l.compaction.released { // ReleaseExpired requested a pass, which needs a non-empty dirty range
 		d.from, d.overdue = max(d.from-1, l.logStartOffset), true
 	}
 	d.end = d.from

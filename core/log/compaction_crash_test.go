@@ -46,10 +46,12 @@ type compactedModel struct {
 	records []written
 	// truncating has the records that a running Truncate is removing.
 	truncating []written
-	// flushed is the highest reported flushed offset, and highWatermark the limit for passes.
+	// flushed is the highest reported flushed offset. highWatermark is the offset up to which the
+	// cleaner may compact.
 	flushed       kafka.Offset
 	highWatermark kafka.Offset
-	// touched is the highest high watermark at the start of a pass.
+	// touched is the highest high watermark with which a pass has started. No record from there on may
+	// be removed.
 	touched kafka.Offset
 	// start is the requested log start offset. durableStart is the last one known to be durable.
 	start, durableStart kafka.Offset
@@ -76,9 +78,9 @@ type compactionTest struct {
 	passes int
 }
 
-// After a crash at any point of a pass or a swap, every key has its latest record at its original
-// offset. No record is invented, none above the high watermark is lost, and the derived state
-// agrees with the batches.
+// After a crash at any point of a compaction pass, including the swap that installs its output,
+// every key has its latest record at its original offset. No record is invented, none above the
+// high watermark is lost, and the derived state agrees with the batches.
 func TestCrashAnywhereInCompaction(t *testing.T) {
 	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
@@ -151,7 +153,7 @@ func (c *compactionTest) run(disk *disktest.Disk, turns int) *disktest.Disk {
 		}
 	})
 	if c.crashAt > 0 && turns > 0 {
-		turns = 3000 // unless crashAt is reached first
+		turns = 3000 // an upper limit: the run normally crashes earlier, at operation crashAt
 	}
 	for i := 0; handle.Alive() && !c.crashed && (turns == 0 || i < turns); i++ {
 		if more := loop.Turn(loop.Now()); !more && loop.NextDeadline() != kafka.Never {
@@ -425,7 +427,7 @@ func (c *compactionTest) halt(t *task.Task, err error) {
 	if !c.crashed {
 		panic(err)
 	}
-	t.Sleep(time.Hour) // the run ends first
+	t.Sleep(time.Hour) // block until the test ends this run
 }
 
 func (c *compactionTest) deleteRecords(t *task.Task, l *log.Log) {

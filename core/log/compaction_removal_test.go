@@ -11,8 +11,8 @@ import (
 	"odradek/core/task"
 )
 
-// A pass must not touch its output files after the log is removed, because another log may have
-// their names.
+// A compaction pass must not touch its output files after the log is removed, because a new log of
+// the same partition may use the same file names.
 func TestRemoveDuringPass(t *testing.T) { testRemovalDuringPass(t, (*log.Log).Remove) }
 
 func TestSetAsideDuringPass(t *testing.T) {

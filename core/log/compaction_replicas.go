@@ -5,13 +5,14 @@ import (
 	"odradek/core/kafka"
 )
 
-// replication is the state that keeps compaction from making replicas differ. It is not persisted:
-// after a restart the log assumes that any tombstone may have expired. The protocol that uses it is
-// in broker/internal/replication.
+// replication tracks what compaction has removed, so that no replica misses a tombstone or a
+// transaction marker. It is not persisted: after a restart the log assumes that a tombstone may
+// have been removed at any offset below its end. The protocol that uses it is in
+// broker/internal/replication.
 type replication struct {
 	expiredEnd, compactedEnd kafka.Offset
-	// held is set if a pass kept expired tombstones or markers for a replica. released is set if
-	// another pass is due to remove them.
+	// held is set if a pass kept expired tombstones or markers because a replica may still need them.
+	// released is set once ReleaseExpired has requested another pass to remove them.
 	held, released bool
 	// verifiedIn is the leader epoch of the last MarkVerified, if verified is set.
 	verifiedIn kafka.LeaderEpoch
@@ -25,7 +26,7 @@ func (r *replication) noteFetched(end kafka.Offset) {
 	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, end), max(r.compactedEnd, end)
 }
 
-// noteSwap records the effect of a pass whose segments become part of the log.
+// noteSwap records the effect of a compaction pass when its output replaces the old segments.
 func (r *replication) noteSwap(p *pass) {
 	r.expiredEnd, r.compactedEnd = max(r.expiredEnd, p.filter.ExpiredEnd), max(r.compactedEnd, p.end)
 	p.filter.ExpiredEnd = 0
@@ -37,8 +38,8 @@ func (r *replication) truncate(end kafka.Offset) {
 	r.verified = false
 }
 
-// ExpiredEndOffset returns an upper bound for expired tombstones and transaction markers. None at
-// or above it was removed from this log, or from a log that this one has replicated.
+// ExpiredEndOffset returns an offset above every tombstone and transaction marker that compaction
+// has removed as expired, either from this log or from a leader's log that this one has replicated.
 func (l *Log) ExpiredEndOffset() kafka.Offset { return l.compaction.expiredEnd }
 
 // CompactedEndOffset returns the offset up to which the log is known to be compacted.
@@ -51,7 +52,7 @@ func (l *Log) LeavesGap(b batch.Batch) bool {
 }
 
 // MarkVerified records that the leader of an epoch still has every tombstone and transaction marker
-// that this log needs. A truncation revokes it.
+// that this log needs. A truncation clears the mark.
 func (l *Log) MarkVerified(epoch kafka.LeaderEpoch) {
 	l.compaction.verified, l.compaction.verifiedIn = true, epoch
 }
@@ -61,7 +62,8 @@ func (l *Log) IsVerified(epoch kafka.LeaderEpoch) bool {
 	return l.compaction.verified && l.compaction.verifiedIn == epoch
 }
 
-// HoldsExpired reports whether the last pass kept expired tombstones or markers for a replica.
+// HoldsExpired reports whether the last pass kept expired tombstones or markers because a replica
+// may still need them.
 func (l *Log) HoldsExpired() bool { return l.compaction.held }
 
 // ReleaseExpired makes the log due for another pass, even without new records, if HoldsExpired is

@@ -12,14 +12,16 @@ import (
 	"odradek/core/task"
 )
 
-// withReplicatedLog runs a test on a log whose tombstones expire at their second pass.
+// withReplicatedLog runs a test on a replicated log with delete.retention.ms=0, so the second
+// compaction pass over a tombstone may remove it.
 func withReplicatedLog(t *testing.T, test func(*task.Task, *node, *log.Log)) {
 	config := compacted()
 	config.Replicated, config.DeleteRetentionMs = true, 0
 	withLog(t, disktest.New(), config, test)
 }
 
-// deleteKey leaves a tombstone at offset 1 that expires at the next pass, which is due.
+// deleteKey writes a key and its tombstone (at offset 1), and compacts once. It then appends more
+// records, so that another pass is due, which may remove the tombstone as expired.
 func deleteKey(t *testing.T, tt *task.Task, n *node, l *log.Log) {
 	mustAppend(t, l, keyed(1000, "gone=1"), 0)
 	mustAppend(t, l, keyed(1000, "gone"), 0)
@@ -73,8 +75,9 @@ func TestHoldDuringPassKeepsTombstone(t *testing.T) {
 	})
 }
 
-// A consumer may have read the deleted value, so a single pass must not remove both the value and
-// its tombstone.
+// A tombstone fetched from the leader may already have an expired delete horizon. The follower's
+// first pass must still keep it: a consumer may have read the deleted value, so a single pass must
+// not remove both the value and its tombstone.
 func TestCopiedDeleteHorizonIsSetAgain(t *testing.T) {
 	var tombstone batch.Batch
 	withReplicatedLog(t, func(tt *task.Task, n *node, l *log.Log) {

@@ -219,7 +219,8 @@ func TestMaxCompactionLag(t *testing.T) {
 	})
 }
 
-// The last batch of a pass and a producer's last batch are retained without records.
+// Compaction keeps the last batch of a pass and each producer's last batch, as empty batches if all
+// their records are removed.
 func TestEmptyBatchesAreRetained(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
@@ -289,8 +290,9 @@ func TestFirstBatchOfEpochIsRetained(t *testing.T) {
 	}
 }
 
-// A producer's batches above the high watermark may be truncated, so its last batch below it is
-// retained. That holds even if the batch is no longer among the five cached ones.
+// Compaction retains a producer's last batch below the high watermark, because the producer's later
+// batches may still be truncated. That holds even if the batch is no longer among the five that the
+// producer state caches.
 func TestLastCommittedBatchIsKept(t *testing.T) {
 	for _, later := range []int{1, 6} {
 		withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
@@ -345,7 +347,7 @@ func TestCorruptBatchStopsCompaction(t *testing.T) {
 
 // A read error may be transient, so the log is compacted again after a backoff.
 func TestReadErrorDefersCompaction(t *testing.T) {
-	for at := range 2 { // while mapping keys, and while rewriting
+	for at := range 2 { // fail the first read (key mapping), then the second (rewriting)
 		disk := disktest.New()
 		withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
 			fillCompacted(t, tt, l, 6)
@@ -413,7 +415,8 @@ func TestCompactionOnFullDisk(t *testing.T) {
 	}
 }
 
-// A State may still list a swapped segment that has since been deleted, with its files.
+// Recovery succeeds if the last State lists a compacted segment that has since been deleted,
+// together with its files.
 func TestRecoveryAfterSwappedSegmentIsDeleted(t *testing.T) {
 	disk := disktest.New()
 	config := compacted()
@@ -449,8 +452,8 @@ func TestCompactionIsThrottled(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// A pass reads everything twice and writes the retained bytes. It does not wait for its last
-		// step.
+		// A pass reads everything twice and writes the retained bytes. Subtract 64 KiB, because the pass
+		// is not throttled after its last step.
 		bytes := 2*cleaned.Stats.BytesRead + cleaned.Stats.BytesKept - 64<<10
 		if spent := tt.Now().Since(began); spent < time.Duration(bytes)*time.Second/20_000 {
 			t.Fatalf("%d bytes of %d in %v", bytes, size, spent)

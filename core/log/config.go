@@ -45,10 +45,11 @@ type Config struct {
 	// DeleteRetentionMs is delete.retention.ms: how long a tombstone is retained after the first pass
 	// that finds it to be the latest record of its key.
 	DeleteRetentionMs int64
-	// MinCompactionLagMs is min.compaction.lag.ms. A segment with a newer record is not compacted.
+	// MinCompactionLagMs is min.compaction.lag.ms. A segment with a record younger than this is not
+	// compacted.
 	MinCompactionLagMs int64
-	// MaxCompactionLagMs is max.compaction.lag.ms. A log with an older dirty record is compacted
-	// regardless of its dirty ratio.
+	// MaxCompactionLagMs is max.compaction.lag.ms. A log with a dirty record older than this is
+	// compacted regardless of its dirty ratio.
 	MaxCompactionLagMs int64
 	// FileDeleteDelayMs is file.delete.delay.ms: how long the files of a deleted segment are kept for
 	// reads in progress.

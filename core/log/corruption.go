@@ -14,8 +14,8 @@ import (
 )
 
 // Corruption is a range of a segment that does not hold what was written. The log stays online:
-// reads stop before the range, fail inside it and work after it. Only memory records it, so after
-// a restart Verify has to find it again.
+// reads stop before the range, fail inside it and work after it. The range is not persisted, so
+// after a restart Verify has to find it again.
 //
 // File is the segment's file. Position and Length are in bytes, and cover whole batches. Offset is
 // the end offset of the batch before the range, and End the base offset of the batch after it.
@@ -38,7 +38,8 @@ func (c *Corruption) stored() *segment.Corruption { return (*segment.Corruption)
 type integrity struct {
 	// suspect is set once any corruption was found, so that healthy logs skip the lookups.
 	suspect bool
-	// epochsDiffer is set once a peer has confirmed a batch that contradicts the leader epoch cache.
+	// epochsDiffer is set once a peer has confirmed a batch whose leader epoch contradicts the leader
+	// epoch cache, which shows that the cache is wrong and not the batch.
 	epochsDiffer bool
 	// last is where the last call of Verify ended.
 	last cursor
@@ -69,7 +70,8 @@ func (l *Log) record(s *segment.Segment, c *Corruption) {
 		return
 	}
 	l.integrity.suspect = true
-	l.tail.Clear() // only readSegment avoids corrupt ranges
+	// Clear the cached positions, so that reads go through readSegment, which avoids corrupt ranges.
+	l.tail.Clear()
 	l.reads.Clear()
 }
 
@@ -112,8 +114,9 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	return nil
 }
 
-// matching narrows the copies to one batch if the stored header identifies it. The peer may still
-// have batches around it that compaction has removed here.
+// matching looks in copies for a batch with the same length, base offset and CRC as the stored
+// bytes, and returns just that batch. If there is none, it returns all of copies. This drops
+// neighbouring batches that the peer still has but compaction has removed from this log.
 func matching(stored batch.Batch, copies []batch.Batch) []batch.Batch {
 	for i, b := range copies {
 		if len(b) == len(stored) && b.BaseOffset() == stored.BaseOffset() && b.CRC() == stored.CRC() {
@@ -123,8 +126,9 @@ func matching(stored batch.Batch, copies []batch.Batch) []batch.Batch {
 	return copies
 }
 
-// fits reports whether batches are intact, in order, and belong in a corrupt range. Equal offsets
-// in equal leader epochs hold equal records (KIP-101).
+// fits reports whether the peer's batches are intact, in order, and within the offsets of a corrupt
+// range. Unless anyEpoch is set, their leader epochs must also match this log's: the same offset in
+// the same leader epoch holds the same record on every replica (KIP-101).
 func (l *Log) fits(c *Corruption, copies []batch.Batch, anyEpoch bool) bool {
 	next := c.Offset
 	for _, b := range copies {

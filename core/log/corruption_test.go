@@ -155,7 +155,8 @@ func TestTruncationSurvivesCorruption(t *testing.T) {
 	})
 }
 
-// Replay rereads the headers of a truncated segment.
+// Replaying a truncation rereads the segment's batch headers. A corrupt header must leave the log
+// online and repairable.
 func TestTruncationReplaySurvivesCorruption(t *testing.T) {
 	const offsetAt, lengthAt, magicAt = 0, 8, 16
 	for _, number := range []int{0, 5} {

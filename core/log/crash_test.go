@@ -194,7 +194,8 @@ func (c *crashTest) check(t *task.Task, l *log.Log, m *model) error {
 	end := l.LogEndOffset()
 	lossy := c.config.FlushPolicy == log.Background && !c.kill
 	if len(m.truncating) > 0 {
-		m.flushed = min(m.flushed, m.end()) // flushes may have been reported during the truncation
+		// undo any flush above the new end that was reported during Truncate
+		m.flushed = min(m.flushed, m.end())
 	}
 	if end < m.flushed && !lossy {
 		return fmt.Errorf("ends at %d, %d was flushed", end, m.flushed)
@@ -374,7 +375,7 @@ func (c *crashTest) step(t *task.Task, n *node, logs []*log.Log, op int) {
 		m.durableStart = max(m.durableStart, before)
 	case kind < 35:
 		high := l.FlushedEndOffset()
-		m.start = max(m.start, high) // an upper bound
+		m.start = max(m.start, high) // an upper bound until RetentionStep has returned the actual start
 		_, err := l.RetentionStep(n.clock.wall, high)
 		if err != nil && !errors.Is(err, env.ErrNoSpace) {
 			panic(err)

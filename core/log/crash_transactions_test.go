@@ -87,8 +87,8 @@ func transactionsOf(batches []batch.Batch) (aborted []abortedRange,
 }
 
 // checkTransactions compares the last stable offset, and the aborted transactions of some ranges,
-// with the batches. After a truncation or a loss of its end, a log may be missing transactions that
-// started below its log start offset.
+// with the batches. If the log was truncated or lost its unflushed tail, it may no longer track
+// transactions that started below the log start offset.
 func (c *crashTest) checkTransactions(t *task.Task, l *log.Log, m *model) error {
 	start, end := l.LogStartOffset(), l.LogEndOffset()
 	unsure := m.truncated || c.config.FlushPolicy == log.Background
@@ -123,7 +123,8 @@ func (c *crashTest) checkTransactions(t *task.Task, l *log.Log, m *model) error 
 		for _, a := range found {
 			one := abortedRange{a.ProducerID, a.FirstOffset, a.LastOffset}
 			if unsure && one.first < start {
-				// The log may still have its original first offset, in a deleted batch.
+				// The transaction started in a deleted batch, so the log and the model may disagree about its
+				// first offset. Match it by its marker instead.
 				at := slices.IndexFunc(want, func(w abortedRange) bool { return w.last == one.last })
 				if at < 0 {
 					continue

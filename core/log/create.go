@@ -63,7 +63,8 @@ func (l *Log) makeDirectory() error {
 func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
 	disk, dir := l.home.Disk, l.chain.Dir
-	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) { // listing hangs
+	// if a hung disk prevents listing the directory, remove the known files by name
+	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) {
 		_ = segment.New(l.home.files, dir, 0).Remove()
 		_ = disk.Remove(dir + "/" + filename.PartitionMetadata)
 	}
@@ -81,7 +82,7 @@ func (l *Log) createFiles(t *task.Task) error {
 	l.home.files.BeginSync(t)
 	defer l.home.files.EndSync()
 	if err := l.home.Journal.Failed(); err != nil {
-		return err // after a journal failure the pool no longer closes idle files
+		return err // open no more files: after a journal failure, home.files no longer closes idle ones
 	}
 	disk, dir := l.home.Disk, l.chain.Dir
 	err := fileio.Replace(t, disk, dir+"/"+filename.PartitionMetadata,
@@ -102,8 +103,8 @@ func (l *Log) createFiles(t *task.Task) error {
 func (l *Log) journalCreation(t *task.Task) error {
 	s := l.chain.Active()
 	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
-	// The synced sequence makes recovery skip the entries of a deleted log with the same topic ID and
-	// partition.
+	// Recovery skips journal entries up to syncedSequence. Setting it here excludes the entries of an
+	// earlier, deleted log with the same topic ID and partition.
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.endPoint()
 	return l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never)
 }
@@ -157,18 +158,19 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	active := l.chain.Active()
 	if found.absent {
 		l.chain.Status = segment.DirAbsent
-	} else if home.files.UnderLimit() { // otherwise its first use opens it
+	} else if home.files.UnderLimit() { // at the open file limit, it is opened on first use
 		if err := active.Open(); err != nil && !errors.Is(err, env.ErrNoDescriptors) {
 			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
 	}
 	active.Jitter = l.randomJitter()
 	l.durable = l.endPoint()
-	l.allowBypass() // the run's base has the State
+	l.allowBypass() // safe, because the journal wrote a State with this durable point at startup
 	l.writer.Expect(found.stateBytes)
 	l.takeOverRebuilds(found)
 	if FlushPolicy(known.Policy) != config.FlushPolicy || found.renamed {
-		// Recovery needs the log's topic ID, and must know whether its appends are journaled.
+		// The flush policy or the directory's name has changed, so commit a new State. Recovery needs it
+		// to find the log's topic ID, and to know whether its appends are journaled.
 		if err := home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 			return nil, fmt.Errorf("open log %s: %w", l.chain.Dir, err)
 		}
@@ -223,7 +225,8 @@ func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
 	if err := l.home.Journal.Failed(); err != nil {
 		return 0, err
 	}
-	// Recovery identifies the directory of a deleted log by its partition.metadata.
+	// Make the directory and its partition.metadata durable first: recovery identifies the directory
+	// of a deleted log by that file.
 	err := fileio.Retry(t, func() error { return l.chain.SyncCreation(t) })
 	if errors.Is(err, env.ErrIO) {
 		l.home.Journal.Fail(err)
@@ -256,7 +259,7 @@ func (l *Log) removeLater(t *task.Task, dir string) {
 	for _, one := range l.obsolete {
 		_ = one.segment.Retire() // the files are about to be removed
 	}
-	_ = l.chain.Close() // likewise
+	_ = l.chain.Close() // errors do not matter here either
 	l.discardOutput()
 	if err := RemoveLeftover(t, l.home.Disk, dir); err != nil {
 		l.home.Journal.Fail(err)

@@ -10,7 +10,7 @@ import (
 const (
 	// AlwaysDue precedes every wall time.
 	AlwaysDue = kafka.Timestamp(math.MinInt64)
-	// NeverDue means that only a change of the log can create work.
+	// NeverDue means that no work becomes due until the log changes.
 	NeverDue = kafka.Timestamp(math.MaxInt64)
 )
 
@@ -21,7 +21,7 @@ func (l *Log) RetentionDeadline(highWatermark kafka.Offset) kafka.Timestamp {
 		return NeverDue
 	}
 	if l.producers.Len() > l.home.limits.producersPerStep {
-		return AlwaysDue // too many to scan in one step
+		return AlwaysDue // too many producers to scan here for the oldest one
 	}
 	deadline := l.oldestSegmentDeadline(highWatermark)
 	if oldest, ok := l.producers.OldestExpirable(); ok {
@@ -72,7 +72,7 @@ func (l *Log) CompactionDeadline(now kafka.Timestamp, upTo kafka.Offset) kafka.T
 			deadlineAfter(s.MaxTimestamp, l.config.MinCompactionLagMs),
 			deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs),
 		} {
-			if at >= now { // dirt already reflects past deadlines
+			if at >= now { // a deadline in the past is already accounted for by dirt.Due above
 				deadline = min(deadline, at)
 			}
 		}
@@ -86,8 +86,8 @@ func deadlineAfter(from kafka.Timestamp, ms int64) kafka.Timestamp {
 }
 
 // OnChange sets the function that is called when a deadline may have moved: at an append, a roll, a
-// deletion, a swap, a truncation or a new configuration. The change may still be in progress, so
-// the function must only schedule work.
+// deletion, a compaction, a truncation or a new configuration. The change may still be in progress,
+// so the function must only schedule work.
 func (l *Log) OnChange(fn func()) { l.onChange = fn }
 
 func (l *Log) notifyChange() {

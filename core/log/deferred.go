@@ -15,9 +15,9 @@ import (
 //
 //	DirAbsent --first append--> dirUnsynced --first checkpoint--> DirDurable
 //
-// Until the last step its States are marked as deferred. Their durable point is offset 0, and no
-// batch bypasses the journal, so recovery needs nothing from the directory: see
-// recover_deferred.go.
+// Until the directory is durable, the log's States are marked as deferred. Their durable point is
+// offset 0 and even large batches are journaled whole, so recovery needs nothing from the
+// directory: see recover_deferred.go.
 
 // CreateDeferred is like Create, but creates the log's directory at its first append. Concurrent
 // calls share one journal commit, and sync nothing else.
@@ -40,8 +40,8 @@ func CreateDeferred(
 	return l, nil
 }
 
-// ensureDirectory creates the files of a deferred log, without waiting or syncing. After an error
-// the log still has none.
+// ensureDirectory creates the directory and files of a deferred log, without waiting or syncing.
+// After an error the log still has no directory.
 func (l *Log) ensureDirectory() error {
 	c := &l.chain
 	if c.Status != segment.DirAbsent {
@@ -56,7 +56,8 @@ func (l *Log) ensureDirectory() error {
 		return err
 	}
 	if l.config.FlushPolicy == Background {
-		// The journal lacks the batches, so only a new State lets recovery detect a lost directory.
+		// Background appends are not journaled. Recovery can therefore detect the loss of the directory
+		// only if a new State records that it exists.
 		l.writer.RequestCheckpoint()
 	}
 	return nil
@@ -66,8 +67,8 @@ func (l *Log) ensureDirectory() error {
 const directoriesPerStep = 16
 
 // Busy reports whether this loop turn has reached its limit of new directories for deferred logs. A
-// caller that appends to many logs must then continue in a task that calls Pace, or it would delay
-// heartbeats.
+// caller that appends to many logs must then continue in a task that calls Pace, because a long
+// turn would delay heartbeats.
 func (h *Home) Busy() bool { return h.newDirectories >= h.limits.directoriesPerStep }
 
 // Pace yields if Busy is true. It then resets the directory count, so that other tasks cannot

@@ -9,12 +9,13 @@ import (
 	"odradek/core/task"
 )
 
-// LimitFiles sets how many files the home keeps open. It may briefly exceed that by a quarter, plus
-// the files of running checkpoints and of a compaction. Call it before any log is opened.
+// LimitFiles sets how many files the home keeps open. The number may briefly exceed the limit by a
+// quarter, plus the files of running checkpoints and of a compaction. Call LimitFiles before any
+// log is opened.
 func (h *Home) LimitFiles(limit int) {
 	if h.files.SetLimit(limit, h.Loop, h.Journal); limit > 0 {
 		h.dirty.kept = min(h.dirty.kept, limit)
-		// a swap opens 4 files per segment
+		// compaction opens 4 files for each segment of the group that it replaces
 		h.limits.groupSegments = min(h.limits.groupSegments, max(limit/16, 2))
 	}
 }
@@ -28,7 +29,7 @@ func (l *Log) mayOpen(s *segment.Segment) bool {
 // mayAppend reports whether an append can get a descriptor without waiting.
 func (l *Log) mayAppend() bool {
 	if l.failed != nil {
-		return true // it may have no segments, and the append reports the failure
+		return true // a failed log may have no segments; let the append proceed and report the failure
 	}
 	return l.chain.Active().MayAppend() || l.topic == kafka.MetadataTopic
 }
@@ -55,8 +56,8 @@ func (l *Log) abandonFiles() {
 	}
 }
 
-// awaitShedding reports whether a read failed for lack of descriptors. If so it yields, so that the
-// pool closes files and one retry is worthwhile.
+// awaitShedding reports whether err is a lack of file descriptors. If so, it first yields so that
+// the file pool can close idle files, and the caller should retry once.
 func awaitShedding(t *task.Task, err error) bool {
 	if !errors.Is(err, env.ErrNoDescriptors) {
 		return false

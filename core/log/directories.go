@@ -19,8 +19,9 @@ import (
 func (r *RecoveredLog) Adopted() bool { return !r.known }
 
 // CompareProgress orders two copies of a partition by last leader epoch, end offset and start
-// offset. The greater one has every committed record of the other. A copy of unknown extent is the
-// greatest, so that it is repaired and not replaced by an older one.
+// offset. The greater one has every committed record of the other. A copy that failed recovery and
+// has no State in the journal has unknown offsets. It compares as the greatest, so that it is
+// repaired and not replaced by an older copy.
 func (r *RecoveredLog) CompareProgress(other *RecoveredLog) int {
 	switch {
 	case r.Err != nil && !r.known:
@@ -42,8 +43,8 @@ func (r *RecoveredLog) LastLeaderEpoch() kafka.LeaderEpoch {
 	return e.At(r.LogEndOffset() - 1)
 }
 
-// IncompleteMove returns a log that an operator has moved from this directory to another one
-// without all of its records, or nil.
+// IncompleteMove finds a log that an operator has moved from r's log directory to another one, to,
+// without all of its records. It returns the log as found in to, or nil if there is none.
 func (r *Recovered) IncompleteMove(to *Recovered) *RecoveredLog {
 	for _, gone := range r.missing {
 		moved, ok := to.Find(gone.Partition)
@@ -57,14 +58,16 @@ func (r *Recovered) IncompleteMove(to *Recovered) *RecoveredLog {
 // Released reports whether Release has been called.
 func (r *RecoveredLog) Released() bool { return r.state == nil }
 
-// RequireRecovery makes PutAway omit the clean shutdown marker.
+// RequireRecovery marks logs as not cleanly closed, so that PutAway omits the clean shutdown marker
+// and the next startup recovers them.
 func RequireRecovery(logs []Left) {
 	for i := range logs {
 		logs[i].unclean = true
 	}
 }
 
-// Abandon takes a log whose journal has failed offline, and wakes the tasks that wait for it.
+// Abandon takes the log offline after its journal has failed, and wakes the tasks that wait for the
+// log.
 func (l *Log) Abandon() {
 	assert.That(l.Failed() != nil, "only a failed log is abandoned")
 	if !l.move.frozen { // Move.Switch may still move the log to a healthy disk

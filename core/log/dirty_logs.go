@@ -13,13 +13,15 @@ import (
 )
 
 // A log with appends after its last checkpoint is dirty: its file is costly to close, and recovery
-// has to rewrite and sync it. The journal requests checkpoints by volume, which does not bound the
-// number of such logs. A shard with many of them therefore checkpoints the least recently written.
+// has to rewrite and sync it. The journal requests checkpoints only as its files fill up, which
+// does not bound the number of dirty logs. A shard with many dirty logs therefore checkpoints the
+// least recently written ones, in rounds.
 
 const (
-	// dirtyLogsKept is the number of dirty logs whose checkpoints are left to the journal.
+	// dirtyLogsKept is how many dirty logs a shard tolerates before it checkpoints idle ones itself,
+	// without waiting for the journal's request.
 	dirtyLogsKept = 512
-	// idleAfterMs is the time without appends after which a log beyond that number is checkpointed.
+	// idleAfterMs is the time without appends after which a dirty log counts as idle.
 	idleAfterMs = 30_000
 	// checkpointsPerRound limits the logs that are selected at once.
 	checkpointsPerRound = 512
@@ -71,7 +73,7 @@ func (h *Home) checkpointDirty(t *task.Task) {
 			return
 		}
 		if due, width := h.dueLogs(t.Now()); !h.checkpointEach(t, due, width) {
-			// Reaching the deadline is the usual case.
+			// Ignore the error: it only means that the interval has passed, which is the usual case.
 			_ = d.overLimit.Wait(t, t.Now().Plus(dirtyScanInterval), "dirty logs to become idle")
 		}
 	}

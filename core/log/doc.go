@@ -1,15 +1,15 @@
 // Package log implements a partition's log: segment files, indexes and producer state in Apache
 // Kafka's formats, and their recovery.
 //
-// An append is written to the active segment's page cache, where it is readable immediately,
-// and to the shard's journal (package journal), which makes it durable in a group commit. Small
-// appends within one loop turn share a write. Segments are synced lazily, and a
-// State entry in the journal records how far; Recover restores the rest at startup. A large
-// batch is instead synced directly in its segment (bypass.go).
+// An append is written to the active segment's page cache, where it is readable immediately, and to
+// the shard's journal (package journal), which makes it durable in a group commit. Small appends
+// within one loop turn share a write. Segments are synced lazily, and a State entry in the journal
+// records the point up to which they are synced. At startup, Recover restores the later appends
+// from the journal. A large batch is instead synced directly in its segment (bypass.go).
 //
-// The log never blocks in Append, Read or DeleteRecords, acknowledges unflushed data, truncates
-// or serves a corrupt committed batch, or retries a failed sync. It decodes records only to
-// look one up by timestamp.
+// Append, Read and DeleteRecords never block. The log never acknowledges unflushed data, never
+// truncates or serves a corrupt committed batch, and never retries a failed sync. It decodes
+// records only to look one up by timestamp.
 //
 // # Files
 //

@@ -6,7 +6,7 @@ import (
 	"odradek/core/task"
 )
 
-// DeleteRecordsAndWait is DeleteRecords, and waits until it is durable.
+// DeleteRecordsAndWait calls DeleteRecords, and waits until the deletion is durable.
 func (l *Log) DeleteRecordsAndWait(t *task.Task, before kafka.Offset) error {
 	if err := l.DeleteRecords(before); err != nil {
 		return err

@@ -20,7 +20,8 @@ func TestFullDiskFailsOnlyTheAppend(t *testing.T) {
 	}
 }
 
-// Without a reservation, TakeRoom fails only if a write would, and leaves the file empty.
+// If the disk cannot reserve space, TakeRoom tries a write instead. It fails only if that write
+// does, and leaves the file empty.
 func TestTakeRoomWithoutReservation(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
@@ -143,7 +144,8 @@ func testCorruptIndex(t *testing.T, name string) {
 	}
 }
 
-// Recovery on a full disk omits the last index entries, and the opened log accounts for that.
+// Recovery on a full disk cannot write the last index entries. Lookups and reads in the opened log
+// still return the right batches.
 func TestRecoveryWithoutSpaceForIndex(t *testing.T) {
 	disk := disktest.New()
 	var want []string
@@ -180,8 +182,8 @@ func TestRecoveryWithoutSpaceForIndex(t *testing.T) {
 	})
 }
 
-// Any other disk error takes the log directory offline. Unflushed appends are never flushed, even
-// if later calls succeed.
+// A disk error other than a full disk takes the log directory offline. Unflushed appends are never
+// flushed, even if later disk operations succeed.
 func TestIOErrorTakesDirectoryOffline(t *testing.T) {
 	for _, kind := range []string{"write", "through", "sync", "syncdir"} {
 		t.Run(kind, func(t *testing.T) {
@@ -248,7 +250,7 @@ func TestReadWithoutDescriptors(t *testing.T) {
 // recoveryTest is a change to the files while the node is down.
 type recoveryTest struct {
 	name   string
-	crash  bool // instead of a clean shutdown
+	crash  bool // the node crashes instead of shutting down cleanly
 	damage func(disk *disktest.Disk) error
 	failed string // expected in the log's error
 	boot   string // expected in Recover's error

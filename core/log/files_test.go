@@ -306,7 +306,8 @@ func TestLongTransactionIndex(t *testing.T) {
 	})
 }
 
-// A State from a release without transaction index checksums forces a rebuild of the index.
+// A State from an older release has no checksums for the transaction indexes, so each index is
+// rebuilt before its first use.
 func TestTransactionIndexWithoutChecksumIsRebuiltBeforeUse(t *testing.T) {
 	f := &filesTest{T: t}
 	disk := f.run(disktest.New(), func() {
@@ -380,7 +381,7 @@ func TestScrubHandlesCorruptJournalFiles(t *testing.T) {
 				}
 				f.append(40)
 				f.must(f.log.AwaitFlushed(f.task, f.log.LogEndOffset(), kafka.Never))
-				f.corrupt(f.node.disk, "journal/base", h) // replay uses the copy
+				f.corrupt(f.node.disk, "journal/base", h) // recovery must fall back to journal/base.copy
 			}), f.check)
 		}
 	}

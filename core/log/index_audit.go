@@ -10,16 +10,17 @@ import (
 	"odradek/core/task"
 )
 
-// indexAudit compares a segment's offset and time indexes with its batches, and builds new ones in
-// case they are wrong. An index is right if its entries describe batches, in order; their spacing
-// depends on the configuration at the time.
+// indexAudit compares a segment's offset and time indexes with its batches, and builds replacements
+// as it goes, for use if an index turns out to be wrong. An index is right if its entries describe
+// batches, in order. The spacing of the entries is not checked, because it depends on the
+// configuration when they were written.
 type indexAudit struct {
 	cursor
 	log            *Log
 	offsets, times index.Audit
 	// size is the length of the segment that the audited entries refer to.
 	size int64
-	// rewrites is the segment's Rewrites when the indexes were read.
+	// rewrites is the value of the segment's Rewrites counter when the indexes were read.
 	rewrites int
 	// newest, newestOffset and sinceEntry mirror the segment's MaxTimestamp, MaxTimestampOffset and
 	// sinceEntry for the batches visited so far.
@@ -76,7 +77,7 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	}
 	defer l.maintenance.Release()
 	if s.Rewrites != a.rewrites {
-		return nil, ErrInterrupted // another task may have rebuilt them
+		return nil, ErrInterrupted // another task may have rebuilt the indexes
 	}
 	s.Rewrites++
 	l.writer.RequestCheckpoint()
@@ -92,7 +93,7 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 			return names, l.rebuildFailed(s.Times.Name, err)
 		}
 		if s.Times.Last = a.indexed; s != l.chain.Active() {
-			s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset) // as in Seal
+			s.Times.Add(s.MaxTimestamp, s.MaxTimestampOffset) // end a closed segment's index as Seal does
 		}
 		names = append(names, s.Times.Name)
 		l.home.noteRebuilt(s.Times.Name)

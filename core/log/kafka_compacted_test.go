@@ -15,8 +15,9 @@ import (
 )
 
 // The cleaner of Apache Kafka 4.3.0 produced testdata/kafka-compacted.log. Six idempotent
-// producers, alternating lz4 and zstd, each wrote a smaller subset of key0 to key2999. The file has
-// the retained records of the first five, up to offset 14000; the sixth wrote to another segment.
+// producers, alternating lz4 and zstd, wrote successively smaller subsets of key0 to key2999. The
+// file has the retained records of the first five, up to offset 14000; the sixth wrote to another
+// segment.
 func TestSegmentCompactedByKafka(t *testing.T) {
 	disk := disktest.New()
 	bytes, err := os.ReadFile("testdata/kafka-compacted.log")
@@ -135,7 +136,7 @@ func TestEpochsOfCompactedLog(t *testing.T) {
 		removeJournal(t, disk)
 		want := kafka.Offset(3)
 		if checkpoint != "" {
-			want = 5 // the epoch's first remaining batch
+			want = 5 // the bad file is ignored, so epoch 1 starts at its first remaining batch
 			if err := disk.Remove("orders-0/leader-epoch-checkpoint"); err != nil {
 				t.Fatal(err)
 			}

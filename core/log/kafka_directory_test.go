@@ -26,8 +26,9 @@ func oldMessage(offset int64, magic byte) []byte {
 	return append(bytes, message...)
 }
 
-// Records in an old format are not truncated as a torn write, regardless of the recovery point. The
-// log goes offline with an explanation, and keeps them.
+// Recovery must not mistake records in an old message format for a torn write and truncate them,
+// even above the recovery point. The log keeps them, and goes offline with an error that names the
+// format.
 func TestOldMessageFormats(t *testing.T) {
 	torn := oldMessage(0, 1)
 	torn[len(torn)-1]++

@@ -28,7 +28,8 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 		if err != nil {
 			return 0, err
 		}
-		// Batches after the snapshot of an earlier segment may have been compacted.
+		// A snapshot within the segment that contains end is always usable. An earlier snapshot must pass
+		// canReplayFrom, because the batches after it may have been compacted.
 		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
 		if intact && (own || l.canReplayFrom(offset, &known)) {
 			l.producers = known
@@ -38,8 +39,9 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 	return l.chain.Segments[0].Base, nil
 }
 
-// canReplayFrom reports whether the batches after a snapshot end the transactions that are open in
-// it. Compaction may have removed their markers, and they would then stay open forever.
+// canReplayFrom reports whether replaying the batches after a snapshot is certain to end the
+// transactions that are open in the snapshot. If compaction has removed their markers, they would
+// stay open forever.
 func (l *Log) canReplayFrom(offset kafka.Offset, known *producer.Table) bool {
 	return offset >= l.compaction.firstDirty || known.OpenTransactions() == 0
 }

@@ -36,7 +36,8 @@ type Home struct {
 	// flushQueue has the logs that flushAtTurnEnd was called for in this turn. spareQueue is the
 	// previous list, kept for reuse.
 	flushQueue, spareQueue []*Log
-	// searching is set while a compressed batch is searched, and searchDone signals the end.
+	// searching is set while a timestamp lookup searches a compressed batch. searchDone is notified
+	// when that search ends.
 	searching  bool
 	searchDone task.Signal
 	// awaitsSpace is set while a task waits to retry the buffered writes on a full disk.
@@ -149,12 +150,13 @@ type Log struct {
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
 	closed     bool
-	// snapshots are the unwritten producer snapshots, one per roll. snapshotAt is the offset of the
-	// newest written one. A new log needs none.
+	// snapshots are the producer snapshots that have not been written yet, one per roll. snapshotAt is
+	// the offset of the newest written one. It starts at 0 for a new log, which needs no snapshot
+	// there.
 	snapshots  []pendingSnapshot
 	snapshotAt kafka.Offset
-	// obsolete are the segments that were deleted or replaced. Their files are removed once that is
-	// durable and file.delete.delay.ms has passed.
+	// obsolete are the segments that were deleted or replaced. Their files are removed once the
+	// deletion or replacement is durable and file.delete.delay.ms has passed.
 	obsolete  []obsoleteSegment
 	sweeping  bool
 	stateSize int
@@ -250,10 +252,10 @@ func (l *Log) SetConfig(config Config) {
 // flushSubscriber is a callback of OnFlushed. fn is nil once it was stopped.
 type flushSubscriber struct{ fn func() }
 
-// OnFlushed registers a callback until stop is called. It runs whenever FlushedEndOffset or
-// FlushedStartOffset advances, and when the log goes offline. Under Durable it runs between tasks,
-// and under Background at the end of the turn or in FlushWritten. It must not block. It may stop
-// any callback, including itself, with immediate effect.
+// OnFlushed registers fn as a callback until stop is called. fn runs whenever FlushedEndOffset or
+// FlushedStartOffset advances, and when the log goes offline. Under the Durable flush policy it
+// runs between tasks, and under Background at the end of the turn or in FlushWritten. fn must not
+// block. It may stop any callback, including itself, with immediate effect.
 func (l *Log) OnFlushed(fn func()) (stop func()) {
 	one := &flushSubscriber{fn}
 	l.onFlushed = append(l.onFlushed, one)
@@ -292,7 +294,8 @@ func (l *Log) Flushed(end kafka.Offset) {
 		l.flushedStartOffset = l.pendingStarts[0].to
 		l.pendingStarts = l.pendingStarts[1:]
 	}
-	// A commit that was in flight during a truncation may report a higher offset.
+	// Cap end at the log end offset: a commit that was in flight during a truncation may report a
+	// higher one.
 	if !l.advanceFlushed(min(end, l.logEndOffset)) && l.flushedStartOffset > started {
 		l.notifyFlushed()
 	}

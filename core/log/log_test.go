@@ -59,7 +59,8 @@ func TestAppendReadCloseOpen(t *testing.T) {
 func offsetOf(batches []string, i int) kafka.Offset {
 	offset := kafka.Offset(0)
 	for _, b := range batches[:i] {
-		offset += kafka.Offset(b[26]) + 1 // lastOffsetDelta is small here
+		// byte 26 is the low byte of lastOffsetDelta, which is below 256 here
+		offset += kafka.Offset(b[26]) + 1
 	}
 	return offset
 }

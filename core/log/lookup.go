@@ -90,8 +90,8 @@ type recordAt struct {
 	timestamp kafka.Timestamp
 }
 
-// searchSegment returns the first matching record of a segment. It starts where the time index
-// locates atLeast, and skips batches that end before start.
+// searchSegment returns the first matching record of a segment. It starts at the time index's
+// position for the timestamp atLeast, and skips batches that end before the offset start.
 func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.Acquire()

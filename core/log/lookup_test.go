@@ -132,7 +132,8 @@ func TestEpochs(t *testing.T) {
 	})
 }
 
-// An epoch without a batch is removed by a truncation to its start, or by another leader's batch.
+// A leader epoch that has no batch yet is removed when the log is truncated to the epoch's start
+// offset, or when a batch from another epoch's leader is appended.
 func TestEpochWithoutBatchIsRemoved(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {

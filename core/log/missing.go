@@ -28,7 +28,7 @@ func (e *MissingError) Error() string { return e.reason }
 // Is reports whether target is ErrCorrupt.
 func (e *MissingError) Is(target error) bool { return target == ErrCorrupt }
 
-// WhyMissing returns the error of a partition in Missing, and nil for any other.
+// WhyMissing returns the error of a partition listed in r.Missing, and nil for any other partition.
 func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 	for _, l := range r.missing {
 		if l.Partition == partition {
@@ -38,7 +38,7 @@ func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 	return nil
 }
 
-// Miss adds a partition to Missing. Call it before any log is opened.
+// Miss adds a partition to r.Missing, with a formatted reason. Call it before any log is opened.
 func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format string, args ...any) {
 	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(logstate.State),
 		Err: Missing(format, args...)}
@@ -47,8 +47,9 @@ func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format st
 	r.Missing = append(r.Missing, partition)
 }
 
-// ForgetLogs drops the logs that were removed or set aside instead of opened, for which keep
-// returns false. If such a partition is assigned to this node again, it starts empty.
+// ForgetLogs drops from r.Logs the logs for which keep returns false: those that the caller removed
+// or set aside instead of opening. If such a partition is assigned to this node again, it starts
+// empty.
 func (r *Recovered) ForgetLogs(keep func(partition kafka.TopicPartition) bool) {
 	r.Logs = slices.DeleteFunc(r.Logs, func(l *RecoveredLog) bool { return !keep(l.Partition) })
 }
@@ -67,8 +68,9 @@ func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka
 	return textfile.OffsetOf(r.kafka.recovery, topic, partition)
 }
 
-// ForgetNamesake drops the recovery point of a partition that has not been created yet, because it
-// belongs to a deleted partition of the same name. It reports whether there was one.
+// ForgetNamesake drops the recovery point of a partition whose log has not been created yet. Such
+// an entry can only belong to a deleted partition of the same name. It reports whether there was an
+// entry.
 func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool {
 	at, found := textfile.FindEntry(r.kafka.recovery, topic, partition)
 	if found {
@@ -77,9 +79,9 @@ func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool
 	return found
 }
 
-// RewriteRecoveryPoints writes the recovery point checkpoint after ForgetNamesake, because a later
-// startup could not recognize the stale entries. It ignores a full disk, so that the node still
-// starts.
+// RewriteRecoveryPoints writes the recovery point checkpoint without the entries that
+// ForgetNamesake dropped, because a later startup could not tell that they are stale. It ignores a
+// full disk, so that the node still starts.
 func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
 	err := textfile.WriteOffsets(t, disk, filename.RecoveryPoints, r.kafka.recovery)
 	if err == nil {

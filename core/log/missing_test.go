@@ -41,7 +41,9 @@ func TestMissingLogStaysMissing(t *testing.T) {
 	}
 }
 
-// The leftover directory of a partition's earlier log does not mark its current log as deleted.
+// If a log is deleted and recreated, and the new directory is lost, recovery reports the log as
+// missing. It must not take the deleted log's leftover directory as a sign that the new log was
+// deleted too.
 func TestLeftoverDoesNotHideMissingLog(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
@@ -105,8 +107,8 @@ func TestLeftoverNameIsShortened(t *testing.T) {
 	})
 }
 
-// A failed startup shuts the directory down before it knows which logs are missing. It must
-// preserve the checkpoint entry of a log without a directory.
+// After a failed startup, the node shuts the log directory down before it knows which logs are
+// missing. That shutdown must preserve the recovery point of a log whose own directory is absent.
 func TestCheckpointOfMissingLogIsPreserved(t *testing.T) {
 	disk := disktest.New()
 	const name, text = "recovery-point-offset-checkpoint", "0\n2\ntopic 1 9\norders 3 7\n"
@@ -133,8 +135,8 @@ func TestCheckpointOfMissingLogIsPreserved(t *testing.T) {
 	}
 }
 
-// A directory with an unreadable topic ID does not block a new topic of that name. It is renamed to
-// a stray, and keeps its files.
+// A partition directory with an unreadable topic ID does not block a new topic of that name. The
+// directory is renamed with the suffix -stray, and keeps its files.
 func TestCreateRenamesStray(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
@@ -247,8 +249,8 @@ func TestUnneededMalformedCheckpointIsIgnored(t *testing.T) {
 	}
 }
 
-// A crash during startup, before the journal's note file is written, does not change
-// Recovered.FromKafka.
+// Recovered.FromKafka keeps its value if a startup crashes after Begin, but before journal.Need has
+// recorded that this node serves the directory.
 func TestCrashedStartupKeepsFromKafka(t *testing.T) {
 	ours, kafkas := disktest.New(), kafkaDirectory(t)
 	withLog(t, ours, tiny(), func(tt *task.Task, n *node, l *log.Log) {

@@ -23,7 +23,8 @@ import (
 //	commit a Delete in the source's journal  the target
 //	resume appends
 //
-// The name of an incomplete copy makes Apache Kafka and Odradek 0.2 delete it too.
+// The name of an incomplete copy ends in -delete, so Apache Kafka and Odradek 0.2 also remove it at
+// startup.
 const (
 	moveInfix    = ".move"
 	futureSuffix = "-future"
@@ -43,8 +44,8 @@ type Move struct {
 type moveState struct {
 	// copying interrupts compaction, which would replace the files that are copied.
 	copying bool
-	// frozen defers every change of the log, and paused defers only appends. resumed is signalled when
-	// either is cleared.
+	// frozen makes every change of the log wait, and paused makes only appends wait. resumed is
+	// signalled when either is cleared.
 	frozen, paused bool
 	resumed        task.Signal
 	// departed is set after the Delete entry is appended to the source's journal, until the log has
@@ -53,13 +54,15 @@ type moveState struct {
 }
 
 // NewMove creates the directory for a copy of the log in another home of the same shard. A log may
-// have several moves, of which only one is between Copy and End.
+// have several Moves, but only one may be copying at a time, from its first Copy until its End.
 func (l *Log) NewMove(target *Home) (*Move, error) {
 	topic := l.topic
 	suffix := fmt.Sprintf("-%d%s%x%s", l.partition.Partition, moveInfix, target.Journal.Unique(),
 		filename.DeleteSuffix)
 	if space := env.NameBytesMax - len(suffix); len(topic) > space {
-		// The name must sort after the log's own, or readDeleted would discard that log.
+		// Shorten the topic name to fit. The "~" makes the copy sort after the log's own directory.
+		// Otherwise recovery could see the copy's -delete directory first, and readDeleted would mark the
+		// log as deleted.
 		topic = topic[:space-1] + "~"
 	}
 	m := &Move{log: l, target: target, dir: topic + suffix}

@@ -16,7 +16,8 @@ import (
 	"odradek/core/task"
 )
 
-// stepsPerSync limits the unsynced data of a copy, which would delay the target's commits.
+// stepsPerSync is the number of writes between two syncs of a copied file. A large backlog of
+// unsynced data would delay the journal commits on the target disk.
 const stepsPerSync = 32
 
 // segmentCopy is the copy progress of one segment. The segment's files are append-only as long as
@@ -24,7 +25,8 @@ const stepsPerSync = 32
 type segmentCopy struct {
 	segment  *segment.Segment
 	rewrites int
-	// copied has the durable length of each of the segment's files, and created whether it exists.
+	// For each file in contentsOf, copied is the number of bytes that were copied and synced, and
+	// created is set if the copy exists.
 	copied      [4]int64
 	created     [4]bool
 	hasSnapshot bool
@@ -49,7 +51,8 @@ func contentsOf(s *segment.Segment) [4]content {
 }
 
 // Copy brings the copy up to date, apart from changes during the call, and syncs it. It reads
-// stepBytes at a time, and then calls pace, which may wait or end the call with an error.
+// stepBytes at a time, and calls pace after each step. pace may block, or return an error to stop
+// Copy.
 //
 // ErrInterrupted means that the log is being truncated or compacted. Copy may be called again after
 // any error.
@@ -81,8 +84,8 @@ func (m *Move) check() error {
 	return err
 }
 
-// syncSource syncs the source log to detect failed writebacks, after which the copy may have read
-// stale data. The caller holds the maintenance lock.
+// syncSource syncs the source log in order to detect a failed writeback. After such a failure, the
+// move may have copied stale bytes from the device. The caller holds the maintenance lock.
 func (m *Move) syncSource(t *task.Task) error {
 	if err := m.check(); err != nil {
 		return err
@@ -106,7 +109,8 @@ func (m *Move) copySegments(t *task.Task, pace func(int64) error) error {
 	}
 	for _, c := range m.copies {
 		err := m.copySegment(t, c, pace)
-		if err != nil && m.isCurrent(c) { // otherwise its files may be gone
+		// ignore errors of an outdated copy: its source files may be gone
+		if err != nil && m.isCurrent(c) {
 			return cmp.Or(m.check(), err)
 		}
 	}

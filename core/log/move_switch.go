@@ -58,7 +58,7 @@ func (m *Move) completeCopy(t *task.Task) error {
 		return err
 	}
 	if slices.ContainsFunc(m.copies, func(c *segmentCopy) bool { return !m.isCurrent(c) }) {
-		return ErrInterrupted // the scrubber has corrected an index
+		return ErrInterrupted // the scrub has rebuilt an index since it was copied
 	}
 	err := fileio.Replace(t, disk, m.dir+"/"+filename.LeaderEpochs, l.epochs.Encode())
 	if err == nil {
@@ -77,8 +77,8 @@ func (m *Move) completeCopy(t *task.Task) error {
 	return m.targetError(err)
 }
 
-// arrival is a log's first State in the target's journal. It is the entry's journal.Owner until the
-// log has switched, and then forwards to the log.
+// arrival holds a log's first State in the target's journal. Until the log has switched, arrival
+// acts as the journal.Owner of that State. Afterwards it forwards the journal's calls to the log.
 type arrival struct {
 	log         *Log
 	writer      *journal.Writer
@@ -146,7 +146,8 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	if err := target.Disk.SyncDir(t, ""); err != nil {
 		target.Journal.Fail(err)
 	}
-	l.maintenance.Acquire(t) // a running checkpoint would append a State after the Delete
+	// wait for a running checkpoint, so that its State cannot follow the Delete entry
+	l.maintenance.Acquire(t)
 	l.maintenance.Release()
 	if err := target.Journal.Failed(); err != nil {
 		return err
@@ -177,7 +178,7 @@ func (m *Move) switchSegments() {
 	}
 	_ = l.chain.Close() // the files are obsolete
 	for i, one := range l.obsolete {
-		_ = one.segment.Retire() // likewise
+		_ = one.segment.Retire() // its files are obsolete too
 		l.obsolete[i] = obsoleteSegment{segment: one.segment, replaced: true}
 	}
 	l.chain, l.cold = next, coldRange{}

@@ -24,7 +24,7 @@ type movingLog struct {
 	// batches has the batch of each offset, and flushed is the end of those that must survive.
 	batches []batch.Batch
 	flushed kafka.Offset
-	// home is the disk that has the log, and switches counts its changes.
+	// home is the index of the disk that has the log, and switches counts the completed moves.
 	home, switches int
 }
 

@@ -185,7 +185,8 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 	}
 }
 
-// The test fails each call that needs a descriptor in turn, together with the two calls after it.
+// Running out of descriptors briefly never fails a log. Each iteration fails three consecutive
+// calls that need a descriptor, starting one call later than the previous iteration.
 func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 	for first, calls := 0, 1; first < calls; first++ {
 		withNode(t, disktest.New(), func(tt *task.Task, n *node) {

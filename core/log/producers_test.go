@@ -24,8 +24,8 @@ type sent struct {
 	duplicate bool
 }
 
-// A snapshot that a truncation has removed must not reappear after a crash, when its offsets belong
-// to other batches.
+// A producer snapshot that a truncation has removed must not reappear after a crash, because other
+// batches may have been appended at the truncated offsets.
 func TestTruncatedSnapshotStaysRemoved(t *testing.T) {
 	disk := disktest.New()
 	var crashed *disktest.Disk

@@ -17,8 +17,8 @@ import (
 )
 
 // Apart from the segments, every file of a partition is derived from the batches or from the State.
-// One that is corrupt is rebuilt in two phases: a scan that holds no lock, and a replacement that
-// holds the maintenance lock and reads nothing. docs/corruption.md lists the files.
+// A corrupt derived file is rebuilt in two phases: a scan that holds no lock, and a replacement
+// that holds the maintenance lock and reads nothing. docs/corruption.md lists the files.
 
 // RebuiltFiles counts the corrupt or missing files that the logs of a home have rebuilt.
 type RebuiltFiles struct {
@@ -89,7 +89,7 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 	}
 	l.integrity.scanned += s.Size
 	if errors.Is(err, ErrCorrupt) {
-		// record the corrupt range; the scan's error is returned
+		// Call Verify only so that it records the corrupt range. The caller gets the scan's error.
 		_, _ = l.Verify(t, max(s.Base, at.Base-1), 2*verifyStepBytes)
 	}
 	return err
@@ -98,8 +98,9 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 // quietRetryInterval is the pause between two attempts of acquireQuiet.
 const quietRetryInterval = time.Millisecond
 
-// acquireQuiet takes the maintenance lock at a moment when a segment's files can be replaced: no
-// task reads its indexes, and no swap or move renames them. After an error the lock is not held.
+// acquireQuiet takes the maintenance lock at a moment when the files of at's segment can be
+// replaced: no task is reading its indexes, and no compaction or move to another disk is renaming
+// them. After an error the lock is not held.
 func (l *Log) acquireQuiet(t *task.Task, at *cursor) error {
 	for s := at.segment; ; t.Sleep(quietRetryInterval) {
 		l.maintenance.Acquire(t)
@@ -123,8 +124,8 @@ func (l *Log) rebuildFailed(name string, err error) error {
 	return err
 }
 
-// rebuildSoon starts a task that rebuilds the indexes of a segment if they are suspect, so that
-// they do not have to wait for the scrub.
+// rebuildSoon starts a task that rebuilds a segment's indexes if they are suspected of being
+// corrupt, instead of leaving them to the next scrub.
 func (l *Log) rebuildSoon(s *segment.Segment) {
 	if !s.IsSuspect() || l.integrity.rebuildsSoon {
 		return
@@ -141,7 +142,8 @@ func (l *Log) rebuildSoon(s *segment.Segment) {
 	})
 }
 
-// takeOverRebuilds reports the files that recovery has rebuilt, and schedules the remaining ones.
+// takeOverRebuilds logs and counts the files that recovery has rebuilt. If recovery found a
+// .txnindex missing or too short, it also schedules a check of the log's transaction indexes.
 func (l *Log) takeOverRebuilds(found *RecoveredLog) {
 	for _, name := range found.rebuilt {
 		l.home.noteRebuilt(name)
@@ -170,8 +172,8 @@ func (l *Log) rebuildSuspect(t *task.Task, s *segment.Segment) (err error) {
 	return cmp.Or(err, failed)
 }
 
-// warnNotRebuilt logs why a file could not be checked or rebuilt. Its next use or the next scrub
-// retries.
+// warnNotRebuilt logs why a file could not be checked or rebuilt. The attempt is repeated at the
+// file's next use or in the next scrub.
 func (l *Log) warnNotRebuilt(err error) {
 	if err != nil && !errors.Is(err, ErrInterrupted) && l.Failed() == nil {
 		l.home.log.Warn("cannot verify or rebuild a file of a partition", "directory", l.chain.Dir,

@@ -37,9 +37,9 @@ func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
 	return l.rebuildTransactionIndex(t, s)
 }
 
-// rebuildTransactionIndex replaces an unverified index by the transactions that the segment's
-// markers have aborted. It reads that segment and, if its producer snapshot is unusable, the ones
-// before it. Concurrent calls share the work.
+// rebuildTransactionIndex rewrites a segment's .txnindex, unless it is verified, with the
+// transactions that the segment's markers abort. It scans the segment and, if the producer snapshot
+// at the segment's start is unusable, the earlier segments too. Concurrent calls share the work.
 func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	l.integrity.rebuilding.Acquire(t)
 	defer l.integrity.rebuilding.Release()
@@ -60,12 +60,13 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	}
 	defer l.maintenance.Release()
 	found, x.Appended = append(producer.DropAborted(found, end, s.Next), appended...), nil
-	corrupt := x.Suspect // otherwise it only had no checksum
+	corrupt := x.Suspect // an index that is not suspect is rebuilt only because it had no checksum
 	if err := x.Clear(); err != nil {
 		return l.rebuildFailed(x.Name, err)
 	}
 	s.Rewrites++
-	// Each State includes the transactions until a checkpoint has synced the new file.
+	// Also add the transactions to recentlyAborted, so that every State includes them until a
+	// checkpoint has synced the new file.
 	for _, a := range found {
 		x.Add(a)
 	}
@@ -82,8 +83,9 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 func (l *Log) traceAborted(
 	t *task.Task, s *segment.Segment,
 ) (found []producer.AbortedTransaction, err error) {
-	// Any snapshot is usable: a transaction whose marker was compacted has no records left, so
-	// treating it as open hides none.
+	// Accept any intact snapshot. An old one may list a transaction as open although compaction has
+	// since removed the transaction's marker. That is harmless: such a transaction has no records
+	// left, so no aborted record is missed.
 	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producer.Table) bool { return true })
 	if err != nil {
 		return nil, err
@@ -96,8 +98,9 @@ func (l *Log) traceAborted(
 	return found, err
 }
 
-// producersAtStart returns the producers at the base offset of a segment: those of the newest
-// intact snapshot that is usable, updated with the batches after it.
+// producersAtStart returns the producer state at the base offset of a segment. It loads the newest
+// intact snapshot that the function usable accepts, and applies the batches between that snapshot
+// and the segment.
 func (l *Log) producersAtStart(
 	t *task.Task, s *segment.Segment, usable func(kafka.Offset, *producer.Table) bool,
 ) (known producer.Table, err error) {

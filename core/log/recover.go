@@ -78,24 +78,27 @@ type RecoveredLog struct {
 	state *logstate.State
 	// stateBytes is the size of the State that Begin wrote.
 	stateBytes int
-	// known is set if the journal or its base has a State of the log, and deleted if the log was
-	// deleted after that State.
+	// known is set if the journal has a State of the log, either as an entry or among the States
+	// written at the last startup or shutdown. deleted is set if the log was deleted after that State.
 	known   bool
 	deleted bool
-	// newest is the last entry that changed the log's files. It needs replay if it is above
-	// state.SyncedSequence.
+	// newest is the sequence of the last journal entry that changed the log's files. The log needs
+	// replay if newest is above state.SyncedSequence.
 	newest journal.Sequence
-	// bypassed is the last Header entry, and bypassedTo the end position of its batch.
+	// bypassed is the sequence of the last entry for a batch that bypassed the journal (see
+	// bypass.go), and bypassedTo is the end position of that batch in its segment.
 	bypassed   journal.Sequence
 	bypassedTo int64
 	// bases are the base offsets of the segments, and start is the log start offset, as of the end of
 	// the journal.
 	bases []kafka.Offset
 	start kafka.Offset
-	// live is the State up to the entry being replayed. chain is nil until the files are opened.
+	// live is the log's State as of the journal entry being replayed. chain is nil until the files are
+	// opened.
 	live  *logstate.State
 	chain *segment.Chain
-	// listing is the directory as it was inspected, or nil. It and live are dropped after recovery.
+	// listing has the directory's files as inspect found them, or is nil. Both listing and live are
+	// set to nil after recovery.
 	listing files
 	// absent is set for a deferred log that has no directory and needs none.
 	absent bool
@@ -105,8 +108,9 @@ type RecoveredLog struct {
 	// topic ID, so that the log needs a new State.
 	rebuilt []string
 	renamed bool
-	// replayedDeleted are deleted segments from which the producer state was rebuilt. Their files stay
-	// until the log is opened, because a repeated recovery would need them again.
+	// replayedDeleted has the base offsets of deleted segments from which the producer state was
+	// rebuilt. Their files stay until the log is opened, because a repeated recovery would need them
+	// again.
 	replayedDeleted []kafka.Offset
 	// touched is set if files were changed or may not be durable.
 	touched bool
@@ -266,7 +270,7 @@ func (r *recovery) findLogs() (err error) {
 	return r.finishSwaps()
 }
 
-// finishAll finishes every log that was found.
+// finishAll calls finish for every log that was found, several at a time.
 func (r *recovery) finishAll() error {
 	errs := make([]error, len(r.found.Logs))
 	task.Each(r.task, "recover a log", len(errs), r.concurrentLogs(), func(t *task.Task, i int) {
@@ -299,7 +303,8 @@ func (r *recovery) survey(e journal.Entry) error {
 		r.logs.Put(e.Log, l)
 	}
 	if e.Kind == journal.Delete {
-		// A live log always has a State in the journal or its base, so without one the entry applies.
+		// The Delete entry applies if it names the log's current incarnation. It also applies if no State
+		// has been seen so far: had the log been recreated, it would have a State.
 		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.Incarnation
 		return nil
 	}
@@ -349,8 +354,8 @@ func (r *recovery) survey(e journal.Entry) error {
 	return nil
 }
 
-// apply is the second pass. It updates each log's live State, and writes to its files the entries
-// that they may lack.
+// apply is the second pass over the journals. It updates each log's live State, and writes to the
+// log's files the entries that are not known to be synced there.
 func (r *recovery) apply(e journal.Entry) error {
 	if e = unhide(e); e.Kind == journal.Nothing || r.last.discards(&e) {
 		return nil
@@ -436,11 +441,12 @@ func (r *recovery) applyTruncate(l *RecoveredLog, to logstate.Location) error {
 	if err != nil {
 		return err
 	}
-	// If the process was killed, its removals of segments may not be durable.
+	// Sync the directory later: the last run may have removed the truncated segments and been killed
+	// before the removals were durable.
 	l.touched, c.DirDirty = true, true
 	if first := l.bases[0]; to.Base < first {
-		// The segment of the truncation was deleted later, so the appends that matter start with the
-		// first remaining segment.
+		// The segment that contains the truncation point was deleted later. Only the appends from the
+		// first remaining segment on matter, so truncate to its start.
 		to = logstate.Location{Base: first, Offset: first}
 	}
 	return c.Truncate(r.task, to.Offset, to.Base, to.Position)
@@ -493,8 +499,9 @@ func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 	return l.chain, nil
 }
 
-// openFirst starts a log's chain with the first segment that was not deleted. Under Durable, replay
-// recreates it from the journal. Under Background its file is scanned.
+// openFirst starts a log's chain with the first segment that was not deleted. Under the Durable
+// flush policy, replay recreates that segment from the journal. Under Background, its file is
+// scanned.
 func (r *recovery) openFirst(l *RecoveredLog, c *segment.Chain) error {
 	first := l.bases[0]
 	if FlushPolicy(l.state.Policy) == Durable {
@@ -504,7 +511,7 @@ func (r *recovery) openFirst(l *RecoveredLog, c *segment.Chain) error {
 	if err := r.producersBefore(l, first); err != nil {
 		return err
 	}
-	l.live.Aborted = nil // the scan finds all remaining ones
+	l.live.Aborted = nil // the scan will find the aborted transactions of the remaining segments
 	s := segment.New(r.files, l.Dir, first)
 	_, err := r.openForScan(s)
 	if errors.Is(err, env.ErrNotExist) {

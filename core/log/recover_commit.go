@@ -14,8 +14,10 @@ import (
 	"odradek/core/log/internal/filename"
 )
 
-// A commit writes its frame while it syncs the segments of its large batches, so a crash can leave
-// a complete last frame without those batches. Recovery reads them to decide:
+// Large batches bypass the journal, which gets only their headers (bypass.go). A commit writes its
+// journal frame and syncs the segments of those batches concurrently, so a crash can leave a
+// complete last frame whose batches never reached the disk. Recovery reads each batch to decide
+// what to do with the commit:
 //
 //	the batch                                  cause        the commit
 //	is intact                                               is replayed
@@ -23,7 +25,8 @@ import (
 //	is invalid in any other way                corruption   is replayed; see corruption.go
 //
 // An appended sector that did not reach the device reads as zeros. Records can contain zeros too,
-// so the journal entry has the number of blank sectors in the original batch.
+// so the journal entry stores the number of all-zero (blank) sectors in the original batch. Any
+// more than that are new blank sectors.
 
 // unsyncedHeaderSize is the data size of a journal.UnsyncedHeader entry: the batch header, then
 // the result of batchfile.BlankSectors as a little-endian uint32.
@@ -46,7 +49,8 @@ func (c *lastCommits) discards(e *journal.Entry) bool {
 	return e.InDoubt && slices.Contains(c.tornShards, e.Shard)
 }
 
-// resolveCommits finds the torn commits and surveys the entries of the others.
+// resolveCommits checks which of the held commits are torn, and passes the entries of the other
+// commits to survey.
 func (r *recovery) resolveCommits() error {
 	for _, e := range r.last.entries {
 		l, _ := r.logs.Get(e.Log)
@@ -90,7 +94,7 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = file.Close() }() // Sync reports write errors
+	defer func() { _ = file.Close() }() // ignore the error: Sync, below, reports write errors
 	if file.Size() < int64(e.Position)+size {
 		return file.Size() >= l.syncedBytes(), nil
 	}
@@ -102,7 +106,8 @@ func (r *recovery) resolveBatch(l *RecoveredLog, name string, e *journal.Entry) 
 		blank := binary.LittleEndian.Uint32(e.Data[len(header):])
 		return batchfile.BlankSectors(b, e.Position) > blank, nil
 	}
-	// After a failed sync, the cached pages are clean although the device does not have them.
+	// Rewrite the batch before syncing it. If the last run's sync failed, the cached pages are marked
+	// clean although the device lacks them, and a sync alone would skip them.
 	if err := file.WriteAt(b, e.Position); err != nil {
 		return false, err
 	}

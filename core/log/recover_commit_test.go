@@ -15,7 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// flushMixed commits a small batch, a large one that is half zeros, and another small one together.
+// flushMixed writes three batches in one commit: a small one, a large one that is half zeros, and
+// another small one.
 func (b *bypassing) flushMixed() {
 	large := batch.NewBuilder()
 	large.Append(1, make([]byte, 15_000), bytes.Repeat([]byte{'v'}, 15_000))
@@ -67,7 +68,8 @@ func TestRecoveryDistinguishesTornFromCorruptBatch(t *testing.T) {
 			if err := errors.Join(test.damage(file), file.Close()); err != nil {
 				t.Fatal(err)
 			}
-			err = recoverOnly(disk) // the next recovery must reach the same decision
+			// recover once here; withLog below recovers again and must get the same result
+			err = recoverOnly(disk)
 			if errors.Is(err, log.ErrCorrupt) != (test.end == startupFails) {
 				t.Fatalf("recovery: %v", err)
 			}
@@ -97,7 +99,7 @@ func TestCommitOverlapsFrameWriteAndSegmentSync(t *testing.T) {
 			return nil
 		}
 		b := &bypassing{t: t, task: tt, Log: l}
-		b.flush(20_000) // a segment's first commit is serial
+		b.flush(20_000) // a segment's first commit syncs the segment before it writes the frame
 		b.flushMixed()
 		if want := []string{"sync", "through", "through", "sync"}; !slices.Equal(started, want) {
 			t.Errorf("started %v, want %v", started, want)
@@ -105,7 +107,9 @@ func TestCommitOverlapsFrameWriteAndSegmentSync(t *testing.T) {
 	})
 }
 
-// The page cache may hold a batch that a failed sync has marked clean.
+// If a batch of the last commit bypassed the journal, recovery rewrites the batch before syncing
+// it. An earlier sync may have failed and left the batch only in cached pages that are marked
+// clean, which another sync would skip.
 func TestRecoveryRewritesABatchInDoubt(t *testing.T) {
 	disk, want := withBypass(t, func(b *bypassing) {
 		b.flush(20_000)

@@ -11,11 +11,13 @@ import (
 	"odradek/core/log/internal/textfile"
 )
 
-// A crash can leave any part of a deferred log's directory, or none. Recovery creates the missing
-// files, and then replays the journal as for any other log.
+// A deferred log's directory is not synced when it is created (see deferred.go), so a crash can
+// leave any part of it, or none. Recovery creates the missing files, and then replays the journal
+// as for any other log.
 
-// unhide restores the kind of a State entry that lastStates wrote as journal.Nothing, so that
-// Odradek 0.2 skips it. It returns any other entry unchanged.
+// unhide turns a disguised State entry back into journal.State, and returns any other entry
+// unchanged. At shutdown, lastStates writes the State of a log without a directory with the kind
+// journal.Nothing, so that Odradek 0.2 skips it.
 func unhide(e journal.Entry) journal.Entry {
 	if e.Kind == journal.Nothing && len(e.Data) > 0 {
 		e.Kind = journal.State

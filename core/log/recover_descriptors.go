@@ -2,9 +2,9 @@ package log
 
 import "odradek/core/log/internal/segment"
 
-// Recovery has a budget of descriptors, too, since the logs may have far more segments. Replay
-// closes files between journal entries. After it, logs are finished concurrently, and each task
-// closes only the segment that it used last.
+// Recovery limits its open files, because the logs may have far more segments than the process has
+// descriptors. Replay closes files between journal entries. After replay, concurrent tasks check
+// and sync the logs, and each task closes only the segment that it used last.
 
 // concurrentLogsMax is how many logs are synced concurrently. Each waits for a few syncs, which the
 // file system can combine.

@@ -9,8 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// With background flushing, a deletion can be durable before the epochs of the deleted records
-// are. Recovering an older epoch in their place would make replicas truncate committed records.
+// With background flushing, a DeleteRecords can become durable before the leader epochs of the
+// deleted records do. Recovery must not then report an older epoch as the log's last one: replicas
+// would truncate committed records.
 func TestRecoveryAfterDeletionHasNoOutdatedEpoch(t *testing.T) {
 	config := tiny()
 	config.FlushPolicy = log.Background

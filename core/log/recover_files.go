@@ -30,8 +30,9 @@ func (r *recovery) readOffsets(name string) ([]textfile.PartitionOffset, error) 
 	return nil, fmt.Errorf("%w; correct the file, or delete it to do without its offsets", err)
 }
 
-// isEmpty reports whether this node has served the directory, and it has no partition other than
-// the metadata log. That log has no State while it is being replaced.
+// isEmpty reports whether this node has served the log directory and the directory has no partition
+// other than the metadata log. Such a directory has no State at all while its metadata log is being
+// replaced.
 func (r *recovery) isEmpty() bool {
 	entries, err := r.disk.List("")
 	return r.served && err == nil && !slices.ContainsFunc(entries, func(e env.Entry) bool {
@@ -91,9 +92,9 @@ func (f files) needRepair(l *RecoveredLog) bool {
 	return false
 }
 
-// openSegment opens a segment that is durable up to its restored size. It keeps any later bytes,
-// which are then scanned or overwritten by replay. Overwriting is cheaper than reallocating the
-// blocks, and syncRecovered truncates the rest. It rebuilds indexes that are missing or too short.
+// openSegment opens a segment whose file is durable up to s.Size. It keeps any later bytes, which
+// are then scanned or overwritten by replay: overwriting is cheaper than reallocating the blocks,
+// and syncRecovered truncates the rest. openSegment rebuilds indexes that are missing or too short.
 // With recount, it recomputes the segment's timestamps.
 func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool) (err error) {
 	err = r.use(s)
@@ -112,7 +113,7 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool
 		return err
 	}
 	if len(short) > 0 {
-		if r.stopped { // after a crash or a full disk, a short index is not corruption
+		if r.stopped { // report it only after a clean shutdown: a crash can leave an index short
 			l.rebuilt = append(l.rebuilt, short...)
 		}
 		return s.RebuildIndexes(r.task, DefaultConfig().IndexIntervalBytes)
@@ -120,7 +121,7 @@ func (r *recovery) openSegment(l *RecoveredLog, s *segment.Segment, recount bool
 	if recount {
 		return s.Recount(r.task)
 	}
-	// Replay must not need more descriptors than the run that wrote the logs.
+	// Close the indexes, so that replay needs no more descriptors than the run that wrote the logs.
 	return errors.Join(s.Offsets.CloseIfIdle(), s.Times.CloseIfIdle())
 }
 

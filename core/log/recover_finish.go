@@ -35,8 +35,8 @@ func (r *recovery) finish(l *RecoveredLog) error {
 	return nil
 }
 
-// KnownEnd returns the end offset and last leader epoch that an offline log had. Either is negative
-// if the journal does not have it.
+// KnownEnd returns the end offset and last leader epoch of an offline log according to the journal.
+// Each is negative if it is unknown.
 func (r *RecoveredLog) KnownEnd() (kafka.Offset, kafka.LeaderEpoch) {
 	if !r.known || r.pending() {
 		return kafka.NoOffset, kafka.NoLeaderEpoch
@@ -44,7 +44,8 @@ func (r *RecoveredLog) KnownEnd() (kafka.Offset, kafka.LeaderEpoch) {
 	return r.LogEndOffset(), r.LastLeaderEpoch()
 }
 
-// complete finishes a log that has no error so far.
+// complete checks, repairs and syncs the files of a log that has no error so far, and sets its
+// final State.
 func (r *recovery) complete(l *RecoveredLog) error {
 	if !l.known {
 		return r.scanUnknown(l)
@@ -113,8 +114,9 @@ func (r *recovery) syncRecovered(l *RecoveredLog) error {
 			s.MarkUnsynced() // the last run may not have synced it
 		}
 	}
-	// Under Durable, each segment's name was synced before a State referred to it, or replay has just
-	// created the segment. Segments that were found by a scan may not be durable.
+	// Sync the directory if segments were found by a scan, because their names may not be durable.
+	// Under the Durable flush policy there is no scan: each segment's name was synced before a State
+	// referred to it, or replay has just created the segment.
 	c.DirDirty = c.DirDirty || !l.known || FlushPolicy(l.state.Policy) == Background
 	if err := c.Sync(r.task); err != nil {
 		return err

@@ -9,7 +9,9 @@ import (
 	"odradek/internal/base/logholes"
 )
 
-// checkComplete fails if the other files show that a log without a State has lost records.
+// checkComplete fails if a log without a State has lost records. It compares the scanned segments
+// with Kafka's checkpoints, the clean shutdown marker and the other files in the partition
+// directory.
 func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes.Segment) error {
 	if l.Partition.Topic == kafka.MetadataTopicID() {
 		return nil // see checkScannedMetadata
@@ -17,7 +19,9 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 	lines := r.found.kafka.recovery
 	at, _ := textfile.FindEntry(lines, l.Topic, l.Partition.Partition)
 	if at+1 < len(lines) && textfile.ComparePartitions(lines[at], lines[at+1]) == 0 {
-		return nil // one of the entries belongs to a deleted topic whose log was missing
+		// The checkpoint has two entries for this topic name and partition, one of them for a deleted
+		// topic. The recovery point is ambiguous, so skip the check.
+		return nil
 	}
 	evidence := logholes.Log{Segments: scanned, Clean: r.found.Clean, Marker: r.marker,
 		RecoveryPoint: int64(l.checkpointed.recoveryPoint), Start: int64(l.checkpointed.logStartOffset)}
@@ -25,7 +29,7 @@ func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes
 		evidence.Files = append(evidence.Files, e.Name)
 	}
 	evidence.Epochs = func() string {
-		// An unreadable file is no evidence, and readEpochs reports the error.
+		// Treat an unreadable file as empty here. readEpochs reports the error later.
 		text, _ := textfile.Read(r.task, r.disk, l.Dir+"/"+filename.LeaderEpochs)
 		return string(text)
 	}

@@ -12,7 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// A log without a State is offline if, and only if, the other files prove a loss.
+// Recovery takes a log without a State offline if, and only if, the directory's other files prove
+// that records were lost.
 func TestIncompleteLogWithoutState(t *testing.T) {
 	const ours, kafkas = `{"brokerEpoch":1,"odradekStates":"x"}`, `{"brokerEpoch":1}`
 	// The recovery point is 3. A segment has one record, with a key unless it is marked "nokey".

@@ -14,10 +14,11 @@ import (
 	"odradek/core/task"
 )
 
-// partition.metadata has no checksum, and a directory with an unknown topic ID is moved aside. So
-// the file is compared with the journal or, if that does not know the directory, with the cluster
-// metadata. Topic IDs are random: one that differs from the expected one in only a character or two
-// is corrupt, and any other belongs to an earlier or later topic of the same name.
+// partition.metadata has no checksum, so a flipped bit would yield an unknown topic ID, and the
+// directory would be moved aside. To prevent that, recovery compares the ID with an expected ID,
+// which comes from the journal or, if the journal does not know the directory, from the cluster
+// metadata. Topic IDs are random, so an ID that differs from the expected one in only a character
+// or two is corrupt. Any other ID belongs to an earlier or later topic of the same name.
 
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
 // to be rewritten. If that file is missing or malformed and nothing else identifies the directory,
@@ -90,8 +91,8 @@ func (r *recovery) hasFilesOf(dir string, l *RecoveredLog) (bool, error) {
 	return list.size(filename.Of(dir, at.Base, filename.LogSuffix)) >= at.Position, err
 }
 
-// rewriteMetadata replaces the partition.metadata of a log. On a full disk that is left to the
-// scrub.
+// rewriteMetadata replaces the partition.metadata of a log. On a full disk it leaves the file
+// unchanged, and a later scrub rewrites it.
 func (l *RecoveredLog) rewriteMetadata(t *task.Task, disk env.Disk) error {
 	name := l.Dir + "/" + filename.PartitionMetadata
 	err := fileio.Replace(t, disk, name, textfile.EncodeMetadata(l.Partition.Topic))
@@ -106,9 +107,9 @@ func (l *RecoveredLog) rewriteMetadata(t *task.Task, disk env.Disk) error {
 	return disk.SyncDir(t, l.Dir)
 }
 
-// CorrectTopicIDs repairs the logs that were identified by a corrupt partition.metadata alone, as
-// in a directory of Apache Kafka. idOf returns the ID of a topic in the cluster metadata, or zero.
-// Call it before any partition is opened.
+// CorrectTopicIDs repairs the topic ID of each log whose partition.metadata is corrupt and that has
+// no State to compare it with, as in a directory written by Apache Kafka. idOf returns the ID of a
+// topic in the cluster metadata, or zero. Call it before any partition is opened.
 func (r *Recovered) CorrectTopicIDs(
 	t *task.Task, disk env.Disk, idOf func(topic string) kafka.TopicID,
 ) error {

@@ -19,8 +19,8 @@ const (
 
 // inspector is implemented by a disk that can read directories on other threads, as diskio's does.
 type inspector interface {
-	// Inspect returns the entries of each directory, and the contents of one small file in it. The
-	// entries are nil for a directory in which either could not be read.
+	// Inspect returns the entries of each directory, and the contents of the small file with the given
+	// name in it. A directory's entries are nil if its listing or that file could not be read.
 	Inspect(t *task.Task, dirs []string, file string) (entries [][]env.Entry, contents [][]byte)
 }
 
@@ -30,8 +30,8 @@ type inspection struct {
 	metadata []byte
 }
 
-// inspect reads the partition directories among entries. It omits those that fail, for which the
-// caller repeats the reads and handles the error.
+// inspect reads the listing and partition.metadata of each partition directory among entries. It
+// omits a directory that cannot be read; the caller then reads it again and handles the error.
 func (r *recovery) inspect(entries []env.Entry) map[string]inspection {
 	var dirs []string
 	for _, entry := range entries {
@@ -79,7 +79,8 @@ func (d plainInspector) Inspect(
 	return entries, contents
 }
 
-// currentFiles lists a log's directory, unless it is unchanged since its inspection.
+// currentFiles returns the listing of a log's directory. It reuses the listing from inspect if
+// recovery has not changed the directory since.
 func (r *recovery) currentFiles(l *RecoveredLog) (files, error) {
 	if l.listing != nil && l.chain == nil {
 		return l.listing, nil

@@ -8,9 +8,10 @@ import (
 )
 
 // A directory that has only the metadata log gets no clean shutdown marker, so every startup scans
-// that log. A voter must notice if it has lost records, and Kafka keeps no checkpoint of this log.
-// The scan is therefore checked against the last State, because Kafka can only have appended to the
-// log since.
+// that log. A voter must notice if it has lost records, but Kafka's recovery point checkpoint does
+// not cover this log. Recovery therefore checks the scan against the last saved State. The check is
+// valid even if Apache Kafka has used the directory since, because Kafka can only have appended to
+// the log.
 
 // formerMetadata returns the last run's State of a metadata log, or nil.
 func (r *recovery) formerMetadata(partition kafka.TopicPartition) *logstate.State {
@@ -25,8 +26,9 @@ func (r *recovery) hadOnlyMetadata() bool {
 	return len(r.stale) == 1 && r.stale[kafka.TopicPartition{Topic: kafka.MetadataTopicID()}] != nil
 }
 
-// checkScannedMetadata fails if a scanned metadata log is shorter than it was. An unchanged one
-// gets its former leader epochs, because the batch CRC does not cover them.
+// checkScannedMetadata fails if a scanned metadata log ends before its last saved end offset. If
+// the log ends exactly there, it takes the leader epochs from the saved State instead of from the
+// batches, whose CRC does not cover the epoch.
 func (r *recovery) checkScannedMetadata(l *RecoveredLog) error {
 	end, had := l.chain.End(), l.checkpointed.recoveryPoint
 	if l.Partition.Topic == kafka.MetadataTopicID() && end < had {

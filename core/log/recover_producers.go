@@ -12,9 +12,10 @@ import (
 	"odradek/core/log/internal/producer"
 )
 
-// producersBefore restores a log's producers and leader epochs as of the start of its first
-// segment, when its last State is older. The segments in between are deleted, but their files stay
-// until there is another State: see afterNextState.
+// producersBefore restores a log's producers and leader epochs as of the offset first, where the
+// first remaining segment starts. Recovery calls it if the last State is older than that offset. It
+// replays the deleted segments between the State and first. Their files still exist, because they
+// are kept until the next State: see afterNextState.
 func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
@@ -37,8 +38,9 @@ func (r *recovery) producersBefore(l *RecoveredLog, first kafka.Offset) error {
 	if contiguous && at.Offset == first {
 		return nil
 	}
-	// Batches are missing, as after a power loss, and may have had newer epochs. An outdated last
-	// epoch would look like divergence to other replicas; an unknown one does not.
+	// Some batches are missing, as after a power loss, and they may have had newer leader epochs.
+	// Clear the epochs: other replicas would take an outdated last epoch as a sign of divergence,
+	// whereas an unknown epoch is harmless.
 	l.live.Epochs = nil
 	return r.producersAt(l, first)
 }

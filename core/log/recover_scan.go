@@ -63,7 +63,7 @@ func (r *recovery) readDeleted(dir string) error {
 		if fileio.IsDiskError(err) {
 			return err
 		}
-		return nil // it was partly removed already
+		return nil // without a readable partition.metadata, the directory was already partly removed
 	}
 	dot := strings.LastIndexByte(dir, '.')
 	_, partition, _ := filename.ParseDir(dir[:dot])
@@ -71,9 +71,10 @@ func (r *recovery) readDeleted(dir string) error {
 	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
 	}
-	// If the partition was reassigned away and back, the directory belongs to the earlier log, and its
-	// number from uniqueName is below the current log's incarnation. A number that does not fit into
-	// 64 bits is a unique ID from Kafka.
+	// If the partition was reassigned away from this node and back, the -delete directory belongs to
+	// the earlier log, and the current log must survive. The number in the directory's name (see
+	// uniqueName) is then below the current log's incarnation. A number that does not fit into 64 bits
+	// means that Apache Kafka renamed the directory, and the log counts as deleted.
 	unique, err := strconv.ParseUint(strings.TrimSuffix(dir[dot+1:], filename.DeleteSuffix), 16, 64)
 	l.deleted = l.deleted || err != nil || unique > l.state.Incarnation
 	return nil
@@ -142,7 +143,7 @@ func (r *recovery) renameForRemoval(dir string) error {
 			fmt.Sprintf(".unfinished%d%s", n, filename.DeleteSuffix))
 		_, err := r.disk.List(renamed)
 		if err == nil {
-			continue // left by an interrupted startup
+			continue // the name is taken by a leftover of an interrupted startup
 		}
 		if !errors.Is(err, env.ErrNotExist) {
 			return err
@@ -348,7 +349,7 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 			return nil, err
 		}
 		if size == 0 && len(c.Segments) > 0 && base < c.End() {
-			_ = s.CloseFiles() // they are empty
+			_ = s.CloseFiles() // the files are empty, so errors do not matter
 			continue           // left by a roll that failed on a full disk
 		}
 		c.Segments = append(c.Segments, s)
@@ -395,8 +396,9 @@ func (r *recovery) removeBelowStart(
 	return bases, nil
 }
 
-// scanAdopted is scanSegment for a log without a State. It fails instead of truncating below the
-// recovery point, or if more segments follow. keyless reports whether the first record has no key.
+// scanAdopted is scanSegment for a log without a State. At an invalid batch it truncates the
+// segment, unless the batch is below the recovery point or more segments follow: then it fails.
+// keyless reports whether the segment's first record has no key.
 func (r *recovery) scanAdopted(
 	l *RecoveredLog, s *segment.Segment, size int64, more bool,
 ) (keyless bool, err error) {

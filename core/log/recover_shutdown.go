@@ -48,8 +48,9 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	return nil
 }
 
-// saveStaleStates keeps the States that are about to be discarded. A snapshot has only each
-// producer's last batch, but a client may retry earlier ones: see producer.Table.MergeOlderBatches.
+// saveStaleStates copies the States that are about to be discarded to r.stale. Their producer state
+// is still useful: a snapshot file has only each producer's last batch, but a client may retry
+// earlier ones. See producer.Table.MergeOlderBatches.
 func (r *recovery) saveStaleStates(past *journal.Past) error {
 	r.stale = map[kafka.TopicPartition]*logstate.State{}
 	_, err := past.Visit(r.task, func(e journal.Entry) error {
@@ -111,8 +112,9 @@ func (r *recovery) batchAt(name string, position int64) (batch.Batch, error) {
 	return b, err
 }
 
-// correctCheckpoints corrects a flipped bit in the checkpoints, using the checksums in the clean
-// shutdown marker. It accepts larger changes, because operators edit these files.
+// correctCheckpoints corrects a flipped bit in Kafka's checkpoint files, using the checksums in the
+// clean shutdown marker. A file that differs by more than one bit is used as it is, because
+// operators edit these files.
 func (r *recovery) correctCheckpoints(marker string) error {
 	sums, ok := textfile.ParseCheckpointSums(marker)
 	if !ok {

@@ -12,7 +12,8 @@ import (
 	"odradek/core/log/internal/textfile"
 )
 
-// finishSwaps completes the renames of swaps that were committed before a crash.
+// finishSwaps completes the swaps that were committed before a crash. A swap replaces segments by
+// their compacted copies (see swap.go), whose files may still have temporary names.
 func (r *recovery) finishSwaps() error {
 	for _, l := range r.logs.Entries() {
 		if l.Dir == "" || l.deleted || len(l.state.Swapping) == 0 {
@@ -70,9 +71,9 @@ func (f files) checkNoKafkaSwap(dir string) error {
 	return nil
 }
 
-// readEpochs loads leader-epoch-checkpoint for a log without a State, because compaction may have
-// removed the first batches of an epoch. It ignores a file that is malformed or contradicts the
-// batches.
+// readEpochs loads leader-epoch-checkpoint for a log without a State. The scanned batches alone may
+// give wrong start offsets, because compaction may have removed the first batches of an epoch.
+// readEpochs ignores a file that is malformed or contradicts the batches.
 func (r *recovery) readEpochs(l *RecoveredLog) error {
 	name := l.Dir + "/" + filename.LeaderEpochs
 	text, err := textfile.Read(r.task, r.disk, name)

@@ -10,8 +10,9 @@ import (
 	"odradek/core/task"
 )
 
-// Recovery does not append to .txnindex files. It collects the missing transactions, from the State
-// and the later batches, in State.Aborted. The first checkpoint of the opened log writes them.
+// Recovery does not append to .txnindex files. It collects the aborted transactions that those
+// files lack in State.Aborted, taking them from the last State and from the batches after it. The
+// first checkpoint of the opened log writes them to the files.
 
 // transactionTopic is the transaction coordinators' topic. A log directory without it is assumed to
 // have no transactions.
@@ -106,6 +107,7 @@ func (r *recovery) adoptTransactionIndexes(l *RecoveredLog, list files) error {
 		}
 		l.live.Aborted = append(l.live.Aborted, found...)
 	}
-	l.live.Producers.MarkReplicated() // the high watermark starts at the log end offset
+	// treat all markers as replicated: the high watermark starts at the log end offset
+	l.live.Producers.MarkReplicated()
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"odradek/core/task"
 )
 
-// Recovery reads the journal twice. An entry that only the first read returns was acknowledged, so
-// recovery must fail.
+// Recovery reads the journal twice. If the second read lacks an entry that the first returned, the
+// entry was committed and has become corrupt, so recovery must fail.
 func TestJournalCorruptedBetweenReads(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
@@ -31,10 +31,12 @@ func TestJournalCorruptedBetweenReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := len(bytes) - env.BlockSize
-	for bytes[last+1] == 0 { // the magic starts with a zero byte
+	// skip unused blocks; test byte 1, because a frame's magic starts with a zero byte
+	for bytes[last+1] == 0 {
 		last -= env.BlockSize
 	}
-	// recovered corrupts the file at the given read, and returns the number of reads.
+	// recovered runs a recovery, corrupts the journal file at read number damaged (never if 0), and
+	// returns the number of reads.
 	recovered := func(damaged int) (readings int, err error) {
 		again := disk.Kill()
 		again.Before = func(op disktest.Op) error {
@@ -57,8 +59,9 @@ func TestJournalCorruptedBetweenReads(t *testing.T) {
 	}
 }
 
-// After a process kill, the segment removals of a truncation may not be durable. If a later power
-// loss restored them, they would look like another program's records.
+// After a process kill, the removal of a truncation's segment files may not be durable, so recovery
+// syncs the directory. Otherwise a later power loss could restore the files, and their records
+// would seem to have been written by another program.
 func TestRecoverySyncsRemovalsOfTruncation(t *testing.T) {
 	disk, dir := disktest.New(), ""
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {

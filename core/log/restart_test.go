@@ -15,7 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// A batch that is appended during Close is synced too, because the journal is then removed.
+// A batch that is appended during Close must be synced to its segment too, because a clean shutdown
+// removes the journal.
 func TestAppendDuringClose(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
@@ -219,9 +220,9 @@ func foreignWriteTests() []foreignWriteTest {
 	}
 }
 
-// Recovery adopts records that Kafka has appended since a clean shutdown. If they look like the
-// leftovers of a crash instead, it fails, and succeeds with all records once the saved States are
-// removed.
+// Recovery adopts records that Kafka has appended since a clean shutdown. If nothing shows that
+// Kafka has used the directory, the records look like the leftovers of a crash. Recovery then fails
+// instead of truncating them, and succeeds with all records once the saved States are removed.
 func TestForeignWrite(t *testing.T) {
 	for _, file := range []string{"orders-0/00000000000000000000.log",
 		"orders-0/00000000000000000003.log"} {

@@ -15,12 +15,13 @@ import (
 	"odradek/core/task"
 )
 
-// CatchUp updates the recovered logs to the wall clock. Call it before Begin.
+// CatchUp sets missing segment creation times and expires old producers in the recovered logs. Call
+// it before Begin.
 //
 // A segment with an unknown creation time counts as created now. Otherwise retention.ms would
-// immediately delete one whose records have no timestamps. CatchUp also expires the producers of
-// logs without a State, whose scan found every producer that ever wrote. RetentionStep expires
-// those of other logs.
+// immediately delete one whose records have no timestamps. CatchUp expires producers only in logs
+// that have no State in the journal: recovery scanned their segments and so restored every
+// producer, however old. In other logs, RetentionStep expires producers.
 func (r *Recovered) CatchUp(now kafka.Timestamp, producerExpirationMs int64) {
 	for _, l := range r.Logs {
 		if l.Err != nil {
@@ -46,18 +47,20 @@ const (
 // obsoleteSegment is a segment that is no longer part of the log, and whose files await removal.
 type obsoleteSegment struct {
 	segment *segment.Segment
-	// replaced is set if a swap or move has taken care of the files, so only the handles are left to
-	// close.
+	// replaced is set if compaction or a move to another log directory is responsible for removing the
+	// files. removeObsolete then only closes them.
 	replaced bool
 	// after is the journal entry that must be committed first.
 	after journal.Sequence
 }
 
-// afterNextState is the value of after for a segment that must stay until the log's next State.
-// Under Background, only the segments record the producers' batches since the last State.
+// afterNextState is a value of obsoleteSegment.after that keeps the files until the log's next
+// State is committed. Under the Background policy batches are not journaled, so recovery needs the
+// segments to rebuild the producer state since the last State.
 const afterNextState = journal.Sequence(math.MaxUint64)
 
-// releaseObsolete allows the removal of the obsolete segments below base once a State is committed.
+// releaseObsolete lets the obsolete segments below base that wait for the next State (see
+// afterNextState) be removed once the journal entry with the sequence state is committed.
 func (l *Log) releaseObsolete(base kafka.Offset, state journal.Sequence) {
 	for i := range l.obsolete {
 		if one := &l.obsolete[i]; one.after == afterNextState && one.segment.Base < base {
@@ -85,7 +88,8 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 		return ErrOutOfRange
 	}
 	if l.move.frozen {
-		// Move.Switch journals it and deletes the segments
+		// The log is switching disks. Move.Switch journals the new offset and deletes the segments
+		// afterwards.
 		l.logStartOffset = max(l.logStartOffset, before)
 	} else if before > l.logStartOffset {
 		l.advanceStart(before)
@@ -140,7 +144,7 @@ func (l *Log) journalStart() journal.Sequence {
 // retention.bytes=0. Source: Kafka 4.3, UnifiedLog.deletableSegments.
 func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bool, error) {
 	if l.failed != nil || l.truncating || l.move.frozen {
-		return false, nil // the next round retries
+		return false, nil // a later RetentionStep does the work
 	}
 	if err := l.Failed(); err != nil {
 		return false, err
@@ -157,7 +161,8 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 		}
 	}
 	limit := min(n, l.home.limits.segmentsPerStep)
-	// Recovery can leave segments below the log start offset, which must not decrease.
+	// Recovery can leave segments below the log start offset. Use max so that deleting them does not
+	// move that offset back.
 	l.advanceStart(max(l.chain.Segments[limit].Base, l.logStartOffset))
 	return more || limit < n, nil
 }
@@ -201,7 +206,8 @@ func (l *Log) sweepSoon() {
 	l.home.Loop.Spawn("remove old segments of "+l.chain.Dir, l.sweep)
 }
 
-// sweep removes the obsolete segments one by one, after giving readers file.delete.delay.ms.
+// sweep waits file.delete.delay.ms so that readers can finish, then removes the obsolete segments
+// one by one.
 func (l *Log) sweep(t *task.Task) {
 	defer func() { l.sweeping = false }()
 	for len(l.obsolete) > 0 {

@@ -48,8 +48,8 @@ func retain(t *testing.T, l *log.Log, now kafka.Timestamp, highWatermark kafka.O
 	t.Fatal("retention does not end")
 }
 
-// Until a deletion is durable, reads of the deleted offsets are empty rather than out of range,
-// because a crash could revert the log start offset that a client has seen.
+// Until a deletion is durable, reads of the deleted offsets are empty rather than out of range.
+// Clients must not learn the new log start offset while a crash could still revert it.
 func TestReadDuringUncommittedDeletion(t *testing.T) {
 	withLog(t, disktest.New(), tiny(), func(tt *task.Task, _ *node, l *log.Log) {
 		for i := range 10 {
@@ -229,9 +229,9 @@ func TestMaximumFileDeleteDelay(t *testing.T) {
 	})
 }
 
-// Records without timestamps have the age of their segment. That is unknown in a directory from
-// Kafka, or after a crash just after a roll. retention.ms then counts from the first startup that
-// found them, across later restarts.
+// Records without timestamps have the age of their segment. The segment's creation time is unknown
+// in a directory from Kafka, or if a crash directly follows the roll. retention.ms then counts from
+// the first startup that found the segment, and later restarts do not reset it.
 func TestRecordsWithoutTimestamps(t *testing.T) {
 	config := tiny()
 	config.SegmentBytes = 10_000 // nine records

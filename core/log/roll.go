@@ -77,7 +77,7 @@ func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Times
 	if age > config.rollMs()-s.Jitter {
 		return true
 	}
-	// The time index reserves one entry for Seal.
+	// Keep one time index entry free for the final entry that Seal adds.
 	entriesMax := config.SegmentIndexBytes / index.OffsetEntrySize
 	timesMax := config.SegmentIndexBytes/index.TimeEntrySize - 1
 	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax ||

@@ -84,7 +84,8 @@ func (sc *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
 			sc.audit = nil
 			l.warnNotRebuilt(err)
 		} else {
-			sc.end = max(sc.end, s.Next) // the audit needs every batch that has an entry
+			// extend the scrub to the segment's end: the audit must see every indexed batch
+			sc.end = max(sc.end, s.Next)
 		}
 	}
 	v := verifier{log: l, task: t, cursor: sc.at}

@@ -28,7 +28,8 @@ func (l *Log) scrubTextFiles(t *task.Task) error {
 	}
 	stored, err := l.epochsAreStored(t)
 	if err == nil && !stored {
-		if l.hasEpochs && !l.epochs.Dirty { // otherwise the file may only be outdated
+		// Report corruption only if the file should have been up to date. Rewrite it in either case.
+		if l.hasEpochs && !l.epochs.Dirty {
 			l.home.noteRebuilt(l.chain.Dir + "/" + filename.LeaderEpochs)
 		}
 		l.epochs.Dirty = true
@@ -86,7 +87,8 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	if offset == s.Base || offset == l.logEndOffset {
 		err = fileio.Replace(t, l.home.Disk, name, known.EncodeSnapshot())
 	} else {
-		err = fileio.RemoveIfExists(l.home.Disk, name) // it is from an earlier shutdown
+		// This snapshot was written by an earlier shutdown and is no longer needed, so just remove it.
+		err = fileio.RemoveIfExists(l.home.Disk, name)
 	}
 	if err != nil {
 		return l.rebuildFailed(name, err)
@@ -107,9 +109,9 @@ func snapshotsFrom(entries []env.Entry, from kafka.Offset) (offsets []kafka.Offs
 	return offsets
 }
 
-// scrubFiles checks the text files, and the snapshots and transaction indexes below end. It also
-// checks that open segments were not unlinked. It only logs errors, because they do not affect the
-// batches.
+// scrubFiles checks partition.metadata and leader-epoch-checkpoint, and the producer snapshots and
+// transaction indexes below end. It also checks that the files of open segments were not unlinked.
+// Errors are logged and not returned, because they do not affect the batches.
 func (sc *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := sc.log
 	if sc.snapshots == nil {

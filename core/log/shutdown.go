@@ -45,8 +45,9 @@ func (l *Log) Left() (left Left, ok bool) {
 		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, l.lastState != nil
 }
 
-// Left returns the shutdown information for a startup that has opened no log. The missing
-// partitions may not be known yet, so it preserves the checkpoint entries that have no log.
+// Left returns the shutdown information when the node stops before it has opened any log. It
+// includes the entries of Kafka's checkpoints for which no log was found, because the node may not
+// know yet which partitions are missing.
 func (r *Recovered) Left() []Left { return r.LeftWith(nil) }
 
 // LeftWith is like Left for a startup that has opened, released and closed some of the logs.
@@ -72,7 +73,8 @@ func (r *Recovered) LeftWith(closed []Left) []Left {
 	}
 	if r.FromKafka {
 		for i := range all {
-			all[i].state = nil // or the next startup would treat them as served by this node
+			// Save no State: the next startup would take one as proof that this node has served the log.
+			all[i].state = nil
 		}
 	}
 	return all
@@ -114,7 +116,8 @@ func (r *RecoveredLog) left() Left {
 // and this node can restart without reading the logs. Call it after all logs and journals are
 // closed. brokerEpoch must be that of the broker's registration, or Kafka's controller treats the
 // shutdown as unclean and the replicas as incomplete. If an offline log was not shut down cleanly
-// by Kafka, PutAway omits the marker, so that the next startup of either broker scans all logs.
+// by Kafka, PutAway omits the clean shutdown marker, so that the next startup of Kafka or Odradek
+// scans all logs.
 //
 // The journals are removed last, which makes a crash in between safe: while they exist, recovery
 // uses them and Kafka rejects the directory.
@@ -142,7 +145,8 @@ func lastStates(logs []Left) iter.Seq[journal.Entry] {
 		for _, l := range logs {
 			e := journal.Entry{Kind: journal.State, Log: l.partition, Data: l.state}
 			if l.absent {
-				// Odradek 0.2 skips this kind and, like Kafka, creates the empty log itself.
+				// Store the State under the kind Nothing, which Odradek 0.2 skips. Like Kafka, that version
+				// then creates the empty log itself. This version restores the kind in unhide.
 				e.Kind = journal.Nothing
 			}
 			if l.state != nil && !yield(e) {

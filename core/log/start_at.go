@@ -74,8 +74,8 @@ func (l *Log) startFailed(offset kafka.Offset, err error) error {
 	return err
 }
 
-// setStart sets the log start offset. Recovery assumes that it never decreases, so a decrease
-// starts a new incarnation.
+// setStart sets the log start offset. Recovery assumes that the offset never decreases within one
+// incarnation of a log, so a decrease gives the log a new incarnation number.
 func (l *Log) setStart(offset kafka.Offset) {
 	if offset < l.logStartOffset {
 		l.incarnation = l.home.Journal.Unique()
@@ -102,9 +102,9 @@ func (l *Log) removeAllObsolete(t *task.Task) error {
 	return nil
 }
 
-// startWith replaces the segments of an empty log by a newly created one. It syncs the new files,
-// commits a State, and only then removes the old files, so that the change is atomic across a
-// crash.
+// startWith replaces the segments of an empty log by the newly created segment s. It syncs the new
+// files, commits a State, and only then removes the old files, so that the change is atomic across
+// a crash.
 func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
 	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
 	sync := func() error { return l.chain.Sync(t) }

@@ -113,7 +113,7 @@ func TestStartAtOnFullDisk(t *testing.T) {
 		offset := kafka.Offset(rapid.OneOf(rapid.Just(1000), rapid.IntRange(0, int(deleted))).
 			Draw(t, "offset"))
 		room := rapid.IntRange(0, 12).Draw(t, "operations that have room")
-		// The State of this many producers needs its own journal file.
+		// With 4000 producers, the log's State is so large that it needs a journal file of its own.
 		producers := rapid.SampledFrom([]int{0, 0, 0, 4000}).Draw(t, "producers")
 		disk, loop := disktest.New(), task.NewLoop(0)
 		defer loop.Close()
@@ -125,7 +125,9 @@ func TestStartAtOnFullDisk(t *testing.T) {
 				appendForStart(t, tt, l, b.Build())
 			}
 			fillForStart(t, tt, l, batches, deleted+kafka.Offset(producers))
-			until := tt.Now().Plus(10 * time.Second) // the journal may wait for free space
+			// The disk stays full for at most 10 seconds, because the journal may block until there is free
+			// space.
+			until := tt.Now().Plus(10 * time.Second)
 			disk.Before = func(op disktest.Op) error {
 				if op.Kind == "create" || op.Kind == "write" || op.Kind == "preallocate" {
 					if room--; room < 0 && loop.Now() < until {

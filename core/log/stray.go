@@ -30,7 +30,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 		return "", fmt.Errorf("move %s aside: %w", l.chain.Dir, err)
 	}
 	for _, one := range l.obsolete {
-		_ = one.segment.Retire() // its records are deleted
+		_ = one.segment.Retire() // its records are deleted, so errors do not matter
 	}
 	return dir, l.chain.Close()
 }
@@ -59,7 +59,8 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 		l.home.Journal.Fail(err)
 		return "", 0, err
 	}
-	// The Delete entry comes last, because recovery removes the directory of a deleted log.
+	// Append the Delete entry only after the rename is durable. Otherwise recovery could find the
+	// directory under its old name and remove it as that of a deleted log.
 	return dir, l.appendDeletion(), nil
 }
 

@@ -29,10 +29,10 @@ import (
 //	  directory synced                                    the new ones
 //	                                 State: 0 200         the new ones
 //
-// The old files are intact until that State is committed, and unnecessary afterwards: replay writes
-// only after the durable point, which is in a later segment. Every State repeats the swap until the
-// renames are durable. The swap's number in the temporary names keeps an old State from referring
-// to the incomplete files of a later swap.
+// The old files are intact until the State that records the swap is committed, and unnecessary
+// afterwards: replay writes only after the durable point, which is in a later segment. Until the
+// renames are durable, every later State records the swap too. The swap's number in the temporary
+// names keeps an old State from referring to the incomplete files of a later swap.
 //
 // Readers see the new segments as soon as the State is appended. That is safe because a crash
 // restores the old ones, which have a superset of the records. Reads of an old file can finish, as
@@ -40,8 +40,9 @@ import (
 // longer if it is pinned.
 //
 // Truncate, Close and Remove wait for a swap in progress, and prevent new ones. Advancing the log
-// start offset does not wait. If it deletes old segments before the swap, the swap is abandoned. If
-// it deletes new ones, their files are not removed until the swap has finished.
+// start offset does not wait. If the advance deletes some of the old segments before the swap, the
+// swap is abandoned. If it deletes new segments, their files are not removed until the swap has
+// finished.
 
 // swap replaces a group of segments by the output of a pass, and waits until that is durable.
 // firstDirty is the new first dirty offset. It returns ErrInterrupted if the group has changed.
@@ -123,9 +124,9 @@ func (l *Log) beginSwap(
 		return 0, ErrInterrupted // the log was truncated and has grown again
 	}
 	if p.filter.ExpiredEnd > 0 && p.hold() {
-		return 0, ErrInterrupted // a replica has fallen behind during the pass
+		return 0, ErrInterrupted // the pass removed tombstones or markers that a replica now needs
 	}
-	// The names are about to refer to the new files, so open the old ones for their readers.
+	// Open the old files now, for reads in progress: their names are about to refer to the new files.
 	if err := segment.KeepAllOpen(group); err != nil {
 		return 0, err
 	}

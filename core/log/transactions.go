@@ -31,7 +31,7 @@ func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
 	if first < 0 {
 		return highWatermark
 	}
-	// The beginning of the transaction may have been deleted.
+	// Return at least the log start offset: the transaction's first records may have been deleted.
 	return min(highWatermark, max(first, l.logStartOffset))
 }
 
@@ -53,9 +53,12 @@ func (l *Log) KnowsProducer(id kafka.ProducerID) bool { return l.producers.Has(i
 
 // MayEnd validates a transaction marker before it is appended. It returns INVALID_PRODUCER_EPOCH if
 // the producer has a higher epoch, and TRANSACTION_COORDINATOR_FENCED if a newer coordinator has
-// written a marker for it. bumped is set if each marker increments the producer epoch (KIP-890).
-// The marker's epoch must then be higher than that of an open transaction; an equal epoch is a
-// retry. Source: Kafka, ProducerAppendInfo.appendEndTxnMarker.
+// written a marker for the producer.
+//
+// bumped is set if each marker increments the producer epoch (KIP-890). A marker that ends an open
+// transaction must then have a higher epoch than the transaction. If no transaction is open, a
+// marker with the producer's current epoch is accepted as a retry. Source: Kafka,
+// ProducerAppendInfo.appendEndTxnMarker.
 func (l *Log) MayEnd(marker batch.Batch, bumped bool) kafka.ErrorCode {
 	return l.producers.CheckMarker(marker, bumped)
 }
@@ -154,7 +157,7 @@ func (l *Log) trimRecentlyAborted(end kafka.Offset) {
 	for i, s := range l.chain.Segments {
 		newer := producer.CountAborted(l.recentlyAborted, max(end, s.Base), l.chain.EndOf(i))
 		if s.Aborted.Durable() < s.Aborted.Count()-newer {
-			return // a full disk left entries unwritten
+			return // keep the list: a full disk has left some entries unwritten
 		}
 	}
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, end)

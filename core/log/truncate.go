@@ -38,8 +38,8 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 		return err
 	}
 	if offset >= l.logEndOffset {
-		// There are no records to remove, but this replica may have begun an epoch as the leader without
-		// writing a batch (KAFKA-10706).
+		// There are no records to remove, but there may be an epoch entry to drop: this replica may have
+		// begun an epoch as the leader without writing a batch (KAFKA-10706).
 		l.epochs.Abandon(offset)
 		return nil
 	}
@@ -74,8 +74,8 @@ func (l *Log) acquireToTruncate(t *task.Task, offset kafka.Offset) {
 const sentRetryInterval = 10 * time.Millisecond
 
 // isBeingSent reports whether a response has pinned the part of a segment that a truncation to
-// offset removes. Later segments are unlinked, and so stay readable. It ignores errors, which the
-// truncation encounters again.
+// offset removes. Later segments need no check: they are unlinked whole, and so stay readable.
+// isBeingSent ignores errors, because the truncation itself will report them.
 func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 	if l.Failed() != nil || offset >= l.logEndOffset {
 		return false
@@ -89,8 +89,9 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 
 func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
-		// Advance the durable point first. The journal could not restore the producer state under
-		// Background, nor a batch that bypassed it.
+		// Sync the files first, to advance the durable point. The journal alone is not enough for
+		// recovery here, because it lacks the batches that bypassed it. Under the Background flush policy
+		// it has no batches at all, so it cannot restore the producer state either.
 		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			return err
 		}
@@ -168,7 +169,7 @@ func (l *Log) findLocation(t *task.Task, offset kafka.Offset) (logstate.Location
 	if offset >= s.Next {
 		return logstate.Location{Base: s.Base, Position: s.Size, Offset: s.Next}, nil
 	}
-	s.Acquire() // or the pool may close the file during a read
+	s.Acquire() // keep the pool from closing the file during a read
 	defer s.Release()
 	w := s.NewWalker(t)
 	position, err := s.PositionBefore(&w, max(offset, s.Base))
@@ -181,7 +182,8 @@ func (l *Log) findLocation(t *task.Task, offset kafka.Offset) (logstate.Location
 			return logstate.Location{}, err
 		}
 		if h.Next > offset {
-			// Compaction may have left a gap before the batch.
+			// If compaction has left a gap before the batch, offset is below h.Base and the log ends at
+			// offset.
 			return logstate.Location{Base: s.Base, Position: position, Offset: min(h.Base, offset)}, nil
 		}
 		position += h.Size
@@ -231,11 +233,14 @@ func (l *Log) truncatedState(
 	return s, nil
 }
 
-// rebuildProducers restores the producer state as of end from the newest snapshot at or below it
-// and the later batches. It also keeps older cached batches, which the snapshot lacks.
+// rebuildProducers restores the producer state as of end, from the newest snapshot at or below end
+// and the batches after that snapshot. A snapshot has only each producer's last batch, so the
+// earlier batches used to detect duplicates are carried over from the current state.
 func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 	if l.topic == kafka.MetadataTopic {
-		return nil // the metadata log has no producers, and batches that a snapshot covers may be corrupt
+		// The metadata log has no producers. Scanning it could also fail needlessly, on corrupt batches
+		// that a metadata snapshot has superseded.
+		return nil
 	}
 	known := l.producers
 	l.producers.Clear()
@@ -255,13 +260,14 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		}
 		err := s.Scan(t, 0, func(b segment.Scanned) error {
 			if s.CorruptionAt(b.Position-1) != nil && b.Batch.BaseOffset() > from {
-				l.producers.Clear() // the scan skipped deleted batches
+				// the scan skipped a corrupt range of deleted batches, so the state is outdated
+				l.producers.Clear()
 			}
 			if b.Batch.BaseOffset() >= from && b.Batch.NextOffset() <= end {
 				_, _ = l.producers.Apply(b.Batch) // the .txnindex files already have the aborts
 			}
 			if b.Batch.NextOffset() == end {
-				return errStop // the truncated batches may be corrupt
+				return errStop // stop before the batches to be truncated, which may be corrupt
 			}
 			return nil
 		})

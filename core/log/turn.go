@@ -17,9 +17,9 @@ func (l *Log) FlushWritten() {
 	}
 }
 
-// endTurn writes the turn's buffered appends, and then advances the flushed offset of the
-// Background logs. Their callbacks may append again, so it loops. If a write fails on a full disk
-// despite its reservation, all of this is retried later.
+// endTurn writes the turn's buffered appends, and then advances the flushed offset of the logs with
+// the Background policy. It loops because their OnFlushed callbacks may append again. If a write
+// fails on a full disk although its space was reserved, endTurn stops and a later turn retries.
 func (h *Home) endTurn() {
 	for h.writeBuffer.Pending() || len(h.flushQueue) > 0 {
 		err := h.writeBuffer.Flush()

@@ -11,8 +11,9 @@ import (
 	"odradek/core/task"
 )
 
-// scrubDetached restores the open segments whose files were deleted or replaced, if a listing shows
-// any: see Segment.Relink.
+// scrubDetached restores the log's detached segments, if the directory listing in entries shows
+// any. A segment is detached if its file was deleted or replaced while the log had it open. See
+// Segment.Relink.
 func (l *Log) scrubDetached(t *task.Task, entries []env.Entry) error {
 	if !slices.ContainsFunc(l.chain.Segments,
 		func(s *segment.Segment) bool { return s.IsDetached(entries) }) {
@@ -25,8 +26,9 @@ func (l *Log) scrubDetached(t *task.Task, entries []env.Entry) error {
 	return l.restoreDetached(t)
 }
 
-// restoreBeforeClose restores the detached segments. It does not list the directory of a log that
-// has not changed, unless a file is known to be unlinked.
+// restoreBeforeClose restores the detached segments. If the log has not changed since it was
+// opened, it skips the directory listing that finds them, unless a file is already known to be
+// unlinked.
 func (l *Log) restoreBeforeClose(t *task.Task) error {
 	changed := l.stateSize != 0 || l.durable.Offset < l.logEndOffset
 	if !slices.ContainsFunc(l.chain.Segments,
@@ -36,8 +38,8 @@ func (l *Log) restoreBeforeClose(t *task.Task) error {
 	return l.restoreDetached(t)
 }
 
-// restoreDetached restores the detached segments, or else fails the log directory, so that no more
-// appends are acknowledged. The maintenance lock is held.
+// restoreDetached restores the detached segments. If it cannot, it marks the log directory as
+// failed, so that no more appends are acknowledged. The caller holds the maintenance lock.
 func (l *Log) restoreDetached(t *task.Task) error {
 	err := fileio.Retry(t, func() error {
 		if l.chain.Deleting || l.Failed() != nil {

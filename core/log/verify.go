@@ -133,8 +133,9 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	return v.advance(from, maxBytes)
 }
 
-// seek moves to a boundary at or before an offset. It starts after an intact batch, so that a batch
-// whose base offset has decreased is not mistaken for an earlier one.
+// seek moves to a batch boundary at or before an offset. When the offset index points to a batch,
+// seek verifies that batch and moves to its end. Without the check, a batch whose base offset is
+// corrupt and too low could appear to precede the offset, and be skipped.
 func (v *verifier) seek(offset kafka.Offset) error {
 	v.Boundary = v.segment.IntactFrom(offset)
 	for limit := v.end.Position; offset > v.Base; {
@@ -169,8 +170,8 @@ func (v *verifier) follows(h batchfile.Header, position int64) bool {
 	return err == nil && next.Base == h.Next
 }
 
-// lookUp searches the offset index. The search itself never waits, because the index could be
-// truncated meanwhile.
+// lookUp searches the offset index. The search must not block, because the index could be truncated
+// meanwhile. If the entries are not in the page cache, lookUp prefetches them and searches again.
 func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, error) {
 	for range coldTriesMax {
 		if !v.log.isValid(&v.cursor) {
@@ -188,7 +189,8 @@ func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, er
 	return 0, env.ErrCold
 }
 
-// advance checks at least one batch that ends after from, and continues while they fit in maxBytes.
+// advance checks the batches from the cursor through the first one that ends after offset from. It
+// then continues while the total size, counted from that batch, fits in maxBytes.
 func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 	for first := v.Position; v.Position < v.end.Position; {
 		if after, ok := v.segment.SkipCorruption(v.Position); ok {
@@ -276,8 +278,9 @@ func (l *Log) checkHeader(h batchfile.Header, from, end kafka.Offset) error {
 	return nil
 }
 
-// epochFits reports whether the leader epoch cache allows an epoch at an offset. An unreplicated
-// log has no peer to settle a disagreement, so there only an impossible epoch is rejected.
+// epochFits reports whether the leader epoch cache allows an epoch at an offset. If a batch and the
+// cache disagree, an unreplicated log has no peer to show which is right. Such a log rejects only
+// an epoch that is negative or above the latest one.
 func (l *Log) epochFits(offset kafka.Offset, epoch kafka.LeaderEpoch) bool {
 	known := l.epochs.At(offset)
 	if known == epoch || known < 0 || epoch == kafka.NoLeaderEpoch || l.integrity.epochsDiffer {
@@ -309,7 +312,7 @@ func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
 	if sum != want {
 		return h, errChecksum
 	}
-	if h.Base > at.Base { // a gap left by compaction, or an increased base offset
+	if h.Base > at.Base { // either compaction left a gap, or the base offset is corrupt and too high
 		next, _, err := v.header(end)
 		if err == nil && next.Base < h.Next {
 			return h, errOverlap
@@ -330,7 +333,7 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	if errors.Is(cause, errOverlap) {
 		next, _, err := v.header(position + h.Size)
 		if err == nil && next.Base-v.Base != h.Next-h.Base {
-			position, h = position+h.Size, next // either of the two batches may be wrong
+			position, h = position+h.Size, next // the next batch may be the corrupt one, so include both
 		}
 	}
 	end, err := v.nextIntact(position, h)
@@ -347,8 +350,9 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	return nil
 }
 
-// nextIntact returns the first intact batch after a corrupt one, or else the segment's end. It
-// tries the corrupt batch's length, that length with one bit flipped, and the offset index.
+// nextIntact returns the start of the first intact batch after a corrupt one, or else the segment's
+// end. The candidate positions come from the corrupt batch's length, from that length with any one
+// bit flipped, and from the offset index.
 func (v *verifier) nextIntact(position int64, corrupt batchfile.Header) (index.Boundary, error) {
 	length := uint32(corrupt.Size - batch.PrefixSize)
 	candidates := []int64{position + corrupt.Size}
@@ -401,8 +405,9 @@ func (l *Log) checkHeaders(
 	return at.Base, nil
 }
 
-// NoteRead records a read of [from, end), and reports whether to verify it first. That is the case
-// if the offsets are in a closed segment and were not recently passed to NoteVerifiedRead.
+// NoteRead records a read of [from, end), and reports whether the caller should call Verify first.
+// It should if the offsets are in a closed segment and were not recently passed to
+// NoteVerifiedRead.
 func (l *Log) NoteRead(from, end kafka.Offset, now kafka.Instant) (verify bool) {
 	if active := l.chain.Segments[len(l.chain.Segments)-1]; end > active.Base {
 		active.NoteActiveRead(now)

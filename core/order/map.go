@@ -8,8 +8,8 @@ import (
 )
 
 // chunkMax is the maximum number of entries in a chunk. An insertion shifts entries within one
-// chunk, so chunks must be small. At 64, finding the chunk and searching it cost about the same for
-// up to some 10,000 entries.
+// chunk, so chunks must be small. With 64, in a map of up to about 10,000 entries, finding the
+// right chunk costs about as much as searching within it.
 const chunkMax = 64
 
 // Map is a map that iterates in key order. Create one with NewMap.

@@ -14,8 +14,8 @@ const (
 	// bytesMax limits an expression's length, because it may be stored with every member of a group.
 	bytesMax = 4096
 	// sizeMax limits the compiled program, in instructions, because nested repetitions multiply its
-	// size. 10,000 instructions take a few hundred kilobytes and, at worst, about 100 microseconds per
-	// byte of a name.
+	// size. 10,000 instructions take a few hundred kilobytes of memory, and matching then takes at
+	// worst about 100 microseconds per byte of input.
 	sizeMax = 10_000
 )
 

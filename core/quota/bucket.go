@@ -11,7 +11,8 @@ import (
 // debtMax is the longest throttle time, 24 days, which is the range of throttle_time_ms.
 const debtMax = math.MaxInt32 * time.Millisecond
 
-// Window is quota.window.num and quota.window.size.seconds, or their controller equivalents.
+// Window holds the settings quota.window.num and quota.window.size.seconds, or their equivalents
+// for the controller mutation quota.
 type Window struct{ Samples, Seconds int64 }
 
 // Sample returns the length of one sample.
@@ -32,7 +33,8 @@ type Bucket struct {
 	paidAt kafka.Instant
 	// burst is the maximum credit, and ceiling the maximum debt.
 	burst, ceiling time.Duration
-	// Evicted is set when the bucket has been removed from its table. Holders must call Get again.
+	// Evicted is set when the bucket has been removed from its Buckets table. Code that kept a pointer
+	// to the bucket must then call Buckets.Get again.
 	Evicted bool
 	// Throttled is the total throttle time that the caller has imposed for this bucket.
 	Throttled time.Duration
@@ -42,8 +44,9 @@ type Bucket struct {
 	listed     bool
 }
 
-// newBucket creates a bucket with the burst that Kafka's window allows. A byte quota starts with
-// only one sample of credit, so that a new client does not start at ten times its quota.
+// newBucket creates a bucket whose maximum credit is the burst that Kafka allows for the window w.
+// A byte quota starts with only one sample of credit: with the full burst, 10 samples by default, a
+// new client could start at ten times its quota.
 func newBucket(limit *Limit, w Window, now kafka.Instant) *Bucket {
 	b := &Bucket{Limit: *limit, burst: w.span(max(1, w.Samples-1)), ceiling: debtMax}
 	credit := b.burst
@@ -51,7 +54,7 @@ func newBucket(limit *Limit, w Window, now kafka.Instant) *Bucket {
 	case Produce, Fetch:
 		credit = w.Sample()
 	case RequestTime:
-		b.ceiling = b.burst // limit the penalty for a process pause, which counts as request time
+		b.ceiling = b.burst // a pause of the broker counts as request time, so cap the debt
 	case Mutations:
 		b.burst = w.span(w.Samples)
 		credit = b.burst
@@ -76,8 +79,8 @@ func (b *Bucket) add(cost time.Duration, now kafka.Instant) {
 	b.paidAt = now + kafka.Instant(min(max(b.paidAt.Since(now), -b.burst)+cost, b.ceiling))
 }
 
-// setRate changes the quota. A higher rate shortens the debt. A lower rate does not lengthen it, so
-// earlier usage is repaid at the old rate.
+// setRate changes the quota. A higher rate shortens the existing debt. A lower rate leaves the debt
+// unchanged and applies only to later usage.
 func (b *Bucket) setRate(rate Rate, now kafka.Instant) {
 	if debt := b.Debt(now); debt > 0 && rate > b.Rate {
 		b.paidAt = now + kafka.Instant(scale(int64(debt), b.Rate, rate))

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// BucketsMax limits the buckets in a table, to about 20 MB with the longest names.
+	// BucketsMax limits the buckets in a table. A full table takes about 20 MB with the longest names.
 	BucketsMax = 1 << 15
 	// evictionSample is the number of buckets compared for each eviction.
 	evictionSample = 16
@@ -78,7 +78,9 @@ func (t *Buckets) evict() int {
 	return victim
 }
 
-// Note records a cost for the next Report. It returns any usage that must be reported immediately.
+// Note records a cost charged to b, so that the next Report includes it. If too much has
+// accumulated to wait for that, Note returns usage that the caller must send to the other shards
+// immediately.
 func (t *Buckets) Note(b *Bucket, cost time.Duration) (urgent []Usage) {
 	if b.unreported += cost; b.unreported >= ReportCostMax {
 		return []Usage{b.takeUsage()}

@@ -44,7 +44,8 @@ func ParseKind(name string) (kind Kind, ok bool) {
 	return 0, false
 }
 
-// Rate is the value of a quota in millionths. It is positive.
+// Rate is the value of a quota multiplied by 1,000,000, so that fractions need no floating point.
+// It is positive.
 type Rate int64
 
 const (

@@ -31,7 +31,8 @@ type rule struct {
 	subject, client pattern
 }
 
-// pattern is one part of an entity: absent, the default, or a name.
+// pattern is the user, address or client ID part of a quota entity. The part is omitted (present is
+// false), the default entity (named is false), or an exact name.
 type pattern struct {
 	present, named bool
 	name           string
@@ -49,7 +50,8 @@ type Key struct {
 	// Subject is a user, an address or a listener, depending on Kind. Subject and Client are empty if
 	// the quota does not distinguish clients by them.
 	Subject, Client string
-	// perClient distinguishes an empty client ID from an absent one.
+	// perClient is set if the quota is tracked per client ID. It distinguishes a client whose ID is
+	// empty from a quota that ignores client IDs.
 	perClient bool
 }
 

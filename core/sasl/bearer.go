@@ -27,7 +27,8 @@ const (
 //
 //	n,[a=user], ^A auth=Bearer TOKEN ^A [name=value ^A ...] ^A
 //
-// An invalid token gets an error status. Authentication fails once the client acknowledges that.
+// The server replies to an invalid token with an error status, and fails the authentication on the
+// client's next message.
 type bearer struct {
 	settings *config.OAuth
 	keys     KeySource
@@ -76,7 +77,7 @@ func (x *bearer) verify(token string, now kafka.Timestamp) (*Identity, error) {
 		return nil, err
 	}
 	expires := kafka.Timestamp(min(int64(*claims.Expiry), math.MaxInt64/2000) * 1000)
-	if expires <= now { // accepted only due to clock skew: extend the session by the skew
+	if expires <= now { // expired, but accepted due to clock skew: extend the expiry by the skew
 		expires += kafka.Timestamp(s.ClockSkewMs)
 	}
 	return &Identity{Principal: kafka.User(user), Expires: expires}, nil

@@ -15,7 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// ErrRefused is wrapped by the error for credentials or a mechanism that the server rejects.
+// ErrRefused is wrapped in the error that LogIn returns if the server rejects the credentials or
+// the mechanism.
 var ErrRefused = errors.New("authentication failed")
 
 // Client is the client side of SASL authentication, for nodes and simulated clients.

@@ -56,7 +56,8 @@ func (m SCRAM) SaltPassword(password string, salt []byte, iterations int32) []by
 	return salted
 }
 
-// Credential derives the record that a server stores. The record is not sufficient to authenticate.
+// Credential derives the record that a server stores. An attacker cannot authenticate with the
+// record alone.
 func (m SCRAM) Credential(user string, saltedPassword, salt []byte,
 	iterations int32) *record.UserScramCredentialRecord {
 	return &record.UserScramCredentialRecord{Name: user, Mechanism: int8(m), Salt: salt,

@@ -61,7 +61,8 @@ type Identity struct {
 	Expires kafka.Timestamp
 	// TokenID names the delegation token that was used, if any.
 	TokenID string
-	// credential is the mechanism of the stored credential that was used, if any.
+	// credential is the SCRAM mechanism of the stored credential that the client used, or 0 if it used
+	// none.
 	credential SCRAM
 }
 
@@ -84,9 +85,9 @@ type Server struct {
 	Settings *config.SASL
 	// Keys supplies the keys that verify bearer tokens. If it is nil, all tokens are rejected.
 	Keys KeySource
-	// Node, if set, is a SCRAM user that needs no stored credential, because nodes authenticate at the
-	// controller listener before they have any metadata. A stored credential with that name is also
-	// accepted, so that the password can be rotated node by node.
+	// Node, if set, is the SCRAM login that nodes use at the controller listener. It needs no stored
+	// credential, because nodes authenticate before they have any metadata. A stored credential for
+	// the same user is also accepted, so that the password can be rotated node by node.
 	Node *config.Login
 }
 

@@ -27,7 +27,7 @@ type scramExchange struct {
 	mechanism SCRAM
 	// nonce is the server's nonce, and after the first step the combined nonce.
 	nonce string
-	// user is a token ID if byToken is set.
+	// user is the user name, or the ID of a delegation token if byToken is set.
 	user    string
 	byToken bool
 	// header is the GS2 header. authMessage is the first two messages, which the proof covers.

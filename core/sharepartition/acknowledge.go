@@ -29,7 +29,8 @@ type Result struct {
 }
 
 // WellFormed reports whether acknowledgements are in ascending order and have valid types. Renew is
-// valid only if renews is set. As in Kafka, an overlap of one offset is left to Acknowledge.
+// valid only if the renews parameter is true. As in Kafka, an acknowledgement that starts at the
+// last offset of the previous one passes this check; Acknowledge rejects it.
 func WellFormed(acks []Acknowledgement, renews bool) bool {
 	previous := kafka.NoOffset
 	for _, a := range acks {
@@ -88,7 +89,8 @@ func (p *Partition) Acknowledge(now kafka.Instant, member string,
 	return tally, result
 }
 
-// Kafka's error messages. They depend on whether Kafka tracks a batch as a whole or per offset.
+// Kafka's error messages. Kafka uses the "batch" wording for a batch whose records share one state,
+// and the "offset" wording once it tracks them individually.
 const (
 	offsetNotAcquired = "The offset cannot be acknowledged. The offset is not acquired."
 	batchNotAcquired  = "The batch cannot be acknowledged. The batch is not in the acquired state."

@@ -16,7 +16,8 @@ type Batch struct {
 // Fetch holds the parameters of an acquisition.
 type Fetch struct {
 	Holder *Holder
-	// RecordsMax is rounded up to the end of a batch unless Strict is set.
+	// RecordsMax limits the records to acquire. Unless Strict is set, the acquisition may exceed it to
+	// reach the end of a batch.
 	RecordsMax int64
 	Strict     bool
 	// BatchSize is the preferred length of an acquired range. A range that reaches it ends at the next
@@ -74,9 +75,9 @@ func (p *Partition) windowLeft() int64 {
 	return p.Config.LocksMax - p.InFlight().Len()
 }
 
-// firstDeliveriesLeft returns how many undelivered records RangesMax still allows to be acquired.
-// The record at the start offset is exempt, because the span list cannot shrink until that record
-// is finished.
+// firstDeliveriesLeft returns how many never-delivered records may still be acquired without
+// exceeding Config.RangesMax. The record at the start offset is always allowed, because the span
+// list cannot shrink until that record is finished.
 func (p *Partition) firstDeliveriesLeft() int64 {
 	left := p.Config.RangesMax - p.weight
 	if len(p.spans) > 0 && p.spans[0].deliverable() && p.spans[0].Deliveries == 0 {
@@ -91,17 +92,18 @@ type acquisition struct {
 	config *Config
 	until  kafka.Instant
 	ranges []Range
-	// unit is span.unit of the last acquired span.
+	// unit is the range in which the last acquired span was first delivered; see span.unit.
 	unit Offsets
-	// fresh is the number of undelivered records that may still be acquired. isolated is the number of
-	// records that may still be acquired if Config.isolation limits this acquisition, and otherwise 0.
+	// fresh is how many more never-delivered records may be acquired. isolated is how many more
+	// records may be acquired if this acquisition redelivers records that have failed repeatedly (see
+	// Config.isolation), and 0 otherwise.
 	fresh, isolated int64
 	done            bool
 }
 
-// Acquire locks available records and returns their ranges in buffer. from is the first offset of
-// an earlier result of Next, and batches are the consecutive batches read from there. Hidden
-// batches and gaps between batches are archived.
+// Acquire locks available records and returns their ranges, reusing buffer. The caller first calls
+// Next and reads the log: from is the first offset that Next returned, and batches are the
+// consecutive batches read from that offset. Hidden batches and gaps between batches are archived.
 func (p *Partition) Acquire(buffer []Range, now kafka.Instant, f Fetch, from kafka.Offset,
 	batches []Batch) []Range {
 	a := acquisition{Fetch: f, config: p.Config, until: now.Plus(p.Config.LockDuration),
@@ -182,7 +184,8 @@ func (a *acquisition) report(s *span) {
 	a.ranges, a.unit = append(a.ranges, s.Range), s.unit
 }
 
-// assignUnits sets span.unit in the edited spans that were acquired for the first time.
+// assignUnits records, in span.unit of each span that is being delivered for the first time, the
+// acquired range that contains the span. It works on p.edited, so it must run before commit.
 func (p *Partition) assignUnits(acquired []Range) {
 	i := len(p.edited) - 1
 	for k := len(acquired) - 1; k >= 0; k-- {

@@ -11,9 +11,8 @@ type Config struct {
 	// LocksMax limits the distance from the start offset to the end offset, as in Kafka. With a
 	// backoff it limits only the acquired records, so that a delayed record does not stall the rest.
 	LocksMax int64
-	// RangesMax bounds memory and the stored state. No record is delivered for the first time while
-	// the number of unfinished records plus the number of finished ranges between them is at this
-	// limit.
+	// RangesMax bounds memory and the stored state. It limits the number of unfinished records plus
+	// the number of finished ranges between them. At the limit, only redeliveries are allowed.
 	RangesMax int64
 	// Renew allows locks to be renewed.
 	Renew bool
@@ -39,10 +38,10 @@ func (c *Config) delay(deliveries int16) time.Duration {
 	return delay
 }
 
-// isolation returns the maximum size of a delivery that includes records of s, or 0 for no limit.
-// Once half the delivery limit is reached, each failure halves the size, and the last attempt
-// delivers a single record. A record that crashes its consumer thus does not push its neighbours to
-// the delivery limit.
+// isolation returns the maximum number of records in a delivery that includes records of s, or 0
+// for no limit. Once the delivery count of s reaches half of DeliveryLimit, each failure halves the
+// maximum, and the last attempt delivers a single record. A record that crashes its consumer is
+// thus separated from its neighbours before they too reach the delivery limit.
 func (c *Config) isolation(s *span) int64 {
 	threshold := max(2, (c.DeliveryLimit+1)/2)
 	switch {

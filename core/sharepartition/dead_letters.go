@@ -2,12 +2,13 @@ package sharepartition
 
 import "odradek/core/kafka"
 
-// DeadLetter is a range that is durably Archiving.
+// DeadLetter is a range of records to copy to the dead-letter topic. Its Archiving state is already
+// stored at the share coordinator.
 type DeadLetter struct {
 	Range
 	// Rejected is set if a consumer rejected the records, and unset if they reached the delivery
-	// limit. It is not stored. After a reload, records rejected on their last delivery count as having
-	// reached the limit.
+	// limit. The flag is not stored, so Load infers it from the delivery count: records rejected on
+	// their last allowed delivery then appear to have reached the limit.
 	Rejected bool
 }
 

@@ -12,7 +12,8 @@
 // Without a dead-letter topic, Archiving is skipped. Acquired is never stored.
 //
 // Invariants:
-//   - The spans are sorted and cover every offset from the start offset to the end offset once.
+//   - The spans (runs of records in the same state) are sorted and cover every offset from the
+//     start offset to the end offset once.
 //   - A change is never rolled back, because a failed write may have been applied. Until the change
 //     is stored, its records are not delivered or dead-lettered, and the start offset does not pass
 //     them.

@@ -23,8 +23,8 @@ type record struct {
 type model struct {
 	*fixture
 	records []record
-	// confirmed holds the records as of the last completed write, and pending as of the write in
-	// flight.
+	// confirmed is a copy of the records field, taken when the last completed write began. pending is
+	// the copy taken when the write in flight began.
 	confirmed, pending []record
 	history            []Write
 }
@@ -211,7 +211,7 @@ func (m *model) replay(t *rapid.T) {
 
 func (m *model) failOver(t *rapid.T) {
 	m.reload()
-	m.history = nil // fenced by the leader epoch
+	m.history = nil // the new leader epoch fences earlier writes, so none can be replayed
 	for i, was := range m.confirmed {
 		if kafka.Offset(i) < m.start {
 			continue

@@ -53,7 +53,8 @@ type Partition struct {
 	// delivered.
 	start, end kafka.Offset
 	spans      []span
-	// During an edit, edited collects the output and cursor indexes the next input span. See update.
+	// While spans are being edited, edited collects the new list, and cursor is the index of the next
+	// span to copy from the old one. See update.
 	edited []span
 	cursor int
 	summary
@@ -67,12 +68,12 @@ type Partition struct {
 // summary is derived from the spans after each edit.
 type summary struct {
 	counts Counts
-	// weight is the most spans that the list could have after acknowledgements split it.
-	// Config.RangesMax limits it.
+	// weight is the number of spans that the list would have in the worst case, if acknowledgements
+	// split every delivered, unfinished span into single records. Config.RangesMax limits it.
 	weight   int64
 	deadline kafka.Instant
-	// firstAvailable and firstRetry index the first deliverable span, and the first such span that
-	// was delivered before. They are len(spans) if there is none.
+	// firstAvailable is the index of the first deliverable span, and firstRetry of the first
+	// deliverable span that was delivered before. Each is len(spans) if there is no such span.
 	firstAvailable, firstRetry int
 	dirty                      bool
 }
@@ -94,7 +95,8 @@ func Load(c *Config, now kafka.Instant, start kafka.Offset, stored []Range) *Par
 			s.State = Available
 			p.backOff(&s, now)
 		case r.First == start:
-			s.durability = dirty // Kafka stores the start offset one write late
+			// Kafka may store a start offset that is already finished: write to advance it
+			s.durability = dirty
 		}
 		p.spans, p.end = append(p.spans, s), r.End
 	}
@@ -109,7 +111,8 @@ func (p *Partition) InFlight() Offsets { return Offsets{p.start, p.end} }
 // Counts returns the current counts.
 func (p *Partition) Counts() Counts { return p.counts }
 
-// Idle reports whether the partition could be reloaded from its stored state without any effect.
+// Idle reports whether the partition has no locks, backoffs, pending dead letters or unstored
+// changes. Discarding it and reloading it from its stored state would then lose nothing.
 func (p *Partition) Idle() bool {
 	return p.deadline == kafka.Never && p.counts.Archiving == 0 && !p.dirty && !p.writing
 }

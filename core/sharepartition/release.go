@@ -26,8 +26,8 @@ func (p *Partition) Expire(now kafka.Instant) (locks int64) {
 }
 
 // EndSession releases the locks of a session and of the member's earlier sessions, and returns the
-// number released. The backoff applies if the session was lost, because a record may have crashed
-// the consumer.
+// number released. If the session was lost rather than closed, redelivery waits for the backoff,
+// because one of the records may have crashed the consumer.
 func (p *Partition) EndSession(now kafka.Instant, h *Holder, lost bool) (locks int64) {
 	for i := range p.spans {
 		s := &p.spans[i]

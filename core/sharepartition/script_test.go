@@ -12,8 +12,8 @@ import (
 )
 
 // TestScripts runs one command per line, and writes its result after "=>". Offset ranges are
-// inclusive, times are in seconds, and acknowledgement types are letters of "garjn": gap, accept,
-// release, reject and renew.
+// inclusive, times are in seconds, and acknowledgement types are the letters g (gap), a (accept), r
+// (release), j (reject) and n (renew).
 func TestScripts(t *testing.T) {
 	format := script.Format{Separator: " => "}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {

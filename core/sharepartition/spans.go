@@ -16,7 +16,7 @@ const (
 	inWrite
 )
 
-// span is a Range with the state that exists only in memory.
+// span is a Range plus the delivery state that is kept only in memory.
 type span struct {
 	Range
 	// unit is the acquired range in which the records were first delivered. It corresponds to an
@@ -45,7 +45,7 @@ func (p *Partition) find(offset kafka.Offset) int {
 	return sort.Search(len(p.spans), func(i int) bool { return p.spans[i].End > offset })
 }
 
-// extend adds the offsets below end as never delivered.
+// extend advances the end offset to end, and adds the new offsets as a never-delivered span.
 func (p *Partition) extend(end kafka.Offset) {
 	if end > p.end {
 		p.spans = append(p.spans, span{Range: Range{Offsets: Offsets{p.end, end}}})
@@ -53,11 +53,11 @@ func (p *Partition) extend(end kafka.Offset) {
 	}
 }
 
-// update calls change for the parts of the spans within o. change may lower a part's End, and is
-// then called again for the remainder.
+// update calls change on each span within o, splitting spans at the bounds of o. change may lower
+// the span's End to handle only a prefix, and is then called again for the remainder.
 //
-// An edit is any number of updates in ascending order, followed by commit. It copies the list once,
-// however many spans it splits.
+// An edit is any number of update calls in ascending offset order, followed by commit. An edit
+// copies the span list once, however many spans it splits.
 func (p *Partition) update(o Offsets, change func(*span)) {
 	for p.cursor < len(p.spans) && p.spans[p.cursor].First < o.End {
 		rest := &p.spans[p.cursor]
@@ -76,7 +76,8 @@ func (p *Partition) update(o Offsets, change func(*span)) {
 	}
 }
 
-// commit finishes an edit or an in-place change, and merges equal neighbours.
+// commit applies the preceding update calls, merges neighbouring spans that are equal, and
+// recomputes the summary. It must also be called after modifying p.spans directly.
 func (p *Partition) commit() {
 	if len(p.edited) > 0 {
 		p.spans, p.edited = append(p.edited, p.spans[p.cursor:]...), p.spans[:0]

@@ -61,8 +61,8 @@ func (p *Partition) EndWrite() {
 }
 
 // Matches reports whether a state read from the share coordinator has the start and end offsets
-// that this partition has stored. No write may be in flight. A mismatch reveals a group that was
-// deleted and recreated with the same state epoch.
+// that this partition has stored. No write may be in flight. The check detects that the group was
+// deleted and recreated, even if its state epoch is the same as before.
 func (p *Partition) Matches(start kafka.Offset, stored []Range) bool {
 	end := start
 	for _, r := range stored {

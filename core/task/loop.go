@@ -30,7 +30,7 @@ type Loop struct {
 	later  queue[*Task] // tasks that yielded until the next turn
 	timers timers
 	atEnd  []func()
-	live   *Task // oldest first, doubly linked
+	live   *Task // head of the doubly linked list of unfinished tasks, oldest first
 	newest *Task
 	idle   []*Task
 	// running is the current task, or nil between tasks.
@@ -39,8 +39,9 @@ type Loop struct {
 	count   int
 	// Observe, if set, is called before every switch to a task.
 	Observe func(t *Task)
-	// ReadClock, if set, reads a clock that advances within a turn. A long turn then leaves its
-	// remaining tasks to the next one, so that I/O and urgent tasks do not wait for all of them.
+	// ReadClock, if set, reads a clock that advances within a turn. A turn that exceeds turnTimeMax
+	// then leaves its remaining tasks to the next turn, so that a long queue of ordinary tasks does
+	// not delay I/O and urgent tasks.
 	ReadClock func() kafka.Instant
 }
 

@@ -67,13 +67,14 @@ type Handle struct {
 // diagnostics and traces; use a constant, or derive it from the task's subject.
 func (l *Loop) Spawn(name string, fn func(*Task)) Handle { return l.spawn(name, fn, false) }
 
-// SpawnUrgent is like Spawn, but the task starts and wakes ahead of all ordinary tasks. After Yield
-// it queues behind them. Use it for short work whose delay a peer would mistake for a failure.
+// SpawnUrgent is like Spawn, but the task starts and wakes ahead of all ordinary tasks. If it calls
+// Yield, however, it queues behind the ordinary tasks. Use it for short work whose delay a peer
+// would mistake for a failure.
 func (l *Loop) SpawnUrgent(name string, fn func(*Task)) Handle { return l.spawn(name, fn, true) }
 
 func (l *Loop) spawn(name string, fn func(*Task), urgent bool) Handle {
 	if l.closing {
-		return Handle{} // reachable from the deferred functions of cancelled tasks
+		return Handle{} // a cancelled task's deferred function may call Spawn during Close
 	}
 	t := l.take()
 	t.name, t.fn, t.since = name, fn, l.now
@@ -124,7 +125,7 @@ func (t *Task) Sleep(d time.Duration) {
 	t.SleepUntil(t.loop.now.Plus(d))
 }
 
-// Sleeping is the Reason of a Wait in Sleep or SleepUntil.
+// Sleeping is the value of Wait.Reason for a task that is blocked in Sleep or SleepUntil.
 const Sleeping = "a sleep"
 
 // SleepUntil blocks the task until the given time. If that has passed, it yields.

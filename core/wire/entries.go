@@ -20,8 +20,9 @@ func rewind[T any](entries []T) []T {
 	return entries[:0]
 }
 
-// recycle is like rewind, but clears the elements so that they keep no frame alive. Its cost
-// depends on the length, not the capacity.
+// recycle is like rewind, but first clears the elements so that they do not keep a request frame
+// from being garbage collected. It clears only up to the slice's length, so a large capacity costs
+// nothing.
 func recycle[T any](entries []T) []T {
 	clear(entries)
 	return rewind(entries)

@@ -61,7 +61,7 @@ type FetchTopic struct {
 	// Name is set up to v12, and TopicID from v13.
 	Name    []byte
 	TopicID kafka.TopicID
-	// First is the number of partitions in the preceding topics.
+	// First is the index of this topic's first partition among all partitions of the request.
 	First      int
 	Partitions []FetchPartition
 }
@@ -94,7 +94,8 @@ type ForgottenTopic struct {
 
 // Minimum encoded sizes of the entries.
 const (
-	fetchTopicBytesMin         = 3 // empty name, no partitions, no tags, compact
+	// In a flexible version, a topic's empty name, partition array and tags take 1 byte each.
+	fetchTopicBytesMin         = 3
 	fetchPartitionBytesMin     = 16
 	forgottenPartitionBytesMin = 4
 )
@@ -213,8 +214,8 @@ func (p *FetchPartition) parse(in *reader, version int16, flexible bool) {
 	}
 }
 
-// parseTags reads the partition's tagged fields. As in Kafka, a tag that was introduced in a later
-// version is an error.
+// parseTags reads the partition's tagged fields. As in Kafka, a known tag is an error if the
+// request's version predates it.
 func (p *FetchPartition) parseTags(in *reader, version int16) {
 	for count := in.uvarint(); count > 0 && !in.failed; count-- {
 		tag := in.uvarint()
@@ -262,8 +263,8 @@ func (r *FetchRequest) parseForgotten(
 	return nil
 }
 
-// parseTags reads the request's tagged fields. As in Kafka, a tag that was introduced in a later
-// version is an error.
+// parseTags reads the request's tagged fields. As in Kafka, a known tag is an error if the
+// request's version predates it.
 func (r *FetchRequest) parseTags(in *reader, version int16) {
 	for count := in.uvarint(); count > 0 && !in.failed; count-- {
 		tag := in.uvarint()

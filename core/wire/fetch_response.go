@@ -82,7 +82,7 @@ func noEpochEndOffset() EpochEndOffset {
 	return EpochEndOffset{kafka.NoLeaderEpoch, kafka.NoOffset}
 }
 
-// epochEndOffsetBytes is the size of the tagged struct, with its own tags.
+// epochEndOffsetBytes is the encoded size of an EpochEndOffset: epoch, end offset and empty tags.
 const epochEndOffsetBytes = 4 + 8 + 1
 
 // Splice marks where a partition's records must be inserted into an encoded response.
@@ -272,9 +272,9 @@ func (p *FetchResponsePartition) appendTags(dst []byte) []byte {
 // SetFetchThrottle overwrites throttle_ms in a frame from FetchResponse.AppendFrame. The throttle
 // time depends on the frame's length, so it is known only after encoding.
 func SetFetchThrottle(frame []byte, version int16, millis int32) {
-	at := 4 + 4 // length, correlation id
+	at := 4 + 4 // skip the frame length and the correlation ID
 	if api, _ := Lookup(KeyFetch); api.Flexible(version) {
-		at++ // the header's tags
+		at++ // skip the header's empty tagged fields
 	}
 	appendInt32(frame[:at], millis)
 }

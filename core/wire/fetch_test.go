@@ -242,7 +242,7 @@ func drawFetchResponse(t *rapid.T, version int16) *kmsg.FetchResponse {
 			if p.DivergingEpoch.Epoch == -1 {
 				p.DivergingEpoch.Default()
 			}
-			p.SnapshotID.Default() // only for the metadata log, whose responses kmsg encodes
+			p.SnapshotID.Default() // FetchResponse has no snapshot ID: only the metadata log needs one
 		}
 	}
 	for i := range drawn.Brokers {

@@ -19,8 +19,9 @@ var ErrUnsupportedVersion = errors.New("unsupported API version")
 // lengthBytes is the size of a frame's length prefix.
 const lengthBytes = 4
 
-// frameBytesMax limits the in-memory part of a frame. The length field allows 2 GiB, but sending
-// the frame copies these bytes.
+// frameBytesMax limits the part of a frame that is held in memory, as opposed to records sent from
+// files. The length field would allow 2 GiB, but the limit is lower because the in-memory part is
+// copied when the frame is sent.
 const frameBytesMax = 1 << 30
 
 // RequestHeader is the header of a request.

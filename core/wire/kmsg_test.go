@@ -42,7 +42,7 @@ func TestParseKmsgRoundTrip(t *testing.T) {
 			request.SetVersion(version)
 			fillRandom(t, request)
 			if snapshot, ok := request.(*kmsg.FetchSnapshotRequest); ok {
-				snapshot.ClusterID = nil // strings in tagged fields are not converted
+				snapshot.ClusterID = nil // ParseKmsg does not convert tagged fields such as this to UTF-8
 			}
 			body := request.AppendTo(nil)
 			walked, err := shapes[api.Key].walk(version, api.Flexible(version), body, KmsgElementsMax)

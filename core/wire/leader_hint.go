@@ -18,7 +18,7 @@ type CurrentLeader struct {
 // noLeader returns an unset hint, which is not encoded.
 func noLeader() CurrentLeader { return CurrentLeader{kafka.NoBroker, kafka.NoLeaderEpoch} }
 
-// currentLeaderBytes is the size of the tagged struct, with its own empty tags.
+// currentLeaderBytes is the encoded size of a CurrentLeader: leader ID, epoch and empty tags.
 const currentLeaderBytes = 4 + 4 + 1
 
 // appendTo appends the hint as a tagged field.

@@ -9,8 +9,8 @@ import (
 // ParseOffsetCommit decodes an OffsetCommit request body into q, overwriting its contents. A client
 // commits the same partitions repeatedly, so q's slices and unchanged strings are reused to avoid
 // allocations. The result does not alias body, and its strings are valid UTF-8 (see DecodeText).
-// Decoded metadata may exceed TextBytesMax; as in Kafka, the coordinator rejects that with an error
-// code.
+// Conversion to UTF-8 may make an offset's metadata longer than TextBytesMax. That is not a parse
+// error: as in Kafka, the coordinator rejects such metadata with an error code.
 //
 //	group: text   generation: int32   member_id: text
 //	instance_id: nullable text           v7+
@@ -64,8 +64,8 @@ func ParseOffsetCommit(q *kmsg.OffsetCommitRequest, version int16, body []byte) 
 
 // Minimum encoded sizes of the entries.
 const (
-	commitTopicBytesMin     = 3  // empty name, no partitions, no tags, compact
-	commitPartitionBytesMin = 14 // index, offset, null metadata, classic or compact with tags
+	commitTopicBytesMin     = 3  // empty compact name (1), empty partition array (1), empty tags (1)
+	commitPartitionBytesMin = 14 // index (4), offset (8), null metadata (2, or 1 plus empty tags)
 )
 
 func parseCommitTopic(in *reader, t *kmsg.OffsetCommitRequestTopic, version int16, flexible bool) {

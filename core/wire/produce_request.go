@@ -48,8 +48,8 @@ type ProducePartition struct {
 
 // Minimum encoded sizes of the entries.
 const (
-	produceTopicBytesMin     = 3 // empty name, no partitions, no tags, compact
-	producePartitionBytesMin = 6 // index, null records, no tags, compact
+	produceTopicBytesMin     = 3 // empty compact name (1), empty partition array (1), empty tags (1)
+	producePartitionBytesMin = 6 // index (4), compact null records (1), empty tags (1)
 )
 
 // Reset drops all references to the frame and releases oversized slices. It need not be called

@@ -135,9 +135,9 @@ func (r *reader) length(flexible bool) int {
 	return int(r.int32())
 }
 
-// TextBytesMax is the maximum length of a string in a request. It is the limit of a classic string.
-// Kafka also applies it to compact strings, since a longer one would not fit in a response or a
-// record.
+// TextBytesMax is the maximum length of a string in a request. It is the most that the int16 length
+// of a classic (non-compact) string allows. Kafka applies the same limit to compact strings, since
+// a longer string would not fit in a response or a record.
 const TextBytesMax = 1<<15 - 1
 
 // textLength reads the length of a string: -1 or less is null.
@@ -161,8 +161,9 @@ func (r *reader) nullableText(flexible bool) []byte {
 	return r.decoded(r.nullable(r.textLength(flexible)))
 }
 
-// decoded converts raw to valid UTF-8, and fails if the result exceeds TextBytesMax. Kafka accepts
-// such a string, but then cannot encode it in a response or a record.
+// decoded converts raw to valid UTF-8, and fails if replacement characters make the result longer
+// than TextBytesMax. Kafka accepts such a string, but then cannot encode it in a response or a
+// record.
 func (r *reader) decoded(raw []byte) []byte {
 	if isASCII(raw) {
 		return raw

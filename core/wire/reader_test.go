@@ -18,9 +18,9 @@ func TestUvarint(t *testing.T) {
 		{"00", 0, 1, true},
 		{"7f ff", 127, 1, true},
 		{"8001", 128, 2, true},
-		{"8000", 0, 2, true}, // wasteful, but legal
+		{"8000", 0, 2, true}, // zero in two bytes: not minimal, but legal
 		{"ffffffff0f", 1<<32 - 1, 5, true},
-		{"8080808010", 0, 5, false}, // the 33rd bit
+		{"8080808010", 0, 5, false}, // overflows 32 bits
 		{"808080808000", 0, 6, false},
 		{"80", 0, 1, false},
 		{"", 0, 0, false},

@@ -7,7 +7,8 @@ import "odradek/core/acl"
 // broker/authorize enforces them. Source: Kafka, KafkaApis and ControllerApis.
 type Rights struct {
 	Cluster, TransactionalID, Group, Topic acl.Operation
-	// Instead is a cluster operation that is sufficient on its own.
+	// Instead, if not 0, is an alternative: a caller that may perform this operation on the cluster
+	// does not need the permissions above.
 	Instead acl.Operation
 	// Open is set if the API requires none of these permissions.
 	Open bool

@@ -5,13 +5,14 @@ import "unicode/utf8"
 // A shape describes the wire layout of a request body for all versions, in just enough detail to
 // skip over each field. A request is checked against its shape before kmsg decodes it.
 //
-// The check is needed because kmsg, a client library, trusts two kinds of count. It checks array
-// lengths against the remaining bytes, but one byte can become a 100-byte struct. And it loops over
-// the declared number of tagged fields even after the input ends, so five bytes can keep it busy
-// for minutes.
+// The check is needed because kmsg, a client library, trusts two counts in its input. First, kmsg
+// accepts any array length up to the number of remaining bytes, although it may allocate 100 bytes
+// per element. Second, it loops over the declared number of tagged fields even after the input
+// ends, so a five-byte count can keep it busy for minutes.
 type shape []field
 
-// field describes a field that exists in versions since to until, inclusive.
+// field describes one field of a request. It is present from version since to version until,
+// inclusive.
 type field struct {
 	kind         fieldKind
 	bytes        int
@@ -422,7 +423,8 @@ type walker struct {
 	elementsLeft int
 	tags         int
 	tooLarge     bool
-	// rewritten replaces data[:copied] once a string has been converted to valid UTF-8.
+	// rewritten is a copy of data[:copied] with its strings converted to valid UTF-8. It stays empty
+	// until a string needs converting.
 	rewritten []byte
 	copied    int
 }

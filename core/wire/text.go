@@ -64,16 +64,16 @@ func isASCII(raw []byte) bool {
 	return true
 }
 
-// malformedBytes returns the number of leading bytes that one U+FFFD replaces. A truncated
-// character counts as one sequence, as Unicode recommends. So does an encoded surrogate, as in
-// Java, although Unicode recommends three replacements.
+// malformedBytes returns the number of leading bytes of raw that one U+FFFD replaces. A truncated
+// character gets one replacement, as Unicode recommends. An encoded surrogate also gets one, as in
+// Java, although Unicode recommends one for each of its three bytes.
 func malformedBytes(raw []byte) int {
 	first, longest := raw[0], 1
 	switch {
 	case first >= 0xe0 && first <= 0xef:
 		longest = 3
 	case first >= 0xf0 && first <= 0xf4:
-		longest = 3 // all four bytes would form a valid character
+		longest = 3 // not 4: with a valid fourth byte the sequence would not be malformed
 	}
 	if longest == 1 || len(raw) == 1 || !mayFollow(first, raw[1]) {
 		return 1

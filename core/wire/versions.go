@@ -109,8 +109,9 @@ type API struct {
 	FlexibleFrom int16
 	// Peers is set for inter-node APIs on the controller listener. They are not advertised to clients.
 	Peers bool
-	// Negotiated is set if the API is available only when the node's configuration enables its
-	// exchange, such as SASL authentication. Clients may send it only as part of that exchange.
+	// Negotiated is set for the SASL and telemetry APIs. They are available only if the node's
+	// configuration enables SASL or telemetry, and a client may send them only at the proper step of
+	// the authentication or telemetry protocol.
 	Negotiated bool
 	// Notes summarises the changes in each version, for the generated reference.
 	Notes string
@@ -122,8 +123,9 @@ func (a *API) Serves(version int16) bool { return a.ServedFrom <= version && ver
 // Flexible reports whether the version has compact encodings and tags.
 func (a *API) Flexible(version int16) bool { return version >= a.FlexibleFrom }
 
-// apis is indexed by API key; an entry without a name is unsupported. Each range is the widest in
-// which the broker behaves like Kafka 4.3 (4.4 for ApiVersions v5), and is never wider than kmsg's.
+// apis is indexed by API key; an entry without a name is unsupported. Each API lists all versions
+// in which the broker behaves like Kafka 4.3 (4.4 for ApiVersions v5), but no version that the kmsg
+// library lacks.
 //
 //tidy:allow package-variable a read-only table, filled at compile time
 var apis = [...]API{

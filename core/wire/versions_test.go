@@ -32,7 +32,8 @@ func TestTableIsWithinKmsg(t *testing.T) {
 		request := kmsg.RequestForKey(api.Key)
 		name := kmsg.NameForKey(api.Key)
 		if api.Key == KeyAlterPartitionReassignments {
-			name = strings.Replace(name, "Assignments", "Reassignments", 1) // kmsg's own name
+			// kmsg names this API differently
+			name = strings.Replace(name, "Assignments", "Reassignments", 1)
 		}
 		if !strings.EqualFold(name, api.Name) {
 			t.Errorf("key %d: %q, kmsg calls it %q", api.Key, api.Name, name)

@@ -30,7 +30,7 @@ func newFileProvider(paths string, _ bool) (provider, error) {
 			return "", err
 		}
 		properties, err := config.ParseProperties(text)
-		if err != nil { // err would quote the file
+		if err != nil { // do not wrap err, which quotes the file's contents
 			return "", errors.New(`the file has a malformed \u escape: write a backslash as \\`)
 		}
 		for _, property := range slices.Backward(properties) {
@@ -83,7 +83,8 @@ func (list allowList) locate(path string) (string, error) {
 		if missing != nil && isWithin(allowed, path) {
 			return "", missing
 		}
-		// Not cached: Kubernetes updates a secret by pointing a link at a new directory.
+		// Resolve the allowed path on every call, because Kubernetes updates a secret by pointing a link
+		// at a new directory.
 		root, err := filepath.EvalSymlinks(allowed)
 		if missing == nil && err == nil && isWithin(root, target) {
 			return target, nil
@@ -102,7 +103,8 @@ func (list allowList) read(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
+	// O_NONBLOCK: opening a named pipe would block
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return "", err
 	}

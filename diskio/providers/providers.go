@@ -32,8 +32,8 @@ type provider func(path, key string) (string, error)
 // set maps names to providers.
 type set map[string]provider
 
-// New creates the providers listed in config.providers. The resolver reads the files and the
-// environment on each call, and is safe for concurrent use.
+// New creates the providers listed in config.providers and returns a resolver that uses them. The
+// resolver reads the files and the environment on each call, and is safe for concurrent use.
 func New(settings map[string]string) (config.Resolver, error) {
 	all := set{}
 	for name := range strings.SplitSeq(settings[config.Providers], ",") {
@@ -56,7 +56,7 @@ func newProvider(prefix string, settings map[string]string) (provider, error) {
 		create = newDirectoryProvider
 	case EnvClass:
 		parameter, create = allowlistPattern, newEnvProvider
-	default: // fail only on use, since a declared provider may be unused
+	default: // unknown class: fail only if a setting refers to this provider
 		return func(_, _ string) (string, error) {
 			return "", fmt.Errorf("%s.class must be %s, %s or %s", prefix, FileClass, DirectoryClass,
 				EnvClass)
@@ -64,7 +64,8 @@ func newProvider(prefix string, settings map[string]string) (provider, error) {
 	}
 	parameter = prefix + ".param." + parameter
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		// A mistyped allow list would allow everything.
+		// Reject unknown parameters. If a misspelt allow list parameter were ignored, the provider would
+		// allow everything.
 		if strings.HasPrefix(name, prefix+".") && name != parameter &&
 			!strings.HasSuffix(name, ".class") {
 			return nil, fmt.Errorf("%s is unknown: the provider's only parameter is %s", name, parameter)

@@ -29,8 +29,8 @@ type point struct {
 	value      float64
 }
 
-// eachPoint visits the gauges and sums of a MetricsData whose names are wanted. Clients send
-// no other types.
+// eachPoint calls visit for each point of the gauges and sums in a MetricsData message, if wanted
+// accepts the metric's name. Clients send no other metric types.
 func eachPoint(data []byte, wanted func(name string) bool, visit func(point)) error {
 	return walk(data, []uint32{dataResources, resourceScopes, scopeMetrics}, func(m []byte) error {
 		name, _, err := easyproto.GetString(m, metricName)

@@ -15,15 +15,16 @@ import (
 )
 
 const (
-	// bytesMax bounds the text of all series, and clientBytesMax that of one client: a Java consumer
-	// of a few hundred partitions fits.
+	// bytesMax bounds the text of all series, and clientBytesMax the text of one client's series. The
+	// latter fits a Java consumer with a few hundred partitions.
 	bytesMax, clientBytesMax = 32 << 20, 1 << 20
 	// seriesBytesMax bounds the name and labels of one series, before escaping.
 	seriesBytesMax = 1024
 	// clientsMax is how many clients are kept, as in Kafka.
 	clientsMax = 16384
-	// keptMin is the minimum lifetime of a push, which otherwise expires after three intervals.
-	keptMin = time.Minute
+	// lifetimeMin is the minimum time for which a push is kept. A push expires after three push
+	// intervals or after lifetimeMin, whichever is longer.
+	lifetimeMin = time.Minute
 )
 
 // Store has the latest push of each client. Any thread may use it; the zero value is empty.
@@ -51,8 +52,8 @@ func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if next.expires = now.Add(keptMin); !push.Terminating {
-		next.expires = now.Add(max(keptMin, 3*push.Assignment.Interval))
+	if next.expires = now.Add(lifetimeMin); !push.Terminating {
+		next.expires = now.Add(max(lifetimeMin, 3*push.Assignment.Interval))
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -82,7 +83,7 @@ func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
 		lines = append(lines, c.lines...)
 	}
 	s.mutex.Unlock()
-	slices.Sort(lines) // the series of one metric have to be together
+	slices.Sort(lines) // Prometheus requires the series of one metric to be adjacent
 	out := bufio.NewWriter(w)
 	for _, line := range lines {
 		_, _ = out.WriteString(line) // Flush returns the error
@@ -112,7 +113,7 @@ func (s *Store) remove(key clientKey) {
 func render(push *telemetry.Push) (all latest, dropped int, err error) {
 	seen := map[string]bool{}
 	err = eachPoint(push.Metrics, push.Assignment.Wants, func(p point) {
-		// These come last, so that they replace attributes of the same name.
+		// Append the client's identity last, so that it replaces pushed attributes with the same names.
 		p.attributes = append(p.attributes, [2]string{"user", push.User},
 			[2]string{"client_id", push.Client.ID}, [2]string{"client_instance_id", push.Client.InstanceID})
 		size := len(p.name)

@@ -39,7 +39,7 @@ func page(s *Store, now time.Time) string {
 	return text.String()
 }
 
-func TestTheLatestPushIsShownUntilItExpires(t *testing.T) {
+func TestLatestPushIsExportedUntilItExpires(t *testing.T) {
 	s, now := &Store{}, time.Unix(1, 0)
 	for _, value := range []float64{1, 2.5} {
 		metrics := gauge("org.apache.kafka.producer.rate", value, "user", "root", "node.id", `"7`)
@@ -52,12 +52,12 @@ func TestTheLatestPushIsShownUntilItExpires(t *testing.T) {
 		`user="ann"} 2.5` {
 		t.Error(got)
 	}
-	if got := page(s, now.Add(2*keptMin)); strings.Contains(got, "kafka_") || s.bytes != 0 {
+	if got := page(s, now.Add(2*lifetimeMin)); strings.Contains(got, "kafka_") || s.bytes != 0 {
 		t.Errorf("%d bytes: %s", s.bytes, got)
 	}
 }
 
-func TestTheStoreIsBounded(t *testing.T) {
+func TestStoreIsBounded(t *testing.T) {
 	var large []byte
 	for i := range 1200 {
 		large = append(large, gauge("org.x", 1, "n", fmt.Sprintf("%900d", i))...)

@@ -90,7 +90,7 @@ func (s State) Message() string {
 type TaskState struct {
 	ID int `json:"id"`
 	State
-	// Only Odradek's workers report counters. They start when a worker receives the task.
+	// Only Odradek's workers report these counters. Counting starts when a worker receives the task.
 	Records  *int64 `json:"records,omitempty"`
 	Rejected *int64 `json:"rejected,omitempty"`
 	Failures *int   `json:"failures,omitempty"`
@@ -101,7 +101,8 @@ type Offsets struct {
 	Offsets []Offset `json:"offsets"`
 }
 
-// Offset is a connector's position in one partition. In a request, a nil Offset deletes it.
+// Offset is a connector's position in one partition. In a request, a nil Offset field deletes the
+// stored position.
 type Offset struct {
 	Partition map[string]any `json:"partition"`
 	Offset    map[string]any `json:"offset"`
@@ -152,7 +153,7 @@ type ValidatedSetting struct {
 	Value      SettingValue `json:"value"`
 }
 
-// SettingValue is the value of a setting, and what is wrong with it.
+// SettingValue is the value of a setting and its validation errors.
 type SettingValue struct {
 	Name        string   `json:"name"`
 	Value       *string  `json:"value"`

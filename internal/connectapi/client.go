@@ -115,7 +115,8 @@ func (c *Client) Validate(ctx context.Context, config Config) (result Validation
 // Path returns the URL path of a connector.
 func Path(name string) string { return "/connectors/" + escape(name) }
 
-// escape turns a name into one path segment that is never relative.
+// escape turns a name into one URL path segment. It also escapes "." and "..", which would
+// otherwise be resolved as relative paths.
 func escape(name string) string {
 	if name == "." || name == ".." {
 		return strings.Repeat("%2E", len(name))

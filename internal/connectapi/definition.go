@@ -54,7 +54,7 @@ func parseJSON(text []byte) (d CreateRequest, err error) {
 		return d, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		// The last two are in the response of GET /connectors/NAME.
+		// Accept "tasks" and "type", which the response of GET /connectors/NAME contains.
 		if !slices.Contains([]string{"name", "config", "initial_state", "tasks", "type"}, name) {
 			return d, fmt.Errorf(`unknown field %q; settings belong inside "config"`, name)
 		}
@@ -63,8 +63,9 @@ func parseJSON(text []byte) (d CreateRequest, err error) {
 	return d, err
 }
 
-// ParseProperties drops the white space around values, as Kafka does, unless there is nothing
-// else: that can only come from an escape, such as a separator written as \n.
+// ParseProperties parses a properties file and trims the white space around values, as Kafka does.
+// It keeps a value that consists only of white space, because such a value comes from an escape,
+// such as a separator written as \t.
 func ParseProperties(text string) (map[string]string, error) {
 	properties, err := config.ParseProperties(text)
 	values := map[string]string{}

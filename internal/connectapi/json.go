@@ -10,8 +10,9 @@ import (
 	"slices"
 )
 
-// Config is the settings of a connector. In JSON, numbers and booleans stand for their text, and
-// null removes a setting, so decoding into an existing Config applies a patch.
+// Config holds the settings of a connector. When it is decoded from JSON, numbers and booleans are
+// converted to strings and null removes a setting, so decoding into an existing Config applies a
+// patch.
 type Config map[string]string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -38,7 +39,8 @@ func (c *Config) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON requires both fields, so that a misspelled one does not delete the offset.
+// UnmarshalJSON implements json.Unmarshaler. It requires both fields, so that a misspelled field
+// name does not delete the offset.
 func (o *Offset) UnmarshalJSON(text []byte) error {
 	var fields map[string]map[string]any
 	err := Decode(text, &fields)

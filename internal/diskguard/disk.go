@@ -17,7 +17,7 @@ type Disk struct {
 	write       write
 }
 
-// New guards a disk. The runner may make its calls, and those of its files, on another thread.
+// New returns a Disk that guards disk. The runner may call disk and its files on another thread.
 func New(disk env.Disk, loop *task.Loop, runner Runner) *Disk {
 	d := &Disk{Disk: disk, queue: queue{loop: loop, runner: runner}}
 	d.onReturn, d.write.call = d.returned, d.write.run
@@ -75,7 +75,8 @@ func (d *Disk) List(dir string) ([]env.Entry, error) {
 	return entries, nil
 }
 
-// Space implements env.Disk. A hung disk returns its last result.
+// Space implements env.Disk. While the disk is hung, it returns the result of the last call that
+// completed.
 func (d *Disk) Space() (free, total int64) {
 	var now struct{ free, total int64 }
 	if d.unavailable() == nil && d.run(func() { now.free, now.total = d.Disk.Space() }) {
@@ -90,7 +91,8 @@ func (d *Disk) Rename(from, to string) error {
 	return d.complete(func() error { return d.Disk.Rename(from, to) }, nil)
 }
 
-// Remove implements env.Disk. A queued removal ignores a missing name and a directory with entries.
+// Remove implements env.Disk. A queued removal ignores the errors for a missing name and a
+// non-empty directory.
 func (d *Disk) Remove(name string) error {
 	if d.hung {
 		if d.removed[name] {

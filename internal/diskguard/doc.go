@@ -1,24 +1,27 @@
 // Package diskguard keeps a hung file system from blocking a shard that has other disks.
 //
-// A Disk wraps an env.Disk and passes its calls without a task to a Runner, which may stop waiting
-// for one. The disk is then hung until that call has returned and the queue is empty:
+// A Disk wraps an env.Disk. The methods that take no task would block the shard's thread, so the
+// Disk runs them through a Runner. The Runner may abandon a call, that is, stop waiting for it. The
+// disk is then hung until that call has returned and the calls queued after it have completed:
 //
-//	call                              the abandoned one      while the disk is hung
+//	call                              if it is abandoned     while the disk is hung
 //	Open, Create, MakeDir, List       ErrHung; undone later  ErrHung
 //	WriteAt, Reserve, Preallocate     ErrHung; partial       ErrHung
 //	Rename, Remove, Truncate, Close   succeeds               succeeds; queued
 //	Sync, SyncDir, WriteThrough                              queued; the task waits
 //	ReadAt                                                   the same, if the file has queued calls
 //
-// Callers retry the first two groups, as on a full disk, but could not recover from a failure of
-// the third. If a queued call fails, the following ones are dropped and every later call fails with
-// env.ErrIO.
+// Callers retry the calls in the first two rows, as on a full disk. They could not recover from a
+// failure of the calls in the third row, so those report success at once. If a queued call then
+// fails, the rest of the queue is dropped and every later call fails with env.ErrIO.
 //
 // # Invariants
 //
-//   - Calls reach the file system in their order, and only one without a task at a time. A crash
-//     therefore leaves a state that a crash at an earlier call could have left.
-//   - A write that succeeds is in the page cache. An abandoned one reads only the Disk's own copy.
+//   - Calls reach the file system in the order in which they were made, and the Runner runs one
+//     call at a time. A crash therefore leaves a state that a crash at an earlier call could have
+//     left.
+//   - A write that succeeds is in the page cache. An abandoned write reads only the Disk's copy of
+//     the data.
 //
 // The package is deterministic. Packages diskio and sim/disk each provide a Runner, and package
 // guardtest has their contract test.

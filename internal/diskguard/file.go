@@ -9,11 +9,11 @@ import (
 	"odradek/core/task"
 )
 
-// writeBytesMax limits one write call, so that the copy stays in the CPU cache and a throttled
-// device has time to accept it.
+// writeBytesMax limits one write call, so that WriteVector's copy of the data stays in the CPU
+// cache, and a throttled device can finish the call before the Runner abandons it.
 const writeBytesMax = 256 << 10
 
-// file is an open file of a Disk. The methods that other shards may call are those of env.File.
+// file is an open file of a Disk. Other shards may call the same methods on it as on any env.File.
 type file struct {
 	env.File
 	disk *Disk
@@ -64,7 +64,7 @@ func (f *file) addPending(size int64, truncated bool) {
 
 // write is the state of a Disk's current write.
 type write struct {
-	// call is the method run, bound once.
+	// call is the method value w.run, bound once so that a write does not allocate.
 	call     func()
 	file     env.File
 	data     []byte
@@ -136,7 +136,7 @@ func (f *file) Truncate(size int64) error {
 		return f.describe("truncate", env.ErrClosed)
 	}
 	if f.pending > 0 && f.truncated && f.size == size {
-		return f.disk.failed // retries must not grow the queue
+		return f.disk.failed // the same truncation is already pending; do not queue it again
 	}
 	err := f.disk.complete(func() error { return f.File.Truncate(size) }, nil)
 	if err == nil && f.disk.hung {

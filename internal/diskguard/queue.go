@@ -9,18 +9,19 @@ import (
 	"odradek/core/task"
 )
 
-// Runner makes calls that may never return.
+// Runner runs calls that may never return.
 type Runner interface {
-	// Run reports whether call has returned in time. If not, call continues on another thread, and
-	// returned is called after it, on the shard's thread and between tasks.
+	// Run runs call and reports whether it finished in time. If not, call continues on another thread.
+	// When call finally finishes, the Runner invokes the returned callback on the shard's thread,
+	// between tasks.
 	Run(call, returned func()) bool
 }
 
-// queue orders the calls that follow an abandoned one.
+// queue orders the calls that follow an abandoned call.
 type queue struct {
 	loop   *task.Loop
 	runner Runner
-	// onReturn is the method returned, bound once so that a write does not allocate.
+	// onReturn is the method value q.returned, bound once so that a write does not allocate.
 	onReturn func()
 	// abandoned is set until the abandoned call returns. hung stays set until the queued steps have
 	// also run.
@@ -29,11 +30,12 @@ type queue struct {
 	steps           []func(t *task.Task)
 	// removed has the names whose removal is queued, so that retries do not grow the queue.
 	removed map[string]bool
-	// failed is set when a call fails after its caller was given a success.
+	// failed is set if a call fails after it was already reported as successful.
 	failed error
 }
 
-// run reports whether call has returned. If not, the disk is hung.
+// run passes call to the Runner and reports whether it returned in time. If not, run marks the disk
+// as hung.
 func (q *queue) run(call func()) bool {
 	if q.runner.Run(call, q.onReturn) {
 		return true
@@ -53,7 +55,7 @@ func (q *queue) returned() {
 
 func (q *queue) awaitReturn(t *task.Task) {
 	for q.abandoned {
-		_ = q.changed.Wait(t, kafka.Never, "a hung file system") // it has no deadline
+		_ = q.changed.Wait(t, kafka.Never, "a hung file system") // cannot time out
 	}
 }
 
@@ -91,8 +93,9 @@ func (q *queue) try(verb, name string, call, undo func() error) error {
 	return fmt.Errorf("%s %s: %w", verb, name, q.unavailable())
 }
 
-// complete makes a call now or, on a hung disk, later. harmless, if set, selects the errors that
-// are ignored if the call completes later.
+// complete makes a call that the caller cannot retry. If the disk is or becomes hung, it reports
+// success and the call completes later. harmless, if set, selects the errors to ignore from such a
+// late call.
 func (q *queue) complete(call func() error, harmless func(error) bool) error {
 	var err error
 	switch {
@@ -128,8 +131,8 @@ func (q *queue) check(err error, harmless func(error) bool) {
 	}
 }
 
-// await blocks a task until the earlier calls have completed. Later ones are held until the task
-// blocks again, so they cannot close or rename what it is about to use.
+// await blocks a task until the earlier calls have completed. Later calls stay queued until the
+// task blocks again, so they cannot close or rename a file that the task is about to use.
 func (q *queue) await(t *task.Task) error {
 	if !q.hung {
 		return q.failed
@@ -141,7 +144,7 @@ func (q *queue) await(t *task.Task) error {
 	q.steps = append(q.steps, func(drain *task.Task) {
 		turn.due = true
 		for turn.changed.Broadcast(); !turn.taken; {
-			_ = turn.changed.Wait(drain, kafka.Never, "a queued call to start") // it has no deadline
+			_ = turn.changed.Wait(drain, kafka.Never, "a queued call to start") // cannot time out
 		}
 	})
 	defer func() {
@@ -149,7 +152,7 @@ func (q *queue) await(t *task.Task) error {
 		turn.changed.Broadcast()
 	}()
 	for !turn.due {
-		_ = turn.changed.Wait(t, kafka.Never, "a hung file system") // it has no deadline
+		_ = turn.changed.Wait(t, kafka.Never, "a hung file system") // cannot time out
 	}
 	return q.failed
 }

@@ -5,14 +5,14 @@ package gateway
 type Admin interface {
 	// CountBrokers returns the number of live brokers.
 	CountBrokers() (int, error)
-	// DescribeTopics never creates a topic. One that does not exist, or that the responding broker
-	// has not learned of yet, has no partitions.
+	// DescribeTopics describes the named topics, and never creates them. A topic has 0 partitions if
+	// it does not exist or the responding broker does not know it yet.
 	DescribeTopics(names []string) ([]Topic, error)
 	// ListTopics returns all topics but the brokers' internal ones, sorted by name.
 	ListTopics() ([]Topic, error)
 	// CreateTopics creates the topics that do not exist, and leaves the others unchanged.
 	CreateTopics(topics []TopicSpec) error
-	// ListOffsets returns a boundary of each partition.
+	// ListOffsets returns each partition's offset at the given boundary, such as the high watermark.
 	ListOffsets(boundary Boundary, partitions []TopicPartition) ([]int64, error)
 	// DeleteRecords deletes the records before each offset.
 	DeleteRecords(before []Offset) error
@@ -46,5 +46,5 @@ type Boundary int
 const (
 	LogStartOffset   Boundary = iota // the first offset that has not been deleted
 	LastStableOffset                 // the start of the first open transaction, or HighWatermark
-	HighWatermark                    // the end of the replicated log, with open transactions
+	HighWatermark                    // the end of the replicated log, including open transactions
 )

@@ -38,9 +38,9 @@ func Retriable(err error) bool {
 // CodeError returns the classified error for a Kafka error code, or nil for 0.
 func CodeError(code int16) error { return Classify(kerr.ErrorForCode(code)) }
 
-// Classify adds its class to a permanent Kafka error, and returns any other error unchanged.
-// UNKNOWN_TOPIC_OR_PARTITION stays retriable, because a broker's metadata may be stale, and so does
-// INVALID_REPLICATION_FACTOR, because brokers may be restarting.
+// Classify wraps a permanent Kafka error with the matching PermanentError, and returns any other
+// error unchanged. UNKNOWN_TOPIC_OR_PARTITION stays retriable, because a broker's metadata may be
+// stale, and so does INVALID_REPLICATION_FACTOR, because brokers may be restarting.
 func Classify(err error) error {
 	code, ok := errors.AsType[*kerr.Error](err)
 	if !ok || !Retriable(err) {

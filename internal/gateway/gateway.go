@@ -66,5 +66,5 @@ const NoOffset = -1
 type Offset struct {
 	TopicPartition
 	Offset   int64
-	Metadata string // of a committed offset only; brokers accept 4,096 bytes by default
+	Metadata string // set only for committed offsets; brokers accept 4,096 bytes by default
 }

@@ -5,14 +5,15 @@ import "time"
 // Member is a member of a group that uses the classic protocol. Between joins it sends heartbeats
 // in the background, also while its owner is blocked in another call.
 type Member interface {
-	// Join joins or rejoins the group, and blocks until the rebalance has completed. Commit first:
-	// the previous generation ends here. After a retriable error, call Join again.
+	// Join joins or rejoins the group, and blocks until the rebalance has completed. It ends the
+	// previous generation, so commit before calling it. After a retriable error, call Join again.
 	//
 	// To request a rebalance, call Join with changed metadata. With unchanged metadata, and for a
 	// restarted static member, the coordinator may return the current assignment instead.
 	Join(metadata []byte) (Assignment, error)
-	// Status returns what the heartbeats have found, without blocking. If neither Status nor Join
-	// is called for RebalanceTimeout, heartbeats may stop, so that a hung process is replaced.
+	// Status returns the status according to the latest heartbeat, without blocking. If neither Status
+	// nor Join is called for RebalanceTimeout, heartbeats may stop, so that a hung process is
+	// replaced.
 	Status() MemberStatus
 	// Leave stops the heartbeats and makes one brief attempt to leave the group, also for a
 	// static member and after an interrupted Join. The member cannot join again.
@@ -36,7 +37,7 @@ type MemberConfig struct {
 	Assign func(members []MemberMetadata) ([][]byte, error)
 }
 
-// MemberMetadata is what one member passed to Join.
+// MemberMetadata holds the metadata that one member passed to Join.
 type MemberMetadata struct {
 	MemberID, InstanceID string
 	Metadata             []byte
@@ -50,14 +51,14 @@ type Generation struct {
 
 // Assignment is the result of a rebalance.
 type Assignment struct {
-	// Generation is the new generation. Unless its ID follows the previous one and the member ID is
-	// unchanged, another member may have owned this member's work in between.
+	// Generation is the new generation. If a generation ID was skipped or the member ID changed,
+	// another member may have owned this member's work since the previous Join.
 	Generation Generation
 	Leader     bool
 	Data       []byte // from the leader's Assign
 }
 
-// MemberStatus is a member's view of its group. Every status but Stable calls for a Join.
+// MemberStatus is a member's view of its group. Unless it is Stable, the caller must call Join.
 type MemberStatus int
 
 const (

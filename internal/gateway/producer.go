@@ -7,15 +7,16 @@ type Producer interface {
 	// Send copies a record and sends it in the background, beginning a transaction if necessary.
 	// It blocks while the buffer is full. A failure is reported by the next Commit.
 	Send(p TopicPartition, r Record)
-	// Flush waits for the records sent since the last Commit, and returns what CommitResult.Ends
-	// would have. After a failure it returns nil, and the next Commit reports the failure.
+	// Flush waits for the records sent since the last Commit, and returns their end offsets, as in
+	// CommitResult.Ends. After a failure it returns nil, and the next Commit reports the failure.
 	Flush() []Offset
 	// Commit waits for the records sent since the last Commit, then commits the offsets for the
 	// generation's group. A transactional producer commits both atomically. There may be no
 	// records, or no offsets; without offsets the generation is not checked.
 	//
-	// After any outcome but Committed, close the producer and create another. For a transactional
-	// ID this also settles an Unknown outcome, which FetchOffsets then reveals.
+	// After any outcome but Committed, close the producer and create another. For a transactional ID
+	// this also commits or aborts a transaction with an Unknown outcome, and FetchOffsets then shows
+	// which happened.
 	Commit(generation Generation, offsets []Offset) CommitResult
 	// Close drops unsent records and makes one brief attempt to abort an open transaction.
 	Close()
@@ -39,11 +40,13 @@ type CommitResult struct {
 	// Err is the cause of any outcome but Committed. If it is not Retriable, a new producer would
 	// fail in the same way. The cause of Fenced is retriable, except for ErrInstanceFenced.
 	Err error
-	// Ends has, if Committed, the offset after the last record of each partition that was written
-	// since the previous Commit, sorted by partition. The transaction marker comes later.
+	// Ends is set if the outcome is Committed. For each partition written since the previous Commit,
+	// it holds the offset after the last record, not counting the transaction marker. It is sorted by
+	// partition.
 	Ends []Offset
-	// Ranges has, if Committed, the offsets of those records. A partition's ranges are in the order
-	// of sending, and adjacent ones need not be merged.
+	// Ranges is set if the outcome is Committed. It holds the offsets of the records written since the
+	// previous Commit. A partition's ranges are in the order of sending, and adjacent ones need not be
+	// merged.
 	Ranges []Range
 }
 
@@ -53,7 +56,8 @@ type Range struct {
 	Start, End int64
 }
 
-// AppendOffset extends the last range by an offset, or else appends a range for it.
+// AppendOffset adds offset to ranges. It extends the last range if offset directly follows it in
+// the same partition, and otherwise appends a new range.
 func AppendOffset(ranges []Range, p TopicPartition, offset int64) []Range {
 	if i := len(ranges) - 1; i >= 0 && ranges[i].End == offset && ranges[i].TopicPartition == p {
 		ranges[i].End++
@@ -62,7 +66,7 @@ func AppendOffset(ranges []Range, p TopicPartition, offset int64) []Range {
 	return append(ranges, Range{p, offset, offset + 1})
 }
 
-// Outcome is what happened to a commit.
+// Outcome is the result of a commit attempt.
 type Outcome int
 
 const (

@@ -40,7 +40,7 @@ type Batch struct {
 	TopicPartition
 	// Records are committed records in offset order. There are none if only Next has advanced.
 	Records []Record
-	// Next is the position after this batch. It passes transaction markers, aborted records and
+	// Next is the position after this batch. It advances past transaction markers, aborted records and
 	// compacted offsets, so it eventually reaches the last stable offset.
 	Next int64
 	// Err is a permanent error of this partition, such as ErrOffsetOutOfRange or ErrUnknownTopic.

@@ -12,7 +12,8 @@ import (
 	"unicode/utf16"
 )
 
-// textBytesMax bounds a message or a value: a client's strings can have 32 KiB.
+// textBytesMax is the length at which a message or a value is truncated. A string sent by a client
+// can be up to 32 KiB long.
 const textBytesMax = 2048
 
 // timeLayout is RFC 3339 with milliseconds.
@@ -71,7 +72,8 @@ func (f *formatter) fingerprint(r slog.Record) uint64 {
 	return hash.Sum64()
 }
 
-// replace gives a value the same bounded, readable form in both formats.
+// replace is slog's ReplaceAttr hook. It gives a value the same bounded, readable form in text and
+// JSON. In text it drops the level and message, which the line method writes itself.
 func (f *formatter) replace(_ []string, a slog.Attr) slog.Attr {
 	if _, isLevel := a.Value.Any().(slog.Level); isLevel || a.Key == slog.MessageKey {
 		if f.options.JSON {

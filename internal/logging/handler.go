@@ -25,7 +25,8 @@ type Options struct {
 // Handler is a slog.Handler. Any thread may call its methods.
 type Handler struct {
 	*output
-	// attrs come from WithAttrs. Groups are flattened into prefix, as in "group.key".
+	// attrs come from WithAttrs. prefix holds the names from WithGroup and is prepended to each key,
+	// as in "group.key".
 	attrs  []slog.Attr
 	prefix string
 }
@@ -64,8 +65,8 @@ func (h *Handler) Log(level env.Level, message string, attrs ...any) {
 	}
 }
 
-// Always logs regardless of level and rate limit. It is for lines that programs wait for, and for
-// those that have a limit of their own.
+// Always logs regardless of level and rate limit. It is for lines that other programs wait for, and
+// for events that have their own rate limit.
 func (h *Handler) Always(level env.Level, message string, attrs ...any) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
@@ -156,7 +157,8 @@ func (h *Handler) write(r slog.Record) {
 	if !h.next.Enabled(context.Background(), r.Level) {
 		return
 	}
-	// Values may point into a shard's buffers, and next may keep the record.
+	// Copy the values: they may point into buffers that a shard reuses, and h.next may keep the
+	// record.
 	detached := slog.NewRecord(r.Time, r.Level, r.Message, 0)
 	for a := range r.Attrs {
 		if a = h.format.replace(nil, a); a.Value.Kind() == slog.KindAny {
@@ -164,5 +166,5 @@ func (h *Handler) write(r slog.Record) {
 		}
 		detached.AddAttrs(a)
 	}
-	_ = h.next.Handle(context.Background(), detached) // likewise
+	_ = h.next.Handle(context.Background(), detached) // there is nowhere to report it
 }

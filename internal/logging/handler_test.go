@@ -66,7 +66,7 @@ func TestTextIsEscapedAndBounded(t *testing.T) {
 	}
 }
 
-func TestAFloodIsCountedAndHidesNothingElse(t *testing.T) {
+func TestRateLimitCountsSuppressedEventsPerClass(t *testing.T) {
 	l := newTestLog(false)
 	flood := func(events int) {
 		for i := range events {
@@ -111,7 +111,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestTheLevelDoesNotSilenceTheAuditLog(t *testing.T) {
+func TestAuditLogIgnoresLevel(t *testing.T) {
 	l := newTestLog(false)
 	l.SetLevel(env.LevelError)
 	for range 2 * burstLines {
@@ -122,7 +122,7 @@ func TestTheLevelDoesNotSilenceTheAuditLog(t *testing.T) {
 	l.expect(t, 2*burstLines, "audit: denied")
 }
 
-func TestABlockedWriterDropsAndCounts(t *testing.T) {
+func TestQueueCountsDroppedLines(t *testing.T) {
 	reader, writer := io.Pipe()
 	dropped := 0
 	q := NewQueue(writer, func(lines int) { dropped += lines })

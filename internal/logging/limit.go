@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	// burstLines of one class are logged at once: enough for the failover of a small cluster.
-	// After that, refillLines are logged per interval.
+	// A class of events may log a burst of burstLines, which is enough for the failover of a small
+	// cluster. After that, it may log refillLines per interval.
 	burstLines  = 100
 	refillLines = 10
 	interval    = 10 * time.Second
-	// bucketsMax is several times the number of messages in the program. Further classes share
-	// one bucket per level.
+	// bucketsMax limits the number of buckets. It is several times the number of distinct log messages
+	// in the program. Classes beyond the limit share one bucket per level.
 	bucketsMax    = 1024
 	overflowClass = "(other messages)"
 )

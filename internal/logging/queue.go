@@ -25,7 +25,7 @@ type Queue struct {
 // onDropped with their number as soon as the queue has capacity again.
 func NewQueue(w io.Writer, onDropped func(lines int)) *Queue {
 	q := &Queue{wake: make(chan struct{}, 1), done: make(chan struct{})}
-	go q.drain(w, onDropped) // until Close
+	go q.drain(w, onDropped) // runs until Close
 	return q
 }
 

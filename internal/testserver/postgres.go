@@ -35,12 +35,13 @@ type PostgresServer struct {
 
 	bin, dir string
 	settings []string
-	owner    *syscall.Credential // nil unless this process is root
+	owner    *syscall.Credential // the user to run the server as; nil unless we are root
 	process  *process.Process    // nil while killed
 }
 
 // StartPostgres creates a cluster in a temporary directory and waits until it accepts connections.
-// Settings have the form name=value. fsync is off by default, which loses nothing in Kill.
+// Settings have the form name=value. fsync is off by default, which is safe because Kill does not
+// lose the page cache.
 func StartPostgres(settings ...string) (_ *PostgresServer, err error) {
 	s := &PostgresServer{User: "postgres", Password: rand.Text(), settings: settings}
 	if s.bin, err = findPostgres(); err != nil {
@@ -191,8 +192,9 @@ func (s *PostgresServer) start() (err error) {
 // Kill sends SIGKILL to the server and its backends.
 func (s *PostgresServer) Kill() {
 	if s.process != nil && s.process.Signal(syscall.SIGSTOP) == nil {
-		// A stopped parent reaps no children, so their process IDs cannot be reused. Backends that
-		// the system does not list exit by themselves soon after their parent.
+		// SIGSTOP keeps the server from reaping its backends, so their process IDs cannot be reused
+		// before they are killed. If procfs cannot list the backends, they exit by themselves soon after
+		// the server.
 		for _, pid := range procfs.Children(s.process.PID()) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
 		}

@@ -5,7 +5,8 @@ import (
 	"os"
 )
 
-// TB is the part of testing.TB that this package uses. Commands do not have to link testing.
+// TB is the part of testing.TB that this package uses. It keeps commands that import this package
+// from linking package testing.
 type TB interface {
 	Helper()
 	Skip(...any)

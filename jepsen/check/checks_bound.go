@@ -22,8 +22,9 @@ func boundChecks() []Check {
 	}
 }
 
-// checkHighWatermarkRises compares all responses that must be up to date. If fetches may be stale,
-// it also compares each process's responses with its own earlier ones.
+// checkHighWatermarkRises checks that the high watermark never decreases from one response to a
+// later one, skipping responses that are allowed to be stale. With Rules.StaleFetch, it also checks
+// each process's own responses, including the stale ones.
 func checkHighWatermarkRises(v *view) []finding {
 	marks := v.marks()
 	var all []finding
@@ -62,7 +63,7 @@ func checkHighWatermarkRises(v *view) []finding {
 type start struct {
 	offset kafka.Offset
 	by     Operation
-	// fresh is set if the response had to be up to date.
+	// fresh is set if the rules do not allow the response to be stale.
 	fresh bool
 }
 
@@ -139,7 +140,8 @@ func (d *DeleteRecords) bound() kafka.Offset {
 	case d.Outcome == OK:
 		return d.LogStart
 	default:
-		return kafka.Offset(Never) // the high watermark at the time is unknown
+		// it deleted up to the high watermark, whose value at that time is unknown
+		return kafka.Offset(Never)
 	}
 }
 

@@ -80,7 +80,7 @@ func checkAcknowledgedOffset(v *view) []finding {
 			continue
 		}
 		if !p.Idempotent() && p.Sends > 1 {
-			continue // other copies may be elsewhere
+			continue // each retry may have appended another copy at a different offset
 		}
 		for j := v.firstPlace[i]; j >= 0; j = v.places[j].next {
 			if at := &v.places[j]; at.base != p.Base && !v.mayHaveLostProducerState(at) {
@@ -120,7 +120,7 @@ func checkNoDuplicates(v *view) []finding {
 // acks=all, except for deleted records.
 func checkKept(v *view) []finding {
 	if v.final == nil || v.rules.Compacted {
-		return nil // C-LastValue covers compacted logs
+		return nil // checkLastValue in compaction.go covers compacted logs
 	}
 	present := v.finalPlaces()
 	var all []finding

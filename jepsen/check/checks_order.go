@@ -23,7 +23,7 @@ func orderChecks() []Check {
 type mark struct {
 	end kafka.Offset
 	by  Operation
-	// fresh is set if the response had to be up to date.
+	// fresh is set if the rules do not allow the response to be stale.
 	fresh bool
 }
 
@@ -67,7 +67,7 @@ func (v *view) steps(places []place, marks []mark) []step {
 	for i, m := range marks {
 		s := step{2 * int64(m.end), m.by.Call, m.by.Return, len(places) + i}
 		if !m.fresh {
-			s.call = 0 // the value may be arbitrarily stale, but not from the future
+			s.call = 0 // the value may be arbitrarily stale, so only the return time constrains it
 		}
 		steps = append(steps, s)
 	}
@@ -91,7 +91,8 @@ func checkLinearizable(v *view) []finding {
 	return append(all, v.checkHoles(places, marks, steps)...)
 }
 
-// explain describes an inversion as a finding.
+// explain describes two steps whose order in the log contradicts real time. The argument later is
+// later in the log, but completed before the argument earlier began.
 func (v *view) explain(later, earlier step, places []place, marks []mark) finding {
 	describe := func(s step) (id int, text string) {
 		if s.index < len(places) {

@@ -21,7 +21,7 @@ func readChecks() []Check {
 
 func checkFetchContiguous(v *view) []finding {
 	if v.rules.Compacted {
-		return nil // C-SubsetOrder and C-LastValue define the legal gaps
+		return nil // a compacted log has legal gaps; the checks in compaction.go cover it
 	}
 	var all []finding
 	for _, f := range v.fetches {
@@ -89,7 +89,8 @@ func checkDeletedStaysDeleted(v *view) []finding {
 	fetches := slices.Clone(v.fetches)
 	slices.SortFunc(fetches, func(a, b *Fetch) int { return cmp.Compare(a.Call, b.Call) })
 	var all []finding
-	var furthest *DeleteRecords // among the deletions that completed before the fetch began
+	// the deletion with the highest log start offset that completed before the fetch began
+	var furthest *DeleteRecords
 	next := 0
 	for _, f := range fetches {
 		for ; next < len(deletes) && deletes[next].Return < f.Call; next++ {

@@ -21,7 +21,7 @@ import (
 //	                                                      newer: C-NotAboveHW
 //
 // A record with an unknown outcome that was never read may have been in the log for a while, so it
-// also counts as a newer record.
+// also counts as a newer record of its key.
 //
 // Package core/log asserts the properties that clients cannot observe: the cleaner leaves the
 // active segment alone (C-ActiveUntouched), and a pass ends below the high watermark that it was
@@ -63,8 +63,8 @@ type version struct {
 type keys struct {
 	// versions holds each key's records, sorted by offset.
 	versions map[Hash][]version
-	// unseen maps a key to the call event of the first batch with that key that may have been in the
-	// log without being read.
+	// unseen covers the batches that may have been in the log although no client read them. It maps a
+	// key to the call event of the first such batch that contains the key.
 	unseen map[Hash]Event
 	places []place
 }
@@ -100,7 +100,7 @@ func (v *view) keyed() *keys {
 	return k
 }
 
-// missing classifies a record that a read did not find.
+// missing classifies a record that a read did not find, by whether its key has a newer record.
 type missing uint8
 
 const (
@@ -112,8 +112,9 @@ const (
 	newest
 )
 
-// newer classifies a missing record: it checks whether the record's key has a newer record below
-// the offset bound. An unread batch that was sent before the event by counts as a newer record.
+// newer classifies a key's missing record at offset, by looking for a newer record of that key. A
+// newer record is committed if its offset is below bound. A batch that was never read also counts
+// as a newer record if it was sent before the event `by`.
 func (k *keys) newer(key Hash, offset, bound kafka.Offset, by Event) missing {
 	all := k.versions[key]
 	i, _ := slices.BinarySearchFunc(all, offset+1,
@@ -128,13 +129,13 @@ func (k *keys) newer(key Hash, offset, bound kafka.Offset, by Event) missing {
 	return newest
 }
 
-// rangeRead is a fetch or scan of a compacted log that covered [from, to) and returned records.
+// rangeRead is a fetch or scan of a compacted log. It covered the offsets [from, to).
 type rangeRead struct {
 	by       Operation
 	kind     string
 	from, to kafka.Offset
 	records  []Record
-	// bound is the reported high watermark, or the maximum offset if that may be stale.
+	// bound is the high watermark in the response, or math.MaxInt64 if the response may be stale.
 	bound kafka.Offset
 }
 
@@ -144,7 +145,8 @@ func (v *view) rangeReads() []rangeRead {
 	for _, f := range v.fetches {
 		bound := f.HighWatermark
 		if v.rules.StaleFetch {
-			// A lagging replica may have replicated a log that another replica had already compacted.
+			// A lagging replica may have copied a log that its leader had already compacted, so the newer
+			// record may lie above the high watermark in this response.
 			bound = math.MaxInt64
 		}
 		if n := len(f.Records); n > 0 {
@@ -232,8 +234,8 @@ func checkLastValue(v *view) []finding {
 	return all
 }
 
-// resurrected finds records in a scan whose key was deleted by a tombstone that has since been
-// removed.
+// resurrected finds deleted keys that have reappeared: the scan still has a record of the key, but
+// no longer has the later tombstone.
 func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 	present := make(map[kafka.Offset]bool, len(s.Records))
 	for _, r := range s.Records {
@@ -345,7 +347,9 @@ func checkControlKept(v *view) []finding {
 		for _, one := range b.Batches {
 			present[one.Base] = true
 		}
-		open := map[kafka.ProducerID]bool{} // set if a batch of the transaction remains
+		// open records, for each producer, whether scan b still has a batch of the transaction that is
+		// open at this point of scan a.
+		open := map[kafka.ProducerID]bool{}
 		for _, one := range a.Batches {
 			switch {
 			case !one.Control && one.Transactional:
@@ -401,7 +405,7 @@ func checkCrashAtomic(v *view) []finding {
 	return all
 }
 
-// eachPair visits each pair of consecutive scans that do not overlap.
+// eachPair calls visit for each pair of consecutive scans, unless the two overlap in time.
 func (v *view) eachPair(visit func(a, b *Scan)) {
 	for i := 1; i < len(v.scans); i++ {
 		if v.scans[i].Call > v.scans[i-1].Return {

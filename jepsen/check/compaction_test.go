@@ -139,8 +139,8 @@ func plantLostTombstone(_ chooser, h *History) bool {
 	return certain(h) && loseNewest(h, true)
 }
 
-// plantGap adds a partition with the keys a, b, a. A fetch returns only b, although the second a is
-// not yet committed.
+// plantGap adds a partition whose records have the keys a, b, a. A fetch returns only b, so
+// compaction has removed the first a although the second is not yet committed.
 func plantGap(_ chooser, h *History) bool {
 	at := kafka.TopicPartition{Partition: 5}
 	operation := func(id int, call Event) Operation {
@@ -201,7 +201,8 @@ func plantPartialSwap(_ chooser, h *History) bool {
 		return false
 	}
 	repeatScan(h)
-	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0] // loseNewest changes the first scan
+	// swap temporarily, because loseNewest changes Scans[0]
+	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0]
 	done := loseNewest(h, false)
 	h.Scans[0], h.Scans[1] = h.Scans[1], h.Scans[0]
 	return done

@@ -12,13 +12,14 @@ type gap struct {
 	from, to kafka.Offset
 	// before is an event by which the whole gap had certainly been written.
 	before Event
-	// seen is set if the final scan covers the gap, which proves that no unread batch is in it. It is
-	// never set for a compacted log, where the records may have been removed.
+	// seen is set if the gap lies in the range of the final scan. That scan would have returned any
+	// batch in the gap, so such a gap is a violation. seen is never set for a compacted log, where
+	// compaction may have removed the records.
 	seen bool
 }
 
-// candidate groups the batches of one size that may fill gaps. Their call events are in ascending
-// order.
+// candidate groups the unread batches that have the same number of records and may fill gaps. calls
+// holds their call events in ascending order.
 type candidate struct {
 	records int
 	calls   []Event
@@ -28,9 +29,9 @@ type candidate struct {
 // are filled without backtracking. A history that needs more steps is Undecided.
 const gapStepsMax = 200_000
 
-// checkHoles checks the offsets that no known batch covers. If they were deleted unread, batches
-// with an unknown outcome may account for them. Otherwise they were never produced, which is a
-// violation.
+// checkHoles checks the committed offsets that no known batch covers. If such offsets were deleted
+// before any client read them, batches with an unknown outcome may have been written there.
+// Otherwise no produce explains the offsets, which is a violation.
 func (v *view) checkHoles(places []place, marks []mark, steps []step) []finding {
 	var all []finding
 	ends := boundaries(marks)
@@ -97,7 +98,8 @@ func (v *view) gaps(places []place, ends []kafka.Offset, steps []step) []gap {
 	if len(ends) > 0 {
 		uncovered(ends[len(ends)-1])
 	}
-	// A gap was written before the earliest completion of any step above it.
+	// Set each gap's before field. A gap must have been written by the time the first step at a higher
+	// offset completed.
 	before, above := Never, len(steps)
 	for i := len(gaps) - 1; i >= 0; i-- {
 		for above > 0 && steps[above-1].position >= 2*int64(gaps[i].to) {

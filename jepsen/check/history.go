@@ -156,9 +156,9 @@ type History struct {
 // Hash identifies a record by its contents.
 type Hash uint64
 
-// HashOf hashes the parts of a record (key, value, headers ...), each with its length, so that
-// null, empty and shifted parts differ. For speed, it consumes eight bytes at a time: every record
-// of a history is hashed.
+// HashOf hashes the parts of a record (key, value, headers ...). It includes each part's length, so
+// that null differs from empty, and moving bytes from one part to the next changes the hash. It
+// consumes eight bytes at a time for speed, because every record of a history is hashed.
 func HashOf(parts ...[]byte) Hash {
 	hash := uint64(0x6A09E667F3BCC908)
 	for _, part := range parts {
@@ -185,8 +185,9 @@ func HashOf(parts ...[]byte) Hash {
 // longPart is the minimum length in bytes at which a part is hashed four words at a time.
 const longPart = 1 << 10
 
-// mixLong hashes the 32-byte blocks of part and returns the remainder. Each multiplication depends
-// on the previous one, so four independent chains take no longer than one.
+// mixLong hashes the 32-byte blocks of part and returns the remainder. It keeps four independent
+// hashes, so that the CPU can run four multiplications in parallel. With a single hash, each
+// multiplication must wait for the previous one.
 func mixLong(hash uint64, part []byte) (uint64, []byte) {
 	a, b, c, d := hash, hash+1, hash+2, hash+3
 	for ; len(part) >= 32; part = part[32:] {

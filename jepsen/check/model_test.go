@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// chooser makes the model's random choices. Choices from rapid can be shrunk; seeded ones are
-// cheaper.
+// chooser makes the model's random choices. rapidChooser lets the rapid library shrink a failing
+// case; seeded is faster.
 type chooser interface {
 	choose(n int) int // 0 <= x < n
 }
@@ -33,7 +33,7 @@ type model struct {
 	highs     []int // all high watermarks so far, the current one last
 	starts    []int // all log start offsets so far, the current one last
 	inFlight  []*flight
-	abandoned []*flight // the client stopped waiting, but they may still take effect
+	abandoned []*flight // requests that the client stopped waiting for, but that may still take effect
 	lastHigh  map[int]int
 	newest    map[kafka.ProducerID]Event
 	settings  settings
@@ -66,7 +66,7 @@ type flight struct {
 	index    int // index in the history's slice for this kind
 	process  int
 	sends    int // attempts that have not arrived yet
-	base     int // base offset of the last copy, or -1
+	base     int // offset at which the batch was last appended, or -1
 	rejected bool
 	done     bool // the read or deletion has taken effect
 }
@@ -222,7 +222,7 @@ func (m *model) arrive(f *flight) {
 			}
 			if other := &m.h.Produces[e.produce]; other.ProducerID == p.ProducerID &&
 				other.Call > p.Call {
-				return // the sequence is too old
+				return // a later batch of this producer is in the log, so the sequence number is rejected
 			}
 		}
 		if m.newest[p.ProducerID] > p.Call {

@@ -113,7 +113,8 @@ func plantHole(c chooser, h *History) bool {
 	return true
 }
 
-// beforeScan delays the final scan and returns two free events just before it.
+// beforeScan makes room for a new operation just before the final scan. It moves the scan two
+// events later, and returns the two freed event numbers.
 func beforeScan(h *History) (call, ret Event) {
 	s := &h.Scans[0]
 	call, ret = s.Call, s.Call+1

@@ -9,16 +9,17 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// The checks rely on offsets and never search. This file cross-checks them with Porcupine, an
-// independent linearizability checker that searches all orders. If the two disagree, one of them
-// has a bug, which is reported as a separate violation.
+// This package's checks derive the order of operations from offsets, without searching. This file
+// cross-checks their verdict with Porcupine, an independent linearizability checker that searches
+// all orders. If the two disagree, one of them has a bug, which is reported as a separate
+// violation.
 //
 // Search time is quadratic in the number of operations and grows far faster with their concurrency.
 // A partition's history is therefore split into windows at points where no operation is in flight;
 // see window.go. Each window's initial state follows from the preceding windows.
 
-// SecondOpinion names the violation that indicates a bug in the checker: the sweep and the search
-// disagree about a partition.
+// SecondOpinion names the violation that indicates a bug in the checker: the offset-based checks
+// and Porcupine's search disagree about a partition.
 const SecondOpinion = "second-opinion"
 
 // SecondOpinionPromise describes the guarantee that a SecondOpinion violation breaks.
@@ -41,13 +42,14 @@ const (
 
 // Search configures the linearizability search. The zero value sets no limits.
 type Search struct {
-	// Seed chooses the windows when there are more than OperationsMax allows.
+	// Seed seeds the random choice of windows to search when the history has more than OperationsMax
+	// operations.
 	Seed uint64
 	// OperationsMax limits the number of operations searched; 0 means no limit. It does not apply to
 	// partitions that fail a check.
 	OperationsMax int
-	// Patience is the timeout for each of two attempts to search a window, after which the window is
-	// undecided. Zero means no timeout.
+	// Patience is the timeout of one attempt to search a window. If two attempts time out, the window
+	// is undecided. Zero means no timeout.
 	Patience time.Duration
 	// windowMin, if non-zero, overrides windowOperationsMin.
 	windowMin int
@@ -101,8 +103,8 @@ func (s Search) run(all []*view, checks []Check) (Verdict, Searched) {
 	return verdict, searched
 }
 
-// Order searches for a linearization of operations under a model. It retries once, because a
-// suspended process can time out without having searched.
+// Order searches for a linearization of operations under a model. It retries once after a timeout,
+// because the time may have passed while the process was suspended.
 func (s Search) Order(model porcupine.Model, all []porcupine.Operation) porcupine.CheckResult {
 	result := porcupine.CheckOperationsTimeout(model, all, s.Patience)
 	if result == porcupine.Unknown {

@@ -49,8 +49,8 @@ func checkAgreement(t rapid.TB, h *History, windowMin int, legal bool) (Verdict,
 	return verdict, searched
 }
 
-// For any window size, the search accepts the histories that pass the checks, and rejects those
-// with an inversion.
+// For any window size, the search accepts the histories that pass the checks, and rejects those in
+// which the order of offsets contradicts real time.
 func TestSearchAgrees(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := rapidChooser{t}
@@ -99,7 +99,8 @@ func blindChecks() []Check {
 	return []Check{{"blind", "Nothing is ever wrong.", func(*view) []finding { return nil }}}
 }
 
-// The search detects both false negatives and false positives of the sweep.
+// The search exposes a faulty checker: both one that misses a violation and one that reports a
+// false violation.
 func TestSearchFindsABrokenChecker(t *testing.T) {
 	for _, windowMin := range []int{1, 10} {
 		verdict, _ := Search{windowMin: windowMin}.run(views(invertedHistory()), blindChecks())

@@ -25,9 +25,12 @@ type step struct {
 //	position 7      |--later--|
 //	position 4                     |--earlier--|      later completed first
 //
-// It sorts steps and returns the pair whose later step has the lowest position. Steps at equal
-// positions are sorted by call, so they never form a pair. Because all positions are known, this
-// decides linearizability exactly; sweep_test.go compares it with a search.
+// The results are named by position, not by time: later is the step at the higher position. If
+// there are several pairs, inversion returns the one whose later step has the lowest position.
+//
+// inversion sorts steps in place. Steps at equal positions are sorted by call, so they never form a
+// pair. Because all positions are known, the result decides linearizability exactly; sweep_test.go
+// compares it with a search.
 func inversion(steps []step) (later, earlier step, found bool) {
 	sortSteps(steps)
 	latest := 0 // the index of the step with the latest call so far

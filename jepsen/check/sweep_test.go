@@ -23,7 +23,7 @@ type modelInput struct {
 type modelOutput struct {
 	certain bool // set for an append with a known offset
 	base    int
-	end     int    // high watermark, end, or the scan's end
+	end     int    // the end offset that a fetch, ListOffsets or scan returned
 	read    string // the records of a fetch or scan
 }
 
@@ -122,7 +122,7 @@ func mutate(c chooser, h *History) {
 		if l := pick(c, h.Lists); l != nil {
 			nudge(&l.Offset)
 		}
-	case 2: // swap the times of two operations of the same kind
+	case 2: // cases 2 and 3 swap the call and return events of two operations
 		if a, b := pick(c, h.Lists), pick(c, h.Lists); a != nil {
 			a.Call, b.Call, a.Return, b.Return = b.Call, a.Call, b.Return, a.Return
 		}

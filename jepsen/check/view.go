@@ -37,7 +37,8 @@ type view struct {
 	open []string
 	// ambiguous is set if two records have the same hash, which makes every check impossible.
 	ambiguous bool
-	// failed is set if any check found a violation, and inverted if the sweep found an inversion.
+	// failed is set if any check found a violation. inverted is set if checkLinearizable found two
+	// operations whose order in the log contradicts real time.
 	failed, inverted bool
 }
 
@@ -216,8 +217,9 @@ func (v *view) put(produce int32, base kafka.Offset, before Event) *place {
 	return &v.places[len(v.places)-1]
 }
 
-// placeCount returns the number of known copies of a batch. It skips deleted copies that a new
-// leader could not have deduplicated against; see mayHaveLostProducerState.
+// placeCount returns the number of known copies of a batch. It leaves out a deleted copy if the
+// deletion may have kept a new leader from recognising a retry as a duplicate; see
+// mayHaveLostProducerState.
 func (v *view) placeCount(produce int) int {
 	count := 0
 	for i := v.firstPlace[produce]; i >= 0; i = v.places[i].next {
@@ -228,9 +230,10 @@ func (v *view) placeCount(produce int) int {
 	return count
 }
 
-// mayHaveLostProducerState reports whether a copy was deleted in a cluster with elections. A
-// replica whose log starts after the copy has no state for its producer, and may append the batch
-// again once it is the leader. Apache Kafka behaves the same way.
+// mayHaveLostProducerState reports whether a copy of a batch lies below the final log start offset,
+// in a cluster with leader elections. A replica whose log starts after that copy has no state for
+// its producer. If that replica becomes the leader, it may append a retry of the batch as a second
+// copy. Apache Kafka behaves the same way.
 func (v *view) mayHaveLostProducerState(at *place) bool {
 	return v.rules.Elections && v.final != nil && v.end(at) <= v.final.LogStart
 }

@@ -23,7 +23,8 @@ type window struct {
 	operations []porcupine.Operation
 	// from and to are the first call and the last return.
 	from, to Event
-	// begin and end are the highest end offsets observed before the window and by its end.
+	// begin is the highest end offset observed before the window, and end the highest observed up to
+	// its last operation.
 	begin, end kafka.Offset
 	// gaps are the offset ranges with unknown writers, and unseen is the number of unread batches that
 	// may have been written there.
@@ -71,14 +72,14 @@ func (o *operation) reach() kafka.Offset {
 	return o.base + kafka.Offset(len(o.records))
 }
 
-// operations returns a partition's claims, sorted by call. The steps must be sorted. sound is false
-// if a batch was read before it was sent; such a history cannot be searched, and the checks report
-// it.
+// operations returns a partition's claims, sorted by call. steps must be sorted by position. sound
+// is false if a batch was read before it was sent; such a history cannot be searched, and
+// checkLinearizable reports it.
 //
-// An unacknowledged batch may first be read long after it was sent. Treating it as in flight until
-// then would prevent splitting the history. Since the batch precedes every operation at a higher
-// offset, the earliest completion of such an operation serves as its return. A narrower interval
-// can only make the search stricter.
+// An unacknowledged batch may first be read long after it was sent. Treating the batch as in flight
+// until then would prevent splitting the history into windows. The batch must have been appended
+// before any operation at a higher offset completed, so the earliest such completion is used as the
+// batch's return event. Shortening an operation in this way can only make the search stricter.
 func (v *view) operations(places []place, steps []step) (all []operation, sound bool) {
 	above, completed := len(steps), Never
 	for i := len(places) - 1; i >= 0; i-- {
@@ -161,9 +162,11 @@ func (w *window) setOperations(all []operation) {
 	}
 }
 
-// addUnseen adds the unread batches that fit into the window's gaps. Such a batch may take effect
-// at any time after it was sent, so the earliest batches of each size suffice. The same batch may
-// be added to several windows, which makes the search more lenient than gaps.go.
+// addUnseen adds a mayAppend operation for each unread batch that could fill one of the window's
+// gaps. Such a batch may take effect at any time after it was sent, so an earlier batch can stand
+// in for a later one of the same size. addUnseen therefore adds only the earliest batches of each
+// size, as many as the gaps can hold. The same batch may be added to several windows, which makes
+// the search more lenient than the check in gaps.go.
 func (w *window) addUnseen(gaps []gap) {
 	for _, g := range gaps {
 		if g.from < w.end && g.to > w.begin {
@@ -173,7 +176,7 @@ func (w *window) addUnseen(gaps []gap) {
 	if len(w.gaps) == 0 {
 		return
 	}
-	offered := map[int]kafka.Offset{} // by record count
+	offered := map[int]kafka.Offset{} // number of batches added so far, by their record count
 	for i, p := range w.view.produces {
 		capacity, inTime := kafka.Offset(0), false
 		for _, g := range w.gaps {
@@ -239,8 +242,8 @@ func (w *window) search(s Search) porcupine.CheckResult {
 	return s.Order(model, w.operations)
 }
 
-// state is an immutable log in the Porcupine model: the last batch appended in the window, and the
-// state before it.
+// state is an immutable log in the Porcupine model. It is a linked list: each state holds the last
+// batch appended in the window, and points to the state before that append.
 type state struct {
 	// end is the offset after batch, and hash covers all records appended in the window.
 	end    kafka.Offset
@@ -314,7 +317,8 @@ func (w *window) follows(before, at kafka.Offset) bool {
 	return before == at-1 || w.view.rules.Compacted && before < at
 }
 
-// containedBefore reports whether records that precede the window match the known batch positions.
+// containedBefore checks records that were appended before the window began. It reports whether
+// each is at the offset that w.places gives for it.
 func (w *window) containedBefore(read []Record) bool {
 	for i, record := range read {
 		if i > 0 && !w.follows(read[i-1].Offset, record.Offset) {

@@ -19,7 +19,8 @@ func (c *cluster) awaitFullISR(ctx context.Context, admin *kgo.Client) error {
 		return len(p.ISR) < len(p.Replicas)
 	}
 	return until(ctx, "all replicas are in sync", func(ctx context.Context) bool {
-		if _, err := kadm.NewClient(admin).ListBrokers(ctx); err != nil { // discovers the brokers
+		// the client must discover the brokers before admin.Broker works
+		if _, err := kadm.NewClient(admin).ListBrokers(ctx); err != nil {
 			return false
 		}
 		for _, p := range c.processes {
@@ -45,8 +46,9 @@ func until(ctx context.Context, description string, holds func(context.Context) 
 	return nil
 }
 
-// waitError returns the error of a wait whose context is done. It does not wrap DeadlineExceeded,
-// which the CLI would report as a request timeout without the rest of the message.
+// waitError returns the error of a wait whose context is done. A timeout does not wrap
+// context.DeadlineExceeded, because the CLI would then print only a generic request timeout and
+// drop the description.
 func waitError(ctx context.Context, description string) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return fmt.Errorf("wait until %s: timed out", description)

@@ -20,7 +20,7 @@ type cluster struct {
 	processes []*Process
 	// relays is nil unless network partitions are enabled.
 	relays *relays
-	// pace is the clients' delay between two bursts or transactions.
+	// pace is how long a client waits between two bursts of records, or between two transactions.
 	pace time.Duration
 }
 
@@ -70,7 +70,8 @@ func Heal(ctx context.Context, processes []*Process, admin *kgo.Client) error {
 	return c.awaitFullISR(ctx, admin)
 }
 
-// relay routes all connections to the brokers through relays. Call it before start.
+// relay routes all connections to the brokers through TCP proxies (relays), which can simulate
+// network partitions. Call it before start.
 func (c *cluster) relay() (err error) {
 	if err := checkOwners(); err != nil {
 		return err

@@ -168,7 +168,7 @@ func (c *diskCluster) awaitHealthy(ctx context.Context) error {
 	return err
 }
 
-// chooseVictim returns the quorum leader, once it leads a partition of the probe.
+// chooseVictim returns the quorum leader, once it also leads a partition of probeTopic.
 func (c *diskCluster) chooseVictim(ctx context.Context) (p *Process, err error) {
 	err = until(ctx, "the active controller leads a partition", func(ctx context.Context) bool {
 		id, err := activeController(ctx, c.admin)
@@ -182,8 +182,9 @@ func (c *diskCluster) chooseVictim(ctx context.Context) (p *Process, err error) 
 	return p, err
 }
 
-// degrade applies a fault to a volume of a running node. While it lasts, `cluster health` must
-// report it, and all partitions, the coordinators and the controller must work.
+// degrade applies a fault to a volume of a running node. While the fault lasts, `cluster health`
+// must print the text report for that node, and all partitions, the coordinators and the controller
+// must work.
 func (c *diskCluster) degrade(ctx context.Context, p *Process, v *volume, report string,
 	begin func(*volume) (end func() error, err error)) (err error) {
 	end, err := begin(v)
@@ -195,7 +196,8 @@ func (c *diskCluster) degrade(ctx context.Context, p *Process, v *volume, report
 	reported := regexp.MustCompile(fmt.Sprintf(`(?m)^ .*broker %d\b.*%s`, p.Self.ID, report))
 	if err := until(ctx, "cluster health reports the fault", func(ctx context.Context) bool {
 		if wait.Sleep(ctx, time.Second) {
-			health, _ = c.odradek(ctx, "cluster", "health") // the command fails once it reports the fault
+			// ignore the error: the command exits with an error whenever it reports a fault
+			health, _ = c.odradek(ctx, "cluster", "health")
 		}
 		return reported.MatchString(health)
 	}); err != nil {
@@ -313,12 +315,14 @@ func (c *diskCluster) bootWithoutDisks(ctx context.Context, _ *Process) (err err
 		if err := errors.Join(c.volumes[p][0].data.detach(), c.volumes[p][1].data.detach()); err != nil {
 			return err
 		}
-		// A node does not bootstrap a cluster if an earlier fault left files in the mount point.
+		// Remove any files that an earlier fault left in the bare mount point: they would keep the node
+		// from bootstrapping a new cluster.
 		if err := errors.Join(os.RemoveAll(c.logDirs(p)[1]), p.Launch()); err != nil {
 			return err
 		}
 	}
-	if _, err := all[0].Recovery(); err != nil { // logged once the second cluster is serving
+	// wait for the startup log line, which shows that the second cluster is serving
+	if _, err := all[0].Recovery(); err != nil {
 		return err
 	}
 	for _, p := range all {

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// delayedChunkBytes is the largest read of a delaying relay.
+	// delayedChunkBytes is the most that copyDelayed reads at once.
 	delayedChunkBytes = 256 << 10
-	// delayedChunksMax bounds the reads in transit in one direction of a connection.
+	// delayedChunksMax limits the chunks that copyDelayed has read but not yet written.
 	delayedChunksMax = 1024
 )
 
@@ -21,7 +21,9 @@ const (
 // nodes. Clients connect directly. After a successful start, the caller must call stop, which kills
 // the brokers.
 //
-// The delay comes from relays that terminate TCP, so it does not affect TCP's own windows.
+// The delay is added by TCP proxies (relays). TCP itself therefore still sees the loopback
+// round-trip time, and its windows do not limit throughput as they would on a real long-distance
+// link.
 func StartDistantCluster(ctx context.Context, binary, dir string, nodes int, settings []string,
 	roundTrip time.Duration) (_ []*Process, stop func() error, err error) {
 	c, err := newCluster(nodes, binary, dir, settings)

@@ -13,14 +13,14 @@ import (
 // Harm is the fault that a Failover injects.
 type Harm string
 
-// The faults. The first three target a partition leader.
+// The faults. LeaderKilled, LeaderFrozen and LeaderCutOff target the leader of a topic partition.
 const (
 	// LeaderKilled is kill -9.
 	LeaderKilled Harm = "kill"
 	// LeaderFrozen pauses the leader with SIGSTOP until it has been replaced.
 	LeaderFrozen Harm = "freeze"
-	// LeaderCutOff partitions the leader from the other nodes until it has been replaced. Clients can
-	// still reach it.
+	// LeaderCutOff cuts the leader's connections to the other nodes until it has been replaced.
+	// Clients can still reach it.
 	LeaderCutOff Harm = "cut"
 	// ControllerKilled is kill -9 of the active controller.
 	ControllerKilled Harm = "controller"
@@ -36,7 +36,8 @@ func Harms() []Harm {
 // Failover measures how long a cluster is unavailable for writes and metadata changes after a
 // fault. It uses only standard Kafka APIs. Each round begins when all ISRs are full.
 type Failover struct {
-	// Binary takes the arguments of odradek serve; Dir is an empty directory for the nodes.
+	// Binary is the broker executable, which must accept the arguments of odradek serve. Dir is an
+	// empty directory for the nodes.
 	Binary, Dir string
 	// Nodes must be at least 3, so that a majority survives the fault.
 	Nodes  int
@@ -48,8 +49,9 @@ type Failover struct {
 	Progress func(round int, paused Paused)
 }
 
-// Paused holds a round's longest intervals between two acknowledgements: for records on any
-// partition, and for topic configuration changes.
+// Paused holds the longest pauses of a round. A pause is the time between two successive
+// acknowledgements. Records is the longest pause in writes to any one partition, and Changes the
+// longest pause in topic configuration changes.
 type Paused struct{ Records, Changes time.Duration }
 
 // failoverRun is the state of a running Failover.

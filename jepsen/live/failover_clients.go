@@ -16,8 +16,8 @@ import (
 // Client names a client library and its settings.
 type Client string
 
-// The clients that a Failover can compare. The first of each pair has the library's default
-// settings, and the second refreshes metadata and retries sooner. The librdkafka clients need
+// The clients that a Failover can compare. FranzGo and Librdkafka use the library's default
+// settings. The Tuned variants refresh metadata and retry sooner. The librdkafka clients need
 // python3 with the confluent_kafka module.
 const (
 	FranzGo         Client = "franz-go"
@@ -49,10 +49,10 @@ const (
 // Compare measures the time to a new leader, and the pause that each of the clients sees in the
 // same failover. Harm must not be Restarted. Progress receives the longest pause of any client.
 //
-// Every round has new clients, so that no backoff carries over. They produce for warmUp plus a
-// random 0 to 20%, so that the fault is not in phase with their timers. To represent a long-running
-// application, warmUp should exceed 10 seconds: franz-go refreshes metadata at most every 5
-// seconds, and a new client may still have a refresh pending.
+// Every round has new clients, so that no backoff carries over. Before the fault, they produce for
+// warmUp plus a random 0 to 20% of warmUp, so that the fault is not in phase with their timers. To
+// represent a long-running application, warmUp should exceed 10 seconds: franz-go refreshes
+// metadata at most every 5 seconds, and a new client may still have a refresh pending.
 func (f Failover) Compare(ctx context.Context, clients []Client,
 	warmUp time.Duration) (rounds []Comparison, err error) {
 	if f.Harm == Restarted {

@@ -10,7 +10,7 @@ import (
 const (
 	// killsInRecovery sets the probability, 1 in N, that a broker is killed again during startup.
 	killsInRecovery = 5
-	// recoveryMax is the longest delay between a launch and such a kill.
+	// recoveryMax is the longest delay between launching a broker and killing it again during startup.
 	recoveryMax = 15 * time.Millisecond
 	// Each of these constants is the N of a 1-in-N probability for a round in a cluster:
 	//   - severalOneIn: the round may kill several brokers at once.
@@ -72,8 +72,9 @@ func (r *killRun) injectFault(ctx context.Context, round *Round) error {
 	return err
 }
 
-// replaceableLeader waits for full ISRs and returns a partition leader. After all brokers were
-// killed, a leader may briefly be the only ISR member, and then no other replica may replace it.
+// replaceableLeader returns a partition leader that another replica can replace. It first waits for
+// full ISRs: after all brokers were killed, a leader may briefly be the only ISR member, and then
+// no other replica can be elected.
 func (r *killRun) replaceableLeader(ctx context.Context) (*Process, error) {
 	if err := r.cluster.awaitFullISR(ctx, r.admin); err != nil {
 		return nil, err

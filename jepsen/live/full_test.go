@@ -105,7 +105,7 @@ func TestFullDisk(t *testing.T) {
 
 func newFullDisk(t *testing.T) *fullDisk {
 	d := &fullDisk{T: t, acknowledged: map[string]map[int64]check.Hash{}, first: map[string]int64{}}
-	// The broker's output goes to another disk.
+	// Only the data directory goes on the small disk, so that broker.log stays writable.
 	data := filepath.Join(*smallDisk, "data")
 	d.must(os.Mkdir(data, 0o755))
 	d.process = &Process{Binary: buildBroker(t), Dir: t.TempDir(),
@@ -153,8 +153,8 @@ func (d *fullDisk) start() {
 	d.admin = kadm.NewClient(d.client)
 }
 
-// startWithoutSpace starts the broker on a completely full disk. If the broker needs free space, it
-// must log that, and must start once the given file is deleted.
+// startWithoutSpace starts the broker on a completely full disk. The broker must either start, or
+// log that it is waiting for space and then start once the given file is deleted.
 func (d *fullDisk) startWithoutSpace(file string) {
 	d.Helper()
 	d.must(d.process.Launch())

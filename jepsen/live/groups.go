@@ -72,8 +72,8 @@ type groupWorkload struct {
 
 func groupName(index int) groups.Group { return groups.Group(fmt.Sprintf("group-%d", index+1)) }
 
-// startGroups starts the groups. Their clients get consecutive process numbers, starting at
-// process.
+// startGroups starts the groups. In the history, their clients get consecutive process numbers, of
+// which the argument process is the first.
 func startGroups(ctx context.Context, config Groups, t *topic, r *recorder, admin *kgo.Client,
 	bootstrap target, process int, seed uint64) *groupWorkload {
 	ctx, stop := context.WithCancel(ctx)
@@ -109,7 +109,8 @@ func (w *groupWorkload) committed(ctx context.Context, group int) ([]groups.Valu
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	if w.bootstrap.kafka {
-		// Otherwise a new Kafka coordinator returns stale offsets until its high watermark catches up.
+		// Without RequireStable, a newly elected Apache Kafka coordinator returns stale offsets until its
+		// high watermark catches up.
 		ctx = kadm.RequireStable(ctx)
 	}
 	call := w.recorder.now()
@@ -185,7 +186,7 @@ type groupMember struct {
 
 	client *kgo.Client
 	mutex  sync.Mutex
-	// conns are the client's connections. New ones fail once disconnected is set.
+	// conns are the client's connections. Once disconnected is set, dial fails.
 	conns        []net.Conn
 	disconnected bool
 }

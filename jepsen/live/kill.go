@@ -40,7 +40,7 @@ type Kill struct {
 	Rounds int
 	// Producers is the number of producers. Every fourth is not idempotent.
 	Producers int
-	// Partitions is the partition count of their topic.
+	// Partitions is the partition count of the producers' topic.
 	Partitions int32
 	// Load is the longest time under load between two faults; 0 means LoadMax.
 	Load time.Duration
@@ -60,8 +60,8 @@ type Kill struct {
 	LosePower func() error
 	// Progress, when not nil, is called after each round, on one goroutine.
 	Progress func(Round)
-	// UpgradeFrom, if set, is an older binary with which the cluster starts. Its nodes change to
-	// Binary one by one, which requires at least 3 Nodes and as many Rounds.
+	// UpgradeFrom, if set, is an older binary with which the cluster starts. The nodes are then
+	// upgraded to Binary one by one. This requires Nodes >= 3 and Rounds >= Nodes.
 	UpgradeFrom string
 }
 
@@ -73,8 +73,8 @@ type Round struct {
 	// down cleanly (Stopped) or partitioned from the others (Cut).
 	Killed       int
 	Stopped, Cut bool
-	// Takeover is how long the broker's partitions were unavailable for writes before new leaders took
-	// over. It is 0 if the round did not wait for that.
+	// Takeover is how long the faulted broker's partitions were unavailable for writes before new
+	// leaders took over. It is 0 if the round did not wait for new leaders.
 	Takeover time.Duration
 	// InRecovery is the number of additional kills during startup.
 	InRecovery int
@@ -95,7 +95,7 @@ type Killed struct {
 	Acknowledged, Unknown int
 	// Commits is the number of acknowledged offset commits.
 	Commits int
-	// Ended counts the transactions.
+	// Ended counts the transactions by outcome.
 	Ended Ended
 	// Read is how many records the final scan found.
 	Read int
@@ -103,7 +103,7 @@ type Killed struct {
 	Took time.Duration
 }
 
-// Times returns the positive values of a per-round duration, in ascending order.
+// Times calls of for each round, and returns the positive results in ascending order.
 func (k *Killed) Times(of func(Round) time.Duration) []time.Duration {
 	var all []time.Duration
 	for _, r := range k.Rounds {
@@ -312,7 +312,7 @@ func (r *killRun) underLoad(ctx context.Context) error {
 
 // settle records the final state after the producers have stopped.
 func (r *killRun) settle(ctx context.Context) error {
-	// Restart first, so that state held only in memory cannot hide a loss.
+	// Kill and restart all brokers first, so that the checks see only data that reached the disk.
 	if err := r.cluster.restart(ctx); err != nil {
 		return err
 	}

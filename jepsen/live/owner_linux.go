@@ -26,7 +26,8 @@ func ownerOf(c net.Conn, pids []int) int {
 	return 0
 }
 
-// checkOwners verifies that ownerOf works. Otherwise a network partition would block nothing.
+// checkOwners verifies that ownerOf works on this kernel. Without ownerOf, the proxies in relay.go
+// could not tell which node opened a connection, and a network partition would block nothing.
 func checkOwners() error {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
@@ -44,8 +45,8 @@ func checkOwners() error {
 	return nil
 }
 
-// inodeOf returns the inode of an IPv4 TCP socket, or 0 if no process holds it.
-// Source: sock_diag(7).
+// inodeOf returns the inode of an IPv4 TCP socket, or 0 if no process holds it. It queries the
+// kernel as described in sock_diag(7). The messages have these fields, with sizes in bytes:
 //
 //	request  header 16 | family 1 | protocol 1 | 2 | states 4 | ports 4 | addresses 32 | 4 | cookie 8
 //	response header 16 | 68 | inode 4

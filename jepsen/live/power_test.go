@@ -59,8 +59,8 @@ func (d *imageDisk) format(size string, options ...string) error {
 
 func (d *imageDisk) attach() error { return run("mount", "-o", "loop", d.image, d.mount) }
 
-// lose simulates a power loss. It replaces the image with an atomic btrfs clone, which lacks the
-// dirty pages of the mounted file system.
+// lose simulates a power loss. It takes an atomic btrfs clone of the image, and mounts the clone in
+// place of the image. Data that the mounted file system had not yet written to the image is lost.
 func (d *imageDisk) lose() error {
 	clone := d.image + ".then"
 	if err := run("cp", "--reflink=always", d.image, clone); err != nil {
@@ -81,8 +81,8 @@ func (d *imageDisk) detach() error {
 		func() error { return run("umount", d.mount) })
 }
 
-// A power loss under load loses no acknowledged record. The broker is built to get short reads, as
-// on Linux 5.9 and 5.10.
+// A power loss under load loses no acknowledged record. The broker is built with the shortreads
+// tag, so that file reads return fewer bytes than requested, as they can on Linux 5.9 and 5.10.
 func TestPowerLoss(t *testing.T) {
 	result := losePower(t, *powerLosses)
 	if result.Verdict.Result != check.Pass || result.Acknowledged == 0 || result.Commits == 0 {

@@ -21,9 +21,9 @@ const (
 	probePartitions = 6
 	// probeInterval is the delay between an acknowledgement and the next request.
 	probeInterval = 5 * time.Millisecond
-	// probeTimeout is both the produce timeout and franz-go's RequestTimeoutOverhead, which is added
-	// to it. It is short so that the probe measures the cluster's recovery time rather than a client
-	// timeout.
+	// probeTimeout is the probe's produce timeout, and also its RequestTimeoutOverhead, so franz-go
+	// waits up to twice this long for a Produce response. It is short so that the probe measures the
+	// cluster's recovery time rather than a client timeout.
 	probeTimeout = 200 * time.Millisecond
 )
 
@@ -48,7 +48,7 @@ type probe struct {
 
 // probeLoop is the state of one request loop.
 type probeLoop struct {
-	// sent and acknowledged are the times of the last successful request.
+	// sent and acknowledged are when the last successful request was sent and acknowledged.
 	sent, acknowledged time.Time
 	// longest is the longest pause since probe.reset.
 	longest time.Duration
@@ -112,7 +112,8 @@ func startConfigProbe(ctx context.Context, bootstrap target) (*probe, error) {
 	}, client.Close), nil
 }
 
-// startProbe starts loops that call request until it fails. closeClient must unblock request.
+// startProbe starts the given number of loops. Each calls request repeatedly until it fails.
+// closeClient must make any blocked call of request return.
 func startProbe(ctx context.Context, loops int, interval time.Duration,
 	request func(ctx context.Context, loop int) error, closeClient func()) *probe {
 	p := &probe{loops: make([]probeLoop, loops), progressed: make(chan struct{}, 1)}

@@ -36,7 +36,7 @@ func startLibrdkafkaProbe(ctx context.Context, bootstrap []string,
 	}
 	results := make([]chan error, probePartitions)
 	for i := range results {
-		results[i] = make(chan error, 1) // a partition has one record in flight
+		results[i] = make(chan error, 1) // each partition has at most one record in flight
 	}
 	running, exited := context.WithCancelCause(context.Background())
 	go func() { // exits with the process

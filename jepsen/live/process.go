@@ -162,7 +162,7 @@ func (p *Process) Stop(ctx context.Context) error {
 	case <-p.child.Exited():
 		state := p.child.State()
 		p.child = nil
-		// the JVM's exit status after SIGTERM
+		// The broker may be Apache Kafka, whose JVM exits with 128+SIGTERM after a clean shutdown.
 		if !state.Success() && state.ExitCode() != 128+int(syscall.SIGTERM) {
 			return fmt.Errorf("the broker did not shut down cleanly (%w); its log ends with: %s",
 				&exec.ExitError{ProcessState: state}, p.Said())

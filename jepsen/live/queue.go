@@ -53,8 +53,9 @@ type QueueResult struct {
 	BrokerKills, WorkerKills int
 	// Jobs is the sum of Accepted, Unconfirmed and Dead in a run that passes.
 	Jobs, Deliveries int
-	// Accepted jobs have a confirmed accept. Unconfirmed jobs succeeded and left the backlog, but a
-	// kill prevented the confirmation. Dead jobs have a dead letter.
+	// Accepted counts the jobs whose accept the broker confirmed. Unconfirmed counts the jobs that
+	// succeeded and left the backlog, but whose confirmation was prevented by a kill. Dead counts the
+	// jobs that have a dead letter.
 	Accepted, Unconfirmed, Dead int
 	// Poisoned counts the jobs that always fail.
 	Poisoned         int
@@ -86,7 +87,7 @@ func (q Queue) Run(ctx context.Context) (_ QueueResult, err error) {
 	defer r.client.Close()
 	defer func() {
 		for _, w := range r.workers {
-			w.Kill() // only a failed run has workers left
+			w.Kill() // workers are still running here only if the run failed
 		}
 	}()
 	if err := r.setUp(ctx); err != nil {
@@ -106,8 +107,8 @@ func (q Queue) Run(ctx context.Context) (_ QueueResult, err error) {
 	return r.result, err
 }
 
-// queueSettings shortens the timeouts, so that locks need renewal and a killed worker's partitions
-// move within a round.
+// queueSettings returns broker settings with short timeouts, so that long jobs must renew their
+// locks, and a killed worker's partitions are reassigned within a round.
 func queueSettings() []string {
 	return []string{
 		"--group.share.min.record.lock.duration.ms", "2000",
@@ -148,7 +149,8 @@ func (r *queueRun) setUp(ctx context.Context) error {
 	return nil
 }
 
-// underLoad produces jobs while it injects faults, and returns their values by location.
+// underLoad produces jobs while it injects faults, and returns each job's value by partition and
+// offset.
 func (r *queueRun) underLoad(ctx context.Context) (map[jobID]string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -166,7 +168,8 @@ func (r *queueRun) underLoad(ctx context.Context) (map[jobID]string, error) {
 	})
 	for i := 1; ctx.Err() == nil && time.Since(began) < r.Duration; i++ {
 		record := &kgo.Record{Topic: jobTopic, Partition: rand.Int32N(jobPartitions), Value: jobValue(i)}
-		r.client.Produce(ctx, record, func(record *kgo.Record, err error) { // calls are serialized
+		// franz-go runs callbacks one at a time, so jobs needs no lock
+		r.client.Produce(ctx, record, func(record *kgo.Record, err error) {
 			id := jobID{record.Partition, record.Offset}
 			if err != nil {
 				cancel(fmt.Errorf("produce job %d: %w", i, err))

@@ -26,7 +26,8 @@ func (id jobID) String() string {
 	return fmt.Sprintf("partition %d offset %d", id.Partition, id.Offset)
 }
 
-// workerEvent is a line of odradek queues work --json. All workers use the same machine's clock.
+// workerEvent is one output line of "odradek queues work --json". The times of different workers
+// are comparable, because all run on the same machine.
 type workerEvent struct {
 	jobID
 	Event, AckError string
@@ -60,7 +61,7 @@ func (h *queueHistory) readLogs(dir string) error {
 		if err != nil {
 			return err
 		}
-		// A kill can truncate the last line.
+		// Ignore an incomplete last line, which a killed worker can leave.
 		for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
 			var event workerEvent
 			if err := json.Unmarshal(line, &event); err != nil {
@@ -140,7 +141,8 @@ func (h *queueHistory) checkLedger() map[jobID]bool {
 	return succeeded
 }
 
-// checkLetters returns the jobs that have a dead letter, and checks the copies.
+// checkLetters returns the jobs that have a dead letter, and checks that each dead letter has its
+// job's value.
 func (h *queueHistory) checkLetters() map[jobID]bool {
 	dead := map[jobID]bool{}
 	for _, letter := range h.letters {

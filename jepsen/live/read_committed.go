@@ -80,9 +80,9 @@ func committedRecords(all []*kgo.Record) []check.Record {
 	return records
 }
 
-// readCommitted reads the committed records of a partition into s and calls visit for each. If a
-// transaction is still open, the offset of the last readable record is unknown, so the read ends
-// with a short timeout instead.
+// readCommitted reads the committed records of a partition into s and calls visit for each. It
+// reads up to s.Stable. If a transaction is still open, there may be no readable record just below
+// s.Stable, so the read also ends when a poll returns nothing within a short timeout.
 func readCommitted(ctx context.Context, t *topic, bootstrap target, s *transactions.Scan,
 	visit func(*kgo.Record)) error {
 	number, wait := int32(s.Partition.Partition), stepTimeout

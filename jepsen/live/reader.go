@@ -21,8 +21,9 @@ type reader struct {
 	next     []int64
 	// kafka is set if some brokers may be Apache Kafka.
 	kafka bool
-	// last and before are the call events of the last two polls. The client prefetches, so a poll may
-	// return records that were requested during the previous one.
+	// last and before are the events at which the two most recent polls began, before being the older.
+	// The client prefetches, so a poll may return records that were requested during an earlier poll.
+	// Each fetch is therefore recorded with before as its call event.
 	last, before check.Event
 }
 
@@ -84,7 +85,8 @@ func (r *reader) record(p kgo.FetchPartition) {
 	}
 	r.next[p.Partition] = p.Records[len(p.Records)-1].Offset + 1
 	if r.kafka {
-		// Kafka samples the high watermark that it reports before it reads the records.
+		// Apache Kafka samples the high watermark before it reads the records, so the reported value may
+		// be below the last record returned.
 		f.HighWatermark = max(f.HighWatermark, kafka.Offset(r.next[p.Partition]))
 	}
 	r.recorder.fetched(r.process, r.before, f)

@@ -9,16 +9,18 @@ import (
 	"time"
 )
 
-// relays proxies all connections to a cluster's nodes, so that one node can be partitioned from the
-// others without root privileges. Clients can still reach it. Data sent across the partition is
-// delayed until it heals, as it would be by TCP retransmission.
+// relays proxies all connections to a cluster's nodes, so that one node can be isolated from the
+// others without root privileges. Clients can still reach the isolated node. Data between it and
+// the other nodes is held back until the network partition heals, as it would be by TCP
+// retransmission.
 //
 //	node 2 --> relay of node 1 --> node 1        blocked while node 1 or node 2 is isolated
 //	client --> relay of node 1 --> node 1        never blocked
 type relays struct {
 	listeners []net.Listener
 	running   sync.WaitGroup
-	// delay is the latency added in each direction. Relays with a delay do not partition the network.
+	// delay is the latency added in each direction. If it is set, the relays cannot simulate network
+	// partitions.
 	delay time.Duration
 
 	mutex sync.Mutex
@@ -87,7 +89,7 @@ func (r *relays) proxy(from net.Conn, node int, address string) {
 		buffer := make([]byte, 32<<10)
 		for {
 			n, err := out.Read(buffer)
-			r.await(l) // a close does not cross the partition either
+			r.await(l) // delay EOF too, not only data, until the partition heals
 			if _, writeErr := into.Write(buffer[:n]); err != nil || writeErr != nil {
 				return
 			}
@@ -99,9 +101,9 @@ func (r *relays) proxy(from net.Conn, node int, address string) {
 	back.Wait()
 }
 
-// dial retries until the node listens, or returns nil if the relays are closed first. The relay has
-// already accepted the client's connection, and clients treat an immediate close as a configuration
-// error.
+// dial connects to a node, retrying until it listens. It returns nil if the relays are closed
+// first. Failing at once would close the client's already accepted connection, which clients treat
+// as a configuration error.
 func (r *relays) dial(address string) net.Conn {
 	for ; ; time.Sleep(retryBackoff) {
 		c, err := net.Dial("tcp", address)

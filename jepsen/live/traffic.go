@@ -19,11 +19,13 @@ import (
 )
 
 const (
-	// trafficPace keeps the load light enough for several JVMs on two cores.
+	// trafficPace is the clients' delay between bursts. It keeps the load light enough for several
+	// Apache Kafka JVMs on two cores.
 	trafficPace = 400 * time.Millisecond
 	// trafficBackoff is the Java client's default retry backoff. It is also the probe's interval.
 	trafficBackoff = 100 * time.Millisecond
-	// trafficTimeout is the request timeout, which allows for a JVM that has just started.
+	// trafficTimeout is the request timeout. It is long enough for an Apache Kafka broker whose JVM
+	// has just started.
 	trafficTimeout = 10 * time.Second
 	// trafficPartitions gives each of three brokers a partition of every topic to lead.
 	trafficPartitions = 3
@@ -74,8 +76,8 @@ func (t *Traffic) Properties() []string {
 		"group.share.min.heartbeat.interval.ms=1000", "group.share.heartbeat.interval.ms=1000")
 }
 
-// Start creates topics with the cluster's default replication factor and starts the clients. ctx
-// limits only the call.
+// Start creates topics with the cluster's default replication factor and starts the clients.
+// Cancelling ctx after Start has returned does not stop them.
 func (t *Traffic) Start(ctx context.Context) (err error) {
 	clients, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()

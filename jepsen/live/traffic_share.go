@@ -80,7 +80,8 @@ func (s *shareWorkload) produce(ctx context.Context, stop <-chan struct{}) {
 // consume accepts every job until ctx is done.
 func (s *shareWorkload) consume(ctx context.Context) {
 	defer s.client.Close()
-	// The client prefetches, so a poll may return records that it requested during the previous one.
+	// The client prefetches, so a poll may return records that were requested during the previous
+	// poll. Record the previous poll's start as their request time.
 	for previous := time.Now(); ctx.Err() == nil; {
 		began := time.Now()
 		records := s.client.PollFetches(ctx).Records()

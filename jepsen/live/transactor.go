@@ -67,8 +67,8 @@ func (w *transactionWorkload) produceExclusively(ctx context.Context, name strin
 	}
 }
 
-// release aborts any open transaction of a transactional ID, so that consumers need not wait for
-// its timeout.
+// release aborts any open transaction of a transactional ID by initialising a new producer with
+// that ID, so that consumers need not wait for the transaction timeout.
 func (w *transactionWorkload) release(ctx context.Context, id string) {
 	client, err := kgo.NewClient(transactionalOptions(w.bootstrap, id)...)
 	if err != nil {
@@ -89,7 +89,8 @@ type transactor struct {
 	id string
 	// exclusive is set if no other client ever uses the ID.
 	exclusive bool
-	// began is when the client began its last transaction. The broker's timeout cannot start earlier.
+	// began is when the client began its last transaction. The coordinator's transaction timeout
+	// cannot have started before then.
 	began time.Time
 }
 
@@ -166,8 +167,10 @@ func (c *transactor) abort(ctx context.Context) bool {
 	return false
 }
 
-// checkError records unexpected errors. If the transactional ID is exclusive and the transaction
-// has not timed out, only this client can end it, so an invalid state is a violation.
+// checkError records a violation if err is unexpected. INVALID_TXN_STATE and
+// INVALID_PRODUCER_ID_MAPPING are normally tolerated. They are violations if no other client uses
+// the transactional ID and the transaction has not timed out, because then nothing else can have
+// ended the transaction.
 func (c *transactor) checkError(err error) {
 	if c.exclusive && time.Since(c.began) < transactionTimeout &&
 		(errors.Is(err, kerr.InvalidTxnState) || errors.Is(err, kerr.InvalidProducerIDMapping)) {

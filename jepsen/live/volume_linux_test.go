@@ -23,7 +23,8 @@ const (
 )
 
 // volume is a file system (data) whose image is stored on a second file system (backing). Freezing
-// data makes system calls hang. Freezing backing stalls the device, like a lost network volume.
+// the data file system makes system calls hang. Freezing the backing file system stalls the device,
+// like a lost network volume.
 type volume struct{ data, backing imageDisk }
 
 // newVolume mounts a new volume at mount. Call close even if there is an error.

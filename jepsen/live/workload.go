@@ -21,17 +21,18 @@ import (
 
 const (
 	// burstRecordsMax limits a producer's in-flight records. It allows a few batches, so that a kill
-	// catches some at every stage.
+	// interrupts batches at different stages of being written.
 	burstRecordsMax = 64
-	// valueBytesMax yields batches from a few bytes to several disk blocks.
+	// valueBytesMax limits the random part of a record's value, so that batches range from a few bytes
+	// to several disk blocks.
 	valueBytesMax = 2000
 	// retryBackoff is short so that requests reach a broker while it is still starting.
 	retryBackoff = 10 * time.Millisecond
 	// requestTimeout is short because a paused broker keeps its connections open after losing
-	// leadership.
+	// leadership, so a client moves to the new leader only after a timeout.
 	requestTimeout = time.Second
-	// plainSendsMax is how often a client without retries may send a record: kgo resends a request
-	// that it wrote to a dead connection.
+	// plainSendsMax is how many times a non-idempotent producer may send a record. Even with retries
+	// disabled, franz-go resends a request that it wrote to a dead connection.
 	plainSendsMax = 2
 	// dialTimeout is franz-go's default.
 	dialTimeout = 10 * time.Second

@@ -40,7 +40,7 @@ type batchSpec struct {
 	payload     []byte // if set, replaces the bytes after the header
 	records     []recordSpec
 
-	overrides map[string]int64 // header values that replace the correct ones, by option name
+	overrides map[string]int64 // by option name: deliberately wrong header values
 }
 
 type recordSpec struct {

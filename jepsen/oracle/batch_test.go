@@ -26,7 +26,7 @@ func build(t *testing.T, source string) []byte {
 	return value.([]byte)
 }
 
-// kmsg, which shares no code with the batch encoder, decodes its batches correctly.
+// A batch from this package's encoder decodes correctly with kmsg, which shares no code with it.
 func TestKmsgDecodesBatch(t *testing.T) {
 	content := build(t, `batch(base=7, pid=9, epoch=2, seq=5, ts=1000, "a", "k"="v"@-3,
 		{Key: null, Value: "", Headers: [["h", null]]})`)
@@ -91,7 +91,7 @@ func TestMalformedBatchesAreDescribed(t *testing.T) {
 }
 
 func TestDescribingNeverPanics(t *testing.T) {
-	// Snappy does not frame its inner blocks.
+	// Start from a valid snappy batch, then corrupt and truncate it at random.
 	good := build(t, `batch(codec=snappy, "some", "records")`)
 	rapid.Check(t, func(t *rapid.T) {
 		content := append([]byte{}, good...)
@@ -104,8 +104,9 @@ func TestDescribingNeverPanics(t *testing.T) {
 }
 
 // The simulator's clients send the output of Compress, so a seed replays only if that output does
-// not change. It must be the same under every Go version, although the standard library's gzip
-// output has changed. Upgrading a module in go.mod may change it.
+// not change. The output must be the same under every Go version, although the standard library's
+// gzip output differs between versions. If this test fails after a module upgrade in go.mod, that
+// module's output has changed.
 func TestCompressWritesTheSameBytes(t *testing.T) {
 	plain := []byte(strings.Repeat("a seed replays exactly; ", 40) + strings.Join(codecNames[:], ""))
 	var sums []uint32

@@ -43,7 +43,7 @@ func (d Difference) String() string {
 // exemption is an accepted difference, one line of differences.txt: `script sign pattern @ exchange
 // :: reason`.
 type exemption struct {
-	script   string // or * for any
+	script   string // the script's name, or * for any script
 	sign     string // "-" for a line only in Kafka's transcript, "+" for an extra line
 	pattern  *regexp.Regexp
 	exchange *regexp.Regexp // must match the request
@@ -51,8 +51,8 @@ type exemption struct {
 	seen     bool
 }
 
-// Comparison compares several scripts, and tracks which entries of differences.txt they use so that
-// Stale can report the others.
+// Comparison compares the transcripts of several scripts with Kafka's. It tracks which entries of
+// differences.txt were needed, so that Stale can report the unused ones.
 type Comparison struct {
 	allowed  []*exemption
 	compared map[string]bool

@@ -60,7 +60,8 @@ records + . @ Records: null :: answered here
 apiversions - - ApiKey (8|9) [A-Z] :: not served
 `
 
-// Listed differences are accepted, and the entries that they use are not stale.
+// Differences that match an entry of the list are accepted, and those entries are not reported as
+// stale.
 func TestListedDifferencesAreAllowedAndCounted(t *testing.T) {
 	c, err := newComparison(someDifferences)
 	if err != nil {

@@ -143,7 +143,7 @@ func (n *normaliser) content(content []byte) string {
 	return n.quote(string(content))
 }
 
-// varReader reads zigzag varints and length-prefixed bytes. Failure is sticky.
+// varReader reads zigzag varints and length-prefixed bytes. After one read fails, ok stays false.
 type varReader struct {
 	rest   []byte
 	failed bool

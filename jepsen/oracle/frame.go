@@ -27,12 +27,12 @@ type frame struct {
 	replyAs     int16  // the version in which to decode the response
 	expectReply bool
 	cut         int64
-	request     string // the statement's text, for a posted request
+	request     string // the text of the `post` statement that sent the frame, if any
 }
 
-// newFrame binds the statement's body to the API's request type and encodes it. A statement with
-// several versions omits the fields that this version lacks. With a single version and no edits,
-// such a field is an error.
+// newFrame builds a frame from the statement's body and edits. Normally it is an error for the body
+// to set a field that the version lacks. If the statement has several versions or has edits, such a
+// field is silently omitted instead.
 func newFrame(s *statement, version int16, scope *scope, correlation int32) (*frame, error) {
 	request := kmsg.RequestForKey(s.key)
 	defaults, ok := request.(interface{ Default() })

@@ -28,9 +28,9 @@ type normaliser struct {
 	sessions  map[int64]string
 	uuids     map[string]string // UUIDs in member IDs, as in "oracle-<uuid>"
 	members   map[string]string // member IDs that are entirely random
-	exchange  int               // number of the current exchange, from 1
-	blocks    map[string]int    // maps a long list to the first exchange that showed it
-	idsOf     map[string]int    // number of IDs that each topic has had
+	exchange  int               // number of the current exchange (request and response), from 1
+	blocks    map[string]int    // for each long list, the first exchange that showed it
+	idsOf     map[string]int    // by topic name, the number of IDs seen; recreation adds one
 	literals  map[string]bool   // IDs that the script wrote as literals
 	inCluster bool              // the broker is part of a cluster
 	active    int32             // node ID of the active controller, or 0 if not looked up
@@ -119,9 +119,9 @@ func placeholderFor[K comparable](seen map[K]string, key K, kind string) string 
 	return name
 }
 
-// member formats a member ID. It replaces the random part of a generated ID, which follows the
-// client or instance ID (classic) or is the whole ID (KIP-848). IDs chosen by the script are
-// unchanged.
+// member formats a member ID, replacing its random part with a placeholder. In the classic
+// protocol, the random part is a UUID after the client or instance ID. In the consumer protocol
+// (KIP-848), the whole ID is random. IDs chosen by the script are unchanged.
 func (n *normaliser) member(id string) string {
 	if !isRandomID(id) {
 		return n.quote(id)
@@ -179,7 +179,8 @@ var messageRules = []messageRule{
 	{regexp.MustCompile(`^Request .* needs `), always("Request <request> needs ")},
 	{regexp.MustCompile(`\b(127\.0\.0\.1|localhost):\d+`), always("<host>:<port>")},
 	{regexp.MustCompile(`\b\d{13}\b`), timeInText},
-	{regexp.MustCompile(`-9223370\d{12}\b`), always("<time>")}, // the current time minus MaxInt64
+	// the current time minus MaxInt64, which varies per run
+	{regexp.MustCompile(`-9223370\d{12}\b`), always("<time>")},
 }
 
 // clusterRules also apply if the broker is part of a cluster.
@@ -220,8 +221,8 @@ func (n *normaliser) ids(content string) string {
 	})
 }
 
-// placeholders maps machine- or run-specific fields to their replacements. A key includes the
-// struct name if the field name alone would match too much.
+// placeholders maps machine- or run-specific fields to their replacements. A key is a field name,
+// or Struct.Field if other structs have a field of that name that must be shown.
 var placeholders = map[string]string{
 	"ClusterID":              "<cluster>",
 	"Host":                   "<host>",
@@ -354,8 +355,8 @@ var unordered = map[string]bool{
 }
 
 // hidden reports whether the transcript omits the list entry for a topic or group. It omits
-// internal topics, barrier topics and the resources of other scripts, unless the request names
-// them.
+// internal topics, the topics that runner.barrier creates, and the resources of other scripts,
+// unless the request names them.
 func (n *normaliser) hidden(name, request string) bool {
 	if name == "" || strings.Contains(request, name) {
 		return false

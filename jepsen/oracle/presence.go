@@ -17,8 +17,8 @@ type message interface {
 }
 
 // presence records which fields of a message its version encodes, so that a transcript omits the
-// defaults of unsent fields. kmsg documents this only in comments, so presenceOf changes each field
-// in turn and checks whether the encoding changes.
+// defaults of unsent fields. kmsg gives each field's versions only in comments, so presenceOf
+// changes each field in turn and checks whether the encoding changes.
 type presence struct {
 	onWire   map[string]bool // by path, "Topics.Partitions.ErrorCode"
 	nullable map[string]bool // arrays that encode nil and empty differently
@@ -118,7 +118,7 @@ func change(field reflect.Value) {
 		if field.IsNil() {
 			field.Set(reflect.New(field.Type().Elem()))
 			if field.Elem().Kind() == reflect.String {
-				field.Elem().SetString("x") // a non-nullable field encodes nil as ""
+				field.Elem().SetString("x") // "" would encode like nil in a non-nullable field
 			}
 		} else {
 			field.SetZero()

@@ -31,8 +31,9 @@ func renderResponse(n *normaliser, response message, body []byte, request string
 	return lines
 }
 
-// longBlock is the number of lines from which a list counts as long. A long list whose field is in
-// the repeated map is shown only once per transcript, and later identical lists refer to the first.
+// longBlock is the number of lines from which a list counts as long. If its field is in the map
+// repeated, a long list is shown only once in a transcript. Later identical lists refer to the
+// first.
 const longBlock = 20
 
 var repeated = map[string]bool{"ApiKeys": true, "Configs": true}
@@ -98,7 +99,8 @@ func (r *renderer) learnTopicID(v reflect.Value) {
 // isDefault reports whether field is a tagged struct that is not sent because it has only default
 // values.
 func isDefault(field reflect.Value) bool {
-	// Without a leader hint, a ShareFetch error has zeros in Kafka and -1 in Odradek.
+	// When a ShareFetch error has no leader hint, Kafka sends zeros (the default) and Odradek sends
+	// -1. Treat both as absent.
 	hint, ok := reflect.TypeAssert[kmsg.ShareFetchResponseTopicPartitionCurrentLeader](field)
 	if ok && hint.LeaderID == -1 && hint.LeaderEpoch == -1 {
 		return true
@@ -107,7 +109,8 @@ func isDefault(field reflect.Value) bool {
 		reflect.DeepEqual(field.Interface(), newDefault(field.Type()).Elem().Interface())
 }
 
-// nested returns the lines of a field that needs lines of its own, or nil.
+// nested formats a field that is shown on lines of its own: record batches, a struct or an array of
+// structs. It returns nil for any other field.
 func (r *renderer) nested(of, field reflect.Value, name, at string) []string {
 	switch {
 	case (name == "RecordBatches" || name == "Records") && field.Len() > 0:
@@ -141,8 +144,9 @@ func (r *renderer) list(of, field reflect.Value, name, at string) []string {
 	return lines
 }
 
-// listOrder returns the order in which to show a list's elements. It sorts unordered lists by
-// sortKey, before placeholders are numbered.
+// listOrder returns the order in which to show a list's elements. If Kafka does not guarantee the
+// list's order, it sorts by sortKey. Sorting precedes formatting, so that placeholders are numbered
+// in the sorted order.
 func (r *renderer) listOrder(of, field reflect.Value, name string) []int {
 	order := make([]int, field.Len())
 	keys := make([]string, field.Len())
@@ -247,7 +251,7 @@ func (r *renderer) scalar(field reflect.Value, name, at string) string {
 	case name == "ProducerID":
 		return r.normal.producer(field.Int())
 	case name == "ControllerID" && r.normal.inCluster && field.Int() > 0:
-		return "<controller>" // a broker may report any node
+		return "<controller>" // a broker may report any node as the controller
 	case (name == "LeaderID" || strings.HasSuffix(at, "NodeEndpoints.NodeID")) &&
 		r.normal.active > 0 && field.Int() == int64(r.normal.active):
 		return "<active>"

@@ -299,8 +299,8 @@ func (r *runner) setVariable(s statement) {
 	r.variables[s.name] = variableValue(reflect.Indirect(found))
 }
 
-// define stores the unevaluated expression, because it may contain {v}. It may refer only to
-// existing variables, which rules out cycles.
+// define sets a variable to an expression, which stays unevaluated because it may contain {v}, the
+// request version. The expression may refer only to existing variables, which rules out cycles.
 func (r *runner) define(s statement) error {
 	r.head(s, 0)
 	if _, known := r.variables[s.name]; known {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// barrierName is the name prefix of barrier topics.
+// barrierName is the name prefix of the topics that runner.barrier creates.
 const barrierName = "barrier."
 
 // targetBroker is the ID of the broker that a cluster script connects to.
@@ -65,9 +65,10 @@ func (r *runner) topic(s statement) error {
 	return nil
 }
 
-// barrier waits until the broker has applied all metadata written so far, by creating two topics.
-// Metadata is applied in log order. Once the first topic is served, the broker has at least begun
-// to apply all earlier changes. Once the second is served, it has finished.
+// barrier waits until the broker has applied all metadata written so far. It creates two topics,
+// one after the other, and relies on metadata being applied in log order. Once the first topic is
+// served, the broker has at least begun to apply all earlier changes. Once the second is served,
+// the broker has finished applying them.
 func (r *runner) barrier() error {
 	for range 2 {
 		r.barriers++
@@ -145,8 +146,8 @@ func (r *runner) awaitPartition(name string, partition int32) error {
 	return fmt.Errorf("topic %s is still unavailable after %d attempts", name, untilLimit)
 }
 
-// probeGroups is the number of group IDs that awaitGroups probes: enough to cover all four
-// partitions that Settings gives the offsets topic.
+// probeGroups is the number of group IDs that awaitGroups probes. Settings gives the offsets topic
+// four partitions, and this many IDs are enough to hash to all four.
 const probeGroups = 32
 
 // awaitGroups triggers the creation of the offsets topic, and describes nonexistent groups until

@@ -39,7 +39,7 @@ type statement struct {
 
 	key          int16
 	versions     []int16
-	multiVersion bool // several versions; each omits the fields that it lacks
+	multiVersion bool // there are several versions; each omits the body fields that it lacks
 	body         expr
 	edits        []edit
 	until        *condition
@@ -256,7 +256,8 @@ func (s *statement) head(version int16) string {
 	return shown
 }
 
-// heads returns the request lines that the statement writes to a transcript. A comment has none.
+// heads returns the lines with which the statement starts its exchanges in a transcript. It returns
+// nil for statements that start no exchange, such as comments.
 func (s *statement) heads() []string {
 	switch s.verb {
 	case send, post:

@@ -2,8 +2,8 @@ package oracle
 
 import "errors"
 
-// Transport connects to one broker. A script opens one connection per name. The implementation
-// handles all waiting, including goroutines, deadlines and virtual time.
+// Transport connects to one broker. A script opens one connection for each connection name that it
+// uses. The implementation handles all waiting, including goroutines, deadlines and virtual time.
 type Transport interface {
 	// Connect opens a fresh connection to the broker.
 	Connect() (Conn, error)
@@ -40,7 +40,8 @@ type Conn interface {
 }
 
 // LongestWaitMillis is the longest time that a correct broker may take to send a response that a
-// script waits for. Scripts request a longer wait only where the broker must respond early.
+// script waits for. A request may specify a longer timeout only if the broker must respond without
+// waiting for that timeout.
 const LongestWaitMillis = 5_000
 
 // ErrNoReply is returned by Conn.Receive if the broker neither responded nor closed the connection.

@@ -65,7 +65,7 @@ func (v variable) eval(s *scope) (any, error) {
 		return nil, fmt.Errorf("undefined variable $%s", v.name)
 	}
 	if defined, ok := value.(expr); ok {
-		return defined.eval(s) // re-evaluate, because it may contain {v}
+		return defined.eval(s) // a `define` is evaluated at each use, as it may contain {v}
 	}
 	return value, nil
 }

@@ -6,8 +6,9 @@ import (
 )
 
 // AnonymousClient is like Client, but for an ordinary client of the profile's own listener. The
-// client never presents the listener's certificate. It also accepts a server that presents that
-// certificate, because the listener's trust store need not contain the listener's own issuer.
+// client presents no certificate. It accepts the listener's own certificate from the server without
+// verifying its chain, because the listener's trust store need not contain that certificate's
+// issuer.
 func (p *Profile) AnonymousClient(host string) *tls.Config {
 	client := p.Client(host)
 	client.Certificates = nil

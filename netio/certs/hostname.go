@@ -27,7 +27,8 @@ func verifyHost(chain []*x509.Certificate, host string) error {
 	if !slices.ContainsFunc(names, func(name string) bool { return matchesHost(name, host) }) {
 		return err
 	}
-	// Verify applies name constraints only to the names that VerifyHostname accepts.
+	// The host matched only by Java's rules. x509's Verify does not check such a name against the
+	// issuers' name constraints, so check them here.
 	within := func(domain string) bool {
 		domain = strings.ToLower(domain)
 		return domain == "" || host == domain ||
@@ -49,6 +50,6 @@ func matchesHost(name, host string) bool {
 	if domain == "" || strings.ContainsAny(pattern, `?[\`) {
 		return strings.EqualFold(name, host)
 	}
-	matched, _ := path.Match(pattern, label) // a pattern with only stars is well-formed
+	matched, _ := path.Match(pattern, label) // cannot fail: * is the only special character left
 	return matched && domain == hostDomain
 }

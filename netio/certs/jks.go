@@ -43,7 +43,7 @@ func (k *keystore) parseJKS(data []byte) error {
 		if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
 			trusted = append(trusted, entry.Certificate)
 		} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil {
-			if !k.withKeys { // Java trusts a key's certificate but not its issuers
+			if !k.withKeys { // when reading a trust store, Java takes only the leaf of a key's chain
 				chain = chain[:min(1, len(chain))]
 			}
 			chains = append(chains, chain...)
@@ -107,8 +107,8 @@ func jksDigest(password, body []byte) []byte {
 	return sha1Of(password, []byte("Mighty Aphrodite"), body)
 }
 
-// javaPasswords returns the two UTF-16 forms of a password: one decoded as UTF-8 and one as ISO
-// 8859-1.
+// javaPasswords returns the two UTF-16 encodings that Java may have used for a password. The first
+// reads the password's bytes as UTF-8, and the second as ISO 8859-1.
 func javaPasswords(password string) [][]byte {
 	return [][]byte{inUTF16(password), inUTF16(config.Latin1(password))}
 }

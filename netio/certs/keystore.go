@@ -191,7 +191,7 @@ func (k *keystore) addKey(key any, err error) error {
 }
 
 // identities pairs each key with its certificate chain, regardless of the order in the store. It
-// ignores expired certificates whose replacements are also in the store.
+// ignores an expired certificate if the store also holds a later one for the same subject.
 func (k *keystore) identities() (all []tls.Certificate, err error) {
 	if len(k.keys) == 0 {
 		return nil, errors.New("no private key found: add it to the key store, or set " +

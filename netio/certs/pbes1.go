@@ -53,7 +53,7 @@ func decryptPKCS8(der []byte, password string) (any, error) {
 	if err := p.decrypt(info.Scheme.Algorithm.String(), password, plain); err != nil {
 		return nil, err
 	}
-	key, err := x509.ParsePKCS8PrivateKey(plain) // ignores the padding
+	key, err := x509.ParsePKCS8PrivateKey(plain) // the parser ignores the cipher's trailing padding
 	if err != nil {
 		return nil, errors.New("incorrect password")
 	}

@@ -38,8 +38,8 @@ func LoadWith(settings config.TLS, readFile func(path string) (string, error)) (
 
 func newProfile(s sources) (*Profile, error) {
 	// Disable session tickets, so that every connection is verified against the current trust store.
-	// Disable small initial records, which help only clients that use partial responses, such as
-	// browsers.
+	// Also disable the small TLS records at the start of a connection. They help only clients that
+	// process a response before it is complete, such as browsers.
 	p := &Profile{sources: s, server: &tls.Config{SessionTicketsDisabled: true,
 		DynamicRecordSizingDisabled: true, Time: time.Now}}
 	switch strings.ToLower(s.settings.ClientAuth) {
@@ -136,7 +136,9 @@ func splitList(list string) []string { return strings.Fields(strings.ReplaceAll(
 func (p *Profile) Client(host string) *tls.Config {
 	client := p.server.Clone()
 	client.ServerName = host
-	// VerifyConnection replaces the built-in verification, which cannot skip just the host name check.
+	// Turn off the built-in verification, which always checks the host name along with the chain.
+	// VerifyConnection does both checks instead, so that the host check can be disabled and follows
+	// Java's rules.
 	client.InsecureSkipVerify = true
 	client.VerifyConnection = func(state tls.ConnectionState) error {
 		chains, err := p.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth)

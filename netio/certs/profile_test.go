@@ -62,7 +62,7 @@ func TestFormats(t *testing.T) {
 		settings.KeyPassword, settings.ClientAuth = "key-secret", "required"
 		p := sure(loadListener(settings))
 		issued := func() time.Time { return p.server.Certificates[0].Leaf.NotBefore }
-		p.server.Time = issued // independent of the system clock
+		p.server.Time = issued // verify at the time of issue, so the certificates never expire
 		expect(t, handshake(p.server, p.Client("broker")), "")
 		expect(t, handshake(p.server, p.Client("other")), "x509")
 	}

@@ -37,7 +37,7 @@ func readSources(t config.TLS, readFile func(string) (string, error)) (s sources
 			return source{}
 		case path == "":
 			return source{inlineSetting, inline}
-		case strings.Contains(path, pemBegin): // errors quote the path, which might be a key
+		case strings.Contains(path, pemBegin): // keep a private key out of errors, which quote the path
 			err = fmt.Errorf("%s is PEM text, not a path: use %s", fileSetting, inlineSetting)
 			return source{}
 		case inline != "":
@@ -59,7 +59,8 @@ func readSources(t config.TLS, readFile func(string) (string, error)) (s sources
 }
 
 func readFile(path string) (string, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
+	// O_NONBLOCK: opening a named pipe would block
+	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	var failed *fs.PathError
 	if errors.As(err, &failed) {
 		return "", failed.Err

@@ -11,15 +11,17 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// pollInterval is the interval between reads of the files. Their contents are compared, so a change
-// is detected whether it was made in place, by a rename, or through a symbolic link.
+// pollInterval is the interval between reads of the key store and trust store files. Their contents
+// are compared, so a change is detected whether it was made in place, by a rename, or through a
+// symbolic link.
 const pollInterval = time.Second
 
 // Store holds the current profile of each of a node's TLS listeners. It is safe for concurrent use.
 type Store struct {
 	listeners []*listener
 	log       func(message error)
-	// started is set by Start. serving is set after the first poll that follows Start.
+	// started is set by Start. serving is set after the first poll that follows Start, and lets Server
+	// return configurations for clients.
 	started, serving atomic.Bool
 	// changed wakes Watch before the next poll is due.
 	changed chan struct{}
@@ -32,7 +34,8 @@ type listener struct {
 	controllers, betweenNodes bool
 	settings                  atomic.Pointer[config.TLS]
 	profile                   atomic.Pointer[Profile]
-	// seen is the result of the last poll, and problem the last logged problem. Only Watch uses them.
+	// seen holds the settings and file contents that the last poll read. problem is the last logged
+	// problem, kept so that it is not logged again. Only Watch uses these fields.
 	seen    sources
 	problem string
 }
@@ -65,9 +68,10 @@ func loadListener(settings config.TLS) (*Profile, error) {
 	return newListenerProfile(read)
 }
 
-// Server implements netio.TLS. Until Start it returns nil, which makes clients wait, except on the
-// controller listener. The reason is that a node that has not read its metadata yet may still trust
-// a CA that was removed during its last run.
+// Server implements netio.TLS. Until Start is called, it returns a nil configuration for every
+// listener but the controller listener, which makes clients wait. They must wait because the node
+// has not yet read the dynamic settings in its metadata, and so may still trust a CA that those
+// settings removed.
 func (s *Store) Server(name string) (*tls.Config, error) {
 	l, err := s.find(name)
 	if err != nil || !l.controllers && !s.serving.Load() {
@@ -159,8 +163,8 @@ func (s *Store) poll() {
 	s.serving.Store(started)
 }
 
-// reload applies new settings immediately. It applies new file contents only after two polls have
-// read the same data, because a half-written PEM file can be valid.
+// reload applies new settings immediately. It applies new file contents only after two consecutive
+// polls have read the same data, because a half-written PEM file may parse without an error.
 func (s *Store) reload(l *listener) error {
 	old, before := l.profile.Load(), l.seen
 	read, err := readSources(*l.settings.Load(), readFile)

@@ -55,7 +55,7 @@ func TestReload(t *testing.T) {
 		{issued(ca, "node", "a", "b"), "reloaded"},
 	} {
 		write("node.pem", c[0])
-		poll("") // the file may still be incomplete
+		poll("") // a change is applied only when a second poll sees it too
 		poll(c[1])
 		poll("")
 	}

@@ -96,9 +96,10 @@ func (c *Cluster) Kill(ids ...int32) {
 	c.check(concurrently(c.lookup(ids...), (*member).kill))
 }
 
-// Restart starts the given nodes, or all if none is given, with their previous addresses and data,
-// after stopping those that are running. It returns when they serve clients, for which each must
-// reach a majority of the cluster: after a full outage, restart a majority in one call.
+// Restart starts the given nodes, or all if none is given, with their previous addresses and data.
+// Nodes that are running are stopped first. It returns when they serve clients. A node can serve
+// only if it reaches a majority of the cluster, so after a full outage, restart a majority in one
+// call.
 func (c *Cluster) Restart(ids ...int32) {
 	c.t.Helper()
 	c.Stop(ids...)
@@ -155,7 +156,8 @@ func (c *Cluster) configure(o *options) {
 	}
 }
 
-// start starts nodes together. The first failure cancels the others, which may be waiting for it.
+// start starts nodes concurrently. If one node fails, start cancels the others, which may be
+// waiting for that node.
 func (c *Cluster) start(members []*member) {
 	c.t.Helper()
 	for _, m := range members {
@@ -193,8 +195,8 @@ func (c *Cluster) majoritySide(m *member, starting []*member) (side []*member) {
 	return side
 }
 
-// cleanup kills the nodes: their data is about to be deleted, and a controlled shutdown of the last
-// one would wait for a quorum.
+// cleanup kills the nodes instead of stopping them. Their data is about to be deleted, and a
+// controlled shutdown of the last node would wait for a quorum.
 func (c *Cluster) cleanup() {
 	if err := concurrently(c.members, (*member).kill); err != nil {
 		c.t.Errorf("nodetest: %v", err)

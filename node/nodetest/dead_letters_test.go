@@ -13,8 +13,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// Each node leads one partition of jobs, so two of them write their share state and their dead
-// letters to another node.
+// Each node leads one partition of the topic "jobs", so two of the nodes write their share state
+// and their dead letters to another node.
 func TestDeadLettersAcrossNodes(t *testing.T) {
 	c := nodetest.StartCluster(t, nodetest.Topic("jobs", 3),
 		nodetest.Topic("dlq.jobs", 1, config.DeadLetterEnable+"=true"),
@@ -41,7 +41,9 @@ func TestDeadLettersAcrossNodes(t *testing.T) {
 				{Name: config.GroupDeadLetterTopic, Value: kmsg.StringPtr("dlq.jobs")},
 				{Name: config.GroupDeadLetterCopyRecord, Value: kmsg.StringPtr("true")}}}}})
 	check(err)
-	c.CreateTopic("barrier", 3) // each of its leaders has applied the group's settings
+	// CreateTopic waits until every node has the new topic, and so has also applied the earlier change
+	// to the group's settings.
+	c.CreateTopic("barrier", 3)
 	for p, value := range []string{"a", "b", "c"} {
 		job := &kgo.Record{Topic: "jobs", Partition: int32(p), Value: []byte(value)}
 		check(client.ProduceSync(ctx, job).FirstErr())

@@ -8,7 +8,7 @@
 // nothing, so tests may call t.Parallel. Everything is removed when the test ends, and the nodes'
 // logs are printed if it failed.
 //
-// What it must never do: replace any part of the broker with a fake.
+// The package must never replace any part of the broker with a fake.
 //
-// Read cluster.go first. The page is docs/embedding.md.
+// Read cluster.go first. See also docs/embedding.md.
 package nodetest

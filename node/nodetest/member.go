@@ -14,8 +14,9 @@ import (
 	"odradek/node"
 )
 
-// journalFileBytes is an eighth of the default. A record batch must fit in half a journal file, so
-// a test that sets message.max.bytes gets the default.
+// journalFileBytes is the journal file size for test nodes, an eighth of the broker's default. A
+// record batch must fit in half a journal file, so a test that sets message.max.bytes keeps the
+// default size.
 const journalFileBytes = 8 << 20
 
 var errKilled = errors.New("killed by the test")
@@ -70,7 +71,7 @@ func (m *member) stop() error {
 	return n.Close()
 }
 
-// kill returns an error only if the node had already failed.
+// kill crashes the node. It returns an error only if the node had already failed.
 func (m *member) kill() error {
 	if m.node == nil {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"odradek/netio"
 )
 
-// network has the addresses of a cluster and its current partition.
+// network holds the addresses of a cluster's nodes and the current network partition.
 type network struct {
 	// sockets and owners do not change while nodes run.
 	sockets []int
@@ -35,9 +35,9 @@ func (n *network) blocked(from int32, to string) bool {
 	return slices.Contains(n.isolated, from) != slices.Contains(n.isolated, n.owners[to])
 }
 
-// shardNetwork is a shard's real network, with the partition applied to its outgoing connections.
-// A proxy would not do: the controller distinguishes a crash from a partition by whether
-// connections are refused.
+// shardNetwork wraps a shard's real network and applies the network partition to its outgoing
+// connections. A TCP proxy would not work: it would accept connections for a crashed node, and the
+// controller relies on refused connections to distinguish a crash from a network partition.
 type shardNetwork struct {
 	*netio.Shard
 	member *member

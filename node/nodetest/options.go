@@ -27,7 +27,8 @@ type setting struct {
 func Nodes(count int) Option { return func(o *options) { o.nodes = count } }
 
 // Setting sets a broker setting, such as "min.insync.replicas", on all nodes. Later options win.
-// The settings for node IDs, directories, listeners and the voter set belong to nodetest.
+// The settings for node IDs, directories, listeners and the voter set are set by nodetest and
+// cannot be changed.
 func Setting(name, value string) Option {
 	return func(o *options) { o.settings = append(o.settings, setting{nil, name, value}) }
 }

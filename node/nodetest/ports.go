@@ -20,7 +20,9 @@ func (n *network) reservePort(owner int32) (string, error) {
 		return "", err
 	}
 	n.sockets = append(n.sockets, fd)
-	local := &syscall.SockaddrInet4{} // BSD shares a port only between different addresses
+	// On BSD, two sockets can share a port only if their addresses differ. The node listens on
+	// 127.0.0.1, so bind the wildcard address there.
+	local := &syscall.SockaddrInet4{}
 	if runtime.GOOS == "linux" {
 		local.Addr = [4]byte{127, 0, 0, 1}
 	}
@@ -44,6 +46,6 @@ func (n *network) reservePort(owner int32) (string, error) {
 
 func (n *network) releasePorts() {
 	for _, fd := range n.sockets {
-		_ = syscall.Close(fd) // never connected
+		_ = syscall.Close(fd) // never connected, so an error does not matter
 	}
 }

@@ -119,14 +119,15 @@ func (c *shareConsumer) send() *shareConsumer {
 	return c
 }
 
-// sendNow is send with a max_wait of 0.
+// sendNow is like send, but with MaxWaitMillis set to 0.
 func (c *shareConsumer) sendNow() *shareConsumer {
 	defer func(wait int32) { c.next.MaxWaitMillis = wait }(c.next.MaxWaitMillis)
 	c.next.MaxWaitMillis = 0
 	return c.send()
 }
 
-// receive returns the errors and acquired ranges of a response, as partition:first-last x count.
+// receive returns the errors and acquired ranges of a response. A range is formatted as in
+// "0:3-5x2": partition 0, offsets 3 to 5, delivery count 2.
 func (c *shareConsumer) receive() (results []string) {
 	var size int32
 	c.check(binary.Read(c.conn, binary.BigEndian, &size))

@@ -24,7 +24,8 @@ func TestShareSessionLifecycle(t *testing.T) {
 	b.sendNow().expect()
 	q.consumer("c").sendNow().expect("SHARE_SESSION_LIMIT_REACHED")
 
-	// A new session inherits the locks, and the old connection no longer affects them.
+	// When member "a" opens a new session, that session inherits its record locks. Using or closing
+	// the old connection no longer affects them.
 	a.sendNow().expect()
 	old.send().expect("SHARE_SESSION_NOT_FOUND")
 	q.check(old.conn.Close())
@@ -97,7 +98,7 @@ func TestShareStateSurvivesKillAndFollowsReset(t *testing.T) {
 	q.Kill(leader)
 	q.Restart(leader)
 	q.consumer("b").send().expect("0:0-0x2", "0:2-2x1")
-	q.reset(1) // while the session of b keeps the partition loaded
+	q.reset(1) // b's open session keeps the partition loaded during the reset
 	q.consumer("c").send().expect("0:1-2x1")
 }
 
@@ -110,7 +111,7 @@ func TestShareFetchSkipsAbortedRecords(t *testing.T) {
 	q.produce(0, 1)
 	a := q.consumer("a").send()
 	q.check(producer.EndTransaction(t.Context(), kgo.TryAbort))
-	a.expect("0:1-2x1") // offset 2 is the marker
+	a.expect("0:1-2x1") // offset 0 is aborted; 2 is the abort marker
 }
 
 func TestShareFetchIsAuthorizedAndThrottled(t *testing.T) {
@@ -158,7 +159,7 @@ func TestShareConsumerRetriesThenDeadLetters(t *testing.T) {
 		records[0].Ack(kgo.AckRelease)
 		q.check(consumer.FlushAcks(ctx))
 	}
-	// The dead letter is retried until its topic exists.
+	// The broker retries writing the dead letter until the dead-letter topic exists.
 	q.CreateTopic("dlq.jobs", 1, "errors.deadletterqueue.group.enable=true")
 	if n := q.newClient(kgo.ConsumeTopics("dlq.jobs")).PollFetches(ctx).NumRecords(); n != 1 {
 		t.Errorf("%d dead letters, want 1", n)
@@ -171,7 +172,8 @@ func TestDeposedLeaderDeliversNothing(t *testing.T) {
 	a := q.consumer("a")
 	a.send().expect("0:0-0x1")
 	q.produce(0, 1)
-	// The first read of a successor that the leader does not know about. One node coordinates it.
+	// Read the share state with a higher leader epoch, as a new leader would, without the current
+	// leader's knowledge. Only one node is the share coordinator, so try all three.
 	for id := 1; id <= 3; id++ {
 		_, err := q.client.Broker(id).Request(t.Context(), &kmsg.ReadShareGroupStateRequest{
 			GroupID: "mail", Topics: []kmsg.ReadShareGroupStateRequestTopic{{TopicID: q.topic.ID,

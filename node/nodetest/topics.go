@@ -18,7 +18,8 @@ import (
 // pollInterval is the pause between two checks of the metadata.
 const pollInterval = 10 * time.Millisecond
 
-// topicGrace is the time for a topic that a client has just created to appear on any node.
+// topicGrace is how long requireTopic waits for a newly created topic to appear in some node's
+// metadata.
 const topicGrace = 2 * time.Second
 
 // CreateTopic creates a topic and waits until its partitions have leaders. Each config has the form

@@ -10,7 +10,8 @@ import (
 )
 
 // BenchmarkSeed measures the cost of a campaign on one core. Compare ops/cpu-s, which depends
-// little on machine load, and use the same -benchtime=Nx on both sides because seeds differ.
+// little on machine load, and use the same -benchtime=Nx before and after a change, because each
+// iteration runs a different seed.
 func BenchmarkSeed(b *testing.B) {
 	seed, simulated, operations := uint64(1), 0.0, 0
 	began := cpuTime(b)

@@ -49,7 +49,8 @@ func TestClusters(t *testing.T) {
 	if !suite.Long() {
 		return
 	}
-	// Without the harness's pacing of faults, both ratios are about 25%.
+	// The harness paces faults so that clients keep making progress. Without that pacing, only about
+	// 25% of the intervals and of the faults coincide with acknowledged writes.
 	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
 		t.Errorf("want acknowledged writes in 33%% of the intervals and at 50%% of the faults: %+v", all)
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestMain keeps the heap's size steady. Without the ballast the runtime returns pages after each
-// run, and the kernel has to clear them again for the next.
+// TestMain allocates a ballast to keep the heap's size steady. Without it, the Go runtime returns
+// pages to the kernel after each run, and the kernel has to zero them again for the next run.
 func TestMain(m *testing.M) {
 	ballast := make([]byte, 256<<20)
 	m.Run()

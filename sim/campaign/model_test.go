@@ -8,7 +8,7 @@ import (
 	"odradek/sim/campaign"
 )
 
-// The model once rejected a correct response in each of these seeds.
+// In each of these seeds, the model that checks responses once rejected a correct response.
 func TestModelRegressions(t *testing.T) {
 	modelConfig := func(seed uint64) sim.Config {
 		config := defaultConfig(seed)

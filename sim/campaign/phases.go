@@ -11,8 +11,8 @@ import (
 	"odradek/sim/campaign/internal/timeliness"
 )
 
-// recoveryMax is how long a broker may take to open partitions once disk space is available. It
-// retries at least every second.
+// recoveryMax is how long a broker may take to open partitions once disk space is available. The
+// broker retries opening them at least once a second.
 const recoveryMax = 2 * time.Second
 
 // idleTime is how long an idle broker gets to finish its housekeeping.
@@ -42,7 +42,7 @@ func (r *Run) execute() *Result {
 }
 
 // setup waits for the initial topics. If a persistent fault, such as an unreadable journal page,
-// blocks their creation, the world heals early.
+// blocks their creation, the simulator ends all faults early.
 func (r *Run) setup() {
 	h := r.harness
 	h.PaceSetup()
@@ -53,7 +53,8 @@ func (r *Run) setup() {
 	}
 }
 
-// injectFaults runs the clients under random faults, and then heals the world.
+// injectFaults runs the clients under random faults, and then ends all faults, which is called
+// healing the world.
 func (r *Run) injectFaults() {
 	h := r.harness
 	machines := h.Cluster.Machines()
@@ -84,7 +85,8 @@ func (r *Run) drainClients() {
 	h.Stopping = true
 	h.Await("the clients finish", harness.StepTimeout, h.AllDone)
 	r.eachWorkload(harness.Workload.AfterHeal)
-	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 { // in a cluster, runScenarios waits instead
+	// a cluster instead waits for its replicas in runScenarios
+	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 {
 		h.World.RunFor(recoveryMax)
 	}
 	h.AwaitSlowDisks()

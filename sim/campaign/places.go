@@ -17,9 +17,11 @@ type PlacesHit struct {
 	// Each crash point has up to three moments: before, during and after the operation. Moments counts
 	// them all, and MomentsHit those with a crash.
 	Moments, MomentsHit int
-	// Never names the crash points that were not hit, and NeverAt the missed moments of the others.
+	// Never names the crash points that were not hit. NeverAt names the moments without a crash at the
+	// points that were hit.
 	Never, NeverAt []string
-	// Unnamed lists the disk operations that brokers reached but Places lacks.
+	// Unnamed lists the disk operations that brokers performed but that the function Places does not
+	// list.
 	Unnamed []string
 }
 

@@ -60,8 +60,8 @@ func enforced(r *harness.Run, verdict check.Verdict) (left check.Verdict) {
 	return left
 }
 
-// holdsDespiteLoss reports whether the named check applies even after permitted data loss. That is
-// true of the checks of fetched data.
+// holdsDespiteLoss reports whether the named check still applies in a run that is allowed to lose
+// data. Only the checks of fetched data do.
 func holdsDespiteLoss(name string) bool {
 	switch name {
 	case "nothing-made-up", "fetch-contiguous", "committed-only", "bounds-in-order":
@@ -85,7 +85,8 @@ func exemptLosses(verdict check.Verdict) check.Verdict {
 	return verdict
 }
 
-// markAllUnreadable records that no partition is readable. Earlier reads are still checked.
+// markAllUnreadable marks every partition as gone, for runs in which the cluster refuses to start.
+// Reads that happened earlier are still checked.
 func markAllUnreadable(r *harness.Run) {
 	for _, t := range r.Ledger.Topics {
 		if t.ID.IsZero() {

@@ -2,13 +2,14 @@ package campaign
 
 import "odradek/sim/campaign/internal/shape"
 
-// A workload, the value of sim.Config.Workload, selects a campaign's clients. A focused one finds
-// bugs in its area with fewer seeds.
+// A workload, the value of sim.Config.Workload, selects a campaign's clients. A workload that
+// focuses on one area finds bugs there with fewer seeds than Mixed does.
 const (
 	// Mixed lets each seed choose from all kinds of clients. It is the default.
 	Mixed = shape.Mixed
 	// Transactions runs several transactional clients and few others. It excludes configurations that
-	// may lose acknowledged records, since outcomes could not be checked.
+	// may lose acknowledged records, because the outcomes of transactions could not be checked after
+	// such a loss.
 	Transactions = shape.Transactions
 	// Model runs the clients of Transactions on a single node, and adds a transactional client whose
 	// responses are checked against a model.

@@ -17,7 +17,8 @@ func Mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// Combine folds a part into a key; the order of parts matters.
+// Combine returns a hash of key and part. When several parts are combined in turn, their order
+// matters.
 func Combine(key, part uint64) uint64 {
 	return Mix(key*golden + Mix(part+golden))
 }
@@ -72,8 +73,8 @@ func (s *Stream) Between(low, high time.Duration) time.Duration {
 // tailMax bounds the number of doublings in Tail, which keeps the mean finite.
 const tailMax = 6
 
-// Tail returns a long-tailed duration, suitable for latencies. It is uniform below base*2^k with
-// probability 2^-(k+1), where k is at most 6.
+// Tail returns a long-tailed duration, suitable for latencies. It picks k with probability
+// 2^-(k+1), capped at tailMax, and returns a uniform value in [0, base*2^k).
 func (s *Stream) Tail(base time.Duration) time.Duration {
 	r := s.Uint64()
 	doublings := min(bits.TrailingZeros64(r|1<<63), tailMax)

@@ -29,7 +29,7 @@ type Options struct {
 	World *env.World
 	// ClientID is sent in request headers.
 	ClientID string
-	// Latin1 sends each Unreadable in the client's strings as invalid UTF-8.
+	// Latin1 makes the client send invalid UTF-8 in place of each U+FFFD (Unreadable) in its strings.
 	Latin1 bool
 	// Healed reports whether all faults have ended. A connection opened after that is called sound:
 	// the broker must respond to every request on it. If Healed is nil, no connection is sound.
@@ -43,8 +43,8 @@ type Options struct {
 	Complain func(sentence string)
 	// Unthrottled means that the client has no quota, so any throttle time is a violation.
 	Unthrottled bool
-	// Timeouts, if set, chooses the timeouts of each connection that a Client opens before the world
-	// has healed. They replace DialPatience and Patience.
+	// Timeouts, if set, chooses the timeouts of each connection that a Client opens while faults are
+	// active. They replace DialPatience and Patience.
 	Timeouts func() (dial, request time.Duration)
 	// Observe, if set, is called with every response and its latency. The latency is measured from
 	// when the request was sent, or from the previous response on the connection if that is later.
@@ -73,7 +73,7 @@ type Conn struct {
 	// sound is set if the connection was opened after all faults ended. An older connection may be
 	// half-open.
 	sound bool
-	// timeout bounds the wait for a response until the world has healed.
+	// timeout bounds the wait for a response while faults are active.
 	timeout time.Duration
 	// waitingSince is when the first call in pending reached the front of the queue.
 	waitingSince kafka.Instant
@@ -262,7 +262,8 @@ func (c *Conn) end(cause error) {
 	}
 }
 
-// door is the connection's env.Door.
+// door implements env.Door, the callbacks through which the network reports a connection's events.
+// It is a separate type so that Conn does not export them.
 type door Conn
 
 // Opened implements env.Door.
@@ -343,7 +344,7 @@ func decode(r kmsg.Request, body []byte) (kmsg.Response, error) {
 	response.SetVersion(r.GetVersion())
 	if r.Key() == apiVersions && len(body) > 1 &&
 		kafka.ErrorCode(binary.BigEndian.Uint16(body)) == kafka.ErrUnsupportedVersion {
-		response.SetVersion(0) // the version that every client can read
+		response.SetVersion(0) // an UNSUPPORTED_VERSION response is always encoded as version 0
 	}
 	return response, response.ReadFrom(body)
 }

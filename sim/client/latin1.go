@@ -6,8 +6,8 @@ import (
 )
 
 // Unreadable is U+FFFD, which a broker substitutes for each invalid UTF-8 sequence. With
-// Options.Latin1, the caller writes Unreadable in names, as the broker will see them, and the
-// client sends invalid bytes in its place.
+// Options.Latin1, the caller puts Unreadable in a name, and the client sends invalid bytes in its
+// place. The broker then decodes the same name that the caller wrote.
 const Unreadable = "\uFFFD"
 
 // invalidSequences are byte sequences that each decode to one Unreadable: a Latin-1 letter, a

@@ -26,8 +26,8 @@ type Shape struct {
 	Keys, Headers bool
 	// NullValues makes the records tombstones, with the origin in the key.
 	NullValues bool
-	// Few produces records for a compacted topic: few distinct keys, some tombstones, and the origin
-	// in a header.
+	// Few produces records for a compacted topic: they use few distinct keys, some are tombstones, and
+	// each carries its Origin in a header.
 	Few bool
 	// Timestamp is the first record's timestamp. Each further record adds 1 ms.
 	Timestamp kafka.Timestamp
@@ -47,7 +47,9 @@ func Anonymous() Producer {
 	return Producer{kafka.NoProducerID, kafka.NoProducerEpoch, kafka.NoSequence}
 }
 
-// originBytes is the minimum size of a value, and the size of a tombstone's key:
+// originBytes is the size of the encoded Origin and timestamp with which every value starts. A
+// tombstone has no value, so it stores these bytes in its key or a header. The layout of a value
+// is:
 //
 //	 0        4           8       12          20
 //	+--------+-----------+-------+-----------+---------+
@@ -150,7 +152,7 @@ func writeValue(v []byte, o Origin, timestamp kafka.Timestamp, filling *chance.S
 // fill writes random data, eight bytes at a time for speed. It accounts for much of a campaign's
 // CPU time.
 func fill(rest []byte, filling *chance.Stream) {
-	filling.Uint64() // skip the word that repeat would use
+	filling.Uint64() // discard the first number, which is the pattern for compressible values
 	for ; len(rest) >= 8; rest = rest[8:] {
 		binary.LittleEndian.PutUint64(rest, filling.Uint64())
 	}

@@ -33,7 +33,7 @@ func open(name string) error {
 }
 `
 
-// The profile of a run that was given "y" and "w".
+// profile is the coverage of file after calls of open("y") and open("w").
 const profile = `mode: set
 m/p/open.go:3.30,4.16 1 1
 m/p/open.go:4.16,6.3 1 0

@@ -12,7 +12,8 @@ import (
 type Block struct {
 	// File is the slash-separated path relative to the module root.
 	File string
-	// From and To are the first and the last line. The block begins after FromColumn-1 bytes.
+	// From and To are the first and the last line. FromColumn is the 1-based byte column at which the
+	// block begins in line From.
 	From, FromColumn, To int
 	Statements           int
 	Reached              bool

@@ -5,7 +5,8 @@ import "strings"
 // mark is the prefix of the directive that explains an unreached block.
 const mark = "//sim:unreached"
 
-// source is a gofmt-formatted Go file, so a block's body is indented deeper than its opening line.
+// source is a Go file. It must be formatted by gofmt, because the end of a block is found from the
+// indentation.
 type source struct {
 	lines   []string
 	reasons []reason
@@ -36,7 +37,8 @@ func newSource(text string) *source {
 	return s
 }
 
-// blockEnd returns the first line after opens that is indented no deeper.
+// blockEnd returns the index of the first non-blank line after line opens that is not indented more
+// deeply than that line.
 func (s *source) blockEnd(opens int) int {
 	depth := indent(s.lines[opens])
 	for i := opens + 1; i < len(s.lines); i++ {

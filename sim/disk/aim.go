@@ -21,8 +21,9 @@ type countedCrash struct {
 // is never reached.
 const crashWindow = 5 * time.Millisecond
 
-// AimCrash calls crash at the count-th mutating operation after an instant: during the operation if
-// it takes time, and otherwise just before or after it. It replaces any earlier AimCrash.
+// AimCrash calls crash at the count-th mutating operation that starts at or after the instant
+// after. If that operation takes time, the crash occurs during it, and otherwise just before or
+// after it. AimCrash replaces the crash from any earlier call.
 func (d *Disk) AimCrash(after kafka.Instant, count int, crash func(in time.Duration)) {
 	d.countedCrash = &countedCrash{disk: d, after: after, count: count, crash: crash}
 }
@@ -31,7 +32,8 @@ func (d *Disk) AimCrash(after kafka.Instant, count int, crash func(in time.Durat
 func (d *Disk) Aimed() bool { return d.countedCrash != nil }
 
 // countOperation counts an operation towards the crash from AimCrash, and triggers the crash when
-// the count is reached. If the operation takes no time, the crash will increment *hits.
+// the count is reached. takes is the operation's duration. If it is 0, the crash increments *hits,
+// which counts the crashes at this kind of operation and file (see Reached).
 func (d *Disk) countOperation(takes time.Duration, hits *uint64) {
 	a := d.countedCrash
 	if a == nil || d.scheduler.Now() < a.after {
@@ -61,18 +63,20 @@ func (a *countedCrash) Act(*schedule.Event) {
 	}
 }
 
-// target is a crash scheduled for a place.
+// target is a crash scheduled by AimAt for a Place: an operation on a kind of file.
 type target struct {
 	disk   *Disk
 	place  Place
 	moment Moment
 	crash  func()
-	// crashes is the disk's crash count when the targeted operation began. It is used only with Amid.
+	// crashes is the disk's crash count when the targeted operation began, so that Act can detect an
+	// intervening crash. It is used only when moment is Amid.
 	crashes int
 }
 
-// AimAt calls crash when a program next reaches the given place and moment. Many crashes can be
-// pending, even while no program runs, but only one fires at a time.
+// AimAt calls crash when a program next performs the operation that place describes. moment selects
+// before, during or after the operation. Many crashes can be pending, even while no program runs,
+// but only one fires at a time.
 func (d *Disk) AimAt(place Place, moment Moment, crash func()) {
 	d.targets = append(d.targets, &target{disk: d, place: place, moment: moment, crash: crash})
 }
@@ -104,7 +108,8 @@ func (d *Disk) crashAt(r *Reached, moment Moment) (crashed bool) {
 	return t != nil
 }
 
-// crashDuring schedules a pending Amid crash within the operation that starts now.
+// crashDuring schedules a crash at a random time within the operation that starts now, if AimAt has
+// requested one with the moment Amid.
 func (d *Disk) crashDuring(r *Reached, takes time.Duration) {
 	if len(d.targets) == 0 {
 		return

@@ -1,8 +1,8 @@
 package disk
 
 // Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Reads
-// see the change at once, unlike after FlipBit. It returns false if the byte does not exist or the
-// file is being synced.
+// see the change at once, whereas FlipBit changes only the device. It returns false if the byte
+// does not exist or the file is being synced.
 func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	e, _, err := d.lookup(name)
 	if err != nil || e.file == nil || position >= e.file.size {

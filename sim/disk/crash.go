@@ -186,7 +186,7 @@ func (f *pageLoss) settleSize(n *inode) (lost bool) {
 	return lost
 }
 
-// truncatePlatter discards the durable data after the end of the file.
+// truncatePlatter discards any data on the device that lies beyond the file's durable size.
 func (n *inode) truncatePlatter() {
 	keep := pagesOf(n.durableSize)
 	for i := keep; i < len(n.platter); i++ {

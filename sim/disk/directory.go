@@ -12,7 +12,8 @@ import (
 type directory struct {
 	visible []entry
 	durable []entry
-	// unsynced is an upper bound on the entries of Disk.changes that involve this directory.
+	// unsynced is an upper bound on the number of elements of Disk.changes that involve this
+	// directory.
 	unsynced int
 }
 
@@ -45,7 +46,7 @@ func put(entries []entry, e entry) []entry {
 type change struct {
 	from, to   *directory
 	fromName   string
-	entry      entry // with the new name
+	entry      entry // for a rename, entry has the new name
 	fromSynced bool
 	toSynced   bool
 }
@@ -85,9 +86,11 @@ func (d *Disk) changed(c change) {
 // concerns reports whether the change involves dir.
 func (c *change) concerns(dir *directory) bool { return c.from == dir || c.to == dir }
 
-// syncEntries applies a sync of dir to the first count changes.
+// syncEntries makes durable the changes to dir that are among the first count of d.changes, which
+// are those made before the sync started.
 func (d *Disk) syncEntries(dir *directory, count int) {
-	// Skip the older changes, thousands of which may belong to directories that are never synced.
+	// Search backwards for the oldest change that involves dir, and start there. Thousands of earlier
+	// changes may belong to directories that are never synced.
 	kept, found := len(d.changes), 0
 	for kept > 0 && found < dir.unsynced {
 		if kept--; d.changes[kept].concerns(dir) {

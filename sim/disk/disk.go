@@ -19,7 +19,7 @@ type Config struct {
 	Total int64
 	// Aside is the emergency reserve, which Preallocate and Reserve cannot use; see env.Disk.
 	Aside int64
-	// Sync, Through and Read are the base latencies of these operations.
+	// Sync, Through and Read are the base latencies of a sync, a write-through and an uncached read.
 	Sync, Through, Read time.Duration
 }
 
@@ -59,7 +59,7 @@ type Disk struct {
 	// descriptors is created on first use.
 	descriptors *Descriptors
 	inodes      inodes
-	// slowUntil is returned by SlowUntil.
+	// slowUntil is when the last artificially slowed operation completes; see SlowUntil.
 	slowUntil kafka.Instant
 
 	mounts        []*Mount
@@ -86,7 +86,7 @@ type Disk struct {
 	// throughs counts the successful write-throughs.
 	throughs uint64
 	// Spare, when set, reports whether a byte is exempt from bit flips because no program could detect
-	// them.
+	// a flip in it.
 	Spare func(name string, content []byte, at kafka.Position) bool
 	// crashed holds the time of each crash.
 	crashed []kafka.Instant
@@ -118,8 +118,8 @@ func (d *Disk) free() int64 {
 // full reports whether the disk is out of inodes or has little free space beyond the reserve.
 func (d *Disk) full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
 
-// losesReserve decides whether a file's reserved space turns out to be unavailable. That happens
-// only on a completely full disk.
+// losesReserve decides whether a write fails although the file had already allocated space for it
+// (fault.DiskLostReserve). That happens only on a completely full disk.
 func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
 	if d.fits(1) {
 		return 0, false
@@ -131,7 +131,7 @@ func (d *Disk) losesReserve(n *inode) (value uint64, lost bool) {
 	return value, lost
 }
 
-// HasAside reports whether the reserve is available.
+// HasAside reports whether the emergency reserve (Config.Aside) is available.
 func (d *Disk) HasAside() bool {
 	return d.config.Aside > 0 && d.fits(int(d.config.Aside/pageSize)) && !d.inodes.lackReserve()
 }
@@ -141,9 +141,9 @@ func (d *Disk) HadAside(since kafka.Instant) bool {
 	return d.HasAside() && d.reserveRestoredAt <= since
 }
 
-// Squeeze hides all but left bytes of the free space until Unsqueeze. The reserve remains.
+// Squeeze reduces the free space to at most left bytes, not counting the reserve, until Unsqueeze.
 func (d *Disk) Squeeze(left int64) {
-	d.Unsqueeze() // restores the reserve after TakeAll
+	d.Unsqueeze() // if TakeAll hid the reserve, record that it is available again
 	d.squeezed = max(0, d.config.Total-d.used*pageSize-left-d.config.Aside)
 }
 
@@ -275,8 +275,8 @@ func (d *Disk) LastThrough(prefix string) (number uint64, before time.Duration) 
 	return last.number, d.scheduler.Now().Since(last.ended)
 }
 
-// FlippedBits returns the bits flipped so far. A checker expects a program to find no other
-// corruption.
+// FlippedBits returns the bits flipped so far. A checker expects that any corruption that a program
+// reports is at one of these locations.
 func (d *Disk) FlippedBits() []FlippedBit { return d.flipped }
 
 // drawStoredByte picks a byte in one of the files. One time in three it picks from the latest
@@ -292,8 +292,8 @@ func drawStoredByte(files []*inode, pick *chance.Stream) (n *inode, at uint64) {
 	return n, pick.Below(uint64(n.durableSize))
 }
 
-// FlipBit flips a bit, chosen by value, in a durable page. The page cache shows the old bit until
-// the page is evicted. FlipBit reports whether it flipped one.
+// FlipBit flips a bit in a durable page. value seeds the choice of the bit. The page cache shows
+// the old bit until the page is evicted. FlipBit reports whether it flipped a bit.
 func (d *Disk) FlipBit(value uint64) bool {
 	var files []*inode
 	d.eachFile(d.root, func(n *inode) {

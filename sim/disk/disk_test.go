@@ -29,7 +29,7 @@ type fixture struct {
 // body is the part of a case that runs on the node.
 type body func(t *task.Task, d env.Disk)
 
-// always returns a lab in which the given faults fire at every opportunity.
+// always returns a fixture in which the given faults fire at every opportunity.
 func always(t *testing.T, seed uint64, kinds ...fault.Kind) *fixture {
 	w := sim.New(sim.Config{Seed: seed, Faults: fault.Set(0).With(kinds...), Intensity: 1_000_000})
 	l := &fixture{t: t, world: w, node: w.AddNode("node", 1, func(*env.World) {})}
@@ -169,8 +169,8 @@ func TestPowerLossLosesOnlyUnsyncedData(t *testing.T) {
 	}
 }
 
-// outcome classifies the remains of the unsynced N bytes, and checks that they were torn only at
-// sector boundaries.
+// outcome classifies what a power loss left of the unsynced data, which consisted of the letter
+// 'N', and checks that it was torn only at sector boundaries.
 func outcome(t *testing.T, p []byte) string {
 	if len(p) == 0 {
 		return "none"
@@ -288,7 +288,7 @@ func TestEveryHandleReportsFailedSyncOnce(t *testing.T) {
 				l.t.Errorf("sync %d: %v, want %v", i, err, want.err)
 			}
 		}
-		must(open(d, "a").Sync(t)) // opened after the failure
+		must(open(d, "a").Sync(t)) // a handle opened after the failure does not report it
 	})
 	l.end()
 }
@@ -424,14 +424,14 @@ func TestFullDisk(t *testing.T) {
 		f := createDurable(t, d, "a", "x")
 		must(f.Preallocate(3 * 4096))
 		l.node.Disk().Squeeze(2 * 4096)
-		must(f.WriteAt(make([]byte, 2*4096), 4096)) // already preallocated
+		must(f.WriteAt(make([]byte, 2*4096), 4096)) // succeeds because the range is preallocated
 		if free, _ := d.Space(); free != 2*4096 || !d.Full() {
 			l.t.Errorf("free %d", free)
 		}
 		if err := f.Reserve(1, 6*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("reserve: %v", err)
 		}
-		must(f.WriteAt(make([]byte, 3*4096), 3*4096)) // uses the reserve
+		must(f.WriteAt(make([]byte, 3*4096), 3*4096)) // succeeds by using the disk's emergency reserve
 		must(f.Truncate(3 * 4096))
 		l.node.Disk().TakeAll()
 		if err := f.WriteAt(make([]byte, 3*4096), 3*4096); !errors.Is(err, env.ErrNoSpace) {
@@ -458,7 +458,7 @@ func TestReservedSpace(t *testing.T) {
 			l.t.Errorf("reserve: %v", err)
 		}
 		must(f.Reserve(1, 4*4096))
-		must(f.Reserve(1, 4096)) // already reserved
+		must(f.Reserve(1, 4096)) // needs no more space: the range is already reserved
 		if free, _ := d.Space(); free != 0 || f.Size() != 1 {
 			l.t.Errorf("free %d, size %d", free, f.Size())
 		}

@@ -57,7 +57,7 @@ func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 	return nil
 }
 
-// wrote triggers a crash scheduled for just after a write.
+// wrote triggers any crash that is scheduled for just after a write, unless the write failed.
 func (f *file) wrote(err error) {
 	if err == nil && !f.mount.lane.Gone() {
 		f.mount.disk.crashAt(&f.node.kind.places[Write], After)
@@ -104,7 +104,8 @@ func (f *file) write(p []byte, position int64) error {
 	if v, fails := m.disk.plan.Draw(fault.DiskWriteError, m.disk.node); fails {
 		m.disk.plan.Fired(fault.DiskWriteError)
 		m.disk.alarm(fault.DiskWriteError, f.node)
-		_, _ = f.node.write(p[:v%uint64(len(p)+1)], position) // the write fails regardless of this error
+		// write only a prefix; the call returns the injected error either way
+		_, _ = f.node.write(p[:v%uint64(len(p)+1)], position)
 		f.size = f.node.size
 		return m.disk.injectedError()
 	}
@@ -132,7 +133,7 @@ func (f *file) Prefetch(t *task.Task, position kafka.Position, length int64) err
 }
 
 // load waits until a range is in memory. It occasionally waits for a cached range too, because the
-// contract allows any read to block.
+// contract of env.File allows any read to block.
 func (f *file) load(t *task.Task, position, length int64, reason string) error {
 	if f.closed {
 		return env.ErrClosed
@@ -205,7 +206,8 @@ func (f *file) ReadNow(p []byte, position kafka.Position) (int, error) {
 	return f.node.read(p, int64(position)), nil
 }
 
-// Resident reports whether a range is in memory. The call itself may trigger an eviction.
+// Resident reports whether a range is in memory. Under fault.DiskEvict, it may first evict a page
+// of the range.
 func (f *file) Resident(position kafka.Position, length int64) bool {
 	n, d := f.node, f.mount.disk
 	first, end := n.span(int64(position), length)

@@ -6,7 +6,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// abandonAfter is how long a shard waits for a call that hangs.
+// abandonAfter is how long a shard waits for a hung call before it abandons the call and continues.
 const abandonAfter = 5 * time.Millisecond
 
 // hang is the state of a file system that does not respond.
@@ -18,7 +18,7 @@ type hang struct {
 	calls  []*hungCall
 }
 
-// hungCall is an abandoned call.
+// hungCall is a call that hangs, and for which the shard has stopped waiting.
 type hungCall struct {
 	mount *Mount
 	// call is nil if the call has already taken effect. returned runs when the call completes.
@@ -26,8 +26,8 @@ type hungCall struct {
 }
 
 // Hang makes synchronous disk calls hang until Thaw or the end of the process. It affects only
-// calls made through Mount.Run, and the first spared calls still complete normally. Half of the
-// time the device stalls too.
+// calls made through Mount.Run. spared is the number of calls that still complete normally first.
+// value seeds the random choices: in half of the cases the device stalls too.
 func (d *Disk) Hang(value, spared uint64) {
 	if d.hang != nil {
 		return

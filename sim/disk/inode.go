@@ -6,7 +6,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// flags describe the state of a cached page relative to the platter.
+// flags describe the state of a cached page relative to the platter, which is the device's durable
+// copy.
 type flags uint8
 
 const (
@@ -48,7 +49,7 @@ type inode struct {
 	// The file's space is freed once names, handles and pins are all zero.
 	names, handles, pins int
 	ranges               []pinnedRange
-	// failures counts the syncs and write-behinds that failed.
+	// failures counts the syncs and write-behinds (see StartWriteback) that failed.
 	failures uint32
 	// lastWrite is the completion time of the latest sync or write-behind.
 	lastWrite kafka.Instant
@@ -101,8 +102,8 @@ func (n *inode) write(p []byte, position int64) (written int, err error) {
 	return written, nil
 }
 
-// writable returns cache page i for writing, and marks it dirty. If whole is set, the caller
-// overwrites all of it and its contents are undefined.
+// writable returns cache page i for writing, and marks it dirty. If whole is set, the caller must
+// overwrite the entire page, whose contents are undefined.
 func (n *inode) writable(i int, whole bool) (*page, error) {
 	g := n.cache[i]
 	if g == nil {
@@ -144,8 +145,8 @@ func (n *inode) allocate(pages int) {
 	n.disk.used += int64(pages)
 }
 
-// truncate sets the file size. Removed pages remain as dirty holes until the next sync, because the
-// platter still has them.
+// truncate sets the file size. Each removed page becomes a nil cache page that is marked dirty,
+// because the platter keeps the old contents until the next sync.
 func (n *inode) truncate(size int64) {
 	n.releaseReserved(pagesOf(size))
 	if size >= n.size {

@@ -87,7 +87,8 @@ type inodes struct {
 }
 
 // LimitInodes sets the numbers of free and reserved inodes, until UnlimitInodes or Heal. The disk
-// reports OutOfInodes once a call has needed a reserved inode, or immediately if noticed is set.
+// reports OutOfInodes once a call has needed a reserved inode. If noticed is set, it reports
+// OutOfInodes from the start.
 func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 	d.UnlimitInodes()
 	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}

@@ -58,7 +58,8 @@ func (d *Disk) closeAll() {
 	d.mounts = nil
 }
 
-// hang never returns: the program is about to be killed.
+// hang blocks the task forever. It is called when the task's process has crashed and is about to be
+// removed.
 func (m *Mount) hang(t *task.Task) {
 	for {
 		if m.never.Wait(t, kafka.Never, "its own end") != nil {

@@ -39,7 +39,7 @@ type operation struct {
 	end      int
 
 	fails    error
-	failure  uint64 // the value of the fault decision, if fails is set
+	failure  uint64 // the fault's random value, if fails is set; it selects the blocks of a torn write
 	finished bool
 	signal   task.Signal
 }

@@ -40,8 +40,8 @@ func (p *pagePool) copyOf(from *page) *page {
 	return g
 }
 
-// replacement returns a copy of from, or an uninitialised page if the caller will overwrite it
-// whole.
+// replacement returns a copy of from. If whole is set, the caller will overwrite the entire page,
+// so it returns an uninitialised page instead.
 func (p *pagePool) replacement(from *page, whole bool) *page {
 	if whole {
 		return p.take()

@@ -21,9 +21,9 @@ type pendingError struct {
 	value uint64
 }
 
-// The failing operation is one of the next 1<<n, where n is chosen uniformly below one of these
-// bounds. This favours early operations, so that operations that occur only a few times can fail
-// too.
+// These constants bound how far ahead an error is scheduled. Disk.fail picks n uniformly below the
+// constant, and then fails one of the next 2^n matching operations. This favours early operations,
+// so that operations that occur only a few times can fail too.
 const (
 	failingAtStart = 10
 	failingAtPlace = 4
@@ -32,14 +32,14 @@ const (
 // readOnly is the pseudo-Verb for opening or reading a file and listing a directory.
 const readOnly = verbs
 
-// FailAtStart fails one of the first operations of a program that is starting. value is the fault
-// decision's value.
+// FailAtStart fails one of the first operations of a program that is starting. value is the random
+// number that the fault plan drew, and seeds the choice of the operation.
 func (d *Disk) FailAtStart(value uint64) {
 	d.fail(pendingError{fault: fault.DiskStartError, value: value}, failingAtStart)
 }
 
-// FailAt fails one of the next operations at a place, or a read-only operation on that kind of
-// file.
+// FailAt schedules an error for one of the next operations that match place. One time in three, it
+// instead fails an open, read or listing of the same kind of file.
 func (d *Disk) FailAt(place Place, value uint64) {
 	pick := chance.New(value, "looks")
 	if pick.OneIn(3) {

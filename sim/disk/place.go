@@ -51,8 +51,8 @@ type Place struct {
 	File string
 }
 
-// String returns the place's name. It omits "directory" from the verb, because the file kind
-// already includes that word.
+// String returns the place's name, such as "sync journal". It drops "directory" from the verbs
+// "make directory" and "sync directory", because the file kind already includes that word.
 func (p Place) String() string {
 	return strings.TrimSuffix(p.Verb.String(), " directory") + " " + p.File
 }

@@ -2,8 +2,8 @@ package disk
 
 import "sync"
 
-// slabPages is the number of pages allocated together. They fit in 64 KiB, whereas a page allocated
-// alone has 20% overhead.
+// slabPages is the number of pages allocated together. They fit in 64 KiB, whereas Go's allocator
+// would round a single page up by about 20%.
 const slabPages = 15
 
 // slab is uninitialised memory for pages. A page is always written before it is read.

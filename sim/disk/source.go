@@ -23,8 +23,9 @@ func (f *file) PinnedBehind(position kafka.Position) bool {
 	return f.node.pins > 0 || f.node.pinnedEnd() > int64(position)
 }
 
-// Pull reads bytes at the time they are transmitted, even if the handle is closed. The count is
-// short at the end of the file or on an unreadable page. waited is the time spent on the device.
+// Pull reads bytes of a pinned range at the moment that the network transmits them, even if the
+// handle is closed. n is less than len(p) at the end of the file, and 0 if a page is unreadable.
+// waited is the time spent on the device.
 func (f *file) Pull(p []byte, position kafka.Position) (n int, waited time.Duration) {
 	first, end := f.node.span(int64(position), int64(len(p)))
 	if f.node.has(first, end, bad) {

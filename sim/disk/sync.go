@@ -9,8 +9,8 @@ import (
 	"odradek/sim/schedule"
 )
 
-// freeze snapshots the dirty pages and marks them clean. The sync persists this snapshot,
-// regardless of later writes.
+// freeze snapshots the dirty pages and marks them clean. A sync calls it at its start, and persists
+// this snapshot regardless of later writes.
 func (n *inode) freeze(into []frozenPage) []frozenPage {
 	for _, i := range n.dirtyPages {
 		into = append(into, frozenPage{i, n.cache[i].hold()})
@@ -21,7 +21,7 @@ func (n *inode) freeze(into []frozenPage) []frozenPage {
 	return into
 }
 
-// settle writes a snapshot from freeze to the platter.
+// settle writes a snapshot from freeze to the platter, the device's durable copy.
 func (n *inode) settle(frozen []frozenPage) {
 	for _, f := range frozen {
 		n.disk.pages.drop(n.platter[f.index])

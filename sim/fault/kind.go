@@ -60,13 +60,14 @@ const (
 	Kinds
 )
 
-// Moment classifies when a kind is drawn.
+// Moment classifies when the simulator decides whether to inject a kind of fault. Each such
+// decision is called a draw; see Plan.Draw.
 type Moment uint8
 
 const (
 	// Called kinds are drawn at each call that they can affect.
 	Called Moment = iota
-	// Scheduled kinds are drawn periodically, after sim.World.Unleash.
+	// Scheduled kinds are drawn periodically, once sim.World.Unleash has been called.
 	Scheduled
 	// Crashing kinds are drawn when a node crashes or restarts, to decide the effects.
 	Crashing
@@ -88,8 +89,8 @@ type Entry struct {
 // Describe returns the catalogue entry for k.
 func (k Kind) Describe() Entry { return catalogue[k] }
 
-// Seldom reports whether swarm testing enables k for only one seed in seldomOneIn. All such kinds
-// are enabled together.
+// Seldom reports whether swarm testing enables k for only one seed in seldomOneIn. A seed enables
+// either all Seldom kinds or none.
 func (k Kind) Seldom() bool {
 	return k == NodeCrashAtPlace || k == NodeTerminate || k == NodeOutage || k == DiskStartError ||
 		k == DiskErrorAtPlace

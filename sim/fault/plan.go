@@ -26,8 +26,9 @@ type Config struct {
 	Intensity uint32
 	// Replay, if not nil, is the complete list of decisions. Nothing is chosen at random.
 	Replay []Decision
-	// ByTime replays each decision at the first draw of its kind and node at or after its time,
-	// instead of at its exact position. The list then keeps its meaning when many entries are removed.
+	// ByTime replays each decision at the first draw of its kind and node at or after Decision.At,
+	// instead of at draw number Decision.Nth. This helps shrinking: removing many entries changes the
+	// draw numbers of the rest of the run.
 	ByTime bool
 	// Clock supplies the time of decisions.
 	Clock func() kafka.Instant
@@ -109,7 +110,7 @@ func (p *Plan) load(list []Decision, byTime bool) {
 	}
 }
 
-// vary scales a probability by 1/4, 1/2, 1, 2 or 4.
+// vary scales a probability by 1/4, 1/2, 1, 2 or 4, for a step of 0 to 4 respectively.
 func vary(millionths uint32, step uint64) uint32 {
 	return max(1, min(million, millionths<<step>>2))
 }
@@ -117,13 +118,13 @@ func vary(millionths uint32, step uint64) uint32 {
 // On reports whether a kind can happen in this run.
 func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || p.replayed.Has(k) }
 
-// Calm ends all faults, so that the end of a run can check a healed world. Operation draws are
-// unaffected.
+// Calm ends all faults, so that the last part of a run can check that the system recovers. Client
+// operations (kind Operation) are still drawn.
 func (p *Plan) Calm() { p.calm, p.suspended = true, 0 }
 
 // Suspend disables the given kinds until the next call to Suspend or Calm. It has no effect on a
-// replay: the decision list already omits the suspended faults, and a fault that moves during
-// shrinking must not be suppressed.
+// replay, whose decision list already omits the suspended faults. Shrinking that list may shift a
+// remaining fault into a suspended period, and the fault must still occur.
 func (p *Plan) Suspend(kinds Set) { p.suspended = kinds }
 
 // During calls fn with faults temporarily enabled, even after Calm.
@@ -156,8 +157,8 @@ func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
 	return d.Value, true
 }
 
-// Asked returns the number of draws of a kind on a node. Two runs of the same seed must agree on
-// it.
+// Asked returns the number of draws of a kind on a node. Two runs of the same seed must have the
+// same count.
 func (p *Plan) Asked(k Kind, node int) uint32 {
 	if node+1 >= len(p.draws) {
 		return 0

@@ -71,8 +71,9 @@ func (p *producer) commit(g gateway.Generation, offsets []gateway.Offset,
 	return p.commitTransaction(deadline)
 }
 
-// conclude retries the final request of a commit. An error is a definite failure only if the first
-// attempt was rejected. Otherwise the outcome is unknown.
+// conclude sends the final request of a commit, with retries. An error is a definite failure only
+// if the broker rejected the first attempt. Otherwise an attempt may have taken effect, so the
+// outcome is unknown.
 func (p *producer) conclude(deadline kafka.Instant, request func() error) gateway.CommitResult {
 	attempts := 0
 	err := retry(p.task, deadline, func() error {
@@ -89,8 +90,9 @@ func (p *producer) conclude(deadline kafka.Instant, request func() error) gatewa
 	return failed
 }
 
-// commitTransaction sends EndTxn. A timeout injected here has an unknown outcome: it stands for a
-// lost request, a request still in flight, or a lost response.
+// commitTransaction sends EndTxn. If the harness injects a timeout at one of its three points, the
+// outcome is unknown. The points simulate, in order, a lost request, a request still in flight, and
+// a lost response.
 func (p *producer) commitTransaction(deadline kafka.Instant) gateway.CommitResult {
 	unknown := gateway.CommitResult{Outcome: gateway.Unknown, Err: errTimeout}
 	if p.reach(AfterOffsets) != nil {
@@ -178,7 +180,8 @@ func (p *producer) Close() {
 	p.err = errClosed
 	if p.inTransaction {
 		p.inTransaction = false
-		// if this fails, the next producer or the transaction timeout aborts it
+		// If the abort fails, the transaction is aborted when it times out or when the next producer with
+		// this transactional ID starts.
 		_ = p.endTxn(p.task, false)
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// fetchWait is also the longest delay before a newly assigned partition is fetched.
+// fetchWait is the maximum wait time of a Fetch. The first fetch of a newly assigned partition may
+// be delayed this long, because the reader keeps only one Fetch in flight per broker.
 const fetchWait = 100 * time.Millisecond
 
 // startFetches starts a task for each idle broker that leads a partition without prefetched data.
@@ -124,7 +125,7 @@ func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition) (err error) {
 	order.SortStable(upcoming, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
 		return cmp.Compare(a.FirstOffset, b.FirstOffset)
 	})
-	aborted := map[int64]bool{} // by producer ID, until the abort marker
+	aborted := map[int64]bool{} // producer IDs in an aborted transaction, until its marker
 	for rest := part.RecordBatches; len(rest) > 0 && err == nil; {
 		var b batch.Batch
 		if b, rest, err = batch.Next(rest); err != nil {

@@ -18,7 +18,7 @@ type member struct {
 	config gateway.MemberConfig
 	id     string
 	status gateway.MemberStatus
-	// term counts the calls of Join and Leave. Each ends the current heartbeat task.
+	// term counts the calls of Join and Leave. A heartbeat task exits when term changes.
 	term int
 }
 

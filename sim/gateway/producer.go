@@ -17,7 +17,8 @@ import (
 
 const (
 	linger = 10 * time.Millisecond
-	// bufferBytesMax bounds the unsent records, and thus a batch of more than one record.
+	// bufferBytesMax limits the total size of the unsent records. A single larger record is still
+	// accepted, once the buffer is empty.
 	bufferBytesMax = 256 << 10
 )
 
@@ -31,7 +32,7 @@ type producer struct {
 	// bufferedBytes is the size of the outputs' open batches.
 	bufferedBytes int
 	sending       bool  // the sender task is running
-	inTransaction bool  // EndTxn is due and has not been attempted
+	inTransaction bool  // a transaction is open, and EndTxn has not been attempted
 	err           error // the first failure; nothing is sent afterwards
 }
 
@@ -40,8 +41,8 @@ type output struct {
 	gateway.TopicPartition
 	open     *batch.Builder // nil without unsent records
 	inFlight batch.Batch
-	sequence kafka.Sequence // of the next record
-	offsets  []int64        // of the records acknowledged since the last commit
+	sequence kafka.Sequence // the sequence number of the next record
+	offsets  []int64        // the offsets of the records acknowledged since the last commit
 }
 
 // NewProducer implements gateway.Gateway.
@@ -181,7 +182,8 @@ func (p *producer) request(to env.Address) *kmsg.ProduceRequest {
 	return q
 }
 
-// acknowledge completes the batches that succeeded, and returns the first error of the others.
+// acknowledge records the offsets of the batches that succeeded. It returns the error of the first
+// batch that failed.
 func (p *producer) acknowledge(r *kmsg.ProduceResponse) (err error) {
 	for _, topic := range r.Topics {
 		for _, part := range topic.Partitions {

@@ -31,7 +31,7 @@ type cursor struct {
 	position         int64
 	lastStableOffset int64 // -1 until known
 	paused, fetching bool
-	fetched          *gateway.Batch // not polled yet
+	fetched          *gateway.Batch // prefetched records that Poll has not returned yet
 }
 
 // NewReader implements gateway.Gateway.

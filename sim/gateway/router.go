@@ -31,8 +31,9 @@ var errTimeout = errors.New("request timed out")
 type router struct {
 	options   client.Options
 	bootstrap []env.Address
-	next      int // counts the uses of bootstrap
-	// idle has at most one connection per address and task.
+	next      int // round-robin index into the bootstrap addresses
+	// idle holds the unused connections to each address. There are at most as many per address as
+	// there are tasks.
 	idle         map[env.Address][]*client.Conn
 	leaders      map[gateway.TopicPartition]leader
 	missingSince map[gateway.TopicPartition]kafka.Instant

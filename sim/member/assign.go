@@ -127,8 +127,8 @@ func subscribers(topic string, peers []*peer) []*peer {
 }
 
 // assignCooperatively keeps each partition with its owner, unless another subscriber has at least
-// two fewer. A partition that must move stays unassigned in this round, so that its owner revokes
-// it first. Only ownership claims from the newest generation count.
+// two fewer partitions. A partition that must move stays unassigned in this round, so that its
+// owner revokes it first. Only ownership claims from the newest generation count.
 func assignCooperatively(all []namedPartition, peers []*peer) {
 	newest := groups.Epoch(0)
 	for _, p := range peers {

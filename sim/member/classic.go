@@ -157,7 +157,7 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 	index, response := m.call(t, op, groups.Syncs, m.epoch, request)
 	result, ok := response.(*kmsg.SyncGroupResponse)
 	if !ok {
-		m.releaseAll() // its partitions may have been reassigned
+		m.releaseAll() // the outcome is unknown, so the member's partitions may have been reassigned
 		return
 	}
 	code := kafka.ErrorCode(result.ErrorCode)
@@ -169,8 +169,9 @@ func (m *Member) sync(t *task.Task, op *chance.Stream, joined *kmsg.JoinGroupRes
 		return
 	}
 	m.releaseAll()
-	// If the group has since been converted to the consumer protocol, the coordinator treats the
-	// member's first assignor as the selected one, which may cause this error.
+	// The group may have been converted to the consumer protocol since JoinGroup. The coordinator then
+	// expects the member's first assignor, and returns INCONSISTENT_GROUP_PROTOCOL if JoinGroup
+	// selected another.
 	changed := code == kafka.ErrInconsistentGroupProtocol && m.Migrates
 	if !changed && !m.handleError(t, code) {
 		m.Complain("SyncGroup v%d returned unexpected error %v", request.Version, code)
@@ -222,7 +223,8 @@ func (m *Member) adopt(t *task.Task, op *chance.Stream, assignment []byte) {
 	}
 }
 
-// removeClaim removes a claim whose ownership period has already ended, keeping the recorded end.
+// removeClaim removes a claim whose ownership period has already been recorded as ended. release
+// would overwrite that end time with the current time, so removeClaim restores it.
 func (m *Member) removeClaim(c *Claim) {
 	end := m.Record.Tenures[c.tenure].End
 	m.release(c)

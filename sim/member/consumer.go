@@ -19,7 +19,8 @@ import (
 type consumer struct {
 	// full makes the next heartbeat include all fields, as required after a lost response.
 	full bool
-	// unsure is set if a lost response may have carried a revocation.
+	// unsure is set if a heartbeat response was lost, so the member may have missed an instruction to
+	// revoke partitions.
 	unsure bool
 	// target is the last assignment received. targetPending is set until it has been reconciled.
 	target        []kafka.TopicPartition
@@ -38,7 +39,7 @@ const (
 	staticLeaveEpoch = -2
 )
 
-// One poll in slowToReconcile postpones reconciliation, to model a slow revocation.
+// On average, one poll in slowToReconcile postpones reconciliation, to model a slow revocation.
 const slowToReconcile = 3
 
 // pollConsumer reconciles a pending assignment, and sends a heartbeat if one is due.

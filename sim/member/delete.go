@@ -47,7 +47,7 @@ func (m *Member) DeleteGroup(t *task.Task, op *chance.Stream, all []kafka.TopicP
 	request := kmsg.NewPtrDeleteGroupsRequest()
 	request.SetVersion(between(op, 0, 2))
 	request.Groups = []string{string(m.Group)}
-	m.Record.Rules.Vanishes = true // the group epoch restarts
+	m.Record.Rules.Vanishes = true // a recreated group's epoch starts from 0 again
 	entered := m.recordDeletes(all)
 	call, response := m.send(t, request)
 	result, ok := response.(*kmsg.DeleteGroupsResponse)

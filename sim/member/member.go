@@ -103,7 +103,7 @@ type Claim struct {
 	// Offset is the next offset to read. It is valid once Started is set.
 	Offset  kafka.Offset
 	Started bool
-	// tenure is the index in Record.Tenures of the claim's current ownership period.
+	// tenure is the index in Record.Tenures of the entry for the claim's current ownership period.
 	tenure int
 }
 
@@ -217,8 +217,8 @@ func (m *Member) Poll(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Take records that the member has consumed a claim up to an offset, or has skipped to it because
-// the earlier records do not exist.
+// Take advances the claim to offset to, and adds the step to the history. skipped means that the
+// member did not consume the offsets in between, because they hold no records.
 func (m *Member) Take(c *Claim, to kafka.Offset, skipped bool) {
 	o := m.Record.Operation(m.Process, 0)
 	if to > c.Offset {

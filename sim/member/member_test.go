@@ -32,7 +32,7 @@ const (
 	heartbeatInterval = 100 * time.Millisecond
 )
 
-// fixture is a world with one coordinator and a group of clients.
+// fixture is a simulated world with one coordinator and a group of clients.
 type fixture struct {
 	world   *sim.World
 	cluster *cluster
@@ -47,7 +47,7 @@ type fixture struct {
 	migrates bool
 }
 
-// consumer is a client that runs one member after another.
+// consumer is a client that runs one Member at a time, and creates a new one when it stops.
 type consumer struct {
 	*fixture
 	name     string
@@ -250,8 +250,8 @@ func faults() fault.Set { return fault.Everything().Without(fault.NodeReshard) }
 // seeds is the number of runs per protocol.
 const seeds = 40
 
-// firstSeed and moreSeeds turn TestMembers into a campaign. These runs have no disk and hardly any
-// log, so they are 100 times faster than those of sim/campaign:
+// firstSeed and moreSeeds make TestMembers run a chosen range of seeds. These runs have no disk and
+// hardly any log, so they are 100 times faster than those of sim/campaign:
 //
 //	go test ./sim/member -run TestMembers -from 40 -seeds 10000
 var (

@@ -13,7 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Versions of OffsetCommit and OffsetFetch.
+// The lowest versions of OffsetCommit and OffsetFetch that the member uses, and the versions that
+// add instance IDs, member epochs, multiple groups and topic IDs.
 const (
 	commitMin       = 2
 	commitInstances = 7
@@ -29,8 +30,8 @@ func (m *Member) CommitAll(t *task.Task, op *chance.Stream) {
 	m.commit(t, op, m.claims)
 }
 
-// CommitTwice commits all claims on one connection and then, without waiting, on another. The first
-// commit may arrive last.
+// CommitTwice commits all claims on one connection and then, without waiting for the response,
+// again on a second connection. The first commit may arrive last.
 func (m *Member) CommitTwice(t *task.Task, op *chance.Stream) {
 	if m.dead || m.epoch == 0 || !m.connect(t, op) {
 		return
@@ -47,7 +48,7 @@ func (m *Member) CommitTwice(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// CommitPast commits a partition that the member no longer owns.
+// CommitPast commits the last position of a random partition that the member no longer owns.
 func (m *Member) CommitPast(t *task.Task, op *chance.Stream) {
 	if len(m.past) == 0 {
 		return
@@ -90,7 +91,7 @@ func (m *Member) commit(t *task.Task, op *chance.Stream, claims []*Claim) {
 	m.handleCommitResponse(t, c, response)
 }
 
-// positions returns the claims that have a position.
+// positions returns the claims that have started, and so have an offset to commit.
 func (m *Member) positions(claims []*Claim) []*Claim {
 	var all []*Claim
 	for _, c := range claims {
@@ -105,7 +106,7 @@ func (m *Member) positions(claims []*Claim) []*Claim {
 type pendingCommit struct {
 	call    *client.Call
 	claims  []*Claim
-	indices []int // into Record.Commits
+	indices []int // index in Record.Commits of each claim's commit
 }
 
 // sendCommit sends a commit and adds it to the history, since it may take effect from now on.

@@ -19,8 +19,8 @@ const retryPause = 10 * time.Millisecond
 // findCoordinatorMax is the latest version of FindCoordinator.
 const findCoordinatorMax = 6
 
-// lostAfter is how long a connection stays open after a request whose response is to be dropped. It
-// is usually long enough for the request to arrive.
+// lostAfter is how long the member waits between sending a request and closing the connection, when
+// it simulates a lost response (see Deafen). That is usually long enough for the request to arrive.
 const lostAfter = 2 * time.Millisecond
 
 // connect ensures that there is a connection to the coordinator. The first FindCoordinator request
@@ -97,7 +97,8 @@ func (m *Member) subscribedIn(request kmsg.Request) []kafka.TopicID {
 		return nil
 	}
 	ids := make([]kafka.TopicID, 0, len(m.subscribed))
-	for _, topic := range m.namedTopics() { // regex matches take effect only later
+	// Topics subscribed to by regular expression are left out: the coordinator resolves them later.
+	for _, topic := range m.namedTopics() {
 		ids = append(ids, topic.ID)
 	}
 	return ids

@@ -22,9 +22,9 @@ type cluster struct {
 	id         kafka.TopicID
 	partitions int32
 	log        []record.Record
-	// spoil, if set, corrupts the coordinator's decisions.
+	// spoil, if set, corrupts each of the coordinator's decisions before it is applied.
 	spoil func(d *coordinator.Decision)
-	// loaded is called when a process has replayed the log.
+	// loaded is called each time the broker starts, after it has replayed log.
 	loaded func()
 }
 
@@ -61,7 +61,7 @@ func (s *shell) moment() coordinator.Moment {
 	return coordinator.Moment{Now: s.world.Clock.Now(), Wall: s.world.Clock.Wall()}
 }
 
-// apply applies a coordinator decision.
+// apply appends a decision's records to the log, sends its responses and resets the timer.
 func (s *shell) apply(d coordinator.Decision) {
 	if s.spoil != nil {
 		s.spoil(&d)

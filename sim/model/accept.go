@@ -92,7 +92,7 @@ func onlyBatch(records []byte, version int16) (size int, v verdict) {
 	if v.code == kafka.None && next != 0 {
 		v.code = kafka.ErrInvalidRecord
 	}
-	v.message = "" // only the first batch's message is returned
+	v.message = "" // Kafka sends no message if the error is in the second batch
 	return size, v
 }
 
@@ -199,8 +199,9 @@ func summary(errors []kmsg.ProduceResponseTopicPartitionErrorRecord) string {
 		strings.Join(shown, ", "))
 }
 
-// markedAppended returns the error message for a record whose batch has the LogAppendTime flag. The
-// message names Kafka's record class, which is PartialDefaultRecord if Kafka skips the contents.
+// markedAppended returns the error message for a record in a batch on which the producer set the
+// LogAppendTime flag. The message contains Kafka's Java class for the record: PartialDefaultRecord
+// if the batch is compressed and keeps its codec, and otherwise DefaultRecord.
 func (a *appending) markedAppended(b *Batch, r *kmsg.Record) string {
 	class, keyBytes, valueBytes := "DefaultRecord", len(r.Key), len(r.Value)
 	if codec := int(b.Attributes & codecBits); codec != 0 && a.codec(codec) == codec {
@@ -226,10 +227,10 @@ func (a *appending) timestampOutOfRange(at, now kafka.Timestamp) bool {
 	return at != kafka.NoTimestamp && (int64(now-at) > a.before() || int64(at-now) > a.after())
 }
 
-// now infers the broker's time when it validated a batch. An INVALID_TIMESTAMP message contains
-// that time. Otherwise now picks the earliest time that is consistent with the response. If there
-// was no response, it picks the earliest time at which the batch is accepted, because a rejected
-// batch changes nothing.
+// now infers the broker's clock reading when it validated a batch. If the response has an
+// INVALID_TIMESTAMP message, the reading is taken from that message. Otherwise the result is the
+// earliest time consistent with the response. If there was no response, it is the earliest time at
+// which the batch would be accepted: a rejection changes no state, so it need not be modelled.
 func (a *appending) now(b *Batch) kafka.Timestamp {
 	at, until := a.x.WallFrom, a.x.WallUntil
 	if !a.responded {
@@ -276,7 +277,8 @@ func reportedNow(seen *produced, after int64) (kafka.Timestamp, bool) {
 	return 0, false
 }
 
-// codec returns the codec in which the topic stores a batch that arrived with the given one.
+// codec returns the compression codec in which the topic stores a batch that the producer
+// compressed with received.
 func (a *appending) codec(received int) int {
 	switch a.k.Value(a.topic, "compression.type") {
 	case "uncompressed":

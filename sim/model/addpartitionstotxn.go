@@ -14,9 +14,9 @@ type (
 	addedPartition   = kmsg.AddPartitionsToTxnResponseTransactionTopicPartition
 )
 
-// addPartitionsToTxn adds partitions to a transaction, and begins one if none is open. A client
-// request (up to version 3) names one transaction. A broker request may name several, and may ask
-// only to verify the partitions. The results are:
+// addPartitionsToTxn adds partitions to a transaction, and begins one if none is open. Up to
+// version 3 the request comes from a client and names one transaction. Later versions come from a
+// broker, may name several, and may ask only to verify the partitions. The results are:
 //  1. If a client names __consumer_offsets: TOPIC_AUTHORIZATION_FAILED.
 //  2. If a partition does not exist: UNKNOWN_TOPIC_OR_PARTITION.
 //  3. After either error, the other partitions get OPERATION_NOT_ATTEMPTED.
@@ -68,7 +68,9 @@ func firstCode(topics any) kafka.ErrorCode {
 	return kafka.None
 }
 
-// addPartitions handles one transaction of the request.
+// addPartitions handles one transaction of the request. client is set if a client sent the request,
+// and responded if a response arrived. seen is the error code of the transaction's first partition
+// in that response.
 func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, responded bool,
 	seen kafka.ErrorCode) []addedTopic {
 	var partitions []TopicPartition
@@ -100,7 +102,8 @@ func (k *Kafka) addPartitions(x *Exchange, q *addedTransaction, client, responde
 	})
 }
 
-// partitionResults returns a result for each requested partition, with the error that code returns.
+// partitionResults returns a result for each requested partition. It calls code to get each
+// result's error code.
 func partitionResults(q *addedTransaction,
 	code func(TopicPartition) kafka.ErrorCode) (all []addedTopic) {
 	for _, t := range q.Topics {

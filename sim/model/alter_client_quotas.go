@@ -21,7 +21,8 @@ type Quota struct {
 	Bits uint64
 }
 
-// QuotaEntity is a list of components sorted by type, with each type at most once.
+// QuotaEntity identifies what a quota applies to. Its components are sorted by type (client-id, ip
+// or user), and each type appears at most once.
 type QuotaEntity []QuotaName
 
 // QuotaName is one component of an entity. Name is nil for the default entity.
@@ -30,7 +31,8 @@ type QuotaName struct {
 	Name *string
 }
 
-// text formats an entity, using one format for named components and one for defaults.
+// text formats an entity. named is the format string for a component with a name, and unnamed the
+// one for a default component.
 func (e QuotaEntity) text(named, unnamed string) string {
 	var parts []string
 	for _, part := range e {
@@ -58,7 +60,7 @@ func quotaEntity(requested kmsg.AlterClientQuotasRequestEntry) (e QuotaEntity) {
 // alterClientQuotas sets and removes quotas. The response has one entry per distinct entity.
 func (k *Kafka) alterClientQuotas(q *kmsg.AlterClientQuotasRequest) kmsg.Response {
 	if k.Broker.Apache {
-		return nil // Apache Kafka's response order is unspecified
+		return nil // not checked: Apache Kafka's response order is unspecified
 	}
 	response := kmsg.NewPtrAlterClientQuotasResponse()
 	for i, requested := range q.Entries {

@@ -190,8 +190,9 @@ func (a *alteration) applyChanges(settings Settings, changes []change,
 	return settings, nil
 }
 
-// changedList appends the items that are missing from a list, or removes the first occurrence of
-// each item. An unset list starts from its default.
+// changedList returns the value of a list setting after the APPEND or SUBTRACT operation c. APPEND
+// adds the items that the list lacks, and SUBTRACT removes the first occurrence of each item. An
+// unset list starts from its default.
 func changedList(settings Settings, definition *config.Definition, c change) string {
 	current, isSet := valueIn(settings, c.name)
 	if !isSet {
@@ -245,8 +246,8 @@ func (a *alteration) alterBroker(name string, changes []change) *apiError {
 	return nil
 }
 
-// validateBrokerSetting checks the new value of one broker setting. Unknown settings are kept for
-// plug-ins.
+// validateBrokerSetting checks the new value of one broker setting. Unknown settings are generally
+// accepted, because a plug-in may define them.
 func (a *alteration) validateBrokerSetting(settings Settings, name string) *apiError {
 	const code = kafka.ErrInvalidRequest
 	definition, known := config.Broker(name)

@@ -56,7 +56,7 @@ func (a *alteration) alterGroup(name string, changes []change) *apiError {
 	case name == "":
 		return errorf(kafka.ErrInvalidRequest, "Default group resources are not allowed.")
 	}
-	for _, c := range changes { // in request order
+	for _, c := range changes { // report the first error in request order
 		_, known := config.Group(c.name)
 		value, isSet := valueIn(settings, c.name)
 		if isSet && !known {
@@ -131,7 +131,8 @@ func boundedGroupSettings() []string {
 		config.GroupStreamsAssignmentIntervalMs}
 }
 
-// validateDeadLetterName rejects a dead-letter topic that lacks the default prefix.
+// validateDeadLetterName rejects a dead-letter topic name that does not start with "dlq.", the
+// prefix required by default.
 func validateDeadLetterName(topic string) *apiError {
 	if topic == "" || strings.HasPrefix(topic, "dlq.") {
 		return nil

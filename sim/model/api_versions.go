@@ -42,7 +42,7 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 	}
 	k.Broker.FeaturesEpoch = max(k.Broker.FeaturesEpoch, seen.FinalizedFeaturesEpoch)
 	response.FinalizedFeaturesEpoch = k.Broker.FeaturesEpoch
-	if k.Broker.Apache { // Apache Kafka supports more APIs and features
+	if k.Broker.Apache { // it has more APIs and features: expect whatever it returned
 		response.ApiKeys, response.SupportedFeatures = seen.ApiKeys, seen.SupportedFeatures
 		response.FinalizedFeatures = seen.FinalizedFeatures
 		return response

@@ -40,7 +40,7 @@ type Batch struct {
 	Repacked bool
 	// TimeUnknown is set if the broker assigned the timestamp and the client has not observed it yet.
 	TimeUnknown bool
-	// End is set if the batch is a transaction marker. Its coordinator epoch is -1 until the client
+	// End is set if the batch is a transaction marker. End.CoordinatorEpoch is -1 until the client
 	// observes it. Before is the producer's state before the marker, or nil.
 	End    *End
 	Before *Producer
@@ -86,8 +86,8 @@ func (b *Batch) lastSequence() kafka.Sequence {
 	return kafka.Sequence(b.FirstSequence).Plus(b.LastOffsetDelta)
 }
 
-// stored returns the exact bytes of the batch in the log under a leader epoch, or nil if the broker
-// re-encoded it.
+// stored returns the exact bytes of the batch in the log, with epoch as its partition leader epoch.
+// It returns nil if the broker re-encoded the records.
 func (b *Batch) stored(epoch kafka.LeaderEpoch) []byte {
 	if b.Repacked {
 		return nil
@@ -107,7 +107,8 @@ func checksum(batch []byte) uint32 {
 	return crc32.Checksum(batch[crcFrom:], crc32.MakeTable(crc32.Castagnoli))
 }
 
-// Reserved flags of the gzip header. RFC 1952 requires decoders to reject them, but only some do.
+// The position of the flags byte in a gzip header, and its reserved bits. RFC 1952 requires
+// decoders to reject a header with these bits set, but only some do.
 const (
 	gzipFlagsAt       = 3
 	gzipFlagsReserved = 0xe0
@@ -137,7 +138,7 @@ func unpack(b *kmsg.RecordBatch) (records []kmsg.Record, ok bool) {
 }
 
 // hasValidHeaders reports whether a decodable record has a non-negative header count and no null
-// header key. kmsg treats negative lengths as empty.
+// header key. Decoding with kmsg detects neither, because it treats a negative length as empty.
 func hasValidHeaders(rest []byte) bool {
 	number := func() int64 {
 		n, used := binary.Varint(rest)

@@ -21,26 +21,28 @@ type Broker struct {
 	MetadataEnd   int64
 	// FeaturesEpoch is the highest observed finalized features epoch, which is a metadata log offset.
 	FeaturesEpoch int64
-	// Coordinates is set once FindCoordinator has named the broker as a group coordinator.
-	// CoordinatesTransactions is the same for transaction coordinators.
+	// Coordinates is set once FindCoordinator has named the broker as a group coordinator, and
+	// CoordinatesTransactions once it has named it as a transaction coordinator.
 	Coordinates, CoordinatesTransactions bool
 	// Static holds the startup settings, Dynamic the per-broker overrides and Defaults the
 	// cluster-wide overrides. They are sorted by name, with values as written.
 	Static, Dynamic, Defaults Settings
 	// Apache is set if the broker is Apache Kafka, from which Odradek deliberately differs
-	// (jepsen/oracle/differences.txt). Requests that Apache Kafka handles badly are then not
-	// generated, and the order within responses is not checked.
+	// (jepsen/oracle/differences.txt). If it is set, package ask avoids requests that Apache Kafka
+	// handles badly, and the order of lists in responses is not checked.
 	Apache bool
 }
 
-// learnAddress records the broker's advertised address. It must not change afterwards.
+// learnAddress records the broker's advertised address when it is first observed. Later responses
+// must return the same address.
 func (b *Broker) learnAddress(host string, port int32) {
 	if b.Host == "" {
 		b.Host, b.Port = host, port
 	}
 }
 
-// learnCluster records and returns the cluster ID. It must not change afterwards.
+// learnCluster records the cluster ID when it is first observed, and returns the recorded ID, which
+// later responses must match.
 func (b *Broker) learnCluster(seen *string) *string {
 	if b.ClusterID == "" && seen != nil {
 		b.ClusterID = *seen

@@ -12,7 +12,7 @@ import (
 // This file computes the target assignment of a consumer-protocol group. Where Kafka depends on
 // hash table order, the model uses ID order.
 
-// unassigned is the owner of a partition that has none yet.
+// unassigned marks a partition without an owner in assignmentBuilder.owner.
 const unassigned = -1
 
 // assignmentBuilder is an assignment being computed. owner[i] is the index of the member that gets
@@ -214,8 +214,8 @@ func (ab *assignmentBuilder) leastLoaded(topic kafka.TopicID) int {
 }
 
 // balance moves a topic's partitions from the most loaded member to the least loaded while that
-// improves the balance. It moves the highest-numbered partition first, and among equally loaded
-// members it takes from the last.
+// improves the balance. It moves the highest-numbered partition first, and if several members have
+// the highest load, it takes the partition from the last of them.
 func (ab *assignmentBuilder) balance(topic kafka.TopicID) (moved bool) {
 	for {
 		from := unassigned

@@ -9,8 +9,8 @@ import (
 // before the response arrived:
 //   - A member's session or rebalance timeout expired. If several members expire, the group epoch
 //     is bumped either once in total or once per member.
-//   - The assignment interval has not elapsed yet. This counts as an event only if the clock bounds
-//     cannot decide it.
+//   - The assignment interval has not elapsed yet. This is returned as an event only if the known
+//     bounds on the broker's clock allow both outcomes, so that the judge tries both.
 func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	c := g.Consumers
 	if c == nil {
@@ -26,8 +26,10 @@ func (k *Kafka) consumersDue(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	return all
 }
 
-// expirations returns the ways in which a member may have timed out by the instant until. The
-// member's removal may have preceded or followed topic creations and deletions.
+// expirations returns an event for each way in which m may have timed out no later than until. The
+// coordinator may have removed m before or after it noticed recent topic creations and deletions.
+// It may also have removed m together with the previous member that timed out, with a single epoch
+// bump for both.
 func (c *Consumers) expirations(m *Consumer, until kafka.Instant) []func(*Kafka, *Group) {
 	revokes := m.State == Revoking && m.RevokeEpoch == m.Epoch
 	if m.Until > until && (!revokes || m.RevokeUntil > until) {
@@ -65,10 +67,11 @@ func (k *Kafka) stillSubscribed(c *Consumers, topics []TopicSize) (all []TopicSi
 	return all
 }
 
-// assignmentAge checks the assignment interval (KIP-1263). replaced reports that the interval may
-// have elapsed, so that a heartbeat computes a new target assignment. waits reports that it may
-// still be running. Both can be true. If the clock was set back to before the last assignment, the
-// interval counts as elapsed.
+// assignmentAge checks the assignment interval, the minimum time between two target assignments
+// (KIP-1263). replaced reports that the interval may have elapsed, so that a heartbeat computes a
+// new target assignment. waits reports that the interval may still be running. Both can be true,
+// because only bounds on the broker's clock are known. If the clock was set back to before the last
+// assignment, the interval counts as elapsed.
 func (k *Kafka) assignmentAge(g *Group, x *Exchange) (replaced, waits bool) {
 	c := g.Consumers
 	interval := kafka.Timestamp(k.groupNumber(g.Name, config.GroupAssignmentIntervalMs))
@@ -80,9 +83,10 @@ func (k *Kafka) assignmentAge(g *Group, x *Exchange) (replaced, waits bool) {
 	return replaced, waits
 }
 
-// withIntervalRunning returns a copy of the state in which the assignment interval has not elapsed,
-// or nil if the clock bounds already decide that. It is used for unanswered heartbeats, whose
-// outcome cannot be inferred from a response.
+// withIntervalRunning returns a copy of the state in which the assignment interval of the
+// heartbeat's group has not elapsed. It returns nil if the bounds on the broker's clock already
+// determine whether the interval has elapsed. The copy is needed for an unanswered heartbeat, where
+// no response shows which case applies.
 func (k *Kafka) withIntervalRunning(x *Exchange) *Kafka {
 	q, beats := x.Request.(*consumerHeartbeatRequest)
 	if !beats {

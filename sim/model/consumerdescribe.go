@@ -15,7 +15,8 @@ type (
 )
 
 // consumerGroupDescribe describes consumer-protocol groups, with each member's current assignment
-// (including partitions pending revocation) and target. Other groups get GROUP_ID_NOT_FOUND.
+// (including partitions pending revocation) and target. Classic and unknown groups get
+// GROUP_ID_NOT_FOUND.
 func (k *Kafka) consumerGroupDescribe(x *Exchange,
 	q *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()

@@ -69,7 +69,8 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg
 		return k.acceptUntracked(x, q.Group) // topics with unknown IDs cannot be distinguished
 	}
 	if len(c.Members) < were && !slices.Equal(k.allTopics(c), c.Topics) {
-		return k.acceptUntracked(x, q.Group) // the replacement bumps the group epoch, but only later
+		// admit merged two members; the resulting epoch bump is not modelled
+		return k.acceptUntracked(x, q.Group)
 	}
 	if k.mayExceedBatch(c) {
 		return k.acceptUntracked(x, q.Group)
@@ -78,8 +79,8 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg
 }
 
 // mayExceedBatch reports whether a group subscribes to so many partitions that the coordinator's
-// records may not fit in one batch. The coordinator writes the target and current assignments
-// together.
+// records may not fit in one batch. Each partition counts twice, because the coordinator writes the
+// target and current assignments in the same batch.
 func (k *Kafka) mayExceedBatch(c *Consumers) bool {
 	const numberBytes, overhead = 4, 1000
 	bytes := int64(overhead)
@@ -165,8 +166,9 @@ func (k *Kafka) validateHeartbeat(q *consumerHeartbeatRequest) *apiError {
 	return nil
 }
 
-// admit finds or adds the member that sent a heartbeat. If an existing member takes over the
-// instance ID of a departed static member, the existing member's old entry is removed.
+// admit finds or adds the member that sent a heartbeat. If an existing member joins with the
+// instance ID of a static member that left temporarily, the two are merged: the sender takes over
+// the static member's entry, and the sender's old entry is removed.
 func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 	c *Consumers) (*Consumer, *apiError) {
 	joins := q.MemberEpoch == joinEpoch
@@ -231,8 +233,9 @@ func (c *Consumers) sender(q *consumerHeartbeatRequest) (*Consumer, *apiError) {
 	return m, nil
 }
 
-// validateEpoch rejects a heartbeat with the wrong member epoch. The previous epoch is accepted if
-// the member owns only assigned partitions, because it may have missed the last response.
+// validateEpoch rejects a heartbeat with the wrong member epoch. The previous epoch is accepted
+// too, because the member may have missed the last response, but only if every partition that it
+// reports as owned is still assigned to it.
 func (m *Consumer) validateEpoch(q *consumerHeartbeatRequest) *apiError {
 	than := "smaller"
 	switch {

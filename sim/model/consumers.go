@@ -21,10 +21,11 @@ type Consumers struct {
 	// computed. They are 0 before the first assignment.
 	AssignedFrom, AssignedUntil kafka.Timestamp
 	// Waits is set if the assignment interval has not elapsed, so the next heartbeat must keep the
-	// current target assignment. It is used only if the clock bounds cannot decide that question.
+	// current target assignment. It is used only if the bounds on the broker's clock do not determine
+	// whether the interval has elapsed.
 	Waits bool
-	// Silenced is set if the last change removed timed-out members. Further timed-out members may then
-	// have been removed in the same epoch bump.
+	// Silenced is set if the group's last change was the removal of a member that timed out. Kafka may
+	// have removed further timed-out members at the same time, without bumping the epoch again.
 	Silenced bool
 }
 

@@ -179,7 +179,8 @@ func (c *Consumers) mayFetch(memberID *string, epoch int32) kafka.ErrorCode {
 	return kafka.None
 }
 
-// classicCode returns the error for a classic-protocol request to a group without classic members.
+// classicCode returns the error for a classic-protocol request to this group. The request always
+// fails, because the group has no classic members.
 func (c *Consumers) classicCode(id string, instance *string) kafka.ErrorCode {
 	if instance != nil && c.instance(*instance) != nil && c.instance(*instance).ID != id {
 		return kafka.ErrFencedInstanceID

@@ -8,15 +8,15 @@ import (
 // sharable marks immutable values, which states may share.
 type sharable interface{ constant() }
 
-// copyOf returns a deep copy of a state that shares only sharable values. All fields must be
-// exported.
+// copyOf returns a deep copy of a state. Only values that implement sharable, and byte slices, are
+// shared with the original. All fields must be exported, so that reflection can set them.
 func copyOf[T any](state T) T {
 	var to T
 	copyInto(reflect.ValueOf(&to).Elem(), reflect.ValueOf(state))
 	return to
 }
 
-// copyInto makes a deep copy of the second value in the first, which must be zero.
+// copyInto sets to, which must be a zero value, to a deep copy of from.
 func copyInto(to, from reflect.Value) {
 	if isConstant(from.Type()) {
 		to.Set(from)
@@ -66,7 +66,7 @@ func isConstant(t reflect.Type) bool {
 	return is.(bool)
 }
 
-// constantTypes caches findConstant, which is slower than the copy itself.
+// constantTypes caches the results of findConstant, which takes longer than copying a value.
 var constantTypes sync.Map
 
 func findConstant(t reflect.Type) bool {
@@ -80,7 +80,7 @@ func findConstant(t reflect.Type) bool {
 			}
 		}
 	case reflect.Slice:
-		// Bytes are never changed in place.
+		// Byte slices can be shared, because the model never modifies them in place.
 		return t.Elem().Kind() == reflect.Uint8 || t.Implements(reflect.TypeFor[sharable]())
 	case reflect.Map, reflect.Interface, reflect.Func, reflect.Chan:
 		return false

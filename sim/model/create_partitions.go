@@ -8,8 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// createPartitions grows or rejects each topic independently. A topic never shrinks. A duplicated
-// topic gets one error, at the end of the response.
+// createPartitions adds partitions to the requested topics. Each topic succeeds or fails
+// independently. The partition count can only increase. A topic listed twice gets one error, at the
+// end of the response.
 func (k *Kafka) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response {
 	response := kmsg.NewPtrCreatePartitionsResponse()
 	add := func(name string, err *apiError) {

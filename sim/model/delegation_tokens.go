@@ -18,7 +18,7 @@ func (k *Kafka) createDelegationToken(q *kmsg.CreateDelegationTokenRequest) kmsg
 	response.PrincipalType, response.PrincipalName = "User", "ANONYMOUS"
 	if kind, name := q.OwnerPrincipalType, q.OwnerPrincipalName; q.Version >= 3 && kind != nil &&
 		name != nil && *name != "" {
-		// error responses also name the owner
+		// Even an error response names the requested owner.
 		response.PrincipalType, response.PrincipalName = *kind, *name
 	}
 	response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName = "User", "ANONYMOUS"

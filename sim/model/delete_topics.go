@@ -10,9 +10,9 @@ import (
 )
 
 // deleteTopics deletes or rejects each topic independently. Topics are identified by name or, from
-// version 6, by either name or ID. A duplicated name or ID gets one error at the end of the
-// response, and a duplicated name is otherwise ignored. A topic listed once by name and once by ID
-// is rejected. If delete.topic.enable is false, every entry is rejected.
+// version 6, by either name or ID. A name or ID that is listed twice gets one error, at the end of
+// the response. A duplicated name does not prevent the topic's deletion by ID. A topic listed once
+// by name and once by ID is rejected. If delete.topic.enable is false, every entry is rejected.
 func (k *Kafka) deleteTopics(x *Exchange, q *kmsg.DeleteTopicsRequest) kmsg.Response {
 	requested := q.Topics
 	if q.Version < 6 {
@@ -68,7 +68,7 @@ type deletion struct {
 	*Kafka
 	seen     kmsg.Response
 	response *kmsg.DeleteTopicsResponse
-	// names excludes duplicated names.
+	// names and ids hold the requested topic names and IDs. A name listed twice is omitted.
 	names, ids []string
 	gone       []*Topic
 }
@@ -85,7 +85,8 @@ func (d *deletion) handleEntry(name *string, id kafka.TopicID) {
 		t := d.topicByID(id)
 		if t == nil {
 			d.add(nil, id, errorf(kafka.ErrUnknownTopicID, idNotHosted))
-			// otherwise the entry by name reports the error for both
+			// If the topic is also listed by name, do not delete it. The default case below reports the
+			// error when it handles the entry with the name.
 		} else if !slices.Contains(d.names, t.Name) {
 			d.remove(t)
 		}

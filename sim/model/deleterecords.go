@@ -64,7 +64,8 @@ func (k *Kafka) deleteBefore(x *Exchange, t *Topic,
 	if before == kafka.NoOffset {
 		before = log.learnHighWatermark(seen)
 	} else if x.Seen == nil || responded && one.ErrorCode == 0 {
-		// assume that an unanswered request succeeds; the judge also tries dropping it
+		// The request succeeded, so the high watermark has reached the offset. An unanswered request is
+		// assumed to succeed here; the judge separately tries the state in which it was never applied.
 		log.learnHighWatermark(before)
 	}
 	if before < 0 || before > log.HighWatermark {

@@ -115,8 +115,9 @@ func (d *description) describeTopic(t *Topic) {
 	}
 }
 
-// synonyms returns all values of a family of broker settings in order of precedence: by source,
-// then by position in the family, with defaults last.
+// synonyms returns all values of a family of broker settings, which are alternative names such as
+// log.roll.ms and log.roll.hours. The values are in order of precedence: by source, then by
+// position in family, with defaults last.
 func (b *Broker) synonyms(family ...string) []sourcedValue {
 	var all []sourcedValue
 	for source := config.FromBroker; source <= config.FromStart; source++ {
@@ -136,8 +137,8 @@ func (b *Broker) synonyms(family ...string) []sourcedValue {
 	return all
 }
 
-// valuesFrom returns the values starting at the first value of the named setting, or nil if there
-// is none. This drops the synonyms of higher precedence, which Kafka does not report.
+// valuesFrom returns the tail of sets that starts at the first entry for name, or nil if there is
+// no such entry. This drops the synonyms of higher precedence, which Kafka does not report.
 func valuesFrom(sets []sourcedValue, name string) []sourcedValue {
 	at := slices.IndexFunc(sets, func(s sourcedValue) bool { return s.Name == name })
 	if at < 0 {
@@ -182,7 +183,7 @@ func (d *description) describeBroker(ofAll bool) {
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)
 	}
 	if d.Broker.Apache {
-		d.configs = nil // Apache Kafka has different and additional settings
+		d.configs = nil // Apache Kafka has different settings: expect the observed ones, added below
 	}
 	d.describeUnknown(ofAll)
 	isOthers := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {

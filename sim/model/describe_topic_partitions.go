@@ -63,8 +63,8 @@ type page struct {
 	remaining int
 }
 
-// all returns the names of the client's topics from the cursor on, and of other clients' topics in
-// the observed response.
+// all returns the topic names for a request that lists none: the client's own topics from the
+// cursor on, plus any topics of other clients that appear in the observed response.
 func (p *page) all() []string {
 	var names []string
 	for _, t := range p.Topics {

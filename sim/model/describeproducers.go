@@ -42,7 +42,7 @@ type describedProducers = kmsg.DescribeProducersResponseTopicPartition
 type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
 
 // active lists a log's producers in the observed order, because Kafka uses hash table order. A
-// producer missing from the response may have expired.
+// producer that is missing from the response is expired in the model too, if it is old enough.
 func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []activeProducer {
 	l.learnMarkers(seen)
 	for _, p := range l.Producers {
@@ -83,8 +83,8 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 	return all
 }
 
-// learnMarkers writes each pending transaction marker that the observed producer states show to
-// have been written.
+// learnMarkers appends a pending transaction marker to the model's log if the observed producer
+// states prove that the broker has written it.
 func (l *Log) learnMarkers(seen []activeProducer) {
 	for at := 0; at < len(l.Ending); at++ {
 		end := l.Ending[at]

@@ -79,7 +79,7 @@ func (d *digest) pointer(v reflect.Value) {
 	case *Batch:
 		one.addTo(d)
 	case *Exchange:
-		d.add(uint64(v.Pointer())) // exchanges are never copied
+		d.add(uint64(v.Pointer())) // the address identifies it, as exchanges are never copied
 	default:
 		d.value(v.Elem())
 	}

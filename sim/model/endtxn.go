@@ -9,14 +9,16 @@ import (
 // endTxn commits or aborts a transaction. The request must have the current producer ID and epoch.
 // Until the previous commit or abort completes, the result is CONCURRENT_TRANSACTIONS.
 //
-// Up to version 4 the producer keeps its epoch, and a retry gets the same result:
+// Up to version 4 the producer keeps its epoch, and a retry gets the same result as the original
+// request. The columns are the transaction's state, and "done" means success:
 //
 //	          Empty               Ongoing  CompleteCommit      CompleteAbort
 //	commit    INVALID_TXN_STATE   done     done                INVALID_TXN_STATE
 //	abort     INVALID_TXN_STATE   done     INVALID_TXN_STATE   done
 //
 // From version 5 each EndTxn bumps the epoch and returns it, and a retry carries the previous epoch
-// (KIP-890). Apache Kafka treats that epoch as a retry even if the last EndTxn did not bump it:
+// (KIP-890). Apache Kafka treats any request with the previous epoch as a retry, even if the last
+// EndTxn did not bump the epoch:
 //
 //	          Empty               Ongoing  CompleteCommit      CompleteAbort
 //	commit    INVALID_TXN_STATE   done     INVALID_TXN_STATE   INVALID_TXN_STATE

@@ -17,8 +17,8 @@ type Exchange struct {
 	// Overlapped is set for a Produce that has another Produce pipelined after it. The broker may
 	// append the second while the first waits for its transaction verification.
 	Overlapped bool
-	// Enters is set to apply only the first half of an unanswered request: its partitions are added to
-	// the transaction, but nothing is written.
+	// Enters is set to apply only the first step of an unanswered transactional write: its partitions
+	// are added to the transaction, but nothing is written.
 	Enters bool
 	// Only restricts checking of the response to one group. If empty, all groups are checked.
 	Only string
@@ -27,8 +27,9 @@ type Exchange struct {
 	Called, Returned kafka.Instant
 	// WallFrom and WallUntil bound the broker's wall clock during the request.
 	WallFrom, WallUntil kafka.Timestamp
-	// Aged is the sum of that clock's forward movements so far, in milliseconds, including jumps. It
-	// can exceed the net change if the clock was set back. It is 0 if the caller does not track it.
+	// Aged is the total distance that the broker's wall clock has moved forward so far, in
+	// milliseconds, including jumps. It can exceed the net change if the clock was set back. It is 0
+	// if the caller does not track it.
 	Aged int64
 	// ClientID and Host identify the client as the broker sees it.
 	ClientID, Host string

@@ -12,7 +12,8 @@ import (
 //  1. An invalid isolation level fails with UNKNOWN_SERVER_ERROR.
 //  2. The session is looked up, updated or created; see fetchsession.go.
 //  3. Each partition is read or fails; see fetchpartition.go.
-//  4. The first batch of a response is complete regardless of the size limits. All others must fit.
+//  4. The first batch of a response is complete regardless of the size limits. All further batches
+//     must fit within those limits.
 //  5. A fetch waits for min_bytes or until max_wait expires. It does not wait if a partition fails
 //     or no requested partition exists.
 //
@@ -36,7 +37,7 @@ func (k *Kafka) fetch(x *Exchange, q *kmsg.FetchRequest) kmsg.Response {
 	}
 	session, members, code := k.openSession(q, seen)
 	if code == kafka.ErrFetchSessionIDNotFound && k.SessionsLost {
-		return seen // the session may exist, if the client lost a response
+		return seen // a request whose response was lost may have created the session
 	}
 	if code != kafka.None {
 		response.ErrorCode = int16(code)
@@ -86,7 +87,8 @@ type fetching struct {
 	// known counts the existing partitions, failed those with an error, and unfinished those with more
 	// records than were returned.
 	known, failed, unfinished int
-	// maybeMore is set if some partition has more records, unless compaction removed them.
+	// maybeMore is set if some partition may have more records than were returned. Unlike unfinished,
+	// it also counts records that compaction may have removed.
 	maybeMore bool
 	// For each partition, records holds the returned bytes, batches the batch count, and most the byte
 	// limit.

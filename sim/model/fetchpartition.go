@@ -28,7 +28,8 @@ func failedFetch(m *Member, code kafka.ErrorCode) fetched {
 //  3. The partition must exist, and the current leader epoch must match.
 //  4. If the last fetched epoch does not match the log, the result is the diverging epoch.
 //  5. An offset outside the log fails with OFFSET_OUT_OF_RANGE.
-//  6. A negative byte limit below the high watermark fails with UNKNOWN_SERVER_ERROR.
+//  6. A negative byte limit, with a fetch offset below the high watermark, fails with
+//     UNKNOWN_SERVER_ERROR.
 //  7. The result has whole batches, from the one containing the offset up to the high watermark, or
 //     up to the last stable offset for read_committed.
 func (f *fetching) partition(m *Member, seen *fetched) fetched {
@@ -83,7 +84,8 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	if f.q.Version >= 5 {
 		log.learnStart(kafka.Offset(seen.LogStartOffset))
 	}
-	// A last fetched epoch that is in the future also yields OFFSET_OUT_OF_RANGE.
+	// OFFSET_OUT_OF_RANGE suggests that the log start offset has passed the fetch offset, unless the
+	// last fetched epoch may be newer than the log's latest epoch, which causes the same error.
 	futureEpoch := m.LastFetchedEpoch > log.terms()[len(log.Later)].Least
 	if kafka.ErrorCode(seen.ErrorCode) == kafka.ErrOffsetOutOfRange && !futureEpoch {
 		log.tryAdvanceStartPast(m.Offset)
@@ -98,7 +100,8 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 		end = kafka.Offset(p.LastStableOffset)
 	}
 	if seen.DivergingEpoch.EndOffset >= 0 {
-		// regardless of the fetch offset
+		// The log extends to the diverging epoch's end offset, whatever the fetch offset is, so any
+		// markers below that offset have been written.
 		log.writeMarkersUpTo(kafka.Offset(seen.DivergingEpoch.EndOffset))
 	} else if kafka.ErrorCode(seen.ErrorCode) == kafka.None {
 		log.writeMarkersUpTo(m.Offset)
@@ -106,7 +109,9 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 	if m.LastFetchedEpoch > kafka.NoLeaderEpoch {
 		log.learnDivergence(m, seen)
 		epoch, end := log.endOf(m.LastFetchedEpoch)
-		if end == kafka.NoOffset || m.Offset < log.Start { // regardless of the epoch
+		// A fetch offset below the log start offset is out of range even if the last fetched epoch
+		// diverges.
+		if end == kafka.NoOffset || m.Offset < log.Start {
 			f.failed++
 			return failedFetch(m, kafka.ErrOffsetOutOfRange)
 		}
@@ -144,8 +149,9 @@ func (f *fetching) log(t *Topic, at *Partition, m *Member, seen *fetched) fetche
 }
 
 // learnDivergence updates the log's leader epochs from the response to a fetch with a last fetched
-// epoch. A diverging epoch gives that epoch's end offset. An error means that the epoch is in the
-// future. A normal response means that the epoch occurs in this log.
+// epoch. A response with a diverging epoch reveals that epoch's end offset. An error means that the
+// last fetched epoch is newer than the log's latest epoch. A normal response means that the log
+// contains the last fetched epoch, unless the fetch is at the log start offset.
 func (l *Log) learnDivergence(m *Member, seen *fetched) {
 	requested, last := m.LastFetchedEpoch, len(l.Later)-1
 	switch {
@@ -158,7 +164,9 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 	case seen.ErrorCode != 0:
 		l.learnEnd(requested, kafka.NoLeaderEpoch, kafka.NoOffset)
 	case m.Offset == l.Start:
-		// An epoch older than all epochs in the log also ends at the log start offset.
+		// A fetch at the log start offset also succeeds if its last fetched epoch is older than every
+		// epoch in the log. Success therefore proves only that the log's latest epoch is at least the
+		// requested one.
 		if newest := &l.Later[last]; requested <= newest.Most {
 			newest.Least = max(newest.Least, requested)
 		}
@@ -175,7 +183,8 @@ func (l *Log) learnDivergence(m *Member, seen *fetched) {
 			}
 			end = l.Later[i].Start
 		}
-		// a leader that the client never saw may have written that marker
+		// The batch before the fetch offset may be a transaction marker written in a leader epoch that
+		// the client never observed.
 		if l.isMarkerOfUnknownEpoch(m.Offset - 1) {
 			l.learnEnd(requested, requested, m.Offset)
 		}
@@ -241,7 +250,8 @@ func wholeBatch(records []byte) int {
 	return int(size)
 }
 
-// matchPrefix checks a truncated batch against the log.
+// matchPrefix describes how piece, a truncated batch at the end of a fetch response, differs from
+// the start of b, or returns "".
 func (l *Log) matchPrefix(b *Batch, piece []byte) string {
 	epoch := kafka.NoLeaderEpoch
 	if len(piece) >= 16 {
@@ -302,8 +312,8 @@ func (l *Log) learnTime(b *Batch, at int64) *Batch {
 }
 
 // sameRecords compares a re-encoded batch with the produced one, ignoring the base timestamp and
-// the compressed bytes. Compactable records may be missing. A compacted batch may have the delete
-// horizon bit set, with the horizon as its base timestamp.
+// the compressed bytes. Records that compaction may have removed are allowed to be missing. A
+// compacted batch may have the delete horizon bit set, with the horizon as its base timestamp.
 func (l *Log) sameRecords(b *Batch, actual *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
 	expected := b.RecordBatch
 	expected.PartitionLeaderEpoch = int32(epoch)
@@ -347,9 +357,10 @@ func (l *Log) sameRecords(b *Batch, actual *kmsg.RecordBatch, epoch kafka.Leader
 	return ""
 }
 
-// compactedMaxTimestamp returns the expected maximum timestamp of a compacted batch: the maximum of
-// its remaining records, or the log append time. An empty batch may have any original record's
-// timestamp, because the records may have been removed in several passes.
+// compactedMaxTimestamp returns the expected maximum timestamp of left, which is batch b after
+// compaction: the maximum over the remaining records, or the log append time. If no records remain,
+// the timestamp of any original record is accepted, because the records may have been removed in
+// several passes.
 func compactedMaxTimestamp(b *Batch, left *kmsg.RecordBatch) int64 {
 	records, ok := unpack(left)
 	if !ok || b.Attributes&logAppendTimeBit != 0 {

@@ -42,7 +42,7 @@ type Member struct {
 
 	// ToldHighWatermark and ToldStart are the offsets last returned in the session, or -1.
 	ToldHighWatermark, ToldStart kafka.Offset
-	// Found is set once the topic has been resolved.
+	// Found is set once a fetch has found that the topic exists.
 	Found bool
 }
 

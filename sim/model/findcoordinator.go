@@ -67,10 +67,10 @@ func (k *Kafka) coordinatorOf(q *kmsg.FindCoordinatorRequest, key string,
 		q.CoordinatorType == coordinatorOfShareGroup && q.Version < 4:
 		return no(kafka.ErrInvalidRequest, invalidRequest)
 	case q.CoordinatorType == coordinatorOfShareGroup &&
-		(q.Version < 6 || strings.Count(key, ":") < 2): // group:topicID:partition
+		(q.Version < 6 || strings.Count(key, ":") < 2): // a valid key is group:topicID:partition
 		return no(kafka.ErrInvalidRequest, "")
 	case q.CoordinatorType == coordinatorOfShareGroup:
-		other := *seen // not all brokers have a share coordinator
+		other := *seen // accept any result: not all brokers have a share coordinator
 		other.Key = key
 		return other
 	case kafka.ErrorCode(seen.ErrorCode) == kafka.ErrCoordinatorNotAvailable && !*coordinates:

@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// backgroundStates returns the states that may result from one background event before x's
-// response. It considers the transactions, logs and groups that the request concerns, and also the
-// groups named in others.
+// backgroundStates returns the states that may result from one background event, such as a timeout
+// or retention, before x's response. It considers the transactions, logs and groups that the
+// request concerns, plus the groups named in the others argument.
 func (k *Kafka) backgroundStates(x *Exchange, others []string) []*Kafka {
 	dependsOn := func(t *Transaction) bool { return k.isAboutTransaction(x.Request, t) }
 	all := slices.Concat(k.transactionBackgroundStates(x, dependsOn), k.advancedStartStates(x),
@@ -123,7 +123,8 @@ func isAbout(request kmsg.Request, name string) bool {
 //   - A pending member ID expires unused.
 //   - The join or sync phase times out.
 //   - The offsets of a deleted topic are removed.
-//   - A group without members or offsets is cleaned up, and recreated if a request came afterwards.
+//   - A group without members or offsets is deleted by the periodic cleanup. If a request has used
+//     the group since, it then recreated the group, so the group is reset instead.
 func (g *Group) due(now kafka.Instant) []func(*Kafka, *Group) {
 	all := append(g.membersDue(now), g.restartAlternatives()...)
 	offsets := slices.Clone(g.Offsets)
@@ -177,8 +178,9 @@ func (g *Group) membersDue(now kafka.Instant) []func(*Kafka, *Group) {
 	return all
 }
 
-// expired returns one possible expiry event per offset past its retention. Each is optional,
-// because the offsets of subscribed topics are kept.
+// expired returns an expiry event for each offset that may be past its retention time. Expiry is
+// possible but never required, because Kafka keeps the offsets of topics that the group subscribes
+// to.
 func (k *Kafka) expired(g *Group, x *Exchange) []func(*Kafka, *Group) {
 	lived := max(int64(x.Returned-g.Since)/int64(time.Millisecond), int64(x.WallUntil-g.SinceWall),
 		x.Aged-g.SinceAged)

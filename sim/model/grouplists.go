@@ -111,8 +111,8 @@ func (k *Kafka) listGroups(x *Exchange, q *kmsg.ListGroupsRequest) kmsg.Response
 	return response
 }
 
-// describeGroups describes classic groups. Any other group is reported as Dead, from version 6 with
-// GROUP_ID_NOT_FOUND.
+// describeGroups describes classic groups. A missing or consumer-protocol group is reported in
+// state Dead, and from version 6 also gets GROUP_ID_NOT_FOUND.
 func (k *Kafka) describeGroups(x *Exchange, q *kmsg.DescribeGroupsRequest) kmsg.Response {
 	type one = kmsg.DescribeGroupsResponseGroup
 	response := kmsg.NewPtrDescribeGroupsResponse()

@@ -25,7 +25,7 @@ type Group struct {
 	Membership
 	// Consumers is set for a consumer-protocol group, whose Membership is then empty.
 	Consumers *Consumers
-	// Restart is set while the group's state at the last broker restart is ambiguous.
+	// Restart is set while it is unknown which state the group had at the last broker restart.
 	Restart *Restart
 }
 
@@ -121,8 +121,9 @@ func (k *Kafka) removeGroup(gone *Group) {
 	k.Groups = slices.DeleteFunc(k.Groups, func(g *Group) bool { return g == gone })
 }
 
-// arrange puts the expected entries in the observed order, for lists whose order is unspecified.
-// Kafka repeats an entry for each duplicate in the request, but a single entry is also accepted.
+// arrange puts the expected entries in the observed order, for lists whose order is unspecified. If
+// the request lists a key twice, Kafka returns its entry twice, but a response with only one such
+// entry is also accepted.
 func arrange[T any, K comparable](expected, seen []T, key func(*T) K) []T {
 	var arranged []T
 	used := make([]bool, len(expected))

@@ -63,8 +63,8 @@ func newExchange(request kmsg.Request, seen kmsg.Response) *Exchange {
 	return &Exchange{Request: request, Seen: seen, ClientID: "c"}
 }
 
-// checkScenario checks the exchanges and returns the first mismatch. Each takes 3 seconds, which
-// covers the initial rebalance delay.
+// checkScenario checks the exchanges and returns the first mismatch. Each exchange takes 3 seconds,
+// which covers the initial rebalance delay.
 func checkScenario(all []*Exchange) error {
 	j := NewJudge("own-", Broker{ID: 1})
 	topic := &Topic{Name: "own-topic", Partitions: []*Partition{{}}}

@@ -15,7 +15,8 @@ import (
 //  3. Without a transactional ID, the producer gets an unused ID with epoch 0, regardless of its
 //     previous ID.
 //  4. A non-positive or excessive timeout is INVALID_TRANSACTION_TIMEOUT.
-//  5. The latest caller takes over the transactional ID; see initialize.
+//  5. Otherwise the caller takes over the transactional ID from any earlier producer; see
+//     initialize.
 func (k *Kafka) initProducerID(x *Exchange, q *kmsg.InitProducerIDRequest) kmsg.Response {
 	response := kmsg.NewPtrInitProducerIDResponse()
 	response.ProducerID, response.ProducerEpoch =
@@ -110,7 +111,8 @@ func (k *Kafka) newProducerID(seen int64) int64 {
 	taken := slices.Contains(k.ProducerIDs, seen) || slices.ContainsFunc(k.Transactions,
 		func(t *Transaction) bool { return t.Producer == seen })
 	if taken || seen < 0 {
-		return math.MaxInt64 // forces a mismatch
+		// the broker's ID is wrong: return a different one, so that the comparison fails
+		return math.MaxInt64
 	}
 	return seen
 }

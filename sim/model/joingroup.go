@@ -11,7 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// newMemberMillis is how long a new member may wait for its first generation.
+// newMemberMillis is how long a new member may wait for its first rebalance to complete before it
+// is removed.
 const newMemberMillis = 5 * 60 * 1000
 
 // joinGroup handles JoinGroup:
@@ -137,7 +138,8 @@ const unknownIDPrefix = "an id that the client was not told, of "
 // IsTold reports whether id is a real member ID rather than a placeholder.
 func IsTold(id string) bool { return !strings.HasPrefix(id, unknownIDPrefix) }
 
-// learn replaces the first placeholder with id, unless id is already a member.
+// learn gives id to the first member that still has a placeholder ID (see unknownIDPrefix). It does
+// nothing if a member already has id.
 func (m *Membership) learn(id string) {
 	at := slices.IndexFunc(m.Members,
 		func(one *GroupMember) bool { return !IsTold(one.ID) })
@@ -225,7 +227,8 @@ func (k *Kafka) replaceStaticMember(x *Exchange, q *kmsg.JoinGroupRequest, m *Me
 	m.store()
 	leads := m.Leader == id
 	if q.Version < 9 {
-		// report the old leader, so that the member computes no assignment
+		// Versions before 9 lack SkipAssignment. Report the previous leader ID, so that the member does
+		// not consider itself the leader and compute an assignment.
 		response := m.joined(one, false, x)
 		response.LeaderID = oldLeader
 		return response

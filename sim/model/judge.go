@@ -14,9 +14,9 @@ import (
 // responses.
 const statesMax = 256
 
-// triedMax limits the extra states that the judge may try, in addition to one per response, before
-// it must be reset. Most clients need a few hundred. Without the limit, checking would get slower
-// and slower for a client that never learns the outcome of some requests.
+// triedMax is the limit on Judge.tried. Above it, the judge must be reset with Anew. Most clients
+// stay within a few hundred. Without the limit, checking would get slower and slower for a client
+// that never learns the outcome of some requests.
 const triedMax = 5000
 
 // Judge checks the responses that one client receives.
@@ -39,7 +39,8 @@ type Judge struct {
 	aliveAtRestart kafka.Instant
 	// past holds the most recently checked moments, for lookBack.
 	past []past
-	// tried counts the states tried beyond one per response.
+	// tried is the total number of extra states tried so far. The first state tried for each response
+	// is not counted.
 	tried int
 	// lost is set if a response could not be checked because there were too many possible states.
 	lost bool
@@ -49,13 +50,14 @@ type Judge struct {
 type moment struct {
 	kind momentKind
 	x    *Exchange
-	// after and before bound the time of a restart. again is set if the client received no response
-	// from the previous process, which may therefore have done nothing.
+	// after and before bound the time of a restart: it came later than after and earlier than before.
+	// again is set if the client received no response from the previous broker process, which may
+	// therefore have done nothing.
 	after, before kafka.Instant
 	again         bool
-	// processes is the number of broker processes started in that interval.
+	// processes is the number of broker processes started between after and before.
 	processes int
-	// least and most are the lower and the higher of the clock readings before and after a jump.
+	// least and most are the clock readings on either side of a clock jump, with least <= most.
 	least, most kafka.Timestamp
 }
 
@@ -83,7 +85,8 @@ func (j *Judge) Anew(prefix string) {
 	j.open, j.moments, j.past, j.lost, j.tried = nil, nil, nil, false, 0
 }
 
-// Some returns one state consistent with all checked responses. The caller must not modify it.
+// Some returns one of the states that are consistent with all checked responses. The caller must
+// not modify it.
 func (j *Judge) Some() *Kafka { return j.states[0] }
 
 // Copy returns an independent copy of the judge.
@@ -234,7 +237,8 @@ func (j *Judge) apply(m moment) error {
 // afterJump returns the states after a clock jump. Data may have expired according to the higher
 // clock reading, and an unanswered request may have been applied at either reading.
 func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
-	// digests compare exchanges by pointer, so states must share them
+	// wider maps each unanswered request to a copy with wider clock bounds. All states must share that
+	// copy, because digests compare exchanges by pointer.
 	wider := map[*Exchange]*Exchange{}
 	for _, k := range states {
 		next := copyOf(k)

@@ -25,14 +25,14 @@ type Kafka struct {
 	Quotas []Quota
 	// Credentials holds the SCRAM credentials of the client's users.
 	Credentials []Credential
-	// Unfollowed names the groups that the model no longer tracks, for example because a member may
-	// have an unknown ID.
+	// Unfollowed names the groups that the model no longer tracks, for example because the group may
+	// have a member whose ID the client does not know.
 	Unfollowed []string
-	// Now is the latest broker clock reading during a request. Peak is the highest reading at any
-	// time, including between requests.
+	// Now is the highest reading of the broker's wall clock during any request. Peak is the highest
+	// reading at any time, including between requests.
 	Now, Peak kafka.Timestamp
-	// Sessions holds the client's fetch sessions. SessionsLost is set if others may exist because a
-	// response was lost.
+	// Sessions holds the client's fetch sessions. SessionsLost is set if a response was lost, so the
+	// broker may have sessions that are not listed here.
 	Sessions     []*Session
 	SessionsLost bool
 	// ProducerIDs holds the IDs assigned to the client's non-transactional producers.
@@ -44,7 +44,8 @@ type Kafka struct {
 	// Late holds the requests that have been sent but not applied in this state. Each may be applied
 	// at any time.
 	Late []*Exchange
-	// Told holds responses that the broker has sent and the judge has not consumed yet.
+	// Told holds the responses to waiting requests, such as JoinGroup, that the broker has sent in
+	// this state but that the judge has not yet compared with the observed ones.
 	Told []Told
 	// Broken describes a rule that the last response violates, such as a fetch size limit. It covers
 	// the parts of a response for which there is no single expected value.
@@ -52,7 +53,8 @@ type Kafka struct {
 	// GaveUp is set if the last response concerns an untracked group, so that any response is
 	// accepted.
 	GaveUp bool
-	// KeepsOwed keeps the transaction markers in Transaction.Owed pending for one more response.
+	// KeepsOwed makes finishRequest skip its next run, so that the transaction markers in
+	// Transaction.Owed stay unwritten for one more response.
 	KeepsOwed bool
 }
 

@@ -69,7 +69,9 @@ func (l *Log) learnEnd(requested, returned kafka.LeaderEpoch, end kafka.Offset) 
 	if requested == kafka.NoLeaderEpoch {
 		return
 	}
-	// otherwise end may be the log start offset, which fits any epoch
+	// The records below end have a leader epoch of at most returned. Record that only if end is above
+	// every possible log start offset: a lookup of an epoch older than the whole log returns the log
+	// start offset, which proves nothing about the records below it.
 	if end > l.StartMost && end > l.Start {
 		l.bound(end, returned)
 	}
@@ -92,10 +94,10 @@ func (l *Log) learnEnd(requested, returned kafka.LeaderEpoch, end kafka.Offset) 
 	}
 }
 
-// endedAfterMarkers returns a copy of Later in which the term that contains offset end-1 ends at
-// end. It returns nil unless that term holds only transaction markers up to there. Such a term can
-// belong to a leader that the client never saw, and that the model confused with the current
-// leader.
+// endedAfterMarkers returns a copy of l.Later in which the term (the offsets of one leader epoch)
+// that contains offset end-1 is cut off at end. It returns nil unless that term holds only
+// transaction markers up to end. This covers the case that a leader that the client never saw wrote
+// those markers, although the model has so far attributed them to the following leader.
 func (l *Log) endedAfterMarkers(end kafka.Offset) []Term {
 	i := l.termAt(end-1) - 1
 	if i < 0 || l.skipMarkers(l.Later[i].Start) < end {
@@ -119,9 +121,10 @@ func (l *Log) skipMarkers(from kafka.Offset) kafka.Offset {
 	return from
 }
 
-// learnSuccessor handles evidence that offset was written in the epoch of the following term. If
-// the term that contains offset begins with transaction markers, the following term is moved back
-// to start after them; see endedAfterMarkers.
+// learnSuccessor corrects a term boundary after a response shows that offset was written in leader
+// epoch seen. It applies if seen is too high for the term that contains offset, but is possible for
+// the next term. If the containing term begins with transaction markers, it is cut down to those
+// markers, and the next term starts after them; see endedAfterMarkers.
 func (l *Log) learnSuccessor(offset kafka.Offset, seen kafka.LeaderEpoch) {
 	term := l.termAt(offset)
 	if term == 0 || term == len(l.Later) || seen <= l.Later[term-1].Most || !l.mayBe(term+1, seen) {
@@ -144,8 +147,10 @@ func (l *Log) startsPossible() []kafka.Offset {
 	return all
 }
 
-// epochsPossible returns the possible values of Later after an epoch lookup, most likely first.
-// They include the case that the leader epoch was bumped without the client noticing.
+// epochsPossible returns the candidate values of l.Later, the log's leader epoch ranges, most
+// likely first. requested and returned are the epochs in an epoch lookup and in its response, and
+// start is the assumed log start offset. The candidates include the case that the leader epoch was
+// bumped without the client noticing.
 func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 	start kafka.Offset) (all [][]Term) {
 	again := *l
@@ -157,7 +162,7 @@ func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 				next := slices.Clone(later)
 				next[i].Least, next[i].Most = least, min(most, next[i].Most)
 				if i+1 < len(next) && least <= requested {
-					// otherwise the lookup would return the next epoch
+					// The next term's epoch must exceed requested, or the lookup would have returned it.
 					next[i+1].Least = max(next[i+1].Least, requested+1)
 				}
 				for j := i + 1; j < len(next); j++ {
@@ -169,8 +174,8 @@ func (l *Log) epochsPossible(requested, returned kafka.LeaderEpoch,
 			}
 		}
 		last := len(later) - 1
-		// If the newest epoch has no records, a lookup cannot distinguish it from the previous epoch or
-		// from an epoch older than the log. Retention may also have deleted all records.
+		// If the newest epoch has no records, a lookup of it returns the same offset as a lookup of the
+		// previous epoch. If retention has deleted all records, so does a lookup of any older epoch.
 		empty := max(start, l.StartMost) >= l.End
 		if last >= 0 && (empty || later[last].Start == l.End && l.mayBe(last, requested)) {
 			with(last, max(requested, later[last].Least), later[last].Most)

@@ -7,8 +7,8 @@ import (
 )
 
 // electLeaders returns ELECTION_NOT_NEEDED for each existing partition, because there is only one
-// broker. A request for all partitions (null) reports only those that need an election, so every
-// topic has an empty list.
+// broker. A null topic list requests all partitions. The response then reports only partitions that
+// need an election, so it lists every topic without partitions.
 func (k *Kafka) electLeaders(x *Exchange, q *kmsg.ElectLeadersRequest) kmsg.Response {
 	response := kmsg.NewPtrElectLeadersResponse()
 	var err *apiError
@@ -66,7 +66,8 @@ func (k *Kafka) namesOfAll(x *Exchange) []kmsg.ElectLeadersResponseTopic {
 }
 
 // alterReassignments validates reassignments. With one broker a partition can only stay where it
-// is, and there is never a reassignment to cancel (null replicas).
+// is, and a cancellation (a null replica list) always fails, because no reassignment is in
+// progress.
 func (k *Kafka) alterReassignments(q *kmsg.AlterPartitionAssignmentsRequest) kmsg.Response {
 	response := kmsg.NewPtrAlterPartitionAssignmentsResponse()
 	response.AllowReplicationFactorChange = q.AllowReplicationFactorChange

@@ -112,7 +112,7 @@ func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) 
 			l.result.LeaderEpoch = l.seen.LeaderEpoch // the epoch was deleted with the records
 		}
 	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
-		// nothing is tiered
+		// The result is offset -1, because there is no tiered storage.
 	case kafka.MaxTimestamp:
 		log.writeMarkersUpTo(kafka.Offset(l.seen.Offset) + 1)
 		l.newest(log)
@@ -127,8 +127,9 @@ func (l *lookup) do(t *Topic, requested *kmsg.ListOffsetsRequestTopicPartition) 
 	}
 }
 
-// hides reports whether a batch below the log start offset has a timestamp at or after wanted. As
-// long as that batch's segment exists, Apache Kafka searches only that segment and finds no offset.
+// hides reports whether a batch below the log start offset has a timestamp at or after wanted. Such
+// a batch can hide later matches: as long as its segment exists, Apache Kafka searches only that
+// segment and finds no offset.
 func (l *Log) hides(wanted kafka.Timestamp) bool {
 	for _, b := range l.Batches {
 		if b.Last() < l.Start && b.MaxTimestamp >= int64(wanted) {
@@ -146,7 +147,8 @@ func (l *lookup) found(log *Log, offset kafka.Offset, at kafka.Timestamp, term i
 	}
 }
 
-// first finds the first matching record. It learns unknown timestamps from the response.
+// first sets the result to the first record in the given batches that satisfies match, and reports
+// whether there is one. It takes unknown timestamps from the observed response.
 func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) bool) bool {
 	for _, b := range in {
 		for j := range b.Entries {
@@ -182,9 +184,10 @@ func (l *lookup) first(log *Log, in []*Batch, match func(*Batch, *kmsg.Record) b
 	return false
 }
 
-// newest finds the first record with the maximum timestamp. Kafka searches segments, which may
-// still hold batches below the log start offset. A batch with an unknown timestamp may also be the
-// match.
+// newest finds the first record with the maximum timestamp. Kafka searches whole segments, which
+// may still hold batches below the log start offset, so newest tries each of those batches as the
+// start of the search. A batch whose timestamp the client has not observed yet may also hold the
+// maximum.
 func (l *lookup) newest(log *Log) {
 	if l.seen.Offset < 0 && log.hidesNewest(l.x.WallUntil) {
 		return
@@ -198,7 +201,7 @@ func (l *lookup) newest(log *Log) {
 			}
 		}
 		if greatest >= 0 || unknown {
-			newer := unknown && l.seen.Timestamp > greatest // newer than all known timestamps
+			newer := unknown && l.seen.Timestamp > greatest // the observed timestamp exceeds all known ones
 			l.first(log, log.Batches[from:], func(b *Batch, r *kmsg.Record) bool {
 				return b.TimeUnknown && l.seen.Timestamp >= greatest ||
 					!newer && int64(b.timeOf(r)) == greatest
@@ -244,8 +247,8 @@ func firstVersionFor(at kafka.Timestamp) int16 {
 	return math.MaxInt16 // no version supports it
 }
 
-// learnHighWatermark returns the high watermark. It first advances it to the observed value, if the
-// log can have reached that offset.
+// learnHighWatermark advances the high watermark to the observed value seen, if the log can have
+// reached that offset. It returns the resulting high watermark.
 func (l *Log) learnHighWatermark(seen kafka.Offset) kafka.Offset {
 	l.writeMarkersUpTo(seen)
 	if seen > l.HighWatermark && seen <= l.End {

@@ -19,11 +19,13 @@ const (
 	replayStatesMax = statesMax
 )
 
-// past is a checked moment and the states before it.
+// past is an entry of the history: a checked moment (an event, see judge.go) and the possible
+// states before it.
 type past struct {
 	moment
 	states []*Kafka
-	// groups names the groups and transactional IDs for which all background events were tried.
+	// groups names the groups and transactional IDs for which a replay has tried all background events
+	// at this moment.
 	groups []string
 }
 
@@ -35,8 +37,9 @@ func (j *Judge) remember(m moment) {
 	j.past = append(j.past, past{moment: m, states: shallowCopies(j.states)})
 }
 
-// shallowCopies returns copies of states that can be checked without affecting the originals. The
-// judge modifies only top-level fields, Late and Told in place.
+// shallowCopies returns copies of states that can be checked without affecting the originals. A
+// shallow copy is enough, because the judge modifies only top-level fields and the slices Late and
+// Told in place.
 func shallowCopies(states []*Kafka) []*Kafka {
 	same := make([]*Kafka, len(states))
 	for i, k := range states {
@@ -47,8 +50,8 @@ func shallowCopies(states []*Kafka) []*Kafka {
 	return same
 }
 
-// lookBack tries to explain the last response by earlier background events. It reports whether it
-// succeeded or there are too many states to decide.
+// lookBack tries to explain the last response by earlier background events. It returns true if it
+// succeeds, and also if there are too many states to decide.
 func (j *Judge) lookBack(x *Exchange) bool {
 	names := j.relatedGroups(x)
 	if j.lookBackInEach(names, x) {
@@ -81,7 +84,9 @@ func (j *Judge) lookBackInEach(names []string, x *Exchange) bool {
 	return j.resume(x)
 }
 
-// resume continues with the states of the last moment that explain its response.
+// resume checks x's response again, against the states before the last moment, which a replay may
+// have replaced. The states consistent with the response become the judge's states. resume returns
+// true if there is such a state, and also if there are too many states to decide.
 func (j *Judge) resume(x *Exchange) bool {
 	states := eachExplained(shallowCopies(j.past[len(j.past)-1].states), x)
 	if len(states) > 0 {
@@ -190,7 +195,9 @@ func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
 			if len(next) == 0 || !topicsChanged(states[0], next[0], groups) {
 				return next
 			}
-			end := *m.x // the topics may have changed as late as the response time
+			// The request changed the topics, possibly as late as its response. Try the background events
+			// that may have happened up to that time.
+			end := *m.x
 			end.Called, end.WallFrom = m.x.Returned, m.x.WallUntil
 			states = withBackgroundEvents(states, groups, &end)
 		}
@@ -213,15 +220,15 @@ func (j *Judge) replay(states []*Kafka, moments []past) []*Kafka {
 	return other.states
 }
 
-// nextAnswered returns the first answered exchange. Its times are an upper bound for the moments
-// that precede it.
+// nextAnswered returns the first exchange in moments that has a response. Its timestamps serve as
+// an upper bound on the time of the moments before it.
 func nextAnswered(moments []past) *Exchange {
 	return moments[slices.IndexFunc(moments, func(p past) bool { return p.kind == answered })].x
 }
 
-// interleaveLate adds the states that can be reached before the exchange next by interleaving late
-// requests with background events. It expands only states that have a late request about the given
-// groups or transactions.
+// interleaveLate adds the states that can be reached, before the exchange next, by interleaving
+// background events with late requests (those sent but not yet applied). It tries background events
+// only in states that have a late request about the given groups or transactions.
 func interleaveLate(states []*Kafka, groups []string, next *Exchange) []*Kafka {
 	isAbout := func(x *Exchange) bool {
 		return slices.ContainsFunc(groups,
@@ -259,8 +266,8 @@ func topicsChanged(before, after *Kafka, names []string) bool {
 }
 
 // withMarkersFirst adds the states in which a pending transaction marker is written before the
-// batch of an unanswered Produce. Either order is possible until the client observes one of their
-// offsets.
+// batch of an unanswered Produce. Either order is possible until the client observes the offset of
+// the marker or of the batch.
 func withMarkersFirst(states []*Kafka) []*Kafka {
 	set := stateSet{all: states}
 	for i := 0; i < len(set.all) && len(set.all) <= replayStatesMax; i++ {

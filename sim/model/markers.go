@@ -84,7 +84,7 @@ func (l *Log) writeAt(at int) {
 	l.Ending = slices.Delete(l.Ending, at, at+1)
 	if p := l.producer(kafka.ProducerID(end.Producer)); p != nil &&
 		int16(p.Epoch) > end.Epoch {
-		return // rejected: the producer has a newer epoch
+		return // the log rejects a marker with a stale producer epoch
 	}
 	l.write(end)
 }
@@ -161,7 +161,7 @@ func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	for i := len(l.Later) - 1; i >= 0; i-- {
 		if t := &l.Later[i]; int64(t.Start) == b.FirstOffset && seen < t.Least {
 			t.Start++
-			if seen > l.terms()[i].Most { // there was another leader in between
+			if seen > l.terms()[i].Most { // seen fits neither term, so add a term between them
 				between := Term{Start: kafka.Offset(b.FirstOffset), Least: seen, Most: seen}
 				l.Later = slices.Insert(l.Later, i, between)
 			}
@@ -171,9 +171,10 @@ func (l *Log) learnWriter(b *Batch, seen kafka.LeaderEpoch) *Batch {
 	return l.learn(b, func(b *Batch) { b.PartitionLeaderEpoch = int32(seen) })
 }
 
-// writersPossible returns the possible values of Later in which the markers at the start of a term
-// were written by an earlier leader instead. That leader is either the previous term's, or a newly
-// observed leader between the two terms.
+// writersPossible returns variants of l.Later in which the transaction markers at the start of a
+// term (the offsets of one leader epoch) belong to an earlier epoch instead. Either they join the
+// previous term, or they form a new term, with epoch returned, between the previous term and their
+// old one. requested and returned are the epochs in an epoch lookup and in its response.
 func (l *Log) writersPossible(requested, returned kafka.LeaderEpoch) (all [][]Term) {
 	for i, t := range l.Later {
 		for ; l.isMarkerOfUnknownEpoch(t.Start); t.Start++ {
@@ -205,8 +206,9 @@ func (b *Batch) isMarker() bool { return b.Attributes&controlBit != 0 }
 // markerBytes is the size of a transaction marker in a log.
 const markerBytes = 78
 
-// sameMarker compares a fetched marker with the log's, and records the values that the broker
-// chose. A compacted marker may have no record.
+// sameMarker describes how a fetched transaction marker differs from b, or returns "". It also
+// records the coordinator epoch that the broker chose. A marker that compaction may have emptied is
+// checked only for its producer ID.
 func (l *Log) sameMarker(b *Batch, actual *kmsg.RecordBatch, epoch kafka.LeaderEpoch) string {
 	if b.Last() < l.Compacted && actual.ProducerID == b.ProducerID {
 		return ""

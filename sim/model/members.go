@@ -44,7 +44,8 @@ type Membership struct {
 	Delay InitialDelay
 	// JoinUntil and SyncUntil are the earliest times at which the join and sync phases can time out.
 	JoinUntil, SyncUntil kafka.Instant
-	// MayBeNew is set while it is unknown whether the group was cleaned up and recreated.
+	// MayBeNew is set while it is unknown whether the coordinator deleted the group while it was
+	// empty, so that a later request recreated it.
 	MayBeNew bool
 	// Stored is the state that the coordinator last persisted: the last generation with an assignment,
 	// or the empty group. It is nil if nothing was persisted.
@@ -62,7 +63,7 @@ type GroupMember struct {
 	Assignment                     []byte
 	// Join and Sync are the member's requests that await a response.
 	Join, Sync *Exchange
-	// New is true until the member's first generation.
+	// New is true until the member has completed its first join phase.
 	New bool
 	// OwesSync is true from the beginning of a generation until the member has sent its SyncGroup.
 	OwesSync bool

@@ -14,7 +14,8 @@ const metadataCharsMax = 4096
 
 // offsetCommit handles OffsetCommit:
 //   - An unknown topic or partition fails individually.
-//   - If any partitions remain, the group validates the committer. An error applies to all of them.
+//   - If any partitions remain, the coordinator validates the committer's member ID and generation.
+//     If that fails, all remaining partitions get the error.
 //   - Oversized metadata fails individually. The rest is committed, creating the group if
 //     necessary.
 //   - All offsets go into one batch. If it exceeds message.max.bytes, nothing is committed.
@@ -69,7 +70,8 @@ func (c *committing) run() *kmsg.OffsetCommitResponse {
 	if len(left) == 0 {
 		return response
 	}
-	// unless some were rejected, a duplicated topic gets two entries
+	// A topic that the request lists twice gets two response entries. If any partition was rejected
+	// above, each topic's entries are merged instead.
 	apart := len(response.Topics) == 0
 	code := c.validate(left)
 	if code == kafka.None && k.commitTooLarge(x, q, left) {
@@ -203,7 +205,7 @@ func (c *committing) commit(t *kmsg.OffsetCommitRequestTopic,
 	g := k.groupOrNew(x, q.Group)
 	g.MayBeNew = g.MayBeNew || g.idle()
 	if q.Version < 6 {
-		one.LeaderEpoch = -1 // not in the request
+		one.LeaderEpoch = -1 // versions before 6 have no leader epoch
 	}
 	if c.within != nil {
 		g.commitOpen(c.within.ID, one)

@@ -79,8 +79,8 @@ func (k *Kafka) offsetDelete(x *Exchange, q *kmsg.OffsetDeleteRequest) kmsg.Resp
 }
 
 // subscribe records the topics that this generation's members subscribe to. Undecodable metadata
-// counts as subscribing to everything. Kafka decodes only the version 0 prefix, which all versions
-// share.
+// counts as subscribing to everything. Like Kafka, it decodes every subscription as version 0,
+// whose fields are a prefix of all later versions.
 func (m *Membership) subscribe() {
 	m.Subscribed, m.ReadsAny = nil, false
 	for _, one := range m.Members {

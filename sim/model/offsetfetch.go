@@ -82,7 +82,7 @@ func asGroupResult(seen *kmsg.OffsetFetchResponse) *fetchedGroup {
 }
 
 // fetchGroup returns one group's requested offsets, with unknown topic IDs last. If the topic list
-// is null, it returns all of them.
+// is null, it returns all of the group's offsets.
 func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
 	requested *kmsg.OffsetFetchRequestGroup, seen *fetchedGroup) fetchedGroup {
 	if !k.checksGroup(x, requested.Group) {
@@ -103,7 +103,9 @@ func (k *Kafka) fetchGroup(x *Exchange, q *kmsg.OffsetFetchRequest,
 		return result
 	}
 	var unknown []fetchedTopic
-	var returned []GroupOffset // offsets with metadata returned so far; the broker may omit repeats
+	// returned holds the offsets with metadata that are already in the result. If the request lists
+	// such a partition again, the broker may omit the repeat.
+	var returned []GroupOffset
 	for _, t := range requested.Topics {
 		name, id := t.Topic, kafka.TopicID(t.TopicID)
 		if q.Version >= 10 {
@@ -165,8 +167,8 @@ func (o *GroupOffset) result() fetchedPartition {
 		Metadata: &o.Metadata}
 }
 
-// fetchAll returns all offsets of a group in the observed order. Version 10 cannot represent
-// deleted topics.
+// fetchAll returns all offsets of a group in the observed order. From version 10, which identifies
+// topics by ID, the offsets of deleted topics are omitted.
 func (k *Kafka) fetchAll(version int16, stable bool, g *Group, seen *fetchedGroup) []fetchedTopic {
 	if g == nil {
 		return nil

@@ -8,7 +8,8 @@ import (
 
 // OpenOffset is an offset committed in a transaction whose marker has not been written yet. Until
 // then, OffsetFetch returns the previous offset, or UNSTABLE_OFFSET_COMMIT if it requires stable
-// offsets. The latest commit wins, regardless of the order in which transactions end.
+// offsets. If a partition has several commits, the one written last wins, regardless of the order
+// in which their transactions end.
 type OpenOffset struct {
 	// Transaction is the transactional ID.
 	Transaction string
@@ -66,9 +67,10 @@ func (g *Group) endCommits(transaction string, commit bool) {
 }
 
 // learnCommits infers from an OffsetFetch result whether transaction markers have been written.
-// seen is the observed result, or nil if the response omits the partition. If it differs from the
-// result expected while a decided transaction is still pending, that transaction's marker has been
-// written.
+// seen is the observed result, or nil if the response omits the partition. For each transaction
+// that is committing or aborting and has an offset for the partition, learnCommits works out the
+// result to expect before the marker is written. If seen differs from that result, the marker must
+// have been written, so learnCommits applies it.
 func (k *Kafka) learnCommits(g *Group, topic string, partition int32, stable bool,
 	seen *fetchedPartition) {
 	if g == nil {

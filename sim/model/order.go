@@ -18,7 +18,8 @@ func resultFor[P any](seen kmsg.Response, topic string, id kafka.TopicID, partit
 	return nthResultFor[P](seen, topic, id, partition, 0)
 }
 
-// nthResultFor is like resultFor, but skips the first before entries for the partition.
+// nthResultFor is like resultFor, for a response that may list the partition several times. before
+// is the number of the partition's entries to skip.
 func nthResultFor[P any](seen kmsg.Response, topic string, id kafka.TopicID, partition int32,
 	before int) (p *P, ok bool) {
 	p = new(P)

@@ -15,8 +15,8 @@ import (
 //  4. the records are one valid batch (accept.go);
 //  5. the batch follows its producer's previous one (producers.go).
 //
-// The result has the batch's base offset. For a duplicate batch it has the original base offset,
-// and LogAppendTime holds the original's maximum timestamp.
+// The result has the batch's base offset. For a duplicate, it has the base offset of the batch
+// already in the log, and LogAppendTime holds that batch's maximum timestamp.
 func (k *Kafka) produce(x *Exchange, q *kmsg.ProduceRequest) kmsg.Response {
 	response := kmsg.NewPtrProduceResponse()
 	forbidden := hasTransactions(q) && q.TransactionID == nil
@@ -121,9 +121,9 @@ func (a *appending) do(records []byte) {
 	}
 	b := v.batch
 	duplicate, code := a.checkProducer(b)
-	// Try expiring the producer if the result would otherwise differ from the observed one. For an
-	// unanswered request, prefer the outcome in which the batch is written, because the judge
-	// separately tries dropping the request.
+	// The broker may have expired the producer's state. Assume so if the result would otherwise differ
+	// from the observed one. For an unanswered request, assume so if the batch would otherwise not be
+	// written, since the judge separately tries the state in which nothing was written.
 	tryExpiry := !a.x.Silent && (code != kafka.None || duplicate != nil)
 	if a.responded {
 		tryExpiry = !a.matchesObserved(duplicate, code)

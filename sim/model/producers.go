@@ -106,14 +106,14 @@ func (l *Log) remember(b *Batch) {
 
 // expireProducer expires a producer if that is possible, and reports whether it did. Kafka expires
 // a producer whose last batch has a timestamp older than producer.id.expiration.ms, unless it has
-// an open transaction. The producer may also have expired between two batches, in which case only
-// the earlier batches are dropped from its state.
+// an open transaction. The producer may also have expired after an earlier batch and then written
+// again. In that case only the batches before the expiry are dropped from its state.
 func (k *Kafka) expireProducer(l *Log, id kafka.ProducerID, now kafka.Timestamp) bool {
 	return k.expireToFit(l, id, now, func() bool { return true })
 }
 
-// expireToFit is like expireProducer, but picks the latest expiry point for which fits returns
-// true.
+// expireToFit is like expireProducer, but requires fits to return true for the resulting state. It
+// tries an expiry after each remembered batch, newest first, and keeps the first that fits.
 func (k *Kafka) expireToFit(l *Log, id kafka.ProducerID, now kafka.Timestamp,
 	fits func() bool) bool {
 	p := l.producer(id)

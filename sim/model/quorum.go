@@ -19,7 +19,8 @@ func (k *Kafka) describeQuorum(x *Exchange, q *kmsg.DescribeQuorumRequest) kmsg.
 		node.NodeID = int32(k.Broker.ID)
 		if seen, ok := x.Seen.(*kmsg.DescribeQuorumResponse); ok && k.Broker.Apache &&
 			len(seen.Nodes) == 1 {
-			node.Listeners = seen.Nodes[0].Listeners // Odradek has no controller listener here
+			// Apache Kafka lists its controller listener; Odradek has none
+			node.Listeners = seen.Nodes[0].Listeners
 		}
 		response.Nodes = append(response.Nodes, node)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The voter set cannot change at kraft.version 0 (KIP-853). The broker reports that only after
-// validating the cluster ID and the voter.
+// addRaftVoter always fails, because the voter set cannot change at kraft.version 0 (KIP-853). An
+// invalid cluster ID or voter is reported in preference to that error.
 
 func (k *Kafka) addRaftVoter(x *Exchange, q *kmsg.AddRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()

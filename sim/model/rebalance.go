@@ -21,7 +21,8 @@ type InitialDelay struct {
 	Running bool
 	// Extended is true if a member joined during the delay, which then restarts.
 	Extended bool
-	// Millis is the length of the current delay, and LeftMillis the total remaining for extensions.
+	// Millis is the length of the current delay. LeftMillis is how much more time further extensions
+	// may add in total.
 	Millis, LeftMillis int32
 }
 
@@ -117,7 +118,8 @@ func (k *Kafka) completeJoin(m *Membership, at kafka.Instant) {
 		}
 	}
 	if len(m.Members) > 0 && !m.ensureJoinedLeader() {
-		m.JoinUntil = after(at, m.rebalanceMillis()) // only absent static members are left
+		// none of the remaining (static) members has rejoined: keep waiting
+		m.JoinUntil = after(at, m.rebalanceMillis())
 		return
 	}
 	m.Generation++
@@ -146,8 +148,9 @@ func (k *Kafka) completeJoin(m *Membership, at kafka.Instant) {
 	m.SyncUntil = after(at, m.rebalanceMillis())
 }
 
-// ensureJoinedLeader makes a member that has joined the leader, and reports whether there is such a
-// member. If the old leader has not joined, any joined member is a valid choice.
+// ensureJoinedLeader ensures that the leader is a member that has rejoined in this rebalance, and
+// returns false if none has. If the old leader has not rejoined, Kafka may pick any member that
+// has, so the observed response decides.
 func (m *Membership) ensureJoinedLeader() bool {
 	joined := func(id string) bool { return m.member(id) != nil && m.member(id).Join != nil }
 	if joined(m.Leader) {

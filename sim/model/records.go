@@ -21,14 +21,18 @@ type Log struct {
 	// StartTold is the last log start offset that a response reported; it lags behind Start until the
 	// deletion is durable. Compaction may have removed records below Compacted.
 	StartMost, StartTold, Compacted kafka.Offset
-	// StartAtRestart is Start at the last restart if no response had reported it, and otherwise 0.
+	// StartAtRestart is the value of Start at the last restart if no response had reported that value
+	// yet, and otherwise 0. An unreported deletion may not have been durable, so the restart may have
+	// moved the log start offset back.
 	StartAtRestart kafka.Offset
 	// HighWatermark is a lower bound on the real high watermark, which never decreases.
 	HighWatermark kafka.Offset
-	// Later holds all terms except the first. The first term has epoch 0 and starts at offset 0.
+	// Later holds all terms (see Term) except the first, which always has epoch 0 and starts at offset
+	// 0.
 	Later []Term
-	// Bounds holds the observed upper limits on leader epochs. They stay valid when terms are split or
-	// moved. Acknowledged is the offset after the last batch whose Produce was answered.
+	// Bounds holds observations of the form "all offsets below X have a leader epoch of at most Y".
+	// They stay valid when terms are split or moved. Acknowledged is the offset after the last batch
+	// whose Produce was answered.
 	Bounds       []Bound
 	Acknowledged kafka.Offset
 	// Producers holds the producer states in order of first appearance.
@@ -132,9 +136,10 @@ func (l *Log) termAt(offset kafka.Offset) int {
 	return at
 }
 
-// epoch returns a term's leader epoch: the observed epoch if the term can have it, and otherwise
-// the lowest possible. If the observed epoch is too high for the last term, a new term begins,
-// because a broker that stalls gets a new epoch even without a restart.
+// epoch returns the leader epoch of the term with the given index in l.terms(). That is the
+// observed epoch seen if it is in the term's range, which then narrows to it, and otherwise the
+// lowest epoch in the range. If seen is too high for the last term, a new term begins, because a
+// broker that stalls gets a new epoch even without a restart.
 func (l *Log) epoch(term int, seen kafka.LeaderEpoch) kafka.LeaderEpoch {
 	t := l.terms()[term]
 	switch {
@@ -183,7 +188,7 @@ func (l *Log) checkEpoch(requested kafka.LeaderEpoch, seen kafka.ErrorCode) kafk
 	}
 	last := l.terms()[len(l.Later)]
 	if seen == kafka.ErrFencedLeaderEpoch && requested >= last.Most {
-		l.newLeader() // the epoch was bumped unobserved
+		l.newLeader() // the broker bumped the epoch without the client noticing
 		last = l.Later[len(l.Later)-1]
 		last.Least = max(last.Least, requested+1)
 	}

@@ -6,8 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// A batch may exceed the size limit only after conversion to the topic's codec. That size depends
-// on the broker's compressor, so the model computes bounds and lets the observed response decide.
+// A batch within the size limit may exceed it after conversion to the topic's codec. The converted
+// size depends on the broker's compressor, so the model computes bounds and lets the observed
+// response decide.
 
 // recordSlack is how many bytes a record may grow or shrink when re-encoding changes the base
 // timestamp.

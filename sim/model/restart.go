@@ -19,7 +19,8 @@ type Restart struct {
 
 // newLeaders gives every partition a new leader epoch after a restart. again means that the client
 // received no response from the previous process, which may never have become the leader. In that
-// case no term is added if the last term is still empty and its epoch has no upper bound.
+// case the epoch need not have risen again, so the log's last term (the offsets of one leader
+// epoch) is reused if it is still empty and its epoch has no upper bound.
 func (k *Kafka) newLeaders(again bool) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
@@ -116,8 +117,8 @@ func (g *Group) setMembers(other *Group) {
 	g.Invited, g.MayBeNew = invited, mayBeNew || other.MayBeNew
 }
 
-// restartMatters reports whether the group's state at the last restart is still ambiguous, because
-// nothing but pending member IDs has changed since.
+// restartMatters reports whether the alternatives in g.Restart are still possible. They remain
+// possible until the group's membership changes. Changes to pending member IDs do not count.
 func (g *Group) restartMatters() bool {
 	if g.Restart == nil {
 		return false

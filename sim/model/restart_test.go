@@ -9,7 +9,8 @@ import (
 )
 
 // A coordinator persists an empty group when its last member expires. If the broker restarts before
-// any request observes that, only the next generation reveals it.
+// any request observes the expiry, only the generation of the next JoinGroup reveals whether the
+// member expired before the restart.
 func TestMemberMayExpireBeforeRestart(t *testing.T) {
 	const session = 10_000
 	for _, c := range []struct {

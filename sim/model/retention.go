@@ -49,7 +49,8 @@ func (k *Kafka) updateRetention(t *Topic, l *Log, now kafka.Timestamp) {
 	}
 }
 
-// advanceStartBound advances StartMost as far as retention allows.
+// advanceStartBound advances l.StartMost, the upper bound on the log start offset, as far as
+// retention allows.
 func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 	ms, bytes := k.Number(t, "retention.ms"), k.Number(t, "retention.bytes")
 	if ms < 0 && bytes < 0 {
@@ -73,8 +74,10 @@ func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 	}
 }
 
-// withEndRetained returns a copy of the log in which just enough pending markers are written to let
-// retention remove more batches by now. It returns nil if writing markers makes no difference.
+// withEndRetained handles the case that pending transaction markers enlarge the log enough for
+// retention to remove more batches. It writes the markers one by one to a copy of the log, and
+// returns the copy as soon as retention at time now can remove more. It returns nil if that never
+// happens.
 func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
 	if len(l.Ending) == 0 {
 		return nil
@@ -91,7 +94,7 @@ func (k *Kafka) withEndRetained(t *Topic, l *Log, now kafka.Timestamp) []*Log {
 }
 
 // mayBeOld reports whether a batch may be old enough for retention: every record that compaction
-// cannot have removed has a timestamp below before.
+// cannot have removed is older than the cutoff timestamp before.
 func (l *Log) mayBeOld(b *Batch, before int64) bool {
 	if b.TimeUnknown || b.MaxTimestamp < before {
 		return true

@@ -78,8 +78,8 @@ func (k *Kafka) describeUser(name string,
 	return one
 }
 
-// alterUserSCRAMCredentials deletes and sets credentials. Each user gets one result, with the first
-// error.
+// alterUserSCRAMCredentials deletes and sets credentials. Each user gets one result, which is that
+// of the user's first entry in the request.
 func (k *Kafka) alterUserSCRAMCredentials(q *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
 	var changes []Credential
 	var names []string

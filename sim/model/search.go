@@ -23,8 +23,8 @@ type search struct {
 	fallback *Kafka
 	// expanded is the number of reached states that tryBackgroundEvent has expanded.
 	expanded int
-	// certain is set if some consistent state has verified the response, rather than accepting it
-	// unchecked for an untracked group.
+	// certain is set if some consistent state has actually checked the response. A state that no
+	// longer tracks the request's group accepts any response, and does not count.
 	certain bool
 }
 
@@ -41,7 +41,8 @@ func (s *search) explain(states []*Kafka) {
 	s.withOtherLogs()
 }
 
-// withOtherLogs tries unobserved log changes if nothing else explains the response.
+// withOtherLogs tries unobserved log changes, such as retention or a new leader epoch, if nothing
+// else explains the response.
 func (s *search) withOtherLogs() {
 	tried := 0
 	for range backgroundEventsMax {
@@ -68,7 +69,8 @@ func (s *search) limit() int {
 	return statesMax
 }
 
-// from explores the given states and those reached by applying late requests in any order.
+// from explores the given states, and the states reached from them by applying late requests (those
+// sent but not yet applied, see Kafka.Late) in any order.
 func (s *search) from(states []*Kafka) {
 	at := len(s.reached.all)
 	for _, k := range states {
@@ -101,7 +103,7 @@ func (s *search) from(states []*Kafka) {
 					again.Late = append(again.Late, x)
 					s.classify(again)
 				}
-				s.classify(next) // otherwise x changed nothing, and can be applied later
+				s.classify(next) // if x had no effect, k, where x is still late, covers this case
 			}
 			for _, other := range []*Kafka{young, ended} {
 				if other != nil {
@@ -119,9 +121,8 @@ func (s *search) from(states []*Kafka) {
 // overLimit reports whether the search has exceeded its state limit.
 func (s *search) overLimit() bool { return len(s.reached.all) > s.limit() }
 
-// classify files a state according to its response to x. The state goes to consistent if the
-// response was correct, and to reached if there is no response yet. A state with a mismatch is
-// dropped.
+// classify adds a state to s.consistent if it has produced the observed response to s.x, and to
+// s.reached if it has not responded to s.x yet. A state with a mismatch is dropped.
 func (s *search) classify(k *Kafka) {
 	found := false
 	for _, sentResponse := range k.Told {
@@ -144,9 +145,9 @@ func (s *search) classify(k *Kafka) {
 	s.reached.add(k)
 }
 
-// tryBackgroundEvent expands the reached states by one more background event. It is used only if
-// nothing else explains a response, because an event without a visible effect can just as well be
-// assumed later.
+// tryBackgroundEvent expands the reached states by one more background event. explain calls it only
+// if the states reached so far do not explain the response. An event that no response has revealed
+// yet need not be tried, because it can be assumed later.
 func (s *search) tryBackgroundEvent() {
 	var next stateSet
 	reached := s.reached.all
@@ -211,7 +212,8 @@ type stateSet = distinct[Kafka]
 // distinct is a set of values, compared by digest.
 type distinct[T any] struct {
 	all []*T
-	// digests holds the digests of all. It is nil until a second value is added.
+	// digests holds the digest of each value in the field all. It is nil until a second value is
+	// added.
 	digests map[digest]bool
 }
 

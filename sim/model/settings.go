@@ -114,7 +114,8 @@ func valueIn(settings Settings, name string) (value string, ok bool) {
 
 // with returns a sorted copy of settings with name set to value.
 func with(settings Settings, name, value string) Settings {
-	changed := append(without(settings, name), Setting{name, value}) // without returns a copy
+	// The append cannot modify settings, because the function without returns a copy.
+	changed := append(without(settings, name), Setting{name, value})
 	order.Sort(changed, func(a, b Setting) int { return strings.Compare(a.Name, b.Name) })
 	return changed
 }

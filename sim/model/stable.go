@@ -15,7 +15,8 @@ import (
 const readCommitted = 1
 
 // stable returns the last stable offset for a given high watermark. A transaction is decided once
-// its marker is below the high watermark. Its first records may have been deleted.
+// its marker is below the high watermark. If an undecided transaction's first records were deleted,
+// it counts as starting at the log start offset.
 func (l *Log) stable(highWatermark kafka.Offset) kafka.Offset {
 	end := highWatermark
 	for _, p := range l.Producers {
@@ -50,9 +51,9 @@ func (l *Log) learnStable(seen kafka.Offset) kafka.Offset {
 }
 
 // advancedStartStates returns the states in which retention has advanced a log's start offset to
-// the observed last stable offset. That can raise the last stable offset before any response
-// reports the new start. The alternative explanation, that an open transaction has ended, is tried
-// elsewhere.
+// the observed last stable offset. Deleting the first records of an open transaction raises the
+// last stable offset, possibly before any response reports the new start offset.
+// transactionBackgroundStates tries the alternative explanation, that the transaction has ended.
 func (k *Kafka) advancedStartStates(x *Exchange) []*Kafka {
 	var all []*Kafka
 	for i, t := range k.Topics {
@@ -92,10 +93,11 @@ func observedFetch(response *kmsg.FetchResponse, t *Topic, partition int32) *fet
 
 type abortedTransaction = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// aborted lists the aborted transactions that overlap [from, to), in marker order. The observed
-// list decides the optional entries:
+// aborted lists the aborted transactions that overlap [from, to), in marker order. In the following
+// cases a broker may list or omit a transaction, so the result includes it only if the broker's
+// response (seen) does:
 //   - A transaction whose marker may have been compacted can be omitted.
-//   - If compaction may have removed the batches from offset to onwards, transactions that start in
+//   - If compaction may have removed the batches just after the range, transactions that start in
 //     those batches can be listed.
 //   - Apache Kafka can list any transaction that starts after the range.
 func (k *Kafka) aborted(l *Log, from, to kafka.Offset,

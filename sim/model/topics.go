@@ -59,7 +59,8 @@ func (k *Kafka) learnID(t *Topic, seen kafka.TopicID) kafka.TopicID {
 		}
 	}
 	if t.ID.IsZero() {
-		return kafka.TopicID{1} // forces a mismatch
+		// the broker's ID is invalid: return a different one, so that the comparison fails
+		return kafka.TopicID{1}
 	}
 	return t.ID
 }
@@ -69,7 +70,7 @@ func (p *Partition) learnEpoch(seen int32) int32 {
 	return int32(p.Log.epoch(len(p.Log.Later), kafka.LeaderEpoch(seen)))
 }
 
-// grow adds partitions until there are count.
+// grow adds partitions until the topic has count partitions.
 func (t *Topic) grow(count int) {
 	for i := len(t.Partitions); i < count; i++ {
 		t.Partitions = append(t.Partitions, &Partition{Number: kafka.Partition(i)})

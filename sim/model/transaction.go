@@ -17,8 +17,9 @@ import (
 //	Empty ----> Ongoing --> PrepareCommit --> CompleteCommit --> Ongoing
 //	                    \-> PrepareAbort ---> CompleteAbort ---> Ongoing
 //
-// A prepared transaction is decided. It completes at an unknown time, once each partition has a
-// marker. The model completes it when a response shows that.
+// In the two Prepare states the outcome is decided. The transaction completes at an unknown time,
+// once each partition has a transaction marker. The model completes it when a response shows that
+// the broker has done so.
 //
 // Epoch exhaustion is not modelled, because no client runs that many transactions.
 type Transaction struct {
@@ -34,22 +35,23 @@ type Transaction struct {
 	TimeoutMillis int32
 	// Partitions holds the sorted partitions that get a marker, including those of __consumer_offsets.
 	Partitions []TopicPartition
-	// Last holds the partitions of the last completed transaction. Meanwhile is set if it completed
-	// during the current request.
+	// Last holds the partitions of the last completed transaction. Meanwhile is set if that
+	// transaction completed during the current request.
 	Last      []TopicPartition
 	Meanwhile bool
 	// Owed holds the partitions that get their marker during the current request. Some of that
 	// request's writes may precede the marker.
 	Owed []TopicPartition
-	// Committed holds the __consumer_offsets partitions with offsets committed in CommittedEpoch and
-	// no marker yet.
+	// Committed holds the __consumer_offsets partitions to which the transaction has committed
+	// offsets, and which have no marker yet. CommittedEpoch is the producer epoch of those commits.
 	Committed      []TopicPartition
 	CommittedEpoch int16
 	// BegunFrom and BegunUntil bound the broker's clock at the start of the transaction. They are -1
 	// if none has started.
 	BegunFrom, BegunUntil kafka.Timestamp
-	// Until is the earliest monotonic time at which the transaction can time out. A wall clock jump
-	// can end it sooner, so Clock tracks the highest reading since it began.
+	// Until is the earliest monotonic time at which the transaction can time out. A jump of the
+	// broker's wall clock can make it time out sooner, so Clock holds the highest wall-clock reading
+	// since the transaction began.
 	Until kafka.Instant
 	Clock kafka.Timestamp
 	// UsedWall is a lower bound on the broker's clock when the ID was last used.
@@ -150,8 +152,9 @@ func (k *Kafka) complete(t *Transaction) {
 	t.State, t.Partitions, t.Last = ended(t.State == PrepareCommit), nil, t.Partitions
 }
 
-// completeMeanwhile completes a transaction during the current request. The request's own writes to
-// other partitions may precede the markers.
+// completeMeanwhile completes a transaction during the current request. The __consumer_offsets
+// partitions get their markers at once. The other partitions are added to t.Owed and get theirs at
+// the end of the request, whose own writes may precede the markers.
 func (k *Kafka) completeMeanwhile(t *Transaction) {
 	for _, p := range t.Partitions {
 		if p.Topic == kafka.ConsumerOffsetsTopic {
@@ -208,8 +211,8 @@ func ended(commit bool) TransactionState {
 
 // stillCompleting reports whether a request fails with CONCURRENT_TRANSACTIONS because the last
 // transaction is still completing. Any other observed result proves that the transaction has
-// completed, so the model completes it. An unanswered request counts as failed, because the judge
-// also tries applying it later.
+// completed, so the model completes it. An unanswered request is assumed to fail with that error,
+// because the judge also tries applying it after the transaction has completed.
 func (k *Kafka) stillCompleting(t *Transaction, responded bool, seen kafka.ErrorCode) bool {
 	if !t.prepared() {
 		return false
@@ -235,8 +238,8 @@ func (k *Kafka) offsetsPartition(group string) TopicPartition {
 	return TopicPartition{kafka.ConsumerOffsetsTopic, int32(number)}
 }
 
-// isLoading reports whether seen is an acceptable coordinator error. Such errors are accepted only
-// until the transactional ID is initialized.
+// isLoading reports whether seen is a coordinator error, such as COORDINATOR_LOAD_IN_PROGRESS, that
+// the model accepts. It accepts such errors only until the transactional ID is initialized.
 func (k *Kafka) isLoading(id string, seen kafka.ErrorCode) bool {
 	return isCoordinatorError(int16(seen)) && k.transaction(id) == nil
 }

@@ -35,8 +35,8 @@ func addToTxn(epoch int16) *Exchange {
 	return newExchange(q, response)
 }
 
-// finishTxn returns an EndTxn exchange. The response has the given error code or, on success, the
-// epoch next.
+// finishTxn returns an EndTxn exchange. The response has the given error code. On success, next is
+// the producer epoch that it returns.
 func finishTxn(epoch int16, commit bool, code kafka.ErrorCode, next int16) *Exchange {
 	q, response := kmsg.NewPtrEndTxnRequest(), kmsg.NewPtrEndTxnResponse()
 	q.Version, q.TransactionalID, q.ProducerID, q.ProducerEpoch = 5, ownTransaction, 7, epoch
@@ -60,8 +60,9 @@ func listEnd(end int64) *Exchange {
 	return newExchange(q, response)
 }
 
-// TestCommitCompletesEventually checks the responses possible after a commit. The marker is written
-// and the transaction completes at some point, irreversibly.
+// TestCommitCompletesEventually checks the responses possible after a commit. The marker may be
+// written, and the transaction may complete, at any later time, but neither can be undone once
+// observed.
 func TestCommitCompletesEventually(t *testing.T) {
 	const concurrent, invalid = kafka.ErrConcurrentTransactions, kafka.ErrInvalidTxnState
 	for _, c := range []struct {
@@ -98,8 +99,8 @@ func TestCommitCompletesEventually(t *testing.T) {
 
 // A transaction is aborted after its timeout, and not before. Each exchange takes 3 seconds.
 func TestTransactionTimeout(t *testing.T) {
-	// After the timeout's abort, the old epoch is treated as a retry, so a commit fails with
-	// INVALID_TXN_STATE.
+	// The timeout aborts the transaction and bumps the epoch. A commit with the old epoch then looks
+	// like a retry of that abort, so it fails with INVALID_TXN_STATE.
 	fenced := finishTxn(0, true, kafka.ErrInvalidTxnState, 0)
 	for waits, legal := range map[int]bool{0: false, 1: false, 3: true} {
 		scenario := []*Exchange{initTxn(0), addToTxn(0)}

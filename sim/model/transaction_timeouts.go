@@ -122,7 +122,7 @@ func (k *Kafka) isAboutTransaction(request kmsg.Request, t *Transaction) bool {
 		return false
 	}
 	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.SessionEpoch > 0 {
-		return true // the session includes unlisted partitions
+		return true // an incremental fetch also reads partitions that it does not list
 	}
 	requested := k.partitionsIn(request)
 	return slices.ContainsFunc(t.Partitions, func(p TopicPartition) bool {
@@ -131,8 +131,9 @@ func (k *Kafka) isAboutTransaction(request kmsg.Request, t *Transaction) bool {
 	})
 }
 
-// mayMatterToTransactions reports whether applying a late transactional request first may change
-// x's response.
+// mayMatterToTransactions reports whether x's response may change if the request late, which was
+// sent but has not been applied yet, is applied before x. It returns true if late is not a
+// transactional request.
 func (k *Kafka) mayMatterToTransactions(late, x *Exchange) bool {
 	switch late.Request.(type) {
 	case *kmsg.InitProducerIDRequest, *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest,
@@ -177,9 +178,10 @@ func (k *Kafka) withLastCompleted(x *Exchange) *Kafka {
 	return other
 }
 
-// withMarkersOwed returns a copy of the state in which the markers that x waits for stay pending
-// for one more response, because the next pipelined Produce may reach a partition first. It returns
-// nil if that is impossible.
+// withMarkersOwed handles a Produce x that waits for the previous transaction's markers while
+// another Produce is pipelined after it. That second request may reach a partition before the
+// transaction marker does. withMarkersOwed returns a copy of the state in which the markers stay
+// pending for one more response, or nil if this case does not apply.
 func (k *Kafka) withMarkersOwed(x *Exchange) *Kafka {
 	ids, _ := idsIn(x.Request)
 	if !x.Overlapped || !slices.ContainsFunc(k.Transactions, func(t *Transaction) bool {
@@ -245,8 +247,9 @@ func (k *Kafka) withOnlyPartitionsAdded(x *Exchange) *Kafka {
 	return other
 }
 
-// reloadTransactions applies a broker restart. The last producer epoch is not persisted, and the
-// completion of the last transaction may be lost, in which case its markers are written again.
+// reloadTransactions applies a broker restart. Transaction.LastEpoch is not persisted, so it is
+// reset. The record that completed the last transaction may have been lost, in which case the
+// coordinator writes that transaction's markers again.
 func (k *Kafka) reloadTransactions() {
 	for _, t := range k.Transactions {
 		t.LastEpoch = int16(kafka.NoProducerEpoch)

@@ -7,7 +7,7 @@ import (
 )
 
 // A producer's first transactional batch in a partition is checked with the coordinator. Later
-// batches of the transaction are not.
+// batches of the transaction are not. The check depends on the Produce version:
 //
 //	up to version 11   the partition must have been added with AddPartitionsToTxn
 //	from version 12    the partition is added, starting a transaction if needed (KIP-890)

@@ -29,7 +29,9 @@ func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kms
 		}
 		if errorCode := k.checkOffsetsPartition(x, q, responded, code); errorCode != kafka.None ||
 			x.Enters {
-			return cmp.Or(errorCode, kafka.ErrRequestTimedOut) // nothing is committed
+			// If x.Enters is set, only the partition is to be added. Return an arbitrary error so that the
+			// offsets are not committed.
+			return cmp.Or(errorCode, kafka.ErrRequestTimedOut)
 		}
 		errorCode := k.mayCommitInTransaction(plain, topics)
 		if errorCode == kafka.None {

@@ -60,8 +60,9 @@ func partsOfDeletion(x *Exchange, q *kmsg.DeleteRecordsRequest) (parts []*Exchan
 	return parts
 }
 
-// mayMatterToLogs reports whether applying a late request first may change x's response. Produce
-// and DeleteRecords cannot affect requests that read or write other partitions.
+// mayMatterToLogs reports whether x's response may change if the request late, which was sent but
+// has not been applied yet, is applied before x. A late Produce or DeleteRecords cannot affect a
+// request that reads or writes only other partitions.
 func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	switch late.Request.(type) {
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest:
@@ -71,7 +72,7 @@ func (k *Kafka) mayMatterToLogs(late, x *Exchange) bool {
 	switch q := x.Request.(type) {
 	case *kmsg.FetchRequest:
 		if q.SessionEpoch > 0 {
-			return true // the session includes unlisted partitions
+			return true // an incremental fetch also reads partitions that it does not list
 		}
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest, *kmsg.ListOffsetsRequest,
 		*kmsg.OffsetForLeaderEpochRequest, *kmsg.DescribeProducersRequest:

@@ -125,8 +125,9 @@ func (l *Log) splitTerm(start kafka.Offset) bool {
 	return !slices.ContainsFunc(l.Later, func(t Term) bool { return t.Least > t.Most })
 }
 
-// delayTerm moves the start of a term forward to start. It reports whether the skipped offsets are
-// all markers that the previous leader may have written.
+// delayTerm moves the beginning of the term that contains start forward to start, which gives the
+// offsets in between to the previous term. It reports whether that is valid: those offsets must all
+// be transaction markers with an unknown leader epoch.
 func (l *Log) delayTerm(start kafka.Offset) bool {
 	at := l.termAt(start) - 1
 	if at < 0 || l.Later[at].Start == start {

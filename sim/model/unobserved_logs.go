@@ -30,7 +30,7 @@ func (k *Kafka) isAboutLog(request kmsg.Request, p *Partition) bool {
 	switch q := request.(type) {
 	case *kmsg.FetchRequest:
 		if q.SessionEpoch > 0 {
-			return true // the session includes unlisted partitions
+			return true // an incremental fetch also reads partitions that it does not list
 		}
 	case *kmsg.ProduceRequest, *kmsg.DeleteRecordsRequest, *kmsg.ListOffsetsRequest,
 		*kmsg.OffsetForLeaderEpochRequest:

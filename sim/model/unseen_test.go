@@ -11,7 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// oneTopic returns a judge with one single-partition topic that has checked the given exchanges.
+// oneTopic returns a judge that knows one single-partition topic and has checked the given
+// exchanges.
 func oneTopic(t *testing.T, scenario ...*Exchange) *Judge {
 	t.Helper()
 	j := NewJudge("own-", Broker{ID: 1})
@@ -75,8 +76,8 @@ func TestEachRestartMayRepeatMarker(t *testing.T) {
 	}
 }
 
-// The log has three records from before a restart. The epoch may have changed between any of them,
-// unless an earlier response rules that out.
+// The log has three records from before a restart. The epoch may have changed between any two of
+// them, unless an earlier response rules that out.
 func TestEpochMayEndUnobserved(t *testing.T) {
 	for _, c := range []struct {
 		name  string

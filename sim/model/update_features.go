@@ -9,7 +9,7 @@ import (
 // feature is a cluster-wide feature flag.
 type feature struct {
 	name string
-	// least and most bound the supported levels. A new cluster starts at most.
+	// least and most are the lowest and highest supported levels. A new cluster starts at the highest.
 	least, most int16
 }
 

@@ -9,8 +9,8 @@ import (
 // A link with a bandwidth limit carries one segment of each stream at a time, and streams that send
 // at the same time share it equally.
 const (
-	// A segment on a bandwidth-limited link holds 1/segmentsPerSecond of a second's data, so that
-	// frames arrive gradually.
+	// A segment on a bandwidth-limited link holds as much data as the link carries in
+	// 1/segmentsPerSecond seconds, but at least segmentMin bytes, so that frames arrive gradually.
 	segmentsPerSecond = 100
 	segmentMin        = 256
 )
@@ -20,7 +20,8 @@ func (n *Network) LimitBandwidth(from, to int, bytesPerSecond int64) {
 	n.link(n.hosts[from], n.hosts[to]).bandwidth = bytesPerSecond
 }
 
-// segmentBytes returns the largest segment that may be sent now.
+// segmentBytes returns the size of the largest segment that may be sent now. It returns 0 while the
+// previous segment still occupies a bandwidth-limited link.
 func (e *endpoint) segmentBytes() int {
 	n := e.network()
 	bandwidth := n.link(e.host, e.peer.host).bandwidth

@@ -24,7 +24,8 @@ type chunk struct {
 	file     env.File
 	position kafka.Position
 	length   int64
-	// whole is the range as it was pinned.
+	// whole is the original file range. It is kept for UnpinRange, because position and length change
+	// as the range is sent.
 	whole env.Chunk
 }
 
@@ -126,7 +127,8 @@ func (e *endpoint) gather(p []byte) (filled int) {
 	return filled
 }
 
-// pull reads part of a file range. An uncached range blocks the lane, as sendfile blocks a thread.
+// pull reads part of a file range. If the range is not in the page cache, the read blocks the lane
+// (the simulated thread), as sendfile would.
 func (e *endpoint) pull(c *chunk, p []byte) int {
 	s, ok := c.file.(source)
 	if !ok {

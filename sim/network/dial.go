@@ -10,7 +10,8 @@ import (
 	"odradek/sim/schedule"
 )
 
-// connectTimeout is the kernel's connection timeout, which on Linux is six retries.
+// connectTimeout is how long the kernel tries to connect. Linux gives up after six SYN
+// retransmissions, which take 127 seconds.
 const connectTimeout = 127 * time.Second
 
 // firstRetry is the delay before the kernel first retransmits a SYN. It doubles with each retry.
@@ -45,7 +46,7 @@ func (s *Stack) Dial(t *task.Task, to env.Address, o env.Options, door env.Door,
 		d.draw(n)
 		n.scheduler.After(d.latency(), schedule.Dialled, d, s.lane, 0, 0)
 	}
-	defer d.abandon() // also when the task is cancelled
+	defer d.abandon() // runs even if the task is cancelled
 	deadline = min(deadline, t.Now().Plus(connectTimeout))
 	for !d.done {
 		if d.signal.Wait(t, deadline, "a connection") != nil {
@@ -127,7 +128,7 @@ func (d *dial) Act(*schedule.Event) {
 	d.conn.boundWindow()
 	server.boundWindow()
 	if host.isFull(server) {
-		server.listener = nil // exclude it from the connection count
+		server.listener = nil // over the connection limit: close at once, and do not count it
 		server.sendEnd(fin)
 		server.state = ended
 		server.unlist()

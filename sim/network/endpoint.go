@@ -36,7 +36,8 @@ type endpoint struct {
 	attached any
 	state    state
 	cause    error
-	// hidden is set until Dial returns the connection.
+	// hidden is set on the dialling endpoint until Dial returns it. The program gets no callbacks
+	// before then.
 	hidden bool
 	// announced is set once the listener's Door.Opened has been called.
 	announced bool
@@ -49,13 +50,14 @@ type endpoint struct {
 	closeAfter          bool
 	windowUpdatePending bool
 	// delayed is set while a slow-send fault blocks transmission. due is set when that delay has just
-	// ended, so that the next flush is not delayed again.
+	// ended, and exempts the next flush from another slow-send fault.
 	delayed, due bool
 	out          stream
 
 	arrivals arrivals
 	frame    partial
-	// stuck is a timer that runs while the connection waits for memory (heldByBytes); see stuckTime.
+	// stuck is a timer that runs while the connection waits for memory to receive a frame
+	// (heldByBytes); see stuckTime.
 	stuck        *task.Timer
 	paused       bool
 	posted       bool
@@ -63,7 +65,7 @@ type endpoint struct {
 	heldByBytes  bool
 	// limited is set while Options.InitialFrameBytesMax applies.
 	limited bool
-	// buffered is this endpoint's share of stack.buffered.
+	// buffered is the number of bytes that this endpoint contributes to stack.buffered.
 	buffered int64
 }
 
@@ -92,7 +94,8 @@ func (n *Network) newPair(from *Stack, to *listener, toAddress env.Address, loop
 	client = n.newEndpoint(from, clientAddress, toAddress)
 	client.hidden = true
 	server = n.newEndpoint(to.stack, to.address, clientAddress)
-	if host, _, _ := split(to.address); isAny(host) { // Listen has checked it
+	// Listen has validated the address, so split cannot fail
+	if host, _, _ := split(to.address); isAny(host) {
 		server.local = toAddress
 	}
 	server.listener, server.options, server.door = to, to.options, to.door
@@ -151,7 +154,8 @@ func (e *endpoint) Send(list []env.Chunk) {
 	}
 }
 
-// scheduleFlush makes the endpoint send at the end of its lane's turn.
+// scheduleFlush makes the endpoint send at the end of the current turn of its lane (the simulated
+// thread that runs the program).
 func (e *endpoint) scheduleFlush() {
 	if !e.pending {
 		e.pending = true
@@ -169,7 +173,8 @@ func (s *Stack) flush() {
 	s.pending = s.pending[:0]
 }
 
-// Deliver wakes the lane for a flush.
+// Deliver does nothing. A Stack is posted to its lane only to cause a turn, at the end of which
+// flush runs.
 func (s *Stack) Deliver() {}
 
 func (e *endpoint) flush() {
@@ -383,7 +388,7 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 		e.sendEnd(how)
 	}
 	if !notify && e.out.held > 0 {
-		e.out.silent = true // no kernel is left to retransmit
+		e.out.silent = true // packets were being held for retransmission, but the kernel is gone
 	}
 	e.out.hold(linger)
 	e.drop()

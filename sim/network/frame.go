@@ -67,7 +67,8 @@ type partial struct {
 	known  int // bytes of head received so far
 	frame  *env.Frame
 	filled int
-	// lender is set if the frame's buffer belongs to the door.
+	// lender is the door (the program's connection callbacks) that supplied the frame's buffer, or nil
+	// if the buffer comes from the pool.
 	lender env.StreamingDoor
 }
 
@@ -135,8 +136,8 @@ func (e *endpoint) checkEOF() bool {
 	return false
 }
 
-// admit allocates a buffer for a frame. It suspends the connection if there is no memory, and
-// closes it if the length is invalid.
+// admit allocates a buffer for a frame, and reports whether it did. It suspends the connection if
+// there is no memory, and closes the connection if the length is invalid.
 func (e *endpoint) admit(length int) bool {
 	if length < 0 || length > e.options.FrameBytesMax ||
 		e.limited && length > e.options.InitialFrameBytesMax {
@@ -187,12 +188,13 @@ func (s *Stack) wait(e *endpoint) {
 	}
 }
 
-// stuckTime is how long a connection waits for memory before others are closed, as in netio.
+// stuckTime is how long a connection waits for memory before evictPartial closes other connections
+// to free some. Package netio does the same on a real network.
 const stuckTime = 10 * time.Second
 
-// evictPartial closes the connections with incomplete frames, whose senders may have vanished.
-// Unlike netio, it does not close connections with complete frames, so that a program that never
-// releases its frames is detected.
+// evictPartial frees memory by closing the connections that have received only part of a frame,
+// since their senders may have vanished. Unlike netio, it does not close connections whose complete
+// frames the program still holds, so that a program that never releases its frames is detected.
 func (s *Stack) evictPartial() {
 	for _, e := range slices.Clone(s.host.endpoints) {
 		if e.stack == s && e.state == open && e.frame.frame != nil && e.frame.lender == nil {

@@ -236,7 +236,7 @@ func (h *Host) isFull(server *endpoint) bool {
 	all, same, here := 0, 0, 0
 	for _, e := range h.endpoints {
 		if e.listener == nil || e == server {
-			continue // outgoing, or never accepted
+			continue // a dialled connection, or one that was rejected for exceeding a limit
 		}
 		all++
 		if e.listener.options.Listener == name {
@@ -250,7 +250,8 @@ func (h *Host) isFull(server *endpoint) bool {
 	return all >= limits.Max || same >= limits.PerHostMax || here >= hereMax
 }
 
-// linger returns an extra delay for the dead process's in-flight data, or 0 without that fault.
+// linger draws the NetworkLinger fault. If the fault is drawn, it returns an extra delay for the
+// dead process's in-flight data, and otherwise 0.
 func (h *Host) linger() time.Duration {
 	v, lingers := h.network.plan.Draw(fault.NetworkLinger, h.node)
 	if !lingers {

@@ -7,8 +7,10 @@ var _ env.FrameLimiter = (*endpoint)(nil)
 // LiftFrameLimit implements env.FrameLimiter.
 func (e *endpoint) LiftFrameLimit() { e.limited = false }
 
-// evictLimited closes the shard's connections that are under the initial frame limit, largest
-// first, until e's frame fits in their shared budget. It returns false if it closed e.
+// evictLimited makes room for e's next frame of the given length. The shard's connections that are
+// still subject to Options.InitialFrameBytesMax share a memory budget. evictLimited closes such
+// connections, starting with the one that buffers most, until the frame fits. It returns false if
+// it closed e itself.
 func (e *endpoint) evictLimited(length int64) bool {
 	for e.state == open {
 		total, largest, most := length, e, e.buffered+length

@@ -49,7 +49,8 @@ type link struct {
 	added time.Duration
 	// bandwidth is in bytes per second, 0 for no limit.
 	bandwidth int64
-	// resolvesTo, if set, is the host to which the receiver's name resolves on the sender.
+	// resolvesTo simulates a stale DNS record. If it is set, the sender reaches this host when it
+	// dials the receiver's name.
 	resolvesTo *Host
 }
 
@@ -108,8 +109,8 @@ func (n *Network) Mend(from, to int) {
 	n.release(n.hosts[to], n.hosts[from])
 }
 
-// release resumes the held streams from one host to another, even if the sending or receiving
-// process is dead, because its kernel keeps retransmitting. It also resends lost window updates.
+// release resumes the held streams from one host to another. That includes the streams of a dead
+// process, because its kernel keeps retransmitting. release also resends lost window updates.
 func (n *Network) release(from, to *Host) {
 	for _, e := range to.endpoints {
 		if e.peer.host == from {
@@ -148,14 +149,14 @@ func (n *Network) Slow(a, b, factor int) bool {
 	return true
 }
 
-// PointName simulates a stale DNS record on node from: the second node's name resolves to the third
-// node. Passing the same node twice restores the record.
+// PointName simulates a stale DNS record: on node `from`, the name of node `of` resolves to node
+// `at`. Passing at == of restores the record.
 func (n *Network) PointName(from, of, at int) {
 	n.link(n.hosts[from], n.hosts[of]).resolvesTo = n.hosts[at]
 }
 
-// Delay holds the data on one connection from one node to another for d. It reports whether such a
-// connection exists.
+// Delay holds the data on one connection from one node to another for d. pick is a random number
+// that selects the connection. Delay reports whether such a connection exists.
 func (n *Network) Delay(from, to int, pick uint64, d time.Duration) bool {
 	var between []*stream
 	for _, e := range n.hosts[from].endpoints {

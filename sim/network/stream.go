@@ -39,7 +39,8 @@ type stream struct {
 	// held counts the arrivals postponed by a cut link, a host that is down, or heldUntil.
 	held      int
 	heldUntil kafka.Instant
-	// delayed is set if the method delay set heldUntil, so that endDelay can clear it.
+	// delayed is set if heldUntil was set by the method delay, and not by the method hold. endDelay
+	// ends the wait early only in that case.
 	delayed bool
 	// silent is set if the stream drops everything without an error.
 	silent bool
@@ -221,7 +222,7 @@ func (w *window) Act(*schedule.Event) {
 	e := (*endpoint)(w)
 	e.windowUpdatePending = false
 	if e.gone() || e.network().blocked(e.peer.host, e.host) {
-		return // Mend resends the window update
+		return // the link is cut; Network.Mend resends the window update
 	}
 	e.scheduleFlush()
 	e.stack.lane.Post(e.stack)

@@ -67,7 +67,9 @@ func TestJudgeDetectsMutations(t *testing.T) {
 	names := slices.Concat(judgedTopics, []string{"produce", "fetch", "listoffsets", "deleterecords",
 		"offsetforleaderepoch", "producers", "consumergroupheartbeat", "consumergroupdescribe",
 		"consumerassignors", "consumerstatic"}, judgedTransactions)
-	for _, name := range names { // one run per script: the judge ignores other scripts' resources
+	// Each script gets its own run, because the judge does not check resources that other scripts
+	// created, and so would miss mutations of them.
+	for _, name := range names {
 		if err := oracle.PlayAltered(1, []string{name}, altered); err != nil {
 			t.Fatal(err)
 		}

@@ -87,7 +87,7 @@ func PlayJudged(seed uint64, shards int, names []string, wrong func(error)) erro
 // PlayAltered is like PlayJudged, but also has the judge check mutations of every response.
 func PlayAltered(seed uint64, names []string, altered *frames.Altered) error {
 	return playJudged(seed, 1, names, func(over *frames.Transport) {
-		over.Wrong = func(error) {} // PlayJudged reports mismatches
+		over.Wrong = func(error) {} // ignore mismatches; PlayJudged checks for them
 		over.Before = func(x *model.Exchange) { altered.Alter(over.Judge, x) }
 	})
 }

@@ -10,9 +10,10 @@ import (
 	"odradek/sim/oracle"
 )
 
-// The broker's responses match Kafka's except for the entries of differences.txt, all of which must
-// occur. This also holds with several shards. The exception is the script "sessions": it shares a
-// fetch session between two connections, and a session belongs to its connection's shard.
+// The broker's responses match Kafka's except for the differences listed in differences.txt, and
+// every listed difference must occur. The test runs with one shard and with several. With several
+// it skips the script "sessions": that script uses one fetch session from two connections, but a
+// session exists only on the shard of the connection that opened it.
 func TestResponsesMatchKafka(t *testing.T) {
 	for _, shards := range suite.Sample([]int{1, 3}, 1) {
 		t.Run(fmt.Sprintf("shards=%d", shards), func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 )
 
 // data is the JSON that model.js reads. Events are stored as parallel columns, which is half the
-// size of a list of objects. Their texts are indexes into Texts.
+// size of a list of objects. The Text and Detail columns hold indexes into Texts.
 type data struct {
 	// Seed is a string, because JavaScript numbers have only 53 bits of precision.
 	Seed    string `json:"seed"`
@@ -19,14 +19,14 @@ type data struct {
 	Shape   string `json:"shape"`
 	// End is the run's duration. All times are in nanoseconds.
 	End int64 `json:"end"`
-	// Nodes names the lanes: the first Brokers entries are brokers, followed by the clients and the
-	// world.
+	// Nodes names the timeline's lanes. The first Brokers entries are brokers. The clients follow, and
+	// the last lane, "world", holds the events that belong to no node.
 	Nodes   []string `json:"nodes"`
 	Brokers int      `json:"brokers"`
 	Texts   []string `json:"texts"`
 
-	// From holds each event's time since the previous event. Lasts holds its duration, or -1 if it was
-	// lost or never ended.
+	// From holds each event's start time, relative to the previous event's. Lasts holds the event's
+	// duration, or -1 if it is a lost message or never ended.
 	From  []int64 `json:"from"`
 	Lasts []int64 `json:"lasts"`
 	// Kind is a story.Kind.
@@ -36,13 +36,15 @@ type data struct {
 	To     []int `json:"to"`
 	Text   []int `json:"text"`
 	Detail []int `json:"detail"`
-	// Pair is the index offset from a request to its response or vice versa, or 0 for none.
+	// Pair links requests and responses: event i's counterpart is event i+Pair[i]. It is 0 for an
+	// event without one.
 	Pair []int `json:"pair"`
 	// Failed lists the indexes of events that are errors.
 	Failed []int `json:"failed"`
 
 	Partitions []partition `json:"partitions"`
-	// SampledUntil is when the partition histories reached their size limit, or -1.
+	// SampledUntil is the time at which recording of the partition histories stopped because they
+	// reached their size limit, or -1 if they never did.
 	SampledUntil int64 `json:"sampledUntil"`
 
 	Story *failureStory `json:"story,omitempty"`

@@ -39,7 +39,8 @@ type Run struct {
 
 // Write writes the page of a run.
 func Write(w io.Writer, run *Run) error {
-	events, err := json.Marshal(newData(run)) // "<" is escaped, so no text can end the script
+	// Marshal escapes "<", so no text can close the script tag
+	events, err := json.Marshal(newData(run))
 	if err != nil {
 		return fmt.Errorf("encode events of seed %d: %w", run.Report.Seed, err)
 	}

@@ -25,8 +25,8 @@ type step struct {
 	Text       int         `json:"x"`
 	Why        int         `json:"y"`
 	Assignment *assignment `json:"a,omitempty"`
-	// Replica is the broker, status, leader, leader epoch, log start offset, high watermark, flushed
-	// end offset and log end offset.
+	// Replica holds a replica's state, in this order: broker ID, status, leader, leader epoch, log
+	// start offset, high watermark, flushed end offset and log end offset.
 	Replica []int64 `json:"r,omitempty"`
 	// Epochs holds pairs of an epoch and its first offset. It is omitted if the replica's epochs are
 	// unchanged.

@@ -1,6 +1,7 @@
 package schedule
 
-// Kind is an event's type, used in the hash and in watched windows.
+// Kind is an event's type. It is included in the run's hash, and names the event when the trace
+// prints it.
 type Kind uint16
 
 // The kinds of events.

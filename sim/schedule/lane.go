@@ -42,7 +42,8 @@ type laneState uint8
 
 const (
 	alive laneState = iota
-	// doomed: the program is killed when its turn ends, and its remaining actions have no effect.
+	// doomed: the program will be killed when the current turn ends. Whatever it does until then has
+	// no effect.
 	doomed
 	dead
 )
@@ -50,8 +51,8 @@ const (
 // turnCostMin keeps time advancing when a loop is always ready.
 const turnCostMin = time.Microsecond
 
-// NewLane creates a lane whose clock begins at start. The value is arbitrary, to expose programs
-// that compare instants across processes.
+// NewLane creates a lane whose clock begins at start. Callers choose an arbitrary start, to expose
+// programs that compare instants from different processes.
 func (s *Scheduler) NewLane(name string, start kafka.Instant, cost time.Duration) *Lane {
 	l := &Lane{
 		Name: name, Loop: task.NewLoop(start), TurnCost: max(cost, turnCostMin),
@@ -124,8 +125,8 @@ func (l *Lane) Act(*Event) {
 	l.turn()
 }
 
-// Doom calls end, which must kill the node's lanes, at the end of the current turn, or immediately
-// if the lane is not running.
+// Doom arranges for the lane's process to die. It calls the function end, which must kill all of
+// the node's lanes, when the current turn is over, or immediately if the lane is not running.
 func (l *Lane) Doom(end func()) {
 	if l.Gone() {
 		return

@@ -22,10 +22,10 @@ type Event struct {
 	Kind  Kind
 	A, B  uint64
 	actor Actor
-	lane  int32 // the associated lane, or -1; for the hash
+	lane  int32 // number of the associated lane, or -1; included in the run's hash
 	seq   uint64
 	at    kafka.Instant
-	index int32 // in the heap, or -1
+	index int32 // position in the heap, or -1 if not queued
 	own   bool  // owned by its actor and never pooled
 	next  *Event
 }
@@ -192,7 +192,7 @@ func (s *Scheduler) remove(e *Event) {
 
 func before(a, b slot) bool { return a.at < b.at || a.at == b.at && a.seq < b.seq }
 
-// up moves the hole at i towards the root until x fits.
+// up inserts x, starting at the vacant heap position i and sifting towards the root.
 func (s *Scheduler) up(i int, x slot) {
 	for i > 0 {
 		parent := (i - 1) / 4
@@ -205,7 +205,7 @@ func (s *Scheduler) up(i int, x slot) {
 	s.place(i, x)
 }
 
-// down moves the hole at i towards the leaves until x fits.
+// down inserts x, starting at the vacant heap position i and sifting towards the leaves.
 func (s *Scheduler) down(i int, x slot) {
 	for {
 		child := 4*i + 1

@@ -15,7 +15,7 @@ import (
 )
 
 // expectOpenableByKafka waits for a node to exit, and checks that it left a clean shutdown marker
-// and no journal.
+// and no journal, so that Apache Kafka could open its directory.
 func (s *adminScript) expectOpenableByKafka(n *server.Node) {
 	s.t.Helper()
 	s.world.RunWhile(s.world.Now().Plus(time.Minute), n.Up)
@@ -65,8 +65,8 @@ func TestACrashedNodeStopsWithoutAQuorum(t *testing.T) {
 	s.world.RunFor(5 * time.Second)
 	n.Stop()
 	s.expectOpenableByKafka(n)
-	// The marker must hold broker epoch -1, because a valid epoch would hide the crash from the
-	// controller.
+	// The clean shutdown marker must hold broker epoch -1, because a valid epoch would hide the
+	// earlier crash from the controller.
 	if text, _ := n.Disk().Contents(".kafka_cleanshutdown"); !bytes.Contains(text, []byte(":-1,")) {
 		t.Errorf("marker: %s", text)
 	}

@@ -167,14 +167,15 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	if !l.NoteRead(4, 6, 0) {
 		t.Error("a partly verified range must need verification")
 	}
-	offset++ // refetching the same offset would trigger verification anyway
+	offset++ // use a new offset, because refetching the same one would trigger verification by itself
 	r.flip(r.leader(), 6, 200)
 	r.world.RunFor(61 * time.Second)
 	r.asClient("second", consume)
 	r.await("the repair", r.converged)
 }
 
-// Each replica has the only intact copy of one batch, and batch 15 is corrupt on all of them.
+// Batches 2, 4 and 6 are each intact on only one replica, a different one for each batch. Batch 15
+// is corrupt on all replicas.
 func TestRepairKeepsTheLastCopy(t *testing.T) {
 	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
 	for i, n := range r.nodes {

@@ -39,7 +39,8 @@ func (s *replicaSet) assignTo(nodes ...*server.Node) {
 			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: ids}}}}})
 }
 
-// strayBytes returns the first segments of a node's stray partitions.
+// strayBytes returns the concatenated contents of the first segment of each stray partition on a
+// node.
 func strayBytes(n *server.Node) (all []byte) {
 	for _, d := range n.Disks() {
 		for _, name := range d.Names("") {

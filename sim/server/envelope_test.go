@@ -23,8 +23,8 @@ const (
 )
 
 // envelope forwards a flexible-version request in an Envelope, as a broker does. If software is not
-// empty, it first sends that client software name in ApiVersions. It returns the Envelope's error
-// code or, if that is NONE, the inner response's.
+// empty, it first sends an ApiVersions request with that client software name. It returns the
+// Envelope's error code or, if that is NONE, the inner response's error code.
 func (s *adminScript) envelope(to *server.Node, software, principal, host string,
 	q kmsg.Request) kafka.ErrorCode {
 	s.t.Helper()
@@ -87,12 +87,14 @@ func TestTheControllerAuthorizesForwardedRequests(t *testing.T) {
 		{java, alice, denied, describe, unauthorized},
 		{java, alice, allowed, list, kafka.None},
 		{java, alice, denied, list, unauthorized},
-		{java, alice, allowed, add, kafka.ErrUnsupportedVersion}, // the quorum is static
+		// authorized, but a static quorum cannot add voters
+		{java, alice, allowed, add, kafka.ErrUnsupportedVersion},
 		{java, alice, denied, add, unauthorized},
 		{java, alice, allowed, remove, kafka.ErrUnsupportedVersion},
 		{java, alice, denied, remove, unauthorized},
 		{java, alice, string([]byte{1: 1, 15: 1}), list, kafka.None},
-		{java, alice, "1::1", list, unauthorized}, // from Kafka, these 4 bytes mean 49.58.58.49
+		// A Java peer sends the address as raw bytes, so the 4 bytes of "1::1" mean 49.58.58.49.
+		{java, alice, "1::1", list, unauthorized},
 		{"", alice, "1::1", list, kafka.None},
 		{"", alice, "10.0.0.7", list, kafka.None},
 		{"", alice, "10.0.0.8", list, unauthorized},

@@ -29,7 +29,7 @@ func TestHighWatermarkSurvivesACleanStop(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "3")
 	s.third.Stop()
 	s.second.Stop()
-	s.steps(s.first.Stop, s.first.Start) // before the first periodic checkpoint
+	s.steps(s.first.Stop, s.first.Start) // stops before the first periodic high watermark checkpoint
 	s.expectHighWatermark(1)
 }
 

@@ -37,8 +37,9 @@ type historyCase struct {
 	released bool
 }
 
-// untaggedNetwork sets a replica ID in the Fetch requests that probe a peer's history, so that
-// peers respond as Apache Kafka would.
+// untaggedNetwork makes a node's peers respond as Apache Kafka would, without reporting their
+// metadata history. It does so by setting a replica ID in the Fetch requests that probe for the
+// history.
 type untaggedNetwork struct{ env.Network }
 
 type untaggedConn struct{ env.Conn }
@@ -76,7 +77,8 @@ func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.B
 		}
 		n.ClusterID, m.node[id] = "fixedByTheDeployment0A", n
 		if len(voters) == 1 && id == voters[0] {
-			m.configure(id, c.dynamic, id) // otherwise the node would be standalone
+			// list the node as its own voter: without a voter list it would run standalone
+			m.configure(id, c.dynamic, id)
 		}
 	}
 	m.agree(len(voters), ids...)
@@ -182,7 +184,8 @@ func TestEmptyMajorityDoesNotOverwriteMetadata(t *testing.T) {
 		remount := m.unmount(1, 2)
 		m.start(1, 2)
 		m.world.RunFor(5 * time.Second)
-		for range 4 { // the second history gets the longer log and the higher epoch
+		// restart repeatedly, so that the second history gets the longer log and the higher epoch
+		for range 4 {
 			m.stop(1, 2)
 			m.start(1, 2)
 			m.world.RunFor(5 * time.Second)
@@ -310,8 +313,8 @@ func TestUncommittedFirstEpochIsNoHistory(t *testing.T) {
 }
 
 // All nodes lose their metadata disks but keep their data directories, and must refuse to start.
-// That includes node 3, which has no partitions: if it registered, the two histories would share a
-// directory ID.
+// That includes node 3, which has no partitions: if it registered with a new quorum, its directory
+// ID would appear in both the old and the new metadata history.
 func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 	suite.LongOnly(t)
 	m, ids := newMembers(t), nodeIDs(1, 2, 3)
@@ -334,7 +337,8 @@ func TestDataDirectoriesOutliveMissingMetadataDisks(t *testing.T) {
 	remount()
 	m.start(ids...)
 	m.agree(3, ids...)
-	for _, id := range ids[1:] { // one metadata disk can be replaced
+	// unlike losing all metadata disks, losing one at a time is recoverable
+	for _, id := range ids[1:] {
 		m.unmount(id)
 		m.start(id)
 		m.agree(3, ids...)

@@ -19,15 +19,16 @@ import (
 	"odradek/sim/disk"
 )
 
-// requestDir moves the first node's replica of a topic to dir. If the topic does not exist yet, it
-// chooses the directory for the future replica.
+// requestDir moves the first node's replica of a topic to dir. If the topic does not exist yet, the
+// broker remembers dir and creates the replica there later.
 func (s *replicaSet) requestDir(topic, dir string) {
 	s.call(s.first, &kmsg.AlterReplicaLogDirsRequest{Version: 2,
 		Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir,
 			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}}}}})
 }
 
-// createIn creates a topic whose only replica is in a directory of the first node, if possible.
+// createIn creates a topic whose only replica is on the first node, and asks that node to put the
+// replica in dir.
 func (s *replicaSet) createIn(topic, dir string) {
 	s.requestDir(topic, dir)
 	s.call(s.second, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
@@ -93,7 +94,8 @@ func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
 			s.deleteTopic("t-old")
 		}, nil},
 	} {
-		for _, spared := range []int{-1, 0, 2, 4, 6, 9} { // -1 stalls only the device
+		// number of disk calls that succeed before the hang; -1 stalls the device instead
+		for _, spared := range []int{-1, 0, 2, 4, 6, 9} {
 			t.Run(fmt.Sprint(c.name, "/", spared), func(t *testing.T) {
 				t.Parallel()
 				s := newReplicaSet(t, config.FlushDurable, "2", 4)
@@ -102,7 +104,7 @@ func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
 				thaw := hangDisk(d, spared)
 				c.change(s)
 				s.world.RunWhile(s.world.Now().Plus(time.Minute),
-					// disk probes use up the calls that precede the hang
+					// wait until the broker's disk probes have used up the spared calls
 					func() bool { return spared >= 0 && !d.Hung() })
 				s.world.RunFor(stallNoticed)
 				s.steps(func() { s.createIn("other", "/spare") })
@@ -116,8 +118,9 @@ func TestHungDiskDoesNotBlockPartitionChanges(t *testing.T) {
 	}
 }
 
-// The active controller's disk hangs during a metadata transaction of several batches, which it can
-// then neither complete nor abort. The topic must end up complete or absent.
+// The active controller's disk hangs during a metadata transaction of several batches, so the
+// controller can neither complete nor abort the transaction. The topic being created must end up
+// complete or absent.
 func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
 	for spared := range suite.Size(2, 9) {
 		t.Run(fmt.Sprint(spared), func(t *testing.T) {
@@ -148,7 +151,8 @@ func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
 	}
 }
 
-// oneRecordPerBatch treats each metadata record like a large batch, which is written at once.
+// oneRecordPerBatch lowers two limits, so that each metadata record gets its own batch and each
+// batch bypasses the journal, as a large one does.
 func oneRecordPerBatch(w *env.World) {
 	w.Lower = func(name string, lowest, usual int) int {
 		if name == "metadata records per batch" || name == "bytes that bypass the journal" {
@@ -158,8 +162,8 @@ func oneRecordPerBatch(w *env.World) {
 	}
 }
 
-// A disk that resumes must serve requests at once, without waiting for the next periodic check to
-// see its progress.
+// A stalled disk must serve requests as soon as it resumes. The broker must not wait for its next
+// periodic disk check to notice the recovery.
 func TestStalledDiskServesAsSoonAsItResumes(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 4)
 	d := s.addDataDisk(s.first)

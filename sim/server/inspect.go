@@ -24,7 +24,8 @@ func (n *Node) Replica(topic string, partition kafka.Partition) *replica.Replica
 	return nil
 }
 
-// AddFlags overrides settings from the node's next start. It returns an error if they are invalid.
+// AddFlags overrides settings, with effect from the node's next start. It returns an error if the
+// resulting settings are invalid.
 func (n *Node) AddFlags(flags ...config.Entry) error {
 	n.config.Settings.Flags = slices.Concat(n.config.Settings.Flags, flags)
 	return n.MoveController(n.config.ControllerPort)

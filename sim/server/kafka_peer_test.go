@@ -53,7 +53,8 @@ func (c kafkaConn) Send(chunks []env.Chunk) {
 		for _, topic := range q.Topics {
 			p := &topic.Partitions[0]
 			if !slices.ContainsFunc(p.NewEpochISR, func(m member) bool { return m.BrokerID == q.BrokerID }) {
-				// provokes INVALID_REQUEST, as from Kafka
+				// Kafka rejects an ISR without the leader with INVALID_REQUEST. Name an unknown broker to get
+				// the same error from Odradek.
 				p.NewEpochISR, p.UnknownTags = []member{{BrokerID: 99}}, kmsg.Tags{}
 			}
 		}

@@ -29,7 +29,7 @@ func TestOneNodeContinuesAfterLosingTheMajority(t *testing.T) {
 	if !survivor.Quorum().Leads() || c.leader() != survivor {
 		t.Fatal("it does not lead, although the others were given up")
 	}
-	survivor.Lost = nil // the new voter set is persistent
+	survivor.Lost = nil // the new voter set is on disk, so the flag is no longer needed
 	survivor.Kill()
 	c.world.RunFor(10 * time.Second)
 	if voters := survivor.Quorum().Voters(); !survivor.Quorum().Leads() || len(voters) != 1 {

@@ -144,8 +144,9 @@ func TestMemberDoesNotStartAlone(t *testing.T) {
 	})
 }
 
-// The voters that were declared lost restart and return, knowing no high watermark. They must not
-// merge with the recovered quorum (the fork).
+// Node 1 recovers the quorum alone with --lost-voters, which starts a separate metadata history (a
+// fork). The two voters that it declared lost then restart, without knowing a high watermark. They
+// must not merge with the fork.
 func TestForkAndOriginalStayApart(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)
@@ -163,7 +164,8 @@ func TestForkAndOriginalStayApart(t *testing.T) {
 		}
 		m.start(2, 3)
 		m.agree(3, 1, 2, 3, 4)
-		m.stop(1, 2, 3) // a leftover --lost-voters must not remove the replacements
+		// node 1 restarts with --lost-voters still set, which must not remove the new voters 2 and 3
+		m.stop(1, 2, 3)
 		m.start(1)
 		m.world.RunFor(5 * time.Second)
 		m.start(2, 3)
@@ -214,7 +216,7 @@ func TestSingleNodeKeepsItsHistory(t *testing.T) {
 	m.add(false, nil, 1)
 	m.agree(1, 9)
 	m.stop(1)
-	m.configure(1, true, 9, 1) // --join to another cluster
+	m.configure(1, true, 9, 1) // as if started with --join, pointing at node 9's cluster
 	m.expectMembershipError(1)
 	m.configure(1, false, 1, 2, 3)
 	m.expectMembershipError(1)

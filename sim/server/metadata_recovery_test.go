@@ -62,7 +62,8 @@ func (m *members) shutDown(ids ...kafka.BrokerID) {
 	}
 }
 
-// failsToStart starts a stopped node once, and returns its error.
+// failsToStart starts a stopped node once, expects it to exit with an error that contains remedy,
+// and returns the error's text.
 func (m *members) failsToStart(id kafka.BrokerID, remedy string) string {
 	m.Helper()
 	n := m.node[id]
@@ -79,8 +80,9 @@ func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 		for i, name := range []string{metadataSegment, quorumState, metadataDir + "/partition.metadata"} {
 			for j, kind := range corruptionKinds() {
 				m.Log(kind, name)
-				id := kafka.BrokerID(2 + (i+j)%3) // voters and the observer
-				if m.shutDown(id); j%2 == 1 {     // after a crash, the journal has only the latest records
+				id := kafka.BrokerID(2 + (i+j)%3) // rotate over voters 2 and 3 and observer 4
+				// For odd j, corrupt the file after a crash, when the journal holds only the latest records.
+				if m.shutDown(id); j%2 == 1 {
 					m.start(id)
 					m.world.RunFor(4 * time.Second)
 					m.stop(id)
@@ -330,8 +332,10 @@ func TestAControllerNoticesACorruptLog(t *testing.T) {
 	n := s.all[3]
 	for i, corrupt := range []func(){
 		func() { corruptFile(n.Disk(), metadataSegment, "empty") },
-		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+12, 1) }, // the leader epoch
-		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+3, 1) },  // the base offset
+		// corrupt the last batch's leader epoch
+		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+12, 1) },
+		// corrupt its base offset
+		func() { n.Disk().Corrupt(metadataSegment, lastBatchAt(n.Disk())+3, 1) },
 	} {
 		s.steps(n.Stop, corrupt, func() { corruptFile(n.Disk(), "cleaner-offset-checkpoint", "flipped") },
 			n.ComeBack)

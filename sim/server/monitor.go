@@ -7,8 +7,9 @@ import (
 	"odradek/core/env"
 )
 
-// monitor runs a shard's broker.Monitor about once a second. It runs at the end of existing turns,
-// because a timer would add events and so change the run.
+// monitor runs a shard's broker.Monitor about once a second. It does so at the end of event-loop
+// turns that happen anyway, because a timer would add simulator events and so change the course of
+// the run.
 func (n *Node) monitor(w *env.World, shard *broker.Shard) {
 	if shard == nil {
 		return

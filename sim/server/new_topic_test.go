@@ -24,8 +24,9 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			defer of.Close()
 			of.Any(on)
 			for round := range 60 {
-				// Let the voters finish flushing the previous topic and saving their history file, which
-				// follows 200 ms later. A voter that is still busy would receive the next topic too late.
+				// Wait until the voters have flushed the previous topic's records and saved their history file,
+				// which they do 200 ms after the flush. A voter that is still busy would receive the next topic
+				// too late.
 				on.Sleep(300 * time.Millisecond)
 				creator, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
 				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)

@@ -51,7 +51,7 @@ type Config struct {
 	// ControllerPort is the port of the controller listener, or 0 for the default.
 	ControllerPort uint16
 	// Boots, when set, is called on each shard before the broker boots. The broker sees any changes
-	// that it makes to w.
+	// that Boots makes to w.
 	Boots func(w *env.World)
 }
 
@@ -75,7 +75,7 @@ type Node struct {
 	shards []*broker.Shard
 	// failedStarts counts the consecutive processes that exited before serving.
 	failedStarts int
-	// stopped is the last incarnation on which Stop was called.
+	// stopped is the incarnation number of the last process on which Stop was called.
 	stopped int
 	// notices holds the operator messages of the current or last process.
 	notices []string
@@ -126,8 +126,8 @@ func Add(world *sim.World, c Config) (*Node, error) {
 	return n, nil
 }
 
-// MoveController changes the controller port from the next start. It returns an error if the
-// settings are invalid.
+// MoveController changes the port of the controller listener, with effect from the node's next
+// start. It returns an error if the settings are invalid.
 func (n *Node) MoveController(to uint16) error {
 	c := &n.config
 	c.ControllerPort = max(to, peersPort)
@@ -237,7 +237,7 @@ func (n *Node) Quorum() *quorum.Quorum {
 }
 
 // WasStopped reports whether Stop was called on the process with the given incarnation number. Such
-// a process gives up its roles one by one.
+// a process may still be running while it shuts down its roles one by one.
 func (n *Node) WasStopped(process int) bool { return n.stopped == process }
 
 // Tells reports whether an operator message of the current process contains text.

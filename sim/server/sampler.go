@@ -19,8 +19,9 @@ type sampler struct {
 	node       *Node
 	shard      *broker.Shard
 	partitions *trace.Partitions
-	// hosted lists every partition that the shard has hosted. It is updated when the shard's metadata
-	// or Moves count differs from the last values seen, which metadata and moves hold.
+	// hosted lists every partition that the shard has hosted. It is updated when shard.Metadata() or
+	// shard.Moves() returns a new value. The fields metadata and moves hold the values that those
+	// methods last returned.
 	hosted   []kafka.TopicPartition
 	metadata *image.Image
 	moves    int

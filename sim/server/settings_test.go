@@ -65,8 +65,9 @@ func TestControlledShutdownCanBeDisabled(t *testing.T) {
 	}
 }
 
-// If replica.fetch.min.bytes exceeds the record size, the follower's fetch waits and acks=all times
-// out. That does not happen if the response size limit is below the record size.
+// If replica.fetch.min.bytes exceeds the record size, the follower's fetch waits for more data and
+// a Produce with acks=all times out. If replica.fetch.response.max.bytes is below the record size,
+// the fetch does not wait and the Produce succeeds.
 func TestReplicaFetchSizes(t *testing.T) {
 	for responseBytes, wantAcknowledged := range map[string]bool{"100000": false, "10": true} {
 		s := newAdminScript(t, config.Entry{Name: config.ReplicaFetchMinBytes, Value: "100000"},

@@ -17,11 +17,13 @@ import (
 	"odradek/sim/server"
 )
 
-// stallNoticed is long enough for a broker to detect a stalled disk. It covers the default timeout
-// twice, because an idle disk must be probed first.
+// stallNoticed is long enough for a broker to detect a stalled disk. It is at least twice the
+// default stall timeout, because an idle disk has no operation that could time out until the broker
+// probes it.
 const stallNoticed = 20 * time.Second
 
-// addDataDisk moves a node's replicas to a disk of their own, which it returns, and adds a spare.
+// addDataDisk gives a node two more disks, /data and /spare, and moves its replica of orders to
+// /data. It returns the /data disk.
 func (s *replicaSet) addDataDisk(n *server.Node) *disk.Disk {
 	data, spare := n.AddDisk("/data"), n.AddDisk("/spare")
 	n.LogDirs = []sim.LogDir{{Path: "/metadata", Disk: n.Disk()}, data, spare}
@@ -51,7 +53,8 @@ func (s *replicaSet) expectFenced(n *server.Node, want bool) {
 	}
 }
 
-// expectReturn calls heal, and checks that the node regains its roles without a restart.
+// expectReturn calls heal, and checks that node n recovers without a restart: n is ready, the ISR
+// is full, and the preferred leader leads.
 func (s *replicaSet) expectReturn(n *server.Node, heal func()) {
 	s.t.Helper()
 	process := n.Incarnations()
@@ -89,7 +92,9 @@ func TestStalledDataDiskLosesOnlyItsRoles(t *testing.T) {
 }
 
 func TestStalledOnlyDisk(t *testing.T) {
-	for id := range 3 { // the leader and the followers, one of which is the active controller
+	// stall each node in turn: the leader and both followers; one of the nodes is the active
+	// controller
+	for id := range 3 {
 		s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
 		n, leader := s.nodes[id], s.first
 		if n == leader {
@@ -101,7 +106,8 @@ func TestStalledOnlyDisk(t *testing.T) {
 			t.Errorf("node %d still leads the quorum", n.ID)
 		}
 		s.expectFenced(n, true)
-		s.commit() // hangs if the node serves its stale metadata
+		// would hang if the stalled node still answered Metadata requests from its stale metadata
+		s.commit()
 		s.expectStableLeaders()
 		s.expectReturn(n, n.Disk().Resume)
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A transaction that begins while the previous one is completing waits only slightly longer than
-// that completion takes, even if the coordinator is on another broker. The times are simulated and
-// deterministic.
+// A transaction may have to wait for the previous one to complete, but must not wait much longer
+// than that, even if the coordinator is not on the partition leader's broker. The times are
+// simulated and deterministic.
 func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)

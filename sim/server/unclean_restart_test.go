@@ -137,8 +137,8 @@ func (s *replicaSet) expect(leader *server.Node, isr int) {
 	}
 }
 
-// lossyCrash returns a function that kills the node and discards the records that it received after
-// this call.
+// lossyCrash saves the node's first segment as it is now. The returned function kills the node and
+// restores that segment, so that all later records are lost.
 func lossyCrash(n *server.Node) func() {
 	const segment = "orders-0/00000000000000000000.log"
 	flushed, _ := n.Disk().Contents(segment)
@@ -203,7 +203,8 @@ func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
 	crash := lossyCrash(s.first)
 	s.steps(s.commit, s.second.Kill, s.third.Kill, crash, s.first.Start, s.third.Start)
 	s.expect(nil, 0)
-	s.steps(s.controller().Kill) // the controller's failure loses the brokers' log reports
+	// Kill the active controller. Its successor lacks the brokers' reports of where their logs end.
+	s.steps(s.controller().Kill)
 	s.world.RunFor(controller.RecoveryTimeout)
 	s.do(s.readAll)
 }

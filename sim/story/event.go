@@ -24,7 +24,7 @@ const (
 	Disk
 	// Note is an event that a program reported.
 	Note
-	// Fault is a fault or another action of the world.
+	// Fault is an injected fault or another action of the simulator.
 	Fault
 	// Process is one incarnation of a node's program.
 	Process
@@ -44,7 +44,8 @@ type Event struct {
 	Text, Detail string
 	// Subjects are the partitions, topics and groups involved.
 	Subjects []string
-	// Pair is the index of a request's response or a response's request, or -1.
+	// Pair is the index of the matching event: the response if this is a request, and the request if
+	// this is a response. It is -1 if there is none.
 	Pair int
 	// Failed is set for a disk error or a response with an error code.
 	Failed bool

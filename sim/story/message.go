@@ -23,7 +23,7 @@ type decoded struct {
 	of   *trace.Message
 	body any
 	name string
-	// request is the index of a response's request, or -1.
+	// request is, for a response, the index of the message that it answers. Otherwise it is -1.
 	request int
 }
 

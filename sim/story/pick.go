@@ -34,8 +34,9 @@ type Line struct {
 	Events []int
 }
 
-// Event weights, in order of priority: the operations involved in the failure, process faults,
-// other faults, and other client requests on the same subject.
+// An event's weight is its priority for inclusion in the story. The operations involved in the
+// failure come first, then process faults, other faults, and other client requests on the same
+// subject.
 const (
 	weightConcerned = 100
 	weightProcess   = 60
@@ -51,14 +52,16 @@ type picker struct {
 	failure *sim.Failure
 	record  *trace.Recording
 	about   string
-	// part is the partition involved in a group's failure, or "".
+	// part is the partition that the failure's text mentions, if the failure is about a group.
+	// Otherwise it is "".
 	part string
-	// clients are the clients of the operations involved.
+	// clients are the clients whose operations are involved in the failure.
 	clients []string
-	// labels names those operations, keyed by the index of their first request.
+	// labels holds a name for each operation involved in the failure, keyed by the event index of its
+	// first request.
 	labels map[int]string
-	// begins and ends span those operations, from the first request to the last response. Later events
-	// are irrelevant.
+	// begins is the time of the first request of the operations involved in the failure, and ends is
+	// the time of their last response. Events after ends are left out of the story.
 	begins, ends kafka.Instant
 }
 
@@ -78,7 +81,8 @@ func Of(report *sim.Report, events []Event) *Story {
 	return s
 }
 
-// findSubject returns the longest message subject that the failure's text mentions.
+// findSubject returns the longest name of a partition, topic or group that occurs both in a message
+// and in the failure's text. It skips p.about.
 func (p *picker) findSubject() string {
 	best := ""
 	for i := range p.events {
@@ -97,7 +101,8 @@ func containsName(text, name string) bool {
 	return found && (after == "" || !strings.ContainsRune("-0123456789", rune(after[0])))
 }
 
-// findCalls finds the first request of each operation involved.
+// findCalls finds the first request of each operation involved in the failure, and sets labels,
+// clients, begins and ends.
 func (p *picker) findCalls() {
 	if len(p.failure.Calls) == 0 {
 		p.clients, p.begins = []string{p.failure.Who}, 0

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/story"
 )
 
-// seed selects a run with crashes in which several clients write and read.
+// seed selects a run in which several clients write and read, and a broker crashes.
 const seed = 42
 
 // recorded performs a run with a recording.
@@ -87,7 +87,8 @@ func TestStorySelectsRelevantEvents(t *testing.T) {
 	if lines := strings.Count(text, "\n"); lines > 16 {
 		t.Errorf("report is too long (%d lines):\n%s", lines, text)
 	}
-	// Without an operation, the story shows the preceding events, above all the broker's crash.
+	// If the failure names no operation, the story shows the events before the failure. They must
+	// include the broker's restart.
 	r.Failure.Calls, r.Failure.About = nil, ""
 	if text = story.Of(r, events).String(); !strings.Contains(text, "broker-1          restarts") {
 		t.Errorf("the broker's restart is missing from\n%s", text)

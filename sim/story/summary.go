@@ -112,7 +112,8 @@ func (t *summariser) walk(v reflect.Value, topic string) {
 		case field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Struct:
 			inner = append(inner, field)
 		case name == "Timestamp" && v.FieldByName("Offset").IsValid():
-			// In a response, Timestamp is a record's timestamp rather than a special value, so omit it.
+			// A struct with both Timestamp and Offset belongs to a ListOffsets response. Its Timestamp is a
+			// record's timestamp, not "latest" or "earliest", so omit it.
 		default:
 			p.addField(name, field, t.fieldFormats[name])
 		}
@@ -131,7 +132,8 @@ func (t *summariser) walk(v reflect.Value, topic string) {
 	}
 }
 
-// subjectOf returns the partition, topic or group that a struct describes, or "".
+// subjectOf returns the partition, topic or group that a struct describes, or "". *topic is the
+// enclosing topic, and is updated if the struct names a topic itself.
 func (t *summariser) subjectOf(v reflect.Value, topic *string) string {
 	own := textOf(v.FieldByName("Topic"))
 	if id := v.FieldByName("TopicID"); own == "" && id.IsValid() && !id.IsZero() {

@@ -7,14 +7,15 @@ import (
 	"odradek/internal/gateway"
 )
 
-// compacted is the name in Report.Reached that counts the partitions in which Reread found records
-// removed.
+// compacted is a key of Report.Reached. It counts the calls of Reread that found records removed
+// from the log, compared with the copy kept by the auditor (see Follow).
 const compacted = "log.compacted"
 
 // audit is a copy of the committed records of some partitions.
 type audit struct {
 	logs []*partitionLog
-	// syncedCommits is the number of commit attempts before the last Sync.
+	// syncedCommits is the number of leading entries of Bed.commits whose outcome was final at the
+	// last Sync.
 	syncedCommits int
 }
 

@@ -16,7 +16,8 @@ import (
 	"odradek/sim/trace"
 )
 
-// The program should use these timeouts. Pauses and outages are scaled to them.
+// The program under test should use these timeouts, because the lengths of pauses and outages are
+// derived from them.
 const (
 	SessionTimeout     = 600 * time.Millisecond
 	TransactionTimeout = 1500 * time.Millisecond
@@ -29,11 +30,11 @@ const RecoveryTimeout = time.Minute
 type Config struct {
 	Seed    uint64
 	Brokers int
-	// Instances is the initial number of instances. Scaling varies the number between 1 and
-	// Instances+1.
+	// Instances is the initial number of instances of the program. Scale-in and scale-out faults then
+	// vary the number between 1 and Instances+1.
 	Instances int
-	// Main is one process of the program. It should return nil after gateway.ErrStopped. An error
-	// fails the run with RuleExit.
+	// Main runs one process of the program. It should return nil once its gateway returns
+	// gateway.ErrStopped. If Main returns an error, the run fails with RuleExit.
 	Main func(*Process) error
 	// Stretch, if set, multiplies the length of the fault phase and divides the rate of instance
 	// faults. Use it for a program that commits often or recovers in many steps.
@@ -59,7 +60,7 @@ type Bed struct {
 	instances []*instance
 	faults    faults
 	audit     audit
-	commits   []*Commit // all attempts, by receipt number
+	commits   []*Commit // all commit attempts, indexed by the number in their receipt record
 	// lastCommit is when a process last saw a commit succeed.
 	lastCommit kafka.Instant
 	reached    map[string]int
@@ -104,9 +105,10 @@ func (b *Bed) Run(input []Input) {
 	b.require("produce the input", fed)
 }
 
-// feed produces the remaining input, spread over the fault phase. It commits its input position
-// with each transaction. An idempotent producer would not suffice, because brokers expire producer
-// state by record timestamps, and test input often has old timestamps.
+// feed produces the input at a steady pace over the fault phase. Each transaction also commits the
+// position in the input, so that a rerun of feed resumes there. An idempotent producer would not
+// suffice, because brokers expire producer state by record timestamps, and test input often has old
+// timestamps.
 func (b *Bed) feed(g gateway.Gateway, input []Input) error {
 	const id = "testbed.input"
 	p, err := g.NewProducer(gateway.ProducerConfig{TransactionalID: id, Timeout: TransactionTimeout})

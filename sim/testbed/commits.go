@@ -21,7 +21,8 @@ type Commit struct {
 	// Records are the transaction's records, with the offsets that the brokers acknowledged.
 	Records Records
 	Note    any // see Process.Note
-	// reported is the outcome that the process saw, if returned is set.
+	// reported is the outcome that the process saw. It is valid only if returned is set, which means
+	// that the process's call of Producer.Commit has returned.
 	reported gateway.Outcome
 	returned bool
 	logged   bool // Bed.Committed has found the receipt in the log
@@ -38,7 +39,8 @@ func (b *Bed) Committed() (commits []*Commit) {
 	return commits
 }
 
-// countOutcomes checks the reported outcomes up to the last Sync against the log, and counts them.
+// countOutcomes checks the outcome that a process saw for each commit against the receipts in the
+// log, and counts the outcomes in b.reached. It covers the commits up to the last Sync.
 func (b *Bed) countOutcomes() {
 	b.Committed()
 	for _, c := range b.commits[:b.audit.syncedCommits] {
@@ -76,7 +78,8 @@ func (g auditedGateway) CreateTopics(topics []gateway.TopicSpec) error {
 	return g.Gateway.CreateTopics(topics)
 }
 
-// DeleteRecords implements gateway.Admin. It keeps the records that the auditor has yet to read.
+// DeleteRecords implements gateway.Admin. It lowers the requested offsets so as not to delete
+// records that the auditor (see Bed.Follow) has yet to read.
 func (g auditedGateway) DeleteRecords(before []gateway.Offset) error {
 	before = slices.Clone(before)
 	for i, o := range before {
@@ -100,7 +103,7 @@ func (g auditedGateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer,
 type auditedProducer struct {
 	gateway.Producer
 	process *Process
-	sent    Records // in the current transaction
+	sent    Records // the records sent in the current transaction
 	open    *Commit // the current transaction, once its receipt has been sent
 }
 

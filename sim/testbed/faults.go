@@ -11,8 +11,8 @@ import (
 	simgateway "odradek/sim/gateway"
 )
 
-// These are the names of the instance faults. For a crash, pause or timeout at a gateway Point, the
-// point's name is appended.
+// These are the names of the instance faults. If a crash, pause or timeout is injected at a
+// particular step of a gateway call (a simgateway.Point), that step's name is appended.
 const (
 	crash        = "instance.crash"
 	pause        = "instance.pause"
@@ -39,9 +39,9 @@ func Events() []string {
 
 func aimed(kind string, at simgateway.Point) string { return kind + "." + string(at) }
 
-// Faults test little while there is no traffic, so the fault phase is measured in units of progress
-// rather than in time. A tick adds one unit while commits are stalled, and progressPerTick units
-// otherwise.
+// Faults reveal few bugs while there is no traffic, so the length of the fault phase is measured in
+// units of progress rather than in time. Each tick adds progressPerTick units, or only one unit if
+// no commit has succeeded for stallTime.
 const (
 	tick            = 50 * time.Millisecond
 	stallTime       = 300 * time.Millisecond
@@ -58,7 +58,7 @@ type faults struct {
 	resumes  []func() // functions that end the pauses
 }
 
-// inject runs the fault phase and heals everything.
+// inject runs the fault phase, and then ends all faults.
 func (f *faults) inject() {
 	w := f.World
 	var targets []*sim.Node
@@ -81,8 +81,9 @@ func (f *faults) inject() {
 	w.ResetSilentConnections()
 }
 
-// pace suspends new outages of the cluster while commits are stalled, and ends long ones. It
-// returns the progress of this tick.
+// pace adapts the cluster faults to the program's progress. While commits are stalled, it suspends
+// new outages, and it ends current ones if the stall is long. It returns the units of progress for
+// this tick.
 func (f *faults) pace() int {
 	w := f.World
 	stalled := w.Now().Since(f.lastCommit)
@@ -97,7 +98,8 @@ func (f *faults) pace() int {
 		}
 	}
 	if stalled > SessionTimeout+stallTime {
-		outages = fault.Everything() // crashes during recovery could otherwise last the whole run
+		// suspend all faults, or crashes during recovery could stall commits for the whole run
+		outages = fault.Everything()
 	}
 	w.Plan().Suspend(outages)
 	if stalled > TransactionTimeout && stalled%TransactionTimeout < tick {
@@ -106,7 +108,8 @@ func (f *faults) pace() int {
 	return 1
 }
 
-// enabled reports whether the run has a kind of fault. Each seed disables a third of them.
+// enabled reports whether a kind of fault is enabled in this run. Each seed disables about a third
+// of the kinds.
 func (f *faults) enabled(kind string) bool {
 	swarm := f.random.Fork(kind)
 	return !swarm.OneIn(3)
@@ -144,7 +147,8 @@ func (f *faults) harmInstance() {
 	}
 }
 
-// atPoint implements simgateway.Options.Inject.
+// atPoint implements simgateway.Options.Inject. It may crash or pause the process at this step of a
+// gateway call, or return true to make the step time out.
 func (f *faults) atPoint(p *Process, t *task.Task, at simgateway.Point) (timesOut bool) {
 	const oneIn = 100
 	if !f.interrupt(p.instance, at, oneIn) {

@@ -16,8 +16,8 @@ import (
 // instance is a machine with a supervisor that restarts the program.
 type instance struct {
 	node    *sim.Node
-	wanted  bool     // the supervisor keeps it running
-	process *Process // the latest, or nil
+	wanted  bool     // whether the supervisor should keep the program running
+	process *Process // the most recent process, or nil before the first start
 	disk    disk
 }
 

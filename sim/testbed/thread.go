@@ -36,7 +36,7 @@ func (p *Process) Go(name string, run func(Thread)) (stop func()) {
 	}
 }
 
-// Wait blocks Config.Main until all threads have returned.
+// Wait blocks until all of the process's threads have returned. It must be called from Config.Main.
 func (p *Process) Wait() {
 	for p.threads > 0 {
 		_ = p.threadExit.Wait(p.task, kafka.Never, "its threads") // no deadline, so no error

@@ -10,7 +10,7 @@ import (
 )
 
 // Window is the number of events between two checkpoints. It is small enough that a person can read
-// the window in which two runs diverge, and large enough to make checkpoints cheap.
+// all events of the window in which two runs diverge, and large enough to make checkpoints cheap.
 const Window = 4096
 
 // Trace is the record of one run.
@@ -32,7 +32,8 @@ type Trace struct {
 	namer              func(kind uint16, lane int32) string
 }
 
-// New creates a trace. name formats an event's kind and lane for the lines of a watched window.
+// New creates a trace. name formats an event's kind and lane. It is called only for the events
+// selected by Watch.
 func New(seed uint64, name func(kind uint16, lane int32) string) *Trace {
 	return &Trace{
 		hash: mix(0x6F64726164656B00, seed), namer: name,

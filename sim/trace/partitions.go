@@ -66,12 +66,14 @@ const (
 	ReplicaClosed
 )
 
-// ReplicaState is one broker's replica. Unless it is open, the values are the last ones observed.
+// ReplicaState is the state of one broker's replica. If Status is not ReplicaOpen, the offsets and
+// epochs are those last observed while the log was open.
 type ReplicaState struct {
 	Broker kafka.BrokerID
 	Status ReplicaStatus
 	ReplicaPosition
-	// Epochs covers [LogStartOffset, LogEndOffset). Samples share it, so it must not be changed.
+	// Epochs lists the leader epochs of the records in [LogStartOffset, LogEndOffset). Several samples
+	// may share the slice, so it must not be modified.
 	Epochs []EpochStart
 }
 
@@ -110,8 +112,10 @@ func (p *Partitions) Assign(at kafka.Instant, id kafka.TopicPartition, topic str
 	h.Samples = append(h.Samples, PartitionSample{At: at, Assignment: h.assignment})
 }
 
-// DeleteMissing records the deletion of the partitions that do not exist in the metadata as of an
-// offset. It ignores metadata that is not the newest, such as that of a restarting broker.
+// DeleteMissing marks a recorded partition as deleted if exists returns false for it. exists must
+// answer from the metadata as of metadataOffset. DeleteMissing does nothing unless that offset is
+// the highest seen so far, because a restarting broker's old metadata lacks partitions that still
+// exist.
 func (p *Partitions) DeleteMissing(at kafka.Instant, metadataOffset kafka.Offset,
 	exists func(kafka.TopicPartition) bool) {
 	if metadataOffset <= p.metadataOffset {
@@ -126,8 +130,8 @@ func (p *Partitions) DeleteMissing(at kafka.Instant, metadataOffset kafka.Offset
 	}
 }
 
-// Observe records an open replica of an assigned partition if it has changed. It calls epochs only
-// in that case.
+// Observe records the state of an open replica if it differs from the last sample, and calls epochs
+// only then. It ignores a partition for which Assign has not been called.
 func (p *Partitions) Observe(at kafka.Instant, id kafka.TopicPartition, broker kafka.BrokerID,
 	position ReplicaPosition, epochs func() []EpochStart) {
 	h := p.byID[id]

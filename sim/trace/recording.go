@@ -19,7 +19,8 @@ type Recording struct {
 	// Partitions is the state of the brokers' partitions over time.
 	Partitions Partitions
 
-	// streams holds two entries per connection, with the dialler's direction first.
+	// streams holds two entries per connection, with the dialler's direction first. byEnd maps an
+	// endpoint's number to the index of the stream on which it sends.
 	streams []stream
 	byEnd   map[uint64]int
 }
@@ -98,7 +99,8 @@ func (r *Recording) Connect(dialler, listener uint64, from, to string) {
 	r.Connections = append(r.Connections, Connection{from, to})
 }
 
-// Send records data sent by an endpoint. length includes file ranges, which bytes omits.
+// Send records data sent by the endpoint numbered end. length is the total size sent. It can exceed
+// len(bytes), because data sent directly from files is not in bytes.
 func (r *Recording) Send(at kafka.Instant, end uint64, bytes []byte, length int64) {
 	if r == nil {
 		return
@@ -169,8 +171,8 @@ func (r *Recording) End(at kafka.Instant, node string) {
 	}
 }
 
-// Stamp records the time of the next stamp. A stamp is the sequence number, from 1, that clients
-// give to each request and response.
+// Stamp records the time of the next stamp. Clients number their requests and responses
+// consecutively from 1, and each such number is called a stamp.
 func (r *Recording) Stamp(at kafka.Instant) {
 	if r != nil {
 		r.Stamps = append(r.Stamps, at)

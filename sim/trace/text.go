@@ -10,8 +10,9 @@ import (
 // Subject, A and B.
 type wording struct{ name, details string }
 
-// wordings maps note kinds to their display text. A kind is a stable identifier: it is hashed and
-// selects the faults that follow it, so renaming one would invalidate recorded seeds.
+// wordings maps note kinds to their display text. The kinds themselves must not be renamed: they
+// are hashed, and the simulator uses them to choose which faults to inject after an event, so
+// renaming one would invalidate recorded seeds.
 var wordings = map[string]wording{
 	// The simulator and its scenarios.
 	"starts":    {"restarts", " (process $A, shards: $B)"},
@@ -61,7 +62,8 @@ var wordings = map[string]wording{
 	"coordinator can't be loaded": {"coordinator load failed", " for partition $A: $S"},
 	"group-generation":            {"new group generation", " $A of $S (members: $B)"},
 
-	// Names of env.Trace.Sometimes sites. They appear only as the transition that triggered a fault.
+	// Names passed to env.Trace.Sometimes. Such an event has no note of its own. Its name appears only
+	// in the note of a fault that the event triggered.
 	"a batch is looked at beside the shard": {"batch validated on a worker thread", ""},
 	"cleaner: a pass makes the log smaller": {"compaction shrinks a log", ""},
 	"produce waits for room in the journal": {"produce waits for journal space", ""},

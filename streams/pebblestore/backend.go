@@ -27,8 +27,8 @@ type Options struct {
 	MemoryBytes int64
 }
 
-// New returns a backend. Applications in one process that use the same backend
-// share its budget. It holds no resources while no store is open.
+// New returns a backend. Applications in one process that use the same backend share its budget.
+// The backend holds no resources while no store is open.
 func New(options Options) state.Backend {
 	return &backend{
 		memoryBytes: cmp.Or(options.MemoryBytes, memoryBytesDefault),
@@ -57,7 +57,7 @@ func (b *backend) Open(at state.Location) (state.Store, error) {
 	s := &store{backend: b, location: at, prefix: prefixOf(at)}
 	err := s.attach()
 	if errors.Is(err, state.ErrCorrupt) {
-		err = s.attach() // to the database that replaces the corrupt one
+		err = s.attach() // the retry attaches to a new database that replaces the corrupt one
 	}
 	if err != nil {
 		return nil, err
@@ -65,8 +65,8 @@ func (b *backend) Open(at state.Location) (state.Store, error) {
 	return s, nil
 }
 
-// acquire returns the database of a state directory. It replaces a corrupt one,
-// which stays open until its last store has released it.
+// acquire returns the database of a state directory, opening it if necessary. It replaces a corrupt
+// database, which stays open until its last store has released it.
 func (b *backend) acquire(at state.Location) (*database, error) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()

@@ -37,13 +37,14 @@ type database struct {
 
 	mutex          sync.Mutex
 	version        int        // number of applied batches
-	idle           []iterator // of the current version
+	idle           []iterator // reusable iterators of the current version
 	unflushedBytes int
 	unflushedSince time.Time
 	flushed        <-chan struct{} // closed when the latest flush is done
 }
 
-// iterator is reused until the next write: opening one costs more than a seek.
+// iterator is a Pebble iterator that is reused until the next write, because opening one costs more
+// than a seek.
 type iterator struct {
 	*pebble.Iterator
 	version      int
@@ -62,7 +63,7 @@ func (d *database) takeIterator() (iterator, error) {
 	return iterator{Iterator: it, version: d.version}, err
 }
 
-// returnIterator records the iterator's error, if any, as the database's failure.
+// returnIterator keeps an iterator for reuse, or closes it. An iterator error fails the database.
 func (d *database) returnIterator(it iterator) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
@@ -127,7 +128,7 @@ func (d *database) awaitFlush() {
 	}
 }
 
-// close deletes the files if they are corrupt.
+// close flushes and closes the database, and deletes its files if they are corrupt.
 func (d *database) close() error {
 	d.closeIdleIterators()
 	err := errors.Join(d.flush(), d.db.Close())

@@ -18,8 +18,8 @@ var (
 	instance = flag.String("instance", "", "makes TestKill run as one of its own child processes")
 )
 
-// TestKill checks for exact results while processes with Pebble stores are killed. The clean stop
-// flushes the stores, so that later kills find data on disk.
+// TestKill checks for exact results while processes with Pebble stores are killed. The first fault
+// is a clean stop, which flushes the stores, so that later kills find data on disk.
 func TestKill(t *testing.T) {
 	if *instance != "" {
 		config := streams.Config{

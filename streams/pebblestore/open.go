@@ -81,12 +81,12 @@ func (b *backend) openGeneration(dir string, logger *slog.Logger) (*database, er
 	}
 	options := &pebble.Options{
 		FS:                 b.files,
-		Cache:              b.cache, // Pebble charges memtables to it as well
+		Cache:              b.cache, // memtables also count against the cache's size
 		DisableWAL:         true,
 		FormatMajorVersion: pebble.FormatTableFormatV6,
 		MemTableSize:       uint64(d.memtableBytes),
-		// database.apply bounds the memtables, because Pebble's own write stall
-		// would never end on a full disk.
+		// Disable Pebble's write stall, which would never end on a full disk. database.apply limits the
+		// number of memtables instead.
 		MemTableStopWritesThreshold: math.MaxInt16,
 		Logger:                      pebbleLogger{logger.With("dir", dir)},
 		EventListener: &pebble.EventListener{
@@ -114,7 +114,7 @@ func (l pebbleLogger) Errorf(format string, args ...any) {
 	l.logger.Warn("Pebble error", "error", fmt.Sprintf(format, args...))
 }
 
-// Fatalf must not return to Pebble.
+// Fatalf logs the message and exits, because Pebble requires that it not return.
 func (l pebbleLogger) Fatalf(format string, args ...any) {
 	l.logger.Error("Pebble cannot continue; "+diskRemedy+", and restart the application",
 		"error", fmt.Sprintf(format, args...))

@@ -15,7 +15,7 @@ import (
 const (
 	tagCheckpoint byte = iota
 	tagEntry
-	tagEnd // no key has it
+	tagEnd // unused by keys; the upper bound of scans
 )
 
 // framingBytesMax covers a key's prefix and tag, and a batch's overhead per change.
@@ -64,7 +64,7 @@ func (s *store) get(dst []byte, tag byte, key []byte) ([]byte, bool, error) {
 	}
 	it.lower = s.key(it.lower, tag, key)
 	it.SetBounds(nil, nil)
-	found := it.SeekPrefixGE(it.lower) // the default comparer's prefix is the whole key
+	found := it.SeekPrefixGE(it.lower) // an exact match: by default, the prefix is the whole key
 	if found {
 		dst = append(dst, it.Value()...)
 	}
@@ -80,7 +80,7 @@ func (s *store) Range(from, to []byte, reverse bool, visit func(k, v []byte) boo
 	if err != nil {
 		return err
 	}
-	defer func() { // visit may panic
+	defer func() { // deferred because visit may panic
 		s.database.returnIterator(it)
 		err = s.database.err()
 	}()

@@ -31,8 +31,8 @@ type Location struct {
 // Store is a map of byte strings, ordered by bytes.Compare. Keys and values may
 // be empty. No method retains its arguments.
 //
-// Get, Range and Checkpoint may run concurrently with each other, and may be
-// called from Range's callback. Apply, Clear and Close run alone.
+// Get, Range and Checkpoint may run concurrently with each other, and may be called from Range's
+// callback. Apply, Clear and Close never run concurrently with another method.
 type Store interface {
 	// Get appends the value of key to dst.
 	Get(dst, key []byte) (value []byte, found bool, err error)
@@ -44,7 +44,7 @@ type Store interface {
 	Apply(changes []Change, checkpoint Checkpoint) error
 	// Checkpoint returns the checkpoint of the contents: zero for a new store.
 	Checkpoint() Checkpoint
-	// Clear deletes the contents and the checkpoint, also from disk.
+	// Clear deletes the contents and the checkpoint, including any files.
 	Clear() error
 	// Close saves the store for the next Open and releases its resources.
 	Close() error
@@ -61,7 +61,7 @@ type Checkpoint struct {
 	Offset int64
 	// TopicID detects a changelog topic that was deleted and created again.
 	TopicID [16]byte
-	// Time is wall-clock time in Unix milliseconds. It detects a store so old
-	// that compaction may have removed tombstones that it has not applied.
+	// Time is the wall-clock time of the checkpoint, in Unix milliseconds. It detects a store so old
+	// that compaction may have removed tombstones that the store has not applied.
 	Time int64
 }

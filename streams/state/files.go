@@ -13,9 +13,9 @@ type Files interface {
 	// Open opens a file for reading. The error wraps fs.ErrNotExist if the file
 	// does not exist.
 	Open(name string) (io.ReadCloser, error)
-	// Replace sets a file's contents to what write produces. A failure or crash
-	// should leave the old or the new contents. Anything else is detected, and
-	// costs a full restore.
+	// Replace sets a file's contents to the output of write. A failure or crash should leave the old
+	// or the new contents. Memory detects any other contents, and the store is then restored from
+	// scratch.
 	Replace(name string, write func(io.Writer) error) error
 	// Remove deletes a file if it exists.
 	Remove(name string) error

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// snapshotBytesDefault is an amount of changelog that replays in about a second.
+	// snapshotBytesDefault is the default of Memory.SnapshotBytes. That much changelog replays in
+	// about a second.
 	snapshotBytesDefault = 16 << 20
 	// snapshotAgeMillisMax keeps the snapshot of a rarely changed store well
 	// within the changelog's tombstone retention, a day by default.
@@ -20,16 +21,16 @@ const (
 // checksummed snapshots, so that a restart replays only the end of the changelog.
 // The zero value is ready to use.
 //
-// A store writes a snapshot when it is closed, once an hour, and when the changes
-// since the last one exceed both SnapshotBytes and twice that snapshot's size, so
-// the cost per change is constant. Processing waits for the snapshot. One that
-// cannot be written is logged, and only makes the next restore longer.
+// A store writes a snapshot when it is closed, once an hour, and when the changes since the last
+// one exceed both SnapshotBytes and twice that snapshot's size, so the cost per change is constant.
+// Processing waits for the snapshot. A failure to write a snapshot is logged, and only makes the
+// next restore longer.
 type Memory struct {
 	// Files holds the snapshots. Nil selects the instance's state directory;
 	// without one, there are no snapshots.
 	Files Files
-	// SnapshotBytes is the least volume of changes that triggers a snapshot. The
-	// default is 16 MiB.
+	// SnapshotBytes is the minimum size of the changes that triggers a snapshot. The default is 16
+	// MiB.
 	SnapshotBytes int64
 }
 
@@ -67,8 +68,8 @@ type memoryStore struct {
 	unsaved         bool  // the store differs from its snapshot
 	changedBytes    int64 // since the last attempt to write a snapshot
 	changedBytesMin int64
-	snapshotBytes   int64 // size of the contents at that attempt
-	snapshotTime    int64 // checkpoint time at that attempt
+	snapshotBytes   int64 // size of the contents at the last snapshot attempt
+	snapshotTime    int64 // checkpoint time at the last snapshot attempt
 }
 
 func (s *memoryStore) Get(dst, key []byte) ([]byte, bool, error) {
@@ -124,7 +125,7 @@ func (s *memoryStore) Close() error {
 	return nil
 }
 
-// load leaves the store unchanged if it fails.
+// load reads the snapshot. It leaves the store unchanged if it fails.
 func (s *memoryStore) load() error {
 	file, err := s.files.Open(s.file)
 	if err != nil {

@@ -91,8 +91,8 @@ func TestSnapshotOfAnotherPartitionIsDiscarded(t *testing.T) {
 	}
 }
 
-// FuzzSnapshot checks that only an intact snapshot is loaded. The seeds truncate
-// and change it at every position.
+// FuzzSnapshot checks that only an intact snapshot is loaded. For every byte of a valid snapshot,
+// one seed is truncated there and another has a bit flipped there.
 func FuzzSnapshot(f *testing.F) {
 	file := &oneFile{}
 	s := statetest.Open(f, state.Memory{Files: file, SnapshotBytes: 1}, state.Location{})

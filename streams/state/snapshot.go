@@ -15,17 +15,16 @@ import (
 //
 //	length u32 | payload | CRC-32 u32
 //
-// The first payload is snapshotFormat, the file's name and the checkpoint; the
-// last is empty; the others hold keys and values, each after its length as a
-// uvarint. A checksum covers all payloads so far, so it also detects missing and
-// reordered blocks.
+// The first payload is snapshotFormat, the file's name and the checkpoint; the last is empty; the
+// others hold keys and values, each after its length as a uvarint. Each block's checksum covers all
+// payloads up to and including its own, so it also detects missing and reordered blocks.
 const (
 	snapshotFormat = "odradek streams snapshot 1\n"
 	// blockBytes is the payload size after which a block ends.
 	blockBytes = 64 << 10
 )
 
-// snapshotName is short and free of separators whatever the store's name is. The
+// snapshotName returns a file name that is short and free of separators for any store name. The
 // hash distinguishes names that differ only in case or after the first 100 bytes.
 func snapshotName(at Location) string {
 	hash := sha256.Sum256([]byte(at.Name))
@@ -94,7 +93,8 @@ func appendField(dst, field []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 }
 
-// cutField returns nil if data does not start with a whole field.
+// cutField splits a length-prefixed field from data. It returns nil if data does not start with a
+// whole field.
 func cutField(data []byte) (field, rest []byte) {
 	length, n := binary.Uvarint(data)
 	if n <= 0 || length > uint64(len(data)-n) {
@@ -125,7 +125,8 @@ func (b *blockReader) next() ([]byte, error) {
 	return b.buffer[:length], nil
 }
 
-// read grows the buffer as data arrives, because length may be corrupt.
+// read reads length bytes into the buffer. It grows the buffer as data arrives, because length may
+// be corrupt.
 func (b *blockReader) read(length int64) error {
 	for b.buffer = b.buffer[:0]; length > 0; length -= blockBytes {
 		start, n := len(b.buffer), int(min(length, blockBytes))

@@ -6,13 +6,13 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// tree is an ordered map: a B-tree of pages. Packing entries into pages leaves
-// the garbage collector a few objects per page, rather than per entry, to trace.
+// tree is an ordered map: a B-tree of pages. Entries are packed into pages, so the garbage
+// collector traces a few objects per page rather than per entry.
 type tree struct {
 	// pages is ordered by lower bound. The first page's bound is empty, and only
 	// that page may have no entries.
 	pages   *btree.BTreeG[boundedPage]
-	written boundedPage // the latest page written to, which is often the next one too
+	written boundedPage // the last page written; the next access often hits it too
 	bytes   int64       // total length of keys and values
 }
 

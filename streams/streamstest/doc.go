@@ -6,6 +6,6 @@
 //	streamstest.Input(d, "lines", streams.String, streams.String).Pipe("", "to be or not to be")
 //	counts := streamstest.Output(d, "counts", streams.String, streams.Decimal).Read()
 //
-// [Simulate] runs it on several instances against a simulated cluster under faults, by seed.
-// See docs/streams.md.
+// [Simulate] runs a topology on several instances against a simulated cluster, with faults
+// determined by a seed. See docs/streams.md.
 package streamstest

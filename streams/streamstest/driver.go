@@ -33,15 +33,16 @@ type DriverConfig struct {
 
 // Driver runs a topology without a broker, goroutines or a real clock. Each call returns when all
 // its effects have been processed, including those that pass through other topics. Pending records
-// are taken in order of timestamp, as by Java's TopologyTestDriver. Unlike there, each task has its
-// own stream time, as in production.
+// are taken in order of timestamp, as by Java's TopologyTestDriver. Unlike in TopologyTestDriver,
+// each task has its own stream time, as in production.
 type Driver struct {
 	t      T
 	graph  *graph.Graph
 	driver *driver.Driver
 }
 
-// NewDriver starts a topology, and fails the test if it has mistakes. There is nothing to close.
+// NewDriver starts a topology, and fails the test if the topology is invalid. A Driver need not be
+// closed.
 func NewDriver(t T, topology *streams.Topology, config DriverConfig) *Driver {
 	t.Helper()
 	d := &Driver{t: t}
@@ -76,7 +77,8 @@ func (d *Driver) Commit() {
 }
 
 // Restart commits, discards all tasks and stores, and restores them from the changelogs and the
-// committed offsets, as an instance without local state would. An idle period starts again.
+// committed offsets, as an instance without local state would. The idle period of
+// [streams.Topology.AdvanceWhenIdle] restarts.
 func (d *Driver) Restart() {
 	d.t.Helper()
 	d.check(d.driver.Restart())

@@ -62,7 +62,7 @@ type Report struct {
 	// Hash covers every event of the run. The same seed and code give the same hash.
 	Hash string
 	// Events counts the faults that took effect and the outcomes of commits. The names, such as
-	// "instance.crash", are for reading and may change.
+	// "instance.crash", are informational and may change.
 	Events map[string]int
 }
 
@@ -149,7 +149,7 @@ func (s *Simulation) configure(run *Run) (err error) {
 	run.config = simulation.Config{Seed: run.Seed, Build: s.builder(), Policy: task.Policy(s.OnError),
 		Brokers: s.Brokers, Instances: s.Instances, Idle: s.Idle, Log: explain}
 	c := &run.config
-	for range 2 { // the second call detects a reused or changing topology before the run
+	for range 2 { // build twice to detect a reused or changing topology early
 		if c.Graph, err = c.Build(); err != nil {
 			return err
 		}

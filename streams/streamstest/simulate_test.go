@@ -14,7 +14,7 @@ import (
 	"odradek/streams/streamstest"
 )
 
-// transcript collects what a test would print.
+// transcript is a testing.TB that records the test's output.
 type transcript struct {
 	testing.TB
 	text     string
@@ -32,7 +32,8 @@ func (r *transcript) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// expectPrinted runs a simulation and returns its reports, which are nil after a failure.
+// expectPrinted runs a simulation and checks that its output contains all parts. It returns the
+// reports, or nil if the simulation failed.
 func expectPrinted(t *testing.T, s streamstest.Simulation, parts ...string) []streamstest.Report {
 	t.Helper()
 	r := &transcript{TB: t}

@@ -24,9 +24,10 @@ type Run struct {
 	committed testbed.Records // nil before Check
 }
 
-// Produce adds records to a run's input, which is written in the order of the calls and spread over
-// the time of the faults. Keys are partitioned as by Java's producer, and null keys at random. A
-// zero Time means one millisecond after the previous record, or the Unix epoch for the first.
+// Produce adds records to a run's input. The records are written in call order, spread over the
+// period in which faults occur. Keys are partitioned as by Java's producer, and null keys at
+// random. A zero Time means one millisecond after the previous record, or the Unix epoch for the
+// first.
 //
 // The codecs may differ from the topology's, to test malformed records.
 func Produce[K, V any](

@@ -46,7 +46,8 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 			before = append(before, kafka.Offset(partition.Offset))
 		}
 	}
-	deadlines := make([]kafka.Instant, h.World.Shards.Count()) // each shard has its own clock
+	// one deadline per shard, because their clocks differ
+	deadlines := make([]kafka.Instant, h.World.Shards.Count())
 	h.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
 		code kafka.ErrorCode, i int) {
 		var start kafka.Offset
@@ -101,7 +102,7 @@ func deleteBefore(t *task.Task, hosted *partitions.Hosted, before kafka.Offset,
 		return 0, kafka.ErrOffsetOutOfRange
 	}
 	if p := hosted.Metadata(); p != nil && len(p.Replicas) == 1 {
-		deadline = kafka.Never // as in Kafka, the timeout applies only to followers
+		deadline = kafka.Never // no followers to wait for: as in Kafka, this cannot time out
 	}
 	start, err := hosted.DeleteRecords(t, before, deadline)
 	switch {

@@ -14,7 +14,7 @@ const workerACLsMin = 10_000
 // DescribeAcls (key 29) lists the ACLs in the shard's image that match a filter. Without an
 // authorizer it fails with SECURITY_DISABLED.
 //
-// Versions: 1 prefixed patterns (KIP-290); 3 user resources (KIP-373).
+// Version 1 adds prefixed patterns (KIP-290). Version 3 adds user resources (KIP-373).
 func (h *Handler) describeACLs(t *task.Task, q *session.Request,
 	body *kmsg.DescribeACLsRequest) (response kmsg.Response) {
 	view := h.View(h.Image)

@@ -13,7 +13,8 @@ import (
 // ExpireDelegationToken (40) and DescribeDelegationToken (41). Package controller implements them.
 // Source: KIP-48.
 //
-// Versions: 3 of keys 38 and 41 distinguishes the owner from the requester (KIP-373).
+// Version 3 of CreateDelegationToken and DescribeDelegationToken distinguishes a token's owner from
+// its requester (KIP-373).
 func (h *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Response {
 	// Tokens require an authenticated user, and a token must not be used to obtain more tokens.
 	if q.Caller.Principal == kafka.Anonymous() || q.Caller.ByToken {

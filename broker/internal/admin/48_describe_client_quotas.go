@@ -29,7 +29,8 @@ func (h *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
 // listQuotas returns the quotas that match a filter, grouped by entity.
 func (h *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
 	entries []kmsg.DescribeClientQuotasResponseEntry) {
-	entries = []kmsg.DescribeClientQuotasResponseEntry{} // null is reserved for errors
+	// Start with an empty list, because a null list is sent only with an error.
+	entries = []kmsg.DescribeClientQuotasResponseEntry{}
 	var last []record.QuotaEntity
 	for quota := range h.Image.Quotas() {
 		if !matchesFilter(filter, quota.Entity) {
@@ -86,8 +87,8 @@ const (
 	matchAny     = 2
 )
 
-// entityTypeBytesMax is the longest invalid entity type that an error message quotes. Version 0
-// strings have a 16-bit length.
+// entityTypeBytesMax is the longest invalid entity type that an error message quotes. The limit
+// keeps the message within the 16-bit string length of version 0.
 const entityTypeBytesMax = 255
 
 func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (kafka.ErrorCode,

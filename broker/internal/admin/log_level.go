@@ -20,7 +20,8 @@ type logging struct {
 	setLevel func(env.Level)
 }
 
-// addLogLevel completes the logger resources of a DescribeConfigs response.
+// addLogLevel adds this node's log level to each BROKER_LOGGER resource of a DescribeConfigs
+// response.
 func (h *Handler) addLogLevel(q *kmsg.DescribeConfigsRequest,
 	response *kmsg.DescribeConfigsResponse) kmsg.Response {
 	for i := range response.Resources {
@@ -57,7 +58,7 @@ func (h *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	local := controller.ValidateLoggers(h.View(h.Image), &loggers)
 	for i, r := range loggers.Resources {
 		if local.Resources[i].ErrorCode == 0 && len(r.Configs) > 0 && !body.ValidateOnly {
-			h.setLogLevel(t, *r.Configs[0].Value, q.Caller.Principal.Name) // there is one logger
+			h.setLogLevel(t, *r.Configs[0].Value, q.Caller.Principal.Name) // only the root logger exists
 		}
 	}
 	if len(others.Resources) == 0 {
@@ -77,7 +78,8 @@ func (h *Handler) incrementalAlterConfigs(t *task.Task, q *session.Request,
 	return response
 }
 
-// setLogLevel goes through shard 0, so that all shards see concurrent changes in the same order.
+// setLogLevel sets the log level on every shard. The change goes through shard 0, so that all
+// shards see concurrent changes in the same order.
 func (h *Handler) setLogLevel(t *task.Task, name, user string) {
 	h.shards.On(t, 0, "set the log level", func(t *task.Task, first *Handler) {
 		first.World.Log.Warn("log level changed", "to", name, "user", user)

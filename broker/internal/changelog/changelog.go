@@ -58,7 +58,7 @@ func (w Writer) Write(before, after *image.Image, changes image.Changes) {
 }
 
 // quotas logs the quotas in img that are missing from other. If changed is set, it also logs quotas
-// whose values differ.
+// that are in both images with different values.
 func (w Writer) quotas(message string, img, other *image.Image, changed bool) {
 	for q := range img.Quotas() {
 		if o := other.Quota(q); o == nil || changed && o.Value != q.Value {
@@ -129,8 +129,8 @@ func (w Writer) leadership(topic string, index int, old, p *image.Partition) {
 			log, message = w.Log.Warn, "partition has no leader"
 		} else if !slices.Contains(old.ISR, p.Leader) && !slices.Contains(old.ELR, p.Leader) &&
 			!(reassigning(old) && !reassigning(p) && old.Leader != kafka.NoBroker) {
-			// The condition excludes the record that completes a reassignment, which may add a replica to
-			// the ISR and elect it at the same time.
+			// The last condition exempts a change that completes a reassignment. Such a change may add a
+			// replica to the ISR and elect it at the same time, which is not an unclean election.
 			log, message = w.Log.Warn, "leader elected from outside the ISR and ELR; records may be lost"
 		}
 		log(message, "topic", topic, "partition", index, "leader", p.Leader,

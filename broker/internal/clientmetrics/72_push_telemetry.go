@@ -32,7 +32,8 @@ func (h *Handler) pushTelemetry(t *task.Task, q *session.Request,
 		code = kafka.ErrTelemetryTooLarge
 	default:
 		c.nextGet, c.nextPush, c.terminated = c.due(t.Now()), c.due(t.Now()), body.Terminating
-		// Copy the payload: unwinding the task releases the frame while the worker may still run.
+		// Copy the payload, which points into the request frame. If this task is unwound, the frame is
+		// released while the worker thread may still be reading.
 		push := &telemetry.Push{User: q.Caller.Principal.Name, Client: c.client,
 			Assignment: c.assignment, Terminating: body.Terminating, Metrics: bytes.Clone(body.Metrics)}
 		h.telemetryWork(t, func() { code = h.deliver(push, batch.Codec(body.CompressionType)) })

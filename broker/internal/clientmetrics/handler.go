@@ -26,7 +26,8 @@ type Handler struct {
 	ids      env.Random
 	// version increases whenever the subscriptions change.
 	version int
-	// busy is set while a worker thread runs. The worker then owns the fields below.
+	// busy is set while a job runs on a worker thread. Only that job may then use codecs,
+	// subscriptions and parsedVersion.
 	busy bool
 	idle task.Signal
 
@@ -64,7 +65,8 @@ type clientInstance struct {
 	terminated        bool
 }
 
-// due returns when the next request is accepted. It is slightly early to allow for jitter.
+// due returns the earliest time at which the next request is accepted: after 90% of the push
+// interval, to allow for jitter.
 func (c *clientInstance) due(now kafka.Instant) kafka.Instant {
 	return now.Plus(c.assignment.Interval * 9 / 10)
 }
@@ -93,7 +95,8 @@ func (h *Handler) clientInstance(t *task.Task, q *session.Request, id [16]byte) 
 		if h.parsedVersion < c.version {
 			h.subscriptions, h.parsedVersion = nil, c.version
 			for _, resource := range view.Subscriptions() {
-				// Skip a subscription that Kafka accepted but whose pattern is valid only in Java.
+				// Skip a subscription that does not parse. Apache Kafka may have stored one whose regular
+				// expression is valid only in Java.
 				if item, _, problem := telemetry.Parse(view.Image.Config(resource)); problem == nil {
 					h.subscriptions = append(h.subscriptions, item)
 				}

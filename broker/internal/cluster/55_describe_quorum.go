@@ -11,11 +11,11 @@ import (
 
 // DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.
 // Other nodes forward it to the quorum leader. A standalone node reports itself as a caught-up
-// leader without a controller listener. As in Kafka, a request that lists any other partition fails
-// with UNKNOWN_TOPIC_OR_PARTITION for all entries.
+// leader without a controller listener. As in Kafka, a request that lists any partition other than
+// the metadata partition fails with UNKNOWN_TOPIC_OR_PARTITION for all entries.
 //
-// Versions: 1 last fetch and caught-up times (KIP-836); 2 directory IDs, error messages and voter
-// endpoints (KIP-853).
+// Version 1 adds the last fetch and caught-up times (KIP-836). Version 2 adds directory IDs, error
+// messages and voter endpoints (KIP-853).
 func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
 	if m.Node.Cluster != nil && !q.Session.ControllerListener {
@@ -33,7 +33,9 @@ func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 		topic.Topic = kafka.MetadataTopic
 		topic.Partitions = []kmsg.DescribeQuorumResponseTopicPartition{m.describeMetadataLog(t)}
 		response.Topics = append(response.Topics, topic)
-		response.Nodes = m.quorumNodes(t) // also on followers: discovery may contact any voter
+		// Include the voters even if this node is not the leader, because a node that is discovering the
+		// quorum may contact any voter.
+		response.Nodes = m.quorumNodes(t)
 		m.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
 		return response
 	}

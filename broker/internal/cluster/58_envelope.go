@@ -17,8 +17,8 @@ import (
 const metadataTag = 10_000
 
 // Envelope (key 58) carries a client's request from a broker to the active controller, which
-// authorizes it with the client's principal. A Kafka broker forwards without authorizing. Source:
-// KIP-590.
+// authorizes it with the client's principal. The check is needed because an Apache Kafka broker
+// forwards requests without authorizing them. Source: KIP-590.
 func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	body *kmsg.EnvelopeRequest) kmsg.Response {
 	reject := func(code kafka.ErrorCode) kmsg.Response {
@@ -74,7 +74,9 @@ func (m *Manager) authorizeForwarded(t *task.Task, c *activeController,
 		return m.handleForwarded(t, c, q)
 	}
 	guard := m.access.Guard(q.Caller, true)
-	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName // Kafka brokers write no audit log
+	// Setting Forwarded keeps the guard from logging changes that the forwarding broker has already
+	// written to its audit log. An Apache Kafka broker does not log them, so they are logged here.
+	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName
 	return guard.Answer(q.Body, func() kmsg.Response { return m.handleForwarded(t, c, q) })
 }
 

@@ -15,8 +15,9 @@ import (
 // AddRaftVoter (key 80) adds a caught-up controller to the voter set. A static quorum
 // (kraft.version 0) returns UNSUPPORTED_VERSION, as in Kafka. Source: KIP-853.
 //
-// Versions: 1 the sender can choose not to wait for the commit (KIP-1186). The response always
-// waits, because a joining node keeps fetching in the meantime.
+// Version 1 lets the sender ask for a response before the change is committed (KIP-1186). This
+// handler ignores that option and always waits for the commit, which cannot deadlock because the
+// joining node keeps fetching the log while it waits.
 func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 	body *kmsg.AddRaftVoterRequest) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()

@@ -29,8 +29,8 @@ type activeController struct {
 	loader  *metadataLoader
 	// decisions maps API keys to their handlers.
 	decisions map[int16]controller.Decision
-	// image includes all proposed records. Invariant: it equals the loader's image once they are
-	// committed.
+	// image is the metadata with all proposed records applied. Invariant: once those records are
+	// committed, it equals the loader's image.
 	image *image.Image
 	// deciding is set while a decision is made and appended.
 	deciding bool
@@ -39,10 +39,10 @@ type activeController struct {
 	resigned bool
 	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
-	// balancedAt is the last offset of the image that preferLeaders has scanned.
+	// balancedAt is the last offset of the image that preferLeaders most recently scanned.
 	balancedAt kafka.Offset
-	// impaired lists the brokers that had a full or stalled log directory at the last relieveBrokers,
-	// which runs again at nextRelief.
+	// impaired lists the brokers that had a full or stalled log directory when relieveBrokers last
+	// ran. nextRelief is when it runs again.
 	impaired   []kafka.BrokerID
 	nextRelief kafka.Instant
 }
@@ -56,8 +56,9 @@ func newActiveController(m *Manager) *activeController {
 	return c
 }
 
-// leadingController returns the controller that may respond to clients, or nil. A deposed leader
-// keeps its controller until it has stored the new epoch, which takes long on a stalled disk.
+// leadingController returns the active controller if this node still leads the quorum, and
+// otherwise nil. Checking m.controller is not enough: a deposed leader keeps it until the new epoch
+// is stored, which can take a long time on a stalled disk.
 func (m *Manager) leadingController() *activeController {
 	if m.quorum != nil && !m.quorum.Leads() {
 		return nil
@@ -97,13 +98,13 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	basis := c.image.Provenance().LastOffset
 	c.unlock()
 	if errors.Is(err, errNotLeader) {
-		return nil // some records may have been written
+		return nil // the outcome is unknown: some records may have been written
 	}
 	if err != nil {
 		decision.Fail(response, kafka.ErrKafkaStorageError)
 	}
 	if _, changesISR := q.(*kmsg.AlterPartitionRequest); changesISR && c.awaitCommitted(t, basis) {
-		return response // a partition leader does not depend on this node's shards
+		return response // AlterPartition need not wait for this node's shards to apply the change
 	}
 	if !c.awaitApplied(t, basis) {
 		return nil
@@ -158,7 +159,7 @@ func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 // view returns the input for the next decision.
 func (c *activeController) view() controller.View {
 	if c.loader.image.Provenance().LastOffset == c.image.Provenance().LastOffset {
-		c.image = c.loader.image // same content, but shares memory with the shards
+		c.image = c.loader.image // equal images: keep the one that the shards share, to save memory
 	}
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
@@ -201,8 +202,8 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	return nil
 }
 
-// compute runs work, on a worker thread if size is large. That is safe because images are
-// immutable.
+// compute runs work, on a worker thread if size, a count of records or partitions, is large. That
+// is safe because work only reads images, which are immutable.
 func (c *activeController) compute(t *task.Task, size int, work func()) {
 	if size < c.manager.World.Limit("records that are worked out at once", 1, shard.WorkerRecordsMin) {
 		work()

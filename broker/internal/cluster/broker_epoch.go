@@ -43,7 +43,8 @@ func (f epochFile) encode() []byte {
 	return fmt.Appendf(text, "crc=%08x\n", crc32.ChecksumIEEE(text))
 }
 
-// decodeEpochFile corrects a flipped bit, and treats other corruption as an unclean shutdown.
+// decodeEpochFile parses the file, correcting a single flipped bit. It treats any other corruption
+// as an unclean shutdown.
 func decodeEpochFile(text []byte) epochFile {
 	f, ok := parseEpochFile(text)
 	for bit := 0; !ok && bit < 8*len(text); bit++ {
@@ -96,7 +97,9 @@ func (m *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrati
 	return m.awaitRegistration(t)
 }
 
-// previousEpoch returns the stored epoch, adjusted for the last shutdown as found by log recovery.
+// previousEpoch returns the epoch to send as PreviousBrokerEpoch. It starts from the epoch file. If
+// log recovery found the logs incomplete, it returns UncleanEpoch instead, and if the clean
+// shutdown marker has a higher epoch, it returns that one.
 func (m *Manager) previousEpoch(t *task.Task) (epochFile, error) {
 	stored, err := m.loadEpochFile(t)
 	switch clean, incomplete := m.store.LastShutdown(); {

@@ -14,7 +14,8 @@ import (
 )
 
 // channel selects a connection to the active controller. A connection handles one request at a
-// time, so urgent traffic has its own.
+// time, so each kind of request has its own connection, and a slow request cannot delay a
+// heartbeat.
 type channel int
 
 const (
@@ -108,7 +109,8 @@ func (m *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 	return response
 }
 
-// SendLogReports sends the log reports of unclean recovery, under the broker epoch of this process.
+// SendLogReports sends an AlterPartition request that describes this broker's logs, which the
+// controller compares during unclean recovery. It sets the request's broker epoch.
 func (m *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) {
 	m.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
@@ -118,7 +120,8 @@ func (m *Manager) SendLogReports(t *task.Task, q *kmsg.AlterPartitionRequest,
 }
 
 // ControllerIsKafka reports whether the last AlterPartition went to an Apache Kafka controller that
-// is still active. Kafka accepts only a leader's ISR changes.
+// is still active. Such a controller accepts AlterPartition only for ISR changes from the
+// partition's leader.
 func (m *Manager) ControllerIsKafka(t *task.Task) (isKafka bool) {
 	m.shards.On(t, 0, "identify the controller", func(_ *task.Task, first *Manager) {
 		at := first.activePeers[isrChannel]

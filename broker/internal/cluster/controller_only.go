@@ -54,13 +54,15 @@ func (m *Manager) awaitDynamicQuorum(t *task.Task) {
 }
 
 // controllerRegistrationLoop registers this process whenever the metadata lacks its incarnation ID.
-// A delayed request from the previous process can overwrite the registration. Source: KIP-919.
+// It keeps checking after a success, because a delayed request from the previous process can
+// overwrite the registration. Source: KIP-919.
 func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := m.controllerRegistration()
 	for ; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
 		known := m.metadataLoader.image.Controller(m.Node.NodeID)
 		if known == nil || known.IncarnationID != q.IncarnationID {
-			m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout)) // retried on failure
+			// Ignore the result: the next iteration retries if the registration failed.
+			m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout))
 		}
 	}
 }

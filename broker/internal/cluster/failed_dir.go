@@ -10,7 +10,8 @@ import (
 )
 
 // recordFailedDir removes a failed log directory from the registration of a standalone node, so
-// that clients see its replicas as offline. A node of a cluster reports it in its heartbeats.
+// that clients see its replicas as offline. In a cluster it does nothing, because heartbeats report
+// failed directories.
 func (m *Manager) recordFailedDir(d *storage.Dir) {
 	if m.Node.Cluster != nil || m.Index() != 0 {
 		return

@@ -72,8 +72,9 @@ func (m *Manager) BrokerDisconnected(id kafka.BrokerID) {
 	}
 }
 
-// watchBrokers fences brokers whose sessions have expired, one at a time, elects preferred leaders,
-// and applies changed settings to the ELR and to leaderless partitions.
+// watchBrokers runs the controller's periodic work. It fences brokers whose sessions have expired,
+// one at a time, and elects preferred leaders. After a settings change it also updates the ELRs,
+// and holds any unclean elections that the settings now allow.
 func (c *activeController) watchBrokers(t *task.Task) {
 	prefer, settled := c.manager.View(c.image).NextLeaderRebalance(t.Now()), image.Empty()
 	for !c.resigned && !c.manager.Stopping {
@@ -114,7 +115,8 @@ func (c *activeController) fenceExpired(t *task.Task) bool {
 		return false
 	}
 	defer c.unlock()
-	id, expired := c.sessions.Expired(t.Now(), c.image) // a heartbeat may have arrived meanwhile
+	// Check again: a heartbeat may have arrived while this task waited for the lock.
+	id, expired := c.sessions.Expired(t.Now(), c.image)
 	if !expired || !c.decide(t, func(v controller.View) []record.Record { return v.Fence(id) }) {
 		return false
 	}
@@ -149,7 +151,9 @@ func (m *Manager) addressOf(id kafka.BrokerID) (env.Address, bool) {
 	}
 	if b := m.metadataLoader.image.Broker(id); b != nil {
 		at, ok := b.Endpoint(m.Node.Cluster.Brokers)
-		if !ok && len(b.Endpoints) > 0 { // a controller-only node has no inter-broker listener name
+		// Fall back to the first endpoint: a controller-only node does not know the name of the
+		// inter-broker listener.
+		if !ok && len(b.Endpoints) > 0 {
 			at, ok = b.Endpoints[0], true
 		}
 		if ok {

@@ -60,7 +60,8 @@ func (m *Manager) forwardToController(t *task.Task, caller *kafka.Caller,
 // connectToQuorumLeader waits for a connection to the quorum leader. It returns nil if this node is
 // the leader or is stopping, and at the deadline.
 func (m *Manager) connectToQuorumLeader(t *task.Task, deadline kafka.Instant) *peer.Peer {
-	// Start with a short timeout, so that an unreachable leader's successor is noticed quickly.
+	// Start with a short connection timeout, so that if the leader is unreachable, the loop soon
+	// checks whether another has been elected.
 	for timeout := time.Second; t.Now() < deadline && !m.Stopping && !m.quorum.Leads(); {
 		id, until := m.quorum.Leader(), min(deadline, t.Now().Plus(timeout))
 		if id != kafka.NoBroker && id != m.Node.NodeID {
@@ -127,7 +128,8 @@ func (m *Manager) awaitMetadata(t *task.Task, upTo kafka.Offset) {
 const quorumRequestTimeout = 5 * time.Second
 
 // forwardToQuorumLeader sends a quorum request to the leader, or calls handle if this node leads.
-// DescribeQuorum is read-only, so it is retried after any failure.
+// DescribeQuorum is read-only, so it is retried after any failure. A voter change is retried only
+// after NOT_CONTROLLER.
 func (m *Manager) forwardToQuorumLeader(t *task.Task, q *session.Request,
 	handle func(t *task.Task, first *Manager,
 		q *session.Request) kmsg.Response) (response kmsg.Response) {

@@ -13,16 +13,18 @@ import (
 	"odradek/core/task"
 )
 
-// The form of a forwarded request depends on the controller's software:
+// The form of a forwarded request depends on the controller's software. Legacy is Odradek 0.2 or
+// earlier, and direct means without an Envelope.
 //
-//	                        Odradek    Legacy    Kafka
-//	a client's request      Envelope   Envelope  Envelope
-//	  about the quorum      Envelope   direct    Envelope
-//	this node's request     Envelope   Envelope  direct
-//	client address          binary     text      binary
+//	                                 Odradek    Legacy    Kafka
+//	a client's quorum request        Envelope   direct    Envelope
+//	any other request of a client    Envelope   Envelope  Envelope
+//	this node's own request          Envelope   Envelope  direct
+//	encoding of the client address   binary     text      binary
 //
-// Kafka does not know the principal acl.Node, and authorizes a direct request by the connection's
-// principal. With an Envelope, that principal needs only CLUSTER_ACTION.
+// This node's own requests go to Kafka without an Envelope, because Kafka does not know their
+// principal, acl.Node. Kafka authorizes a direct request by the connection's principal instead. To
+// send an Envelope, the connection's principal needs only CLUSTER_ACTION.
 
 // forwardTo sends a request to a connected quorum leader, and returns the response and the tags of
 // its Envelope. The error is kafka.ErrNotController if the request can be retried. After any other
@@ -110,7 +112,8 @@ func openEnvelope(q kmsg.Request, version int16,
 		return nil, err
 	}
 	response.SetVersion(q.GetVersion())
-	// UpdateFeatures v2 has no result per feature.
+	// From version 2, an UpdateFeatures response has no per-feature results, so report the first
+	// failure as the top-level error.
 	if r, ok := response.(*kmsg.UpdateFeaturesResponse); ok && r.Version >= 2 && r.ErrorCode == 0 {
 		failed := func(f kmsg.UpdateFeaturesResponseResult) bool { return f.ErrorCode != 0 }
 		if i := slices.IndexFunc(r.Results, failed); i >= 0 {

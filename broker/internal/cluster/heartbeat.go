@@ -31,8 +31,9 @@ func (m *Manager) sendHeartbeat(t *task.Task, stop bool) *kmsg.BrokerHeartbeatRe
 	response, _ := m.callController(t, lifecycleChannel, q, t.Now().Plus(max(interval,
 		time.Second))).(*kmsg.BrokerHeartbeatResponse)
 	if response != nil && kafka.ErrorCode(response.ErrorCode) == kafka.ErrStaleBrokerEpoch && !stop {
-		// A controller with a different metadata history also rejects the epoch. Halt only once the local
-		// metadata confirms that the registration is gone, or if metadata is stalled.
+		// STALE_BROKER_EPOCH may also come from a controller with a different metadata history, so it
+		// does not prove that the registration is gone. Halt only if the local metadata confirms the
+		// loss, or if that metadata is stalled and cannot be checked.
 		if m.MetadataStalled || m.brokerEpochIn(m.metadataLoader) != m.registered {
 			m.World.Halt(ErrUnregistered)
 		}
@@ -83,7 +84,7 @@ func (m *Manager) Leave(t *task.Task) {
 	if enabled, _ := m.Static.Get(config.ControlledShutdown); enabled == "false" {
 		until = t.Now()
 	}
-	m.leaving = true // a regular heartbeat after the shutdown is granted would unfence the broker
+	m.leaving = true // stops regular heartbeats, which would unfence the broker after the shutdown
 	for m.registered >= 0 && t.Now() < until && t.Now().Since(lastResponse) < noControllerTimeout {
 		if response := m.sendHeartbeat(t, true); response != nil {
 			lastResponse = t.Now()

@@ -23,9 +23,12 @@ const historySaveInterval = 200 * time.Millisecond
 
 const rebuildingHistory = "rebuilding a corrupt file from the metadata log"
 
-// quorumHistory tracks this node's metadata lineage and its file; see package lineage.
+// quorumHistory tracks this node's metadata lineage and the file that stores it. A lineage
+// identifies the committed metadata history, so that nodes can detect that their histories differ.
+// See package lineage.
 type quorumHistory struct {
-	// known is the lineage at startup, when the loader has only the snapshot.
+	// known is the lineage read at startup. It is needed while the loader, which starts from the
+	// snapshot, has not yet replayed the log that far.
 	known lineage.Lineage
 	// saved is the last batch recorded in the file.
 	saved image.Provenance
@@ -89,7 +92,8 @@ func (m metadataMachine) Conflict(fatal error) {
 	}
 }
 
-// conflictWindow exceeds the interval at which a peer with a different history retries.
+// conflictWindow is how long HasHistoryConflict reports a conflict. It exceeds the interval at
+// which a rejected peer retries, so a lasting conflict is reported continuously.
 const conflictWindow = 10 * time.Second
 
 // HasHistoryConflict reports whether a peer with a different history was rejected recently.
@@ -132,7 +136,7 @@ func (m *Manager) writeHistory(t *task.Task, now lineage.Lineage) {
 	h := &m.history
 	h.writing = true
 	if err := now.Save(t, m.World.Disk); err != nil {
-		m.DiskFailed(err) // a full disk is retried
+		m.DiskFailed(err) // after a full disk, saveHistory retries the write
 	} else {
 		h.saved = now.Last
 	}
@@ -163,9 +167,11 @@ func (m *Manager) scrubHistory(t *task.Task) {
 	}
 }
 
-// checkDataHistory prevents a node that has lost only its metadata directory from registering with
-// a quorum that has no record of the node. Registering would move all its partitions aside. Even
-// without partitions, two different metadata histories would then share a directory ID.
+// checkDataHistory protects a node that has lost its metadata directory but kept its data
+// directories. It returns an error if the quorum's metadata knows none of those directories or
+// their topics. Registering with that quorum would move all the node's partitions aside. Even a
+// node without partitions must not register, because its directory IDs would then appear in two
+// different metadata histories.
 func (m *Manager) checkDataHistory(t *task.Task) error {
 	used := slices.IndexFunc(m.store.Dirs, func(d *storage.Dir) bool {
 		return d != m.store.Metadata && d.Recovered != nil &&
@@ -184,7 +190,8 @@ func (m *Manager) checkDataHistory(t *task.Task) error {
 	return nil
 }
 
-// isInMetadata reports whether the loaded metadata has a directory or one of its topics.
+// isInMetadata reports whether the loaded metadata mentions d's directory ID, or a topic that has a
+// log in d.
 func (m *Manager) isInMetadata(d *storage.Dir) bool {
 	loader := m.metadataLoader
 	if b := loader.image.Broker(m.Node.NodeID); b != nil && slices.Contains(b.LogDirs, d.ID) {

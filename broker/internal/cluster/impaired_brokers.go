@@ -48,23 +48,26 @@ func (c *activeController) relieveBrokers(t *task.Task) {
 type resignation struct {
 	// impaired counts the consecutive checks at which this node was an impaired controller.
 	impaired int
-	// notBefore is the earliest time of the next resignation. It is ignored if appendFailed is set,
-	// which means that a metadata append has failed for lack of space.
+	// notBefore is the earliest time of the next resignation. appendFailed is set after a metadata
+	// append has failed for lack of space, and allows a resignation before that time.
 	notBefore    kafka.Instant
 	appendFailed bool
 }
 
 const (
-	// checksBeforeResigning leaves time for other disks that fill up simultaneously to be reported.
+	// checksBeforeResigning is the number of consecutive impaired checks before the leader resigns. If
+	// other nodes' disks fill up at the same time, the delay lets them report it, so that they do not
+	// count as healthy successors.
 	checksBeforeResigning = 3
-	// resignInterval limits repeated elections when the successor is impaired too. A controller-only
-	// node sends no heartbeats, so the state of its disk is unknown.
+	// resignInterval is the minimum time between resignations. It limits repeated elections when the
+	// successor is impaired too, which cannot be ruled out: a controller-only node sends no
+	// heartbeats, so the state of its disk is unknown.
 	resignInterval = 10 * time.Minute
 )
 
-// resignIfImpaired resigns as quorum leader if this node cannot apply metadata, or before its
-// reserved space runs out. It runs outside the controller's tasks, which may be blocked on the
-// disk.
+// resignIfImpaired resigns as quorum leader if this node cannot apply metadata, or if its metadata
+// directory is stalled or full. On a full disk it resigns before the reserved space runs out. It
+// runs outside the controller's tasks, which may be blocked on the disk.
 func (m *Manager) resignIfImpaired() {
 	w, dir, now := &m.resignation, m.store.Metadata, m.World.Loop.Now()
 	if !m.MetadataStalled && dir.State() == 0 {
@@ -89,8 +92,8 @@ func (m *Manager) resignIfImpaired() {
 	m.quorum.Resign()
 }
 
-// hasSuccessor reports whether a healthy voter can be elected. This node cannot vote while its
-// directory is blocked.
+// hasSuccessor reports whether a healthy voter can be elected. This node's own vote counts towards
+// the majority unless its metadata directory is blocked.
 func (c *activeController) hasSuccessor(now kafka.Instant) bool {
 	m, healthy, votes := c.manager, false, 0
 	if !m.store.Metadata.IsBlocked() {

@@ -10,8 +10,9 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// Apache Kafka heartbeats every 2 s and pauses for garbage collection. Unless a timeout is set
-// explicitly, Kafka's default therefore applies to Kafka's nodes.
+// Apache Kafka nodes heartbeat every 2 s and pause for garbage collection, so they need longer
+// timeouts than Odradek nodes. Unless a timeout is configured explicitly, they get these defaults
+// from Kafka.
 const (
 	kafkaSessionTimeout = config.SlowSessionMs * time.Millisecond
 	kafkaFetchTimeout   = 2 * time.Second

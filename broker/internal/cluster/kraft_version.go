@@ -30,7 +30,9 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
-	if c.manager.quorum.Reconfigurable() { // includes an uncommitted upgrade, to avoid a duplicate
+	// Reconfigurable is already true for an uncommitted upgrade, so a repeated request does not append
+	// the records twice.
+	if c.manager.quorum.Reconfigurable() {
 		now = membership.KRaftVersion
 	}
 	voters, reason := c.votersWithDirectories()
@@ -58,7 +60,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	}
 	if err := c.log.proposeVoters(t, &record.KRaftVersion{Level: membership.KRaftVersion},
 		&record.Voters{Voters: voters}); err != nil {
-		return nil // it may have been written
+		return nil // the outcome is unknown: the records may be in the log despite the error
 	}
 	return response
 }
@@ -76,9 +78,9 @@ func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeature
 	return true
 }
 
-// votersWithDirectories returns the voters with the directory IDs from their fetches, because a
-// registration does not identify the metadata log directory. If an ID is unknown, it returns an
-// error message instead.
+// votersWithDirectories returns the voters with their directory IDs. It takes the IDs from the
+// voters' Fetch requests, because a registration does not identify the metadata log directory. If a
+// voter's directory ID is unknown, it returns no voters and an error message in reason.
 func (c *activeController) votersWithDirectories() (voters []record.VoterNode, reason string) {
 	for _, v := range c.manager.quorum.Voters() {
 		if b := c.image.Broker(v.ID); b == nil || membership.SupportsKRaftVersion(b.Features) {

@@ -75,7 +75,8 @@ type Manager struct {
 	// activePeers are the connections to the active controller, or to a former one.
 	activePeers [channelCount]activePeer
 
-	// controller is nil unless this node is the active controller. The fields below outlive it.
+	// controller is nil unless this node is the active controller. The fields below hold controller
+	// state that must survive when it is replaced.
 	controller *activeController
 	// firstUsers are the SCRAM credentials of a new cluster.
 	firstUsers []*record.UserScramCredentialRecord

@@ -27,7 +27,8 @@ type metadataLoader struct {
 	image *image.Image
 	// delta holds the changes after image, which are the records of an open transaction.
 	delta *image.Delta
-	// next is the offset of the next batch to load, even within a transaction.
+	// next is the offset of the next batch to load. Unlike image, it also advances during a
+	// transaction.
 	next kafka.Offset
 	// removed lists the topics that were deleted before publishing started.
 	removed []kafka.TopicID
@@ -204,7 +205,8 @@ func (m *Manager) FinishMetadata(t *task.Task) {
 	}
 }
 
-// receivedMetadataTimeout limits AwaitReceivedMetadata, because received records may never commit.
+// receivedMetadataTimeout limits the wait in AwaitReceivedMetadata, because the records in the log
+// may never be committed.
 const receivedMetadataTimeout = 500 * time.Millisecond
 
 // AwaitReceivedMetadata waits until every shard has applied the records now in the metadata log.

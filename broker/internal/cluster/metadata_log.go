@@ -26,8 +26,9 @@ const recordsPerBatchMax = 10_000
 //	activeController -- propose --> metadataLog -- committed --> metadataLoader, metadataSnapshots
 type metadataLog struct {
 	manager *Manager
-	// leader holds the log. In a cluster its role is unused: the quorum controls writes and sets
-	// committedTo.
+	// leader is the replica that holds the log. Only a standalone node uses its role and high
+	// watermark. In a cluster, the quorum controls writes and sets committedTo, the end of the
+	// committed records.
 	leader      *replica.Replica
 	committedTo kafka.Offset
 	// uncommitted holds the appended batches that are not yet committed, in order.
@@ -83,8 +84,9 @@ func (l *metadataLog) atomic(level int16, records []record.Record) []record.Reco
 }
 
 // propose encodes records for a metadata.version level and appends them in as few batches as
-// possible. It waits for journal space but not for the commit. On error nothing was appended,
-// unless leadership was lost or the node halts.
+// possible. It waits for journal space but not for the commit. An error means that nothing was
+// appended, with two exceptions: some batches may be in the log if leadership was lost or the node
+// is halting.
 func (l *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
 	return l.appendAll(t, encodeBatches(records, level, l.batchMax(), l.manager.World.Clock.Wall()))
 }
@@ -111,7 +113,8 @@ func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 		bytes += int64(len(b))
 	}
 	if len(batches) > 1 {
-		if err := l.leader.Log.TakeRoom(bytes); err != nil { // a full disk rejects all batches or none
+		// Reserve space for all batches first, so that a full disk rejects all of them or none.
+		if err := l.leader.Log.TakeRoom(bytes); err != nil {
 			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 		}
 	}
@@ -128,9 +131,9 @@ func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 }
 
 // retryInTransaction retries a batch that failed with err after earlier batches of its transaction
-// were appended. No other change can be appended while the transaction is open, so it waits while
-// the disk is hung or full. On any other disk error, or a full disk at shutdown, the node halts and
-// the next active controller aborts the transaction.
+// were appended. No other change can be appended while the transaction is open, so the function
+// keeps retrying while the disk is hung or full. On any other disk error, or a full disk at
+// shutdown, the node halts and the next active controller aborts the transaction.
 func (l *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
 	m, epoch := l.manager, l.epoch()
 	for shard.IsFullDisk(err) && (!m.Stopping || errors.Is(err, env.ErrHung)) {
@@ -154,7 +157,8 @@ func (l *metadataLog) proposeLeader(t *task.Task) error {
 	if l.manager.quorum != nil {
 		voters = nil
 		for _, v := range l.manager.quorum.Voters() {
-			// Directory IDs would need version 1, and Apache Kafka parses the record as version 0.
+			// Omit the directory ID: it needs version 1 of the LeaderChange record, and Apache Kafka parses
+			// the record as version 0.
 			voters = append(voters, record.Voter{ID: v.ID})
 		}
 	}
@@ -206,7 +210,8 @@ func (l *metadataLog) Acknowledged(int) {
 	l.advanced.Broadcast()
 }
 
-// Abandoned implements replica.AckWaiter. The metadata log is never retired.
+// Abandoned implements replica.AckWaiter. It does nothing, because the metadata log's replica is
+// never retired.
 func (l *metadataLog) Abandoned(int) {}
 
 // awaitCommitted waits until all appended records are committed.

@@ -83,8 +83,9 @@ func decodeLoss(text []byte) metadataLoss {
 	return l
 }
 
-// withVoters returns the image that determines the node's membership at startup. A log that is
-// being re-fetched has no voter set at first, and the node must not bootstrap a new quorum.
+// withVoters returns the image that determines the node's membership at startup. That is newest,
+// plus the loss file's voters if newest has no voter set. A log that is being fetched again has no
+// voter set at first, and a node that knows no voters could bootstrap a new quorum.
 func (l metadataLoss) withVoters(newest *image.Image) *image.Image {
 	if len(l.voters) == 0 || len(newest.Quorum().Voters) > 0 {
 		return newest

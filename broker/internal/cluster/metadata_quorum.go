@@ -99,7 +99,7 @@ func (m *Manager) followMetadata(t *task.Task) {
 		upTo := log.committedTo
 		l := log.leader.Log
 		err := storage.EachBatchRead(t, l, m.readMetadata, loader.next, upTo, func(b batch.Batch) error {
-			if b.BaseOffset() >= loader.next { // otherwise a snapshot has superseded it
+			if b.BaseOffset() >= loader.next { // skip batches that an installed snapshot covers
 				m.metadataCommitted(b)
 			}
 			return nil
@@ -165,9 +165,10 @@ func (m metadataMachine) Install(t *task.Task, at raft.Position, contents []byte
 	return loaded.Quorum().Voters, nil
 }
 
-// replace resets the loader to a snapshot and publishes the difference.
+// replace resets the loader to a snapshot and publishes the difference. It ignores a snapshot that
+// is no newer than the loaded metadata, unless the history has forked.
 func (l *metadataLoader) replace(loaded *image.Image) {
-	forked := IsFork(l.image, loaded) // a fork has different records at the same offsets
+	forked := IsFork(l.image, loaded) // after a fork, offsets are not comparable
 	if loaded.Provenance().LastOffset < l.next && !forked {
 		return
 	}
@@ -179,7 +180,8 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	l.image, l.delta = loaded, loaded.Begin()
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
-		// Publish deletions first, so that the name of a recreated topic is free; see publisher.
+		// Publish the deleted topics in a separate, earlier update, so that a recreated topic's name is
+		// free when the shards create it. See publisher.
 		removed := image.Changes{Topics: slices.Clone(changes.Topics)}
 		remains := func(c image.TopicChange) bool { return c.New != nil }
 		removed.Topics = slices.DeleteFunc(removed.Topics, remains)

@@ -20,8 +20,9 @@ import (
 //
 //	find other voters -> store the loss -> set the files aside -> catch up -> clear the loss
 //
-// Until the last step raft.Loss restricts its votes. Its partitions are not affected. A node
-// without other voters changes nothing, and refuses to start.
+// Until the last step, raft.Loss restricts the node's votes. The node's partitions are not
+// affected. If there are no other voters to recover from, the node leaves its files unchanged and
+// refuses to start.
 
 // metadataRecovery is the state of a recovery of the metadata log or quorum-state.
 type metadataRecovery struct {
@@ -46,7 +47,8 @@ func metadataLogID() kafka.TopicPartition {
 func metadataLogDir() string { return log.DirName(kafka.MetadataTopic, 0) }
 
 // CheckMetadata handles a metadata log that log recovery has found offline or missing. It must run
-// before the journals are reopened for writing, which discards their records for such a log.
+// before the journals are reopened for writing, because reopening discards the journals' records
+// for an offline or missing log.
 func (m *Manager) CheckMetadata(t *task.Task) error {
 	r, found := &m.recovery, m.store.Metadata.Recovered
 	if err := m.loadLoss(t); err != nil {
@@ -70,7 +72,7 @@ func (m *Manager) CheckMetadata(t *task.Task) error {
 	case missing != nil && !m.member.HasBeenMember():
 		return fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, missing)
 	}
-	end := r.loss.Log // a crash has interrupted the replacement
+	end := r.loss.Log // set if a crash interrupted an earlier replacement of the log
 	if journaled != nil || end == (raft.Position{}) {
 		end = m.lostEnd(kafka.NoOffset, kafka.NoLeaderEpoch)
 	}
@@ -81,7 +83,8 @@ func (m *Manager) CheckMetadata(t *task.Task) error {
 // end offset and last epoch. Either is negative if unknown.
 func (m *Manager) lostEnd(end kafka.Offset, epoch kafka.LeaderEpoch) raft.Position {
 	r := &m.recovery
-	all, _ := snapshot.List(m.World.Disk, metadataLogDir()) // the bound is safe without snapshots
+	// Ignore the error: without the list of snapshots, the bound is looser but still safe.
+	all, _ := snapshot.List(m.World.Disk, metadataLogDir())
 	switch {
 	case end == 0:
 		return raft.Position{}
@@ -186,7 +189,8 @@ func (m *Manager) setAside(name string, cause error) error {
 	return m.World.Disk.Rename(name, name+nodefile.CorruptSuffix)
 }
 
-// replaceLog starts an empty log with the node's epoch and vote.
+// replaceLog moves the corrupt metadata log aside and creates an empty one. It copies quorum-state,
+// if intact, so that the node keeps its epoch and vote.
 func (m *Manager) replaceLog(t *task.Task, settings log.Config) (*log.Log, error) {
 	r := &m.recovery
 	l, aside, err := m.store.ReplaceMetadataLog(t, settings)
@@ -213,7 +217,8 @@ func (m *Manager) checkVoteLost(t *task.Task, l *log.Log) error {
 		m.store.Metadata.NoteChecksum(quorumStatePath(), r.saved.Text)
 		return nil
 	}
-	// A formerly standalone node has a log but no quorum-state.
+	// A missing quorum-state does not always mean a lost vote: a formerly standalone node has a log
+	// but never had that file.
 	loss, c := r.loss, m.Node.Cluster
 	loss.Vote = c != nil && c.Roles.Controller && (r.stateErr != nil || loss.Loss != raft.Loss{} ||
 		l.LogEndOffset() > 0 && (m.member.HasBeenMember() || len(c.Voters) > 1))
@@ -238,7 +243,8 @@ func (m *Manager) watchMetadataFiles() {
 	}
 }
 
-// awaitRecovery keeps the loss file current until the quorum has cleared the loss.
+// awaitRecovery updates the loss file as the node recovers its log and its vote, and returns once
+// both are recovered.
 func (m *Manager) awaitRecovery(t *task.Task) {
 	r, warnAt := &m.recovery, t.Now().Plus(recoveryWarnInterval)
 	for ; !m.Stopping; m.quorum.AwaitMove(t, t.Now().Plus(retryBackoff)) {
@@ -247,7 +253,7 @@ func (m *Manager) awaitRecovery(t *task.Task) {
 			if errors.Is(err, env.ErrIO) {
 				m.DiskFailed(err)
 				return
-			} // any other error is retried
+			} // the next iteration retries after any other error
 		}
 		if r.loss.Loss == (raft.Loss{}) {
 			m.World.Log.Info("recovered the metadata log and quorum state from the quorum")

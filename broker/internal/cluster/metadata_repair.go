@@ -23,15 +23,16 @@ import (
 func (m *Manager) ScrubMetadata(t *task.Task) {
 	m.scrubHistory(t)
 	machine, l := metadataMachine{m}, m.MetadataLog()
-	// The zero ID sorts before all partitions.
+	// The zero TopicPartition stands for the metadata log. It sorts before all real partitions.
 	m.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {
 		if nodefile.IsLost(err) {
 			m.replaceSnapshot(err)
 		}
 		m.repairMetadataLog()
 	})
-	// A deleted active segment stays readable through its open file. A node without other voters must
-	// detect the deletion now, because it could not recover after a restart.
+	// A deleted active segment stays readable through its open file, so the scrub above misses the
+	// deletion. A node without other voters must detect it now, because it could not recover the log
+	// after a restart.
 	entries, err := m.World.Disk.List(l.Dir())
 	isSegment := func(e env.Entry) bool { return strings.HasSuffix(e.Name, ".log") }
 	alone := m.quorum == nil || m.quorum.SoleVoter()
@@ -54,8 +55,9 @@ func (m metadataMachine) VerifyLog(t *task.Task, from kafka.Offset, bytesMax int
 	return err
 }
 
-// repairMetadataLog starts replacing a corrupt metadata log with a snapshot. If the corrupt records
-// are not applied yet, they are not in memory either, and the node stops so that it cannot lead.
+// repairMetadataLog starts replacing a corrupt metadata log with a snapshot. That is impossible if
+// the corrupt records have not been loaded yet, because the image lacks them. The node then stops,
+// so that it cannot become the leader.
 func (m *Manager) repairMetadataLog() {
 	l := m.MetadataLog()
 	all := l.Corruptions()

@@ -12,7 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// Files are searched in windows whose overlap exceeds any batch with a voter set.
+// Files are searched in windows of salvageWindow bytes. The windows overlap by more than the size
+// of any batch with a voter set, so each such batch lies wholly within one window.
 const salvageWindow, salvageOverlap = 4 << 20, 64 << 10
 
 // salvageVoters returns the last voter set in any intact batch of a corrupt metadata log or,

@@ -71,9 +71,10 @@ func (s *metadataSnapshots) finish(t *task.Task) {
 	}
 }
 
-// write saves the committed image, then deletes the log before it and older snapshots. It first
-// waits until every shard has applied the image, because startup needs the deletion records to
-// remove the logs of deleted topics.
+// write saves the committed image as a snapshot, then deletes the older snapshots and the log
+// records that the new one covers. It first waits until every shard has applied the image, because
+// until then a shard may still have the logs of deleted topics. After a crash, startup would need
+// the deletion records to remove those logs.
 func (s *metadataSnapshots) write(t *task.Task) error {
 	img, metadataLog := s.manager.metadataLoader.image, s.manager.MetadataLog()
 	id := snapshot.ID{End: img.Provenance().LastOffset + 1, Epoch: img.Provenance().LeaderEpoch}
@@ -112,7 +113,7 @@ func (s *metadataSnapshots) write(t *task.Task) error {
 	}
 	for _, old := range names {
 		if old.End < id.End {
-			// A leftover file is harmless, and the next snapshot retries.
+			// Ignore the error: a leftover file is harmless, and the next snapshot removes it.
 			_ = s.manager.World.Disk.Remove(dir + "/" + old.Name())
 		}
 	}

@@ -9,8 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// A local snapshot must not delete records from a log that a snapshot installation is emptying.
-// That would stop the node.
+// A snapshot from the leader has just been installed, and the log is about to be emptied. A local
+// snapshot that finishes meanwhile must not delete records from that log, because that would stop
+// the node.
 func TestOwnSnapshotYieldsToAnInstalledOne(t *testing.T) {
 	node := shardtest.New(t)
 	store := node.OpenStore()

@@ -14,9 +14,9 @@ import (
 
 const (
 	// producerIDsPerGeneration is the size of the producer ID range of one quorum generation; every
-	// fork starts a new generation. It exceeds the Unix time in milliseconds, which catchUpWithLogs
-	// uses as an offset into the range. All IDs stay below 2^53, so JavaScript represents them
-	// exactly.
+	// fork starts a new generation. The size exceeds the Unix time in milliseconds, which
+	// catchUpWithLogs uses as an offset into the range. All IDs stay below 2^53, so JavaScript
+	// represents them exactly.
 	producerIDsPerGeneration = 1 << 42
 	// skippedProducerIDs is the number of extra IDs skipped after a restore, to allow for a wrong
 	// clock or a burst of producers. At one ID per millisecond it corresponds to almost five hours.
@@ -47,12 +47,13 @@ func beginGeneration(current *image.Image, epoch kafka.LeaderEpoch) (records []r
 			records = append(records, r)
 		}
 	}
-	// This record comes last, so that the next controller repeats a partly written change.
+	// The producer ID record comes last because it marks the change as complete. If the change is only
+	// partly written, the next controller repeats it.
 	return append(records, skipProducerIDs(firstProducerID(epoch)))
 }
 
-// catchUpWithLogs returns the records that a standalone node needs if its metadata may be older
-// than its logs.
+// catchUpWithLogs returns records that raise a standalone node's leader epochs and next producer ID
+// above those in its logs. They are needed if the metadata was restored from an older backup.
 func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record) {
 	for topic := range current.Topics() {
 		for i, p := range topic.Partitions() {
@@ -64,7 +65,8 @@ func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record
 			}
 		}
 	}
-	// Derive the next producer ID from the clock, because the same backup may be restored twice.
+	// Derive the next producer ID from the clock. If it depended only on the metadata, restoring the
+	// same backup twice would reuse IDs.
 	next := firstProducerID(m.metadataLog.epoch()) + kafka.ProducerID(m.World.Clock.Wall())
 	switch {
 	case len(records) > 0:
@@ -73,11 +75,12 @@ func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record
 			"remedy", "repeat any newer changes of topics, configs, users and ACLs")
 		next = max(next, current.NextProducerID()) + skippedProducerIDs
 	case len(m.store.All) > 1 && current.TopicCount() > 0 && next > current.NextProducerID():
-		// Skip IDs anyway: a restore may go unnoticed, for example while the directory with the newer
-		// logs is absent.
+		// No log is ahead of the metadata, but skip producer IDs anyway. A restore can go undetected, for
+		// example if the directory with the newer logs is absent.
 	default:
 		return nil
 	}
-	// This record comes first, in case the change is only partly written.
+	// The producer ID record comes first, so that the IDs are skipped even if the change is only
+	// partly written.
 	return append([]record.Record{skipProducerIDs(next)}, records...)
 }

@@ -63,16 +63,19 @@ func (m *Manager) CheckProgress() {
 	}
 }
 
-// metadataStallCause takes a sample and returns why the node cannot apply metadata, or "". A large
-// change may take long on healthy disks, so lag alone is not a stall.
+// metadataStallCause updates the counters in m.progress, and returns why the node cannot apply
+// metadata, or "" if it can. Lag alone is not a stall, because a large change may take a long time
+// on healthy disks.
 func (m *Manager) metadataStallCause() string {
 	w, loader, timeout := &m.progress, m.metadataLoader, m.store.StallChecks()
 	applied := loader.appliedEverywhere()
 	if w.behind++; applied != w.applied || applied >= loader.image.Provenance().LastOffset {
 		w.applied, w.behind = applied, 0
 	}
-	// Another program may take every block that is freed, so the stall lasts while the disk is full.
-	// It ends earlier if the broker has no healthy directory to serve partitions from.
+	// Once a full disk has caused a stall, keep reporting the stall until the directory has recovered,
+	// because another program may take every block that is freed. The exception is a broker with no
+	// healthy directory to serve partitions from. Its stall ends as soon as the quorum stops waiting
+	// for space.
 	if m.quorum != nil && m.quorum.OutOfSpace() {
 		w.outOfSpace++
 	} else if w.outOfSpace <= timeout || m.store.Metadata.State() == 0 || !m.store.HasHealthyDir() {
@@ -86,14 +89,15 @@ func (m *Manager) metadataStallCause() string {
 	case m.store.HasBlockedShard():
 		return "a shard is not responding"
 	case w.behind >= 2*timeout && slices.ContainsFunc(m.store.Dirs, (*storage.Dir).IsStalled):
-		// A change that waits for a blocked directory is detached after one timeout.
+		// The limit is two timeouts. After the first, a partition change that waits for a blocked
+		// directory normally moves to the background, and the shard continues.
 		return "a partition change waits for a stalled log directory"
 	}
 	return ""
 }
 
-// setProgress sets MetadataStalled and Withdrawn on all shards. It does not wait for the others,
-// which may be blocked.
+// setProgress sets MetadataStalled and Withdrawn on all shards. It does not wait for the other
+// shards, which may be blocked.
 func (m *Manager) setProgress(stalled, withdrawn bool) {
 	set := func(_ *task.Task, other *Manager) {
 		if withdrawn && !other.Withdrawn {
@@ -110,8 +114,9 @@ func (m *Manager) setProgress(stalled, withdrawn bool) {
 }
 
 // needsKafkaFence reports whether the controller is Apache Kafka and a stalled directory holds a
-// leader that another replica could replace. Kafka moves leadership only for a whole broker, or for
-// a directory that stays offline until a restart.
+// leader that another replica could replace. The broker must then have itself fenced, because Kafka
+// moves leadership only away from a whole broker, or from a directory that stays offline until a
+// restart.
 func (m *Manager) needsKafkaFence() bool {
 	if p := m.activePeers[lifecycleChannel].peer; p == nil || p.Software() != peer.Kafka {
 		return false
@@ -134,8 +139,8 @@ func (m *Manager) needsKafkaFence() bool {
 // addProgress adds the state of the directories to a heartbeat.
 func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	report := m.store.HeartbeatReport()
-	// An Odradek 0.3 controller ignores the per-directory report. It reads only this flag, and then
-	// treats all directories as full.
+	// For an Odradek 0.3 controller, also set the full-disk flag. That version ignores the
+	// per-directory report, and takes the flag to mean that all directories are full.
 	if !m.store.HasHealthyDir() || slices.ContainsFunc(m.store.Dirs, (*storage.Dir).IsStalled) {
 		controller.ReportFullDisk(q)
 	}
@@ -161,8 +166,9 @@ func (m *Manager) withdrawIfFenced(response *kmsg.BrokerHeartbeatResponse) {
 	}
 }
 
-// confirmFencing sends a heartbeat to each other voter. A quorum that waits for its disk does not
-// learn of a new leader, so the regular heartbeats may reach no controller.
+// confirmFencing sends a heartbeat to each other voter, to learn whether this broker is fenced. The
+// regular heartbeats may reach no controller, because a node whose quorum task is waiting for the
+// disk does not learn of a new leader.
 func (m *Manager) confirmFencing(t *task.Task) {
 	defer func() { m.progress.confirming = false }()
 	for _, voter := range slices.Clone(m.quorum.Voters()) {
@@ -172,7 +178,8 @@ func (m *Manager) confirmFencing(t *task.Task) {
 		}
 		p := m.dialer.NewControllerPeer(address, fmt.Sprintf("broker-%d-fencing", m.Node.NodeID))
 		p.Expect(m.ClusterID, voter.ID)
-		response, _ := p.Ask(t, m.heartbeat(false), t.Now().Plus(time.Second)) // the next check retries
+		// Ignore the error: the next CheckProgress tries again.
+		response, _ := p.Ask(t, m.heartbeat(false), t.Now().Plus(time.Second))
 		p.Close()
 		beat, _ := response.(*kmsg.BrokerHeartbeatResponse)
 		m.withdrawIfFenced(beat)

@@ -18,8 +18,9 @@ type ImageUpdate struct {
 }
 
 // publisher sends images to the shards in order. Shards apply them independently, so one may lag. A
-// recreated topic reuses its directory names, possibly on different shards, so its update waits
-// until every shard has removed the old topic.
+// topic that is deleted and recreated has the same directory names as before, but its partitions
+// may belong to different shards. The update that creates it therefore waits until every shard has
+// removed the old topic.
 type publisher struct {
 	manager *Manager
 	// waiting holds the unpublished updates.

@@ -10,8 +10,9 @@ import (
 )
 
 // decideWithinQuota makes a decision under the caller's controller_mutation_rate. Only the active
-// controller counts mutations, so the quota is cluster-wide. The client's broker mutes the
-// connection; see session.setThrottle.
+// controller counts mutations, so the quota is cluster-wide. This function only sets the throttle
+// time in the response. The broker to which the client is connected then mutes the connection; see
+// session.setThrottle.
 func (c *activeController) decideWithinQuota(decision controller.Decision, caller *kafka.Caller,
 	q kmsg.Request) ([]record.Record, kmsg.Response) {
 	m, view := c.manager, c.view()

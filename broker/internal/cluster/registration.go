@@ -112,8 +112,9 @@ func Features() []record.Feature {
 		record.Feature{Name: membership.KRaftVersionFeature, Max: membership.KRaftVersion})
 }
 
-// awaitRegistration waits until the loaded metadata contains this process's registration. If the
-// loader passes that offset without it, the broker has been unregistered.
+// awaitRegistration waits until the loaded metadata contains this process's registration. A broker
+// epoch is the offset of its registration record. If the loader has passed that offset and the
+// registration is absent, the broker has since been unregistered.
 func (m *Manager) awaitRegistration(t *task.Task) error {
 	for m.brokerEpochIn(m.metadataLoader) != m.registered {
 		if m.Stopping {

@@ -22,8 +22,9 @@ const (
 	reservationsMax    = 1000
 )
 
-// reservedID is a node ID reserved for a joining node. If a new leader assigns it again, the second
-// registration fails with DUPLICATE_BROKER_REGISTRATION.
+// reservedID is a node ID reserved for a joining node. Reservations are kept only in memory, so a
+// new leader may give the same ID to another node. The second node to register then fails with
+// DUPLICATE_BROKER_REGISTRATION.
 type reservedID struct {
 	id    uint32
 	until kafka.Instant

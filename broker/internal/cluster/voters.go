@@ -21,8 +21,9 @@ import (
 // VotersChangeEvent is the trace event for appending a new voter set.
 const VotersChangeEvent = "who votes changes"
 
-// initializeVoters appends the voter set of a dynamic quorum if the log lacks it, this node's
-// endpoints have changed, or it includes lost voters. The caller holds the controller's lock.
+// initializeVoters appends the voter set of a dynamic quorum in three cases: the log has no voter
+// set, this node's endpoints have changed, or the stored set includes voters that the operator has
+// declared lost. The caller holds the controller's lock.
 func (c *activeController) initializeVoters(t *task.Task) error {
 	q := c.manager.quorum
 	if !q.Reconfigurable() {
@@ -41,7 +42,8 @@ func (c *activeController) initializeVoters(t *task.Task) error {
 			v.DirectoryID, v.KRaftMax = record.UUID(q.DirectoryHeard(v.ID)), membership.KRaftVersion
 		}
 	}
-	// The snapshot at offset 0, in which kafka-storage puts the initial voters, is not replicated.
+	// kafka-storage puts the initial voters in a snapshot at offset 0, which is not replicated. If
+	// that is their only copy, they must be appended to the log.
 	replicated := len(q.Sets) > 0 || c.manager.metadataSnapshots.newest.End > 0
 	switch {
 	case !known || !replicated:
@@ -62,8 +64,9 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 		for manager.controller == nil && manager.quorum.Leads() && manager.quorum.Epoch() == epoch {
 			manager.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
 		}
-		// If this node stops leading, the quorum responds to the requester. Until then it accepts no
-		// other change, so the append is retried while the disk is hung or full.
+		// Retry the append while the disk is hung or full, because the quorum accepts no other voter
+		// change until this one is written. If this node stops leading, the quorum itself fails the
+		// request.
 		for c := manager.controller; c != nil && !manager.Stopping && c.lock(t); t.Sleep(retryBackoff) {
 			err := c.log.proposeVoters(t, &record.Voters{Voters: nodes})
 			if c.unlock(); err != nil {
@@ -98,8 +101,9 @@ func (l *metadataLog) proposeVoters(t *task.Task, records ...record.Control) err
 // waits for more disks.
 const votersAutoMax = 5
 
-// shouldAddVoter reports whether to grow the voter set. An even size tolerates no more failures
-// than the odd size below it, so the new size must be odd or another candidate must be available.
+// shouldAddVoter reports whether to add a voter. An even number of voters tolerates no more
+// failures than the odd number below it. A voter is therefore added only if that makes the number
+// odd, or if another observer is available to be added next.
 func shouldAddVoter(voters, otherCandidates int) bool {
 	return voters < votersAutoMax && (voters%2 == 0 || otherCandidates > 0)
 }
@@ -108,7 +112,8 @@ func shouldAddVoter(voters, otherCandidates int) bool {
 // which excludes a node that was just removed.
 func (m *Manager) otherActiveObservers(state *kmsg.DescribeQuorumResponseTopicPartition) int {
 	latest := int64(0)
-	for i := range state.CurrentVoters { // the leader's entry has its current time
+	// take the latest timestamp, the leader's own, as the current time
+	for i := range state.CurrentVoters {
 		latest = max(latest, state.CurrentVoters[i].LastFetchTimestamp)
 	}
 	others := 0
@@ -189,7 +194,7 @@ func (m *Manager) joinVoterSet(t *task.Task, state *kmsg.DescribeQuorumResponseT
 	for i := range state.CurrentVoters {
 		v := &state.CurrentVoters[i]
 		if v.ReplicaID == int32(self.ID) && v.ReplicaDirectoryID == [16]byte(self.DirectoryID) {
-			return // already a voter, but the local log lags
+			return // this node is already a voter; its own log does not show that yet
 		}
 		if v.ReplicaID == int32(self.ID) {
 			remove := kmsg.NewPtrRemoveRaftVoterRequest()

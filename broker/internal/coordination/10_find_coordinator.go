@@ -15,7 +15,8 @@ import (
 // The first lookup creates the coordinator's internal topic; see Kind. Kafka returns
 // COORDINATOR_NOT_AVAILABLE during the creation, whereas this response waits for it.
 //
-// Versions: 1 coordinator type (KIP-98); 4 batched keys (KIP-699); 6 share groups (KIP-932).
+// Version 1 adds the coordinator type (KIP-98), version 4 batched keys (KIP-699), and version 6
+// share groups (KIP-932).
 func (r *Router) findCoordinator(t *task.Task, q *session.Request,
 	body *kmsg.FindCoordinatorRequest) kmsg.Response {
 	response := kmsg.NewPtrFindCoordinatorResponse()

@@ -23,8 +23,8 @@ type Kind struct {
 	Creation func(controller.View) *kmsg.CreateTopicsRequest
 	// Options returns the runtime options. The router fills in the partition and its log.
 	Options func() coordinators.Options
-	// Reject builds the error response for a code that is passed to coordinators.Caller.Refused. Only
-	// Send, SendEach and Call use it.
+	// Reject builds the response that fails a request with an error code, such as NOT_COORDINATOR. The
+	// Router uses it in Send, SendEach and Call.
 	Reject func(kmsg.Request, kafka.ErrorCode) kmsg.Response
 }
 
@@ -68,7 +68,7 @@ func coordinatorPartition(key string, partitions int) kafka.Partition {
 	}
 	switch {
 	case hash == -1<<31:
-		hash = 0 // its absolute value overflows
+		hash = 0 // negating math.MinInt32 would overflow
 	case hash < 0:
 		hash = -hash
 	}

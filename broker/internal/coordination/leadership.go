@@ -6,8 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// A coordinator runs on its partition's leader. Package partitions reports every leadership change,
-// although most partitions have no coordinator.
+// A coordinator runs on its partition's leader. Package partitions calls BecameLeader and
+// LostLeadership for every partition, although only those of the internal topics have a
+// coordinator.
 
 // BecameLeader starts the partition's coordinator, if it has one. It is not called when only the
 // leader epoch changes.

@@ -16,7 +16,8 @@ const (
 	headersMax = 1 << 16
 )
 
-// cursor iterates over the offsets of ranges. At the end, next is the offset after the last.
+// cursor iterates over the offsets in a list of ranges. next is the current offset or, once the
+// cursor is done, the offset after the last range.
 type cursor struct {
 	ranges []Range
 	next   kafka.Offset
@@ -39,13 +40,14 @@ type encoder struct {
 	group, topic string
 	partition    kafka.Partition
 	now          kafka.Timestamp
-	// bytesGoal limits a batch of several dead letters. bytesMax limits a batch with a single copied
-	// record.
+	// bytesGoal limits the size of a batch of several dead letters. A batch with a single copied
+	// record may be larger, up to bytesMax.
 	bytesGoal, bytesMax int
 
 	builder *batch.Builder
 	full    bool
-	// single is the finished batch if one copy fills it.
+	// single is the finished batch in one special case: a lone copied record that fits bytesMax only
+	// when compressed. Otherwise it is nil.
 	single batch.Batch
 	// uncopied counts the dead letters without a copy. oversized counts the records that were too
 	// large to copy.
@@ -65,8 +67,9 @@ func (e *encoder) addUncopied(end kafka.Offset) {
 	}
 }
 
-// addBatch adds the requested offsets up to the end of a source batch with a valid checksum.
-// Records that compaction has removed, or that cannot be decoded, have no copy.
+// addBatch adds dead letters for the requested offsets up to the end of the source batch b, whose
+// checksum the caller has verified. If compaction has removed a record, or it cannot be decoded,
+// its dead letter has only the diagnostic headers.
 func (e *encoder) addBatch(b batch.Batch, codecs *batch.Codecs) {
 	if e.addUncopied(b.BaseOffset()); e.wants(b.NextOffset()) && !b.IsControl() {
 		records := b.Records(batch.Limits{Codecs: codecs, Passing: true})
@@ -107,7 +110,8 @@ func (e *encoder) addCopy(r batch.Record, codec batch.Codec) {
 	e.advance()
 }
 
-// add appends a record if it is the first or fits bytesGoal. Otherwise the batch is full.
+// add appends a record if it is the first or fits bytesGoal. Otherwise it marks the batch as full
+// and returns false.
 func (e *encoder) add(r batch.Record) bool {
 	const recordOverheadMax, headerOverheadMax = 32, 10
 	size := recordOverheadMax + len(r.Key) + len(r.Value)

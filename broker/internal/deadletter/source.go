@@ -9,12 +9,13 @@ import (
 	"odradek/core/task"
 )
 
-// readBytesMax limits a read of several source batches. A larger batch is decoded on a worker
-// thread, as is a compressed one, whose decoded size is unknown.
+// readBytesMax limits a read from the source log, unless a single batch is larger. Such a batch is
+// decoded on a worker thread. So is any compressed batch, because its decoded size is unknown.
 const readBytesMax = 64 << 10
 
-// copyRecords fills a batch with copies from the source log. A corrupt batch is an error, because
-// it may still be repaired from another replica.
+// copyRecords fills e's batch with dead letters that include copies of the source records. A
+// corrupt source batch is an error, rather than a dead letter without a copy, because it may still
+// be repaired from another replica.
 func (w *Writer) copyRecords(t *task.Task, source *partitions.Hosted, e *encoder) error {
 	codecs := new(batch.Codecs)
 	for ; e.wants(endOfLog); t.Yield() {

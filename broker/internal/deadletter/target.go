@@ -93,8 +93,9 @@ type outgoing struct {
 
 type produceResult = kmsg.ProduceResponseTopicPartition
 
-// produceProtocol batches the partitions of one topic. It addresses the topic by ID, so a topic
-// that was re-created without dead letters enabled receives nothing.
+// produceProtocol describes how to combine outgoing batches into Produce requests, each for one
+// topic. The request names the topic by ID, so that nothing is written to a re-created topic of the
+// same name, which may not have dead letters enabled.
 func produceProtocol() dial.Protocol[outgoing, kafka.TopicPartition, produceResult] {
 	return dial.Protocol[outgoing, kafka.TopicPartition, produceResult]{
 		Name: "dead-letters", Timeout: requestTimeout + time.Second, ConnectionsMax: connectionsMax,

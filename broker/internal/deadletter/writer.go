@@ -84,14 +84,14 @@ func New(ctx *shard.Context, d Dependencies) *Writer {
 }
 
 // Write writes dead letters and waits for their acknowledgement. It must run on the source's shard.
-// Every requested offset below end has a dead letter. On failure it logs and returns the error, and
-// the caller must retry the remaining offsets after a delay.
+// When it returns, every requested offset below end has a dead letter. On failure it logs and
+// returns the error, and the caller must retry the remaining offsets after a delay.
 func (w *Writer) Write(t *task.Task, source *partitions.Hosted, q Request) (
 	end kafka.Offset, err error) {
 	if len(q.Ranges) == 0 {
 		return 0, nil
 	}
-	q.Ranges = slices.Clone(q.Ranges) // a worker thread may read them
+	q.Ranges = slices.Clone(q.Ranges) // clone, because a worker thread may read the ranges
 	for w.writing >= w.World.Limit("concurrent dead-letter writes", 1, concurrentWritesMax) {
 		_ = w.finished.Wait(t, kafka.Never, "other dead letters") // cannot fail without a deadline
 	}
@@ -126,7 +126,8 @@ func (w *Writer) write(t *task.Task, source *partitions.Hosted, q *Request) (kaf
 		}
 		b := e.build()
 		code := w.send(t, to.partition, b)
-		// Recompression, the segment size or the journal can reject a batch below max.message.bytes.
+		// Even a batch below max.message.bytes can be too large: recompression may enlarge it, or it may
+		// exceed the segment size or the journal's limit.
 		tooLarge := code == kafka.ErrMessageTooLarge || code == kafka.ErrRecordListTooLarge
 		switch {
 		case code == kafka.None:

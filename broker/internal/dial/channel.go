@@ -42,9 +42,9 @@ type Protocol[Q any, K comparable, A any] struct {
 	Local func(*task.Task, kmsg.Request) kmsg.Response
 }
 
-// Channel batches requests to other brokers. A broker handles a connection's requests sequentially
-// and each waits for the disk, so items that arrive while all connections are busy share the next
-// request. It queues at most one item per calling task.
+// Channel batches requests to other brokers. A broker handles a connection's requests one at a
+// time, and each request waits for the disk. Items that arrive while all connections are busy are
+// therefore combined into the next request. A Channel queues at most one item per calling task.
 //
 // It is an interface so that importers do not compile its methods again; see internal/base/opaque.
 type Channel[Q, A any] interface {
@@ -156,7 +156,7 @@ func (c *channel[Q, K, A]) send(t *task.Task, d *destination[Q, A], q kmsg.Reque
 	response, err := p.Ask(t, q, t.Now().Plus(c.protocol.Timeout))
 	d.idle = append(d.idle, p)
 	if err != nil {
-		return nil // the peer has logged it
+		return nil // Ask has logged the error
 	}
 	return response
 }

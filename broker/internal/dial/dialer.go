@@ -68,8 +68,9 @@ func (d *Dialer) NewBrokerPeer(address env.Address, clientID string) *peer.Peer 
 	return d.newPeer(d.Node.Cluster.Brokers, address, clientID)
 }
 
-// ResolvesToSeveralHosts reports whether a dialed name has several addresses of one family. Such a
-// name may lead to other nodes even if it has led to this one.
+// ResolvesToSeveralHosts reports whether a previously dialed host name has several IPv4 or several
+// IPv6 addresses. Two connections to such a name may reach different nodes, so having reached this
+// node itself once does not prove that the name refers only to it.
 func (d *Dialer) ResolvesToSeveralHosts(at env.Address) bool {
 	var ipv4, ipv6 int
 	if names, ok := d.World.Network.(env.Resolver); ok { //sim:unreached the simulator has no DNS cache

@@ -10,8 +10,8 @@ import (
 // probeTimeout is the connect timeout of Reachable.
 const probeTimeout = time.Second
 
-// Reachable reports whether an address accepts connections. Adding an unreachable voter could stall
-// the quorum.
+// Reachable reports whether an address accepts connections. It is checked before a voter is added,
+// because an unreachable voter could stall the quorum.
 func (d *Dialer) Reachable(t *task.Task, at env.Address) bool {
 	conn, err := d.World.Network.Dial(t, at, env.Options{FrameBytesMax: 1, UnsentBytesMax: 1},
 		SilentDoor{}, t.Now().Plus(probeTimeout))

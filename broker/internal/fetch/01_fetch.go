@@ -25,8 +25,9 @@ import (
 // Followers also receive uncommitted records (follower.go). A standalone node rejects follower
 // fetches with NOT_LEADER_OR_FOLLOWER. Consumers may fetch from a follower (read_replica.go).
 //
-// Versions: 7 sessions (KIP-227); 9 leader epoch fencing (KIP-320); 11 fetch from follower; 12
-// diverging epochs (KIP-595); 13 topic IDs (KIP-516); 15 replica state; 16 leader hints (KIP-951).
+// Version 7 adds sessions (KIP-227), v9 leader epoch fencing (KIP-320), v11 fetching from
+// followers, v12 diverging epochs (KIP-595), v13 topic IDs (KIP-516), v15 the replica state, and
+// v16 leader hints (KIP-951).
 
 // fetch is the state of one request, on its connection's shard. Instances are pooled.
 type fetch struct {
@@ -38,11 +39,12 @@ type fetch struct {
 	splices  []wire.Splice
 	chunks   []env.Chunk
 
-	// limits is the template for each leg's limits, without bytesLeft.
+	// limits is the template for each leg's limits, without bytesLeft. A leg is the part of the fetch
+	// that one shard serves; see fetchLeg.
 	limits       fetchLimits
 	sessionCache *fetchsession.Cache
 	session      *fetchsession.Session
-	// state is set while this is the latest fetch of a session.
+	// state is the fetch session's state. It is nil unless this is the session's latest fetch.
 	state *sessionState
 	// incremental is set if the response omits unchanged partitions.
 	incremental bool
@@ -55,12 +57,13 @@ type fetch struct {
 	bytesMax    int64
 	// number identifies this use of the pooled instance, so that late messages are ignored.
 	number uint64
-	// waiting is set while the fetch watches its partitions. woken is set while it is in wokenFetches.
-	// expired is set after its deadline.
+	// waiting is set while the fetch watches its partitions. woken is set while the fetch is queued in
+	// Handler.wokenFetches. expired is set once the deadline has passed.
 	waiting, woken, expired bool
-	// rejected counts the entries that route has not assigned to a leg.
+	// rejected counts the entries that failed in fetch.route and so belong to no leg.
 	rejected int
-	// rereads counts the rereads that shrink has started.
+	// rereads counts how often fetch.shrink has had entries read again to fit the response's size
+	// limit.
 	rereads int
 	// authorizedAt is the metadata offset at which the entries were authorized.
 	authorizedAt kafka.Offset
@@ -81,8 +84,8 @@ type fetchLeg struct {
 	handler *Handler
 	entries []int
 	limits  fetchLimits
-	// rereadFrom is the first entry to reread with a lower limit; see fetch.shrink. Entry 0 is never
-	// reread, so 0 means none.
+	// rereadFrom is the index of the first entry to reread with a lower size limit; see fetch.shrink.
+	// It is 0 if there is nothing to reread, because entry 0 is never reread.
 	rereadFrom int
 	// barrier is set if the leg runs even without entries; see fetch.beginBarrier.
 	barrier bool
@@ -155,7 +158,8 @@ func (f *fetch) route() {
 		}
 		if name.member != nil && name.member.Resolve(code == kafka.None) &&
 			code == kafka.ErrUnknownTopicID {
-			code = kafka.ErrUnknownTopicOrPartition // the session has resolved this ID before
+			// The session once knew this topic ID, so the topic has been deleted.
+			code = kafka.ErrUnknownTopicOrPartition
 		}
 		if route != nil {
 			name.topic, name.id = route.NameBytes, route.ID
@@ -263,8 +267,9 @@ func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 	return hosted
 }
 
-// readCold loads the leg's records from disk and finishes the leg. After reread it covers only the
-// reread entries, none of which is first in the response.
+// readCold loads the leg's cold records, those that need disk I/O, and finishes the leg. If
+// rereadFrom is set, it loads only the entries from that index on. Only the first batch of a
+// response may exceed the size limit, and a reread entry is never first.
 func (leg *fetchLeg) readCold(t *task.Task) {
 	left, budget := leg.limits, leg.newCopyBudget()
 	for n, i := range leg.entries {
@@ -291,8 +296,8 @@ func (leg *fetchLeg) readCold(t *task.Task) {
 	leg.finish()
 }
 
-// finish returns the leg to the connection's shard. Unless the records are sent immediately, it
-// pins their files, which retention or compaction could otherwise close.
+// finish returns the leg to the connection's shard. If the response must wait for another shard, it
+// first pins the records' files, so that retention or compaction cannot close them in the meantime.
 func (leg *fetchLeg) finish() {
 	f := leg.fetch
 	if !leg.isOnlyLocalLeg() {
@@ -379,8 +384,8 @@ func (f *fetch) finish() {
 }
 
 // trim drops the records that still exceed the size limit after shrink, leaving them for the next
-// fetch. Each leg had the full limit and could return an oversized first batch, because it did not
-// know whether it would be first in the response.
+// fetch. The excess arises because legs run independently: each is given the full limit, and each
+// may return an oversized first batch in case it is first in the response.
 func (f *fetch) trim() {
 	left := f.bytesMax
 	hasRecords := false
@@ -447,7 +452,7 @@ func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{
 // send encodes the response around its records and gives it to the connection.
 func (f *fetch) send() {
 	h, header := f.handler, f.raw.Header
-	f.leaveSession() // the response may start the next request
+	f.leaveSession() // leave first: responding may start the session's next request
 	h.sessions.Scratch, f.splices = f.response.AppendFrame(
 		h.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
 	f.throttle()

@@ -20,8 +20,8 @@ import (
 // and there are no tiered or pending-upload offsets. A request for a partition that is being
 // created is retried once; see produce/new_topic.go.
 //
-// Versions: 2 isolation level; 4 leader epochs (KIP-320); 7 max timestamp (KIP-734); 8, 9, 11
-// tiered storage.
+// Version 2 adds the isolation level, version 4 leader epochs (KIP-320), and version 7 the max
+// timestamp lookup (KIP-734). Versions 8, 9 and 11 add lookups for tiered storage.
 func (h *Handler) listOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
 	response := h.listOffsetsNow(t, body)
@@ -40,7 +40,7 @@ func (h *Handler) listOffsetsNow(t *task.Task,
 	var results []*kmsg.ListOffsetsResponseTopicPartition
 	for _, topic := range body.Topics {
 		if len(topic.Partitions) == 0 {
-			continue // Kafka omits it too
+			continue // like Kafka, omit a topic without partitions
 		}
 		result := kmsg.NewListOffsetsResponseTopic()
 		result.Topic = topic.Topic
@@ -82,7 +82,8 @@ func (h *Handler) listOffsetsNow(t *task.Task,
 			found, code = listOffset(t, hosted, requested[i], committed, kafka.BrokerID(body.ReplicaID))
 		}
 		if code == kafka.None && !hosted.Leads() {
-			code = kafka.ErrNotLeaderOrFollower // leadership was lost, so the offset may be truncated
+			// leadership was lost during the lookup, so the offset may no longer exist
+			code = kafka.ErrNotLeaderOrFollower
 		}
 		if code != kafka.None {
 			results[i].ErrorCode = int16(code)

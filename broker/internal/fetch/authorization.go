@@ -8,7 +8,8 @@ import (
 	"odradek/core/wire"
 )
 
-// authorize checks a consumer's permission on the topic, or a follower's on the cluster.
+// authorize checks a consumer's permission on the topic, or a follower's on the cluster. found is
+// the result of the topic lookup, which is returned if access is allowed.
 func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	s := f.ticket.Session
@@ -25,8 +26,8 @@ func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 	return found
 }
 
-// reauthorize applies ACL changes made while the fetch waited. The client chooses the wait, and
-// could otherwise read records written after its access was revoked.
+// reauthorize applies ACL changes made while the fetch waited. Otherwise a client could choose a
+// long max_wait and read records written after its access was revoked.
 func (f *fetch) reauthorize() {
 	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
 		return

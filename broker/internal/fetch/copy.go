@@ -7,9 +7,9 @@ import (
 	"odradek/core/task"
 )
 
-// A response pins its segment files until it is sent. Once responses pin the allowed share of a
-// shard's open files, further records are copied into the response instead; see log.Range.Lend.
-// Such a response has a lower size limit, so that a paused client holds little memory.
+// A response pins its segment files until it is sent. Only part of a shard's open files may be
+// pinned; see log.Range.Lend. Beyond that limit, records are copied into the response instead. Such
+// a response has a lower size limit, so that a paused client holds little memory.
 
 const (
 	// copiedBytesMax limits the copied records of a response. It is divided among the shards, each of
@@ -18,7 +18,8 @@ const (
 	copiedPerLegMin = 64 << 10
 )
 
-// copyBudget decides which cold entries of a leg are still read.
+// copyBudget limits the bytes that a leg (one shard's part of a fetch) copies. It decides which of
+// the leg's cold entries, the partitions that need disk I/O, are read in this fetch.
 type copyBudget struct {
 	// left is the remaining budget in bytes. It may become negative.
 	left int64
@@ -34,9 +35,10 @@ func (leg *fetchLeg) newCopyBudget() copyBudget {
 	return b
 }
 
-// skips reports whether to defer the cold entry remaining[0] to a later fetch. Sessions and most
-// clients rotate their partitions. One extra entry is chosen at random, so that a client with a
-// fixed order is also served from every partition.
+// skips reports whether to defer the cold entry remaining[0] to a later fetch because the budget is
+// spent. Sessions and most clients rotate their partitions, so a deferred one soon comes first. For
+// clients with a fixed order, one extra entry is chosen at random and read anyway, so that no
+// partition starves.
 func (b *copyBudget) skips(leg *fetchLeg, remaining []int) bool {
 	if b.left > 0 {
 		return false

@@ -17,7 +17,9 @@ func (r *countingRandom) Uint64() uint64 {
 	return r.n
 }
 
-// The client names its partitions in the same order, and the first two always fill the budget.
+// The client lists its partitions in the same order in every fetch, and the first two always use up
+// the copy budget. Each response includes one more partition beyond the budget, and that choice
+// must eventually reach every remaining partition.
 func TestCopyingIsBoundedAndServesEveryPartition(t *testing.T) {
 	const partitions, each = 10, 600
 	leg := &fetchLeg{handler: &Handler{copiedPerLeg: 1000, copyOrder: &countingRandom{}},

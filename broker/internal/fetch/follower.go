@@ -12,9 +12,10 @@ import (
 // appends wake it, and its fetch offset reports what the follower has flushed, which may advance
 // the high watermark.
 
-// checkFollower rejects a broker that is not a replica. The error is retriable, because the
-// leader's metadata may lag (KAFKA-13837). An offset below the log start is reported before any
-// divergence, because no epochs remain to compare (KAFKA-12996).
+// checkFollower returns the error code for a follower's fetch of a partition, or None. If the
+// fetching broker is not a replica, it gets a retriable error, because the leader's metadata may
+// lag (KAFKA-13837). A fetch offset below the log start offset is rejected before the logs are
+// checked for divergence, because the leader has no epochs left there to compare (KAFKA-12996).
 func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorCode {
 	switch {
 	case !p.HasFollower(id):
@@ -27,8 +28,8 @@ func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 	return kafka.None
 }
 
-// recordFollowerFetch records a follower's progress, and schedules a check if it is outside the
-// ISR.
+// recordFollowerFetch records a follower's progress. If the follower is outside the ISR, it
+// schedules a check of whether the follower can join.
 func (p *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
 	p.FetchedBy(p.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
 	if !slices.Contains(p.ISR(), limits.follower) {
@@ -49,17 +50,19 @@ func (p *partition) watchFor(w *replica.Watch, limits fetchLimits) {
 }
 
 // shortenFollowerWait shortens the wait of a follower's fetch that names an unknown partition. The
-// follower may have applied a new topic first, and writes to that topic wait for its next fetch.
+// follower may have learned of a new topic before this broker did. Writes to that topic cannot be
+// committed until the follower fetches again.
 func (f *fetch) shortenFollowerWait() {
 	if f.request.ReplicaID >= 0 && f.handler.Node.Cluster != nil {
 		f.deadline = min(f.deadline, f.handler.World.Loop.Now().Plus(replication.FetchBackoff))
 	}
 }
 
-// divergesInGap handles a follower whose last epoch is older than any that the leader knows, when
-// the leader's log starts in a compaction gap. The epoch may have ended anywhere in the gap, so the
-// follower must discard its records there. A follower that can be elected is exempt, because it has
-// the batch after the gap.
+// divergesInGap reports whether a follower's log must be treated as diverging, and sets the outcome
+// if so. The gap is the range between the leader's log start offset and its first batch, which
+// compaction has emptied. If the follower's last epoch is older than any that the leader knows,
+// that epoch may have ended anywhere in the gap, so the follower must discard its records there. A
+// follower that can be elected is exempt, because it already has the first batch after the gap.
 func (p *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	start := p.Log.LogStartOffset()
 	if e.lastFetchedEpoch < 0 || limits.follower == kafka.NoBroker || e.offset <= start ||
@@ -75,10 +78,10 @@ func (p *partition) divergesInGap(e *fetchEntry, limits fetchLimits) bool {
 	return true
 }
 
-// awaitsLogStart reports whether a follower must retry after the log start offset is flushed. The
-// leader has no epochs below that offset, so it cannot check the follower's earlier records. The
-// follower deletes those records when it receives the new log start offset, which the leader may
-// send only after the flush.
+// awaitsLogStart reports whether a follower must retry its fetch once the leader has flushed a new
+// log start offset. The leader has no epochs below that offset, so it cannot check the follower's
+// earlier records for divergence. The follower deletes those records when it receives the new log
+// start offset, which the leader may send only after the flush.
 func (p *partition) awaitsLogStart(e *fetchEntry) bool {
 	start := p.Log.LogStartOffset()
 	return e.offset == start && p.Log.FlushedStartOffset() < start &&

@@ -52,22 +52,23 @@ type Handler struct {
 	consumerSessions, followerSessions *fetchsession.Cache
 	sessionIDs                         env.Random
 	omissionsBeforeIdle                int
-	// copiedPerLeg, copyOrder and copiedBytes are used in copy.go.
+	// These fields limit and count the records that are copied into responses; see copy.go.
 	copiedPerLeg int64
 	copyOrder    env.Random
 	copiedBytes  int64
-	// outbox holds the events of this turn for each shard: at most two per subscription, and the
-	// heartbeats.
+	// outbox holds the subscription events that this turn has queued for each shard. Besides
+	// heartbeats, it has at most two events per subscription.
 	outbox [][]event
-	// aclVersion counts the ACL changes up to aclImage.
+	// aclVersion counts the ACL changes that currentACLVersion has seen. aclImage is the last image
+	// that it checked.
 	aclVersion int
 	aclImage   *image.Image
 	// freeFetches pools finished requests for reuse.
 	freeFetches []*fetch
-	// wokenFetches lists the fetches to retry at the end of the turn. spareFetches is its second
-	// buffer.
+	// wokenFetches lists the fetches to retry at the end of the turn. RetryWoken swaps it with
+	// spareFetches, to avoid allocating.
 	wokenFetches, spareFetches []*fetch
-	// fetches is the number of the latest request.
+	// fetches counts the requests so far. It supplies fetch.number.
 	fetches uint64
 	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
 	// remoteWatches holds the watches that other shards have on this one.

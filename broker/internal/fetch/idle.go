@@ -18,10 +18,12 @@ import (
 // outside the ISR. Size limits, throttles and ISR expansion therefore never involve an idle one.
 
 const (
-	// omissionsBeforeIdle keeps a busy partition from subscribing after every record.
+	// omissionsBeforeIdle is how many responses must omit a partition before it becomes idle. The
+	// delay keeps a busy partition from being subscribed again after every record.
 	omissionsBeforeIdle = 4
 	// heartbeatsPerLag limits the heartbeats that a follower's session sends to a shard per
-	// replica.lag.time.max.ms. It sets the resolution of an idle follower's caught-up time.
+	// replica.lag.time.max.ms. A heartbeat tells the shard that the follower is still fetching, so
+	// this sets the resolution of the follower's caught-up time for idle partitions.
 	heartbeatsPerLag = 100
 )
 
@@ -65,7 +67,7 @@ func (f *fetch) joinSession(joined *fetchsession.Session) {
 	}
 }
 
-// checkContext activates all partitions if they became idle in a different context.
+// checkContext activates all partitions if the fetchContext has changed since they became idle.
 func (f *fetch) checkContext() {
 	now := fetchContext{f.limits, *f.ticket.Session.Caller, f.handler.currentACLVersion()}
 	if now != f.state.context {
@@ -113,9 +115,10 @@ func (f *fetch) readAgain() {
 	f.read()
 }
 
-// beginBarrier makes a consumer's first read visit the other shards that have idle partitions.
-// Their notifications arrive before the leg returns, so the fetch sees every record that was
-// acknowledged before it began.
+// beginBarrier makes a consumer's first read visit every other shard that has idle partitions of
+// the session, by sending it a fetchLeg, even one without entries. The shard's pending change
+// notifications arrive before the leg returns, so the fetch sees every record that was acknowledged
+// before the fetch began.
 func (f *fetch) beginBarrier() {
 	if f.state == nil || f.limits.follower != kafka.NoBroker {
 		return
@@ -125,7 +128,8 @@ func (f *fetch) beginBarrier() {
 	}
 }
 
-// endBarrier reports whether a barrier has found changes that the fetch must still read.
+// endBarrier reports whether idle partitions became active while the legs of beginBarrier ran. If
+// so, the fetch must read again.
 func (f *fetch) endBarrier() (missed bool) {
 	for i := range f.legs {
 		if f.legs[i].barrier {
@@ -150,7 +154,9 @@ func (f *fetch) sendHeartbeats() {
 	}
 }
 
-// subscribeIdle makes partitions idle, after the response is recorded in the session.
+// subscribeIdle marks a partition as idle, and subscribes to its changes, if the reader is caught
+// up and omissionsBeforeIdle responses have omitted the partition. Call it after the response is
+// recorded in the session.
 func (f *fetch) subscribeIdle() {
 	h := f.handler
 	if f.state == nil || f.session.Removed() {

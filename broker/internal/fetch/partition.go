@@ -11,8 +11,8 @@ type partition struct {
 	*partitions.Hosted
 	handler *Handler
 	reads   []lastRead
-	// subscriptions has one element for each session in which the partition is idle. While it is not
-	// empty, watch is registered and, on a follower, unwatchLog is set.
+	// subscriptions has one element for each fetch session in which the partition is idle. While there
+	// are subscriptions, watch is registered and, if this replica is a follower, unwatchLog is set.
 	subscriptions []*subscription
 	watch         replica.Watch
 	unwatchLog    func()

@@ -9,9 +9,9 @@ import (
 
 // admit applies quotas to a parsed fetch. It returns false if it has already responded.
 //
-// A response is limited to one quota window, and the connection is then muted for the throttle
-// time. A new connection gets no records until the client's remaining throttle time has passed, so
-// reconnecting does not bypass the quota.
+// A response is limited to the bytes that the quota allows in one sample window, and the connection
+// is then muted for the throttle time. A new connection gets no records until the client's
+// remaining throttle time has passed, so reconnecting does not bypass the quota.
 func (f *fetch) admit() bool {
 	h, c := f.handler, f.ticket.Session
 	c.ExemptNode(&f.raw, f.request.ReplicaID >= 0)

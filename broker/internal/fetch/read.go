@@ -42,7 +42,8 @@ type fetchOutcome struct {
 	logStartOffset   kafka.Offset
 	// records holds whole batches of one segment. It is empty if its Length is 0.
 	records log.Range
-	// copied holds the records instead of records.File; see copy.go.
+	// copied holds the records if they were copied into memory, in which case records.File is nil; see
+	// copy.go.
 	copied []byte
 	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
 	// order.
@@ -129,7 +130,8 @@ func (l *fetchLimits) end(p *partition) kafka.Offset {
 // mark returns a value that changes whenever there may be more to read.
 func (l *fetchLimits) mark(p *partition) kafka.Offset {
 	if l.follower != kafka.NoBroker {
-		return p.Log.LogEndOffset() + p.Log.FlushedStartOffset() // on a leader both only grow
+		// On a leader, both offsets only grow, so their sum changes if either does.
+		return p.Log.LogEndOffset() + p.Log.FlushedStartOffset()
 	}
 	return p.HighWatermark()
 }
@@ -141,7 +143,7 @@ func (p *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 		return false
 	}
-	// Only Fetch treats every negative epoch as no epoch.
+	// Fetch, unlike other APIs, treats every negative leader epoch as "no epoch".
 	code := p.CheckEpoch(max(e.currentLeaderEpoch, kafka.NoLeaderEpoch))
 	if code == kafka.None && !p.serves(&limits) {
 		code = kafka.ErrNotLeaderOrFollower
@@ -216,7 +218,7 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		}
 	}
 	if limits.committed && e.outcome.records.Length > 0 && p.findAborted(nil, e) != nil {
-		e.outcome.cold = true // readCold can wait for the index
+		e.outcome.cold = true // readCold retries, and can wait for the transaction index
 	}
 }
 
@@ -250,7 +252,7 @@ func (p *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, at
 func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
 	upTo := limits.end(p)
-	// Refresh the offsets from the first attempt, so that they match the records.
+	// The earlier, non-blocking read stored these offsets. Update them to match the records read now.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()
 	e.outcome.mark = limits.mark(p)
 	e.outcome.drop()

@@ -6,10 +6,11 @@ import (
 	"odradek/core/task"
 )
 
-// A broker that repairs its replica, or verifies this one, fetches with replication.RepairReplicaID
-// and its broker epoch. It may read up to the log end offset, because the high watermark of a
-// replica outside the ISR can be arbitrarily old. If the log cannot serve the offset, the batches
-// come from the files of an offline or stray log, and the high watermark is -1.
+// A peer broker fetches with replication.RepairReplicaID and its broker epoch in order to repair
+// its own replica or to verify this broker's. The peer may read up to the log end offset, because
+// the high watermark of a replica outside the ISR can be arbitrarily old. If the open log cannot
+// serve the offset, the batches come from the files of an offline or stray log, and the response
+// has a high watermark of -1.
 
 // readForRepair fills an entry's outcome for a repair fetch.
 func (p *partition) readForRepair(t *task.Task, e *fetchEntry, limits fetchLimits) {

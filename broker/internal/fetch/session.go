@@ -109,8 +109,8 @@ func (f *fetch) listRequest() {
 	}
 }
 
-// deduplicatedPartitionsMax limits the search for duplicate partitions. Beyond it duplicates are
-// served twice, which is harmless.
+// deduplicatedPartitionsMax is the number of entries above which a fetch stops searching for
+// duplicate partitions. Later duplicates are served twice, which is harmless.
 const deduplicatedPartitionsMax = 32
 
 // replaceListed overwrites an earlier entry for the same partition, as Kafka does, and reports

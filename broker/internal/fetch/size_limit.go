@@ -1,7 +1,7 @@
 package fetch
 
-// Each leg of a fetch gets the full max_bytes, because the legs run concurrently. Together they may
-// exceed it:
+// A fetch has one leg for each shard that owns some of its partitions. The legs run concurrently,
+// so each gets the full max_bytes, and together they may exceed it:
 //
 //	max_bytes   |-----------------------------|
 //	read        |  shard 0  |       shard 1           |     shard 0     |
@@ -10,8 +10,8 @@ package fetch
 // When a partition does not fit, its shard rereads that partition and the rest of the leg, with the
 // remaining bytes as the limit. This repeats for the next partition that does not fit.
 
-// rereadsMax limits the rereads of a fetch. One per shard is nearly always enough, and trim handles
-// any excess.
+// rereadsMax limits the rereads of a fetch. One per shard is nearly always enough. If the response
+// is still too large after the last reread, trim shortens it.
 const rereadsMax = 16
 
 // shrink rereads the partitions that do not fit. It returns true if the response must wait for a

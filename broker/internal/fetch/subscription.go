@@ -9,7 +9,8 @@ import (
 	"odradek/replica"
 )
 
-// subscriber links a fetch session on the origin shard to its idle partitions on the owner shard.
+// subscriber links a fetch session to its idle partitions on one shard. The origin shard has the
+// session, and the owner shard has the partitions.
 type subscriber struct {
 	// These fields are immutable.
 	origin, owner int
@@ -36,8 +37,8 @@ type subscription struct {
 	index  int
 }
 
-// event is a message about subscriptions. Events between two shards stay in order, and a leg never
-// overtakes them.
+// event is a message about subscriptions. Events between two shards arrive in order, and before any
+// fetchLeg that is sent later.
 type event interface{ apply(h *Handler) }
 
 // The origin sends subscribe, unsubscribe and heartbeat. The owner sends changed.
@@ -48,7 +49,8 @@ type (
 	changed     struct{ *subscription }
 )
 
-// post applies an event for this shard, or queues it until the end of the turn at the latest.
+// post delivers an event to a shard. An event for this shard is applied immediately. Others are
+// queued and sent by the end of the turn.
 func (h *Handler) post(shard int, e event) {
 	if shard == h.Index() {
 		e.apply(h)
@@ -141,7 +143,7 @@ func (p *partition) removeSubscription(sub *subscription) {
 }
 
 // isChanging reports whether a truncation or a log start offset change is in progress. Watchers are
-// notified only when it completes.
+// not notified until the change completes.
 func (p *partition) isChanging() bool {
 	return p.Truncating || p.Log.FlushedStartOffset() != p.Log.LogStartOffset()
 }
@@ -153,7 +155,8 @@ func (p *partition) isCaughtUp(offset kafka.Offset, limits *fetchLimits) bool {
 		(limits.follower == kafka.NoBroker || slices.Contains(p.ISR(), limits.follower))
 }
 
-// isIdleFor reports whether a read would give neither the reader nor the leader new information.
+// isIdleFor reports whether the partition may be idle for sub: a read would return nothing new to
+// the reader, and would not change the leader's record of a follower's progress.
 func (p *partition) isIdleFor(sub *subscription) bool {
 	e, limits := newEntry(sub.wanted), sub.subscriber.limits
 	if p.Retired || !p.validate(&e, limits) || !p.isCaughtUp(e.offset, &limits) ||

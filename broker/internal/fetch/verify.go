@@ -7,8 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// Records are sent with sendfile, so the broker does not see them. It verifies them only where
-// corruption is likely or would spread, which excludes caught-up readers:
+// Records are sent with sendfile, so the broker does not see them. It verifies their checksums only
+// where corruption is likely or would spread, so caught-up readers are normally not affected.
+// Records are verified if:
 //   - the range has to be read from disk;
 //   - a consumer reads a range of a closed segment that was not verified recently;
 //   - the reader is a follower outside the ISR, or a peer that repairs its replica;
@@ -17,15 +18,17 @@ import (
 const (
 	// rereadAfter is how long a reader has to stay at an offset before its records are verified.
 	rereadAfter = 50 * time.Millisecond
-	// reverifyAfter is the interval between repeated verifications for consumers. Many consumers may
-	// start at the same offset, which is not a sign of corruption.
+	// reverifyAfter is the minimum interval between verifications of an offset that consumers keep
+	// reading. Many consumers may start at the same offset, which is not a sign of corruption.
 	reverifyAfter = 5 * time.Second
 )
 
-// lastRead is the offset of a reader's last read, and the time after which a repeat is verified.
+// lastRead holds the offset of a reader's last read. Another read of that offset is verified if it
+// occurs at or after verifyAt.
 type lastRead struct {
-	// reader is a follower, or NoBroker for all consumers. Consumers have two entries, distinguished
-	// by lags, so that consumers at the log end do not overwrite the entry of a lagging consumer.
+	// reader is a follower's ID, or NoBroker for all consumers. Consumers share two entries: lags is
+	// set in the one for reads that stop short of the log end. This keeps caught-up consumers from
+	// overwriting the entry of a lagging consumer.
 	reader   kafka.BrokerID
 	lags     bool
 	offset   kafka.Offset

@@ -21,8 +21,9 @@ import (
 // This is by far the most frequent group request, so it runs without a task. The coordinator
 // batches the commits of one turn and responds through a callback.
 //
-// Versions: 3 throttling; 5 no per-request retention time (KIP-211); 6 leader epoch (KIP-320); 7
-// static members (KIP-345); 9 consumer protocol (KIP-848); 10 topic IDs.
+// Version 3 adds throttling. Version 5 removes the per-request retention time (KIP-211). Version 6
+// adds the leader epoch (KIP-320), v7 static members (KIP-345), v9 the consumer protocol (KIP-848),
+// and v10 topic IDs.
 
 // commit is the state of one OffsetCommit. Each connection reuses one instance, because its commits
 // never overlap.
@@ -104,7 +105,7 @@ func (c *commit) Answered(response kmsg.Response) {
 }
 
 // Refused implements coordinators.Caller. If the commit is too large, only existing partitions get
-// that error. Unknown partitions are still reported as unknown.
+// the error for an oversized commit. Unknown partitions are still reported as unknown.
 func (c *commit) Refused(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
 		existing := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)
@@ -117,8 +118,9 @@ func (c *commit) Refused(code kafka.ErrorCode) {
 // commitDone returns a commit to the connection's shard.
 type commitDone struct{ commit *commit }
 
-// finish responds to the client. If a metadata update was in progress, it first retries unknown
-// partitions once, because the client may have learned of them from another shard.
+// finish responds to the client. If partitions were rejected as unknown while a metadata update was
+// in progress, it first retries them once: the client may have learned of them from a shard that
+// had already applied the update.
 func (c *commit) finish() {
 	response := c.response.(*kmsg.OffsetCommitResponse)
 	if c.first != nil {

@@ -8,11 +8,12 @@ import (
 	"odradek/core/task"
 )
 
-// OffsetFetch (key 9) returns committed offsets, and only durable ones. For a duplicate group, only
-// the first entry is served.
+// OffsetFetch (key 9) returns committed offsets, and only durable ones. If a group is listed twice,
+// only its first entry is served.
 //
-// Versions: 2 null means all topics; 3 throttling; 5 leader epochs (KIP-320); 7 require stable
-// offsets (KIP-447); 8 several groups (KIP-709); 9 member ID and epoch (KIP-848); 10 topic IDs.
+// From version 2, a null topic list selects all topics. Version 3 adds throttling, v5 leader epochs
+// (KIP-320), v7 the option to require stable offsets (KIP-447), v8 several groups per request
+// (KIP-709), v9 the member ID and epoch (KIP-848), and v10 topic IDs.
 func (h *Handler) offsetFetch(t *task.Task, q *session.Request,
 	body *kmsg.OffsetFetchRequest) kmsg.Response {
 	if body.Version < 8 {

@@ -11,8 +11,9 @@ import (
 // response waits until the next generation's members are known, up to the longest rebalance
 // timeout.
 //
-// Versions: 1 rebalance timeout; 4 member ID required (KIP-394); 5 static members (KIP-345); 7
-// protocol type (KIP-559); 8 reason (KIP-800); 9 the leader may skip the assignment (KIP-814).
+// Version 1 adds the rebalance timeout, v4 MEMBER_ID_REQUIRED (KIP-394), v5 static members
+// (KIP-345), v7 the protocol type (KIP-559), and v8 the reason for joining (KIP-800). From version
+// 9 the leader may skip the assignment (KIP-814).
 func (h *Handler) joinGroup(t *task.Task, q *session.Request,
 	body *kmsg.JoinGroupRequest) kmsg.Response {
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)

@@ -10,7 +10,7 @@ import (
 // Heartbeat (key 12) keeps a classic group member's session alive and notifies it of rebalances. As
 // in Kafka, it succeeds while the coordinator loads, so that members need not rejoin.
 //
-// Versions: 3 static members (KIP-345).
+// Version 3 adds static members (KIP-345).
 func (h *Handler) heartbeat(t *task.Task, q *session.Request,
 	body *kmsg.HeartbeatRequest) kmsg.Response {
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)

@@ -10,7 +10,8 @@ import (
 // LeaveGroup (key 13) removes members from a classic group without waiting for their session
 // timeout.
 //
-// Versions: 3 several members, also by instance ID (KIP-345); 5 reason (KIP-800).
+// Version 3 can remove several members, also by instance ID (KIP-345). Version 5 adds the reason
+// for leaving (KIP-800).
 func (h *Handler) leaveGroup(t *task.Task, q *session.Request,
 	body *kmsg.LeaveGroupRequest) kmsg.Response {
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)

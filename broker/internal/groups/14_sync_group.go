@@ -10,7 +10,7 @@ import (
 // SyncGroup (key 14) submits the group leader's assignment and returns each member's share. The
 // response waits for the leader's request.
 //
-// Versions: 3 static members (KIP-345); 5 protocol type and name (KIP-559).
+// Version 3 adds static members (KIP-345). Version 5 adds the protocol type and name (KIP-559).
 func (h *Handler) syncGroup(t *task.Task, q *session.Request,
 	body *kmsg.SyncGroupRequest) kmsg.Response {
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)

@@ -11,7 +11,8 @@ import (
 // DescribeGroups (key 15) returns the state and members of classic groups, ignoring duplicates. An
 // unknown group is Dead before version 6 and GROUP_ID_NOT_FOUND from then on (KIP-1043).
 //
-// Versions: 3 authorized operations (KIP-430); 4 instance IDs (KIP-345); 6 error message.
+// Version 3 adds authorized operations (KIP-430), version 4 instance IDs (KIP-345), and version 6
+// an error message.
 func (h *Handler) describeGroups(t *task.Task, q *session.Request, body *kmsg.DescribeGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)

@@ -11,7 +11,7 @@ import (
 // ListGroups (key 16) lists the groups that this broker coordinates. If a coordinator is still
 // loading, it returns the other groups with COORDINATOR_LOAD_IN_PROGRESS.
 //
-// Versions: 4 state filter (KIP-518); 5 type filter (KIP-848).
+// Version 4 adds a filter by state (KIP-518), and version 5 a filter by type (KIP-848).
 func (h *Handler) listGroups(t *task.Task, q *session.Request,
 	body *kmsg.ListGroupsRequest) kmsg.Response {
 	from := q.Client()

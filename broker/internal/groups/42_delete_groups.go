@@ -12,9 +12,10 @@ import (
 )
 
 // DeleteGroups (key 42) deletes empty groups and their offsets, ignoring duplicates. The
-// coordinator rejects a share group that has state, so such a group takes a second pass.
+// coordinator rejects a share group that still has state with COORDINATOR_NOT_AVAILABLE. A second
+// pass deletes that state and then the group.
 //
-// Versions: 3 error message (KIP-1331).
+// Version 3 adds an error message (KIP-1331).
 func (h *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)
@@ -45,7 +46,7 @@ func (h *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.Dele
 func (h *Handler) deleteShareGroup(t *task.Task, id string) kafka.ErrorCode {
 	rejected := h.administerShareGroup(t, id, func(t *task.Task, o *shareOperation) *share.Rejection {
 		if shareGroupAt(o.coordinator, id) == nil {
-			return rejection(kafka.ErrCoordinatorNotAvailable) // the first pass failed for another reason
+			return rejection(kafka.ErrCoordinatorNotAvailable) // not a share group: keep the original error
 		}
 		if _, rejected := o.deleteTopics(t, func(kafka.TopicID) bool { return true }); rejected != nil {
 			return rejected

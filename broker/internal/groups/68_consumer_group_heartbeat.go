@@ -15,7 +15,7 @@ import (
 // carries any new assignment. It is rejected unless group.coordinator.rebalance.protocols includes
 // consumer.
 //
-// Versions: 1 client-generated member IDs (KIP-1082), regex subscriptions.
+// Version 1 adds client-generated member IDs (KIP-1082) and regex subscriptions.
 func (h *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupHeartbeatRequest) kmsg.Response {
 	if !h.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(h.Image) {

@@ -13,7 +13,7 @@ import (
 // ConsumerGroupDescribe (key 69) returns the state, epochs and members of consumer protocol groups,
 // with current and target assignments (KIP-848). It ignores duplicates.
 //
-// Versions: 1 member type (KIP-1099).
+// Version 1 adds the member type (KIP-1099).
 func (h *Handler) consumerGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.ConsumerGroupDescribeRequest) kmsg.Response {
 	if !h.Node.Groups.ConsumerProtocol {

@@ -21,9 +21,10 @@ type (
 const shareGroupsAtOnceMax = 32
 
 // DescribeShareGroupOffsets (key 90) returns the start offsets of share groups, ignoring duplicate
-// groups. Null topics select all initialized partitions. Without state, the start offset is -1.
+// groups. A null topic list selects all initialized partitions. A partition without share state has
+// start offset -1.
 //
-// Versions: 1 lag (KIP-1226).
+// Version 1 adds the lag (KIP-1226).
 func (h *Handler) describeShareGroupOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 	names := make([]string, len(body.Groups))
@@ -79,8 +80,9 @@ func (h *Handler) shareOffsets(t *task.Task,
 	return shareOffsetsGroup{GroupID: q.GroupID, Topics: append(known, unknown...)}
 }
 
-// readShareOffsets fills in the start offset and lag of each partition. The end offsets are read
-// last, so that the start offsets cannot overtake them.
+// readShareOffsets fills in the start offset and lag of each partition. It reads the end offsets
+// after the start offsets, so that a start offset cannot be newer than its end offset and exceed
+// it.
 func (h *Handler) readShareOffsets(t *task.Task, groupID string, ids []kafka.TopicPartition,
 	entries []*shareOffsetsPartition) {
 	summaries := h.persister.Summary(t, shareKeys(groupID, ids))

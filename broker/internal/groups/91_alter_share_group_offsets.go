@@ -76,9 +76,10 @@ func (h *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic
 	return starts, append(unknown, known...)
 }
 
-// reset replaces the state of partitions. After a retriable error, any of them may have changed.
+// reset replaces the share state of partitions with new start offsets. If it returns a retriable
+// error, some of the partitions may have been reset nevertheless.
 func (o *shareOperation) reset(t *task.Task, starts []share.Start) *share.Rejection {
-	o.work(t) // completes an interrupted deletion; BeginReset fails if one is still pending
+	o.work(t) // finish any interrupted deletion, or BeginReset would fail
 	ids := partitionsOf(starts)
 	var epoch kafka.MemberEpoch
 	for _, summary := range o.persister.Summary(t, shareKeys(o.groupID, ids)) {

@@ -41,7 +41,8 @@ func (c *commit) authorizeTopics() {
 			c.denied = append(c.denied, result.(*kmsg.OffsetCommitResponse).Topics...)
 			continue
 		}
-		// Swap rather than copy: the next request reuses every element's memory, so none may be aliased.
+		// Swap rather than copy: parsing the next request reuses the slices in every element of topics,
+		// so no two elements may share them.
 		topics[kept], topics[i] = topics[i], topics[kept]
 		kept++
 	}

@@ -10,8 +10,8 @@ import (
 // metadata. Only such partitions are retried. Repeating the other commits would be unsafe: the
 // member may have been removed since, or another member may have committed later offsets.
 
-// partitionKey identifies a partition by topic name or ID, depending on the request version. A
-// response has both only if the topic exists.
+// partitionKey identifies a partition by topic name or ID, depending on the request version. The
+// other field stays empty, because a response includes it only if the topic exists.
 type partitionKey struct {
 	name      string
 	id        [16]byte

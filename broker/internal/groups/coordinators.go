@@ -58,7 +58,7 @@ func (h *Handler) TopicsDeleted(names []string) {
 					return machine.(*group.Coordinator).TopicsDeleted(m, &deleted)
 				})
 				if c.Refusal() == kafka.None {
-					return // otherwise the coordinator is reloading, so retry
+					return // done; if the coordinator is reloading, the loop retries
 				}
 			}
 		})

@@ -29,7 +29,7 @@ type shareOperation struct {
 	*Handler
 	coordinator *coordinators.Coordinator
 	groupID     string
-	// exclusive makes joins wait, so that the group stays empty.
+	// exclusive makes joining members wait until the operation ends, so that the group stays empty.
 	exclusive bool
 	done      task.Signal
 }
@@ -123,9 +123,9 @@ func (o *shareOperation) deleteState(t *task.Task, ids []kafka.TopicPartition) *
 	return o.finish(t, "delete", ids, results, (*share.Group).StateDeleted)
 }
 
-// initializeMissing initializes the partitions that have no start offset. The other partitions keep
-// their state, which was written by an earlier initialization or offset reset whose result the
-// group did not record.
+// initializeMissing initializes those partitions of work.Initialize that have no start offset. A
+// partition that has one keeps its state: an earlier initialization or offset reset wrote it, but
+// the group did not record the result.
 func (o *shareOperation) initializeMissing(t *task.Task, work share.Work) *share.Rejection {
 	if len(work.Initialize) == 0 {
 		return nil
@@ -199,8 +199,8 @@ func (o *shareOperation) update(t *task.Task,
 	return cmp.Or(awaitCommitted(t, o.coordinator), rejected)
 }
 
-// awaitCommitted waits until the coordinator's current state is committed. The runtime holds every
-// response until then, so an empty request is enough.
+// awaitCommitted waits until the coordinator's current state is committed. It sends an empty
+// ShareGroupDescribe, because the coordinator delays every response until that commit.
 func awaitCommitted(t *task.Task, c *coordinators.Coordinator) *share.Rejection {
 	_, code := c.Call(t, coordinator.Client{}, kmsg.NewPtrShareGroupDescribeRequest())
 	return rejection(code)

@@ -23,7 +23,7 @@ const (
 	creationPartitionsMax = 10_000
 	creationVersion       = 7
 	creationTimeoutMs     = 30_000
-	// failuresShown bounds the creation errors in a status.
+	// failuresShown limits the creation errors that a heartbeat response lists.
 	failuresShown = 3
 )
 
@@ -65,8 +65,9 @@ func (h *Handler) createStreamsTopics(q *session.Request, response *streams.Miss
 	}
 }
 
-// runCreation sends a request to the controller. After a failure, heartbeats report the error
-// instead of retrying until the backoff has passed.
+// runCreation sends a CreateTopics request to the controller. If a topic fails, it keeps the error
+// in h.creations for the backoff time, during which heartbeats report the error and do not retry
+// the creation.
 func (h *Handler) runCreation(t *task.Task, caller *kafka.Caller,
 	request *kmsg.CreateTopicsRequest, backoff time.Duration) {
 	var failure string

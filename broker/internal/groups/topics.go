@@ -16,7 +16,7 @@ type groupTopics struct {
 // topics returns the topics of the shard's current image.
 func (h *Handler) topics() groupTopics { return groupTopics{h.Image, h.topicVersions} }
 
-// topicVersions are offsets of the metadata log.
+// topicVersions records when the topics last changed, as offsets in the metadata log.
 type topicVersions struct {
 	// changed is the offset of the last image that created, deleted or altered a topic. created is the
 	// offset of the last image that created one. Invariant: created <= changed.

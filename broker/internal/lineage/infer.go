@@ -8,7 +8,7 @@ import (
 )
 
 // Evidence infers from a log's content how much of it is committed, for a directory that lacks the
-// lineage file. Two rules hold for Apache Kafka and for every release:
+// lineage file. It relies on two rules, which hold for Apache Kafka and for every Odradek release:
 //
 //   - A leader appends metadata records only after the first batch of its epoch is committed.
 //   - A broker is unfenced only after it has applied its registration.

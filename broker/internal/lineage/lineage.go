@@ -22,11 +22,11 @@ const (
 
 // Lineage describes a committed prefix of a metadata log.
 type Lineage struct {
-	// Last is the last batch of the prefix. Every later leader of the same history has it. The
-	// timestamp distinguishes two logs whose offsets and epochs coincide.
+	// Last identifies the last batch of the prefix. Every later leader of the same history has that
+	// batch. Its timestamp distinguishes two logs whose offsets and epochs coincide.
 	Last image.Provenance
-	// IDs is a sample of directory and topic IDs, which are random and survive snapshots. A zero ID
-	// marks a sample that is too small to be conclusive.
+	// IDs is a sample of directory and topic IDs, which are random and survive snapshots. It includes
+	// the zero ID if the sample is too small to prove that two logs are unrelated.
 	IDs []record.UUID
 	// Nodes are registered nodes, each of which has held a part of this log.
 	Nodes []kafka.BrokerID
@@ -53,7 +53,9 @@ func Of(img *image.Image) Lineage {
 		}
 	}
 	l.Nodes = l.Nodes[:min(len(l.Nodes), nodesMax)]
-	if len(l.IDs) == 0 && img.TopicCount() > topicsMax { // metadata.version before 3.7-IV2
+	// There are no directory IDs before metadata.version 3.7-IV2. If the sample also omits some
+	// topics, mark it as inconclusive with the zero ID.
+	if len(l.IDs) == 0 && img.TopicCount() > topicsMax {
 		l.IDs = append(l.IDs, record.UUID{})
 	}
 	size := len(l.IDs) + topicsMax
@@ -68,7 +70,8 @@ func Of(img *image.Image) Lineage {
 // IsEmpty reports whether no record is known to be committed. Such a log may join any history.
 func (l Lineage) IsEmpty() bool { return l.Last.LastOffset < 0 }
 
-// Follows reports whether a ends later than b. A recovered quorum reuses offsets, but not epochs.
+// Follows reports whether a log that ends at a is further ahead than one that ends at b. Epochs are
+// compared first, because a recovered quorum reuses offsets but not epochs.
 func Follows(a, b image.Provenance) bool {
 	return a.LastOffset >= 0 && (b.LastOffset < 0 || a.LeaderEpoch > b.LeaderEpoch ||
 		a.LeaderEpoch == b.LeaderEpoch && a.LastOffset > b.LastOffset)
@@ -82,7 +85,7 @@ func (l Lineage) Unrelated(other Lineage) bool {
 		})
 }
 
-// Contradict reports whether no log can contain both batches.
+// Contradict reports whether a and b identify batches that cannot both be in the same log.
 func Contradict(a, b image.Provenance) bool {
 	switch {
 	case a.LastOffset < 0 || b.LastOffset < 0:

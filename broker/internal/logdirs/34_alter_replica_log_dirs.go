@@ -28,9 +28,9 @@ type alteration struct {
 
 // AlterReplicaLogDirs (key 34) starts moves between the broker's log directories. Naming a
 // replica's current directory cancels its move. For a partition without a local replica, the
-// request fails with REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION, but a later replica is
-// created in that directory. Other errors are LOG_DIR_NOT_FOUND, and KAFKA_STORAGE_ERROR for an
-// offline replica or directory.
+// request fails with REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION, but the directory is
+// remembered and used if the replica is created later. An unknown directory fails with
+// LOG_DIR_NOT_FOUND, and an offline replica or directory with KAFKA_STORAGE_ERROR.
 //
 // The last entry for a partition wins, and topics without partitions are omitted. Source: KIP-113.
 func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
@@ -103,15 +103,16 @@ func (m *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode)
 			t.Yield() // moveCode may have created a directory
 		case m.partitions.AbsentCode(a.id) == kafka.ErrKafkaStorageError:
 			codes[i] = kafka.ErrKafkaStorageError
-		default: // this shard's metadata image differs
+		default: // the image that validate used has the replica, but this shard's does not
 			codes[i] = kafka.ErrReplicaNotAvailable
 			m.prefer(a)
 		}
 	}
 }
 
-// prefer records the directory for a replica that does not exist yet. Losing the entry only costs a
-// move, because tools repeat the request until it succeeds.
+// prefer records the directory for a replica that does not exist yet. If the entry is evicted, the
+// replica may be created elsewhere. It is then moved, because tools repeat the request until it
+// succeeds.
 func (m *Manager) prefer(a alteration) {
 	if len(m.preferred) == preferredMax {
 		clear(m.preferred)

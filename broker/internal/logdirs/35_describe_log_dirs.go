@@ -25,8 +25,8 @@ type describedLog struct {
 // KAFKA_STORAGE_ERROR. A tagged field lists the full and stalled directories, including that of the
 // metadata log.
 //
-// Versions: 3 top-level error (KIP-784); 4 total and usable bytes (KIP-827); 5 cordoned directories
-// (KIP-1066), which are never reported.
+// Version 3 adds a top-level error (KIP-784), and version 4 the total and usable bytes (KIP-827).
+// Version 5 adds cordoned directories (KIP-1066), which this broker never reports.
 func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
 	ids := m.requestedReplicas(body)
@@ -96,7 +96,7 @@ func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsRespon
 		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
 		return dir
 	}
-	if d.State() != dirstate.Stalled { // the call could hang
+	if d.State() != dirstate.Stalled { // Space could hang on a stalled disk
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
 	}
 	if d.Disk.Full() {

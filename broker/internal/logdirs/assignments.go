@@ -97,7 +97,8 @@ func (m *Manager) nextRequest() *kmsg.AssignReplicasToDirsRequest {
 	return q
 }
 
-// addAssignment adds a partition to a request. Calls are ordered by topic.
+// addAssignment adds a partition to a request. The caller must add a topic's partitions
+// consecutively.
 func addAssignment(q *kmsg.AssignReplicasToDirsRequest, dir record.UUID, id kafka.TopicPartition) {
 	at := slices.IndexFunc(q.Directories,
 		func(d kmsg.AssignReplicasToDirsRequestDirectory) bool { return d.ID == dir })
@@ -115,7 +116,8 @@ func addAssignment(q *kmsg.AssignReplicasToDirsRequest, dir record.UUID, id kafk
 }
 
 // watchFailure halts the node if the metadata does not reflect a failed directory within
-// log.dir.failure.timeout.ms. The controller then fences the broker, which moves the leaders.
+// log.dir.failure.timeout.ms. Once the node has halted, the controller fences it and elects other
+// leaders for its partitions.
 func (m *Manager) watchFailure(d *storage.Dir) {
 	if m.Node.Cluster == nil || !d.ID.IsAssigned() {
 		return

@@ -16,8 +16,9 @@ import (
 const (
 	// stepBytes is the number of bytes that a move copies before it yields.
 	stepBytes = 256 << 10
-	// Appends are paused while the tail of a log is copied. The tail is at most switchBytesMax, or the
-	// data appended during a round of at most switchRoundMax.
+	// A move pauses appends while it copies the rest of the log and switches directories. To keep the
+	// pause short, it switches only if at most switchBytesMax bytes remain, or if the last round of
+	// copying took at most switchRoundMax.
 	switchBytesMax = 4 << 20
 	switchRoundMax = 100 * time.Millisecond
 	// failuresMax is the number of errors, such as a full target, after which a move is abandoned.
@@ -37,8 +38,9 @@ type move struct {
 }
 
 // requestMove starts moving a replica to target and cancels any other move of that replica. If the
-// replica is already in target, it only cancels. The caller has called BeginChange, so a directory
-// switch can be running only if it was detached because a directory is unresponsive.
+// replica is already in target, it only cancels. The caller holds the BeginChange lock. It returns
+// ErrHung if the other move is still switching directories: a switch outlasts that lock only if it
+// is stuck on an unresponsive directory.
 func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
 	if old, found := m.moves.Get(h.Partition); found {
 		if old.hosted == h && old.target == target {
@@ -172,8 +174,9 @@ func (m *Manager) copyAndSwitch(t *task.Task, mv *move) error {
 	return nil
 }
 
-// trySwitch switches the replica to its copy if little remains to be copied. If the switch is
-// detached because a directory is unresponsive, trySwitch releases the lock before waiting for it.
+// trySwitch switches the replica to its copy if little remains to be copied. If a directory is
+// unresponsive, the switch continues in the background, and trySwitch releases the BeginChange lock
+// before waiting for the result.
 func (m *Manager) trySwitch(t *task.Task, mv *move, roundBegan kafka.Instant) error {
 	var result task.Future[struct{}]
 	m.partitions.BeginChange(t)

@@ -34,7 +34,7 @@ func (m *Manager) resume(t *task.Task, p namedPartition, target *storage.Dir) bo
 	id, _ := m.partitions.PartitionNamed(p.topic, p.partition)
 	h := m.partitions.Get(id)
 	if h == nil || h.Log.Failed() != nil || h.Dir == target && h.Log.LogEndOffset() == 0 {
-		return false // the copy may be the only remaining data
+		return false // keep the partial copy, which may be the only remaining data
 	}
 	m.World.Trace.Sometimes("a move is resumed after a restart", h.Dir != target)
 	if !m.moves.Has(id) {

@@ -8,18 +8,20 @@ import (
 	"odradek/core/task"
 )
 
-// unthrottled is the rate at which the throttle is off. Any lower rate times time.Second fits an
-// int64.
+// unthrottled is the rate, in bytes per second, at or above which moves are not throttled. Lower
+// rates can be multiplied by time.Second without overflowing an int64.
 const unthrottled = 1 << 33
 
 // throttle limits the rate of all moves of a node. Only shard 0's instance is used.
 type throttle struct {
-	// debt is the number of bytes by which the moves were ahead of the rate at paidAt.
+	// debt is the number of bytes that the moves had copied in excess of the rate limit at time
+	// paidAt.
 	debt   int64
 	paidAt kafka.Instant
 }
 
-// charge adds copied bytes, and returns how long to wait before the next call; 0 allows copying.
+// charge records copied bytes. It returns 0 if the move may continue, and otherwise how long to
+// wait before calling charge again.
 func (th *throttle) charge(bytes int64, now kafka.Instant, perSecond int64) time.Duration {
 	paid := perSecond * int64(min(now.Since(th.paidAt), time.Second)) / int64(time.Second)
 	if th.debt += bytes; paid > 0 {

@@ -17,8 +17,8 @@ import (
 	"odradek/core/wire"
 )
 
-// The first node of a cluster is not configured with the addresses of the other nodes. After its
-// disk is replaced, it can discover them only from the requests that they keep sending to its
+// The first node of a cluster is not configured with the addresses of the other nodes. If its disk
+// is replaced, it can discover those nodes only from the requests that they keep sending to its
 // controller listener.
 
 // chooseCluster returns the cluster ID and membership of a new log directory. An empty ID means
@@ -46,8 +46,9 @@ func (m *Member) chooseCluster(t *task.Task, given string) (id string, state mem
 	return m.joins.id, state, nil
 }
 
-// staticClusterID returns the ID of the voters' cluster. A new cluster derives it from the voter
-// list, except that a single voter that is also a broker has a random ID.
+// staticClusterID returns the cluster ID for a node with a static voter list. A new cluster derives
+// its ID from that list. The exception is a cluster whose single voter is also a broker, which gets
+// a random ID.
 func (m *Member) staticClusterID(t *task.Task) (string, error) {
 	c := m.Node.Cluster
 	if len(c.Voters) == 1 && c.Roles.Broker {
@@ -72,10 +73,14 @@ func (m *Member) staticClusterID(t *task.Task) (string, error) {
 	return m.surveyVoters(t, id.String())
 }
 
-// awaitFormerCluster listens long enough for two BeginQuorumEpoch requests from a leader, because
-// one may be lost. It returns that leader's cluster and address, or nil if no quorum expects this
-// node. If peers must authenticate, these requests cannot be trusted, and only the isDisplaced
-// check applies.
+// awaitFormerCluster checks whether an existing quorum still has this node as a voter, as it does
+// after a disk replacement. It listens long enough for two BeginQuorumEpoch requests from a leader,
+// because one may be lost. It returns that leader's cluster and address, or nil if no quorum
+// expects this node.
+//
+// If peers must authenticate, it returns nil immediately, because its temporary listener cannot
+// authenticate them. The node then founds a new cluster, and only isDisplaced can detect the former
+// one.
 func (m *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
 	c := m.Node.Cluster
 	if c.ControllerLogin != nil || m.Node.Authorization != nil {
@@ -111,13 +116,15 @@ func (m *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, e
 	}
 }
 
-// quorumDetector records quorum requests and responds only to ApiVersions. It implements env.Door.
+// quorumDetector is the listener of awaitFormerCluster. It records whether a quorum sends requests
+// to this node, and responds only to ApiVersions. It implements env.Door.
 type quorumDetector struct {
 	dial.SilentDoor
 	self     kafka.BrokerID
 	expected bool
 	leader   string
-	// negotiated is set once a quorum member has sent ApiVersions, which precedes its request.
+	// negotiated is set once a quorum member has sent ApiVersions, so a quorum request is likely to
+	// follow.
 	negotiated bool
 }
 
@@ -137,7 +144,8 @@ func (d *quorumDetector) Received(c env.Conn, frame *env.Frame) {
 	}
 	switch header.Key {
 	case wire.KeyFetch:
-		// A node with an empty log may be waiting for this one to found the cluster.
+		// Ignore a fetch from offset 0: its sender has an empty log, and may be waiting for this node to
+		// found the cluster.
 		var q wire.FetchRequest
 		if q.Parse(header.Version, body) == nil && len(q.Topics) == 1 &&
 			len(q.Topics[0].Partitions) == 1 && q.Topics[0].Partitions[0].FetchOffset > 0 {

@@ -42,8 +42,9 @@ func (m *Member) MayBeMember(img *image.Image) bool {
 	return img.Provenance().LastOffset >= 0
 }
 
-// Check validates the settings against the directory's quorum before any write to the metadata log.
-// It records a fork if the operator has requested one.
+// Check validates the settings against the quorum that the log directory belongs to. It runs before
+// any write to the metadata log. If the operator has chosen to continue without some voters, it
+// records that fork of the quorum in meta.properties.
 func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	past, err := m.readHistory(t, l, snapshot)
 	if err != nil {
@@ -94,8 +95,8 @@ func (m *Member) isSoleVoter(past *quorumHistory, state membership) bool {
 		past.registeredStandalone() && state.origin != originJoined
 }
 
-// checkVoterSet rejects settings that would bring a log into a quorum that did not write it. others
-// are the directory's voters, excluding this node.
+// checkVoterSet rejects settings that would bring a log into a quorum that did not write it. The
+// others parameter lists the directory's voters, excluding this node.
 func (m *Member) checkVoterSet(past *quorumHistory, state membership,
 	others []kafka.BrokerID) error {
 	listed := m.listedVoters()

@@ -17,9 +17,9 @@ import (
 	"odradek/core/task"
 )
 
-// A new node without a static voter list either bootstraps a cluster or discovers one to join. Any
-// member returns the cluster ID and the voter set. Afterwards the node reads the voters from the
-// metadata log.
+// A new node without a static voter list either bootstraps a cluster or discovers one to join. It
+// can request the cluster ID and the voter set from any member of that cluster. Once it has joined,
+// it reads the voters from the metadata log.
 
 // discoveredCluster is the ID and voter set of an existing cluster.
 type discoveredCluster struct {
@@ -44,8 +44,8 @@ var errNoControllerListener = errors.New("the node is standalone and cannot be j
 // this node's previous process, whose session will expire soon.
 var errNodeIDInUse = errors.New("a running node has this ID; set a unique node.id")
 
-// findCluster polls the addresses until one returns its cluster. It returns nil if they all lead to
-// this node, which then bootstraps a cluster.
+// findCluster polls the addresses until a node at one of them describes its cluster. It returns nil
+// if every address turns out to be this node's own. This node then bootstraps a cluster.
 func (m *Member) findCluster(t *task.Task, addresses []string) (*discoveredCluster, error) {
 	if len(addresses) == 0 {
 		return nil, nil
@@ -148,7 +148,8 @@ func (m *Member) watchBootstrapCluster(t *task.Task) {
 	}
 }
 
-// requestCluster sends DescribeCluster for brokers and, at a controller listener, for controllers.
+// requestCluster sends DescribeCluster for the broker endpoint type. If the response has no cluster
+// ID, as at a controller listener, it repeats the request for the controller endpoint type.
 func requestCluster(t *task.Task, p *peer.Peer) (cluster *kmsg.DescribeClusterResponse, _ error) {
 	for kind := int8(1); kind <= 2; kind++ {
 		q := kmsg.NewPtrDescribeClusterRequest()

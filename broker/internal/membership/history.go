@@ -21,7 +21,7 @@ import (
 // by Apache Kafka.
 type quorumHistory struct {
 	self kafka.BrokerID
-	// voters is the latest voter set, and dynamic whether the log contains it.
+	// voters is the latest voter set. dynamic is set if the log or its snapshot records that set.
 	voters  []record.VoterNode
 	dynamic bool
 	// elected are the voters of the latest election that involved other nodes.
@@ -53,7 +53,8 @@ func (m *Member) readHistory(t *task.Task, l *log.Log, newest *image.Image) (*qu
 	if err != nil {
 		return nil, err
 	}
-	// A quorum saves each epoch before the log has records of it.
+	// A quorum member saves each epoch in quorum-state before it writes records in that epoch. A log
+	// with a later epoch was therefore written outside a quorum.
 	h.ranStandalone = h.registeredStandalone() && (h.ranStandalone || h.epoch > saved.State.Epoch)
 	state := m.identity.member
 	h.epoch = max(h.epoch, saved.State.Epoch, state.forkEpoch)

@@ -57,10 +57,12 @@ func (m *Member) reasonNotToFork(t *task.Task, voters []record.VoterNode) string
 	return ""
 }
 
-// fork drops the lost voters and starts a new generation of the quorum; see quorum.ForkEpoch.
+// fork returns the membership without the lost voters. The quorum continues in a new, higher epoch;
+// see quorum.ForkEpoch.
 func (m membership) fork(past *quorumHistory, lost []kafka.BrokerID, cause string) membership {
 	voters := m.remaining(past.voters)
-	// All survivors compute the same rank. Observers rank after the voters.
+	// The rank is the position of the first surviving voter, so all surviving voters compute the same
+	// fork epoch. If none survives, this node is an observer and ranks after all voters.
 	rank := slices.IndexFunc(voterIDs(voters),
 		func(id kafka.BrokerID) bool { return !slices.Contains(lost, id) })
 	if rank < 0 {
@@ -76,14 +78,15 @@ func (m membership) fork(past *quorumHistory, lost []kafka.BrokerID, cause strin
 	return m
 }
 
-// remaining returns the voters that are not lost. A replacement has a different directory ID.
+// remaining returns the voters that are not lost. A node that reuses a lost voter's node ID is
+// kept, because its directory ID differs.
 func (m membership) remaining(voters []record.VoterNode) []record.VoterNode {
 	return slices.DeleteFunc(slices.Clone(voters),
 		func(v record.VoterNode) bool { return slices.Contains(m.lost, v.Voter) })
 }
 
-// withoutLost returns a voter set as it is after a fork. This node gets its directory ID, which
-// makes a static quorum dynamic, so that it can grow again.
+// withoutLost returns a voter set as it is after a fork. It adds the directory ID to this node's
+// entry. That makes a static quorum dynamic, so that voters can be added again.
 func (m *Member) withoutLost(voters []record.VoterNode) []record.VoterNode {
 	state := m.identity.member
 	if state.forkEpoch == 0 {

@@ -26,8 +26,9 @@ const metaPropertiesBytesMax = 64 << 10
 // dataOnlyProperty marks a directory that was formatted while another one held the metadata log.
 const dataOnlyProperty = membershipPrefix + "data.only"
 
-// checksumProperty is a key, not a comment, so that Odradek 0.3 drops the checksum when it rewrites
-// the file.
+// checksumProperty holds the file's checksum. It is a key rather than a comment because Odradek 0.3
+// drops keys with membershipPrefix when it rewrites the file, but would keep a comment, whose
+// checksum would then be stale.
 const checksumProperty = membershipPrefix + "checksum"
 
 // MetaProperties identify a log directory. Source: Kafka, MetaProperties v1.
@@ -62,7 +63,7 @@ func (m *Member) readMetaProperties(t *task.Task, d *storage.Dir) (MetaPropertie
 	props, err := parseMetaProperties(string(text))
 	if edited, err := parseMetaProperties(string(found)); err == nil && edited.nodeID == nodeID &&
 		props.nodeID != nodeID {
-		props, text = edited, found // an edited node.id that matches the settings is not a bit flip
+		props, text = edited, found // the mismatch is a deliberate edit of node.id, not a bit flip
 	}
 	if err != nil {
 		return props, fmt.Errorf("%w; restore the file from a backup, or replace it with the lines "+

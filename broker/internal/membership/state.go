@@ -12,17 +12,19 @@ import (
 	"odradek/core/task"
 )
 
-// membership is a directory's cluster membership, as recorded in meta.properties. Apache Kafka
-// ignores these keys. They are absent if the node has always been standalone.
+// membership is a directory's cluster membership, as recorded in the odradek.* keys of
+// meta.properties. Apache Kafka ignores those keys. They are absent if the node has always been
+// standalone.
 type membership struct {
 	// origin is how the node entered its quorum; empty if it has not been in one.
 	origin string
-	// peers are the other voters and brokers, in order.
+	// peers are the IDs of the other voters and brokers, sorted.
 	peers []kafka.BrokerID
-	// rejoin is the address of the leader that found this node on a new disk.
+	// rejoin is set if the node lost its log directory. It is the address of the quorum leader that
+	// then contacted the node; see awaitFormerCluster.
 	rejoin string
-	// lost lists the voters that were dropped when the quorum forked. forkEpoch and forkCause are the
-	// epoch and cause of that fork.
+	// lost lists the voters that were dropped when the quorum forked, that is, continued without a
+	// majority of its voters. forkEpoch and forkCause are the epoch and cause of that fork.
 	lost      []record.Voter
 	forkEpoch kafka.LeaderEpoch
 	forkCause string
@@ -42,7 +44,8 @@ const (
 // Values of membership.forkCause.
 const (
 	forkTakeover = "takeover"
-	// forkRequested lasts until a startup without --lost-voters.
+	// forkRequested means that the operator passed --lost-voters. The next startup without that flag
+	// clears it.
 	forkRequested = "lost-voters"
 )
 

@@ -17,10 +17,10 @@ import (
 	"odradek/core/task"
 )
 
-// An empty node normally derives the cluster ID from the static voter list. A cluster that was
-// formatted by kafka-storage or started with --cluster-id has a different ID, so the node first
-// polls the other voters. It assumes a new cluster only if a majority of the voters is empty and
-// none is known to have another ID.
+// A node with an empty log directory normally derives the cluster ID from the static voter list. A
+// cluster that was formatted by kafka-storage or started with --cluster-id has a different ID, so
+// the node first polls the other voters. It assumes that the cluster is new only if a majority of
+// the voters have empty directories and no voter is known to have another ID.
 
 // surveyBackoff is the delay between two requests to a voter.
 const surveyBackoff = 25 * time.Millisecond
@@ -28,8 +28,9 @@ const surveyBackoff = 25 * time.Millisecond
 var errOtherVoters = errors.New("its cluster has a different voter set; correct " +
 	config.QuorumVoters + ", or use --join for a dynamic quorum")
 
-// survey is the state of surveyVoters. As an env.Door, it recognizes the requests of other empty
-// voters by their client ID, which is sent before authentication.
+// survey is the state of surveyVoters. It also serves the controller listener (env.Door), where it
+// recognizes other voters with empty directories by the client ID of their requests, which is sent
+// before authentication.
 type survey struct {
 	dial.SilentDoor
 	derived, found string
@@ -39,13 +40,14 @@ type survey struct {
 
 type surveyedVoter struct {
 	config.Voter
-	// polled is set after the first request. formatted is set while the voter has a different cluster
-	// ID.
+	// polled is set after the first request to the voter. empty is set if the voter's log directory is
+	// empty. formatted is set while the voter has a cluster ID other than the derived one.
 	polled, empty, formatted bool
 	err                      error
 }
 
-// surveyVoters returns the ID of the existing cluster, or derived for a new one.
+// surveyVoters returns the ID of the existing cluster. If the cluster is new, it returns derived,
+// the ID computed from the voter list.
 func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
 	s := &survey{derived: derived}
 	if m.Node.Cluster.Roles.Controller {
@@ -76,7 +78,7 @@ func (m *Member) surveyVoters(t *task.Task, derived string) (string, error) {
 			m.World.Log.Warn("the log directory is empty and the cluster ID is unknown", "error",
 				m.discoveryErr, "remedy", "start the other voters, or set --cluster-id")
 		}
-		// times out to check Stopping
+		// The timeout only lets the loop check m.Stopping.
 		_ = s.changed.Wait(t, t.Now().Plus(discoveryBackoff), "the cluster ID")
 	}
 	return "", errors.New("the node was stopped before it found its cluster")
@@ -127,8 +129,8 @@ func (m *Member) clusterIDAt(t *task.Task, at env.Address) (string, error) {
 	return found.id, nil
 }
 
-// clusterIDProbe returns a Fetch request without side effects. A voter checks its cluster ID even
-// if the quorum has no leader.
+// clusterIDProbe returns a Fetch request that tests whether a voter's cluster ID is id. It has no
+// side effects, and voters check the ID even if the quorum has no leader.
 func clusterIDProbe(id string) kmsg.Request {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.ClusterID = 17, &id

@@ -57,7 +57,8 @@ func (m *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 		return first, sets, nil
 	}
 	first = m.listedVoters()
-	// The first voters record may still be truncated, and the node then needs voters to contact.
+	// The log's first VotersRecord may be uncommitted. Use it as the initial set too, so that the node
+	// still has voters to contact if the record is truncated.
 	if len(first) == 0 && len(sets) > 0 {
 		first = sets[0].Nodes
 	}
@@ -80,8 +81,8 @@ func (m *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 }
 
 // wasStandalone reports whether this node last registered as a standalone node, and so needs no
-// peers to start. A log without voters does not prove that, because members of a static quorum have
-// none either.
+// peers to start. The absence of a voter set in the log is no proof, because the log of a static
+// quorum has none either.
 func (m *Member) wasStandalone(t *task.Task, l *log.Log, newest *image.Image) (alone bool,
 	err error) {
 	from := newest.Provenance().LastOffset + 1

@@ -12,7 +12,8 @@ import (
 	"odradek/core/task"
 )
 
-// The first voters record may still be truncated. The node then needs other voters to contact.
+// The log's only VotersRecord is uncommitted and may be truncated. Its voters also become the
+// initial voter set, so that the node would still have voters to contact.
 func TestUncommittedVotersHaveAFallback(t *testing.T) {
 	node := shardtest.New(t)
 	node.Node.Cluster = &config.Cluster{}

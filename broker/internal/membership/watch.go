@@ -12,7 +12,7 @@ import (
 func (m *Member) watchMembership(t *task.Task) {
 	for ; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs) / 4) {
 		state := m.identity.member
-		if m.cluster.IsPublishing() { // before that, the metadata may be far behind
+		if m.cluster.IsPublishing() { // before publishing starts, the metadata may be far behind
 			state.peers = m.currentPeers()
 		}
 		displaced := m.isDisplaced()
@@ -23,7 +23,7 @@ func (m *Member) watchMembership(t *task.Task) {
 			state.origin = originConfigured
 		}
 		if err := m.saveMembership(t, state); err != nil {
-			m.DiskFailed(err) // a full disk is retried
+			m.DiskFailed(err) // if the disk is full, the next iteration retries
 		}
 		if displaced {
 			m.Refuse(m.errDisplaced())
@@ -42,7 +42,8 @@ func (m *Member) currentPeers() []kafka.BrokerID {
 	return m.otherIDs(ids)
 }
 
-// misaddressedMax is the number of stray requests for another directory ID that are tolerated.
+// misaddressedMax is how many quorum requests meant for a voter with another directory ID the node
+// tolerates; see isDisplaced.
 const misaddressedMax = 2
 
 // isDisplaced reports whether this node has founded a cluster that no other node has joined, while
@@ -60,9 +61,9 @@ func (m *Member) errDisplaced() error {
 		m.Node.NodeID)
 }
 
-// Watch starts the background membership checks. If the node was displaced before (see
-// isDisplaced), Watch first waits for the other cluster's requests, so that the node acknowledges
-// no writes while it restarts repeatedly.
+// Watch starts the background membership checks. If an earlier run found the node displaced (see
+// isDisplaced), Watch then waits long enough for the other cluster's requests to arrive again. A
+// displaced node thus halts after every restart, before it acknowledges any write.
 func (m *Member) Watch(t *task.Task, cluster Cluster) {
 	m.cluster = cluster
 	m.World.Loop.Spawn("watch the membership", m.watchMembership)

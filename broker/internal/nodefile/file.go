@@ -36,7 +36,8 @@ type File struct {
 	name, temporary string
 	// contents are the expected contents, or nil if unknown.
 	contents []byte
-	// outdated are the contents found at startup, or nil if they were corrupt.
+	// outdated are the contents found at startup. If they differ from the expected contents, Scrub
+	// replaces them without reporting corruption. outdated is nil if the contents found were corrupt.
 	outdated []byte
 	// busy locks the file.
 	busy bool
@@ -60,7 +61,7 @@ func (f *File) Expect(found, contents []byte) {
 // Write replaces the file durably.
 func (f *File) Write(t *task.Task, contents []byte) error {
 	defer f.lock(t)()
-	f.Expect(nil, nil) // a failure may leave either version
+	f.Expect(nil, nil) // unknown for now: a failed write may leave the old or new contents
 	err := f.replace(t, contents)
 	if err == nil {
 		f.contents = contents

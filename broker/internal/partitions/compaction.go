@@ -44,8 +44,8 @@ func (tbl *Table) cleanerConfig() log.CleanerConfig {
 	return config
 }
 
-// keyMapBytes returns this shard's share of log.cleaner.dedupe.buffer.size. The memory limit lowers
-// only the default.
+// keyMapBytes returns this shard's share of log.cleaner.dedupe.buffer.size. The default size is
+// reduced to fit the node's memory limit, but an explicit setting is not.
 func (tbl *Table) keyMapBytes() int64 {
 	bytes := tbl.Node.Cleaner.DedupeBytes / int64(tbl.World.Shards.Count())
 	_, source, _ := tbl.View(tbl.Image).Layers().BrokerValue(config.CleanerDedupeBufferSize)
@@ -63,7 +63,7 @@ func (tbl *Table) cleanDirtiest(t *task.Task) bool {
 		return false
 	}
 	dirt := hosted.Log.Dirt(tbl.World.Clock.Wall(), hosted.LastStableOffset())
-	if !hosted.isMaintainable() || !dirt.Due() { // the log changed while dirtiest yielded
+	if !hosted.isMaintainable() || !dirt.Due() { // the log changed while tbl.dirtiest was yielding
 		return false
 	}
 	cleaner, progress := tbl.cleaner, false
@@ -73,7 +73,7 @@ func (tbl *Table) cleanDirtiest(t *task.Task) bool {
 			progress = tbl.clean(t, cleaner, hosted, dirt)
 			hosted.compacting = false
 		}}) {
-		tbl.cleaner = nil // the detached pass keeps its buffers
+		tbl.cleaner = nil // the pass continues in the background and still uses this cleaner
 		return true
 	}
 	return progress
@@ -109,7 +109,7 @@ func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 			continue
 		}
 		if hosted.compacting || hosted.Dir.IsUnresponsive() {
-			continue // it stays due
+			continue // a later sweep visits it again
 		}
 		now := tbl.World.Clock.Wall()
 		if hosted.Log.HoldsExpired() && !hosted.HoldsTombstones() {

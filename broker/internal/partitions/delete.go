@@ -49,8 +49,9 @@ func (tbl *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 	}
 }
 
-// hadAdditions reports whether a reassignment was adding replicas. If it has completed, the new
-// replicas have validated every batch. If it was cancelled, the original replicas remain.
+// hadAdditions reports whether a reassignment was adding replicas, in which case the removed
+// replica's log can safely be deleted. If the reassignment completed, the new replicas have
+// validated every batch. If it was cancelled, the original replicas remain.
 func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
 	return old != nil && old.Partition(partition) != nil &&
 		len(old.Partition(partition).AddingReplicas) > 0
@@ -91,7 +92,7 @@ func (tbl *Table) Drop(t *task.Task, hosted *Hosted) {
 
 // retire removes a partition from the shard and ends its role.
 func (tbl *Table) retire(t *task.Task, hosted *Hosted) {
-	hosted.tryAwaitIdle(t, nil) // a retired partition accepts no appends, so it need not be idle
+	hosted.tryAwaitIdle(t, nil) // continue even if it is busy: a retired partition accepts no appends
 	hosted.Retired = true
 	tbl.remove(hosted.Partition)
 	led := hosted.Leads()
@@ -122,7 +123,8 @@ func (tbl *Table) DropDeleted(t *task.Task, changes []image.TopicChange, forked 
 	}
 }
 
-// DropRoutes completes DropDeleted after the switch. It returns the names of the deleted topics.
+// DropRoutes removes the routes of deleted topics and returns their names. It follows DropDeleted,
+// once the shard has switched to the new image.
 func (tbl *Table) DropRoutes(changes []image.TopicChange) []string {
 	tbl.deleting = nil
 	var deleted []string

@@ -24,7 +24,8 @@ func (h *Hosted) dirs() []*storage.Dir {
 	return []*storage.Dir{h.Dir}
 }
 
-// IsUnresponsive reports whether storage.Dir.IsUnresponsive holds for any of dirs.
+// IsUnresponsive reports whether the partition's directory, or the one that it is switching to, is
+// unresponsive.
 func (h *Hosted) IsUnresponsive() bool {
 	return h.Dir.IsUnresponsive() || h.switchesTo != nil && h.switchesTo.IsUnresponsive()
 }
@@ -39,8 +40,8 @@ func (h *Hosted) awaitIdle(t *task.Task) {
 	}
 }
 
-// tryAwaitIdle is awaitIdle, but returns false if a directory is unresponsive. It then calls late,
-// if set, once the partition is idle.
+// tryAwaitIdle is like awaitIdle, but stops waiting and returns false if a directory is
+// unresponsive. In that case it calls the late callback, if not nil, once the partition is idle.
 func (h *Hosted) tryAwaitIdle(t *task.Task, late func(t *task.Task)) bool {
 	for h.IsBusy() {
 		if !h.table.store.Attempt(t, storage.Step{Name: "await a truncation", Dirs: h.dirs(),
@@ -93,8 +94,8 @@ func (tbl *Table) dispose(t *task.Task, h *Hosted, remove func(t *task.Task)) {
 	}
 }
 
-// adopt receives the result of a detached creation. It hosts the log if the replica is still
-// assigned to this broker, and otherwise removes it.
+// adopt receives a log whose creation was detached, that is, finished in the background. It hosts
+// the log if the replica is still assigned to this broker, and otherwise removes the log.
 func (tbl *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log,
 	dir *storage.Dir) {
 	tbl.catchUp(t, id.Topic, func() {

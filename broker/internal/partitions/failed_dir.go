@@ -5,11 +5,12 @@ import (
 	"odradek/core/task"
 )
 
-// dirFailed takes the partitions of a failed log directory offline. They leave the table, so that
-// requests get offlineCode.
+// dirFailed takes the partitions of a failed log directory offline. It removes them from the table,
+// so that requests for them fail with offlineCode.
 func (tbl *Table) dirFailed(d *storage.Dir) {
 	tbl.World.Loop.Spawn("take replicas offline", func(t *task.Task) {
-		// The holder of the lock may be waiting for one of the logs.
+		// Abandon the logs before taking the BeginChange lock, whose holder may be waiting for one of
+		// them.
 		for _, hosted := range tbl.All() {
 			if hosted.Dir == d {
 				hosted.Log.Abandon()
@@ -25,7 +26,7 @@ func (tbl *Table) dirFailed(d *storage.Dir) {
 			tbl.World.Trace.Sometimes("a leader's log directory fails", hosted.Leads())
 			tbl.World.Trace.Event("partition offline", hosted.Topic, int64(id.Partition), 0)
 			tbl.retire(t, hosted)
-			// Process exit may have cancelled the change that was adding the route.
+			// The route may be missing if process exit cancelled the task that was adding it.
 			if r := tbl.routes.byID[id.Topic]; r != nil && r.Partition(id.Partition) != nil {
 				r.Partitions[id.Partition].Hosted = nil
 			}

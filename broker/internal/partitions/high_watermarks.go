@@ -30,7 +30,8 @@ const (
 	recentFileName     = watermarksFileName + "-recent"
 	watermarksFileName = "odradek.high-watermarks"
 	watermarksInterval = 5 * time.Second
-	// The recent file is used while the main file has at least recentDivisor times as many entries.
+	// The recent file is used while the main file has at least recentDivisor times as many entries as
+	// the recent file would have.
 	recentDivisor = 4
 )
 
@@ -46,7 +47,8 @@ type watermarks struct {
 	// The remaining fields are used only on shard 0. stored is the number of entries in the main file,
 	// or 0 if the next checkpoint must replace it.
 	stored int
-	// recent holds the changes since the main file was written. dirty is set while some are unwritten.
+	// recent holds the checkpoints that have changed since the main file was written. dirty is set
+	// while some changes are in neither file.
 	recent opaque.Map[kafka.TopicPartition, replica.Checkpoint]
 	dirty  bool
 	// writing locks the files.
@@ -121,7 +123,7 @@ func (tbl *Table) scrubWatermarks(t *task.Task) (corrupt bool, _ error) {
 
 func (w *watermarks) awaitIdle(t *task.Task) {
 	for w.writing {
-		// cannot fail without a deadline
+		// Wait cannot fail without a deadline.
 		_ = w.written.Wait(t, kafka.Never, "the high watermark checkpoint")
 	}
 }
@@ -137,7 +139,8 @@ func (tbl *Table) WatermarksLoop(t *task.Task) {
 	}
 }
 
-// StoreWatermarks replaces the checkpoint if it has changed. A full disk keeps the previous one.
+// StoreWatermarks replaces the checkpoint if it has changed. If the disk is full, it logs a warning
+// and keeps the previous checkpoint.
 func (tbl *Table) StoreWatermarks(t *task.Task) error {
 	if !tbl.CheckpointsWatermarks() || !tbl.Serving {
 		return nil

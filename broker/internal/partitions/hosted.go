@@ -36,10 +36,10 @@ type Hosted struct {
 	// in between, because that could allow an append.
 	Truncating bool
 	truncated  task.Signal
-	// switchesTo is set during a Switch, which blocks role changes in the same way.
+	// switchesTo is the target directory while Switch runs. Like a truncation, it blocks role changes.
 	switchesTo *storage.Dir
-	// roleDeferred is set while the role lags behind the image. compacting is set during a cleaner
-	// pass.
+	// roleDeferred is set while the replica has yet to take the role that the metadata image gives it.
+	// compacting is set during a cleaner pass.
 	roleDeferred, compacting bool
 
 	// dueAt is when each sweep next visits the partition, and watch reports changes of the replica.

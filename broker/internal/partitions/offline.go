@@ -30,9 +30,9 @@ func (tbl *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	return offlineCode
 }
 
-// markOffline records that a partition failed to open or is corrupt. A full disk is retried. Other
-// failures need a restart or re-replication. Corruption affects only this partition, and the node
-// keeps serving the others.
+// markOffline records that a partition failed to open or is corrupt. If the disk was full or
+// unresponsive, the partition is opened later. Any other failure needs a restart or re-replication.
+// Corruption affects only this partition, and the node keeps serving the others.
 func (tbl *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err error) {
 	tbl.World.Trace.Event("partition offline", topic.Name, int64(id.Partition), 0)
 	tbl.offline = append(tbl.offline, fmt.Errorf("%s-%d: %w", topic.Name, id.Partition, err))
@@ -101,8 +101,8 @@ func (tbl *Table) retryUnopened(t *task.Task) {
 	tbl.observer.UpdateFetchers()
 }
 
-// TakeOffline returns the errors of the partitions that failed to open during startup. Later
-// failures are logged as they occur.
+// TakeOffline returns the errors of the partitions that failed to open during startup. After this
+// call, failures are logged as they occur.
 func (tbl *Table) TakeOffline() []error {
 	tbl.offlineReported = true
 	return tbl.offline

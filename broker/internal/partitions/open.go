@@ -25,7 +25,7 @@ func (tbl *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicC
 			continue
 		}
 		if tbl.offlineReported && tbl.store.IsUnavailable(id) {
-			continue // already reported
+			continue // its failure has already been reported
 		}
 		missing = append(missing, id)
 		if p.Leader == tbl.Node.NodeID {
@@ -60,8 +60,8 @@ func (tbl *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicC
 	tbl.reportOpenTransactions(next, topic.Name, led)
 }
 
-// concurrentOpensMax limits the partitions that a shard opens concurrently. Opening mostly waits
-// for a journal commit, which they share.
+// concurrentOpensMax limits the partitions that a shard opens concurrently. Opening a partition
+// mostly waits for a journal commit, and concurrent opens share one commit.
 const concurrentOpensMax = 128
 
 // host returns the partition for an open log.

@@ -41,10 +41,10 @@ func (tbl *Table) retain(t *task.Task, hosted *Hosted) error {
 	return nil
 }
 
-// retentionLimit returns the offset below which retention may delete. A follower takes its log
-// start offset from the leader, so its own retention only deletes an active segment below that
-// offset and expires producers. Without that expiry, compaction would keep each producer's last
-// batch and marker forever.
+// retentionLimit returns the offset below which retention may delete. On a follower it is the log
+// start offset, which the leader dictates. A follower still runs retention, to delete an active
+// segment that lies below that offset and to expire producers. If producers never expired,
+// compaction would keep each producer's last batch and marker forever.
 func (h *Hosted) retentionLimit() kafka.Offset {
 	if h.Leads() {
 		return h.HighWatermark()

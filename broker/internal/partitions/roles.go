@@ -25,8 +25,9 @@ func (tbl *Table) assignmentOf(p *image.Partition) replica.Assignment {
 		a.Replicas = []kafka.BrokerID{tbl.Node.NodeID}
 		a.ISR, a.ELR = a.Replicas, nil
 	} else if !slices.Contains(p.Replicas, tbl.Node.NodeID) {
-		// The replica is about to be deleted and must not fetch. If it were reassigned here again, the
-		// leader could add it to the ISR.
+		// The replica is about to be deleted and must not fetch. Otherwise, if the partition were
+		// reassigned back to this broker, the leader could add the replica to the ISR just before its log
+		// is deleted.
 		a.Leader = kafka.NoBroker
 	}
 	return a

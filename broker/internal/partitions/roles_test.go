@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// A removed replica that kept fetching and was then added back could join the ISR just before its
-// log is deleted.
+// A replica that was reassigned away must stop fetching. Otherwise, if it were added back, it could
+// join the ISR just before its log is deleted.
 func TestARemovedReplicaFollowsNoLeader(t *testing.T) {
 	tbl := newTable(shardtest.New(t))
 	tbl.Node = &config.Node{NodeID: 1, Cluster: &config.Cluster{}}

@@ -20,7 +20,8 @@ type Observer interface {
 	AssignmentChanged(p *Hosted)
 	// Removed is called when a partition has left the table, after its last AssignmentChanged.
 	Removed(p *Hosted)
-	// Reassigned is called with the stray log of a replica that was removed without a replacement.
+	// Reassigned is called when a reassignment has removed this broker's replica without adding
+	// another. The log is kept, and stray is the name of its new directory.
 	Reassigned(p *Hosted, stray string)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
@@ -161,12 +162,13 @@ func (tbl *Table) Get(id kafka.TopicPartition) *Hosted { return tbl.byID[id] }
 // Version changes whenever a partition is added, removed or assigned a role.
 func (tbl *Table) Version() int { return tbl.sorted.version }
 
-// Unsorted returns the partitions in two lists, without the cost of sorting. The lists may include
-// retired partitions.
+// Unsorted returns the partitions without the cost of sorting: older is the list that All last
+// built, and newer has those added since. Both may include retired partitions.
 func (tbl *Table) Unsorted() (older, newer []*Hosted) { return tbl.sorted.list, tbl.sorted.added }
 
 // HostsAll reports whether every partition assigned to the shard is open, ignoring those with
-// missing directories. A partition that failed on a full disk may have been opened since.
+// missing directories. It checks the current state, so a partition that failed on a full disk but
+// was opened later counts as open.
 func (tbl *Table) HostsAll() bool {
 	for topic := range tbl.Image.Topics() {
 		for i, p := range topic.Partitions() {

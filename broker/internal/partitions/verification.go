@@ -6,10 +6,11 @@ import (
 	"odradek/core/kafka"
 )
 
-// A late transactional batch must not be appended. No marker would follow it, and the hanging
-// transaction would block read_committed consumers forever. The leader therefore verifies a
-// transaction's first batch with the coordinator, which since KIP-890 also adds the partition. A
-// marker that arrives in the meantime invalidates the result:
+// A transactional batch that arrives after its transaction has ended must not be appended. No
+// marker would follow it, and the hanging transaction would block read_committed consumers forever.
+// The leader therefore verifies a transaction's first batch with the coordinator. Since KIP-890,
+// the same request also adds the partition to the transaction. A marker that arrives in the
+// meantime invalidates the result:
 //
 //	batch arrives --> pending --> the coordinator accepts --> confirmed --> appended
 //	                     ^------ a transaction marker cancels ----^
@@ -35,8 +36,9 @@ func (h *Hosted) IsVerified(b batch.Batch) bool {
 }
 
 // TransactionEndedCode returns the error for a batch whose transaction ended before it was
-// appended. If the marker bumped the epoch, as a timeout does, the producer can abort and continue;
-// INVALID_TXN_STATE would be fatal. Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
+// appended. If the marker bumped the epoch, as a timeout does, the error is INVALID_PRODUCER_EPOCH,
+// which lets the producer abort and continue. Otherwise it is INVALID_TXN_STATE, which is fatal.
+// Source: Kafka, UnifiedLog.analyzeAndValidateProducerState.
 func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 	epoch kafka.ProducerEpoch) kafka.ErrorCode {
 	if h.Log.HasLaterEpoch(id, epoch) {
@@ -49,8 +51,9 @@ func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 // transaction.
 func (h *Hosted) ClearVerification(id kafka.ProducerID) { delete(h.verifications, id) }
 
-// CancelVerification invalidates a producer's verification when a marker is appended. A marker that
-// bumps to the verified epoch ends the previous transaction, and is ignored.
+// CancelVerification invalidates a producer's verification when a transaction marker is appended.
+// The exception is a marker that bumps the producer's epoch to the one being verified: it ends the
+// previous transaction, not the new one.
 func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
 	e := h.verifications[marker.ProducerID()]
 	if e != nil && !(bumped && marker.ProducerEpoch() == e.epoch) {

@@ -12,9 +12,10 @@ import (
 
 // InitializeShareGroupState (key 83) creates or resets share partitions for a group coordinator.
 //
-// Odradek raises the state epoch for every reset, so its requests for the current epoch are
-// duplicates and change nothing. Kafka 4.3 resets offsets within an epoch, so an explicit start
-// offset from any other sender overwrites the state.
+// If the request's state epoch equals the stored one, the effect depends on the sender. Odradek
+// raises the epoch for every reset, so such a request from Odradek is a duplicate and changes
+// nothing. Kafka 4.3 resets offsets without raising the epoch, so an explicit start offset from any
+// other sender overwrites the state.
 func (c *Client) initializeState(t *task.Task, q *session.Request,
 	body *kmsg.InitializeShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {

@@ -8,8 +8,9 @@ import (
 	"odradek/core/task"
 )
 
-// ReadShareGroupState (key 84) returns the state of share partitions to their leader. A higher
-// leader epoch is committed before the response.
+// ReadShareGroupState (key 84) returns the state of share partitions to their leader. If the
+// request has a higher leader epoch than the stored one, that epoch is committed before the
+// response, which fences earlier leaders.
 func (c *Client) readState(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {

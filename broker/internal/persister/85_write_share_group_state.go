@@ -11,7 +11,7 @@ import (
 // WriteShareGroupState (key 85) merges a leader's changes into the state of share partitions, and
 // responds once they are committed.
 //
-// Versions: 1 delivery complete count (KIP-1226).
+// Version 1 adds the delivery complete count (KIP-1226).
 func (c *Client) writeState(t *task.Task, _ *session.Request,
 	body *kmsg.WriteShareGroupStateRequest) kmsg.Response {
 	if body.GroupID == "" {

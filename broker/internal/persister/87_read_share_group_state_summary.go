@@ -9,9 +9,9 @@ import (
 )
 
 // ReadShareGroupStateSummary (key 87) returns the start offsets of share partitions, or -1 for
-// those without state. It fences no leader.
+// those without state. Unlike ReadShareGroupState, it does not fence earlier leaders.
 //
-// Versions: 1 delivery complete count (KIP-1226).
+// Version 1 adds the delivery complete count (KIP-1226).
 func (c *Client) readSummary(t *task.Task, _ *session.Request,
 	body *kmsg.ReadShareGroupStateSummaryRequest) kmsg.Response {
 	if body.GroupID == "" {

@@ -20,8 +20,8 @@ import (
 //	                                 ^ the new log start offset
 
 const (
-	// redundantRecordsMax is the number of redundant records that triggers pruning before the interval
-	// ends. It bounds the replay after a failover, regardless of the write rate.
+	// redundantRecordsMax is the number of redundant (superseded) records that triggers pruning before
+	// the next periodic pass. It bounds the replay after a failover, regardless of the write rate.
 	redundantRecordsMax = 100_000
 	// cleanupPause is the delay between passes, which keeps a failing pass from spinning.
 	cleanupPause = time.Second
@@ -36,7 +36,8 @@ const (
 type cleaner struct {
 	*Client
 	redundantMax int
-	// requested is set if a pass is needed before the interval ends, and wake signals it.
+	// requested is set if a pass is needed before the next periodic one. wake is signalled when it is
+	// set.
 	requested bool
 	wake      task.Signal
 }
@@ -117,7 +118,8 @@ func (c *cleaner) clean(t *task.Task, coord *coordinators.Coordinator, periodic 
 func (c *cleaner) prune(t *task.Task, coord *coordinators.Coordinator,
 	machine *sharestate.Coordinator, hosted *partitions.Hosted) error {
 	start, scan := hosted.Log.LogEndOffset(), machine.BeginScan()
-	// Snapshots would only pile up in a partition that cannot commit.
+	// First check that the partition can commit. If it cannot, each pass would only add more
+	// uncommitted snapshots.
 	if err := hosted.AwaitAcknowledged(t, start, t.Now().Plus(c.timeout())); err != nil {
 		return fmt.Errorf("wait for the high watermark: %w", err)
 	}

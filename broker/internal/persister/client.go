@@ -111,8 +111,8 @@ func (c *Client) Read(t *task.Task, key Key, epoch kafka.LeaderEpoch) (State, ka
 	return State{o.StateEpoch, o.StartOffset, o.Ranges}, o.Code
 }
 
-// Write stores an update and waits until it is committed. It fails like Read, with
-// FENCED_STATE_EPOCH after a reset, or with MESSAGE_TOO_LARGE if there are too many ranges.
+// Write stores an update and waits until it is committed. Besides the errors of Read, it can fail
+// with FENCED_STATE_EPOCH after a reset, or with MESSAGE_TOO_LARGE if there are too many ranges.
 func (c *Client) Write(t *task.Task, key Key, u Update) kafka.ErrorCode {
 	op := operation{API: kmsg.WriteShareGroupState, Key: key, StateEpoch: u.StateEpoch,
 		LeaderEpoch: u.LeaderEpoch, StartOffset: u.StartOffset,

@@ -8,7 +8,7 @@
 // The local path encodes nothing. Requests can be retried and can overtake each other; package
 // sharestate explains why that is safe.
 //
-// Invariant: the start of the state topic never passes a live key's last committed snapshot.
+// Invariant: pruning never deletes the last committed snapshot of a key that still exists.
 //
 // Read client.go, then routing.go and cleanup.go. Source: KIP-932.
 package persister

@@ -96,9 +96,10 @@ func (c *Client) newMachine(coord *coordinators.Coordinator) coordinator.Machine
 // updatesPerSnapshotMax is the maximum of share.coordinator.snapshot.update.records.per.snapshot.
 const updatesPerSnapshotMax = 500
 
-// leadsInImage reports whether the shard's image has the coordinator's leader epoch. The
-// coordinator creates state only in that case. Every later leader therefore has newer metadata than
-// the leader that created the state, and can treat an unknown topic as deleted.
+// leadsInImage reports whether the shard's image shows the same leader epoch as the coordinator's
+// partition. The coordinator creates share state only while this holds. Every later leader of that
+// partition therefore has a newer image than the one in which the state was created. If the state's
+// topic is missing from that newer image, the topic must have been deleted.
 func (c *Client) leadsInImage(coord *coordinators.Coordinator) bool {
 	hosted := c.hostedOf(coord)
 	return hosted != nil && hosted.Metadata() != nil && hosted.Metadata().LeaderEpoch == hosted.Epoch()

@@ -18,7 +18,8 @@ const (
 	// The delay between attempts doubles from backoffMin to backoffMax.
 	backoffMin = 2 * time.Millisecond
 	backoffMax = 200 * time.Millisecond
-	// concurrentOperationsMax limits the tasks of one call or request. They share flushes.
+	// concurrentOperationsMax limits the operations of one call or request that run concurrently.
+	// Concurrent operations share disk flushes.
 	concurrentOperationsMax = 1024
 )
 
@@ -120,7 +121,8 @@ func (c *Client) retriable(op *operation, code kafka.ErrorCode) bool {
 		kafka.ErrNotCoordinator, kafka.ErrNetworkException, kafka.ErrRequestTimedOut:
 		return true
 	case kafka.ErrUnknownTopicOrPartition:
-		return c.Image.Partition(op.Key.Partition) != nil // one of the two brokers' metadata lags
+		// if we know the partition, one of the two brokers has stale metadata
+		return c.Image.Partition(op.Key.Partition) != nil
 	}
 	return false
 }

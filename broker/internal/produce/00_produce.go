@@ -30,9 +30,10 @@ import (
 // transactional batch without a transactional ID fails with TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
 // A request for partitions that are being created is retried once (new_topic.go).
 //
-// Versions: 3 batch format v2 only; 7 zstd (KIP-110); 8 per-record errors (KIP-467); 10 leader
-// hints (KIP-951); 12 partitions are added to the transaction implicitly (KIP-890); 13 topic IDs
-// (KIP-516). Versions 0 to 2 are advertised but rejected; see wire.Table.
+// Version 3 requires batch format v2. Version 7 adds zstd (KIP-110), v8 per-record errors
+// (KIP-467), and v10 leader hints (KIP-951). From version 12, partitions join the transaction
+// implicitly (KIP-890). Version 13 adds topic IDs (KIP-516). Versions 0 to 2 are advertised but
+// rejected; see wire.Table.
 
 // produce is the state of one request, on its connection's shard. Instances are pooled.
 type produce struct {
@@ -41,8 +42,8 @@ type produce struct {
 	header  wire.RequestHeader
 	frame   *env.Frame
 	request wire.ProduceRequest
-	// response holds the outcome of entry i in partition i. A leg's shard owns its outcomes until it
-	// returns the leg.
+	// response.Partitions[i] is the outcome of entries[i]. A leg's shard owns the outcomes of its
+	// entries until it returns the leg.
 	response wire.ProduceResponse
 	entries  []produceEntry
 	// legs is indexed by shard. Legs without entries are unused.
@@ -69,8 +70,8 @@ type produceEntry struct {
 	// local is the partition if the connection's shard owns it, and nil otherwise.
 	local   *partition
 	records []byte
-	// pending is set until the batch is acknowledged or rejected. The rest of the outcome is known
-	// after the append.
+	// pending is set until the batch is acknowledged or rejected. The other results, such as the base
+	// offset, are known as soon as the batch is appended.
 	pending bool
 	// reachedLeader is set once the leader check has passed. Until then nothing was appended.
 	reachedLeader bool
@@ -80,8 +81,8 @@ type produceEntry struct {
 	// of validation, or nil.
 	large   bool
 	verdict *batch.Verdict
-	// unverified is set if the append must wait for a transaction verification, and verified after
-	// that has succeeded.
+	// unverified is set if the append must wait for a transaction verification. verified is set once
+	// that verification has succeeded.
 	unverified, verified bool
 	// verifiedIn is the partition's LeadershipsLost at the time of the verification.
 	verifiedIn int
@@ -95,8 +96,8 @@ type produceLeg struct {
 	entries []int
 	// waiting counts the unfinished entries, plus one while begin runs.
 	waiting int
-	// index is the position in remoteLegs, or unlisted. The leg has its own deadline because each
-	// shard has its own clock. timeoutSent is set once legTimedOut was sent.
+	// index is the leg's position in Handler.remoteLegs, or the constant unlisted. The leg has its own
+	// deadline because each shard has its own clock. timeoutSent is set once legTimedOut was sent.
 	index       int
 	deadline    kafka.Instant
 	timeoutSent bool
@@ -263,7 +264,8 @@ func (p *partition) isCongested(e *produceEntry) bool {
 }
 
 // appendEntry appends or queues one entry. It returns false if the entry must wait for journal
-// space, which can happen when rebuilding has enlarged the batch.
+// space. That can happen despite an earlier isCongested check, if validation has rebuilt the batch
+// and made it larger.
 func (leg *produceLeg) appendEntry(h *Handler, i int, hosted *partition) (done bool) {
 	p := leg.produce
 	e := &p.entries[i]

@@ -14,10 +14,12 @@ import (
 // AppendEvent is the trace event of an append, with its first and last offset.
 const AppendEvent = "append"
 
-// produce appends one entry and fills in outcome, which must be as AddPartition returned it. next
-// is the offset after the batch, which the acknowledgement waits for. If done is false, nothing was
-// appended and e records what to wait for. queued means that earlier batches of the connection are
-// waiting for verification.
+// produce appends one entry and fills in outcome, which must still have the defaults that
+// AddPartition set. queued means that earlier batches of the connection are waiting for
+// verification.
+//
+// next is the offset after the batch, which the acknowledgement waits for. If done is false,
+// nothing was appended, and e.spaceNeeded, e.large or e.unverified gives the reason.
 func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, queued bool,
 	outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
 	e.spaceNeeded, e.unverified = 0, false
@@ -102,8 +104,8 @@ func (p *partition) validate(h *Handler, e *produceEntry, version int16, verdict
 // in place, so a second validation would reject it.
 func (e *produceEntry) keep(verdict batch.Verdict) { e.verdict = &verdict }
 
-// rejectImpaired sets a retriable error if the disk is full or stalled, because waiting would block
-// the connection's other partitions. It reports whether it set one.
+// rejectImpaired sets a retriable error if the disk is full or stalled, and reports whether it did.
+// Waiting for the disk instead would block the connection's other partitions.
 func (p *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool {
 	switch {
 	case p.Dir.Disk.Full():
@@ -116,7 +118,8 @@ func (p *partition) rejectImpaired(outcome *wire.ProduceResponsePartition) bool 
 	return true
 }
 
-// rejectFull sets a retriable error. The remaining space is reserved for deletions and startup.
+// rejectFull sets the retriable error for a full disk. Any space that is still free is reserved for
+// deletions and startup.
 func (p *partition) rejectFull(outcome *wire.ProduceResponsePartition) {
 	outcome.Error, outcome.ErrorMessage = kafka.ErrKafkaStorageError, "the broker's disk is full"
 	if env.OutOfInodes(p.Dir.Disk) {

@@ -8,7 +8,8 @@ import (
 	"odradek/core/task"
 )
 
-// leaveWindow removes the request from the backpressure window immediately.
+// leaveWindow removes the request immediately from its connection's backpressure window, which
+// limits the bytes that are not replicated yet.
 func (p *produce) leaveWindow() {
 	if p.sample.Bytes > 0 {
 		p.ticket.Session.MoveWindow(0, p.sample)

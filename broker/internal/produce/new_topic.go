@@ -7,9 +7,9 @@ import "odradek/core/task"
 // ListOffsets wait until the node has applied the metadata it has received, and retry once. They do
 // not wait if no metadata is pending, as for a topic that was never created.
 
-// shouldRetry reports whether to retry a request whose legs have returned. That is safe only if
-// nothing was appended and no later request of the connection has started, which would reorder
-// batches.
+// shouldRetry reports whether to retry a request whose legs have returned. A retry is safe only if
+// nothing was appended and no later request of the connection has started. Otherwise the retry
+// could reorder batches.
 func (p *produce) shouldRetry() bool {
 	for i := range p.entries {
 		e := &p.entries[i]
@@ -29,7 +29,7 @@ func (h *Handler) retry(p *produce) {
 	h.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
 		h.cluster.AwaitReceivedMetadata(t)
 		h.untrackTimeout(p)
-		if p.responded || session.Closed || h.Stopping { // it may have timed out
+		if p.responded || session.Closed || h.Stopping { // responded is set if it timed out while waiting
 			h.recycleProduce(p)
 			return
 		}

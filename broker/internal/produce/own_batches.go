@@ -48,7 +48,8 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 	return kafka.ErrRequestTimedOut
 }
 
-// awaitReplication returns the result of an acks=all append that ends before next.
+// awaitReplication waits until the high watermark reaches next, the offset after an appended batch,
+// and returns the result of the append for acks=all.
 func (p *partition) awaitReplication(t *task.Task, next kafka.Offset,
 	deadline kafka.Instant) kafka.ErrorCode {
 	switch err := p.AwaitAcknowledged(t, next, deadline); {

@@ -12,8 +12,10 @@ import (
 // When a Produce times out, unacknowledged partitions fail with REQUEST_TIMED_OUT. As in Kafka,
 // appended batches stay in the log and the response includes their base offsets.
 //
-// The outcomes of a remote leg belong to its shard, which tracks the leg in remoteLegs and sends a
-// copy at the timeout. That message precedes the leg's return, so the request still exists.
+// A remote leg is the part of a request that runs on a shard other than the connection's. That
+// shard owns the leg's outcomes, so it tracks the leg in remoteLegs and sends a copy of the
+// outcomes at the timeout. The copy arrives before the leg returns, so the request has not been
+// recycled yet.
 
 const (
 	// produceSweepInterval is the interval between timeout checks. The timer runs only while requests
@@ -82,7 +84,7 @@ func (p *produce) respondTimedOut() {
 	for t := range p.request.Topics {
 		topic := &p.request.Topics[t]
 		if len(topic.Partitions) == 0 {
-			continue // as in collect
+			continue // collect omits such topics too
 		}
 		response.AddTopic(topic.Name, topic.TopicID)
 		for i := range topic.Partitions {

@@ -25,8 +25,9 @@ func (p *partition) checkTransaction(e *produceEntry, b batch.Batch,
 	return kafka.None
 }
 
-// connectionQueue tracks a connection's waiting entries. They all join one producer's queue, which
-// preserves request order even if they come from different producers.
+// connectionQueue tracks a connection's entries that wait for verification. They all join the queue
+// of the first entry's producer, which preserves request order even if they come from different
+// producers.
 type connectionQueue struct {
 	producer kafka.ProducerID
 	entries  int

@@ -64,8 +64,8 @@ func (m *Manager) Receive(message any) bool {
 	return true
 }
 
-// Timed runs the part of a request that another shard sent here, and charges its duration to limit
-// unless that is nil.
+// Timed calls work, which is the part of a request that another shard has sent to this one. If
+// limit is not nil, the duration of the call is charged to it.
 func (m *Manager) Timed(limit *quota.Limit, work func()) {
 	if limit == nil {
 		work()
@@ -147,7 +147,7 @@ func (m *Manager) SetAcceptRates(layers config.Layers) {
 	for _, l := range m.Node.Listeners {
 		add := func(subject, setting string) {
 			if rate, set := layers.Integer(setting); set && rate < math.MaxInt32 {
-				// With a rate of 0 Kafka still accepts a connection each second.
+				// Treat a rate of 0 as 1, because Kafka then still accepts one connection per second.
 				m.Accepts[l.Name] = append(m.Accepts[l.Name], &quota.Limit{
 					Key:  quota.Key{Kind: quota.Accepts, Subject: subject},
 					Rate: quota.Rate(max(rate, 1)) * quota.One})

@@ -12,10 +12,10 @@ import (
 	"odradek/core/task"
 )
 
-// An eligible replica whose log is corrupt or missing must not be elected, and cannot re-replicate
-// while it is eligible. Its shard therefore disqualifies it: the shard reports the replica to the
-// controller until the metadata shows that it is no longer eligible. A starting node does this
-// before it requests unfencing.
+// A replica in the ISR or the ELR is eligible for election. If its log is corrupt or missing, it
+// must not be elected, and it cannot re-replicate the log while it is eligible. Its shard therefore
+// disqualifies it: the shard reports the replica to the controller until the metadata shows that
+// the replica is no longer eligible. A starting node does this before it requests unfencing.
 
 // DisqualifyCorrupt starts reporting a topic's corrupt replicas on this shard. The shard's image
 // must already include the topic.
@@ -58,7 +58,7 @@ func (m *Manager) disqualifyLoop(t *task.Task) {
 					LeaderEpoch: int32(p.LeaderEpoch), PartitionEpoch: int32(p.PartitionEpoch)}}})
 		}
 		m.World.Trace.Event("not eligible", "", int64(len(q.Topics)), 0)
-		// The next iteration reads the result from the metadata.
+		// Ignore the response: the next iteration reads the result from the metadata.
 		m.cluster.AlterPartition(t, q, alterTimeout)
 		if m.cannotDisqualify = m.cluster.ControllerIsKafka(t); m.cannotDisqualify {
 			id := m.disqualifying[0]
@@ -70,9 +70,9 @@ func (m *Manager) disqualifyLoop(t *task.Task) {
 	}
 }
 
-// AwaitDisqualified waits until no shard has a replica left to disqualify. It does not wait for a
-// Kafka controller: a corrupt replica that is elected stays offline, and the other partitions must
-// be served.
+// AwaitDisqualified waits until no shard has a replica left to disqualify. It returns early if the
+// controller is Apache Kafka, which cannot disqualify replicas, so that the node can still serve
+// its other partitions. If a corrupt replica is then elected, it stays offline.
 func (m *Manager) AwaitDisqualified(t *task.Task) {
 	m.shards.OnAll(t, "await disqualified replicas", func(t *task.Task, other *Manager) {
 		for len(other.disqualifying) > 0 && !other.cannotDisqualify {

@@ -90,10 +90,10 @@ func (f *fetcher) deadline() kafka.Instant {
 	return m.World.Loop.Now().Plus(kafka.Milliseconds(m.Node.Cluster.FetchWaitMs) + fetchTimeout)
 }
 
-// awaitDurable waits until the changed partitions are durable, because the leader takes the next
-// request's fetch offsets as flushed. Unflushed records can remain from an earlier leadership or a
-// partly applied response. The log start offset must be durable too, because a DeleteRecords
-// request at the leader waits for it.
+// awaitDurable waits until the logs of the session's changed partitions are durable, because the
+// leader assumes that everything below a fetch offset is flushed. Unflushed records can remain from
+// an earlier leadership or a partly applied response. The log start offset must be durable too,
+// because the leader completes a DeleteRecords request once the followers report the new offset.
 func (f *fetcher) awaitDurable(t *task.Task) {
 	for _, e := range f.session.changed {
 		if h := f.partition(e.id); h != nil && h.Log.FlushedStartOffset() < h.Log.LogStartOffset() {
@@ -126,8 +126,9 @@ func (p *partition) awaitFlushed(t *task.Task) bool {
 	return true
 }
 
-// connect reports whether there is a connection to the leader, and opens one if necessary. No
-// request is built without one, because a full fetch visits every partition.
+// connect reports whether there is a connection to the leader, and opens one if necessary. The
+// fetcher connects before it builds a request, because building a full fetch visits every
+// partition.
 func (f *fetcher) connect(t *task.Task) bool {
 	if !f.locateLeader() {
 		return false

@@ -50,8 +50,9 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 			} else if len(p.RecordBatches) > 0 {
 				appended = append(appended, item)
 			} else if p.DivergingEpoch.Epoch < 0 {
-				// Skip this after a truncation: the log may still diverge, because the leader has no epochs
-				// below its log start offset.
+				// Adopt the leader's high watermark, unless this response caused a truncation. A truncated log
+				// may still diverge, because the leader has no epochs below its log start offset to compare
+				// with.
 				hosted.Followed(kafka.Offset(p.HighWatermark))
 			}
 		}
@@ -130,7 +131,7 @@ func (f *fetched) apply(t *task.Task) error {
 	case f.response.DivergingEpoch.Epoch >= 0 && f.response.DivergingEpoch.EndOffset < 0:
 		return badResponse("the logs diverge at offset %d", f.response.DivergingEpoch.EndOffset)
 	case f.response.DivergingEpoch.Epoch >= 0:
-		f.requested.invalidate() // fields such as the log start offset were not applied
+		f.requested.invalidate() // the response's log start offset and other fields are not applied
 		return f.truncate(t)
 	}
 	h.matched = true
@@ -147,7 +148,9 @@ func (f *fetched) apply(t *task.Task) error {
 	return nil
 }
 
-// continuesLog reports whether only this response has changed the replica since the request.
+// continuesLog reports whether the response still fits the end of the log: since the request, the
+// replica has kept its role and epoch, and has appended nothing but the parts of this response that
+// appendEarly received.
 func (f *fetched) continuesLog() bool {
 	return f.isCurrent() && f.hosted.fetchOffset() == f.requested.offset+f.early.offsets
 }
@@ -163,7 +166,7 @@ func (f *fetched) append(t *task.Task) error {
 		b, more, err := batch.Next(rest)
 		if errors.Is(err, batch.ErrShort) {
 			if f.first && len(rest) == len(f.response.RecordBatches) {
-				return badResponse("the first batch is incomplete") // KIP-74
+				return badResponse("the first batch is incomplete") // KIP-74 requires it to be whole
 			}
 			return nil // the last batch was cut off by the size limit
 		}
@@ -208,8 +211,8 @@ func (f *fetched) append(t *task.Task) error {
 	return nil
 }
 
-// truncate truncates the log to the end offset of the diverging epoch, on the leader or locally,
-// whichever is lower. Source: KIP-101, KIP-279.
+// truncate truncates the log to the end offset of the diverging epoch. It uses the lower of the
+// leader's and the local end offset of that epoch. Source: KIP-101, KIP-279.
 func (f *fetched) truncate(t *task.Task) error {
 	h := f.hosted
 	leaderEpoch := kafka.LeaderEpoch(f.response.DivergingEpoch.Epoch)
@@ -254,7 +257,8 @@ func (p *partition) runTruncation(t *task.Task, truncate func(t *task.Task) erro
 }
 
 func (p *partition) truncateTo(t *task.Task, to kafka.Offset) error {
-	// A corrupt base offset near the truncation point would remove too many records.
+	// Verify the log at the truncation point first: a corrupt base offset there would make Truncate
+	// remove too many records.
 	_, err := p.Log.Verify(t, to, 1)
 	p.handleVerifyResult(to, to+1, err)
 	if err := p.Log.Truncate(t, to); err != nil {

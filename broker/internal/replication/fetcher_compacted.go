@@ -11,15 +11,16 @@ import (
 	"odradek/core/task"
 )
 
-// A follower that has a key's value and never receives its tombstone resurrects the key. A follower
+// Compaction can remove tombstones and transaction markers before a follower has fetched them. A
+// follower that has a key's value and never receives its tombstone resurrects the key. A follower
 // that misses a transaction marker applies the outcome of the producer's next transaction, or
 // leaves the transaction open. Two rules prevent this:
 //  1. No tombstone or marker expires while an assigned replica lags
 //     (replica.Replica.HoldsTombstones). So after a follower's first fetch in a leader epoch, that
 //     leader retains every tombstone and marker that the follower needs.
 //  2. Before a follower skips compacted offsets for the first time in a leader epoch, it verifies
-//     that nothing has already expired at or above its log end offset. Otherwise it re-replicates
-//     the log.
+//     that nothing has already expired at or above its log end offset. If something has, it
+//     re-replicates the log.
 //
 // The second rule covers the cases that the first misses: an old disk, a replica that was
 // unassigned for a while, a leader change during catch-up, and a cleaner with stale metadata. Only
@@ -29,7 +30,8 @@ import (
 // the request. In the response it is the leader's log.Log.ExpiredEndOffset, an int64.
 const ExpiredEndTag = 10_000
 
-// admit applies the second rule to the next fetched batch, and reports whether to append it.
+// admit reports whether the next fetched batch may be appended under rule 2 above. If the follower
+// may have missed a tombstone or marker, it starts re-replicating the log.
 func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 	l, epoch := f.hosted.Log, f.requested.leaderEpoch
 	if f.isAdmitted(b) {
@@ -46,7 +48,7 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 	return true, nil
 }
 
-// isAdmitted reports whether a batch satisfies the second rule without a request to the leader.
+// isAdmitted reports whether a batch satisfies rule 2 above without a request to the leader.
 func (f *fetched) isAdmitted(b batch.Batch) bool {
 	l, epoch := f.hosted.Log, f.requested.leaderEpoch
 	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
@@ -55,8 +57,8 @@ func (f *fetched) isAdmitted(b batch.Batch) bool {
 	return !l.LeavesGap(b) || l.IsVerified(epoch)
 }
 
-// leaderExpiredEnd requests the leader's ExpiredEndOffset. A leader that ignores the tag may have
-// expired anything.
+// leaderExpiredEnd requests the leader's ExpiredEndOffset. If the leader ignores ExpiredEndTag, any
+// of its tombstones or markers may have expired, so the result is math.MaxInt64.
 func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	p.Partition = int32(f.hosted.Partition.Partition)
@@ -82,9 +84,9 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	return end, true
 }
 
-// replicateAgain discards the log once that is safe. The log restarts at offset 0, because a
-// restart at the leader's log start offset would keep the state of the transactions that were open
-// there.
+// replicateAgain discards the whole log, once mayDiscard allows it, so that the log is fetched
+// again. The log restarts at offset 0, because a restart at the leader's log start offset would
+// keep the state of the transactions that were open there.
 func (f *fetched) replicateAgain(t *task.Task, reason string) error {
 	h := f.hosted
 	if err := f.mayDiscard(0); err != nil {
@@ -97,10 +99,12 @@ func (f *fetched) replicateAgain(t *task.Task, reason string) error {
 	return f.resetLog(t, 0, 0)
 }
 
-// cannotTruncate reports whether truncating to an offset would not restore a prefix of the leader's
-// log. After an unclean election, compaction may have dropped earlier records in favour of the
-// truncated ones. If the logs diverge at the leader's log start (divergesInGap in package fetch),
-// no committed record would remain.
+// cannotTruncate reports whether the whole log must be re-replicated, because truncating to an
+// offset would not restore a prefix of the leader's log. There are two cases:
+//   - The offset is in the compacted part of the log, as can happen after an unclean election.
+//     Compaction may have dropped earlier records in favour of the ones that would be truncated.
+//   - The logs diverge at the leader's log start offset (see divergesInGap in package fetch), so no
+//     committed record would remain.
 func (f *fetched) cannotTruncate(to kafka.Offset) bool {
 	return to < f.hosted.Log.CompactedEndOffset() ||
 		to < f.hosted.HighWatermark() && to == kafka.Offset(f.response.LogStartOffset)

@@ -12,8 +12,8 @@ import (
 )
 
 // discard is a follower's pending decision to discard its records from an offset onwards. Fetching
-// pauses until a task has verified the leader's log (replacement.go). The next fetch response
-// requires the same discard, which then proceeds.
+// pauses until a task has verified the leader's log (replacement.go) and set safe. The follower
+// then fetches again, reaches the same decision, and this time discards the records.
 type discard struct {
 	replacement
 	// The discard is valid only while the replica has this leader epoch and log end offset.
@@ -41,7 +41,8 @@ func (f *fetched) mayDiscard(from kafka.Offset) error {
 	return errUnverified
 }
 
-// mayTruncate is mayDiscard for a log that diverges at an offset.
+// mayTruncate returns nil if the follower may truncate its log to an offset. If that would discard
+// committed records, it defers to mayDiscard.
 func (f *fetched) mayTruncate(to kafka.Offset) error {
 	switch h := f.hosted; {
 	case f.cannotTruncate(to):
@@ -52,10 +53,11 @@ func (f *fetched) mayTruncate(to kafka.Offset) error {
 	return nil
 }
 
-// committedEnd returns the end of the records that may be committed, before a truncation to an
-// offset. This is normally the high watermark. Until the log has matched a leader's, it is the log
-// end offset in three cases: the high watermark checkpoint is missing, the disk was temporarily
-// absent, or the quorum has forked.
+// committedEnd returns the end of the records that may be committed, for a log that is about to be
+// truncated to an offset. This is normally the high watermark. It is the log end offset if the high
+// watermark cannot be trusted. That is the case if no leader has checked the log for divergence
+// yet, and in addition the high watermark checkpoint is missing, the disk was temporarily absent,
+// or the metadata quorum has forked (--lost-voters).
 func (p *partition) committedEnd(to kafka.Offset) kafka.Offset {
 	start := p.Log.LogStartOffset()
 	forked := p.Epoch()-p.Log.LastLeaderEpoch() >= quorum.GenerationGap
@@ -106,7 +108,7 @@ func (p *partition) acceptsLoss() bool {
 
 func (p *partition) copyAside(t *task.Task, from kafka.Offset) error {
 	dir, end := p.Dir, p.Log.LogEndOffset()
-	if _, err := p.Log.Verify(t, end-1, 1); err != nil { // Verify writes buffered appends to the file
+	if _, err := p.Log.Verify(t, end-1, 1); err != nil { // flushes buffered appends to the file
 		return err
 	}
 	name, err := dir.CopyAside(t, p.Log, p.Topic, p.Partition, from)

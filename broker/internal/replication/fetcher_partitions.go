@@ -12,8 +12,8 @@ import (
 // marked when its assignment changes and when a response lists it. It stays marked while its next
 // fetch depends on the clock, for example while it is paused or throttled.
 
-// reconnectPartitionsMax is the size of the largest fetch session that a follower discards to end a
-// long poll.
+// reconnectPartitionsMax is the most partitions that a fetcher may have and still end a long poll
+// by reconnecting. Reconnecting discards the fetch session; see UpdateFetchers.
 const reconnectPartitionsMax = 1024
 
 // AssignmentChanged moves a partition to the fetcher of its leader, or out of its fetcher if it is
@@ -59,13 +59,15 @@ func (m *Manager) fetcherOf(leader kafka.BrokerID) *fetcher {
 	return f
 }
 
-// UpdateFetchers ends the long polls that delay the first fetch of a partition. Reconnecting works
-// with any leader, but costs a full fetch. A large session is kept instead, and a leader that
-// ignores peer.Peer.Wake responds within replica.fetch.wait.max.ms.
+// UpdateFetchers ends the long polls of fetchers that have new partitions, so that the new
+// partitions are fetched promptly. A fetcher with few partitions reconnects, which works with any
+// leader but costs a full fetch. A fetcher with many partitions keeps its session and calls
+// peer.Peer.Wake. If the leader ignores the wake-up, the poll still ends within
+// replica.fetch.wait.max.ms.
 func (m *Manager) UpdateFetchers() {
 	for _, f := range m.fetchers {
 		if f.added && f.leaderRestarted() {
-			f.peer.Interrupt() // a handshake or fetch on a half-open connection would only time out
+			f.peer.Interrupt() // the old connection may be half-open, and would then only time out
 		}
 		if !f.added || !f.inFlight {
 			continue

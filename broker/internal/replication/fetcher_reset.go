@@ -9,9 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// resetToLeaderStart restarts the log at the leader's log start offset, after the leader has
-// deleted the records in between. If that offset is inside a batch, the log starts at the batch's
-// base offset.
+// resetToLeaderStart restarts the log at the leader's log start offset, because the leader has
+// deleted the records that this follower would fetch next. If that offset is inside a batch, the
+// log starts at the batch's base offset.
 func (f *fetched) resetToLeaderStart(t *task.Task) error {
 	from, start, ok := f.leaderStart(t)
 	if !ok || !f.isCurrent() {
@@ -45,7 +45,7 @@ func (p *partition) startAt(t *task.Task, start, from kafka.Offset) error {
 	} else if err != nil {
 		return err
 	}
-	p.leaderStart = from // only after the reset: a fetch acknowledges all earlier records
+	p.leaderStart = from // set last: a fetch from this offset acknowledges all earlier records
 	return nil
 }
 
@@ -94,12 +94,12 @@ func (f *fetched) baseAt(t *task.Task, offset kafka.Offset) (kafka.Offset, bool)
 		return 0, false
 	}
 	if code := kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode); code != kafka.None {
-		// a Kafka leader may deny READ to brokers
+		// A Kafka leader may deny READ to brokers. Then assume that a batch starts at offset.
 		return offset, code == kafka.ErrTopicAuthorizationFailed
 	}
 	b, _, err := batch.Next(result.Topics[0].Partitions[0].RecordBatches)
 	if err != nil {
-		return offset, true // no committed batch yet; see append
+		return offset, true // no committed batch yet; fetched.append resets the log again if needed
 	}
 	return b.BaseOffset(), true
 }

@@ -18,7 +18,8 @@ type fetchSession struct {
 	id, epoch int32
 	// abandoned is the ID of the previous session, until a response shows that it is closed.
 	abandoned int32
-	// entries has the partitions that are listed or marked.
+	// entries has the partitions that are in the leader's session (listed) or that may have changed
+	// since the last request (marked).
 	entries opaque.Map[kafka.TopicPartition, *sessionEntry]
 	// changed has the marked entries, each once.
 	changed []*sessionEntry
@@ -160,8 +161,8 @@ func (s *fetchSession) handleResponse(response *kmsg.FetchResponse) bool {
 	return true
 }
 
-// responded marks a partition of a response and returns its requested state. It returns nil if the
-// partition was not requested.
+// responded marks a partition that a response includes, so that the next request revisits it, and
+// returns the state that was requested for it. It returns nil if the partition was not requested.
 func (s *fetchSession) responded(id kafka.TopicPartition) *fetchState {
 	e, ok := s.entries.Get(id)
 	if !ok || !e.listed {

@@ -97,9 +97,9 @@ func TestFetchSessionStaysInSync(t *testing.T) {
 			}
 			switch rapid.IntRange(0, 9).Draw(t, "fate") {
 			case 0:
-				response = nil // it was lost
+				response = nil // the response is lost
 			case 1:
-				leader.cache.Remove(response.SessionID) // the next request fails
+				leader.cache.Remove(response.SessionID) // evict the session, so the next request fails
 			}
 			if follower.handleResponse(response) != (response != nil && response.ErrorCode == 0) {
 				t.Fatal("handleResponse returned the wrong result")

@@ -10,16 +10,17 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// A fetcher has one request in flight, so its link is idle for one round trip per response. It
-// therefore requests a window of several times the bandwidth-delay product. On a local network the
-// window is below the default fetch sizes, so the defaults apply: a larger response would only
-// delay other partitions.
+// A fetcher has one request in flight, so its link is idle for one round trip per response. To keep
+// that idle time small, it requests a response size, called the window, of several times the
+// bandwidth-delay product. On a local network the window is below the default fetch sizes, so the
+// defaults apply: a larger response would only delay other partitions.
 //
 // The network delay cannot be measured with a long poll. The request after a large response is
-// therefore a probe, whose maximum wait is only a fraction of the delay. A probe also raises
-// MinBytes so that the leader uses the whole wait. The reason is that the fetch acknowledges
-// records, and producers respond with a burst. If the response had only the burst's first batch,
-// the rest would wait for another round trip.
+// therefore a probe, whose maximum wait is only a fraction of the delay.
+//
+// A probe also raises MinBytes, so that the leader uses the whole wait. The probe acknowledges the
+// large response, and producers react to the acknowledgement with a burst of batches. If the leader
+// responded at the burst's first batch, the rest would wait for another round trip.
 const (
 	// windowRoundTrips is how many round trips receiving and flushing a window should take, up to
 	// windowTimeMax. With 6, the link is busy about 85% of the time.
@@ -38,7 +39,7 @@ const (
 	// A probe waits at the leader for 1/probeWaitDivisor of the delay, up to probeWaitMax.
 	probeWaitDivisor = 4
 	probeWaitMax     = 25 * time.Millisecond
-	// probeBackoffMax is the maximum number of probes skipped after consecutive probes returned little
+	// probeBackoffMax limits how many probes in a row are skipped when probes keep returning little
 	// data.
 	probeBackoffMax = 32
 )
@@ -54,7 +55,8 @@ type fetchSizer struct {
 	partition, response, minimum sizeSetting
 
 	window int
-	// delays are the times from the latest probes to their first bytes, newest first.
+	// delays has, for each of the latest probes, the time from the request to the first byte of the
+	// response. The newest comes first.
 	delays [delaySamples]time.Duration
 	// probing is set if the current or next request is a probe.
 	probing bool
@@ -91,8 +93,8 @@ func (s *fetchSizer) responseBytes(memory int) int {
 	return max(min(max(s.response.bytes, s.window), memory), s.minimum.bytes)
 }
 
-// partitionBytes returns the size limit of one partition. Growth leaves a quarter of the response
-// to the other partitions.
+// partitionBytes returns the size limit of one partition. The limit grows with the window, but only
+// to three quarters of responseBytes, to leave space for other partitions.
 func (s *fetchSizer) partitionBytes(responseBytes int) int {
 	if s.partition.explicit {
 		return s.partition.bytes

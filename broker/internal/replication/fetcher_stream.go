@@ -57,7 +57,7 @@ func (r *responseStream) appendedOf(n int) earlyAppend {
 // receive appends the new batches in the prefix of a response.
 func (f *fetcher) receive(body []byte) {
 	if !f.inFlight {
-		return // the response is for baseAt
+		return // the response is to baseAt's request, not the fetch loop's
 	}
 	r, world := &f.stream, f.manager.World
 	r.firstByte = min(r.firstByte, world.Loop.Now())
@@ -86,7 +86,8 @@ func (f *fetcher) receive(body []byte) {
 }
 
 // appendEarly appends as many of a partition's records as it can without waiting. f.response is not
-// set yet. Unless the records are complete, validating a batch needs the header of the next.
+// set yet. complete is set if all of the partition's records have arrived. Until then, a batch is
+// appended only once the next batch's header has arrived, because checkBatch needs it.
 func (f *fetched) appendEarly(records []byte, complete bool) {
 	h, m := f.hosted, f.fetcher.manager
 	if !f.continuesLog() || h.savesSpace() || h.fetchOffset() != h.Log.LogEndOffset() {

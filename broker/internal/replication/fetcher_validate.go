@@ -9,8 +9,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// A follower validates every fetch response. It rejects batches that cannot follow its log and
-// refetches the offset after a pause, which makes the leader verify its copy (fetch/verify.go).
+// A follower validates every fetch response. It rejects batches that cannot follow its log, and
+// fetches the same offset again after a pause. The repeated fetch makes the leader verify its own
+// copy of those batches (fetch/verify.go).
 
 // rejectPause is how long a partition is left out of fetch requests after a rejected response.
 // Other partitions of the same leader continue.
@@ -46,8 +47,9 @@ func (p *partition) isPaused() bool {
 		p.manager.World.Loop.Now() < p.health.pausedUntil && p.health.pausedEpoch == p.Epoch()
 }
 
-// checkBatch validates a fetched batch. It rejects an epoch above the requested one, because that
-// leader may have truncated the preceding records (KAFKA-18723).
+// checkBatch validates a fetched batch. It rejects a batch whose leader epoch is above that of the
+// request, because the leader of that later epoch may have truncated the preceding records
+// (KAFKA-18723).
 func (f *fetched) checkBatch(b batch.Batch, rest []byte) error {
 	if err := b.Check(); err != nil {
 		return badResponse("%v", err)

@@ -6,10 +6,11 @@ import "odradek/core/kafka"
 // to advance.
 const commitPollMs = 5
 
-// commitPoll is the backoff state of those fetches.
+// commitPoll is the backoff state of the short fetches that poll for a new high watermark; see
+// maxWaitMs.
 type commitPoll struct {
-	// ends is the sum of the uncommitted log end offsets at the last fetch. A change resets the
-	// backoff.
+	// ends is the sum of the log end offsets of the partitions that had uncommitted records at the
+	// last fetch. If the sum changes, the backoff is reset.
 	ends   kafka.Offset
 	waitMs int64
 }

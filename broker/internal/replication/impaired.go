@@ -15,16 +15,18 @@ import (
 // it for the ISR.
 const impairedFetchInterval = time.Second
 
-// savesSpace reports whether a follower discards the records that it fetches. Outside the ISR they
-// would only use up the space that is reserved for metadata and internal topics.
+// savesSpace reports whether a follower discards the records that it fetches, because its disk is
+// full and it is outside the ISR. Appending them would only use up the space that is reserved for
+// metadata and internal topics.
 func (p *partition) savesSpace() bool {
 	return p.Dir.Disk.Full() && !p.isInISR() && !controller.IsInternal(p.Topic)
 }
 
 func (p *partition) isInISR() bool { return slices.Contains(p.ISR(), p.manager.Node.NodeID) }
 
-// skipsFetch reports whether a follower's directory keeps it out of the next fetch. The log end
-// offset in a blocked directory may not be durable, and its appends would delay other directories.
+// skipsFetch reports whether the state of its log directory keeps a partition out of the next
+// fetch. In a blocked directory, the log end offset may not be durable, and appending would delay
+// the partitions of other directories.
 func (p *partition) skipsFetch() bool {
 	if p.Dir.IsBlocked() || p.IsUnresponsive() || p.Truncating {
 		return true

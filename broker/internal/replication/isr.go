@@ -99,8 +99,9 @@ func (m *Manager) ISRLoop(t *task.Task) {
 	}
 }
 
-// alterBatchSize returns how many partitions with the given ISR size fit in one AlterPartition.
-// Each needs two more array elements, for the partition and its topic.
+// alterBatchSize returns how many partitions with the given ISR size fit in one AlterPartition,
+// whose array elements are limited. A partition takes one element per ISR member, one for itself
+// and one for its topic.
 func (m *Manager) alterBatchSize(members int) int {
 	return max(1, min(alterPartitionsMax, m.ElementsMax(wire.KeyAlterPartition)/(2+members)))
 }
@@ -143,7 +144,7 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		switch code {
 		case kafka.None, kafka.ErrNewLeaderElected, kafka.ErrUnknownTopicID,
 			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion:
-			// A metadata update resolves the proposal.
+			// Nothing to do: the next metadata update for the partition clears the proposal.
 		case kafka.ErrInvalidRequest:
 			item.hosted.abandonHandOver(item.proposal)
 		case kafka.ErrIneligibleReplica:

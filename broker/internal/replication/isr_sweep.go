@@ -7,15 +7,16 @@ import (
 	"odradek/replica"
 )
 
-// A follower at the log end offset stays in the ISR however long it is silent, and a follower
-// outside the ISR schedules a check with each fetch. The periodic sweep therefore drops a partition
-// whose ISR is at the log end offset, until the replica changes.
+// A periodic sweep looks for lagging followers to remove from the ISR. It skips a partition whose
+// whole ISR is at the log end offset, until the replica changes. That is safe because a follower at
+// the log end offset stays in the ISR however long it is silent, and a follower outside the ISR
+// schedules its own check with each fetch.
 
 // sweepEntry is the state of a partition in the ISR sweep.
 type sweepEntry struct {
 	partition *partition
-	// listed is set while the partition is in Manager.mayLag. Otherwise, on a leader, watch adds it
-	// again when the replica changes.
+	// listed is set while the partition is in Manager.mayLag. While a leader's partition is not
+	// listed, watch is registered, and lists the partition again when the replica changes.
 	listed bool
 	watch  replica.Watch
 }

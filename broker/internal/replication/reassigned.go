@@ -11,9 +11,10 @@ import (
 	"odradek/core/task"
 )
 
-// VerifyReassigned deletes the stray log of a reassigned replica once the leader's log is verified.
-// No new replica has read the leader's log, so the stray log may have the last intact copy of a
-// batch. If the node restarts first, the stray log stays until an operator deletes it.
+// VerifyReassigned deletes the stray log of a replica that a reassignment has removed, once the
+// leader's log is verified. The reassignment added no replica that would have read and checked the
+// leader's log, so the stray log may have the last intact copy of a batch. If the node restarts
+// before the verification ends, the stray log stays until an operator deletes it.
 func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
 	h, id, dir := m.stateOf(hosted), hosted.Partition, hosted.Dir
 	local, offline := h.openExtent(h.HighWatermark()), !errors.Is(h.Log.Failed(), log.ErrClosed)

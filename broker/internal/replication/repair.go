@@ -23,7 +23,8 @@ import (
 //	  -> overwrite the range with a copy from any peer or stray            (repair_patch.go)
 //	  -> if none fits: read the leader's whole log, then re-replicate it   (repair_replicate.go)
 //
-// Neither step discards an intact record that the leader could not return.
+// Neither overwriting nor re-replicating discards an intact record that the leader could not
+// return.
 
 const (
 	// The pause between attempts doubles from repairPauseMin to repairPauseMax.
@@ -71,14 +72,14 @@ type repair struct {
 	hosted *partition
 	// pause is the time until the next attempt.
 	pause time.Duration
-	// from and end delimit the offsets to verify after a failed read. unreadable is the error if the
-	// verification also fails.
+	// from and end delimit the offsets to verify after a failed read. unreadable is the error of that
+	// verification, if it fails too.
 	from, end  kafka.Offset
 	unreadable error
 	// logged are the corrupt ranges that were logged.
 	logged []*log.Corruption
 	replacement
-	// unverified is set once the replica counts as waiting for a verified replacement.
+	// unverified is set once this repair is counted in RepairCounts.Unverified.
 	unverified bool
 	// handOverEpoch is the last leader epoch in which the replica tried to hand over.
 	handOverEpoch kafka.LeaderEpoch
@@ -102,8 +103,8 @@ func (p *partition) corruption() error {
 	return nil
 }
 
-// readFailed handles a read error at an unknown offset: the whole log is verified, unless it is
-// already known to be corrupt.
+// readFailed handles a read error at an unknown offset. It has the whole log verified, unless the
+// log is already known to be corrupt.
 func (p *partition) readFailed(err error) {
 	if !errors.Is(err, env.ErrIO) && !errors.Is(err, log.ErrCorrupt) {
 		return
@@ -159,8 +160,9 @@ func (p *partition) propose(m *Manager, now kafka.Instant, lag time.Duration) *r
 	return p.Propose(now, lag, m.mayJoin)
 }
 
-// abandonHandOver discards a proposal that omits the leader, which Apache Kafka rejects. While it
-// is pending, the ISR cannot change. It adds no member, so discarding it is always safe.
+// abandonHandOver discards a hand-over proposal (an ISR without the leader) after an Apache Kafka
+// controller has rejected it. Left pending, it would block all other ISR changes. Discarding it is
+// safe because it adds no member.
 func (p *partition) abandonHandOver(proposal *replica.Proposal) {
 	m := p.manager
 	if slices.ContainsFunc(proposal.ISR,
@@ -311,8 +313,8 @@ func (m *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, e
 	m.stateOf(p).handleVerifyResult(from, end, err)
 }
 
-// ReadVerified is like ReadCold, but verifies the range first and ends it before the first corrupt
-// batch.
+// ReadVerified is like log.Log.ReadCold, but verifies the records first. The result stops before
+// the first corrupt batch.
 func (m *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
 	bytesMax int, atLeastOne bool) (log.Range, error) {
 	for m.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {

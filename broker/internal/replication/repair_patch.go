@@ -19,8 +19,9 @@ const (
 	patchFetchBytesMin = 32 << 10
 )
 
-// A batchSource returns intact batches of another copy of a log from an offset on, valid until the
-// next call. Below the high watermark, they are committed and none is skipped.
+// A batchSource returns intact batches from another copy of a log, starting at an offset. The
+// batches are valid until the next call. Below the returned high watermark, the batches are
+// committed and the source omits none.
 type batchSource func(t *task.Task, offset kafka.Offset, bytesMax int64) (
 	batches []batch.Batch, highWatermark kafka.Offset, _ error)
 
@@ -84,8 +85,8 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 
 var errUnconfirmed = errors.New("its batches are not known to be the committed ones")
 
-// copiesOf returns a source's batches from an offset to the end of a corrupt range. If it returns
-// an error, they are incomplete or may come from a diverging log.
+// copiesOf returns a source's batches from an offset to the end of a corrupt range. It may return
+// batches along with an error, in which case they are incomplete or may come from a diverging log.
 func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
 	source batchSource) (copies []batch.Batch, unconfirmed error) {
 	size := 0
@@ -97,7 +98,9 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 			return copies, fmt.Errorf("it has no batch at offset %d", offset)
 		}
 		for _, b := range batches {
-			// Equal offsets in equal leader epochs hold equal records (KIP-101).
+			// A batch above the source's high watermark is trusted only if its leader epoch matches the
+			// local log's at that offset. Two batches with the same offset and leader epoch hold the same
+			// records (KIP-101).
 			if offset < c.End && b.NextOffset() > highWatermark && (b.BaseOffset() > offset ||
 				b.LeaderEpoch() < 0 || b.LeaderEpoch() != p.Log.EpochAt(b.LastOffset())) {
 				unconfirmed = errUnconfirmed
@@ -113,8 +116,8 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 	return copies, unconfirmed
 }
 
-// identify returns the source's batches for a corrupt range if the stored bytes identify them, and
-// otherwise nil; see salvage.Identify.
+// identify returns those of the source's batches that match the corrupt range's remaining bytes on
+// disk, or nil if there is no certain match; see salvage.Identify.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
 	source batchSource) (found []batch.Batch) {
 	file, err := p.Dir.Disk.Open(c.File)
@@ -126,7 +129,9 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 	if errors.Join(err, file.Close()) != nil || len(stored) < batch.HeaderSize {
 		return nil
 	}
-	// The range may start with a gap that the source has not compacted, or cannot read.
+	// Compaction may have left a gap between c.Offset and the corrupt batch. If the source still has
+	// records in that gap, or cannot read it, copies may end before the corrupt batch. In that case,
+	// fetch again from the base offset that is stored in the corrupt batch.
 	if base := stored.BaseOffset(); base > c.Offset && base < c.End &&
 		(len(copies) == 0 || copies[len(copies)-1].NextOffset() <= base) {
 		more, _ := p.copiesOf(t, c, base, source) // Identify tolerates incomplete copies

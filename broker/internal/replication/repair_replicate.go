@@ -26,9 +26,9 @@ import (
 // resignTimeout is how long a follower stops fetching while it tries to leave the ISR.
 const resignTimeout = 2 * time.Second
 
-// ReplaceMissing clears the recovery error of a topic's replicas on this shard whose directories
-// are missing and whose records other brokers have. Opening the topic then creates empty logs for
-// them.
+// ReplaceMissing prepares to re-replicate those of a topic's replicas on this shard whose
+// directories are missing, provided that other brokers have the records. It clears their recovery
+// errors, so that opening the topic creates empty logs for them.
 func (m *Manager) ReplaceMissing(_ *task.Task, change image.TopicChange) {
 	topic := change.New
 	for i, p := range partitions.Changed(change) {
@@ -49,7 +49,8 @@ func (m *Manager) recordReplacement(topic *image.Topic, id kafka.TopicPartition,
 	m.repairs.Replaced++
 	m.World.Trace.Event("fetched again", topic.Name, int64(id.Partition), int64(leader))
 	if missing := new(log.MissingError); errors.As(corruption, &missing) {
-		cause, _, _ := strings.Cut(missing.Error(), "; ") // its remedy no longer applies
+		// cut the remedy from the message: it no longer applies
+		cause, _, _ := strings.Cut(missing.Error(), "; ")
 		corruption = log.Missing("%s", cause)
 	}
 	m.Notify(fmt.Errorf("re-replicating %s-%d from broker %d: %w", topic.Name, id.Partition, leader,
@@ -115,9 +116,10 @@ func (r *repair) replicateAgain(t *task.Task) error {
 	})
 }
 
-// leaveISR waits until the replica, which has stopped fetching, cannot be elected. The leader may
-// propose it for the ISR until the leader epoch of its last fetch ends. An offline log has never
-// fetched.
+// leaveISR waits until the replica, which has stopped fetching, cannot be elected. It also waits
+// for a new leader epoch, because until then the leader could propose the replica for the ISR
+// again, based on its last fetch. A replica whose log is offline has never fetched, so it needs no
+// new epoch.
 func (r *repair) leaveISR(t *task.Task) bool {
 	h, m := r.hosted, r.hosted.manager
 	fetchedIn := h.Epoch()
@@ -151,8 +153,9 @@ func (p *partition) resign(t *task.Task) bool {
 		kafka.ErrorCode(result.Topics[0].Partitions[0].ErrorCode) != kafka.ErrInvalidRequest
 }
 
-// replace opens an empty log, if the metadata allows that now. It deletes the old one if the leader
-// has all its committed records, and otherwise sets it aside.
+// replace gives the replica an empty log, if the metadata still allows that. If covered is set, the
+// leader has all committed records of the old log, which is then deleted. Otherwise the old log is
+// set aside.
 func (r *repair) replace(t *task.Task, leader kafka.BrokerID, covered bool) {
 	h, m := r.hosted, r.hosted.manager
 	m.partitions.BeginChange(t)

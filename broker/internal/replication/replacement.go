@@ -13,7 +13,7 @@ import (
 // A replica discards committed records only after it has read the same offsets from the leader,
 // which verifies them as it responds. A leader with a corrupt log thereby detects the corruption,
 // and repairs it from the waiting replica. Records that the leader does not have are set aside
-// instead. This applies in three cases:
+// rather than discarded. These rules apply in three cases:
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
@@ -50,7 +50,8 @@ func extentOf(t *task.Task, files salvage.Files) extent {
 	return extent{committed: end, end: end, epoch: epoch, unknown: err != nil}
 }
 
-// replacement is the progress of verifying a leader's log, kept across attempts.
+// replacement is the progress of verifying the leader's log, which is to replace local records. It
+// is kept across attempts.
 type replacement struct {
 	// first is the lowest offset to verify.
 	first kafka.Offset
@@ -58,8 +59,9 @@ type replacement struct {
 	blockedAt kafka.Offset
 }
 
-// probe checks that the leader can read the offset that is most likely to fail, so that a corrupt
-// log is not read again and again. It returns the offsets of the leader's log.
+// probe checks that the leader can read the offset at which the last attempt failed, so that a
+// corrupt log is not read in full again and again. It returns the start and end offsets of the
+// leader's log.
 func (r *replacement) probe(t *task.Task, leader repairSource) (start, end kafka.Offset,
 	err error) {
 	if start, err = leader.logStart(t); err != nil {
@@ -80,7 +82,7 @@ func (r *replacement) verify(t *task.Task, leader repairSource, local extent, li
 	ended func() bool) (covered bool, err error) {
 	start, end, err := r.probe(t, leader)
 	if errors.Is(err, kafka.ErrTopicAuthorizationFailed) {
-		return false, nil // Apache Kafka requires READ, which a broker need not have
+		return false, nil // a Kafka leader requires the READ ACL, which this broker may lack
 	} else if err != nil {
 		return false, err
 	}

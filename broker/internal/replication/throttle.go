@@ -22,8 +22,8 @@ type throttle struct {
 	at                kafka.Instant
 }
 
-// unbounded is the lowest rate at which throttling is off. Any lower rate times time.Second fits in
-// an int64.
+// unbounded is the rate, in bytes per second, at or above which throttling is off. Lower rates can
+// be multiplied by time.Second without overflowing an int64.
 const unbounded = 1 << 33
 
 // set changes the rate.
@@ -99,8 +99,9 @@ func (m *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, byte
 	}
 }
 
-// isLeaderThrottled reports whether the leader throttle applies to a follower. Kafka's tools put
-// the leader in the list of throttled replicas. A follower in that list is throttled individually.
+// isLeaderThrottled reports whether the leader throttle applies to a follower. If
+// leader.replication.throttled.replicas lists the leader, as Kafka's tools arrange, every follower
+// outside the ISR is throttled. If it lists a follower, only that follower is.
 func (m *Manager) isLeaderThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
 	listed, p := h.Throttled.Leader, h.Partition.Partition
 	return follower != kafka.NoBroker && !slices.Contains(h.ISR(), follower) &&

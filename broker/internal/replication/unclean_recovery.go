@@ -14,18 +14,20 @@ import (
 	"odradek/core/wire"
 )
 
-// A shard reports its logs of partitions without a leader to the controller, so that unclean
-// recovery and unclean elections choose the most complete one (controller/unclean_recovery.go).
-// Reports are repeated until there is a leader, because the controller keeps them in memory only.
+// If a partition has no leader, each replica reports its log's offsets and last epoch to the
+// controller, so that unclean recovery and unclean elections choose the most complete log
+// (controller/unclean_recovery.go). Reports are repeated until there is a leader, because the
+// controller keeps them in memory only.
 const (
-	// logReportInterval applies during unclean recovery, and idleReportInterval while only an operator
-	// could elect one of the replicas.
+	// Reports are sent every logReportInterval during unclean recovery. They are sent every
+	// idleReportInterval while the partitions wait for an operator to start an unclean election.
 	logReportInterval, idleReportInterval = 100 * time.Millisecond, 2 * time.Second
 	// recoveryWarnAfter is how long recovery may take before the wait is logged.
 	recoveryWarnAfter = 5 * time.Second
 )
 
-// BeginUncleanRecovery starts reporting if a partition of the topic needs it.
+// BeginUncleanRecovery starts sending log reports to the controller if mustReport holds for a
+// changed partition of the topic.
 func (m *Manager) BeginUncleanRecovery(change image.TopicChange) {
 	for i, p := range partitions.Changed(change) {
 		if !m.mustReport(kafka.TopicPartition{Topic: change.New.ID, Partition: kafka.Partition(i)}, p) {
@@ -68,7 +70,7 @@ func (m *Manager) reportLogs(t *task.Task) {
 			q.Version, q.BrokerID, q.Topics = alterPartitionVersion, int32(m.Node.NodeID), part
 			m.cluster.SendLogReports(t, q, alterTimeout)
 		}
-		if m.cluster.ControllerIsKafka(t) { // Kafka elects the last known leader instead
+		if m.cluster.ControllerIsKafka(t) { // Kafka ignores the reports and elects the last known leader
 			t.Sleep(unsupportedBackoff)
 		} else if len(recovering) == 0 && m.Image == reported {
 			_ = m.reportsDue.Wait(t, t.Now().Plus(idleReportInterval), "a partition without a leader")

@@ -25,8 +25,9 @@ type Files struct {
 // ErrNoBatch means that the files have no intact batch where one was expected.
 var ErrNoBatch = errors.New("no intact batch")
 
-// Read returns adjacent intact batches, from the first that ends after an offset. It skips corrupt
-// ones, so a gap does not imply compaction. The caller must close the range's file.
+// Read returns a run of adjacent intact batches, starting with the first batch that ends after
+// offset. It skips corrupt batches, so a gap in the offsets does not imply compaction. The caller
+// must close the range's file.
 func (f Files) Read(t *task.Task, offset kafka.Offset, bytesMax int64) (log.Range, error) {
 	bases, err := f.basesFrom(offset)
 	if err != nil {
@@ -48,8 +49,8 @@ func (f Files) Read(t *task.Task, offset kafka.Offset, bytesMax int64) (log.Rang
 	return log.Range{}, ErrNoBatch
 }
 
-// End returns the end offset and the leader epoch of the last intact batch in the last segment that
-// is not empty. The offset is 0 if all are empty.
+// End finds the last segment that is not empty, and returns the end offset and the leader epoch of
+// its last intact batch. The offset is 0 if all segments are empty.
 func (f Files) End(t *task.Task) (end kafka.Offset, epoch kafka.LeaderEpoch, _ error) {
 	bases, err := f.basesFrom(0)
 	if err != nil || len(bases) == 0 {
@@ -135,7 +136,8 @@ func (s *segment) read(offset kafka.Offset, bytesMax int64) (found log.Range, er
 	err = s.each(offset, func(position int64, b batch.Batch) bool {
 		switch size := int64(len(b)); {
 		case found.Length > 0 && b.BaseOffset() < found.NextOffset:
-			found = log.Range{} // the CRC does not cover base offsets, and either may be wrong
+			// The offsets overlap, so one base offset is corrupt (the CRC does not cover it). Drop both.
+			found = log.Range{}
 		case b.NextOffset() <= offset:
 		case found.Length == 0:
 			found = log.Range{File: s.file, Position: kafka.Position(position), Length: size,
@@ -199,7 +201,7 @@ func (s *segment) indexed(offset kafka.Offset) int64 {
 		middle := (low + high) / 2
 		_, err := index.ReadAt(s.task, entry[:], kafka.Position(middle*entryBytes))
 		at := int64(binary.BigEndian.Uint32(entry[4:]))
-		// An active index of Apache Kafka ends in zeros.
+		// Apache Kafka preallocates the active index with zeros, so position 0 marks an unused entry.
 		if err != nil || at == 0 || s.base+kafka.Offset(binary.BigEndian.Uint32(entry[:])) >= offset {
 			high = middle
 		} else {

@@ -13,9 +13,10 @@ import (
 // Positions in a batch. The CRC covers everything from bodyAt on.
 const lengthAt, crcAt, bodyAt = 8, 17, 21
 
-// Identify returns the batches that a corrupt range held, or nil. copies are another replica's
-// batches in offset order, and may have missing or extra batches. Equal offsets and sizes are
-// therefore not enough: the intact part of the stored bytes must identify each batch.
+// Identify returns intact versions of the batches in stored, a corrupt range of a log, or nil if it
+// cannot identify them all. copies are another replica's batches in offset order, and may have
+// missing or extra batches. Equal offsets and sizes are therefore not enough: the intact part of
+// stored must identify each batch.
 func Identify(stored []byte, copies []batch.Batch) (found []batch.Batch) {
 	rest := stored
 	for _, b := range copies {
@@ -40,10 +41,10 @@ func resembles(stored, b batch.Batch) bool {
 	return stored.CRC() == b.CRC() || bytes.Equal(stored[bodyAt:], b[bodyAt:])
 }
 
-// restoreCompacted restores a batch that compaction has rewritten here but not on the other
-// replica. The other replica's version cannot replace it, because that could resurrect deleted
-// keys. If only one byte is wrong, the CRC locates it, and every corrected record is checked
-// against the other version.
+// restoreCompacted restores a corrupt batch that compaction has rewritten here but not on the other
+// replica. The other replica's version cannot replace the batch, because that could resurrect
+// deleted keys. Instead, if only one byte is wrong, the CRC locates that byte. Every record of the
+// corrected batch is then checked against the other replica's version.
 func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 	if len(stored) < batch.HeaderSize {
 		return nil
@@ -53,7 +54,8 @@ func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 		fixed[c.at] ^= c.mask
 		for _, b := range copies {
 			if b.BaseOffset() != stored.BaseOffset() && (c.mask != 0 || stored.RecordCount() == 0) {
-				// Accept a wrong base offset only if the rest is intact and has records to compare.
+				// Match a copy with a different base offset only if the rest of stored is intact and has
+				// records to compare.
 				continue
 			}
 			copy(fixed, b[:crcAt])

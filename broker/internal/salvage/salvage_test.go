@@ -79,7 +79,8 @@ func TestFilesSkipCorruption(t *testing.T) {
 	for name, at := range map[string]int{"base offset": 7, "length": 10, "magic": 16, "record": 70} {
 		t.Run(name, func(t *testing.T) {
 			stored := slices.Clone(intact[:len(intact)-1]) // the last batch is torn
-			stored[size+at] ^= 6                           // offset 11, which claims to be 13
+			// changes the second batch's field; a base offset of 11 becomes 13
+			stored[size+at] ^= 6
 			loop, disk, done := task.NewLoop(1), disktest.New(), false
 			files := Files{Disk: disk, Dir: "orders-0"}
 			loop.Spawn("test", func(on *task.Task) {

@@ -50,7 +50,7 @@ func (s *Scrubber) IndexesRepaired() int64 {
 	return r.OffsetIndexes + r.TimeIndexes + r.TransactionIndexes
 }
 
-// OtherFilesRepaired returns the number of other corrupt files of partitions and journals.
+// OtherFilesRepaired returns the number of repaired partition and journal files other than indexes.
 func (s *Scrubber) OtherFilesRepaired() int64 {
 	r := s.rebuilt()
 	return r.Segments + r.Snapshots + r.LeaderEpochs + r.PartitionMetadata + s.journalFiles

@@ -46,8 +46,8 @@ func New(ctx *shard.Context, store *storage.Store, scrubAll func(*task.Task)) *S
 const (
 	// scrubStepBytes is the most that is read between two pauses, apart from one large batch.
 	scrubStepBytes = 1 << 20
-	// scrubCostMin is the least that a step counts against the rate. It bounds the IOPS on nodes
-	// with many small partitions.
+	// scrubCostMin is the minimum number of bytes that a step is charged against the rate limit. It
+	// bounds the IOPS on nodes with many small partitions.
 	scrubCostMin = 32 << 10
 	// The position is first saved after scrubSaveMin. The interval then doubles up to scrubSaveMax.
 	scrubSaveMin, scrubSaveMax = time.Second, time.Minute
@@ -61,7 +61,7 @@ type scrubPosition struct {
 	// Started is when the latest pass started, and Completed when one last ended.
 	Started   kafka.Timestamp `json:"started"`
 	Completed kafka.Timestamp `json:"completed"`
-	// Active is set during a pass, which continues at Offset of that partition.
+	// Active is set during a pass. Topic, Partition and Offset are where the pass continues.
 	Active    bool            `json:"active"`
 	Topic     [16]byte        `json:"topic"`
 	Partition kafka.Partition `json:"partition"`
@@ -89,7 +89,7 @@ func (s *Scrubber) scrubLoop(t *task.Task) {
 	s.at = s.loadScrubPosition(t)
 	s.saveIn, s.saveAt = scrubSaveMin, t.Now().Plus(scrubSaveMin)
 	if !s.at.Active && s.at.Started != 0 {
-		s.scrubJournals(t) // back up this run's journal base without waiting for the next pass
+		s.scrubJournals(t) // startup wrote a new journal base file; back it up without waiting for a pass
 	}
 	for s.Enabled() {
 		now := s.World.Clock.Wall()
@@ -100,7 +100,8 @@ func (s *Scrubber) scrubLoop(t *task.Task) {
 			s.at = scrubPosition{Started: now, Completed: s.at.Completed, Active: true}
 		default:
 			wait := kafka.Milliseconds(min(s.config.IntervalMs-since, time.Hour.Milliseconds()))
-			_ = s.changed.Wait(t, t.Now().Plus(wait), "the next scrub pass") // either way, check again
+			// after a timeout or a config change, check again
+			_ = s.changed.Wait(t, t.Now().Plus(wait), "the next scrub pass")
 		}
 	}
 	s.running = false
@@ -157,7 +158,7 @@ func (s *Scrubber) pace(t *task.Task, started kafka.Instant, bytes int64) {
 	cost := time.Duration(max(bytes, scrubCostMin)) * time.Millisecond / time.Duration(s.rate()) * 1000
 	until := max(started.Plus(cost), t.Now().Plus(time.Millisecond))
 	if s.Enabled() {
-		_ = s.changed.Wait(t, until, "the scrub's rate limit") // a new rate applies at once
+		_ = s.changed.Wait(t, until, "the scrub's rate limit") // a config change ends the wait
 	}
 }
 

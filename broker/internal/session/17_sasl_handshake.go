@@ -15,7 +15,8 @@ import (
 // session (KIP-368). For an unsupported mechanism it returns the enabled ones and closes the
 // connection.
 //
-// Versions: 0 is followed by tokens in frames without a header; 1 by SaslAuthenticate requests.
+// After a version 0 handshake, the client sends its SASL tokens in frames without a request header.
+// After a version 1 handshake, it sends them in SaslAuthenticate requests.
 func (s *Server) saslHandshake(t *task.Task, q *Request,
 	body *kmsg.SASLHandshakeRequest) kmsg.Response {
 	response, auth := kmsg.NewPtrSASLHandshakeResponse(), q.Session.auth

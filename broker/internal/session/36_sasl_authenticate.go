@@ -14,7 +14,7 @@ import (
 // SaslAuthenticate (key 36) exchanges one SASL token. A failure is returned after
 // connection.failed.authentication.delay.ms and closes the connection.
 //
-// Versions: 1 session lifetime (KIP-368).
+// Version 1 adds the session lifetime (KIP-368).
 func (s *Server) saslAuthenticate(t *task.Task, q *Request,
 	body *kmsg.SASLAuthenticateRequest) kmsg.Response {
 	response := kmsg.NewPtrSASLAuthenticateResponse()

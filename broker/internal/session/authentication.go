@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// authenticationTimeout limits authentication, from the connect or the re-authentication
-	// handshake. Without it, unauthenticated clients could hold all connections until the idle
-	// timeout.
+	// authenticationTimeout limits the time that authentication may take, counted from the opening of
+	// the connection or from the handshake that starts re-authentication. Without it, unauthenticated
+	// clients could hold all connections until the idle timeout.
 	authenticationTimeout = 30 * time.Second
 	// versionRequestsMax limits failed ApiVersions requests before authentication. A client needs a
 	// few to find a supported version, but unread responses must not accumulate.
@@ -45,7 +45,8 @@ type authentication struct {
 	// expires is when the session ends, and renewable the earliest time to re-authenticate. Both may
 	// be Never.
 	expires, renewable kafka.Instant
-	// deadline closes the connection; it is set unless the state is authenticated.
+	// deadline closes the connection if authentication takes too long. It runs in every state except
+	// authenticated.
 	deadline *task.Timer
 }
 
@@ -191,8 +192,8 @@ func (s *Server) ReportAuthFailure(failure error) {
 	s.Notify(failure)
 }
 
-// RevalidateCredentials closes the sessions whose user was deleted or whose token was expired after
-// the given image.
+// RevalidateCredentials closes the sessions whose user has been deleted or whose delegation token
+// has been expired. before is the previous metadata image.
 func (s *Server) RevalidateCredentials(before *image.Image) {
 	if s.Image.SharesCredentials(before) {
 		return
@@ -220,8 +221,8 @@ func (s *Session) revalidateCredential() {
 	}
 }
 
-// VersionsNegotiated records a successful ApiVersions request. No more are allowed before
-// authentication.
+// VersionsNegotiated records a successful ApiVersions request. The client may not send another
+// until it has authenticated.
 func (s *Session) VersionsNegotiated() {
 	if auth := s.auth; auth != nil {
 		auth.versionRequests = 0 // the handshake is next

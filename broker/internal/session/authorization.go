@@ -21,9 +21,10 @@ func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) b
 	return s.permissions.Decide(&authorizer, server.access.AuditLog(), key, action)
 }
 
-// AuthorizeTopic returns TOPIC_AUTHORIZATION_FAILED if access is denied, and otherwise found, the
-// result of the topic lookup. existing is the topic's name if it exists, and name is the name in
-// the request. A name is checked even if the topic is missing; an unknown ID cannot be checked.
+// AuthorizeTopic returns TOPIC_AUTHORIZATION_FAILED if access to a topic is denied. Otherwise it
+// returns the found parameter, which is the error code of the caller's topic lookup. The existing
+// parameter is the topic's name if the topic exists, and name is the name in the request. A name is
+// checked even if the topic is missing, but an unknown topic ID cannot be checked.
 func (s *Session) AuthorizeTopic(key int16, existing string, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	if found == kafka.ErrUnknownTopicID || existing != "" && s.Authorize(key, acl.Topic, existing) ||

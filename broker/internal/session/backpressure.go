@@ -39,10 +39,12 @@ type produceWindow struct {
 	// flight.
 	unsampled, unreplicated int64
 	samples                 int64
-	// replicated is the recently replicated bytes as of updated. It decays over the horizon.
+	// replicated counts the recently replicated bytes, and decays over the horizon. updated is when it
+	// was last computed.
 	replicated int64
 	updated    kafka.Instant
-	// full pauses the connection. paused is the total pause since countedFrom.
+	// full is set while the window is full, which pauses the connection. paused is the total time of
+	// such pauses since countedFrom.
 	full        bool
 	paused      time.Duration
 	countedFrom kafka.Instant
@@ -76,7 +78,9 @@ func (s *Session) EnterWindow(bytes int) (sample WindowSample) {
 	return sample
 }
 
-// MoveWindow accounts for bytes that have entered or left the window, and pauses or resumes.
+// MoveWindow updates the window. entered is the number of bytes that have entered it, and left is a
+// sample that has left it. MoveWindow then pauses the connection if the window is full, and
+// otherwise resumes it.
 func (s *Session) MoveWindow(entered int64, left WindowSample) {
 	w, now := &s.window, s.server.World.Loop.Now()
 	horizon := WindowHorizon(kafka.Milliseconds(s.server.Node.Cluster.LagMs))

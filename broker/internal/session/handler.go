@@ -81,7 +81,7 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	q := &Request{r.Header, r.Caller, k.Session, body}
 	spawn := s.World.Loop.Spawn
 	if k.Session.ControllerListener && r.Header.Key != wire.KeyEnvelope {
-		spawn = s.World.Loop.SpawnUrgent // votes, heartbeats and the handshakes before them
+		spawn = s.World.Loop.SpawnUrgent // prioritize votes, heartbeats and their connection setup
 	}
 	spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
 		defer r.Frame.Release()
@@ -97,9 +97,9 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	})
 }
 
-// detach copies a request out of the shard's request memory. A request that waits for other group
-// members, possibly for minutes, must not hold the memory that their requests need. A connection
-// has at most one such request in flight.
+// detach copies a request out of the shard's limited request memory. A JoinGroup or SyncGroup may
+// wait minutes for other group members, and must not hold the memory that those members' requests
+// need. The copies are bounded, because a connection has at most one such request in flight.
 func (r *RawRequest) detach() {
 	payload := bytes.Clone(r.Frame.Payload)
 	r.Header.ClientID = bytes.Clone(r.Header.ClientID)

@@ -46,8 +46,8 @@ func (s *Server) DisconnectClients() {
 }
 
 // closeIdleLoop enforces connections.max.idle.ms. It scans all connections periodically, so the
-// request path needs no LRU list. A connection that awaits a response is not idle, but a closing
-// connection is idle if its client stops reading.
+// request path needs no LRU list. A connection that awaits a response is not idle. A connection
+// that is closing does time out, in case its client never reads the last responses.
 func (s *Server) closeIdleLoop(t *task.Task) {
 	limit := kafka.Milliseconds(s.Node.ConnectionsMaxIdleMs)
 	for {

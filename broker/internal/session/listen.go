@@ -109,8 +109,9 @@ func (s *Server) queuedBytesMax() int64 {
 	if configured := s.Node.QueuedMaxRequestBytes; configured > 0 {
 		return configured / int64(shards)
 	}
-	// With a smaller share, the reserved request memory no longer guarantees 4 KiB per connection, and
-	// a few long polls can starve the requests of other nodes.
+	// Part of the request memory is reserved so that each connection can buffer 4 KiB. With less than
+	// shareMin bytes per shard, that guarantee is lost, and a few long polls can starve the requests
+	// of other nodes.
 	const shareMin = 16 << 10
 	return int64(max(shareMin, s.MemoryShare(shard.RequestMemoryDivisor, queuedBytesDefault/shards)))
 }

@@ -12,8 +12,8 @@ import (
 type countedRequest struct {
 	api     *stats.API
 	arrived kafka.Instant
-	// precise selects a fresh clock reading. The most frequent APIs use the event loop's cached time
-	// instead.
+	// precise is set if the end of the request is timed with a fresh clock reading. The most frequent
+	// APIs use the event loop's cached time instead.
 	precise bool
 }
 

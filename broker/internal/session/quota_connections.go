@@ -10,8 +10,9 @@ import (
 // wait longer is rejected, because its client would time out.
 const acceptDelayMax = 10 * time.Second
 
-// limitConnectionRate charges a new connection. Exceeding the IP rate rejects it without a charge;
-// exceeding the broker or listener rate delays it.
+// limitConnectionRate counts a new connection against the connection rate quotas. A connection that
+// exceeds its IP address's rate is rejected and not counted. One that exceeds the broker's or the
+// listener's rate is delayed.
 func (s *Session) limitConnectionRate() {
 	if s.ControllerListener {
 		return

@@ -13,8 +13,8 @@ import (
 )
 
 // request_percentage limits the shard time that a client uses (KIP-124): for receiving a request,
-// running its handler, and running Produce or Fetch legs on other shards. Waiting is not counted.
-// The clock is read only for clients with this quota.
+// running its handler, and running the parts of a Produce or Fetch (legs) that belong to other
+// shards. Waiting is not counted. The clock is read only for clients with this quota.
 
 // requestOverhead is charged for each request in addition to the measured time. It approximates the
 // work that a shard amortizes over many requests: system calls, commits and coordinator batches.
@@ -53,7 +53,8 @@ func (q *sessionQuota) stopTiming() {
 	q.session.Charge(q.bindings[quota.RequestTime].bucket, int64(spent))
 }
 
-// ExemptNode cancels startTiming for an inter-broker request from an authorized node.
+// ExemptNode exempts a request from the request quota if it claims to come from another broker
+// (claimed) and the caller has the CLUSTER_ACTION permission.
 func (s *Session) ExemptNode(r *RawRequest, claimed bool) {
 	if r.TimeQuota != nil && claimed && s.MayActAsNode() {
 		r.TimeQuota, s.quota.timing = nil, false

@@ -97,7 +97,8 @@ func (s *Session) receive(frame *env.Frame) {
 		request.unsupported, err = true, nil
 	}
 	if err != nil || s.auth != nil && !s.admits(header.Key) {
-		// Disconnect, as Kafka does: the client could not parse a response.
+		// The request is malformed or not allowed yet. Disconnect, as Kafka does, because the client
+		// could not parse an error response.
 		frame.Release()
 		s.newTicket().Disconnect()
 		return
@@ -123,7 +124,8 @@ func (s *Session) receive(frame *env.Frame) {
 	}
 }
 
-// IsWoken reports whether a follower has requested the end of its long poll; see peer.Peer.Wake.
+// IsWoken reports whether a follower wants its waiting fetch to return now. It signals this by
+// sending an ApiVersions request after the fetch; see peer.Peer.Wake.
 func (s *Session) IsWoken() bool {
 	return s.Follower && s.holding && s.held.Header.Key == wire.KeyAPIVersions
 }
@@ -147,8 +149,9 @@ func hostOf(address env.Address) string {
 	return strings.Trim(host, "[]")
 }
 
-// mayBegin reports whether a request can start without pausing the connection: a Produce if only
-// Produce requests are in flight, or a consumer's request if the connection is idle.
+// mayBegin reports whether a request can start without pausing the connection. A Produce can if
+// only Produce requests are in flight. A consumer's request (see isConsuming) can if the connection
+// is idle.
 func (s *Session) mayBegin(key int16) bool {
 	switch {
 	case s.holding || s.exclusive:

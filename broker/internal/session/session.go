@@ -13,8 +13,8 @@ import (
 // group commit without overloading the broker.
 const inFlightRequestsMax = 1024
 
-// slotBufferBytesMax is the largest buffer that a slot reuses. Larger ones are rare and would add
-// up over many connections.
+// slotBufferBytesMax is the largest response buffer that a slot keeps for reuse. Larger responses
+// are rare, and keeping their buffers on many connections would waste memory.
 const slotBufferBytesMax = 16 << 10
 
 // Session is the broker's side of one connection. It sends responses in request order.
@@ -67,7 +67,8 @@ type Session struct {
 	muted bool
 	// window slows a producer that outruns replication.
 	window produceWindow
-	// counting is moved to the slot of the next ticket.
+	// counting holds the metrics data of the request being started, until newTicket moves it to the
+	// request's slot.
 	counting countedRequest
 
 	// Commit holds the reusable OffsetCommit state of package groups.
@@ -91,8 +92,8 @@ type Session struct {
 // set.
 type slot struct {
 	done bool
-	// bytes is a response that completed out of order. Only Produce can, because other requests do not
-	// overlap.
+	// bytes is a response that completed out of order. It is always a Produce response, because other
+	// requests do not overlap.
 	bytes []byte
 	// silent is set for a request without a response (acks=0).
 	silent bool

@@ -94,7 +94,7 @@ func TestOversizedResponseClosesConnection(t *testing.T) {
 	a, b := s.newTicket(), s.newTicket()
 	frame := append(wire.BeginFrame(nil), "head"...)
 	wire.EndFrame(frame, 0, 1<<31)
-	f := struct{ env.File }{} // pinning or reading it panics
+	f := struct{ env.File }{} // a nil file, so any use of it panics
 	b.Respond([]env.Chunk{{Bytes: frame}, {File: f, Length: 1 << 31}})
 	a.Respond(text("first"))
 	if !c.closed || !slices.Equal(c.sent, []string{"first"}) {

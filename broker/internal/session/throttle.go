@@ -12,7 +12,8 @@ import (
 )
 
 // A request that exceeds a quota is served, and its connection is then muted (not read) until the
-// debt is paid. The response carries the remaining throttle time (KIP-219).
+// quota has made up for the excess, which is called the debt. The response carries the remaining
+// throttle time (KIP-219).
 
 // ThrottleMin is the smallest debt that mutes a connection. It equals the unit of throttle_time_ms.
 const ThrottleMin = time.Millisecond
@@ -61,7 +62,8 @@ func (s *Session) Bucket(kind quota.Kind, caller *kafka.Caller) *quota.Bucket {
 		*b = quotaBinding{caller: caller, version: all.Version,
 			limit: all.Rules.Find(kind, caller.Principal.Name, caller.ClientID)}
 	}
-	// The rate can differ after a report from a shard that temporarily has different rules.
+	// Look the bucket up again if its rate is not the limit's. That can happen after a usage report
+	// from a shard that temporarily has different quota rules.
 	if b.limit != nil && (b.bucket == nil || b.bucket.Evicted || b.bucket.Rate != b.limit.Rate) {
 		b.bucket = s.server.quotas.BucketOf(b.limit)
 	}
@@ -73,7 +75,8 @@ func (s *Session) Charge(b *quota.Bucket, amount int64) {
 	s.server.quotas.Charge(b, amount)
 	debt := b.Debt(s.server.World.Loop.Now())
 	if b.Kind == quota.RequestTime {
-		debt = min(debt, s.server.quotas.Window.Sample()) // as in Kafka, so that heartbeats get through
+		// cap the delay, as Kafka does, so heartbeats get through
+		debt = min(debt, s.server.quotas.Window.Sample())
 	}
 	s.mute(b, debt)
 }
@@ -138,8 +141,8 @@ func (q *sessionQuota) remainingMillis() int32 {
 	return quota.Millis(slices.Max(q.mutedUntil[:]).Since(q.session.server.World.Loop.Now()))
 }
 
-// setThrottle sets a response's throttle time. An existing value comes from the controller's
-// mutation quota, and also mutes the connection.
+// setThrottle sets a response's throttle time. If the response already has one, the controller's
+// mutation quota set it, and the connection is muted for that time too.
 func (s *Session) setThrottle(response kmsg.Response) {
 	if s.quota == nil && !s.server.quotas.Rules.Has(quota.Mutations) {
 		return
@@ -178,8 +181,8 @@ func (s *Session) NoteFetch() (before bool) {
 	return before
 }
 
-// chargeProduce charges a Produce on arrival. By the time of the response, a pipelining client
-// could have sent many more.
+// chargeProduce charges a Produce request to the quota when it arrives. Charging at the response
+// would be too late: a pipelining client could have sent many more requests by then.
 func (s *Session) chargeProduce(r *RawRequest) {
 	if b := s.Bucket(quota.Produce, r.Caller); b != nil {
 		s.Charge(b, int64(len(r.Frame.Payload)))

@@ -13,7 +13,8 @@ func (q *Request) UncreatableTopics(topics []kmsg.CreateTopicsRequestTopic) (nam
 	if s.Node.Authorization == nil {
 		return nil
 	}
-	// With an empty response for the authorized topics, only the guard's errors remain.
+	// Run a CreateTopics request through the ACL guard with a handler that returns an empty response.
+	// The result then lists only the topics that the guard denied.
 	probe := &kmsg.CreateTopicsRequest{Topics: slices.Clone(topics)}
 	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
 	response := guard.Answer(probe, probe.ResponseKind)

@@ -17,21 +17,23 @@ type Context struct {
 	Node   *config.Node
 	// MemoryBytes is the memory available to the node, or 0 without a limit; see MemoryShare.
 	MemoryBytes int64
-	// Image is the metadata that this shard has applied. The shard's partitions in it have been
-	// opened.
+	// Image is the metadata that this shard has applied. The shard has already opened those of the
+	// image's partitions that it hosts.
 	Image *image.Image
 	// ClusterID and DirectoryID come from meta.properties, and are unset early in startup.
 	ClusterID   string
 	DirectoryID kafka.TopicID
 	// Serving is set once the node is ready, and Stopping once it has stopped accepting connections.
 	Serving, Stopping bool
-	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set from when the node
-	// is fenced for that reason until its image shows the fencing. A withdrawn node serves no clients.
+	// MetadataStalled is set while the node cannot apply metadata. Withdrawn is set once the node has
+	// been fenced because of such a stall, and stays set until its own image shows the fencing. A
+	// withdrawn node serves no clients.
 	MetadataStalled, Withdrawn bool
 	// DiskError is the first disk failure, after which nothing is acknowledged; see DiskFailed.
 	DiskError error
-	// Refuse halts the node like World.Halt, on shard 0. During startup it first closes the log
-	// directories so that Kafka can open them; the caller must not proceed in the meantime.
+	// Refuse halts the node like World.Halt, and is called on shard 0. During startup it first closes
+	// the log directories so that Apache Kafka can open them. The caller must therefore stop its work
+	// after the call, while the directories are being closed.
 	Refuse func(reason error)
 	// Counters is nil without metrics.listener.
 	Counters *Counters

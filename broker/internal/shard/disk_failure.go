@@ -26,8 +26,8 @@ func (c *Context) DiskFailed(err error) {
 // ErrLogDirectory halts a node whose disk has failed.
 var ErrLogDirectory = errors.New("the log directory failed")
 
-// IsFullDisk reports whether err only means that a write was rejected for lack of space. A journal
-// that has failed for that reason counts as an I/O failure.
+// IsFullDisk reports whether err only means that a write was rejected for lack of space. It returns
+// false if the lack of space made a journal fail, which counts as an I/O failure.
 func IsFullDisk(err error) bool {
 	return errors.Is(err, env.ErrNoSpace) && !errors.Is(err, env.ErrIO)
 }

@@ -7,9 +7,9 @@ const (
 	CleanerMemoryDivisor = 8
 )
 
-// MemoryShare returns the size limit of a buffer that each shard has: usual, or less if the
-// buffers of all shards would otherwise exceed 1/divisor of the node's memory. The result is
-// positive, but may be smaller than one batch.
+// MemoryShare returns the size limit in bytes of a per-shard buffer. It returns usual, the default
+// limit, unless the buffers of all shards would then exceed 1/divisor of the node's memory. The
+// result is positive, but may be smaller than one batch.
 func (c *Context) MemoryShare(divisor, usual int) int {
 	if c.MemoryBytes <= 0 {
 		return usual

@@ -17,7 +17,7 @@ import (
 // record and byte limits are exact. Each fetch starts with a different partition. The first batch
 // may exceed the byte limit. A fetch that finds nothing waits; see long_poll.go.
 //
-// Versions: 2 strict record limit (KIP-1206) and lock renewal (KIP-1222).
+// Version 2 adds a strict record limit (KIP-1206) and lock renewal (KIP-1222).
 func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.ErrorCode {
 	if code := r.identify(body.GroupID, body.MemberID); code != kafka.None {
 		return code
@@ -64,7 +64,8 @@ type fetch struct {
 	bytesLeft, bytesMin int64
 	hasRecords          bool
 	deadline            kafka.Instant
-	// waits is set if a leg that finds no records should queue at its partitions.
+	// waits is set if the fetch may wait for records. A leg (the part of the fetch for one shard) that
+	// finds no records then joins the wait queues of its share partitions.
 	waits bool
 }
 
@@ -79,7 +80,8 @@ func (r *request) enterSession(t *task.Task, body *kmsg.ShareFetchRequest) (code
 		return kafka.ErrInvalidRequest
 	default:
 		if code = r.openSession(t); code != kafka.None && !r.connection.closed {
-			// The delay keeps clients from retrying in a loop. It normally ends with a timeout.
+			// Wait for max_wait before returning the error, so that the client does not retry in a tight
+			// loop. A timeout is the expected result.
 			_ = r.connection.wake.Wait(t, r.deadline, "max_wait at the share session limit")
 		}
 	}
@@ -108,7 +110,7 @@ func (r *request) setLimits(body *kmsg.ShareFetchRequest) {
 	r.bytesMin = min(int64(body.MinBytes), r.bytesLeft)
 }
 
-// plan authorizes the session's partitions and divides them into legs.
+// plan authorizes the session's partitions and groups them by shard, into one leg per shard.
 func (r *request) plan() {
 	r.entries = r.session.entries
 	r.session.fetches++

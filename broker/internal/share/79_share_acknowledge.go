@@ -16,7 +16,7 @@ import (
 // when the result is durable. After COORDINATOR_NOT_AVAILABLE or NOT_LEADER_OR_FOLLOWER, the
 // acknowledgement may still take effect.
 //
-// Versions: 2 lock renewal (KIP-1222).
+// Version 2 adds lock renewal (KIP-1222).
 func (r *request) shareAcknowledge(t *task.Task,
 	body *kmsg.ShareAcknowledgeRequest) kafka.ErrorCode {
 	if code := r.identify(body.GroupID, body.MemberID); code != kafka.None {

@@ -144,7 +144,7 @@ func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
 }
 
 // availableBytes returns the number of log bytes from the next deliverable record onwards. If more
-// than the argument enough is available, or if waiting would not help, it returns that argument.
+// than enough bytes are available, or if waiting would not help, it returns enough.
 func (p *partition) availableBytes(enough int64) int64 {
 	next, ok := p.state.Next(1)
 	if !ok || next.First >= p.fetchLimit() {

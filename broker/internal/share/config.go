@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// rangesMax bounds a share partition to about 2 MB of memory and a snapshot of 330 kB, which
-	// fits in one batch of the state topic.
+	// rangesMax limits the offset ranges that a share partition tracks. That bounds it to about 2 MB
+	// of memory and a snapshot of 330 kB, which fits in one batch of the state topic.
 	rangesMax = 16 << 10
 	// cachedConfigsMax bounds the groups whose settings a shard caches.
 	cachedConfigsMax = 4096

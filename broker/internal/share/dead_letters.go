@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// deadLettersPerStep bounds the dead letters between state writes, and so the duplicates after
-	// a failover.
+	// deadLettersPerStep limits the dead letters written between two state writes. This also limits
+	// how many are written twice after a failover.
 	deadLettersPerStep = 1000
 	// deadLetterRetryMax is the longest pause between attempts.
 	deadLetterRetryMax = 5 * time.Second
@@ -43,7 +43,7 @@ func (p *partition) runArchiving(t *task.Task) {
 			continue
 		}
 		if p.isStale() {
-			p.requestRead(p.reads.done + 1) // ends the retries if the group was deleted
+			p.requestRead(p.reads.done + 1) // the read closes the partition if the group was deleted
 		}
 		t.Sleep(pause)
 		pause = min(2*pause, deadLetterRetryMax)
@@ -51,7 +51,8 @@ func (p *partition) runArchiving(t *task.Task) {
 	p.archiving = false
 }
 
-// writeDeadLetters returns the prefix of due that may be archived. The writer logs any error.
+// writeDeadLetters writes the due records to the dead-letter topic, and returns the prefix of due
+// that may now be archived. DeadLetters.Write logs any error.
 func (p *partition) writeDeadLetters(t *task.Task,
 	due []sharepartition.DeadLetter) ([]sharepartition.DeadLetter, error) {
 	c := p.handler.configOf(p.key.Group)

@@ -8,19 +8,24 @@ import (
 )
 
 // Record locks are not stored, so a deposed leader could deliver records that were already
-// acknowledged at its successor. In a cluster, a fetch therefore first confirms the leadership: it
-// acquires records only after a state write that began after the request arrived. The successor's
-// first read fences that write, and a deposed coordinator cannot commit it. Any write qualifies,
-// whether for the request's own acknowledgements or for another request.
+// acknowledged at its successor. In a cluster, a fetch therefore first confirms that this broker
+// still leads: it acquires records only after the success of a state write that began after the
+// request arrived.
+//
+// That write fails once a new leader has read the state, because the read fences older leader
+// epochs. A deposed share coordinator, which may have missed that read, cannot commit the write
+// either. Any write qualifies, whether for the request's own acknowledgements or for another
+// request.
 
-// confirmation is the state write that an entry needs in the current fetch.
+// confirmation identifies the state write that must succeed before an entry may acquire records in
+// the current fetch.
 type confirmation struct {
 	of    *partition
 	write uint64
 }
 
-// requestConfirmation starts an empty state write if the entry has records and no write that
-// confirms the leadership has begun.
+// requestConfirmation starts an empty state write if the entry's partition has records to deliver
+// and no write that would confirm the leadership has begun yet.
 func (r *request) requestConfirmation(e *entry) {
 	p := e.partition
 	if p.handler.Node.Cluster == nil {

@@ -11,10 +11,12 @@ import (
 // entry is one partition of a session.
 type entry struct {
 	id kafka.TopicPartition
-	// unreported is set if the entry is new or has failed, so that a response must include it.
+	// unreported is set if the entry is new or its last result was an error. The next response then
+	// includes the partition even if it has no records.
 	unreported bool
-	// partition is used only on its shard. read is the number of the state read that must succeed
-	// before the entry acquires records.
+	// partition is used only on the shard that owns it. A partition numbers its reads of the stored
+	// share state, and read is the number of the one that must succeed before the entry acquires
+	// records.
 	partition *partition
 	read      uint64
 	outcome
@@ -37,7 +39,8 @@ type leg struct {
 	request       *request
 	shard, origin int
 	entries       []*entry
-	// due is used only on the origin shard. It is set if a visit may find records.
+	// due is used only on the origin shard, which has the connection. It is set if calling visit may
+	// find records.
 	due bool
 	// queues and woken are used only on the leg's shard.
 	queues []*partition
@@ -49,7 +52,8 @@ func (l *leg) visit(t *task.Task, h *Handler) {
 	r := l.request
 	l.woken = true // suppresses wake-ups during the visit
 	l.bind(t, h)
-	for _, e := range l.entries { // start all writes first, so that they overlap
+	// start the writes that confirm leadership first, so that they overlap
+	for _, e := range l.entries {
 		if e.isUsable() {
 			r.requestConfirmation(e)
 		}
@@ -101,7 +105,8 @@ func (e *entry) bind(h *Handler, group string) {
 		if e.code != kafka.None {
 			return
 		}
-		// Offsets are reset only while a group is empty, so a fresh read for each new entry detects every
+		// Require a state read that begins after now. An operator can reset offsets only while the group
+		// is empty, so the members that fetch after a reset have new entries, and this read detects the
 		// reset.
 		e.read = e.partition.reads.begun + 1
 		e.partition.requestRead(e.read)

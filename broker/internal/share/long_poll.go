@@ -11,11 +11,12 @@ import (
 
 // A fetch without records joins a queue at each of its share partitions. A partition that has
 // records wakes only the first fetch in its queue, and wakes the next when the first leaves. The
-// cost of a record therefore does not depend on the number of idle consumers, and they are served
-// in turn.
+// cost of a record therefore does not depend on the number of idle consumers, and waiting consumers
+// are served in turn.
 
-// minBytesInterval is the polling interval of a fetch with min_bytes above 1. Such a fetch does not
-// queue until min_bytes is reached, because it would block the fetches behind it.
+// minBytesInterval is how often a fetch with min_bytes above 1 checks whether enough bytes are
+// available. Until there are enough, the fetch stays out of the queues, where it would block later
+// fetches.
 const minBytesInterval = 20 * time.Millisecond
 
 // waiter is a position in the queue of a share partition. read is a copy of entry.read.
@@ -24,7 +25,8 @@ type waiter struct {
 	read uint64
 }
 
-// legWoken is sent to a leg's origin, and legEnded to its shard.
+// These messages pass between shards. legWoken tells the connection's shard to visit a leg again.
+// legEnded tells the leg's shard to remove the leg from its queues.
 type (
 	legWoken struct{ leg *leg }
 	legEnded struct{ leg *leg }
@@ -51,7 +53,9 @@ func (r *request) poll(t *task.Task) {
 		}
 	}
 	for i := range r.legs {
-		if l := &r.legs[i]; len(l.queues) > 0 { // only visits change the list
+		// l.queues belongs to the leg's shard, but is safe to read here: only visit changes it, and no
+		// visit is running.
+		if l := &r.legs[i]; len(l.queues) > 0 {
 			h.send(l.shard, legEnded{l})
 		}
 	}
@@ -59,8 +63,9 @@ func (r *request) poll(t *task.Task) {
 
 func (r *request) isAbandoned() bool { return r.connection.closed || r.session.ended }
 
-// mayFindRecords reports whether the fetch has a partition that this node leads. Other errors are
-// returned after the wait, so that the client does not retry in a loop.
+// mayFindRecords reports whether the fetch has a share partition that this node still leads. If so,
+// the fetch waits even if that partition has failed with another error, so that the client does not
+// retry in a tight loop.
 func (r *request) mayFindRecords() bool {
 	return !r.isAbandoned() && slices.ContainsFunc(r.entries, func(e *entry) bool {
 		return e.bound && e.code != kafka.ErrNotLeaderOrFollower
@@ -81,7 +86,7 @@ func (r *request) wait(t *task.Task) bool {
 // reauthorize applies ACL changes made while the fetch waited.
 func (r *request) reauthorize() {
 	if !r.mayRead(acl.Group, r.key.group) {
-		r.bytesLeft = 0 // the next request fails
+		r.bytesLeft = 0 // acquire nothing more; the client's next request fails the ACL check
 	}
 	for _, e := range r.entries {
 		if e.code == kafka.None {
@@ -117,7 +122,7 @@ func (l *leg) enqueue(h *Handler) {
 	l.woken = false
 	for _, e := range l.entries {
 		p := e.partition
-		if e.queued && !e.isUsable() { // it has failed, or needs a later read
+		if e.queued && !e.isUsable() { // the entry has failed, or needs a newer state read
 			e.queued = false
 			l.queues = slices.DeleteFunc(l.queues, func(other *partition) bool { return other == p })
 			p.leave(l)

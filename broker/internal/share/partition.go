@@ -30,7 +30,8 @@ type partition struct {
 
 	watch replica.Watch
 	queue []waiter
-	// stalled is set if the log had no batch for the next record. It suspends wake-ups.
+	// stalled is set if the log had no batch for the next record to deliver. Queued fetches are not
+	// woken while it is set.
 	stalled bool
 	// timer fires at timerAt, which is no later than the next lock expiry, redelivery or eviction.
 	timer         *task.Timer
@@ -39,7 +40,8 @@ type partition struct {
 	verifyAt  kafka.Instant
 	archiving bool
 
-	// code is set when the partition closes. With wasReset, fetches reload it instead of failing.
+	// code is the error that closed the partition, or None while it is open. If wasReset is set,
+	// fetches reload the partition instead of returning that error.
 	code     kafka.ErrorCode
 	wasReset bool
 }
@@ -70,7 +72,7 @@ func (h *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
 	if h.loaded.Len() >= partitionsMax {
 		h.World.Log.Warn("share partition limit reached", "limit", partitionsMax,
 			"group", key.Group, "remedy", "add brokers, or use fewer share groups or partitions")
-		return nil, kafka.ErrKafkaStorageError // clients retry it
+		return nil, kafka.ErrKafkaStorageError // an error that clients retry
 	}
 	p := &partition{handler: h, key: key, hosted: hosted, timerAt: kafka.Never}
 	p.leaderEpoch, p.watch.Owner = hosted.Epoch(), p
@@ -119,7 +121,8 @@ func (p *partition) close(code kafka.ErrorCode) {
 	p.writes.abandon()
 }
 
-// refresh applies changes of the group's settings and of the log start offset. settle must follow.
+// refresh applies changes of the group's settings and of the log start offset. The caller must call
+// settle afterwards.
 func (p *partition) refresh() {
 	p.config = p.handler.configOf(p.key.Group)
 	p.state.Config = &p.config.delivery

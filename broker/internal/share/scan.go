@@ -36,8 +36,8 @@ type scan struct {
 	copied []byte
 }
 
-// read scans the headers in records until it has the wanted offsets. With a nil task it fails
-// instead of blocking.
+// read scans the batch headers in records until it has covered the offsets that q wants. With a nil
+// task it fails instead of blocking.
 func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err error) {
 	*s = scan{file: records.File, batches: s.batches[:0], producers: s.producers[:0],
 		positions: append(s.positions[:0], records.Position), buffer: s.buffer}
@@ -69,7 +69,8 @@ func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err 
 	return nil
 }
 
-// fits reports whether a batch has at most the given size, and ends in (from, end].
+// fits reports whether a batch header is plausible: the batch's size is at most bytes, and its end
+// offset is in (from, end].
 func fits(b batch.Batch, bytes int64, from, end kafka.Offset) bool {
 	return b.Magic() == batch.MagicV2 && b.SizeInHeader() >= batch.HeaderSize &&
 		b.SizeInHeader() <= bytes && b.NextOffset() > max(from, b.BaseOffset()) && b.NextOffset() <= end
@@ -100,7 +101,7 @@ func (s *scan) add(b batch.Batch, end kafka.Position) {
 func (s *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) error {
 	aborted, err := l.AbortedTransactions(t, nil, from, end)
 	if err == nil && from < l.LogStartOffset() && from < end {
-		return log.ErrOutOfRange // the index may have been deleted during a wait
+		return log.ErrOutOfRange // the transaction index may have been deleted during the lookup
 	}
 	for _, a := range aborted {
 		for i := s.find(a.FirstOffset); i < len(s.batches) && s.batches[i].First < a.LastOffset; i++ {

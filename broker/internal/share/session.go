@@ -42,7 +42,7 @@ type shareSession struct {
 	epoch   int32
 	entries []*entry
 	byID    map[kafka.TopicPartition]*entry
-	// fetches rotates the order in which the entries are served.
+	// fetches increases with each fetch, and selects the entry that is served first.
 	fetches uint64
 	ended   bool
 }

@@ -13,8 +13,8 @@ const (
 	// staleAfter is how long a share partition is used without a response from its coordinator. It
 	// then reads its state again, to notice a reset, a deleted group or a newer leader.
 	staleAfter = 5 * time.Second
-	// readGrace is how long fetches wait for a state read, regardless of their max_wait. They then
-	// continue with their other partitions.
+	// readGrace is how long fetches wait for a partition's state read, regardless of their max_wait.
+	// After that, a fetch skips the partition and continues with its other partitions.
 	readGrace = 250 * time.Millisecond
 	// retryInterval separates the attempts of a state read or write.
 	retryInterval = 100 * time.Millisecond
@@ -34,9 +34,10 @@ type store struct {
 	ranges        []persister.Range
 }
 
-// sequence numbers the operations of one kind, starting at 1.
+// sequence numbers a partition's state reads, or its state writes, starting at 1.
 type sequence struct {
-	// wanted is the last operation that a request needs. Invariant: done <= begun <= done + 1.
+	// wanted is the number of the last operation that a request needs. begun and done count the
+	// operations that have started and completed. Invariant: done <= begun <= done + 1.
 	wanted, begun, done uint64
 	// signals[n%2] is notified when operation n completes. Only the operation in flight and the next
 	// one have waiters.
@@ -96,8 +97,9 @@ func (p *partition) startStoring() {
 
 func (p *partition) runStore(t *task.Task) {
 	for !p.isClosed() && (p.reads.wanted > p.reads.done || p.state.Dirty()) {
-		// Read first if a read was requested, or before a stale partition makes a write that no consumer
-		// waits for: the group may have been recreated since.
+		// Read the state first if a read was requested. Also do so if the partition is stale and no
+		// consumer waits for the write: the group may have been deleted and recreated since the last
+		// contact.
 		if p.reads.wanted > p.reads.done || p.isStale() && p.writes.wanted <= p.writes.done {
 			p.readState(t)
 		}
@@ -145,8 +147,8 @@ func (p *partition) write(t *task.Task, u persister.Update) bool {
 	return false
 }
 
-// fail handles an error from the coordinator. It closes the partition, or waits before a retry.
-// Source of the codes for clients: Kafka, SharePartition.fetchPersisterError.
+// fail handles an error from the coordinator. It closes the partition, or waits before a retry. The
+// error codes returned to clients follow Kafka's SharePartition.fetchPersisterError.
 func (p *partition) fail(t *task.Task, code kafka.ErrorCode) {
 	if p.isClosed() {
 		return

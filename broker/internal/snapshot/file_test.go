@@ -10,7 +10,7 @@ import (
 )
 
 // A cluster formatted with --standalone stores its voters only in the log. Kafka cannot restart on
-// the directory unless snapshots include them.
+// such a directory unless snapshots include the voters.
 func TestSnapshotIncludesVoters(t *testing.T) {
 	voters := []record.VoterNode{{Voter: record.Voter{ID: 1, DirectoryID: record.UUID{5}},
 		Endpoints: []record.Endpoint{{Name: "CONTROLLER", Host: "127.0.0.1", Port: 9093}}, KRaftMax: 1}}

@@ -22,8 +22,9 @@ func (d *Dir) IsUnresponsive() bool {
 	return len(d.store.All) > 1 && d.failed == nil && (d.isHung() || d.IsBlocked())
 }
 
-// acceptsLogs reports whether a log can be created. It cannot while a change is detached, because
-// that change may affect the same name.
+// acceptsLogs reports whether a log can be created in the directory. It returns false while a
+// Change is detached, because that step may still create, rename or remove a log with the same
+// name.
 func (d *Dir) acceptsLogs() bool { return d.changes == 0 && !d.IsUnresponsive() }
 
 // AcceptsLogs reports whether a log can be created in any online directory.
@@ -44,8 +45,9 @@ type Step struct {
 	Late func(t *task.Task)
 }
 
-// Attempt runs a step and reports whether it has finished. Otherwise it is detached, because one of
-// its directories is unresponsive. Startup and shutdown always wait.
+// Attempt runs a step and reports whether it has finished. If one of the step's directories is
+// unresponsive, Attempt returns false and leaves the step running in the background (detached).
+// During startup and shutdown it always waits for the step.
 func (s *Store) Attempt(t *task.Task, step Step) (finished bool) {
 	if len(s.All) == 1 || !s.Serving {
 		step.Work(t)
@@ -76,16 +78,16 @@ func (s *Store) Attempt(t *task.Task, step Step) (finished bool) {
 	return true
 }
 
-// probe appends an empty entry to an idle journal, because stalls are detected only through
-// commits.
+// probe appends an empty entry to an idle journal. A stall shows only as a commit that does not
+// complete, so an idle journal would never reveal one.
 func (d *Dir) probe() {
 	if j := d.Journal; d.failed == nil && j.Committed() == j.Appended() {
 		j.Append(journal.Entry{Kind: journal.Nothing})
 	}
 }
 
-// Change is Attempt for a step that creates, renames or removes the directory of a log. While it is
-// detached, no shard creates a log in step.Dirs, and a shutdown waits.
+// Change is like Attempt, for a step that creates, renames or removes the directory of a log. While
+// the step is detached, no shard creates a log in step.Dirs, and a shutdown waits for the step.
 func (s *Store) Change(t *task.Task, step Step) (finished bool) {
 	count := func(t *task.Task, delta int) {
 		s.shards.OnAll(t, "count detached changes", func(_ *task.Task, other *Store) {
@@ -132,7 +134,7 @@ func (d *Dir) tryCreate(t *task.Task, topic string, id kafka.TopicPartition, set
 // AwaitChanges waits until no Change is detached.
 func (s *Store) AwaitChanges(t *task.Task) {
 	for slices.ContainsFunc(s.All, (*Dir).HasDetachedChanges) {
-		// cannot fail without a deadline
+		// Wait has no deadline here, so it cannot fail.
 		_ = s.changesCounted.Wait(t, kafka.Never, "a change in a stalled directory")
 	}
 }

@@ -23,8 +23,8 @@ type Dir struct {
 	Path string
 	// Disk is nil if the directory could not be opened.
 	Disk env.Disk
-	// Recovered is the result of recovery, which all shards share. Like Journal and Logs, it stays nil
-	// if the directory fails before it is set.
+	// Recovered is the result of recovery, which all shards share. Recovered, Journal and Logs stay
+	// nil if the directory fails before startup has set them.
 	Recovered *log.Recovered
 	Journal   *journal.Journal
 	Logs      *log.Home
@@ -37,7 +37,8 @@ type Dir struct {
 	changes    int
 	watch      journalWatch
 	strayCount strayCount
-	// run is set on shard 0 once startup may have created journal files.
+	// run identifies the journals that this process writes. It is set on shard 0, as soon as startup
+	// may have created journal files.
 	run journal.Run
 }
 
@@ -51,7 +52,7 @@ const DirFailedEvent = "log directory failed"
 func (d *Dir) Failed() error { return d.failed }
 
 // Fail handles a disk error. A full disk fails only the write. Any other error takes the directory
-// offline on all shards until a restart, or halts a node that cannot run without it.
+// offline on all shards until a restart, or halts the node if it cannot run without the directory.
 func (d *Dir) Fail(err error) {
 	s := d.store
 	switch {
@@ -64,7 +65,9 @@ func (d *Dir) Fail(err error) {
 	}
 }
 
-// Tolerate returns nil for a startup error that only takes the directory offline.
+// Tolerate handles a startup error. If the node can run without the directory, an I/O error or a
+// corrupt journal takes the directory offline. Tolerate returns nil if the directory is offline,
+// and otherwise the error.
 func (d *Dir) Tolerate(err error) error {
 	if errors.Is(err, env.ErrIO) || errors.Is(err, journal.ErrCorrupt) {
 		if !d.isEssential() {

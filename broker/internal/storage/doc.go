@@ -4,8 +4,8 @@
 //
 // A log that the metadata does not list is moved aside. It is deleted only if the metadata records
 // the deletion of its topic. A replica that may have had records never gets an empty log until
-// Discard is called for it. A log stays offline while an absent directory may have a newer copy
-// that an election relies on (unconfirmed.go).
+// Discard is called for it. A log stays offline if an absent directory may have a newer copy and
+// the controller could elect this replica as leader (unconfirmed.go).
 //
 // Read dir.go, store.go, locate.go and strays.go. See docs/storage.md and docs/disks.md.
 package storage

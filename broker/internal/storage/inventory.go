@@ -14,17 +14,18 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// The controller learns a replica's directory some time after its creation, so the metadata cannot
-// prove that a replica without a log is new. A node that has had several directories therefore
-// lists them in an inventory file before it opens any partition. The file is next to the metadata
-// log, and has one "ID state" line per directory.
+// The controller learns a replica's directory only some time after the replica is created. If a
+// replica has no log, the metadata therefore cannot show whether the replica is new or its
+// directory is missing. So a node that has had several directories lists them in an inventory file
+// before it opens any partition. The file is next to the metadata log, and has one "ID state" line
+// per directory.
 const (
 	inventoryName = "odradek.log-dirs"
 	// inventoryEntriesMax is the inventory length at which retired directories are no longer listed.
 	inventoryEntriesMax = 1024
 	inventoryBytesMax   = 1 << 20
-	// inventoryChecksum is the first line. Odradek 0.3 does not know the checksum, and reads the line
-	// as a retired directory.
+	// inventoryChecksum is the file's first line, which holds the checksum. It has the form of a
+	// retired directory's entry, so that Odradek 0.3, which predates the checksum, can read the file.
 	inventoryChecksum = textsum.Placeholder + "AAAAAAA " + dirRetired + "\n"
 )
 
@@ -65,7 +66,8 @@ func (s *Store) loadInventory(t *task.Task) error {
 	s.inventoryFile().Expect(found, text)
 	s.inventory.text, s.inventory.entries = string(text), nil
 	if status == textsum.Mismatch || len(text) == 0 {
-		s.inventory.text = "corrupt\n" + s.inventory.text // an invalid line is an unknownEntry
+		// the loop below turns this line into an unknownEntry
+		s.inventory.text = "corrupt\n" + s.inventory.text
 	}
 	for line := range strings.Lines(s.inventory.text) {
 		if strings.HasPrefix(line, textsum.Prefix) {
@@ -93,7 +95,8 @@ func (s *Store) inventoryFile() *nodefile.File {
 // listed.
 func unknownEntry() inventoryEntry { return inventoryEntry{state: dirAbsent} }
 
-// MarkInventoryLost records that the metadata directory is new while other directories are not.
+// MarkInventoryLost records that the inventory is lost, because the metadata directory is new while
+// other directories are not.
 func (s *Store) MarkInventoryLost(t *task.Task) error {
 	return s.writeInventory(t, []inventoryEntry{unknownEntry()})
 }
@@ -105,8 +108,8 @@ func (s *Store) IsInventoryLost() bool {
 		func(e inventoryEntry) bool { return !e.id.IsAssigned() && e.state != dirRetired })
 }
 
-// updateInventory writes the current directories to the inventory. If settled is set, it retires
-// the absent ones.
+// updateInventory writes the current directories to the inventory. settled means that all replicas
+// are accounted for, in which case absent directories are marked as retired.
 func (s *Store) updateInventory(t *task.Task, settled bool) error {
 	if len(s.All) == 1 && s.inventory.text == "" {
 		return nil
@@ -175,8 +178,9 @@ func (d *Dir) hasReturned() bool {
 		func(e inventoryEntry) bool { return e.id == d.ID && e.state != dirPresent })
 }
 
-// knowsEveryDir reports whether the previous process has maintained the inventory. A directory with
-// only the metadata log cannot prove that, because it has no clean shutdown marker.
+// knowsEveryDir reports whether the inventory is complete: it exists, and Apache Kafka, which does
+// not update it, was not the last to use log.dirs. A directory with only the metadata log is not
+// checked, because it has no clean shutdown marker to show which program used it last.
 func (s *Store) knowsEveryDir() bool {
 	return s.inventory.text != "" && !slices.ContainsFunc(s.Dirs,
 		func(d *Dir) bool { return d.Recovered != nil && d.Recovered.FromKafka })

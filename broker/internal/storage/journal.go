@@ -18,8 +18,9 @@ type Runs struct {
 	lost map[kafka.TopicPartition]error
 }
 
-// BeginRuns starts a new run of the journals in each directory, on shard 0. Kafka cannot open the
-// directories from then on until Finalize.
+// BeginRuns starts a new journal run in each directory. A run is the set of journals that one
+// broker process writes. BeginRuns is called on shard 0. From then until Finalize, Apache Kafka
+// cannot open the directories.
 func (s *Store) BeginRuns(t *task.Task) (Runs, error) {
 	if id, absent := s.absentDir(); absent && id.IsAssigned() && s.unreadDir() == nil {
 		s.World.Log.Warn("a log directory was removed or replaced", "directory_id", kafka.TopicID(id),
@@ -95,8 +96,9 @@ func (s *Store) AwaitJournals(t *task.Task) error {
 	})
 }
 
-// RequireJournals records that recovery needs the journals of all shards from now on. Startup calls
-// it again with serving set, because a directory written by Kafka counts as Kafka's until then.
+// RequireJournals records on disk that recovery needs the journals of all shards from now on.
+// Startup calls it twice, the second time with serving set. A directory that Apache Kafka used last
+// stays marked as Kafka's until that second call.
 func (s *Store) RequireJournals(t *task.Task, serving bool) error {
 	return s.eachOnline(t, "require the journals", func(t *task.Task, d *Dir) error {
 		if serving && !d.Recovered.FromKafka {

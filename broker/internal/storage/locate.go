@@ -35,7 +35,8 @@ func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 }
 
 // currentCopy returns the directory with the log to use for a replica, or nil if there is none. A
-// second copy is left by an interrupted move, or on a disk that was unavailable for a while.
+// replica can have logs in two directories after an interrupted move, or after a disk was
+// unavailable for a while.
 func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *Dir) {
 	var newest *log.RecoveredLog
 	assigned := p.Directory(s.Node.NodeID)
@@ -59,8 +60,9 @@ func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *
 	}
 	if best != nil && newest.Err == nil && newest.LogEndOffset() == 0 &&
 		best.isUnconfirmed(newest, p) {
-		// Ignore an empty unconfirmed log. It may have no directory in which an operator could create the
-		// file that releases it; see unconfirmed.go.
+		// Ignore an empty log that is unconfirmed (see unconfirmed.go). An unconfirmed log stays offline
+		// until an operator creates a file in its directory, but an empty log may not have a directory
+		// yet.
 		return nil
 	}
 	return best
@@ -113,7 +115,8 @@ func (s *Store) findLost(t *task.Task, img *image.Image) error {
 		s.inventory.entries = append(s.inventory.entries, inventoryEntry{state: dirRetired})
 	}
 	s.World.Trace.Sometimes("a replica's log directory is unavailable at startup", len(s.lost) > 0)
-	// Any absent directory may be the target of a lost replica's move, so none is retired.
+	// Retire absent directories only if no replica is lost: a lost replica may have been moved to any
+	// of them.
 	return s.updateInventory(t, unread == nil && len(s.lost) == 0)
 }
 

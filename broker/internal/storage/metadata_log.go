@@ -23,7 +23,7 @@ func (s *Store) restoreMetadataLogID(t *task.Task) error {
 	if err != nil && !errors.Is(err, env.ErrNotExist) || strings.TrimSpace(string(found)) == want {
 		return s.Metadata.Describe(err)
 	}
-	entries, _ := disk.List(dir) // recovery reports the error
+	entries, _ := disk.List(dir) // if listing fails, recovery reports the error later
 	if !slices.ContainsFunc(entries, func(e env.Entry) bool {
 		return e.Size > 0 &&
 			(strings.HasSuffix(e.Name, ".log") || strings.HasSuffix(e.Name, ".checkpoint"))

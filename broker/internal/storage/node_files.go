@@ -16,7 +16,8 @@ const (
 	journalNoteName = "odradek.journal-needed"
 )
 
-// nodeFiles lists the files outside the logs that the scrub verifies, on shard 0.
+// nodeFiles lists the files outside the logs that the scrub verifies, called guarded files. Only
+// shard 0 uses it.
 type nodeFiles struct {
 	all []guardedFile
 	// outdated is set if startup has read a file without a matching checksum.
@@ -70,8 +71,9 @@ func (s *Store) RewriteOutdatedFiles() {
 // ScrubFiles verifies the guarded files and restores them from memory.
 func (s *Store) ScrubFiles(t *task.Task) {
 	for _, f := range s.files.all {
-		// A shutdown removes the journal note, and so must wait for its rewrite.
-		_ = s.Setup(func() error { // the only error is the shutdown
+		// Setup makes a shutdown wait for the check. Otherwise the check could rewrite the file
+		// odradek.journal-needed after the shutdown has removed it.
+		_ = s.Setup(func() error { // fails only if the node is stopping
 			f.check(t)
 			return nil
 		})
@@ -83,7 +85,8 @@ func (f guardedFile) check(t *task.Task) {
 	if d.failed != nil {
 		return
 	}
-	// Restoring the files of an emptied directory would make it look like the original.
+	// Skip a directory that was emptied while the node ran. With these files restored, it would look
+	// like the original directory despite the lost logs.
 	if entries, _ := d.Disk.List(journalDirName); len(entries) == 0 {
 		return
 	}
@@ -103,7 +106,7 @@ func (f guardedFile) check(t *task.Task) {
 // RepairedFiles returns the number of guarded files that were restored.
 func (s *Store) RepairedFiles() int64 { return s.files.repaired }
 
-// guardJournalNote registers the journal note of a serving node with the scrub.
+// guardJournalNote registers a serving node's odradek.journal-needed file with the scrub.
 func (d *Dir) guardJournalNote() {
 	d.Guard(journalNoteName, func(t *task.Task) (bool, error) {
 		text, err := nodefile.Read(t, d.Disk, journalNoteName, env.BlockSize)

@@ -25,7 +25,7 @@ func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UU
 	weights := make([]uint64, len(s.Dirs))
 	for i, d := range s.Dirs {
 		if d.failed == nil && (d.acceptsLogs() || !s.AcceptsLogs()) {
-			weights[i] = 1 // matters only if all directories are impaired
+			weights[i] = 1 // a minimal weight, which matters only if all directories are impaired
 		}
 		if d.isPreferred() {
 			free, _ := d.Disk.Space()
@@ -40,9 +40,10 @@ func (d *Dir) isPreferred() bool { return d.isHealthy() && d.acceptsLogs() }
 // freeBytesMax keeps the sum of the weights in range on file systems that report unlimited space.
 const freeBytesMax = 1 << 52
 
-// spread maps a partition to an index, in proportion to the weights. Multiples of the golden ratio
-// cover an interval evenly, so even a few partitions of a topic land on different disks, although
-// they use no space yet and their shards do not coordinate.
+// spread maps a partition to an index of weights, with a probability proportional to the weight.
+// Multiples of the golden ratio cover an interval evenly, so even a few partitions of a topic land
+// on different disks. Free space alone would not separate them: new partitions use no space yet,
+// and their shards do not coordinate.
 func spread(id kafka.TopicPartition, weights []uint64) (index int) {
 	const golden = 0x9e3779b97f4a7c15
 	var total uint64

@@ -13,8 +13,8 @@ import (
 
 // A directory is impaired while it is full or stalled. Shard 0 checks the journals of all shards
 // periodically, decides which directories are stalled (stall.go), and passes the result to the
-// other shards with the next check. A shard that does not respond counts as blocked, for example in
-// a system call.
+// other shards with the next check. A shard that does not respond, for example because it is stuck
+// in a system call, counts as blocked.
 
 const (
 	// checksPerTimeoutMin and checkIntervalMax set the resolution of log.dir.stall.timeout.ms.
@@ -24,7 +24,8 @@ const (
 
 // stalls is the result of a check. Shards share it, so it is never modified.
 type stalls struct {
-	// dirs is indexed like Store.All, and shards by shard. Both are nil before the first stall.
+	// dirs and shards mark the stalled directories and shards. dirs is indexed like Store.All. Both
+	// are nil before the first stall.
 	dirs, shards []bool
 }
 
@@ -33,7 +34,8 @@ type progressWatch struct {
 	dirs, shards []stallDetector
 	// samples aggregates the shards' samples of each directory since the last check.
 	samples []sample
-	// pendingFor is the age, in checks, of each shard's outstanding request, or 0.
+	// pendingFor counts, for each shard, the checks since checkShard sent it a request that is still
+	// outstanding. It is 0 if there is no such request.
 	pendingFor []int
 }
 
@@ -122,8 +124,9 @@ func (s *Store) WatchProgress(t *task.Task, checked func()) {
 	}
 }
 
-// probeAfter returns the probeAfter argument of Dir.check on shard 0. An idle directory that is not
-// stalled is probed only in a cluster, where another node can take over.
+// probeAfter returns the number of checks for which the directory's journal may be idle before
+// shard 0 probes it with an empty entry, or 0 for never. A directory that is not stalled is probed
+// only in a cluster, where another node can take over.
 func (d *Dir) probeAfter() int {
 	switch {
 	case d.IsStalled():

@@ -110,9 +110,9 @@ func (d *Dir) PathOf(name string) string {
 	return d.Path + "/" + name
 }
 
-// dropUnknown deletes the log of a topic that was deleted just before the node stopped, because a
-// new topic may need the directory name. Any other unknown log is moved aside, because the metadata
-// may be older than the log.
+// dropUnknown disposes of a log that the metadata does not list. If removed is set, the topic was
+// deleted just before the node stopped, and the log is deleted, because a new topic may need the
+// directory name. Otherwise the log is moved aside, because the metadata may be older than the log.
 func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 	aside string, err error) {
 	trace := d.store.World.Trace
@@ -132,8 +132,8 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 }
 
 // checkMissingLog keeps a partition offline if its log is missing and there is evidence that it had
-// records. An empty log would hide that loss. Without evidence, the partition was about to be
-// created.
+// records. An empty log would hide that loss. Without such evidence, the node is assumed to have
+// stopped just before it created the log.
 func checkMissingLog(found *log.Recovered, r assignedReplica) {
 	topic, id := r.topic, r.id
 	switch dir := log.DirName(topic.Name, id.Partition); {
@@ -143,8 +143,8 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 			"symbolic link, restore its target; otherwise write the lines \"version: 0\" and \"topic_id: "+
 			"%s\" to that file to recover the records", dir, topic.ID)
 	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || r.LeaderEpoch > 0):
-		// Leader epoch 0 is excluded: the recovery point then belongs to a deleted topic of the same
-		// name, and a crash interrupted the creation of the new topic.
+		// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to a
+		// deleted topic of the same name, and a crash interrupted the creation of the new topic.
 		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
 			"restore it or, to start with an empty log, remove its line from "+
 			"recovery-point-offset-checkpoint", dir,
@@ -152,9 +152,10 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 	}
 }
 
-// EndsFirstEpochOfLost reports whether a record of a standalone node's registration has no effect
-// other than to end leader epoch 0 of a replica that stays offline. Such a record must be dropped,
-// because checkMissingLog relies on epoch 0 once all directories are back.
+// EndsFirstEpochOfLost reports whether r, one of the records that register a standalone node, would
+// do nothing but raise the leader epoch of a lost replica from 0. The caller must drop such a
+// record, so that the epoch stays 0: once all directories are back, checkMissingLog relies on epoch
+// 0 to recognize a log that was never created.
 func (s *Store) EndsFirstEpochOfLost(r record.Record) bool {
 	change, ok := r.(*record.PartitionChangeRecord)
 	if !ok {

@@ -18,7 +18,8 @@ func (s *Store) FailUnopened() error {
 		if d := s.Dirs[i]; entry.Err != nil && d.isEssential() {
 			return fmt.Errorf("%w: no entry of log.dirs is usable: %w", shard.ErrLogDirectory, entry.Err)
 		} else if entry.Err != nil {
-			d.Fail(errors.New(entry.Err.Error())) // unwrapped, so that even a full disk goes offline
+			// drop the error's type, or Fail would ignore a full-disk error
+			d.Fail(errors.New(entry.Err.Error()))
 		}
 	}
 	return nil
@@ -79,8 +80,9 @@ func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 const MetadataDirRemedy = "set metadata.log.dir to the directory that has __cluster_metadata-0 " +
 	"or, if that is lost and other nodes have the metadata, to an empty directory"
 
-// CheckMetadataLog fails if the metadata log is missing and an empty one cannot replace it. A node
-// of a cluster fetches it again if the whole metadata directory is new.
+// CheckMetadataLog fails if the metadata log is missing and an empty log cannot replace it. In a
+// cluster, a node whose whole metadata directory is new may start with an empty log, and fetches
+// the metadata from the other nodes.
 func (s *Store) CheckMetadataLog() error {
 	found := s.Metadata.Recovered
 	if _, ok := found.Find(kafka.TopicPartition{Topic: kafka.MetadataTopicID()}); ok {
@@ -98,8 +100,8 @@ func (s *Store) CheckMetadataLog() error {
 	return nil
 }
 
-// LastShutdown returns the broker epoch of the last shutdown if that was clean in every recovered
-// directory, and otherwise -1. incomplete is set if flushed records may be gone, because journals
+// LastShutdown returns the broker epoch at the last shutdown, or -1 if that shutdown was not clean
+// in every recovered directory. incomplete is set if flushed records may be gone, because journals
 // were removed or a directory was removed or replaced.
 func (s *Store) LastShutdown() (epoch kafka.BrokerEpoch, incomplete bool) {
 	incomplete = s.hasNewRemoval()
@@ -115,8 +117,8 @@ func (s *Store) LastShutdown() (epoch kafka.BrokerEpoch, incomplete bool) {
 	return slices.Min(epochs), incomplete || slices.Contains(epochs, controller.UncleanEpoch)
 }
 
-// foundEpoch returns the epoch in the clean shutdown marker. Without one it returns -1, or
-// UncleanEpoch if there were no journals either.
+// foundEpoch returns the broker epoch in the clean shutdown marker. Without a marker it returns -1,
+// or UncleanEpoch if the directory has logs but no journals to recover them from.
 func (d *Dir) foundEpoch() kafka.BrokerEpoch {
 	found := d.Recovered
 	if !found.Clean && found.Journal.Run.Number == 0 && len(found.Logs) > 0 {

@@ -39,7 +39,8 @@ func EachBatchRead(t *task.Task, l *log.Log,
 		}
 		records, err := read(t, offset, end, loadBytesMax, true)
 		if IsUnlocated(err) {
-			// The corrupt header may be before the offset. Once located, it is skipped.
+			// The corrupt batch header may precede offset. Let l.Verify locate the corruption, so that a
+			// second read can skip it.
 			if _, failed := l.Verify(t, offset, loadBytesMax); failed == nil {
 				records, err = read(t, offset, end, loadBytesMax, true)
 			}

@@ -40,12 +40,12 @@ type Closed struct {
 	clean, unopened bool
 }
 
-// CloseLogs closes this shard's logs and journals. The argument and the result are indexed like
-// All. owns selects the shard's partitions.
+// CloseLogs closes this shard's logs and journals. open lists the open logs of each directory. Both
+// open and the result are indexed like Store.All. owns selects the shard's partitions.
 func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log,
 	owns func(kafka.TopicPartition) bool) []Closed {
 	closed := make([]Closed, len(s.All))
-	// Failures are in the result.
+	// The error is ignored, because closed records which directories failed.
 	_ = s.eachOnline(t, "close a log directory", func(t *task.Task, d *Dir) error {
 		if d.Journal == nil {
 			closed[d.Index] = Closed{clean: true, unopened: s.Index() < d.journalCount()}
@@ -63,8 +63,9 @@ func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log,
 	return closed
 }
 
-// openRemaining opens the logs that an unfinished startup has recovered from a crash. Closing them
-// writes the producer snapshots and leader epochs that Kafka expects after a clean shutdown.
+// openRemaining opens the logs that were recovered after a crash, but not yet opened when the
+// shutdown interrupted startup. The caller then closes them, which writes the producer snapshots
+// and leader epochs that Kafka expects after a clean shutdown.
 func (d *Dir) openRemaining(t *task.Task, owns func(kafka.TopicPartition) bool) (
 	logs []*log.Log, ok bool) {
 	s, all := d.store, d.Recovered.Logs
@@ -89,21 +90,21 @@ func (d *Dir) closeLogs(t *task.Task, logs []*log.Log) Closed {
 	c := Closed{logs: make([]log.Left, len(logs)), clean: true}
 	// Closing a log writes files, so closing thousands sequentially would take too long.
 	task.Each(t, "close a log", len(logs), concurrentClosesMax, func(t *task.Task, i int) {
-		// The next startup recovers from a journal failure.
+		// An error only makes the shutdown unclean. The next startup then recovers the log.
 		err := logs[i].Close(t)
 		left, ok := logs[i].Left()
 		c.clean = c.clean && err == nil && ok
 		c.logs[i] = left
 	})
 	if d.Journal.Close(t) != nil {
-		c.clean = false // as above
+		c.clean = false // the next startup runs recovery
 	}
 	return c
 }
 
 // Finalize records a clean shutdown and removes the journals, in each directory that all shards
 // have closed. It reports whether it finalized every directory. epoch is the broker epoch of this
-// process, or -1 if it has not registered.
+// process, or -1 if the broker has not registered.
 func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoch) bool {
 	dirs, logs := 0, 0
 	err := s.eachOnline(t, "finalize a log directory", func(t *task.Task, d *Dir) error {

@@ -7,13 +7,13 @@ import (
 	"odradek/core/journal"
 )
 
-// Stalls are measured in checks rather than time, so that a pause of the whole process is not
-// mistaken for a disk stall.
+// Stalls are measured by counting periodic checks (see progress.go) rather than elapsed time, so
+// that a pause of the whole process is not mistaken for a disk stall.
 
 // sample is the result of one check of a directory or a shard.
 type sample struct {
-	// waited is the number of checks during which work was pending without progress. The work may have
-	// completed since.
+	// waited is the number of checks during which work was pending without progress. That work may
+	// have completed by the time of this sample.
 	waited int
 	// advanced is set if I/O has completed since the previous check.
 	advanced bool
@@ -69,21 +69,21 @@ func (d *Dir) isHung() bool {
 
 const (
 	// promptChecksMin is the number of checks with timely progress that ends a stall. The number
-	// doubles with each relapse, up to promptChecksMax.
+	// doubles, up to promptChecksMax, each time that the stall returns soon afterwards (a relapse).
 	promptChecksMin, promptChecksMax = 2, 64
 	// relapseChecks is the number of checks after a stall during which a new stall counts as a
 	// relapse.
 	relapseChecks = 600
 )
 
-// stallDetector decides from samples whether a directory or shard is stalled. A stall begins when a
-// wait reaches the timeout, and ends only after waits of less than half the timeout. This
-// hysteresis keeps a disk whose latency is near the timeout from flapping.
+// stallDetector decides from samples whether a directory or shard is stalled. A stall begins when
+// pending work has waited for the timeout, and ends only once work completes in less than half the
+// timeout. This hysteresis keeps a disk whose latency is near the timeout from flapping.
 type stallDetector struct {
 	stalled bool
 	// prompt counts the checks with timely progress. The stall ends when it reaches needed.
 	prompt, needed int
-	// probation counts down the checks in which a stall is a relapse.
+	// probation is the number of remaining checks during which a new stall counts as a relapse.
 	probation int
 }
 

@@ -6,8 +6,8 @@ import (
 )
 
 func TestStallDetector(t *testing.T) {
-	// In checks, a digit is a sample with that wait, + is progress and . is idle. In want, S is
-	// stalled.
+	// Each character of checks is one sample: a digit is a wait of that many checks, "+" is progress
+	// and "." is idle. want has "S" wherever the detector should report a stall.
 	for _, c := range []struct{ name, checks, want string }{
 		{"slow", "1234567+1234567+", "................"},
 		{"stall", "789+.+.", ".SSSS.."},

@@ -19,8 +19,8 @@ import (
 type Store struct {
 	*shard.Context
 	shards shard.Siblings[*Store]
-	// Dirs are the entries of log.dirs. Metadata holds the metadata log. All is Dirs, followed by
-	// Metadata unless that is one of them.
+	// Dirs are the entries of log.dirs. Metadata is the directory of the metadata log. All is Dirs,
+	// with Metadata appended if it is not already among them.
 	Dirs, All []*Dir
 	Metadata  *Dir
 	// Prefer, if set, returns the directory that an operator has requested for a new replica, or nil.
@@ -32,8 +32,8 @@ type Store struct {
 	opened int
 	// placed has the directory of each replica that this shard has opened.
 	placed map[kafka.TopicPartition]*Dir
-	// lost has the reason for each replica whose records may be in an unavailable directory. Shard 0
-	// fills it before any partition is opened, and all shards share it.
+	// lost maps each replica whose records may be in an unavailable directory to an error that
+	// explains this. Shard 0 fills the map before any partition is opened, and all shards share it.
 	lost map[kafka.TopicPartition]error
 	// dropped are the partitions whose recovered log was deleted, by a reassignment or a repair.
 	dropped     map[kafka.TopicPartition]bool
@@ -42,8 +42,8 @@ type Store struct {
 	stalls      stalls
 	// changesCounted is notified when Dir.changes is updated.
 	changesCounted task.Signal
-	// Adopt receives the result of a creation for which OpenLog has returned ErrDetached. The log is
-	// nil after an error.
+	// Adopt is called when a log creation finishes in the background, after OpenLog has returned
+	// ErrDetached for it. l is nil if the creation failed.
 	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
 
 	// The remaining fields are used only on shard 0.
@@ -130,7 +130,8 @@ func (d *Dir) openRecovered(t *task.Task, known *log.RecoveredLog, settings log.
 }
 
 // eagerLogsMax is the number of logs that a shard opens before it defers creating the directories
-// of new logs. Below that, eager creation is fast enough and saves the first append the work.
+// of new logs. With fewer logs, creating each directory at once is fast enough, and the first
+// append then need not do it.
 const eagerLogsMax = 256
 
 func (d *Dir) create(t *task.Task, topic string, id kafka.TopicPartition, settings log.Config) (

@@ -15,8 +15,8 @@ import (
 	"odradek/core/task"
 )
 
-// A stray is a directory <topic>-<partition>.<unique>-stray with records for which no verified
-// replacement exists. Recovery ignores it, and a repair may read from it.
+// A stray is a log directory that was set aside as <topic>-<partition>.<unique>-stray, because it
+// may hold the only copy of some records. Recovery ignores it, and a repair may read from it.
 const (
 	straySuffix = "-stray"
 	// StrayRemedy is the advice for a new stray.
@@ -33,8 +33,8 @@ type strayCount struct {
 	due kafka.Instant
 }
 
-// CountStrays returns the number of strays, on shard 0. Directories without any are not listed
-// again.
+// CountStrays returns the number of strays, on shard 0. A log directory that had no strays is not
+// listed again until straysChanged is called for it.
 func (s *Store) CountStrays() (total int64) {
 	now := s.World.Loop.Now()
 	for _, d := range s.Dirs {
@@ -67,14 +67,16 @@ func (d *Dir) straysChanged(t *task.Task) {
 	})
 }
 
-// SetAside turns a log into a stray. The name is empty if the log had no directory.
+// SetAside turns a log into a stray and returns the stray's name, which is empty if the log had no
+// directory.
 func (d *Dir) SetAside(t *task.Task, l *log.Log) (string, error) {
 	name, err := l.SetAside(t)
 	d.straysChanged(t)
 	return name, err
 }
 
-// CopyAside copies a log's batches from an offset on to a new stray, and returns its name.
+// CopyAside copies a log's batches, starting at offset from, to a new stray. It returns the stray's
+// name.
 func (d *Dir) CopyAside(t *task.Task, l *log.Log, topic string, id kafka.TopicPartition,
 	from kafka.Offset) (string, error) {
 	name, err := d.makeStray(topic, id.Partition, d.Disk.MakeDir)
@@ -105,8 +107,8 @@ func (d *Dir) RemoveStray(t *task.Task, name string) error {
 	return err
 }
 
-// makeStray calls create with new names until one is free. Names can repeat if the journal and the
-// saved states were lost.
+// makeStray calls create with new names until one is free. A name can already be taken if the
+// journal and the logs' saved states were lost, because Journal.Unique may then repeat a value.
 func (d *Dir) makeStray(topic string, partition kafka.Partition, create func(name string) error) (
 	string, error) {
 	for {
@@ -128,7 +130,7 @@ func (s *Store) StraysOf(t *task.Task, id kafka.TopicPartition) (all []salvage.F
 		if d.failed != nil || d.IsUnresponsive() {
 			continue
 		}
-		names, _ := d.strays() // the repair retries
+		names, _ := d.strays() // after an error, the repair retries later
 		for _, name := range names {
 			dot := max(strings.LastIndexByte(name, '.'), 0)
 			if strings.HasSuffix(name[:dot], fmt.Sprint("-", id.Partition)) &&
@@ -157,8 +159,8 @@ func (s *Store) IsOnlyISRMember(p *image.Partition) bool {
 		!slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return id != s.Node.NodeID }))
 }
 
-// KeepIncompleteCopy turns a move's partial copy in this directory into a stray, if it has records.
-// It is called when the move's source is unavailable.
+// KeepIncompleteCopy is called when a replica was being moved to this log directory and the source
+// directory is unavailable. It turns the partial copy into a stray, if the copy has records.
 func (d *Dir) KeepIncompleteCopy(t *task.Task, name string, id kafka.TopicPartition) (
 	kept bool, _ error) {
 	topic, _, _, _ := log.ParseMoveDir(name)

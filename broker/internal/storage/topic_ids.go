@@ -6,7 +6,9 @@ import (
 	"odradek/core/task"
 )
 
-// correctTopicIDs keeps a log with a corrupt partition.metadata from being moved aside as unknown.
+// correctTopicIDs checks the topic IDs of the recovered logs against the metadata image and
+// corrects corrupt ones. Otherwise a log with a corrupt partition.metadata would be set aside as
+// belonging to an unknown topic.
 func (s *Store) correctTopicIDs(t *task.Task, img *image.Image) error {
 	idOf := func(name string) kafka.TopicID {
 		if topic := img.Topic(name); topic != nil {

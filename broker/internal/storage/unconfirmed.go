@@ -8,18 +8,20 @@ import (
 	"odradek/core/metadata/image"
 )
 
-// Startup may find a log that the metadata assigns to another directory, which is absent. The log
-// is outdated if its disk was restored from a backup, or was absent while the replica was
-// recreated. It is the only copy if the replica had just moved. These cases cannot be distinguished
-// without the absent directory, so the log is unconfirmed: it stays in place and offline.
+// Startup may find a log in one directory while the metadata assigns the replica to another
+// directory, which is absent. The log that was found is outdated if its disk was restored from a
+// backup, or if its disk was absent while the replica was recreated. But it is the only copy if the
+// replica had just moved. These cases cannot be distinguished without the absent directory, so the
+// log is unconfirmed: it stays in place and offline.
 //
-// An operator releases it by creating a file in the log's directory. The name ends in the ID of the
-// absent directory, so that the file cannot apply to a later loss.
+// An operator confirms the log by creating a file in the log's directory. The file's name is
+// lostDirPrefix followed by the absent directory's ID, so the file has no effect if another
+// directory is lost later.
 const lostDirPrefix = "odradek.lost-"
 
-// isUnconfirmed reports whether a log could be elected in place of a newer copy in an absent
-// directory. It is false for a deliberate replacement: a log that an operator has put here, or
-// whose directory has a new ID.
+// isUnconfirmed reports whether this replica could become leader with the log that was found,
+// although an absent directory may hold a newer copy. It is false for a deliberate replacement: a
+// log that an operator has put here, or whose directory has a new ID.
 func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 	s := d.store
 	assigned := p.Directory(s.Node.NodeID)
@@ -27,8 +29,8 @@ func (d *Dir) isUnconfirmed(known *log.RecoveredLog, p *image.Partition) bool {
 		!known.Adopted() && d.mayHaveKeptID()
 }
 
-// mayHaveKeptID reports whether the inventory lists the directory, or may have listed it before it
-// was lost.
+// mayHaveKeptID reports whether the directory may have had its current ID before this startup. That
+// is so if the inventory lists the ID, or if the inventory is lost or missing.
 func (d *Dir) mayHaveKeptID() bool {
 	s := d.store
 	return s.IsInventoryLost() || s.inventory.text == "" && len(s.All) > 1 ||
@@ -43,7 +45,7 @@ func (d *Dir) checkConfirmed(known *log.RecoveredLog, r assignedReplica) error {
 	absent := kafka.TopicID(r.dir).String()
 	name := known.Dir + "/" + lostDirPrefix + absent
 	if file, err := d.Disk.Open(name); err == nil {
-		_ = file.Close() // nothing was written
+		_ = file.Close() // the file was only opened, so an error is harmless
 		return nil
 	}
 	d.store.World.Trace.Sometimes("a log is unconfirmed while its directory is absent", true)

@@ -10,13 +10,13 @@ import (
 )
 
 // InitProducerId (key 22) assigns an idempotent producer a new ID with epoch 0. For a transactional
-// producer, the coordinator assigns both.
+// producer, the coordinator assigns the ID and the epoch.
 //
 // IDs come from blocks that are committed to the metadata log before use, so no ID is reused after
 // a crash.
 //
-// Versions: 3 current producer ID and epoch, used only with a transactional ID (KIP-360); 4
-// PRODUCER_FENCED.
+// Version 3 adds the current producer ID and epoch, which are used only with a transactional ID
+// (KIP-360). Version 4 adds the PRODUCER_FENCED error.
 func (h *Handler) initProducerID(t *task.Task, q *session.Request,
 	body *kmsg.InitProducerIDRequest) kmsg.Response {
 	response := kmsg.NewPtrInitProducerIDResponse()

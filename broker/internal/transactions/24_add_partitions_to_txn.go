@@ -14,7 +14,8 @@ import (
 // AddPartitionsToTxn (key 24) adds partitions to a transaction. Clients use versions up to 3. If
 // one partition is invalid, the others fail with OPERATION_NOT_ATTEMPTED.
 //
-// Versions: 2 PRODUCER_FENCED; 4 batched transactions and verify-only mode, for brokers (KIP-890).
+// Version 2 adds the PRODUCER_FENCED error. Version 4, which only brokers send, adds several
+// transactions per request and a verify-only mode (KIP-890).
 func (h *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddPartitionsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
@@ -63,9 +64,10 @@ func (h *Handler) addPartitionsToTxn(t *task.Task, q *session.Request,
 // concurrentTransactionsMax limits the transactions of one request that are handled concurrently.
 const concurrentTransactionsMax = 100
 
-// addPartitions calls the coordinator. If waits is set, it waits for the producer's previous
-// transaction to complete. A remote broker retries instead, so that its other requests are not
-// blocked.
+// addPartitions passes one transaction's partitions to its coordinator. If waits is set, it waits
+// for the producer's previous transaction to complete. A request from another broker must not wait,
+// because that would block the broker's later requests. The broker gets CONCURRENT_TRANSACTIONS
+// instead, and retries.
 func (h *Handler) addPartitions(t *task.Task, from coordinator.Client,
 	item *kmsg.AddPartitionsToTxnRequestTransaction,
 	waits bool) kmsg.AddPartitionsToTxnResponseTransaction {

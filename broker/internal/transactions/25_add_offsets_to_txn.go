@@ -11,7 +11,7 @@ import (
 // AddOffsetsToTxn (key 25) adds a group's __consumer_offsets partition to a transaction, before the
 // transaction commits offsets.
 //
-// Versions: 2 PRODUCER_FENCED.
+// Version 2 adds the PRODUCER_FENCED error.
 func (h *Handler) addOffsetsToTxn(t *task.Task, q *session.Request,
 	body *kmsg.AddOffsetsToTxnRequest) kmsg.Response {
 	response := kmsg.NewPtrAddOffsetsToTxnResponse()

@@ -11,7 +11,7 @@ import (
 // EndTxn (key 26) commits or aborts a transaction. It responds once the decision is durable; the
 // markers are written afterwards.
 //
-// Versions: 2 PRODUCER_FENCED; 5 returns the producer's next epoch (KIP-890).
+// Version 2 adds the PRODUCER_FENCED error. Version 5 returns the producer's next epoch (KIP-890).
 func (h *Handler) endTxn(t *task.Task, q *session.Request, body *kmsg.EndTxnRequest) kmsg.Response {
 	if body.TransactionalID == "" {
 		response := kmsg.NewPtrEndTxnResponse()

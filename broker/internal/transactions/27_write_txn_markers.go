@@ -22,7 +22,7 @@ const MarkerEvent = "transaction ends"
 //
 // In __consumer_offsets, a commit marker makes the transaction's offsets visible.
 //
-// Versions: 2 transaction version (KIP-1228). Source: KIP-98, KIP-664.
+// Version 2 adds the transaction version (KIP-1228). Source: KIP-98, KIP-664.
 func (h *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	body *kmsg.WriteTxnMarkersRequest) kmsg.Response {
 	response := kmsg.NewPtrWriteTxnMarkersResponse()
@@ -32,7 +32,7 @@ func (h *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 		result.ProducerID = marker.ProducerID
 		for _, topic := range marker.Topics {
 			if len(topic.Partitions) == 0 {
-				continue // Kafka also omits it
+				continue // like Kafka, omit a topic without partitions from the response
 			}
 			named := kmsg.NewWriteTxnMarkersResponseMarkerTopic()
 			named.Topic = topic.Topic
@@ -120,8 +120,9 @@ type markerWrite struct {
 	marker *kmsg.WriteTxnMarkersRequestMarker
 	result *kmsg.WriteTxnMarkersResponseMarkerTopicPartition
 	hosted *partitions.Hosted
-	// unversioned is set if the request cannot name the transaction version. Kafka 4.0 and 4.1 send
-	// such markers for version 2, while the producer's next transaction may already be starting.
+	// unversioned is set if the request is too old to carry the transaction version. Kafka 4.0 and 4.1
+	// send such requests even with transaction version 2, where the producer's next transaction may
+	// already be starting when the marker arrives.
 	unversioned bool
 	// end is the offset after the marker. It is valid if code is None.
 	end  kafka.Offset
@@ -146,7 +147,7 @@ func (h *Handler) ownersOf(writes []markerWrite) (shards []int) {
 // applied while that coordinator handles no other request.
 func (h *Handler) writeMarker(t *task.Task, w *markerWrite) (code kafka.ErrorCode) {
 	if w.hosted = h.partitions.Get(w.id); w.hosted == nil {
-		return kafka.ErrUnknownTopicOrPartition // as in Kafka, whether offline or not assigned here
+		return kafka.ErrUnknownTopicOrPartition // as in Kafka, for an offline or non-local replica
 	}
 	c := h.router.CoordinatorAt(w.id)
 	if c == nil {
@@ -200,7 +201,7 @@ func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
 			w.hosted.Dir.Fail(err)
 			return kafka.ErrKafkaStorageError
 		}
-		// If the journal has failed, the append reports the error.
+		// The error is ignored: if the journal has failed, the next Append reports it.
 		_ = w.hosted.Log.AwaitReady(t, len(b), kafka.Never)
 	}
 }

@@ -13,8 +13,8 @@ import (
 // TxnOffsetCommit (key 28) commits a group's offsets in a transaction. They take effect when the
 // transaction commits.
 //
-// Versions: 2 leader epoch (KIP-320); 3 member and generation validation (KIP-447); 5
-// AddOffsetsToTxn is not required (KIP-890).
+// Version 2 adds the leader epoch (KIP-320). Version 3 validates the member and generation
+// (KIP-447). From version 5, the client need not send AddOffsetsToTxn first (KIP-890).
 func (h *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	body *kmsg.TxnOffsetCommitRequest) (response kmsg.Response) {
 	kind := &h.router.Kinds.Group
@@ -59,7 +59,8 @@ func (h *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
 	}
 }
 
-// commitInTransaction verifies the transaction and commits, on the group coordinator's shard.
+// commitInTransaction verifies that the group's __consumer_offsets partition is in the transaction,
+// and then commits the offsets. It runs on the group coordinator's shard.
 func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	hosted := h.partitions.Get(id)
@@ -73,7 +74,7 @@ func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	if code != kafka.None {
 		return group.Refuse(body, offsetCommitCode(code, body.Version))
 	}
-	defer hosted.ClearVerification(producer.ID) // a rejected commit starts no transaction
+	defer hosted.ClearVerification(producer.ID) // a rejected commit must not stay verified
 	return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 }
 

@@ -16,7 +16,7 @@ import (
 // each unknown state filter once. It fails with COORDINATOR_LOAD_IN_PROGRESS while any coordinator
 // loads. Source: KIP-664.
 //
-// Versions: 1 duration filter (KIP-994); 2 transactional ID pattern (KIP-1152).
+// Version 1 adds a duration filter (KIP-994). Version 2 adds a transactional ID pattern (KIP-1152).
 func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 	body *kmsg.ListTransactionsRequest) kmsg.Response {
 	response := kmsg.NewPtrListTransactionsResponse()
@@ -60,7 +60,7 @@ func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 		response.TransactionStates = append(response.TransactionStates, results[i].TransactionStates...)
 	}
 	if patterned {
-		h.World.Beside(t, func() { // matching may be slow
+		h.World.Beside(t, func() { // on a worker thread, because matching may be slow
 			response.TransactionStates = slices.DeleteFunc(response.TransactionStates,
 				func(item kmsg.ListTransactionsResponseTransactionState) bool {
 					return !wanted.Matches(item.TransactionalID)

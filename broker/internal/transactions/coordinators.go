@@ -97,7 +97,7 @@ func (h *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from co
 			return response
 		}
 		if ended == h.transactionsEnded {
-			// The next iteration handles a timeout.
+			// After a timeout, the loop calls the coordinator once more and returns its response.
 			_ = h.transactionEnded.Wait(t, until, "the end of a transaction")
 		}
 	}

@@ -32,7 +32,7 @@ func (h *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
 	h.World.Loop.Spawn("end a transaction", func(t *task.Task) {
 		hosted := h.partitions.Get(h.partitionOf(c))
 		if hosted == nil || hosted.AwaitAcknowledged(t, decided, kafka.Never) != nil {
-			return // leadership has moved
+			return // this broker is no longer the coordinator
 		}
 		for left := end.Partitions; len(left) > 0 && h.router.CoordinatorAt(hosted.Partition) == c; {
 			if left = h.sendMarkers(t, hosted, &end, left); len(left) > 0 {
@@ -57,7 +57,7 @@ func (h *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end
 	code := c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 		return machine.(*txn.Coordinator).Complete(m, end)
 	})
-	// A reloaded coordinator restarts the completion itself.
+	// Do not retry if the coordinator is reloading: it restarts the completion once it has loaded.
 	return code == kafka.None || code == kafka.ErrCoordinatorLoadInProgress
 }
 
@@ -100,8 +100,9 @@ func (h *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.
 	return append(remaining, h.resolveUnknown(t, hosted, end, unknown)...)
 }
 
-// resolveUnknown waits for pending metadata to distinguish new partitions from deleted ones. It
-// returns the new ones; deleted ones need no marker.
+// resolveUnknown handles partitions that are not in the metadata image, which are either new or
+// deleted. It waits for pending metadata, and returns those that then exist. The others were
+// deleted and need no marker.
 func (h *Handler) resolveUnknown(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	unknown []record.Partition) (remaining []record.Partition) {
 	if len(unknown) > 0 {
@@ -122,8 +123,8 @@ func (h *Handler) partitionExists(p record.Partition) bool {
 	return topic != nil && int(p.Partition) < topic.PartitionCount()
 }
 
-// isMarkerDone reports whether a marker needs no retry. A newer producer epoch means that the
-// partition already has a later marker.
+// isMarkerDone reports whether a marker needs no retry. INVALID_PRODUCER_EPOCH means that the
+// partition has a newer producer epoch, and so already has a later marker.
 func isMarkerDone(code kafka.ErrorCode) bool {
 	return code == kafka.None || code == kafka.ErrInvalidProducerEpoch
 }

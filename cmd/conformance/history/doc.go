@@ -16,9 +16,9 @@
 // commits, so the history also contains the committed offsets that an observer polls from the
 // coordinator.
 //
-// A delay between an event and its line must never be reported as a violation. The lines of one
-// member are in order. Across members, the rules compare times only where the protocol guarantees
-// that a response precedes a request.
+// A member may print an event some time after it happened, and that delay must never cause a
+// reported violation. The lines of one member are in order. Across members, the rules compare two
+// times only where the protocol guarantees that one member's response precedes the other's request.
 //
 // Read event.go first, then rules.go.
 package history

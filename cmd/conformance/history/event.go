@@ -96,7 +96,8 @@ type Member struct {
 	Events  []Event
 }
 
-// Observation is the result of one of the observer's OffsetFetch requests.
+// Observation is the result of one OffsetFetch request by the observer, a client outside the group
+// that polls the committed offsets.
 type Observation struct {
 	// Asked and Answered are the times of the request and the response.
 	Asked, Answered Millis

@@ -131,9 +131,10 @@ func (c *checker) floorBefore(partition int32, at Millis) floor {
 	return floors[n-1]
 }
 
-// ownershipsOf splits a member's events into ownerships. For a silent member, a new ownership
-// starts at each record whose offset does not follow the previous record's. That ownership is dated
-// from the previous record, or else from the start of the process.
+// ownershipsOf splits a member's events into ownerships. A silent member prints no assignments, so
+// a new ownership is assumed at each record whose offset does not follow that of the partition's
+// previous record. That ownership is assumed to start at the time of the previous record or, if
+// there is none, at the start of the process.
 func ownershipsOf(m Member) []*ownership {
 	var all []*ownership
 	open := map[int32]*ownership{}

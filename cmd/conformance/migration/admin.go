@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// route is the path of a forwarded request: the programs that run the broker and the active
-// controller.
+// route records which program, Kafka or Odradek, ran the broker that forwarded a request, and which
+// ran the active controller that handled it.
 type route struct{ broker, controller program }
 
 // checkAdmin checks a broker's feature levels, and sends the broker admin requests that it must
@@ -138,7 +138,8 @@ func codeError(request kmsg.Request, code int16) error {
 	return permanent{err}
 }
 
-// electPreferred returns leadership to restarted brokers, which Kafka does only every 5 minutes.
+// electPreferred runs a preferred leader election, so that restarted brokers lead their partitions
+// again. Kafka does this by itself only every 5 minutes.
 func (r *run) electPreferred(ctx context.Context) error {
 	results, err := kadm.NewClient(r.client).ElectLeaders(ctx, kadm.ElectPreferredReplica, nil)
 	for _, partitions := range results {
@@ -151,7 +152,7 @@ func (r *run) electPreferred(ctx context.Context) error {
 	return err
 }
 
-// checkLeads checks that a broker leads a partition.
+// checkLeads checks that broker n leads at least one partition.
 func (r *run) checkLeads(ctx context.Context, n *node) error {
 	topics, err := kadm.NewClient(r.client).ListTopics(ctx)
 	for _, topic := range topics {

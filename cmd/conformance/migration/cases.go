@@ -67,8 +67,8 @@ func (r *run) addBroker(ctx context.Context) error {
 }
 
 // killRounds alternates between killing the active controller and killing another node. Every fifth
-// round kills both. One node runs Odradek from the start. After half of the rounds, the next Kafka
-// node to be killed also restarts as Odradek.
+// round kills both. One node runs Odradek from the start. In the second half of the rounds, the
+// first Kafka node that is killed also restarts as Odradek.
 func (r *run) killRounds(ctx context.Context) error {
 	if err := r.replace(ctx, r.nodes[0], odradek); err != nil {
 		return err

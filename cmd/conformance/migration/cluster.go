@@ -44,7 +44,8 @@ type node struct {
 	// internal is the address of the inter-broker listener. Self holds the client and controller
 	// addresses.
 	internal string
-	// inherited names the node's latest metadata snapshot at the time when Odradek replaced Kafka.
+	// inherited names the last metadata snapshot that the node had when Odradek replaced Kafka on it.
+	// Any later snapshot was written by Odradek.
 	inherited string
 }
 
@@ -53,8 +54,9 @@ func (n *node) String() string { return fmt.Sprintf("node %d (%s)", n.id, n.prog
 
 func (n *node) config() string { return n.Dir + ".properties" }
 
-// addNode allocates a node's ID and addresses. IDs start at 0, because most ShareFetch errors of
-// Kafka name broker 0 as the leader, and franz-go stalls if there is none.
+// addNode allocates a node's ID and addresses. IDs start at 0 so that broker 0 exists: most of
+// Kafka's ShareFetch error responses name broker 0 as the leader, and franz-go stalls if there is
+// no such broker.
 func (r *run) addNode(broker, controller bool) (n *node, err error) {
 	n = &node{id: int32(len(r.nodes)), broker: broker, controller: controller, program: kafka}
 	n.Dir = r.path(fmt.Sprint("node-", n.id))
@@ -168,7 +170,8 @@ func (r *run) start(ctx context.Context, nodes ...*node) error {
 			return withLog(err, n)
 		}
 	}
-	// Give the command a shorter timeout than the step, so that it has time to list the problems.
+	// Give `cluster wait` a shorter timeout than stepTimeout, so that it can print why the cluster is
+	// unhealthy before it is killed.
 	return withLog(r.command(ctx, "cluster", "wait", "--healthy", "--nodes", strings.Join(ids, ","),
 		"--timeout", (stepTimeout-5*time.Second).String()), nodes[0])
 }

@@ -16,7 +16,8 @@
 // progress, admin requests work through every broker, and the feature levels are unchanged. At the
 // end, the clients' history shows no loss or duplication.
 //
-// Pauses are reported but must never fail a case, because they depend on the machine's load.
+// Pauses in producing are reported but must never fail a case, because they depend on the machine's
+// load.
 //
 // Read cases.go first, then steps.go.
 package migration

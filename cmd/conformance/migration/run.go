@@ -65,7 +65,8 @@ type run struct {
 	client *kgo.Client
 	// features holds the levels that Kafka finalized when it created the cluster.
 	features map[string]int16
-	// routes holds the routes on which admin requests have succeeded.
+	// routes holds the combinations of broker and controller program for which admin requests have
+	// succeeded.
 	routes map[route]bool
 	// active is the active controller at the end of the last step.
 	active *node
@@ -146,13 +147,13 @@ func (r *run) close() (err error) {
 	return err
 }
 
-// watch calls do with a timeout, and fails at once if a node exits. do must not start or stop
-// nodes.
+// watch calls the function do with a timeout, and fails at once if a node exits. The function must
+// not start or stop nodes.
 func (r *run) watch(ctx context.Context, what string, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	done := make(chan error)
-	go func() { done <- do(ctx) }() // awaited below
+	go func() { done <- do(ctx) }() // watch always receives from done before it returns
 	for {
 		for _, n := range r.nodes {
 			if err := n.Ended(); err != nil {
@@ -178,7 +179,8 @@ type permanent struct{ error }
 // Unwrap returns the marked error.
 func (p permanent) Unwrap() error { return p.error }
 
-// retry is like watch, but repeats do until it succeeds.
+// retry is like watch, but calls the function do repeatedly until it succeeds or returns a
+// permanent error.
 func (r *run) retry(ctx context.Context, what string, do func(context.Context) error) error {
 	return r.watch(ctx, what, func(ctx context.Context) error {
 		return wait.Retry(ctx, pollInterval, stepTimeout,

@@ -12,7 +12,8 @@ type phase struct {
 	do   func() error
 }
 
-// step runs its phases, verifies the cluster, and reports the pauses.
+// step runs its phases, verifies the cluster, and reports the longest pause in producing during
+// each phase.
 func (r *run) step(ctx context.Context, what string, phases ...phase) error {
 	var pauses []string
 	for _, p := range append(phases, phase{"lead", func() error { return r.verify(ctx) }}) {
@@ -103,8 +104,9 @@ func (r *run) startAs(ctx context.Context, n *node, with program) error {
 }
 
 // replaceAll switches every node to the given program, alternating between brokers and controllers.
-// A standby controller is replaced first and the active controller second, so that both programs
-// run under the old active controller and take part in the next election.
+// It replaces a standby controller first and the active controller second. When the active
+// controller stops, one of its followers therefore runs Kafka and the other Odradek, so both
+// programs take part in the election.
 func (r *run) replaceAll(ctx context.Context, with program) error {
 	for round := range 3 {
 		if broker := r.nodes[round]; !broker.controller {

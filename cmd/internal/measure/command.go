@@ -22,8 +22,8 @@ import (
 const (
 	// ClassPathVariable supplies the default for --kafka-classpath.
 	ClassPathVariable = "KAFKA_CLASSPATH"
-	// javaOptionsDefault selects the collector with the least CPU and memory
-	// overhead, and a heap that grows only if the state needs it.
+	// javaOptionsDefault selects the garbage collector with the least CPU and memory overhead, and a
+	// heap that grows only if the state needs it.
 	javaOptionsDefault = "-XX:+UseSerialGC -Xmn128m -Xms192m -Xmx4g"
 )
 
@@ -124,7 +124,8 @@ func (b *Bench) JavaCommand(arguments ...string) []string {
 	return append(java, arguments...)
 }
 
-// StartBroker starts a single node in page cache mode on a free loopback port.
+// StartBroker starts a single node on a free loopback port. The node acknowledges writes once they
+// are in the page cache, and flushes them in the background.
 func StartBroker(ctx context.Context, dir string) (*node.Node, error) {
 	return node.Start(ctx, node.Config{Settings: map[string]string{
 		"listeners":                        "PLAINTEXT://127.0.0.1:0",
@@ -132,6 +133,8 @@ func StartBroker(ctx context.Context, dir string) (*node.Node, error) {
 		"flush.policy":                     "background",
 		"shards":                           "1",
 		"group.initial.rebalance.delay.ms": "0",
-		"log.retention.check.interval.ms":  "86400000", // the events have old timestamps
+		// Postpone retention for a day. It would delete the benchmark's records, which have old
+		// timestamps.
+		"log.retention.check.interval.ms": "86400000",
 	}})
 }

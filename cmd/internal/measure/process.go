@@ -28,7 +28,8 @@ type Process struct {
 	quit  syscall.Signal
 }
 
-// Start runs a program that exits on the signal quit or, if that is 0, when its stdin closes.
+// Start launches the command line. quit is the signal that Stop sends to end the program, or 0 if
+// the program exits when its stdin is closed.
 func Start(line []string, quit syscall.Signal) (_ *Process, err error) {
 	p, command := &Process{quit: quit}, exec.Command(line[0], line[1:]...)
 	if p.stdin, err = command.StdinPipe(); err != nil {

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// TableHeader returns the first two lines of a Markdown table whose rows start with labels.
+// TableHeader returns the header and separator lines of the Markdown results table. labels are the
+// titles of the columns that precede the measurements.
 func TableHeader(labels ...string) string {
 	columns := slices.Concat(labels, []string{
 		"Go, 1,000 records per CPU second", "Go, peak RSS, MiB",
@@ -15,7 +16,8 @@ func TableHeader(labels ...string) string {
 	return "| " + strings.Join(columns, " | ") + " |\n" + strings.Repeat("|---", len(columns)) + "|\n"
 }
 
-// TableRow compares one round of both sides. Java's usage is zero if it has not run.
+// TableRow formats a table row that compares Odradek's usage in one round (ours) with Java's. java
+// is the zero Usage if Java did not run.
 func TableRow(records int64, ours, java Usage, labels ...string) string {
 	thousands := float64(records) / 1000
 	row := fmt.Sprintf("| %s | %.0f | %d |",

@@ -8,7 +8,8 @@ const (
 	// warmUpRounds is the minimum number of warm-up rounds. With several, the JIT compiler also sees
 	// the transitions between idle and busy.
 	warmUpRounds = 5
-	// roundTimeMax keeps the pause of a process below its clients' timeouts.
+	// roundTimeMax limits the duration of a round. While one process is measured, the other is paused,
+	// and its Kafka clients would time out after a longer pause.
 	roundTimeMax = 10 * time.Second
 )
 

@@ -11,7 +11,8 @@ func (w *walker) guard(n *ast.IfStmt) {
 	condition := w.text(n.Cond)
 	if comparison, ok := n.Cond.(*ast.BinaryExpr); ok && comparison.Op == token.NEQ &&
 		w.isError(comparison.X) {
-		// Only ignore the error. Treating success as an error would fail every run.
+		// For `err != nil`, only generate the mutation that ignores the error. The other mutations would
+		// treat success as an error, which fails every run.
 		w.replaceNode(IgnoreError, n.Cond, "false && "+condition)
 		return
 	}
@@ -45,9 +46,9 @@ func (w *walker) binary(n *ast.BinaryExpr) {
 	}
 }
 
-// otherValues replaces one side of a comparison with other values of the same integer type. It
-// replaces a variable with other variables in scope, and a field or getter with other fields or
-// getters of the same value.
+// otherValues mutates side, one operand of an integer comparison whose other operand is against. It
+// replaces a variable with other variables in scope, and x.a or x.a() with other fields or getters
+// of x. Each replacement has the same type as side.
 func (w *walker) otherValues(side, against ast.Expr) {
 	if !w.isInteger(side) {
 		return
@@ -94,7 +95,8 @@ func (w *walker) variablesLike(n *ast.Ident) []string {
 	return names
 }
 
-// siblings returns the other fields or methods of n's operand that have the same type as n.
+// siblings returns, for a selector x.a, the names of x's other fields or methods that have the same
+// type as a.
 func (w *walker) siblings(n *ast.SelectorExpr) []string {
 	selection := w.info.Selections[n]
 	if selection == nil {

@@ -89,7 +89,7 @@ func (w *walker) formatIndex(call *ast.CallExpr) int {
 	}
 	last := signature.Params().Len() - 1
 	before := signature.Params().At(last - 1).Type()
-	// The builtin append may take a string instead of a slice.
+	// The last parameter is not always a slice: in append(bytes, text...) it is a string.
 	rest, ok := signature.Params().At(last).Type().(*types.Slice)
 	if !ok || !types.Identical(before, types.Typ[types.String]) ||
 		!types.Identical(rest.Elem(), types.Universe.Lookup("any").Type()) {

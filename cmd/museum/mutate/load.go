@@ -166,9 +166,9 @@ func outline(original *ast.File) *ast.File {
 	return &without
 }
 
-// Compiles reports whether the package still compiles with a mutation. It ignores errors outside
-// the mutated file, because a mutation stays within a function body, and the other files are
-// checked as outlines, which report unused imports.
+// Compiles reports whether the package still compiles with a mutation. It ignores errors in other
+// files, because a change within a function body cannot cause errors there. Those files do report
+// false "unused import" errors, because they are checked without their function bodies.
 func (p *Package) Compiles(m *Mutation) bool {
 	var syntax []*ast.File
 	for _, f := range p.files {
@@ -190,7 +190,7 @@ func (p *Package) Compiles(m *Mutation) bool {
 			compiles = false
 		}
 	}}
-	// config.Error receives the errors.
+	// Ignore the returned error: the Error callback above has already received it.
 	_, _ = config.Check(p.Path, p.fset, syntax, nil)
 	return compiles
 }

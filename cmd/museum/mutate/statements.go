@@ -113,8 +113,8 @@ func (w *walker) leaveBefore(s ast.Stmt) {
 	}
 }
 
-// zeroReturn returns a return statement: a bare one for named results, and otherwise one with zero
-// values.
+// zeroReturn returns the source of a return statement for the current function: a bare return if
+// its results are named, and otherwise a return of zero values.
 func (w *walker) zeroReturn() string {
 	results := w.signature().Results
 	if results == nil || len(results.List) == 0 || len(results.List[0].Names) > 0 {

@@ -40,7 +40,7 @@ func (w *walker) commutes(call *ast.CallExpr) bool {
 func (w *walker) fields(n *ast.CompositeLit) {
 	typ := w.info.Types[n].Type
 	if pointer, ok := typ.Underlying().(*types.Pointer); ok {
-		typ = pointer.Elem() // &T{} written as {} in a list of *T
+		typ = pointer.Elem() // in []*T{{...}}, the inner literal has type *T
 	}
 	if _, ok := typ.Underlying().(*types.Struct); !ok {
 		return

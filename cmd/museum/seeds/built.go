@@ -1,9 +1,10 @@
 package main
 
-// museum replaces this file in builds with coverage counters or mutations.
+// The functions in this file are stubs. cmd/museum replaces the file with generated code when it
+// builds this program with coverage counters or mutations.
 
 // counters returns the coverage counters. A counter is nonzero if its block was reached.
 func counters() [][]uint32 { return nil }
 
-// choose enables or disables a mutation. Zero means none.
+// choose enables or disables the mutation with the given number. Number 0 stands for no mutation.
 func choose(int, bool) {}

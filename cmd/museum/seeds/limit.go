@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// heapMax is several times the heap of the largest healthy run.
+	// heapMax is the heap limit in bytes. It is several times the heap of the largest run without a
+	// bug.
 	heapMax = 2 << 30
 	// checkInterval is the interval between limit checks. A runaway loop can allocate a few hundred
 	// megabytes in that time.

@@ -16,7 +16,8 @@ import (
 // row is the result of one run.
 type row struct {
 	Seed uint64 `json:"seed"`
-	// Verdict is pass, fail or undecided, or endless for a run that exceeded a limit.
+	// Verdict is "pass", "fail" or "undecided", or "endless" if the run exceeded its CPU or heap
+	// limit.
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
 	Rule    string `json:"rule,omitempty"`
@@ -38,7 +39,7 @@ func main() {
 		}
 		chooseAll(mutations, true)
 		limit := startLimit(time.Duration(limitMs)*time.Millisecond, func(reason string) {
-			// The process exits next, so an error cannot be reported.
+			// Ignore a write error: the process is about to exit.
 			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
 			os.Exit(0)
 		})
@@ -61,7 +62,7 @@ func chooseAll(numbers string, on bool) {
 	for field := range strings.SplitSeq(numbers, ",") {
 		number, err := strconv.Atoi(field)
 		if err != nil {
-			panic(err) // museum generates the list
+			panic(err) // a bug in cmd/museum, which generates the list
 		}
 		choose(number, on)
 	}

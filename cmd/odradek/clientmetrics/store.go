@@ -16,7 +16,7 @@ func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
 	return s.store.Receive(push, now)
 }
 
-// WritePrometheus writes the metrics of all clients, and the store's own.
+// WritePrometheus writes the metrics of all clients, and metrics about the store itself.
 func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
 	return s.store.WritePrometheus(w, now)
 }

@@ -23,14 +23,16 @@ type batchLimits struct {
 	configured int32
 
 	mutex sync.Mutex
-	// kgo looks up all partitions of a topic in a row, so one entry is enough.
+	// topic and limit cache the last lookup. One entry is enough, because kgo looks up all partitions
+	// of a topic in a row.
 	topic string
 	limit int32
 }
 
-// of returns the configured limit if the topic's is higher or cannot be described.
-func (b *batchLimits) of(topic string) int32 {
-	if topic == "" { // kgo validates its options
+// forTopic returns the lower of the configured limit and the topic's max.message.bytes. It returns
+// the configured limit if the topic cannot be described.
+func (b *batchLimits) forTopic(topic string) int32 {
+	if topic == "" { // kgo passes "" when it validates its options
 		return b.configured
 	}
 	b.mutex.Lock()

@@ -21,7 +21,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// fixture is a broker, and the owner of the tasks that a test runs against it.
+// fixture holds a broker, and acts as the task.Config.Owner of the tasks that a test runs against
+// it.
 type fixture struct {
 	*testing.T
 	ctx               context.Context
@@ -56,7 +57,8 @@ func (f *fixture) newClient(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// start runs a task with settings of the form key=value. Both results wait for its end.
+// start runs a task with key=value settings. The returned wait blocks until the task exits; stop
+// cancels the task first.
 func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop func() error) {
 	values := map[string]string{
 		"key.converter": "StringConverter", "value.converter.schemas.enable": "false"}
@@ -113,7 +115,7 @@ func (f *fixture) contains(got any, parts ...string) {
 	}
 }
 
-// expect receives the next events of a connector.
+// expect checks that the connector's next events equal want.
 func (f *fixture) expect(events <-chan string, want ...string) {
 	f.Helper()
 	for _, w := range want {

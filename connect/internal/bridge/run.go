@@ -17,14 +17,15 @@ func Run(ctx context.Context, c task.Config) error {
 	limit := int32(settings.Int("producer.override.max.request.size"))
 	options := append(slices.Clone(c.Task.ClientOptions), kgo.ProducerBatchMaxBytes(limit))
 	if settings.String("producer.override.compression.type") == "none" {
-		// A topic's limit applies after compression, and kgo's before it.
+		// Apply each topic's max.message.bytes only without compression. The broker checks the compressed
+		// size of a batch, whereas kgo limits the uncompressed size.
 		admin, err := kadm.NewOptClient(append(slices.Clone(options), kgo.DisableClientMetrics())...)
 		if err != nil {
 			return err
 		}
 		defer admin.Close()
 		limits := &batchLimits{admin: admin, configured: limit}
-		options = append(options, kgo.ProducerBatchMaxBytesFn(limits.of))
+		options = append(options, kgo.ProducerBatchMaxBytesFn(limits.forTopic))
 	}
 	codecs := map[string]kgo.CompressionCodec{"none": kgo.NoCompression(),
 		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
@@ -37,7 +38,8 @@ func Run(ctx context.Context, c task.Config) error {
 		return err
 	}
 	defer g.Close()
-	// The connector's context outlives ctx, so that a sink can flush.
+	// The connector's context is not cancelled with ctx, so that a sink can still flush while the task
+	// stops.
 	c.NewThread = func() task.Thread { return newThread(context.WithoutCancel(ctx)) }
 	return task.Run(g, c)
 }

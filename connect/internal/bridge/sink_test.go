@@ -12,7 +12,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// channelSink reports the values that it flushes. It rejects false, and hangs on true.
+// channelSink sends the values that it flushes to a channel. It rejects a record whose value is
+// false, and hangs on one whose value is true.
 type channelSink struct {
 	task    *connect.Task
 	buffer  []string
@@ -31,7 +32,7 @@ func (s *channelSink) Write(ctx context.Context, records []connect.SinkRecord) e
 	for _, r := range records {
 		switch r.Value.Data {
 		case false:
-			_ = s.task.Reject(r, errors.New("unwritable")) // ignoring this must lose nothing
+			_ = s.task.Reject(r, errors.New("unwritable")) // ignoring the error must lose no record
 		case true:
 			<-ctx.Done()
 		default:

@@ -14,7 +14,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// listSource returns its records in one batch, unless it has an offset.
+// listSource returns its records in one batch. It returns none if it is opened with a committed
+// offset.
 type listSource struct {
 	records []connect.Record
 	events  chan string

@@ -21,7 +21,8 @@ type thread struct {
 	timer     *time.Timer
 }
 
-// pendingMax allows for one call and the last one, so that neither side ever blocks on a send.
+// pendingMax is the capacity of the calls and results channels. It holds one regular call plus the
+// final call from Stop, so that no send blocks.
 const pendingMax = 2
 
 func newThread(ctx context.Context) *thread {
@@ -32,7 +33,7 @@ func newThread(ctx context.Context) *thread {
 	return t
 }
 
-// serve runs the calls. If one ends the goroutine, another goroutine takes over.
+// serve runs the calls. If a call panics or calls Goexit, a new goroutine takes over.
 func (t *thread) serve() {
 	failure := errors.New("connector called runtime.Goexit")
 	defer func() {

@@ -64,13 +64,13 @@ type Connector struct {
 	Topics []string // the topics used since the last reset, sorted
 }
 
-// Task is the status of a task. The counts start when its worker receives it.
+// Task is the status of a task. Its counts start from zero when the task is assigned to a worker.
 type Task struct {
 	State    State  `json:"state"`
 	Worker   string `json:"worker"`
 	Error    string `json:"error,omitempty"` // the last error, which remains after a recovery
 	Failures int    `json:"failures,omitempty"`
-	Records  int64  `json:"records,omitempty"`  // committed
+	Records  int64  `json:"records,omitempty"`  // the number of committed records
 	Rejected int64  `json:"rejected,omitempty"` // skipped or sent to the dead-letter topic
 }
 
@@ -95,7 +95,7 @@ var (
 type Error struct {
 	Class    error
 	Message  string
-	Problems []Problem // of an invalid config
+	Problems []Problem // set for an invalid config
 }
 
 // Errorf returns an Error of a class.

@@ -10,10 +10,12 @@ import (
 )
 
 const (
-	// maxSearched is the size above which the members of an object are found by hashing.
+	// maxSearched is the most members for which an object is searched linearly. Larger objects use a
+	// map.
 	maxSearched = 16
-	// A record may decode to baseExpansion bytes of struct fields and decimals, plus
-	// maxExpansion for each of its bytes. Omitted fields and exponents make them larger.
+	// A payload can grow when it is decoded: omitted struct fields are filled in, and decimal
+	// exponents are expanded. The decoded size of fields and decimals is limited to baseExpansion +
+	// maxExpansion * the payload size, in bytes.
 	baseExpansion, maxExpansion = 256 << 10, 64
 	// fieldBytes is the size of an interface value.
 	fieldBytes = 16
@@ -27,7 +29,7 @@ type decoder struct {
 	indexes     map[*data.Schema]map[string]int // field positions of wide structs
 	entries     []data.Entry                    // a stack of the members of open objects
 	recent      [recentScalars]recentScalar
-	scalars     int // read from this payload
+	scalars     int // the scalars read from this payload
 }
 
 func (d *decoder) decode(text string, s *data.Schema) (data.Value, error) {

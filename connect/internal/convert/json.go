@@ -38,12 +38,13 @@ type jsonConverter struct {
 	envelopes bool
 	fixed     *data.Schema // from schema.content
 
-	prefixes    map[*data.Schema][]byte // envelopes up to their payload
-	schemas     map[string]*data.Schema // by their text
+	prefixes    map[*data.Schema][]byte // the envelope text before the payload
+	schemas     map[string]*data.Schema // keyed by schema text
 	cachedBytes int
 	maxCached   int
 
-	// The envelope of the last decoded record, which the next one usually repeats.
+	// The envelope prefix and schema of the last decoded record. The next record usually has the same
+	// ones.
 	lastPrefix []byte
 	lastSchema *data.Schema
 }

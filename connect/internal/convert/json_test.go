@@ -37,7 +37,8 @@ func reencode(c Converter, text string) (string, error) {
 	return string(out), err
 }
 
-// FuzzSchemaless compares with encoding/json, after another record has filled the caches.
+// FuzzSchemaless compares the converter's result with that of encoding/json, after another record
+// has filled the converter's caches.
 func FuzzSchemaless(f *testing.F) {
 	f.Add(`[12,"a"]`, `[123,"a\"b\\ 12345678 \ud83d\ude00\ud83d é"]`)
 	f.Add(`[1x`, `[1x]`)

@@ -12,12 +12,14 @@ import (
 const (
 	// recentScalars is how many scalars of the previous payloads a decoder remembers.
 	recentScalars = 128
-	// maxRecentPayload bounds the payload that each of them keeps alive.
+	// maxRecentPayload is the size of the largest payload whose scalars are remembered. A remembered
+	// scalar keeps its whole payload in memory.
 	maxRecentPayload = 16 << 10
 )
 
-// recentScalar is the scalar that an earlier payload had at the same position. Member names and
-// the metadata of change events repeat, and a repeat needs neither parsing nor an allocation.
+// recentScalar caches the nth scalar of an earlier payload, for comparison with the nth scalar of
+// the current one. Member names and the metadata of change events repeat, and a match needs neither
+// parsing nor an allocation.
 type recentScalar struct {
 	schema *data.Schema
 	text   string // with the byte that follows it, so that 12 does not match 123
@@ -66,7 +68,7 @@ func (d *decoder) parseScalar(s *data.Schema) any {
 		}
 		return unscaled
 	}
-	if !integer && s.Type <= data.TypeInt64 { // such as 1.0
+	if !integer && s.Type <= data.TypeInt64 { // an integer type accepts a number like 1.0
 		if whole, fraction, _ := strings.Cut(text, "."); strings.Trim(fraction, "0") == "" {
 			text = whole
 		}
@@ -120,7 +122,8 @@ func ParseNumber(text string, t data.Type) (any, bool) {
 	return nil, false
 }
 
-// exactNumber returns an int64 or a float64 if it prints as the same number, and else the text.
+// exactNumber returns text as an int64 or a float64 if that loses no digits, and otherwise as a
+// data.Number.
 func exactNumber(text string, integer bool) any {
 	if integer {
 		if n, err := strconv.ParseInt(text, 10, 64); err == nil {

@@ -137,7 +137,7 @@ func (r *schemaReader) member(s *data.Schema, key string) {
 	case "doc":
 		s.Doc = r.Quoted()
 	case "version":
-		s.Version, _ = strconv.Atoi(r.Skip()) // Java also ignores a version of another type
+		s.Version, _ = strconv.Atoi(r.Skip()) // like Java, ignore a version that is not an integer
 	case "keys":
 		s.Key = r.field().Schema
 	case "items", "values":

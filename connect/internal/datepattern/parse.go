@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// maxPartBytes is the longest number or name in a time: "September" or nanoseconds.
+	// maxPartBytes is the length of the longest name or number: "September", or 9 digits of
+	// nanoseconds.
 	maxPartBytes = 9
 	// centuryPivot is the first two-digit year that belongs to the 1900s.
 	centuryPivot = 69
@@ -66,7 +67,8 @@ func (c *components) number(p part, text string) (read int) {
 }
 
 func (c *components) name(p part, text string) (read int) {
-	if p.letter == 'z' || p.letter == 'Z' { // other zone names are ambiguous
+	// accept only UTC, GMT or an offset: other names are ambiguous
+	if p.letter == 'z' || p.letter == 'Z' {
 		if strings.HasPrefix(text, "UTC") || strings.HasPrefix(text, "GMT") {
 			return len("GMT") + c.name(part{letter: 'X', layout: "-07:00"}, text[len("GMT"):])
 		}

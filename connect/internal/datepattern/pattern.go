@@ -10,7 +10,8 @@ import (
 
 const letters = "yYMdDEaHhmsSzZX"
 
-// textLayouts has Go's layout for 1, 2, 3 and more repetitions of a letter, or "" for a number.
+// textLayouts maps a pattern letter to Go's time layouts for 1, 2, 3, and 4 or more repetitions of
+// it. "" means that the field is written as a number.
 var textLayouts = map[byte][4]string{
 	'M': {"", "", "Jan", "January"},
 	'E': {"Mon", "Mon", "Mon", "Monday"},

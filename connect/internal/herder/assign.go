@@ -12,7 +12,8 @@ type load struct {
 	perConnector map[int]int
 }
 
-// taskRef indexes the connectors and their slots.
+// taskRef identifies a task by the index of its connector and the index of its slot in that
+// connector.
 type taskRef struct{ connector, slot int }
 
 func (l *load) add(t taskRef) {
@@ -23,7 +24,8 @@ func (l *load) add(t taskRef) {
 func compareLoads(a, b *load) int { return cmp.Compare(len(a.tasks), len(b.tasks)) }
 
 // assign updates the slots so that the members' task counts differ by at most 1, and moves as few
-// tasks as it can. Within that limit it spreads each connector. A new owner gets the given epoch.
+// tasks as it can. Where it has a choice, it spreads each connector's tasks over the members. A
+// slot whose owner changes gets the given epoch.
 func assign(connectors []connector, members []member, epoch int64) {
 	loads, byWorker := make([]*load, len(members)), map[string]*load{}
 	for i, m := range members {

@@ -13,10 +13,12 @@ import (
 )
 
 const (
-	// rebalanceTimeout exceeds the time for which one step can block.
+	// rebalanceTimeout is longer than Herder.step can block, so that a busy worker still rejoins in
+	// time.
 	rebalanceTimeout     = time.Minute
 	heartbeatsPerSession = 20
-	// A worker exits if it loses its ID more than reclaimsMax times, each within reclaimSessions.
+	// A worker exits if its instance ID is fenced more than reclaimsMax times in a row, at intervals
+	// of at most reclaimSessions session timeouts.
 	reclaimsMax      = 3
 	reclaimSessions  = 3
 	probesPerSession = 3
@@ -25,15 +27,16 @@ const (
 // group is a worker's membership. Each member's assignment is the list of all members.
 type group struct {
 	name       string
-	member     gateway.Member // nil with Config.Only
+	member     gateway.Member // nil if Config.Only is set
 	generation gateway.Generation
 	leader     bool
 	members    []member
-	rejoins    int       // the join metadata; changing it forces a rebalance
-	contact    time.Time // of the coordinator's last response
+	rejoins    int       // sent as join metadata; incrementing it forces a rebalance
+	contact    time.Time // when the coordinator last responded
 	reclaims   int
 	fencedAt   time.Time
-	cutOff     bool
+	// cutOff is set while the coordinator is unreachable and probe has therefore stopped the tasks.
+	cutOff bool
 }
 
 func (g *group) has(memberID string) bool {
@@ -67,9 +70,10 @@ func (h *Herder) newMember() (err error) {
 	return err
 }
 
-// mayReclaimID counts a FENCED_INSTANCE_ID, which does not prove that there is a duplicate: a new
-// coordinator may have loaded this worker's previous member ID. A duplicate also reclaims the ID,
-// so the older process reaches the limit first.
+// mayReclaimID counts a FENCED_INSTANCE_ID error, and reports whether the worker may rejoin with
+// the same instance ID. One error does not prove that another process uses the ID: a new
+// coordinator may have loaded this worker's previous member ID. If two processes do share the ID,
+// they fence each other in turn, and the older one reaches the limit first.
 func (h *Herder) mayReclaimID() bool {
 	g, now := &h.group, h.gateway.Now()
 	if now.Sub(g.fencedAt) > reclaimSessions*h.config.SessionTimeout {
@@ -94,7 +98,7 @@ func (h *Herder) join() error {
 	g.generation, g.leader, g.members = a.Generation, a.Leader, nil
 	g.contact, g.cutOff, h.view.changed = h.gateway.Now(), false, true
 	if json.Unmarshal(a.Data, &g.members) != nil || !g.has(a.Generation.MemberID) {
-		g.rejoins++ // a restarted static member receives the list from before its restart
+		g.rejoins++ // a restarted static member got the old list: force a rebalance
 		return nil
 	}
 	h.config.Logger.Info("joined the group", "group", g.name, "generation", a.Generation.ID,
@@ -102,8 +106,9 @@ func (h *Herder) join() error {
 	return nil
 }
 
-// probe stops all tasks once the coordinator has been unreachable for a session, which
-// Member.Status does not reveal. Other workers may be running them by then.
+// probe contacts the coordinator, and stops all tasks once it has been unreachable for a session
+// timeout, because other workers may be running them by then. Member.Status does not reveal an
+// unreachable coordinator.
 func (h *Herder) probe() error {
 	g, session := &h.group, h.config.SessionTimeout
 	if g.contact.IsZero() || h.gateway.Now().Sub(g.contact) < session/probesPerSession {

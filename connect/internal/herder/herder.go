@@ -16,7 +16,8 @@ import (
 const ErrReplaced gateway.PermanentError = "another process has taken over the connector"
 
 const (
-	// Brief failures are normal, because concurrent writers fence each other.
+	// A failure is logged only once it has lasted warningDelay. Brief failures are normal, because
+	// concurrent writers fence each other.
 	warningDelay    = 2 * time.Second
 	warningInterval = 30 * time.Second
 	catchUpInterval = time.Minute
@@ -29,21 +30,21 @@ type Config struct {
 	SessionTimeout time.Duration
 	Logger         *slog.Logger
 
-	// Spawn runs a task concurrently, on its own gateway, and finally calls its Exit. Neither
-	// Spawn nor the function that asks the task to stop may block.
+	// Spawn starts a task concurrently, on its own gateway, and calls Task.Exit when the task ends.
+	// Neither Spawn nor the returned stop function may block.
 	Spawn func(*Task) (stop func())
 	// Observe is optional. It is called after each step, and by Close.
 	Observe func(Snapshot)
 
-	// Only, if set, restricts the herder to one connector, which it owns while the connector has
-	// OnlySpec. It then joins no group, and both OnlySpec and WorkerID must be unique.
+	// Only, if set, restricts the herder to the named connector, which it owns while the connector's
+	// spec equals OnlySpec. The herder then joins no group. OnlySpec and WorkerID must be unique.
 	Only     string
 	OnlySpec Spec
 }
 
 // Snapshot is the state of a worker.
 type Snapshot struct {
-	Member bool // it has joined the group, and can reach it
+	Member bool // the worker has joined the group and can reach the coordinator
 	Tasks  []control.Task
 	// The totals include tasks that the worker no longer has.
 	Records, Rejected int64
@@ -65,15 +66,15 @@ type Herder struct {
 	swept     time.Time
 }
 
-// New sends no request.
+// New returns a Herder. It sends no request.
 func New(g gateway.Gateway, config Config) *Herder {
 	return &Herder{config: config, gateway: g, view: view{Layout: config.Layout, gateway: g},
 		owned:     order.NewMap[statusKey, *ownedTask](statusKey.compare),
 		newTopics: order.NewMap[statusKey, struct{}](statusKey.compare)}
 }
 
-// Run returns nil when the gateway stops, or a permanent error. It has then asked all tasks to
-// stop. Wait for them, then call Close.
+// Run runs the herder until the gateway stops, when it returns nil, or until a permanent error. It
+// signals all tasks to stop before it returns. Wait for them to exit, then call Close.
 func (h *Herder) Run() error {
 	defer h.stopTasks()
 	err := h.newMember()
@@ -111,9 +112,10 @@ func (h *Herder) Close() {
 		records = append(records, h.statusWrite(key, nil))
 	}
 	h.observe()
-	// A successor in a shared group learns of the exit from the rebalance.
+	// Delete the tasks' statuses, so that a successor knows that they have exited. This is needed only
+	// with Config.Only: in a group, the rebalance shows it.
 	if h.producer != nil && h.config.Only != "" && !h.group.cutOff {
-		_, _ = h.write(records) // after a failure, the successor's wait times out
+		_, _ = h.write(records) // if this fails, the successor waits for handoffTimeout
 	}
 	if h.producer != nil {
 		h.producer.Close()
@@ -136,7 +138,7 @@ func (h *Herder) step() error {
 	if unreachable != nil {
 		return unreachable
 	}
-	// An unavailable status topic must not keep the worker out of the group, or the reverse.
+	// A failure to publish must not prevent joining the group, and vice versa.
 	unpublished := h.publish()
 	if err := h.join(); err != nil {
 		return err

@@ -26,7 +26,7 @@ type Layout struct {
 	Foreground bool
 }
 
-// owner is the value of the config topic's markers.
+// owner returns the value of the config topic's marker records, which names the topic's owner.
 func (l Layout) owner() string {
 	if l.Foreground {
 		return "foreground runs of group " + strconv.Quote(l.Group)
@@ -59,7 +59,8 @@ func (l Layout) createTopics(admin gateway.Admin) error {
 	if err != nil {
 		return err
 	}
-	// A lone broker may be the first of a cluster, so its default applies.
+	// With one broker, keep 0, which selects the broker's default replication factor: more brokers may
+	// join.
 	if l.ReplicationFactor == 0 && brokers > 1 {
 		l.ReplicationFactor = int16(min(brokers, replicationFactorDefault))
 	}

@@ -8,7 +8,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// fencing is the leader's progress with the earlier tasks of one version of a connector.
+// fencing is the leader's progress in fencing a connector's old tasks, which the given version of
+// the connector has replaced.
 type fencing struct {
 	version int64
 	since   time.Time
@@ -36,7 +37,7 @@ func (h *Herder) lead() error {
 	}))
 }
 
-// fenceRevoked first gives the tasks on live workers time to commit and exit.
+// fenceRevoked fences revoked tasks, after giving those on live workers time to commit and exit.
 func (h *Herder) fenceRevoked() (failure error) {
 	pending := map[string]fencing{}
 	for name, c := range h.view.connectors.Entries() {
@@ -54,12 +55,13 @@ func (h *Herder) fenceRevoked() (failure error) {
 		pending[name] = f
 	}
 	if h.fencing = pending; failure != nil {
-		return errors.New(failure.Error()) // one connector's missing ACL must not end the worker
+		// hide the error's type: a missing ACL must not stop the worker
+		return errors.New(failure.Error())
 	}
 	return nil
 }
 
-// plan returns the records that must change.
+// plan computes the assignment, and returns the connector records that it changes.
 func (h *Herder) plan(epoch int64) []connector {
 	var all []connector
 	for name, c := range h.view.connectors.Entries() {

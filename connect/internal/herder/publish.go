@@ -11,7 +11,9 @@ import (
 // statusInterval limits how often record counts are published and obsolete statuses deleted.
 const statusInterval = 2 * time.Second
 
-// publish writes the statuses that have changed, and a marker for tasks that wait in Confirm.
+// publish writes the statuses that have changed. If a task is waiting in Task.Confirm, it also
+// writes a marker to the config topic. The task is confirmed once the view has read up to that
+// marker.
 func (h *Herder) publish() error {
 	now := h.gateway.Now()
 	writes := h.sweep(now)
@@ -51,7 +53,8 @@ func (h *Herder) publish() error {
 
 func (o *ownedTask) finished() bool { return o.revoked && o.run == nil }
 
-// statusDue also compares with the topic, where a write that had timed out may arrive late.
+// statusDue reports whether o's status must be published. It also compares the status with the one
+// in the topic, because a timed-out write may arrive late and replace a newer one.
 func (h *Herder) statusDue(o *ownedTask, now time.Time) bool {
 	stored, _ := h.view.statuses.Get(o.key)
 	current, published := o.status.Task, o.published.Task
@@ -89,7 +92,8 @@ func (h *Herder) statusWrite(key statusKey, value []byte) Write {
 	return Write{h.view.statusPartition(), h.view.record(statusPrefix+string(encode(key)), value)}
 }
 
-// write produces without a transaction, and returns the end of what it wrote to the config topic.
+// write produces records without a transaction. It returns the offset after the last record that it
+// wrote to the config topic.
 func (h *Herder) write(writes []Write) (configEnd int64, err error) {
 	if len(writes) == 0 {
 		return 0, nil

@@ -8,10 +8,10 @@ import (
 	"odradek/connect/internal/control"
 )
 
-// The keys of the config topic, and the prefix of those of the status topic.
+// Keys and key prefixes of the config and status topics.
 const (
 	connectorPrefix = "v1/connector/"
-	markerKey       = "v1/group" // it names the group; writing it reveals the log's end
+	markerKey       = "v1/group" // its value names the group; written to find the log end offset
 	statusPrefix    = "v1/status/"
 )
 
@@ -22,7 +22,8 @@ type Spec struct {
 	Config map[string]string `json:"config"` // unresolved, and never modified
 }
 
-// connector is a record of the config topic. An epoch identifies a transaction on that topic.
+// connector is a record of the config topic. Its epochs are offsets in that topic, each of which
+// identifies one transaction.
 type connector struct {
 	Name string `json:"name"`
 	Spec
@@ -33,8 +34,9 @@ type connector struct {
 	Slots    []slot `json:"slots"`
 
 	Version     int64 `json:"version"`     // the epoch that last replaced all tasks
-	TopicsEpoch int64 `json:"topicsEpoch"` // of the last reset of the active topics
-	// Requests are the epochs of the operator's latest changes. They settle an unknown outcome.
+	TopicsEpoch int64 `json:"topicsEpoch"` // the epoch that last reset the active topics
+	// Requests are the epochs of the operator's latest changes. A retried request checks this list to
+	// learn whether its earlier attempt, whose outcome was unknown, has committed.
 	Requests []int64 `json:"requests"`
 }
 

@@ -15,7 +15,7 @@ const (
 	connectorsMax  = 4096
 	tasksMax       = 256 // of one connector
 	configBytesMax = 256 << 10
-	requestsMax    = 16 // in a connector's record
+	requestsMax    = 16 // the maximum length of connector.Requests
 	// requestTimeout is how long a request is retried.
 	requestTimeout = 15 * time.Second
 )
@@ -24,7 +24,7 @@ const (
 // control.Error, a change may or may not have taken effect.
 type Store struct{ view view }
 
-// OpenStore sends no request. The first call creates the topics.
+// OpenStore returns a Store. It sends no request; the first method call creates the topics.
 func OpenStore(g gateway.Gateway, layout Layout) *Store {
 	return &Store{view{Layout: layout, gateway: g}}
 }
@@ -151,8 +151,8 @@ type Write struct {
 	Record    gateway.Record
 }
 
-// AlterOffsets fences the tasks of a stopped connector and then calls prepare. The records that it
-// returns commit atomically, and only if the connector has remained stopped and unchanged.
+// AlterOffsets fences the tasks of a stopped connector and then calls prepare. The records that
+// prepare returns commit atomically, and only if the connector has remained stopped and unchanged.
 func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) error {
 	if err := s.AwaitExit(name, handoffTimeout); err != nil {
 		return err
@@ -182,7 +182,8 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 	}, writes)
 }
 
-// update changes one connector atomically. It calls change several times.
+// update applies change to one connector, and commits the result atomically with the records in
+// also. It may call change several times.
 func (s *Store) update(name string, change func(*connector, int64) error, also []Write) error {
 	v := &s.view
 	var sent int64 // the epoch of the last attempt that may have committed
@@ -190,7 +191,7 @@ func (s *Store) update(name string, change func(*connector, int64) error, also [
 		if err := v.catchUp(); err != nil {
 			return err
 		}
-		if sent == 0 { // a trial run, so that a rejected request fences no other writer
+		if sent == 0 { // try the change first, so that an invalid one fences no other writer
 			if err := change(new(v.connector(name).clone()), v.configOffset); err != nil {
 				return rejection{err}
 			}

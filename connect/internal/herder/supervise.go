@@ -17,7 +17,7 @@ const (
 	// handoffTimeout is how long a revoked task may delay its successor.
 	handoffTimeout  = 5 * time.Second
 	restartDelayMin = 250 * time.Millisecond
-	// restartDelayMax is also the length of a run that resets the backoff.
+	// restartDelayMax caps the backoff. A run that lasts longer than this resets the backoff.
 	restartDelayMax = 30 * time.Second
 	errorBytesMax   = 8 << 10
 )
@@ -30,21 +30,21 @@ type ownedTask struct {
 	revoked bool
 	run     *run // nil while nothing runs
 
-	failures  int // consecutive
+	failures  int // the number of consecutive failures
 	restartAt time.Time
 
 	status, published status
 	publishedAt       time.Time
 }
 
-// run is the herder's side of a Task.
+// run is the herder's state for one running Task.
 type run struct {
 	task     *Task
 	stop     func()
 	stopping bool
 	since    time.Time
-	// confirms counts the calls of Confirm, and marked counts those that preceded the marker that ends
-	// at markerEnd.
+	// confirms counts the calls of Confirm. marked is the count when the latest marker was written,
+	// and markerEnd is the offset after that marker.
 	confirms, marked int
 	markerEnd        int64
 }
@@ -114,8 +114,9 @@ func (h *Herder) supervise(o *ownedTask) {
 	}
 }
 
-// handedOff reports whether the revoked tasks of live workers have exited or run out of time.
-// Fencing does not depend on it; waiting avoids duplicates in an at-least-once sink.
+// handedOff reports whether the connector's revoked tasks on live workers have exited, or
+// handoffTimeout has passed. Fencing is safe without this wait, which only avoids duplicates in an
+// at-least-once sink.
 func (h *Herder) handedOff(name string, since time.Time) bool {
 	if h.gateway.Now().Sub(since) > handoffTimeout {
 		return true
@@ -128,7 +129,7 @@ func (h *Herder) handedOff(name string, since time.Time) bool {
 	return !slices.ContainsFunc(h.view.stopping(name), h.group.has)
 }
 
-// collect applies what a task has reported.
+// collect updates o's status and the totals from the task's report.
 func (h *Herder) collect(o *ownedTask) {
 	if o.run == nil {
 		return

@@ -15,7 +15,8 @@ const (
 	topicsMax = 10_000
 )
 
-// Task is one run of a task. Its methods are all that the task's goroutine shares with the herder.
+// Task is one run of a task. The task's goroutine communicates with the herder only through its
+// methods.
 type Task struct {
 	Connector       string
 	Index, Count    int
@@ -41,8 +42,9 @@ type report struct {
 }
 
 // Confirm returns nil if the task was still assigned at some time during the call. A source calls
-// it before it creates a producer, to avoid fencing its successor, and again afterwards: any later
-// change then fences that producer. If the task was revoked, its clock stops with
+// Confirm before creating a producer, to avoid fencing its successor. It calls Confirm again
+// afterwards, so that any later reassignment is sure to fence that producer. If the task was
+// revoked, the herder stops it, which interrupts clock.Sleep, and Confirm returns
 // gateway.ErrStopped.
 func (t *Task) Confirm(clock gateway.Clock) error {
 	var request, confirmed int

@@ -15,16 +15,18 @@ const (
 	retryDelayMax = time.Second
 )
 
-// transaction is an exclusive write to the config topic. Beginning one fences the previous one, on
-// any worker. So if it commits, nothing has changed since it read the view.
+// transaction is an exclusive write to the config topic. Beginning a transaction fences the
+// previous one, on any worker. A successful commit therefore proves that no other writer changed
+// the topic after the transaction read it.
 type transaction struct {
 	view     *view
 	producer gateway.Producer
 	epoch    int64 // the offset after its first record
 }
 
-// transact runs write on a current view, and commits. A generation, if given, fences the commit.
-// The view must be complete, so that nothing is written to a foreign topic.
+// transact brings the view up to date, calls write, and commits. If generation is set, the commit
+// fails unless it is still the group's current generation. The view must have caught up once
+// (view.complete), which verifies that the topic does not belong to another group or program.
 func (v *view) transact(generation gateway.Generation, write func(*transaction) error) error {
 	producer, err := v.gateway.NewProducer(
 		gateway.ProducerConfig{TransactionalID: v.Group + ":configs", Timeout: writeTimeout})
@@ -32,7 +34,8 @@ func (v *view) transact(generation gateway.Generation, write func(*transaction) 
 		return err
 	}
 	defer producer.Close()
-	// Unlike ListOffsets, an acknowledged write cannot come from a deposed leader.
+	// Write a marker to find the log end offset. A deposed leader can return a stale offset from
+	// ListOffsets, but cannot acknowledge a write.
 	producer.Send(v.configPartition(), v.marker())
 	ends := producer.Flush()
 	if len(ends) == 0 {
@@ -52,7 +55,7 @@ func (v *view) transact(generation gateway.Generation, write func(*transaction) 
 	if result.Outcome != gateway.Committed {
 		return fmt.Errorf("write topic %q: %w", v.ConfigTopic, result.Err)
 	}
-	// Once this worker can read the change, all can.
+	// Read the change back. Once this worker can read it, every worker can.
 	return v.readTo(v.configEnd(result), 0)
 }
 
@@ -79,8 +82,8 @@ func (v *view) record(key string, value []byte) gateway.Record {
 	return gateway.Record{Key: []byte(key), Value: value, Timestamp: v.gateway.Now().UnixMilli()}
 }
 
-// fence ends the transactions of a source's earlier tasks. One that creates another producer
-// afterwards learns from Task.Confirm that it was revoked.
+// fence aborts the open transactions of a source's earlier tasks and fences their producers. A task
+// that then creates another producer learns from Task.Confirm that it was revoked.
 func (v *view) fence(c connector) error {
 	for i := range c.Unfenced {
 		producer, err := v.gateway.NewProducer(gateway.ProducerConfig{
@@ -93,7 +96,8 @@ func (v *view) fence(c connector) error {
 	return nil
 }
 
-// retryDelay takes its jitter from the clock, so that two writers stop fencing each other.
+// retryDelay returns a backoff with jitter from the clock, so that two writers do not keep fencing
+// each other.
 func retryDelay(failures int, now time.Time) time.Duration {
 	d := wait.Backoff(failures, retryDelayMin, retryDelayMax)
 	return d + time.Duration(crc32.ChecksumIEEE(encode(now.UnixNano())))%d

@@ -16,7 +16,8 @@ import (
 const (
 	pollInterval = 50 * time.Millisecond
 	readTimeout  = 5 * time.Second
-	// viewAgeMax is far below delete.retention.ms. An older view may miss tombstones, so it reloads.
+	// viewAgeMax is how long a view may go without catching up before it is reloaded. It is far below
+	// delete.retention.ms, after which the view could miss tombstones.
 	viewAgeMax = time.Hour
 )
 
@@ -31,8 +32,8 @@ type view struct {
 
 	configOffset, statusOffset int64 // the next offsets to read
 	caughtUp                   time.Time
-	complete                   bool // it has reached the end since it was opened
-	changed                    bool // set by each record
+	complete                   bool // the view has caught up at least once since it was opened
+	changed                    bool // set whenever a record is applied
 }
 
 func (v *view) open() error {
@@ -69,7 +70,7 @@ func (v *view) listOffsets(boundary gateway.Boundary) ([]int64, error) {
 
 func (v *view) age() time.Duration { return v.gateway.Now().Sub(v.caughtUp) }
 
-// catchUp reads all that was committed before the call.
+// catchUp reads all records that were committed before the call.
 func (v *view) catchUp() error {
 	if v.reader == nil || v.age() > viewAgeMax {
 		if err := v.open(); err != nil {
@@ -99,14 +100,15 @@ func (v *view) readTo(configEnd, statusEnd int64) error {
 	return nil
 }
 
-// reached reports whether the view reflects the config topic up to an offset. It requires no lag,
-// because compaction may have replaced a record before the offset with one after it.
+// reached reports whether the view reflects the config topic up to offset. The reader must also
+// have no lag: compaction may have removed a record before offset in favour of a later one that is
+// still unread.
 func (v *view) reached(offset int64) bool {
 	lag, _ := v.reader.Lag(v.configPartition())
 	return v.configOffset >= offset && lag == 0
 }
 
-// poll applies new records. It closes the view if it cannot.
+// poll applies new records. It closes the view if a batch cannot be applied.
 func (v *view) poll() error {
 	batches, err := v.reader.Poll(pollInterval)
 	for _, batch := range batches {
@@ -173,7 +175,8 @@ func (v *view) applyStatus(key string, value []byte) (valid bool) {
 	return true
 }
 
-// connector returns a record that must be cloned before it is changed. It may not exist.
+// connector returns the record for name, which is empty if there is no such connector. Clone the
+// record before changing it.
 func (v *view) connector(name string) connector {
 	c, _ := v.connectors.Get(name)
 	c.Name = name
@@ -184,7 +187,7 @@ func (v *view) connector(name string) connector {
 func (v *view) obsolete(k statusKey) bool {
 	switch c := v.connector(k.Connector); {
 	case k.Epoch >= v.configOffset:
-		return false // its writer has read further
+		return false // the key's writer is ahead of this view
 	case k.Topic != "":
 		return c.TopicsEpoch != k.Epoch
 	default:

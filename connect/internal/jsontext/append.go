@@ -16,7 +16,8 @@ func plainPrefix(s string) int {
 	for len(rest) >= 8 {
 		w := uint64(rest[0]) | uint64(rest[1])<<8 | uint64(rest[2])<<16 | uint64(rest[3])<<24 |
 			uint64(rest[4])<<32 | uint64(rest[5])<<40 | uint64(rest[6])<<48 | uint64(rest[7])<<56
-		// A subtraction sets the sign bit of a control character, a quote or a backslash.
+		// Test 8 bytes at once. A byte's sign bit ends up set if the byte is non-ASCII, a control
+		// character, a quote or a backslash.
 		if (w|(w-ones*' ')|((w^ones*'"')-ones)|((w^ones*'\\')-ones))&signs != 0 {
 			break
 		}

@@ -1,3 +1,3 @@
-// Package jsontext reads and writes JSON tokens. It writes the same bytes as
-// Kafka's JSON converter, because the bytes of a key choose its partition.
+// Package jsontext reads and writes JSON tokens. It writes the same bytes as Kafka's JSON
+// converter, because the bytes of a key determine its partition.
 package jsontext

@@ -82,7 +82,8 @@ func (s *Scanner) Open(opening, closing byte) bool {
 	return s.Err == nil
 }
 
-// Next follows a member, and reports whether there is another.
+// Next reads the comma or closing bracket after a member, and reports whether another member
+// follows.
 func (s *Scanner) Next(closing byte) bool {
 	if s.Peek() == ',' {
 		s.Pos++

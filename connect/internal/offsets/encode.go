@@ -74,7 +74,7 @@ func decodeKey(key []byte, connector string) (partition map[string]any, ok bool)
 	return partition, err == nil
 }
 
-// decodeObject keeps integers exact.
+// decodeObject decodes a JSON object. Integers become int64, so that they stay exact.
 func decodeObject(text []byte) (object map[string]any, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()

@@ -17,11 +17,12 @@ import (
 type Snapshot struct {
 	topic, connector string
 	partitions       int32
-	entries          map[string]entry // by the key as encodeKey spells it
+	entries          map[string]entry // keyed by the result of encodeKey
 }
 
-// location is where an offset is stored. Another writer may have spelled the key differently, and
-// the topic may have gained partitions; updates go to the same location so that they replace it.
+// location is the partition and exact key of a stored offset. Another writer may have encoded the
+// key differently, and the topic may have gained partitions, so an update reuses the location to
+// replace the old record.
 type location struct {
 	partition int32
 	key       string
@@ -42,8 +43,9 @@ func Read(g gateway.Gateway, topic, connector string, timeout time.Duration) (*S
 	})
 }
 
-// ReadFinal is like Read, but never stale: it reads up to a tombstone that it writes to each
-// partition, which a deposed leader cannot acknowledge. Fence the earlier writers first.
+// ReadFinal is like Read, but its result is never stale. It writes a tombstone to each partition
+// and reads up to it; a deposed leader cannot acknowledge that write. The caller must first fence
+// the connector's earlier tasks.
 func ReadFinal(g gateway.Gateway, topic, connector string, timeout time.Duration) (
 	*Snapshot, error,
 ) {
@@ -151,7 +153,8 @@ func (s *Snapshot) scan(
 	return nil
 }
 
-// add keeps the newest offset of a source partition, whatever the order of calls.
+// add records the offset in r, unless the snapshot has a newer one for the same source partition.
+// The result does not depend on the order of calls.
 func (s *Snapshot) add(at location, r gateway.Record) {
 	partition, ok := decodeKey([]byte(at.key), s.connector)
 	if !ok {

@@ -17,7 +17,7 @@ func TestKeysHaveJavasBytes(t *testing.T) {
 	for want, partition := range map[string]map[string]any{
 		`["c",null]`:                 nil,
 		`["c",{"filename":"<é>\t"}]`: {"filename": "<é>\t"},
-		`["c",{"p":1,"a":true}]`:     {"a": true, "p": 1}, // buckets 0 and 1
+		`["c",{"p":1,"a":true}]`:     {"a": true, "p": 1}, // Java's HashMap puts p before a
 		`["c",{"cluster":"a","partition":3,"topic":"t"}]`: {
 			"topic": "t", "partition": int32(3), "cluster": "a"},
 	} {
@@ -46,7 +46,7 @@ func TestAMalformedOffsetFailsOnlyItsConnector(t *testing.T) {
 	}
 }
 
-// Any stored offset can be overwritten in place.
+// FuzzSnapshot checks that an update of any stored offset reuses the exact bytes of its key.
 func FuzzSnapshot(f *testing.F) {
 	f.Add(`["c",{"a":1.5,"b":[1e3]}]`, `{"n":1e999}`)
 	f.Add(`["c",null]`, `null`)

@@ -11,7 +11,7 @@ import (
 	"odradek/internal/base/editdistance"
 )
 
-// maxTypos is how far an unknown class may be from the one that is suggested for it.
+// maxTypos is the largest edit distance at which a class is suggested for an unknown name.
 const maxTypos = 3
 
 // Builtin describes a converter, a transform or a predicate.

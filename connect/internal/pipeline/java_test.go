@@ -72,7 +72,8 @@ func transcriptConfig(use, input string) map[string]string {
 	return values
 }
 
-// replay passes a record through a pipeline twice, to use its caches.
+// replay passes a record through a pipeline and returns the result. It does so twice, to check that
+// the pipeline's caches do not change the result.
 func replay(t *testing.T, use, input string) string {
 	spec, err := Parse(testSink, transcriptConfig(use, input), nil)
 	if err != nil {

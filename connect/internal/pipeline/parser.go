@@ -11,10 +11,11 @@ import (
 	"odradek/connect/internal/transform"
 )
 
-// maxAliases bounds the transforms of a connector, and its predicates.
+// maxAliases is the maximum number of transforms of a connector, and also of predicates.
 const maxAliases = 100
 
-// parser distributes the values of a configuration among its parts and builds them.
+// parser splits a configuration among the converters, transforms, predicates and plugin, and builds
+// the pipeline. A value is unclaimed until one of them declares its setting.
 type parser struct {
 	values         map[string]string
 	unclaimed      map[string]string
@@ -25,7 +26,8 @@ type parser struct {
 	pipeline       Pipeline
 }
 
-// merge overlays configurations. A layer that names a converter discards its earlier settings.
+// merge combines configurations, with later layers taking precedence. A layer that names a
+// converter discards that converter's settings from earlier layers.
 func merge(layers ...map[string]string) map[string]string {
 	merged := map[string]string{}
 	for _, layer := range layers {
@@ -101,7 +103,7 @@ func (p *parser) configure(prefix string, settings []connect.Setting) (connect.C
 }
 
 func (p *parser) rejectUnclaimed() {
-	_, err := connect.NewConfig(p.settings, p.unclaimed) // for its suggestions
+	_, err := connect.NewConfig(p.settings, p.unclaimed) // NewConfig's errors suggest similar names
 	for _, problem := range Problems(err) {
 		if _, unclaimed := p.unclaimed[problem.Name]; !unclaimed {
 			continue

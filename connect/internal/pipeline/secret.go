@@ -7,8 +7,9 @@ import (
 	"odradek/internal/connectapi/redact"
 )
 
-// Secret reports whether the value of a setting must be hidden: it is a Password, or the plugin
-// does not declare its exact name and the name suggests a secret.
+// Secret reports whether the value of a setting must be hidden. That is the case if its type is
+// Password, or if its name suggests a secret and the plugin declares no setting of exactly that
+// name.
 func Secret(plugin connect.Plugin, name string) bool {
 	s, _ := declaration(plugin.Settings, name)
 	if s.Name == name || s.Type == connect.Password {
@@ -17,7 +18,8 @@ func Secret(plugin connect.Plugin, name string) bool {
 	return redact.SuggestsSecret(name)
 }
 
-// declaration returns the setting with the name, or else with the longest prefix of it.
+// declaration returns the setting called name, or else the longest Prefix setting that matches
+// name.
 func declaration(settings []connect.Setting, name string) (best connect.Setting, found bool) {
 	for _, s := range settings {
 		if s.Name == name {

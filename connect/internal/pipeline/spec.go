@@ -78,7 +78,7 @@ func Settings(plugin connect.Plugin, values map[string]string) []connect.Setting
 	return settings
 }
 
-// Problems splits an error by setting. An error that names none is assigned to connector.class.
+// Problems splits an error by setting. An error without a setting is attributed to connector.class.
 func Problems(err error) (problems []*connect.SettingError) {
 	if err == nil {
 		return nil

@@ -32,7 +32,7 @@ func (a *API) root(r *http.Request) (response, error) {
 	return ok(map[string]string{"version": version, "commit": "odradek", "kafka_cluster_id": id}), err
 }
 
-// health gives no cause, because it is served without authentication.
+// health reports the worker's health. It omits the cause, because the route is unauthenticated.
 func (a *API) health(*http.Request) (response, error) {
 	if a.Operations.Health() != nil {
 		return response{status: http.StatusServiceUnavailable, body: map[string]string{

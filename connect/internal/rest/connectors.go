@@ -40,7 +40,7 @@ func (a *API) list(r *http.Request) (response, error) {
 	return ok(expanded), err
 }
 
-// connector returns the connector in the path. missing is the format of its 404 message.
+// connector returns the connector named in the URL path. missing is the format of the 404 message.
 func (a *API) connector(r *http.Request, missing string) (control.Connector, error) {
 	c, err := a.Operations.Get(r.Context(), r.PathValue("name"))
 	return c, notFoundAs(err, missing, r.PathValue("name"))
@@ -127,7 +127,7 @@ func (a *API) patch(r *http.Request) (response, error) {
 		if stored == nil {
 			return nil, connectapi.Errorf(http.StatusNotFound, connectorNotFound, name)
 		}
-		next := a.mask(stored) // so that the rules of unmask apply
+		next := a.mask(stored) // as if the client had read the masked config and sent it back
 		if err := next.UnmarshalJSON(patch); err != nil {
 			return nil, badRequest("Cannot read the request body: %v", err)
 		}
@@ -136,7 +136,7 @@ func (a *API) patch(r *http.Request) (response, error) {
 	return a.store(r, name, control.Running, apply)
 }
 
-// store stores the result of edit, with its name and its masked secrets filled in.
+// store saves the config that edit returns, after filling in its name and masked secrets.
 func (a *API) store(
 	r *http.Request, name string, initial control.State, edit control.Edit,
 ) (response, error) {
@@ -160,7 +160,8 @@ func (a *API) store(
 	return ok(a.info(c)), err
 }
 
-// problems validates the results of unmask.
+// problems returns config's validation errors, and one for each setting that unmask left
+// unresolved.
 func (a *API) problems(config map[string]string, unresolved []string) (all []control.Problem) {
 	for _, name := range unresolved {
 		all = append(all, control.Problem{Setting: name, Message: maskRemains})

@@ -64,7 +64,7 @@ func (f fixture) send(line string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, f.dir, "$DIR"))
 }
 
-// await is like send, but repeats a GET until the asynchronous state is acceptable.
+// await is like send, but repeats a GET until accept returns true or a minute has passed.
 func (f fixture) await(line string, accept func(response string) bool) string {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()

@@ -20,7 +20,7 @@ const (
 	operationTimeout = 30 * time.Second
 )
 
-// Handler returns the API behind its access checks and limits.
+// Handler returns the API's handler, including its access checks and limits.
 func (a *API) Handler() http.Handler {
 	routes, slots := a.routes(), make(chan struct{}, requestsMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -58,7 +58,8 @@ func (a *API) admit(header http.Header, r *http.Request) error {
 	case sameOrigin.Check(r) != nil:
 		return connectapi.Errorf(http.StatusForbidden, "Cross-origin browser requests are not allowed")
 	case len(a.Users) == 0 && !isLoopbackHost(r.Host):
-		// A web site can point its own name at 127.0.0.1, but it cannot supply a password.
+		// DNS rebinding lets a web site point its own name at 127.0.0.1. The Host check is needed only
+		// without authentication, because the site cannot supply a password.
 		return connectapi.Errorf(http.StatusForbidden, "Without authentication, the Host header must "+
 			"be localhost or a loopback address; start the worker with --api-users to use other names")
 	case len(a.Users) > 0 && !isProbe(r) && !a.authenticate(r):

@@ -11,7 +11,8 @@ import (
 	"odradek/connect/internal/control"
 )
 
-// joining is a worker that only serves health checks. Any other operation panics.
+// joining is a stub for a worker that is still joining its group. Every operation but Health
+// panics.
 type joining struct{ control.Operations }
 
 func (joining) Health() error { return errors.New("joining") }

@@ -14,7 +14,8 @@ import (
 const hidden = redact.Hidden
 
 func (a *API) pluginOf(config map[string]string) connect.Plugin {
-	plugin, _ := pipeline.Find(a.Plugins, config[classSetting]) // the zero Plugin hides everything
+	// the zero Plugin if the class is unknown
+	plugin, _ := pipeline.Find(a.Plugins, config[classSetting])
 	return plugin
 }
 
@@ -23,7 +24,8 @@ func (a *API) mask(config map[string]string) connectapi.Config {
 	plugin, masked := a.pluginOf(config), connectapi.Config{}
 	for name, value := range config {
 		if name != nameSetting && name != classSetting {
-			// A worker that lacks the plugin cannot tell which of its settings are passwords.
+			// If the plugin is unknown, treat every setting as secret: this worker cannot tell which are
+			// passwords.
 			value = redact.Mask(name, value, plugin.Name == "" || pipeline.Secret(plugin, name))
 		}
 		masked[name] = value
@@ -31,11 +33,12 @@ func (a *API) mask(config map[string]string) connectapi.Config {
 	return masked
 }
 
-// unmask returns a copy of next in which each value that is still as mask returned it has its
-// stored secret again. It also returns the settings in which a mask remains.
+// unmask returns a copy of next with the stored secret restored in each masked value that the
+// client sent back unchanged. It also returns the settings that still contain a mask.
 func (a *API) unmask(next, stored map[string]string) (_ map[string]string, unresolved []string) {
 	next, masked := maps.Clone(next), a.mask(stored)
-	// Another plugin might not treat the same setting as a secret.
+	// Restore secrets only if the plugin is unchanged. Another plugin might not treat the same setting
+	// as a secret, and would reveal it.
 	samePlugin := a.pluginOf(next).Name == a.pluginOf(stored).Name
 	for _, name := range slices.Sorted(maps.Keys(next)) {
 		switch {

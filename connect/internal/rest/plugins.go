@@ -74,7 +74,7 @@ func (a *API) validate(r *http.Request) (response, error) {
 			request[classSetting], class)
 	}
 	config, unresolved := a.unmask(request, nil)
-	if len(unresolved) > 0 { // a console validates the edited copy of a stored connector
+	if len(unresolved) > 0 { // masked values: a web console is editing a stored connector
 		c, err := a.Operations.Get(r.Context(), request[nameSetting])
 		if ignoreNotFound(err) != nil {
 			return response{}, err

@@ -19,7 +19,8 @@ import (
 	"odradek/internal/connectapi"
 )
 
-// version is the release of Kafka whose API is served. Clients enable features by it.
+// version is the Kafka release whose API is served. Clients use it to decide which features to
+// enable.
 const version = "4.3.0"
 
 // API serves one worker. Only Users and SetLogLevel are optional.
@@ -27,7 +28,7 @@ type API struct {
 	Operations control.Operations
 	Plugins    []connect.Plugin
 	ClusterID  func(context.Context) (string, error)
-	// Users maps names to passwords. Without any, only local clients are served.
+	// Users maps user names to passwords. If it is empty, only local clients are served.
 	Users       map[string]string
 	Logger      *slog.Logger
 	SetLogLevel func(slog.Level)

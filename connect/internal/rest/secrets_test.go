@@ -10,7 +10,8 @@ import (
 	"odradek/internal/connectapi"
 )
 
-// carelessPlugin quotes its secrets in errors, and reports those that its tasks receive.
+// carelessPlugin returns a plugin that quotes its secrets in errors. A task whose step setting is
+// "edited" sends its settings, including the secrets, to opened.
 func carelessPlugin(opened chan<- string) connect.Plugin {
 	describe := func(c connect.Config) string {
 		return c.String("step") + " " + c.String("pin") + " " + c.String("url")

@@ -25,7 +25,7 @@ const (
 func (a *API) Check(address net.Addr) error {
 	for user, password := range a.Users {
 		if user == "" || password == "" || strings.Contains(user, ":") {
-			// The name is not quoted: in a malformed file it may be a password.
+			// Omit the user name from the error: in a malformed file it may be a password.
 			return errors.New("each user of the REST API needs a password, and a name without a colon")
 		}
 	}
@@ -65,6 +65,6 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, encryption *tls.
 	}
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
-	_ = server.Shutdown(grace) // Close disconnects the remaining clients
+	_ = server.Shutdown(grace) // the deferred Close disconnects any remaining clients
 	return nil
 }

@@ -67,7 +67,8 @@ func (a *API) setState(target control.State, status int) func(*http.Request) (re
 	}
 }
 
-// restart restarts tasks even without includeTasks: a connector has no other running part.
+// restart restarts the tasks even if includeTasks is not set, because the tasks are the only part
+// of a connector that runs.
 func (a *API) restart(r *http.Request) (response, error) {
 	name, onlyFailed := r.PathValue("name"), isTrue(r, "onlyFailed")
 	c, err := a.Operations.Restart(r.Context(), name, control.AllTasks, onlyFailed)
@@ -107,7 +108,8 @@ func (a *API) resetTopics(r *http.Request) (response, error) {
 	return response{status: http.StatusAccepted}, ignoreNotFound(err)
 }
 
-// ignoreNotFound is for the topic routes, on which Kafka accepts any name.
+// ignoreNotFound returns nil for control.ErrNotFound. The topic routes use it, because Kafka
+// accepts unknown connector names on them.
 func ignoreNotFound(err error) error {
 	if errors.Is(err, control.ErrNotFound) {
 		return nil

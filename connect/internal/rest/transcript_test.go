@@ -40,7 +40,8 @@ func responseMatches(t *testing.T, got, want string) bool {
 	return matches(parse(got), parse(want))
 }
 
-// matches compares JSON values, of which want may be abbreviated with "...".
+// matches reports whether two JSON values are equal. In want, "..." abbreviates a value, the end of
+// a string, or the other elements of an array.
 func matches(got, want any) bool {
 	switch want := want.(type) {
 	case string:

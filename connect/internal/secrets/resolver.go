@@ -18,7 +18,8 @@ import (
 // resolvedBytesMax bounds what the references of one config expand to.
 const resolvedBytesMax = 4 << 20
 
-// Resolver has the providers file, directory and env. It is safe for concurrent use.
+// Resolver resolves references to the config providers "file", "directory" and "env". It is safe
+// for concurrent use.
 type Resolver struct {
 	providers config.Resolver
 	hasDirs   bool
@@ -56,8 +57,8 @@ func NewResolver(dirs, variables []string) (*Resolver, error) {
 	return &Resolver{providers: all, hasDirs: len(paths) > 0, variables: allowed}, nil
 }
 
-// Resolve returns the resolved settings, and a scrubber for what was resolved and for passwords.
-// The error joins a *connect.SettingError for each reference that failed.
+// Resolve returns the resolved settings, and a scrubber that redacts the substituted values and any
+// passwords. The error joins a *connect.SettingError for each reference that failed.
 func (r *Resolver) Resolve(
 	settings map[string]string, isPassword func(name string) bool,
 ) (map[string]string, *redact.Scrubber, error) {
@@ -93,7 +94,7 @@ func (r *Resolver) lookUp(ref config.Reference) (string, error) {
 	case ref.Provider == "env" && !r.variables.MatchString(ref.Key):
 		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-env", ref.Text)
 	case (ref.Provider == "file" || ref.Provider == "directory") && !r.hasDirs:
-		// To package providers, an empty list allows everything.
+		// Package providers would treat an empty allow list as allowing every path.
 		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-dir", ref.Text)
 	}
 	return r.providers.Resolve(ref.Text)

@@ -15,7 +15,7 @@ import (
 // seedsDefault applies unless ODRADEK_SEED selects a seed or a range.
 const seedsDefault = 12
 
-// coverageSeedsMin is the size from which a campaign must reach every event.
+// A campaign of at least coverageSeedsMin seeds must reach every coverage event.
 const coverageSeedsMin = 200
 
 func TestCampaign(t *testing.T) {
@@ -52,7 +52,7 @@ func checkCoverage(t *testing.T, events map[string]int) {
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		t.Logf("%8d %s", events[name], name)
 	}
-	// Workers have no local files.
+	// Do not require the testbed's file events: workers have no local files.
 	wanted := slices.DeleteFunc(testbed.Events(),
 		func(name string) bool { return strings.HasPrefix(name, "files.") })
 	wanted = append(wanted, strings.Fields(`task.zombie task.stall connector.hang source.error

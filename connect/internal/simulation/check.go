@@ -24,7 +24,7 @@ const (
 	ruleProgress     = "C-Progress"
 )
 
-// errNotYet makes the testbed repeat a client.
+// errNotYet makes the testbed run a client function again.
 var errNotYet = errors.New("not yet")
 
 // expected returns the items that a shard must have in its topic, given the operator's seeks.
@@ -41,7 +41,8 @@ func (o *origin) expected(shard int) (items []item) {
 	return items
 }
 
-// checkSource checks that the topics have a prefix of each shard, and reports whether that is all.
+// checkSource checks that the topics hold a prefix of each shard's expected items, and reports
+// whether they hold all of them.
 func (r *run) checkSource() (complete bool) {
 	var remaining [shardCount][]item
 	for shard := range remaining {
@@ -62,7 +63,8 @@ func (r *run) checkSource() (complete bool) {
 	return len(slices.Concat(remaining[:]...)) == 0
 }
 
-// checkFencing checks that no source task commits after one with a later configuration.
+// checkFencing checks that no source task commits after a task with a newer configuration has
+// committed.
 func (r *run) checkFencing() {
 	latest := 0
 	for _, c := range r.bed.Committed() {

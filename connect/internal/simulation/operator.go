@@ -59,10 +59,12 @@ func (r *run) operate(g gateway.Gateway) error {
 }
 
 func (o *operator) sleep(upTo time.Duration) {
-	_ = o.gateway.Sleep(o.random.Between(0, upTo)) // this gateway never stops
+	// Sleep fails only on a stop request, which the operator never gets
+	_ = o.gateway.Sleep(o.random.Between(0, upTo))
 }
 
-// request repeats a request until it succeeds. None is invalid, so none may be rejected.
+// request retries a request until it succeeds. All requests are valid, so a rejection fails the
+// run.
 func (o *operator) request(action, connector string, attempt func() error) {
 	w := o.bed.World
 	w.Trace().Alarm(trace.Note{At: w.Now(), Who: "operator", Kind: action + " " + connector})
@@ -129,7 +131,7 @@ func (o *operator) seek(shard int) {
 		if err != nil {
 			return nil, err
 		}
-		if change.from < 0 { // a later attempt may see the result of this one
+		if change.from < 0 { // read it only once: a retry may find the new offset already stored
 			change.from = storedPosition(stored.All(), shard)
 		}
 		to, record, err := stored.Encode(offset)

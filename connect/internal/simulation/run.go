@@ -57,8 +57,9 @@ func Run(seed uint64, log bool) testbed.Report {
 	return report
 }
 
-// createInternalTopics replaces the workers' defaults with topics that compact within the run, and
-// an offset topic with several partitions, like a Java worker's.
+// createInternalTopics creates the workers' internal topics before the workers do, with other
+// settings: the topics are compacted during the run, and the offset topic has several partitions,
+// like a Java worker's.
 func (r *run) createInternalTopics() {
 	for _, name := range r.layout.Topics() {
 		spec := gateway.TopicSpec{Name: name, Partitions: 1,
@@ -85,7 +86,8 @@ func (r *run) finish() {
 		r.checkFencing()
 		r.checkAcknowledged()
 		r.checkSink()
-		r.bed.Reread(gateway.TopicPartition{Topic: r.layout.OffsetTopic}) // counts compaction
+		// Reread the offset topic only to update the coverage counts for compaction.
+		r.bed.Reread(gateway.TopicPartition{Topic: r.layout.OffsetTopic})
 	}
 }
 

@@ -31,8 +31,8 @@ type position struct {
 type target struct {
 	kind    sinkKind
 	copies  map[position]int
-	offsets map[connect.TopicPartition]int64 // of a table
-	objects map[position][]position          // by the start of their range
+	offsets map[connect.TopicPartition]int64 // the offsets that tableSink stores with its rows
+	objects map[position][]position          // objectSink's uploads, keyed by the start of their range
 }
 
 func newTarget(kind sinkKind) target {
@@ -129,8 +129,8 @@ func (s *tableSink) Flush(context.Context) error {
 	})
 }
 
-// objectSink ends its objects at random offsets. It commits the end as metadata before the upload,
-// so that a successor uploads the same object.
+// objectSink ends its objects at random offsets. Before an upload, it commits the object's end
+// offset as offset metadata, so that a task that takes over uploads the same object.
 type objectSink struct {
 	*appendingSink
 	ranges []connect.SinkOffset

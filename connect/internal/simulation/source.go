@@ -15,13 +15,14 @@ const (
 	shardCount      = 6
 	recordInterval  = 150 * time.Millisecond // in each shard
 	batchRecordsMax = 8
-	// lateStart is the position that the other shards reach before the last topic gets records.
+	// lateStart delays the last topic: it gets no records until the shards have grown to this
+	// position.
 	lateStart = 20
 )
 
-// origin is the system that the source reads. Each shard has the positions from 0 to available.
+// origin is the system that the source reads. Each shard has positions from 0 up to run.available.
 type origin struct {
-	end          int64 // 0 while the shards grow
+	end          int64 // the final length of every shard, or 0 while they still grow
 	seeks        [shardCount][]seek
 	acknowledged []acknowledgement
 }
@@ -91,12 +92,13 @@ func (r *run) available() int64 {
 	return int64(time.Duration(r.bed.World.Now()) / recordInterval)
 }
 
-// source reads every Count-th shard, so a change of the task count moves shards between tasks.
+// source reads every nth shard, where n is the task count, so changing the count moves shards
+// between tasks.
 type source struct {
 	*run
 	revision string
 	next     []item
-	pending  []item // the first of each uncommitted batch
+	pending  []item // the first item of each uncommitted batch
 }
 
 func (r *run) sourcePlugin() connect.Plugin {

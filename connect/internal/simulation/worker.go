@@ -17,7 +17,7 @@ import (
 // errExternal is a failure of the system behind a connector.
 var errExternal = errors.New("the external system failed")
 
-// worker is one process.
+// worker is the main function of a worker process.
 func (r *run) worker(p *testbed.Process) error {
 	h := herder.New(p.Gateway, herder.Config{Layout: r.layout, WorkerID: p.ID, Logger: p.Logger,
 		SessionTimeout: testbed.SessionTimeout,
@@ -39,8 +39,8 @@ func (r *run) spawn(p *testbed.Process, t *herder.Task) (stop func()) {
 		}
 		t.Exit(err)
 	})
-	// Safety must not depend on how soon a revoked task stops. A zombie continues after the herder
-	// has stopped waiting for it.
+	// Safety must not depend on how soon a revoked task stops. So the stop function sometimes creates
+	// a zombie: it tells the herder that the task has exited, but stops the task only later.
 	return func() {
 		if o.revoked = true; !o.stalled && !r.injectFault("task.zombie", 3) {
 			stopNow()
@@ -74,7 +74,7 @@ func (r *run) runTask(p *testbed.Process, o *owner) error {
 		NewThread: func() task.Thread { return &thread{run: r, host: host} }})
 }
 
-// owner adds faults just after a confirmation, which can make it outdated.
+// owner injects faults just after Confirm, so that the confirmation can become outdated.
 type owner struct {
 	*herder.Task
 	*run
@@ -129,10 +129,10 @@ func (t *thread) OnLoop(f func() error) error {
 	return f()
 }
 
-// Stop lets an abandoned call take effect, as one that ignores its context would.
+// Stop lets an abandoned call take effect, as if the connector had ignored its context.
 func (t *thread) Stop(last task.Call, _ time.Duration) error {
 	if t.stopped = true; t.call != nil {
-		_ = t.call(context.Background()) // the session has ended
+		_ = t.call(context.Background()) // the session has ended, so the error is irrelevant
 	}
 	return last(context.Background())
 }

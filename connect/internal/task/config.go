@@ -53,7 +53,7 @@ type Owner interface {
 	UseTopic(name string)
 }
 
-// Call is work for a Thread. Its context ends with Thread.Stop.
+// Call is work for a Thread. Thread.Stop cancels its context.
 type Call func(context.Context) error
 
 // Thread runs a connector's code, one call at a time, and turns its panics into errors.
@@ -62,7 +62,7 @@ type Thread interface {
 	Start(Call)
 	// Wait waits up to timeout for the call's result, and may return early.
 	Wait(timeout time.Duration) (done bool, err error)
-	// OnLoop is for the running call: it has the task's loop run f, which may use the gateway.
+	// OnLoop runs f on the task's loop, where f may use the gateway. Only the running Call may use it.
 	OnLoop(f func() error) error
 	// Stop cancels the running call and then runs last. If they take longer than timeout, it
 	// returns an error and leaves them to finish in the background.

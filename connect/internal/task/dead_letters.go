@@ -10,14 +10,15 @@ import (
 	"odradek/internal/gateway"
 )
 
-// headerCharactersMax bounds a context header, since an error may quote its record.
+// headerCharactersMax bounds the error message in a dead letter's headers, since the message may
+// quote the whole record.
 const headerCharactersMax = 2000
 
 // deadLetter is a consumed record and the reason why it was rejected.
 type deadLetter struct {
 	connect.Origin
 	cause   error
-	written bool // it was passed to the sink
+	written bool // the record was passed to the sink
 }
 
 // deadLetters writes a sink's rejected records to their topic, at least once.
@@ -38,7 +39,8 @@ func (d *deadLetters) createTopic() (err error) {
 	return nil
 }
 
-// write returns once the letters are durable: a sink may store offsets past them at any time.
+// write produces the dead letters and waits until they are durable, because a sink may store
+// offsets past them at any time.
 func (d *deadLetters) write(letters []deadLetter) (err error) {
 	if d.partitions == 0 {
 		return nil

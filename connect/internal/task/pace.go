@@ -11,8 +11,9 @@ const (
 	commitCostFactor = 4
 )
 
-// commitGap returns the minimum time from one commit to the next, given the size and duration of
-// the first. Sparse records commit at once; above 1,000 per second, the gap grows to its limit.
+// commitGap returns the minimum time before the next commit, given the record count and duration of
+// the last one. At low rates the gap is a few milliseconds; above 1,000 records per second, it
+// grows to its limit.
 func commitGap(records int64, took time.Duration) time.Duration {
 	limit := min(max(commitGapBusy, commitCostFactor*took), commitGapMax)
 	return min(commitGapMin+time.Duration(records)*commitGapPerRecord, limit)

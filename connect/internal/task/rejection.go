@@ -42,7 +42,8 @@ func (r rejection) fatal() error {
 		fmt.Errorf("%s: %w (errors.tolerance=all skips such records)", r.position, r.cause)}
 }
 
-// logRejection logs a tolerated record. The first is always logged, so that skipping is not silent.
+// logRejection logs a skipped record. Without errors.log.enable it logs only the task's first one,
+// so that skipping is never silent.
 func (r *runner) logRejection(rejected rejection) {
 	message := "record skipped"
 	if !r.Spec.Errors.Log {

@@ -17,7 +17,7 @@ const (
 	clusterBackoffMax   = time.Second
 	clusterBackoffMin   = 20 * time.Millisecond
 	connectorBackoffMin = 300 * time.Millisecond
-	// healthyAfter is the age at which a session counts as a recovery even without a commit.
+	// healthyAfter is how long a session must last to reset the failure counts without a commit.
 	healthyAfter = 10 * time.Minute
 )
 
@@ -35,7 +35,7 @@ type connectorError struct{ error }
 
 func (e connectorError) Unwrap() error { return e.error }
 
-// recordError is a record that no retry would fix.
+// recordError is a failure caused by a record, which no retry would fix.
 type recordError struct{ error }
 
 func (e recordError) Unwrap() error { return e.error }
@@ -67,7 +67,8 @@ func Run(g gateway.Gateway, c Config) error {
 	}
 }
 
-// backOff returns nil when it is time to retry after an error, and otherwise the task's result.
+// backOff waits and returns nil if err should be retried. Otherwise it returns the error that ends
+// the task.
 func (r *runner) backOff(err error) error {
 	var delay time.Duration
 	var retry bool
@@ -112,8 +113,9 @@ func (f *failures) next(now time.Time, timeout, first, limit time.Duration) (
 	return min(delay, remaining), remaining > 0
 }
 
-// call runs a call that must end in bounded time. While it waits, an error from check abandons it.
-// After an error, the caller must not touch what the call uses.
+// call runs call on t and waits up to callTimeout for it. It runs check periodically, and abandons
+// the call if check fails. After an error the call may still be running, so the caller must not
+// touch the data that it uses.
 func (r *runner) call(t Thread, what string, call Call, check func() error) error {
 	timeout := r.callTimeout()
 	began := r.gateway.Now()
@@ -142,7 +144,8 @@ func (r *runner) callTimeout() time.Duration {
 	return r.Spec.Common.Duration("consumer.override.max.poll.interval.ms")
 }
 
-// stopTimeout bounds a sink's last flush, and again the closing of a source or sink.
+// stopTimeout is the time allowed for a sink's last flush and, separately, for closing a source or
+// sink.
 func (r *runner) stopTimeout() time.Duration { return r.SessionTimeout / 2 }
 
 func (r *runner) stopThread(t Thread, last Call) {

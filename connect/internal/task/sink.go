@@ -33,7 +33,8 @@ type sinkSession struct {
 	rejected, rejectedBySink int64
 	flushedAt, flushAt       time.Time
 	stopAt                   time.Time
-	// failure is the first error of Task.Reject or Task.Commit, which a sink cannot suppress.
+	// failure is the first error of Task.Reject or Task.Commit. It ends the session even if the sink
+	// ignores the error.
 	failure error
 }
 
@@ -67,8 +68,9 @@ func (s *sinkSession) open() (err error) {
 	if err := s.call("opening the sink", s.writer.open); err != nil {
 		return err
 	}
-	// A delayed plain commit can overwrite a later one. That repeats records, which other sinks
-	// accept, but it would erase the intent that a Checkpointer has recorded.
+	// A delayed non-transactional commit can overwrite a later commit. For most sinks that only
+	// repeats records, but it would erase the intent that a Checkpointer has recorded. A Checkpointer
+	// therefore commits in transactions.
 	transactionalID := ""
 	if s.writer.checkpointer != nil {
 		transactionalID = s.TransactionalID
@@ -96,7 +98,7 @@ func (s *sinkSession) close() {
 func (s *sinkSession) loop() error {
 	for {
 		if !s.gateway.Now().Before(s.group.discoverAt) {
-			// The positions in a deleted topic must not be committed for its successor.
+			// Do not commit a deleted topic's positions: they would apply to a new topic of the same name.
 			if deleted, _ := s.group.discover(); deleted {
 				return nil
 			}
@@ -166,7 +168,8 @@ func (s *sinkSession) write(batches []gateway.Batch) error {
 	return nil
 }
 
-// failAt commits up to a record that is not tolerated, so that restarts repeat nothing before it.
+// failAt commits the offsets of the records before bad, so that a restart does not repeat them, and
+// returns the error that fails the task.
 func (s *sinkSession) failAt(bad deadLetter, batches []gateway.Batch) error {
 	for _, b := range slices.Backward(batches) {
 		position := &s.positions[s.index[b.TopicPartition]]
@@ -209,7 +212,8 @@ func (s *sinkSession) flush(closing bool) error {
 	return nil
 }
 
-// call keeps the membership alive during a call, and allows it some time after a stop request.
+// call runs a call on the sink's thread. It abandons the call if the task loses its group
+// membership, or stopTimeout after a stop request.
 func (s *sinkSession) call(what string, call Call) error {
 	err := s.runner.call(s.thread, what, call, func() error {
 		switch now := s.gateway.Now(); {
@@ -226,7 +230,7 @@ func (s *sinkSession) call(what string, call Call) error {
 	return cmp.Or(s.failure, err)
 }
 
-// onLoop is called on the thread.
+// onLoop runs f on the task's loop unless an earlier f has failed. Call it from the sink's thread.
 func (s *sinkSession) onLoop(f func() error) error {
 	return s.thread.OnLoop(func() error {
 		if s.failure == nil {

@@ -43,8 +43,8 @@ func decodeSubscription(metadata []byte) (topics []gateway.Topic) {
 	return topics
 }
 
-// assign gives each partition to the least loaded member that knows of it. Instance IDs break ties,
-// so a restart of a member changes nothing.
+// assign gives each partition to the least loaded member whose subscription includes it. Instance
+// IDs break ties, so restarting a member does not change the assignment.
 func assign(members []gateway.MemberMetadata) ([][]byte, error) {
 	type share struct {
 		kmsg.ConsumerMemberAssignment

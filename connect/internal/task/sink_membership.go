@@ -23,7 +23,7 @@ const (
 	heartbeatsPerSession = 10
 )
 
-// membership is a sink's place in its consumer group.
+// membership is a sink task's state as a member of its consumer group.
 type membership struct {
 	*runner
 	matches func(topic string) bool
@@ -34,7 +34,7 @@ type membership struct {
 	discoverAt        time.Time
 	discoveryInterval time.Duration
 
-	current    bool // the assignment is for these topics, and no commit has been fenced
+	current    bool // the assignment matches m.topics, and no commit has been fenced
 	generation gateway.Generation
 	assigned   []gateway.TopicPartition
 }
@@ -46,7 +46,8 @@ func newMembership(r *runner) *membership {
 	}}
 }
 
-// discover updates the topics, and reports whether a previous one has been deleted or replaced.
+// discover refreshes m.topics, and reports whether a topic that it held has been deleted or
+// recreated.
 func (m *membership) discover() (deleted bool, err error) {
 	var topics []gateway.Topic
 	if m.Spec.TopicsRegex != "" {
@@ -110,7 +111,8 @@ func (m *membership) rebalance() error {
 	}
 	var a kmsg.ConsumerMemberAssignment
 	if a.ReadFrom(joined.Data) != nil || !bytes.Equal(a.UserData, encodeSubscription(m.topics, 0)) {
-		// A static member has inherited an outdated assignment. New metadata forces a rebalance.
+		// The assignment is for another subscription: a static member inherits its predecessor's
+		// assignment. Change the nonce, so that the next join has new metadata and forces a rebalance.
 		m.nonce++
 		return m.gateway.Sleep(clusterBackoffMin)
 	}
@@ -127,8 +129,8 @@ func (m *membership) rebalance() error {
 	return nil
 }
 
-// handleFencing makes the loss of the instance ID retriable: either of the two processes may be the
-// zombie, and Owner.Confirm stops that one.
+// handleFencing turns FENCED_INSTANCE_ID into a retriable error. Either of the two processes that
+// share the ID may be the zombie; on the retry, Owner.Confirm stops the zombie.
 func (m *membership) handleFencing(err error) error {
 	if !errors.Is(err, gateway.ErrInstanceFenced) {
 		return err

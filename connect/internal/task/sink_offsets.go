@@ -12,7 +12,8 @@ import (
 
 const resetSetting = "consumer.override.auto.offset.reset"
 
-// resume starts to read each partition at the offset of the sink, the group or the reset policy.
+// resume starts reading each partition at the offset that the sink has stored, or else at the
+// group's committed offset, or else where the reset policy selects.
 func (s *sinkSession) resume() (err error) {
 	assigned := s.group.assigned
 	if len(assigned) == 0 {
@@ -43,7 +44,8 @@ func (s *sinkSession) resume() (err error) {
 			s.reader.Assign(p, o.Offset)
 		}
 	}
-	// Commit the start even without records; "latest" would otherwise skip some after a restart.
+	// Commit the starting offsets even if no records arrive. Otherwise a restart would apply the reset
+	// policy again, and "latest" would skip records.
 	s.unflushed, s.flushedAt = true, s.gateway.Now()
 	return s.reset(missing...)
 }
@@ -69,7 +71,8 @@ func (s *sinkSession) reset(partitions ...gateway.TopicPartition) error {
 	return err
 }
 
-// recoverPartition resets a position that is out of range, and returns any other error of a batch.
+// recoverPartition handles the error of b. It resets the partition's position if that is out of
+// range, and returns any other error.
 func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 	if !errors.Is(b.Err, gateway.ErrOffsetOutOfRange) {
 		return b.Err

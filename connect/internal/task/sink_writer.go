@@ -9,7 +9,7 @@ import (
 	"odradek/internal/gateway"
 )
 
-// These bound the records that are decoded at a time, give or take one.
+// These limit the records passed to one Write. The last record may exceed the byte limit.
 const (
 	writeRecordsMax = 2048
 	writeBytesMax   = 1 << 20
@@ -25,13 +25,13 @@ type writer struct {
 	sink         connect.Sink
 	checkpointer connect.Checkpointer
 
-	// The next Write.
+	// The input collected for the next Write.
 	records []connect.SinkRecord
 	letters []deadLetter
 	bytes   int
 
 	written   int64       // records passed to the sink since the last flush
-	stoppedAt *deadLetter // a record that is not tolerated; those before it were written
+	stoppedAt *deadLetter // the bad record that fails the task; earlier ones were written
 }
 
 func (w *writer) open(ctx context.Context) error {

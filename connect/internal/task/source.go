@@ -38,7 +38,8 @@ type sourceSession struct {
 
 // runSource runs one session. The order of its first steps is what makes a source exactly-once.
 func (r *runner) runSource() error {
-	// A zombie must not fence its successor.
+	// Confirm ownership before creating the producer: a zombie's new producer would fence the task
+	// that replaced it.
 	if err := r.Owner.Confirm(r.gateway); err != nil {
 		return err
 	}
@@ -47,8 +48,8 @@ func (r *runner) runSource() error {
 		return err
 	}
 	defer producer.Close()
-	// The producer may be newer than the fencing that followed a reconfiguration. If the task is
-	// still current now, any later fencing covers it.
+	// Confirm again: the producer may have been created after the leader fenced this task for a
+	// reconfiguration. If the task is still assigned now, any later fencing covers the producer.
 	if err := r.Owner.Confirm(r.gateway); err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func (s *sourceSession) send(b *sourceBatch) error {
 	}
 	s.emptyPolls = 0
 	if !s.routes.cover(b.topics) {
-		// Creating topics could outlast the transaction.
+		// Commit first: creating topics could take longer than the transaction timeout.
 		if err := s.commit(); err != nil {
 			return err
 		}
@@ -166,14 +167,14 @@ func (s *sourceSession) throttle() {
 		s.emptySince = s.gateway.Now()
 	} else if s.emptyPolls == emptyPollsMax {
 		if s.gateway.Now().Sub(s.emptySince) < idleDelay {
-			_ = s.gateway.Sleep(idleDelay) // the loop notices a stop request
+			_ = s.gateway.Sleep(idleDelay) // on a stop request, loop detects it later
 		}
 		s.emptyPolls = 0
 	}
 }
 
-// commit ends the transaction, if there is one. The offsets are sent last, because an open
-// transaction in their topic delays the start of other tasks.
+// commit ends the transaction, if there is one. The source offsets are sent last, because an open
+// transaction in the offset topic delays other tasks, which read that topic when they start.
 func (s *sourceSession) commit() error {
 	t := &s.open
 	if t.batches == 0 {

@@ -14,7 +14,7 @@ import (
 
 const (
 	recordLimitSetting = "producer.override.max.request.size"
-	// These are upper bounds of the framing of a record in a batch of its own, and of a header.
+	// Upper bounds on the framing bytes of a single-record batch and of a header.
 	recordOverhead = 84
 	headerOverhead = 6
 
@@ -23,7 +23,7 @@ const (
 
 // sourceBatch is an encoded connect.Batch, which shares no memory with the source.
 type sourceBatch struct {
-	polled   int // records, before any were filtered or rejected
+	polled   int // the record count before filtering and rejection
 	records  []sourceRecord
 	offsets  []sourceRecord
 	topics   []topicUse
@@ -33,7 +33,7 @@ type sourceBatch struct {
 	observed      bool // the source is a connect.CommitObserver
 	sourceOffsets []connect.SourceOffset
 
-	// These back the records.
+	// Backing storage for the records.
 	bytes   []byte
 	headers []gateway.Header
 }
@@ -41,11 +41,11 @@ type sourceBatch struct {
 type sourceRecord struct {
 	gateway.Record
 	to                gateway.TopicPartition
-	index             int // in the connect.Batch
+	index             int // the record's index in connect.Batch.Records
 	hasTime, rerouted bool
 }
 
-// largestRecord is the suspect if a broker rejects a batch as too large.
+// largestRecord identifies the record to report if a broker rejects a batch as too large.
 type largestRecord struct {
 	size, index int
 	position    string
@@ -61,8 +61,8 @@ type poller struct {
 	pipeline    *pipeline.Pipeline
 	source      connect.Source
 	observer    connect.CommitObserver
-	record      connect.Record // the one being transformed
-	topicIndex  map[string]int // in the current sourceBatch.topics
+	record      connect.Record // the record being transformed
+	topicIndex  map[string]int // each topic's index in the current sourceBatch.topics
 }
 
 func newPoller(c *Config, stored *offsets.Snapshot) *poller {
@@ -95,14 +95,14 @@ func (p *poller) close(ctx context.Context, commits []connect.Commit) (err error
 func (p *poller) report(ctx context.Context, commits []connect.Commit) error {
 	for i := 0; i < len(commits) && p.observer != nil; i++ {
 		if err := p.observer.Committed(ctx, commits[i]); err != nil {
-			p.observer = nil // later reports would leave a gap
+			p.observer = nil // stop reporting, or the source would see a gap in its commits
 			return err
 		}
 	}
 	return nil
 }
 
-// poll reports commits, and then overwrites b with the next batch.
+// poll reports the given commits to the source, and then overwrites b with the next batch.
 func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBatch) error {
 	clear(b.records)
 	clear(p.topicIndex)

@@ -13,7 +13,8 @@ import (
 const (
 	// routeRefreshInterval is how often a source checks its topics for new partitions.
 	routeRefreshInterval = time.Minute
-	// routesMax bounds the topics of one session, which a transform can name by date or content.
+	// routesMax bounds the topics of one session, since a transform can derive topic names from dates
+	// or record contents.
 	routesMax = 100_000
 )
 
@@ -26,12 +27,12 @@ type topicUse struct {
 	partitionsMin int32
 }
 
-// routes knows the partition counts of a source's topics.
+// routes caches the partition counts of a source's topics.
 type routes struct {
 	*runner
 	partitions map[string]int32
 	refreshed  time.Time
-	turn       uint32 // spreads the batches of records without keys
+	roundRobin uint32 // round-robin counter for records without keys; advances per batch
 }
 
 func newRoutes(r *runner) routes {
@@ -43,7 +44,7 @@ func (r *routes) cover(topics []topicUse) bool {
 		func(t topicUse) bool { return r.partitions[t.name] < t.partitionsMin })
 }
 
-// add looks up or creates the topics that are not covered.
+// add looks up or creates each topic that is not cached with enough partitions.
 func (r *routes) add(topics []topicUse) error {
 	for _, t := range topics {
 		known := r.partitions[t.name]
@@ -79,7 +80,7 @@ func (r *routes) refresh() error {
 	if r.gateway.Now().Sub(r.refreshed) < routeRefreshInterval {
 		return nil
 	}
-	// A failure leaves the counts as they are until the next time.
+	// Ignore an error: the cached counts remain in use until the next refresh.
 	topics, _ := r.gateway.DescribeTopics(slices.Sorted(maps.Keys(r.partitions)))
 	r.refreshed = r.gateway.Now()
 	for _, t := range topics {
@@ -91,7 +92,7 @@ func (r *routes) refresh() error {
 }
 
 func (r *routes) choosePartitions(records []sourceRecord) {
-	r.turn++
+	r.roundRobin++
 	topic, count := "", int32(0)
 	for i := range records {
 		record := &records[i]
@@ -101,7 +102,7 @@ func (r *routes) choosePartitions(records []sourceRecord) {
 		switch {
 		case record.to.Partition != anyPartition:
 		case record.Key == nil || count == 1:
-			record.to.Partition = int32(r.turn % uint32(count))
+			record.to.Partition = int32(r.roundRobin % uint32(count))
 		default:
 			record.to.Partition = gateway.Partition(record.Key, count)
 		}

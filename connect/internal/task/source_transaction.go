@@ -7,31 +7,31 @@ import (
 	"odradek/internal/gateway"
 )
 
-// These bound what a transaction keeps in memory, give or take a batch.
+// These bound a transaction's memory use. The last batch may exceed the record limit.
 const (
 	transactionRecordsMax = 200_000
 	transactionBatchesMax = 5_000
 )
 
-// transaction is what a source has sent since its last commit.
+// transaction tracks the batches that a source has sent since its last commit.
 type transaction struct {
 	batches                   int
 	polled, records, rejected int64
 	largest                   largestRecord
 
-	offsets     []sourceRecord // the last of each source partition
-	offsetIndex map[string]int // by key
+	offsets     []sourceRecord // the latest offset of each source partition
+	offsetIndex map[string]int // index in offsets, by record key
 
 	// Only for a connect.CommitObserver.
 	observed []connect.Commit
 	runs     []run
 }
 
-// run is consecutive records of one batch in one partition.
+// run is a sequence of consecutive records from one batch that go to the same partition.
 type run struct {
 	to      gateway.TopicPartition
 	count   int
-	targets []int64 // their part of Commit.Targets, or nil if they were rerouted
+	targets []int64 // the run's part of Commit.Targets; nil if a transform rerouted the records
 }
 
 func (t *transaction) full() bool {
@@ -77,7 +77,8 @@ func (t *transaction) observe(b *sourceBatch) {
 	}
 }
 
-// commits returns the observed batches, with their targets taken from the written ranges.
+// commits returns a Commit for each observed batch, with Targets filled in from the offset ranges
+// that the producer wrote.
 func (t *transaction) commits(result gateway.CommitResult) []connect.Commit {
 	written := map[gateway.TopicPartition][]gateway.Range{}
 	for _, r := range result.Ranges {

@@ -7,7 +7,8 @@ import (
 )
 
 // ensureTopic creates a topic if necessary, and returns its partition count once that reaches
-// atLeast. It retries here, because a new session can be expensive.
+// atLeast. It retries by itself, because failing the session and starting a new one can be
+// expensive.
 func (r *runner) ensureTopic(spec gateway.TopicSpec, atLeast int32) (int32, error) {
 	var attempts failures
 	for {

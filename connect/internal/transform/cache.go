@@ -1,6 +1,6 @@
 package transform
 
-// maxCached bounds the schemas or topics for which a transform keeps its work.
+// maxCached bounds the schemas or topics for which a transform caches results.
 const maxCached = 256
 
 // cached memoizes the successful results of compute.

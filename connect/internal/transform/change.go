@@ -25,7 +25,7 @@ func (c change) convert(v data.Value) (any, error) {
 	return result, err
 }
 
-// changeWhole applies a change to whole values.
+// changeWhole applies a change to a whole key or value instead of one field.
 func changeWhole(c change) func(data.Value) (data.Value, error) {
 	schema := cached(c.schema)
 	return func(v data.Value) (result data.Value, err error) {
@@ -36,7 +36,8 @@ func changeWhole(c change) func(data.Value) (data.Value, error) {
 	}
 }
 
-// changeFields applies changes to objects. A schemaless object gains missing fields as null.
+// changeFields applies changes to the fields of an object. If a schemaless object lacks such a
+// field, the field is added as null.
 func changeFields(changes []change, defaults bool) func(data.Value) (data.Value, error) {
 	schema := cached(func(s *data.Schema) (*data.Schema, error) { return changeSchema(changes, s) })
 	return func(v data.Value) (data.Value, error) {

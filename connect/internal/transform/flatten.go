@@ -61,7 +61,8 @@ func (f flattener) entries(flat data.Map, prefix string, m data.Map) (_ data.Map
 	return flat, nil
 }
 
-// fields appends the leaves of s, which inherit its optionality and its default.
+// fields appends the leaf fields of s to flat. A leaf is optional if s is, and a leaf without a
+// default takes its value in the default of s.
 func (f flattener) fields(flat []data.Field, prefix string, s *data.Schema) ([]data.Field, error) {
 	for i, field := range s.Fields {
 		name, child := prefix+field.Name, *field.Schema

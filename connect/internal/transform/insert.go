@@ -32,7 +32,7 @@ var insertable = []struct {
 
 type inserter struct {
 	fields   []data.Field
-	settings []string // of each field
+	settings []string // settings[i] is the setting that named fields[i]
 	static   any
 	defaults bool
 	schema   func(*data.Schema) (*data.Schema, error)

@@ -28,7 +28,8 @@ func requireObject(v data.Value) error {
 		"use JsonConverter, or wrap the value with HoistField", data.TypeOf(v.Data))
 }
 
-// member returns a field of an object or of null. Only a schema makes a missing field an error.
+// member returns the named field of v, which is an object or null. A missing field is an error only
+// if v has a schema.
 func member(v data.Value, name string, defaults bool) (data.Value, error) {
 	field, _ := v.Field(name)
 	if v.Schema == nil {

@@ -36,10 +36,10 @@ type selection struct {
 	defaults         bool
 }
 
-// projection is a selection for one schema.
+// projection is the result of applying a selection to one schema.
 type projection struct {
 	schema  *data.Schema
-	sources []int // ascending
+	sources []int // the input index of each kept field, ascending
 }
 
 func (s selection) keeps(name string) bool {

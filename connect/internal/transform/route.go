@@ -28,7 +28,7 @@ func newRegexRouter(c connect.Config) (Func, error) {
 		if !whole.Matches(topic) {
 			return topic, nil
 		}
-		// As in Java, the replaced match is the preferred one, which may be only a prefix.
+		// As in Java, replace the regex's first match, which may be only a prefix of the topic.
 		match := regex.FindStringSubmatchIndex(topic)
 		return string(regex.ExpandString(nil, template, topic, match)) + topic[match[1]:], nil
 	})
@@ -40,7 +40,8 @@ func newRegexRouter(c connect.Config) (Func, error) {
 
 var replacementToken = regexp.MustCompile(`\\.?|\$(\d+|\{\w+\})?`)
 
-// replacementTemplate translates Java's replacement syntax, in which $1_a is group 1 and "_a".
+// replacementTemplate translates Java's replacement syntax into a template for Regexp.Expand. They
+// differ: Java reads $1_a as group 1 followed by "_a", and Go as a group named "1_a".
 func replacementTemplate(text string, regex *regexp.Regexp) (template string, err error) {
 	template = replacementToken.ReplaceAllStringFunc(text, func(token string) string {
 		rest := token[1:]

@@ -10,7 +10,8 @@ import (
 const kafkaPackage = "org.apache.kafka.connect.transforms."
 
 // Func is a configured transform or predicate, for one task. A transform changes r and reports
-// whether to keep it; a predicate reports whether r matches. A source's offset is NoOffset.
+// whether to keep it; a predicate reports whether r matches. In a source task, offset is
+// connect.NoOffset.
 type Func func(r *connect.Record, offset int64) (bool, error)
 
 // Class is a kind of transform or predicate.

@@ -61,7 +61,7 @@ func (c *Coordinator) ensureGroupForOffset(r *record.OffsetCommit) {
 	}
 }
 
-// applyGroupMetadata applies a classic group's generation or tombstone.
+// applyGroupMetadata applies a classic group's record, which stores a generation or is a tombstone.
 func (c *Coordinator) applyGroupMetadata(r *record.GroupMetadata) {
 	g := c.classic(r.Group)
 	if r.Value != nil {
@@ -80,7 +80,8 @@ func (c *Coordinator) applyGroupMetadata(r *record.GroupMetadata) {
 	g.Retire()
 	c.groups.Delete(r.Group)
 	if c.offsets.Has(r.Group) {
-		// The offsets outlive the tombstone if the group is changing type or the log was compacted.
+		// The group still has offsets, which happens if it is changing type or the log was compacted.
+		// Offsets must belong to a group, so create an empty one.
 		c.newClassic(r.Group, kafka.NoTimestamp)
 	}
 }

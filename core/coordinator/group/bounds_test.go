@@ -110,8 +110,8 @@ func TestTombstonesOfLongNames(t *testing.T) {
 	}
 }
 
-// After a restart the members of thousands of groups may expire together. The batch is not
-// remeasured for each group.
+// After a restart the members of thousands of groups may expire together. The coordinator must not
+// measure the size of the whole batch again for each group.
 func TestManyGroupsExpireTogether(t *testing.T) {
 	const groups = 2000
 	w := newWorld()

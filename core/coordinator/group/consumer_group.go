@@ -44,8 +44,8 @@ func (g consumerGroup) Expired(s *Step, t *timer.Timer) {
 	s.coordinator.finishConsumerStep(s, g, d, down)
 }
 
-// scheduleTimer sets the timer to the group's earliest deadline. A deadline that has already passed
-// is deferred to the next step, because this step's records must be applied first.
+// scheduleTimer sets the timer to the group's earliest deadline. If that deadline has already
+// passed, the timer fires in a later step, because this step's records must be applied first.
 func (g consumerGroup) scheduleTimer(s *Step) {
 	next := g.NextDeadline()
 	if next == kafka.Never {
@@ -92,7 +92,8 @@ func (g consumerGroup) MayFetch(memberID *string, epoch kafka.MemberEpoch) kafka
 	return g.CheckFetch(memberID, epoch)
 }
 
-// MayDeleteOffsets implements Group. Subscribed topics are rejected later, per partition.
+// MayDeleteOffsets implements Group. It always succeeds: the partitions of subscribed topics are
+// rejected individually, after this check.
 func (g consumerGroup) MayDeleteOffsets() kafka.ErrorCode { return kafka.None }
 
 // MayDelete implements Group.
@@ -106,8 +107,8 @@ func (g consumerGroup) MayDelete() kafka.ErrorCode {
 // SubscribedTo implements Group.
 func (g consumerGroup) SubscribedTo(topic string) bool { return g.Subscribed(topic) }
 
-// Expiry implements Group. Retention counts from each commit, and applies only to topics without
-// subscribers.
+// Expiry implements Group. An offset's retention period starts when it is committed. Only offsets
+// of topics without subscribers expire.
 func (g consumerGroup) Expiry() (offset.Expiry, bool) { return offset.SinceCommit(), true }
 
 // Idle implements Group.
@@ -129,11 +130,14 @@ func (c *Coordinator) putConsumer(created *consumer.Group) consumerGroup {
 	return g
 }
 
-// applyConsumer applies a consumer group record. The consumer group replaces a group that has only
-// offsets. A tombstone may arrive after the group has become classic again.
+// applyConsumer applies a consumer group record, and creates the group if needed. If the group's
+// offsets were replayed first, an empty classic group was created for them, and the new group
+// replaces it. A tombstone is ignored if there is no consumer group, as after a downgrade to
+// classic.
 //
-// A group is removed only at its epoch tombstone, which is written last. Having no records is not
-// enough, because that is briefly the case while the only member is being replaced.
+// The group is removed only at the tombstone of its ConsumerGroupMetadata record, which is written
+// last. Removing it as soon as it has no records would be wrong: a live group briefly has none
+// while its only member is being replaced.
 func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) {
 	g, ok := c.consumer(id)
 	if !ok {
@@ -155,8 +159,8 @@ func (c *Coordinator) dropConsumer(g consumerGroup) {
 	}
 }
 
-// dropConsumers removes all consumer groups without records. A log written by another
-// implementation may have its tombstones in any order.
+// dropConsumers removes all consumer groups without records, after replay. applyConsumer can miss
+// some, because another Kafka implementation may have written a group's tombstones in any order.
 func (c *Coordinator) dropConsumers() {
 	var empty []consumerGroup
 	for _, g := range c.groups.Entries() {

@@ -7,7 +7,7 @@ import (
 )
 
 // consumerGroupDescribe handles a ConsumerGroupDescribe (KIP-848). Other group types get
-// GROUP_ID_NOT_FOUND, on which tools fall back to DescribeGroups.
+// GROUP_ID_NOT_FOUND, which makes admin tools fall back to DescribeGroups.
 func (c *Coordinator) consumerGroupDescribe(s *Step, q *kmsg.ConsumerGroupDescribeRequest) {
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()
 	response.Version = q.Version

@@ -37,7 +37,8 @@ func (c *Coordinator) consumerGroupHeartbeat(s *Step, q *kmsg.ConsumerGroupHeart
 	d, downgrade := created.Heartbeat(s.consumer(q.Group), s.Ticket, q)
 	assert.That(downgrade == nil, "a consumer-protocol join does not downgrade the group")
 	if len(d.Records) == 0 {
-		// The member was rejected, so discard the conversion too.
+		// No records means that the join was rejected. Discard the records that forConsumer added to
+		// convert a classic group.
 		*s.Decision = coordinator.Decision{}
 		s.Decision.Add(d)
 		return

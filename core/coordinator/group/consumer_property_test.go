@@ -103,8 +103,8 @@ func (p *randomRun) changePolicy(t *rapid.T) {
 	p.settings.Consumer.MaxSize = rapid.IntRange(2, 9).Draw(t, "max size")
 }
 
-// A group with both classic and consumer-protocol members becomes Stable if all follow their
-// protocol. Classic members rejoin when a heartbeat fails.
+// A group with both classic and consumer-protocol members becomes Stable if every member follows
+// its protocol. Classic members rejoin when a heartbeat fails.
 func TestMixedGroupConverges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := newRandomRun(t)

@@ -28,7 +28,8 @@ type Coordinator struct {
 	offsets *offset.Store
 	timers  *timer.Queue
 	hashes  consumer.TopicHashes
-	// loaded is set by Loaded. From then on, Apply receives only the coordinator's own records.
+	// loaded is set by Loaded. From then on, Apply receives only records that this Coordinator has
+	// just written.
 	loaded bool
 	// cleanUpFrom is the group ID at which CleanUp resumes after reaching its work limit.
 	cleanUpFrom string
@@ -53,10 +54,11 @@ type Options struct {
 	GroupConfig func(group string) consumer.GroupConfig
 	// ShareSettings returns the effective settings of a share group. If nil, the defaults apply.
 	ShareSettings func(group string) share.Settings
-	// StreamsSettings is ShareSettings for a streams group.
+	// StreamsSettings returns the effective settings of a streams group. If nil, the defaults apply.
 	StreamsSettings func(group string) streams.Settings
-	// Fits reports whether the records fit in one batch. It is called where a client controls their
-	// size and a failed write would affect more than that request. Nil means no limit.
+	// Fits reports whether the records fit in one batch. The coordinator checks this in advance when a
+	// client controls the size of the records and a failed write would also affect other requests. Nil
+	// means no limit.
 	Fits func(...record.Record) bool
 	// BatchBytesMax returns the partition's max.message.bytes. Nil means no limit.
 	BatchBytesMax func() int

@@ -13,7 +13,7 @@
 // interface. Package offset stores committed offsets independently of the group type.
 //
 // Invariants: a coordinator loaded from the records written so far, compacted or not, has the same
-// persistent state as the live one (property_test.go). Every ticket gets exactly one response.
+// persistent state as the live one (property_test.go). Every request gets exactly one response.
 // Committed offsets always belong to an existing group.
 //
 // Read coordinator.go first, then group.go. See docs/groups.md. Sources: Kafka's

@@ -12,7 +12,8 @@ import (
 // COORDINATOR_LOAD_IN_PROGRESS or a code from WriteError. The position of the error code depends on
 // the API.
 //
-// A Heartbeat succeeds while the coordinator is loading, so that the member need not react.
+// For a Heartbeat, COORDINATOR_LOAD_IN_PROGRESS is replaced by success, so that the member keeps
+// running while the coordinator loads.
 func Refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	response := errorResponse(q, code)
 	response.SetVersion(q.GetVersion())
@@ -159,7 +160,8 @@ func deleteError(q *kmsg.DeleteGroupsRequest, code kafka.ErrorCode) kmsg.Respons
 }
 
 // WriteError maps a partition's write error to a coordinator error, which group clients understand.
-// Old consumers do not expect COORDINATOR_NOT_AVAILABLE from OffsetFetch.
+// OffsetFetch gets NOT_COORDINATOR instead of COORDINATOR_NOT_AVAILABLE, which old consumers do not
+// expect from that API.
 func WriteError(q kmsg.Request, code kafka.ErrorCode) kafka.ErrorCode {
 	switch code {
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrNotEnoughReplicas, kafka.ErrRequestTimedOut:

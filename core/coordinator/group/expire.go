@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// expiredMax limits the timers handled per Expire. After a pause all sessions expire at once, and
-	// requests must still be served in between.
+	// expiredMax limits the timers handled per call to Expire. After the broker has been paused, all
+	// sessions expire at once, and the limit lets it serve requests between the calls.
 	expiredMax = 256
 	// offsetsSeenMax limits the offsets scanned per CleanUp, to a few milliseconds of work.
 	offsetsSeenMax = 50_000
@@ -61,7 +61,8 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// cleanUp cleans up one group and returns the number of offsets scanned.
+// cleanUp deletes a group's expired offsets, and then the group itself if it is idle and has no
+// offsets left. It returns the number of offsets scanned.
 func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Group) (seen int) {
 	allExpired := true
 	if c.offsets.Has(id) {

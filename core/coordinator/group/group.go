@@ -40,8 +40,8 @@ type Group interface {
 	MayDeleteOffsets() kafka.ErrorCode
 	// MayDelete checks that the group can be deleted.
 	MayDelete() kafka.ErrorCode
-	// SubscribedTo reports whether the group is subscribed to a topic. A group of consumers with
-	// unknown subscriptions counts as subscribed.
+	// SubscribedTo reports whether the group is subscribed to a topic. If the members are consumers
+	// whose subscriptions are unknown, it returns true for every topic.
 	SubscribedTo(topic string) bool
 	// Expiry returns the start of the offsets' retention period. ok is false if no offset can expire
 	// at present.
@@ -97,7 +97,8 @@ func (c *Coordinator) put(id string, g Group) {
 	c.groups.Put(id, g)
 }
 
-// remove removes an existing group. Any committed offsets pass to an empty classic group.
+// remove removes an existing group. If the group still has committed offsets, an empty classic
+// group takes its place, because offsets must belong to a group.
 func (c *Coordinator) remove(id string) {
 	c.group(id).Retire()
 	c.groups.Delete(id)

@@ -6,7 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// heartbeat handles a Heartbeat.
+// heartbeat handles a Heartbeat. The response holds only an error code, so Refuse also serves to
+// build a successful one, with the code NONE.
 func (c *Coordinator) heartbeat(s *Step, q *kmsg.HeartbeatRequest) {
 	if g, ok := c.consumer(q.Group); ok {
 		s.Decision.Add(g.ClassicHeartbeat(s.consumer(q.Group), s.Ticket, q))

@@ -7,8 +7,8 @@ import (
 )
 
 // joinGroup handles a JoinGroup. A member without an ID creates the group if needed. As in Kafka,
-// the group is written at once, and so is visible to tools, even if the join fails. A member with
-// an ID gets UNKNOWN_MEMBER_ID if the group does not exist.
+// the new group's record is written immediately, so admin tools see the group even if the join
+// fails. A member with an ID gets UNKNOWN_MEMBER_ID if the group does not exist.
 func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	q.Protocols = distinctProtocols(q.Protocols)
 	if g, ok := c.consumer(q.Group); ok {
@@ -18,12 +18,12 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 			return
 		}
 		if q.MemberID == "" {
-			// An empty group can change its type.
+			// The consumer group is empty, so delete it. A classic group replaces it below.
 			g.Retire()
 			s.Decision.Write(g.Tombstones()...)
 		}
 	}
-	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // validateJoin checked it is empty
+	if g, ok := c.streams(q.Group); ok && q.MemberID == "" { // validateJoin ensures g is empty
 		g.Retire()
 		s.Decision.Write(g.Tombstones()...)
 	}
@@ -43,8 +43,9 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	g.Join(step, q)
 }
 
-// distinctProtocols drops protocols with duplicate names. Kafka counts them twice, then finds no
-// protocol that all members support and stops responding.
+// distinctProtocols drops protocols with duplicate names. Apache Kafka has a bug here: it counts a
+// duplicate as support from a second member, then finds no protocol that all members support, and
+// stops responding.
 func distinctProtocols(protocols []kmsg.JoinGroupRequestProtocol) []kmsg.JoinGroupRequestProtocol {
 	seen := make(map[string]bool, len(protocols))
 	distinct := make([]kmsg.JoinGroupRequestProtocol, 0, len(protocols))

@@ -16,8 +16,10 @@ func (c *Coordinator) finishConsumerStep(s *Step, g consumerGroup, d coordinator
 	if down != nil {
 		created = c.downgradeToClassic(s, g, &d, down)
 	}
-	// A decision below half a batch always fits, so only larger ones are passed to fits. Otherwise the
-	// step's earlier records would be remeasured for each of thousands of groups that expire together.
+	// Check whether d is too large. room.Full is the cheap test: it measures only d, and a decision
+	// below half a batch always fits. s.fits runs only if needed, because it also measures the step's
+	// earlier records, which is too slow to repeat for each of thousands of groups that expire
+	// together.
 	if d.Volatile && c.room(&d).Full() && !s.fits(d) {
 		if created != nil {
 			created.Retire()
@@ -52,8 +54,8 @@ func (c *Coordinator) downgradeToClassic(s *Step, g consumerGroup, d *coordinato
 }
 
 // forConsumer returns the group for a member that joins with the consumer protocol: the existing
-// group, a new one, or a converted classic group. The caller installs it once the member is
-// accepted.
+// group, a new one, or a converted classic group. The caller adds the group to the coordinator once
+// the member is accepted.
 func (c *Coordinator) forConsumer(s *Step, id string) (*consumer.Group, kafka.ErrorCode, string) {
 	if g, ok := c.consumer(id); ok {
 		return g.Group, kafka.None, ""

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// commit handles several OffsetCommits against the same state. The records of one commit never
-// affect the validity of another.
+// commit handles several OffsetCommits without applying any records in between. That is safe
+// because the records of one commit never affect the validity of another.
 func (c *Coordinator) commit(m coordinator.Moment,
 	commits []coordinator.Request) coordinator.Decision {
 	d := coordinator.Decision{Records: make([]record.Record, 0, len(commits)),
@@ -28,9 +28,9 @@ func (c *Coordinator) commit(m coordinator.Moment,
 	return d
 }
 
-// batchableCommits returns the number of leading OffsetCommits whose records are certain to fit in
-// one batch. A leading commit is counted even if it exceeds the limit on its own, and is later
-// rejected as too large.
+// batchableCommits returns the number of OffsetCommits at the start of requests whose records are
+// certain to fit in one batch together. The first commit is counted even if it may exceed the limit
+// on its own. If it does, it is later rejected as too large.
 func (c *Coordinator) batchableCommits(requests []coordinator.Request) int {
 	bytes, bytesMax := 0, c.batchBytesMax()
 	for i := range requests {
@@ -63,8 +63,8 @@ func commitBytesMax(q *kmsg.OffsetCommitRequest) int {
 	return bytes
 }
 
-// offsetCommit handles an OffsetCommit. The group validates it only if there is something to
-// commit. A commit from a non-member creates the group if needed.
+// offsetCommit handles an OffsetCommit. The sender's membership is checked only if the request has
+// offsets to commit. A commit from a non-member creates the group if needed.
 func (c *Coordinator) offsetCommit(s *Step, q *kmsg.OffsetCommitRequest) {
 	commit := offset.NewCommit(s.Topics, q)
 	if code := c.mayCommit(s, q, offset.CommitterOf(q), commit); code != kafka.None {

@@ -15,8 +15,9 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// TestReplayMatchesLiveState runs random operations. After each one it replays the log as written,
-// compacted, and compacted without tombstones, and compares each result with the live state.
+// TestReplayMatchesLiveState runs random operations. After each one it replays three forms of the
+// log (as written, compacted, and compacted without tombstones) and compares each result with the
+// live state.
 func TestReplayMatchesLiveState(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
@@ -50,8 +51,8 @@ type randomRun struct {
 	*world
 	members   []fakeMember
 	consumers []fakeConsumer
-	// badLeaders selects the worst assignment that a leader may send: 0 is valid, 1 assigns a
-	// partition twice, and 2 is unparsable.
+	// badLeaders limits how faulty the assignment from a group leader may be: 0 allows only valid
+	// ones, 1 also allows assigning a partition twice, and 2 also allows unparsable bytes.
 	badLeaders int
 }
 

@@ -57,7 +57,8 @@ type scenario struct {
 	*world
 	ids  *labels
 	next kafka.Instant
-	// rejectCode is set while no coordinator is loaded.
+	// rejectCode is the error code for all requests while no coordinator is loaded. Otherwise it is
+	// None.
 	rejectCode kafka.ErrorCode
 	// command is the one being executed.
 	command *script.Command

@@ -28,7 +28,8 @@ func (g shareGroup) Type() Type { return Share }
 // ProtocolType implements Group.
 func (g shareGroup) ProtocolType() string { return string(Share) }
 
-// Begin implements Group. Replaying a member has already set the timer that starts its session.
+// Begin implements Group. It does nothing: replaying a member's record has already set a timer, and
+// the member's session starts when that timer fires.
 func (g shareGroup) Begin(*Step) {}
 
 // Expired implements Group.
@@ -87,8 +88,8 @@ func (c *Coordinator) UpdateShareGroup(m coordinator.Moment, id string,
 	return d, rejected
 }
 
-// forShare returns a share group or, for an unused ID, a temporary one without records. Groups of
-// other types are never converted, even if they are empty.
+// forShare returns the share group with the ID or, if the ID is unused, a temporary group without
+// records. It fails if a group of another type has the ID, even an empty one.
 func (c *Coordinator) forShare(id string) (*share.Group, *share.Rejection) {
 	if g := c.ShareGroup(id); g != nil {
 		return g, nil

@@ -27,7 +27,7 @@ type Step struct {
 	tooLarge bool
 
 	coordinator *Coordinator
-	// classicStep is the storage for the pointer that the classic method returns.
+	// classicStep holds the result of Step.classic, which returns a pointer to this field.
 	classicStep classic.Step
 }
 

@@ -33,8 +33,9 @@ func (g streamsGroup) Begin(s *Step) {
 	g.scheduleTimer(s)
 }
 
-// Expired implements Group. Records that do not fit in the batch are dropped, so that the write
-// does not fail for other groups too. The group retries the dropped records.
+// Expired implements Group. If the group's records do not fit in the step's batch, they are
+// dropped, because an oversized batch would fail for the other groups in it too. The group produces
+// the dropped records again later.
 func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	d := coordinator.Decision{Records: g.Expire(s.streams(g.ID()))}
 	if !s.coordinator.room(&d).Full() || s.fits(d) {
@@ -43,8 +44,8 @@ func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	g.scheduleTimer(s)
 }
 
-// scheduleTimer sets the timer to the group's next deadline. A deadline that has already passed is
-// deferred to the next step, because this step's records must be applied first.
+// scheduleTimer sets the timer to the group's next deadline. If that deadline has already passed,
+// the timer fires in a later step, because this step's records must be applied first.
 func (g streamsGroup) scheduleTimer(s *Step) {
 	if next := g.NextDeadline(); next != kafka.Never {
 		g.timers.Start(g.due, max(next, s.Now+1))

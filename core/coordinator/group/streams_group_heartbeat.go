@@ -10,8 +10,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// streamsGroupHeartbeat handles a StreamsGroupHeartbeat. A joining member creates the group, which
-// can replace an empty classic group and keeps its offsets.
+// streamsGroupHeartbeat handles a StreamsGroupHeartbeat. A joining member creates the group if
+// needed. If an empty classic group has the ID, the new group replaces it and inherits its offsets.
 func (c *Coordinator) streamsGroupHeartbeat(s *Step, q *kmsg.StreamsGroupHeartbeatRequest) {
 	g, exists := c.streams(q.Group)
 	rejection := streams.Validate(q)

@@ -7,7 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// storedVerifiedEvery is the number of Verify calls per verifyStored, which is the slowest check.
+// storedVerifiedEvery is how often Verify runs its slowest check, verifyStored: once in this many
+// calls.
 const storedVerifiedEvery = 32
 
 // Verify asserts the invariants that hold between steps once the coordinator is loaded. It scans

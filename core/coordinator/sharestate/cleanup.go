@@ -19,11 +19,13 @@ type Scan struct {
 // BeginScan starts a pass for SnapshotAll or RemoveTopics.
 func (c *Coordinator) BeginScan() *Scan { return &Scan{records: c.records} }
 
-// Redundant returns the number of records that SnapshotAll and pruning would save.
+// Redundant returns the number of records by which the log would shrink after a SnapshotAll pass
+// and the deletion of all earlier records.
 func (c *Coordinator) Redundant() int { return c.records - c.Len() }
 
-// SnapshotAll writes a snapshot of every share partition, so that idle ones do not prevent pruning.
-// Once its last step is committed, the records before BeginScan can be deleted.
+// SnapshotAll performs one step of a pass that writes a snapshot of every share partition, so that
+// the old records of idle ones can be deleted too. Once the last step is committed, all records
+// written before BeginScan can be deleted.
 func (c *Coordinator) SnapshotAll(m coordinator.Moment, s *Scan) coordinator.Decision {
 	return c.scan(s, func(key record.Key, p *partition) *record.Snapshot {
 		state := p.State
@@ -33,7 +35,8 @@ func (c *Coordinator) SnapshotAll(m coordinator.Moment, s *Scan) coordinator.Dec
 	})
 }
 
-// Pruned records that the log before a completed SnapshotAll has been deleted.
+// Pruned updates the record count after the caller has deleted the log records that precede s, a
+// completed SnapshotAll pass.
 func (c *Coordinator) Pruned(s *Scan) { c.records -= s.records }
 
 // RemoveTopics writes tombstones for the share partitions of deleted topics.

@@ -68,7 +68,7 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 		c.partitions.Put(r.Key, p)
 	case *record.Update:
 		p, ok := c.partitions.Get(r.Key)
-		if !ok { // its snapshot was pruned, so a later snapshot or a tombstone follows
+		if !ok { // The snapshot before this update was pruned. A later snapshot or tombstone replaces p.
 			p = &partition{}
 			p.SnapshotEpoch, p.StartOffset = r.Value.SnapshotEpoch, kafka.NoOffset
 			c.partitions.Put(r.Key, p)
@@ -79,8 +79,8 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 	}
 }
 
-// apply merges an update. Kafka 4.3 can log writes out of order, so a lower start offset is
-// ignored.
+// apply merges an update into p. It ignores a start offset below p's, because Kafka 4.3 can log
+// writes out of order.
 func (p *partition) apply(u *record.Progress) {
 	p.updates++
 	if u.StartOffset == kafka.NoOffset || u.StartOffset >= p.StartOffset {

@@ -97,11 +97,12 @@ func TestSharePartitionLifecycle(t *testing.T) {
 	const available, accepted = record.Available, record.Acknowledged
 	overwrite := initializeOp(3, 1)
 	overwrite.Overwrite = true
-	w := newWorld(t, 500, 240) // a snapshot fits four ranges
+	w := newWorld(t, 500, 240) // with this batch limit, a snapshot holds at most four ranges
 	for _, step := range []struct {
 		name string
 		op   Operation
-		// want is the error or NONE. If there is a record, its type and the new state follow.
+		// want is the error code, or NONE. If the operation writes a record, the record's type and the
+		// new start offset and ranges follow.
 		want string
 	}{
 		{"early read", readOp(0), "INVALID_REQUEST"},

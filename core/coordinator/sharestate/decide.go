@@ -11,7 +11,8 @@ import (
 	"odradek/core/wire"
 )
 
-// decide returns the record of an operation, or nil, and its outcome. It changes nothing.
+// decide returns the record to write for an operation, or nil if there is none, and the operation's
+// outcome. It changes nothing.
 func (c *Coordinator) decide(now kafka.Timestamp, op *Operation) (coordinator.Record, Outcome) {
 	if problem := validate(op); problem != "" {
 		return nil, Failure(kafka.ErrInvalidRequest, problem)
@@ -75,7 +76,8 @@ func initialize(now kafka.Timestamp, p *partition, op *Operation) (coordinator.R
 	return &record.Snapshot{Key: op.Key, Value: state}, Outcome{}
 }
 
-// read returns the state, and stores a new leader's epoch so that earlier leaders cannot change it.
+// read returns the share partition's state. If the request has a higher leader epoch, read also
+// returns a record that stores this epoch, so that earlier leaders can no longer write.
 func read(p *partition, op *Operation) (coordinator.Record, Outcome) {
 	switch {
 	case p == nil:
@@ -101,11 +103,11 @@ func summary(p *partition) Outcome {
 		DeliveryCompleteCount: p.DeliveryCompleteCount}
 }
 
-// write returns an update record. It returns a snapshot instead if one is due, or if replaying the
-// update would give a different state.
+// write returns an update record. It returns a snapshot instead if one is due, or if replay would
+// merge the update's ranges differently than a write does (see ordersDisagree).
 //
-// Any state epoch mismatch is fenced. A higher epoch comes from a leader that read the state of a
-// group that has since been deleted.
+// A write is fenced if its state epoch is lower or higher than the stored one. A higher epoch means
+// that the leader read the state before the group was deleted and recreated.
 func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 	coordinator.Record, Outcome) {
 	switch {
@@ -126,7 +128,8 @@ func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 	next.Ranges = trim(normalize(op.Ranges, writeOrder), next.StartOffset)
 
 	limit := c.rangeLimit(op.Key)
-	// Every merged boundary comes from an input, so merging at most doubles the number of ranges.
+	// Each boundary of a merged range is a boundary of an input range, so the merge has at most twice
+	// as many ranges as its inputs together.
 	mayOverflow := 2*(len(p.Ranges)+len(next.Ranges)) > limit
 	snapshot := p.updates >= c.options.UpdatesPerSnapshot() || len(next.Ranges) > limit ||
 		ordersDisagree(p.Ranges, next.Ranges)

@@ -6,8 +6,8 @@
 //	partition leader  --Write-------> merges offset ranges and advances the start offset
 //	group coordinator --Delete------> writes a tombstone
 //
-// A request that has timed out can still arrive, even after its successor, and the protocol has no
-// sequence numbers. Writes therefore commute: each offset keeps the most advanced state that any
+// A request that has timed out can still arrive, even after a later request, and the protocol has
+// no sequence numbers. Writes therefore commute: each offset keeps the most advanced state that any
 // write has given it. A repeated Initialize has no effect.
 //
 // Invariants: ranges are sorted, disjoint and not below the start offset. Within a state epoch, the

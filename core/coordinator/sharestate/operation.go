@@ -11,7 +11,8 @@ import (
 const NoStateEpoch = -1
 
 // Operation is the part of a share state request that concerns one share partition. The partitions
-// of a request usually have different coordinators, so the machine accepts only operations.
+// of a request usually have different coordinators, so a Coordinator accepts single operations, not
+// whole requests.
 type Operation struct {
 	// API is the key of a share state API (83 to 87).
 	API kmsg.Key

@@ -61,7 +61,8 @@ func TestWritesCommute(t *testing.T) {
 	})
 }
 
-// The log replays to the live state, also when requests interleave with pruning.
+// Replaying the log gives the same state as the running coordinator has, even when requests
+// interleave with pruning.
 func TestReplayEqualsLiveState(t *testing.T) {
 	operations := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Operation {
 		write, epoch := drawWrite(t), rapid.Int32Range(1, 2).Draw(t, "epoch")

@@ -11,12 +11,14 @@ import (
 // precedence ranks the states of an offset. Where ranges overlap, the higher rank wins.
 type precedence func(record.Range) int
 
-// replayOrder is how Kafka merges an update record: by delivery count, then by state.
+// replayOrder ranks a range as Kafka does when it replays an update record: by delivery count, then
+// by state.
 func replayOrder(r record.Range) int { return int(r.DeliveryCount)<<8 + int(r.State) }
 
-// writeOrder is like replayOrder, but ranks Available below all other states. A leader that has
-// reloaded its state may reuse a delivery count. A delayed release with a higher count must not
-// undo an acknowledgement from that leader.
+// writeOrder is like replayOrder, but ranks Available below all other states. A partition leader
+// that has reloaded its state may reuse a delivery count, so its write of Acknowledged can have a
+// lower count than an earlier write of Available (a release). If that release arrives late, it must
+// not undo the acknowledgement.
 func writeOrder(r record.Range) int {
 	if r.State == record.Available {
 		return replayOrder(r) - 1<<25
@@ -82,8 +84,9 @@ func continues(a, b record.Range) bool {
 	return a.Last+1 == b.First && a.State == b.State && a.DeliveryCount == b.DeliveryCount
 }
 
-// mergeInPlace merges normalized changes into stored in replay order. It visits only the stored
-// ranges that overlap or adjoin the offsets from the first change to the last.
+// mergeInPlace merges the normalized list changes into stored, ranking overlaps by replayOrder. It
+// visits only the stored ranges that overlap or adjoin the offsets from the first change to the
+// last.
 func mergeInPlace(stored, changes []record.Range) []record.Range {
 	if len(changes) == 0 {
 		return stored

@@ -66,8 +66,10 @@ func mayVerify(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) ka
 	return kafka.None
 }
 
-// mayAdd validates a request to add partitions. It checks for a prepared transaction first, because
-// the producer may already use its next ID, which takes effect on completion (KAFKA-18464).
+// mayAdd validates a request to add partitions. It checks for a prepared transaction before it
+// checks the producer ID, so that a producer that has exhausted its epochs gets a retriable error.
+// Such a producer may already send its new ID, which the coordinator adopts only when the
+// transaction completes (KAFKA-18464).
 func mayAdd(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) kafka.ErrorCode {
 	if v != nil && v.State.Prepared() {
 		return kafka.ErrConcurrentTransactions

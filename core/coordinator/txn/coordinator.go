@@ -160,8 +160,9 @@ func (c *Coordinator) NextDeadline() kafka.Instant {
 }
 
 // Handle batches requests for distinct transactional IDs, as long as their records fit in one
-// batch. The APIs are InitProducerId (0-5) with a transactional ID, AddPartitionsToTxn (4-5) for
-// one transaction, EndTxn (0-5), DescribeTransactions (0) and ListTransactions (0-2).
+// batch. The supported APIs and versions are InitProducerId (0-5) with a transactional ID,
+// AddPartitionsToTxn (4-5) for one transaction, EndTxn (0-5), DescribeTransactions (0) and
+// ListTransactions (0-2).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
@@ -235,7 +236,8 @@ func (c *Coordinator) valueOf(id string) *record.Value {
 }
 
 // lastClientEpoch is the highest epoch given to a client. The epoch above it is reserved for the
-// marker that fences the client. After that, the producer gets a new ID.
+// marker that fences the client. A producer that needs a higher epoch gets a new producer ID
+// instead.
 const lastClientEpoch kafka.ProducerEpoch = math.MaxInt16 - 1
 
 // exhausted reports whether a producer ID has run out of client epochs.

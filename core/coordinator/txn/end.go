@@ -13,7 +13,9 @@ import (
 // endTransaction handles an EndTxn. It responds once the Prepare record is durable, without waiting
 // for the markers. While a transaction is prepared, requests get CONCURRENT_TRANSACTIONS.
 //
-// Up to version 4 the epoch stays the same, and a retry gets the outcome of the last transaction:
+// The tables give the result of each request (row) in each state (column). "invalid" is
+// INVALID_TXN_STATE, "fenced" is PRODUCER_FENCED, and "done" is success without a new record. Up to
+// version 4 the epoch stays the same, and a retry gets the outcome of the last transaction:
 //
 //	          Empty      Ongoing        CompleteCommit  CompleteAbort
 //	commit    invalid    PrepareCommit  done            invalid
@@ -81,15 +83,16 @@ func (c *Coordinator) endWithoutEpochBump(v *record.Value, q *kmsg.EndTxnRequest
 func (c *Coordinator) endWithEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (*record.Value,
 	kafka.ErrorCode) {
 	id, epoch := kafka.ProducerID(q.ProducerID), kafka.ProducerEpoch(q.ProducerEpoch)
-	// A retry is possible only if the last transaction bumped the epoch. If an old client ended it
-	// without a bump, the previous epoch belongs to a zombie.
+	// Treat a request with the previous epoch as a retry only if the last transaction bumped the
+	// epoch. If that transaction ended without a bump (an old client), the request comes from a
+	// zombie.
 	ended := (v.State == record.CompleteCommit || v.State == record.CompleteAbort) &&
 		v.Version >= epochBumpVersion
 	// A retry comes from a producer that missed the response to its last EndTxn.
 	retry := ended && (id == v.ProducerID && epoch == v.Epoch-1 && v.Epoch <= lastClientEpoch ||
 		id == v.PreviousProducerID && epoch == lastClientEpoch && v.Epoch == 0 && id != v.ProducerID)
 	switch {
-	case v.State.Prepared(): // checked first, because the producer may already use its next ID
+	case v.State.Prepared(): // Check this first: the producer may already use NextProducerID.
 		return nil, kafka.ErrConcurrentTransactions
 	case retry && (v.State == record.CompleteCommit) == q.Commit:
 		return nil, kafka.None
@@ -131,8 +134,8 @@ func (c *Coordinator) prepared(v *record.Value, commit bool) *record.Value {
 	return &next
 }
 
-// completed returns the state after all markers are written. A producer whose epochs are exhausted
-// switches to its next ID.
+// completed returns the state that follows the prepared state v once all markers are written. If
+// the producer's epochs are exhausted, the new state has its next producer ID.
 func completed(v *record.Value) *record.Value {
 	next := *v
 	next.State = record.CompleteAbort

@@ -11,8 +11,8 @@ import (
 
 // initProducerID handles an InitProducerId. It bumps the epoch, which fences the previous producer.
 // An open transaction is aborted first, and the request gets CONCURRENT_TRANSACTIONS until the
-// abort completes. A producer that sends its current ID and epoch can resume, unless another
-// producer has fenced it (KIP-360).
+// abort completes. A producer that is recovering from an error sends its current ID and epoch, and
+// gets a new epoch only if no other producer has fenced it (KIP-360).
 func (c *Coordinator) initProducerID(q *kmsg.InitProducerIDRequest) (*record.Value, kmsg.Response) {
 	response := kmsg.NewPtrInitProducerIDResponse()
 	response.Version = q.Version
@@ -64,7 +64,7 @@ func (c *Coordinator) initProducer(q *kmsg.InitProducerIDRequest) (*record.Value
 	return next, kafka.None
 }
 
-// emptyState returns v without a transaction.
+// emptyState returns a copy of v in the Empty state, with the request's transaction timeout.
 func (c *Coordinator) emptyState(q *kmsg.InitProducerIDRequest, v *record.Value) *record.Value {
 	next := *v
 	next.State, next.Partitions, next.Begun = record.Empty, nil, kafka.NoTimestamp

@@ -154,7 +154,7 @@ func (p *pair) dial() env.Conn {
 	return c
 }
 
-// done closes everything that is still open and waits for it.
+// done closes both ends and the listener, and waits until both ends have reported Closed.
 func (p *pair) done() {
 	p.s.tb.Helper()
 	for _, c := range []env.Conn{p.dialled, p.accepted} {

@@ -13,7 +13,7 @@ import (
 type Exhauster interface {
 	// TakeDescriptors leaves only the given number of descriptors free.
 	TakeDescriptors(left int) (restore func())
-	// TakeInodes uses up all inodes except the disk's reserve of 4 to 1,000.
+	// TakeInodes uses up all inodes except the disk's reserve, which must be 4 to 1,000 inodes.
 	TakeInodes() (restore func())
 }
 

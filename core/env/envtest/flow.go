@@ -169,7 +169,8 @@ func changedLimits(s *Scene) {
 	third.Close()
 	s.Must(p.server.awaitEnd(p.server.opened[1]))
 	s.Must(p.server.awaitEnd(p.server.opened[2]))
-	s.closedOrReset(p.client.awaitEnd(p.dial())) // the one open connection reaches the limit
+	// rejected: one connection is still open, and the limit is 1
+	s.closedOrReset(p.client.awaitEnd(p.dial()))
 	limit(2, 100)
 	fourth := p.dial()
 	send(fourth, "b")
@@ -228,8 +229,8 @@ func bufferedCases() []Case {
 	}
 }
 
-// unreadResponses uses a client that sends requests but never reads. Once its unsent responses
-// exceed UnsentBytesMax, no more requests are delivered.
+// unreadResponses uses a client that sends requests but never reads. Once the server's unsent
+// responses exceed UnsentBytesMax, the server receives no more requests.
 func unreadResponses(s *Scene) {
 	options := ample()
 	options.UnsentBytesMax = 1 << 20
@@ -253,8 +254,8 @@ func unreadResponses(s *Scene) {
 	p.done()
 }
 
-// settled waits until a count stops changing. On a busy machine, the kernel may still be filling
-// its buffers.
+// settled waits until count stops changing, and returns its value. A fixed sleep would not do: on a
+// busy machine, the kernel may still be filling the socket buffers.
 func (s *Scene) settled(count func() int) int {
 	for {
 		before := count()
@@ -265,9 +266,9 @@ func (s *Scene) settled(count func() int) int {
 	}
 }
 
-// bufferedBytes sends 600 bytes on each of five connections to a shard that holds all frames and
-// has a 1000-byte limit. One or two frames are delivered, because an implementation may check the
-// limit before or after reading.
+// bufferedBytes sends 600 bytes on each of five connections to a shard whose BufferedBytesMax is
+// 1000, and releases the frames one by one. The server may hold either one or two frames at a time,
+// because an implementation may check the limit before or after reading.
 func bufferedBytes(s *Scene) {
 	options := ample()
 	options.BufferedBytesMax = 1000

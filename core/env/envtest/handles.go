@@ -26,8 +26,8 @@ func (s *Scene) until(what string, holds func() bool) {
 	}
 }
 
-// residentCases test cached reads. An implementation may evict any page at any time, so they check
-// the data returned, not residency.
+// residentCases test cached reads. An implementation may evict any page at any time, so the cases
+// check the data returned, not whether it stays cached.
 func residentCases() []Case {
 	readNow := func(s *Scene, f env.File, at kafka.Position, length int) []byte {
 		p := make([]byte, length)

@@ -5,7 +5,7 @@ import "odradek/core/env"
 // initialBytes is the InitialFrameBytesMax of these cases.
 const initialBytes = 1000
 
-// initialCases test Options.InitialFrameBytesMax. They check nothing if connections do not
+// initialCases test Options.InitialFrameBytesMax. The cases pass trivially if connections do not
 // implement env.FrameLimiter.
 func initialCases() []Case {
 	return []Case{
@@ -44,7 +44,8 @@ func limited(name string, body func(s *Scene, p *pair, lift func())) Case {
 	})
 }
 
-// evictPartialFrames sends more partial frames than fit in BufferedBytesMax.
+// evictPartialFrames stalls 20 connections in the middle of a frame, which together exceeds
+// BufferedBytesMax. Most of them must be evicted, and other connections must still deliver frames.
 func evictPartialFrames(s *Scene, p *pair, lift func()) {
 	const stalled, fit = 20, 4
 	lift()

@@ -29,7 +29,7 @@ func overriddenLimits(s *Scene) {
 	}
 	network.OverrideConnectionLimits(env.ConnectionOverrides{Exempt: []string{"A"}, HostMax: hosts,
 		ListenerMax: map[string]int{"A": 2, "B": 1}})
-	for opened := 2; opened <= 3; opened++ { // a closed connection frees its slot
+	for opened := 2; opened <= 3; opened++ { // twice, to check that closing frees a slot
 		next := p.dial()
 		p.server.awaitOpened(opened)
 		s.closedOrReset(p.client.awaitEnd(p.dial()))

@@ -96,8 +96,8 @@ func randomDisk(t *testing.T, r *rapid.T, h Harness) {
 // diskModel is the expected state of the disk.
 type diskModel struct {
 	files map[string]*[]byte
-	// open holds at most one handle per name, with the contents that the handle sees even after the
-	// name is reused.
+	// open holds at most one handle per name. Each keeps the contents of the file that it opened, even
+	// after the name is reused for another file.
 	open map[string]openFile
 }
 
@@ -211,7 +211,7 @@ func (m *diskModel) onFile(s *Scene, name string, o openFile, op operation) bool
 	case opTruncate:
 		size := min(op.position, len(*content))
 		if o.file.Size() != int64(len(*content)) {
-			return true // the file was renamed and resized through another handle
+			return true // Skip: the file was resized through another handle, opened after a rename.
 		}
 		s.Must(o.file.Truncate(int64(size)))
 		*content = slices.Clone((*content)[:size])

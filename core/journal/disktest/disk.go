@@ -56,8 +56,8 @@ type directory struct {
 	applied int
 }
 
-// change sets the entry name and removes the entry gone; either may be empty. A rename within a
-// directory does both atomically.
+// change is one update of a directory: it points the entry called c.name at c.node, and removes the
+// entry called c.gone. Either name may be empty. A rename within a directory does both atomically.
 type change struct {
 	name string
 	node *node

@@ -19,7 +19,8 @@ type inode struct {
 	dirty []bool
 	warm  bool
 	pins  int
-	// Writes that end at or before reserved succeed even if Before returns env.ErrNoSpace.
+	// reserved is the end of the space that Reserve has allocated. Writes that end at or before it
+	// succeed even if Disk.Before returns env.ErrNoSpace.
 	reserved int64
 }
 
@@ -117,7 +118,7 @@ func (f *file) Sync(t *task.Task) error {
 	before := f.inode.stable
 	f.inode.stable = snapshot
 	t.Yield()
-	_ = before // a crash during the yield keeps the new bytes, which is allowed
+	_ = before // a simulated crash during the yield keeps the new bytes, which env allows
 	return nil
 }
 

@@ -44,7 +44,7 @@ type Authorization struct {
 }
 
 // Authorization returns the authorizer's settings, or nil if there is no authorizer. It reads only
-// the static configuration, so that a dynamic setting with the same name cannot override them.
+// the static configuration, so that dynamic settings cannot override authorization.
 func (l Layers) Authorization() *Authorization {
 	if l.staticValue(AuthorizerClass) == "" {
 		return nil

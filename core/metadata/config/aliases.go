@@ -11,7 +11,8 @@ const brokerID = "broker.id"
 // IsAlias reports whether Load accepts name as an alias of a broker setting.
 func IsAlias(name string) bool { return name == brokerID }
 
-// applyAliases applies the last value of each alias, after all other settings.
+// applyAliases applies the settings that were given under an alias, such as broker.id. It runs
+// after all other settings are applied. If an alias is set more than once, the last value wins.
 func (s *Static) applyAliases(all []rawSetting) (problems []error) {
 	last := map[string]rawSetting{}
 	for _, setting := range all {
@@ -29,7 +30,7 @@ func (s *Static) applyAliases(all []rawSetting) (problems []error) {
 }
 
 func (s *Static) applyBrokerID(value string) error {
-	if value == "-1" { // Kafka's default
+	if value == "-1" { // Kafka's default, which means unset
 		return nil
 	}
 	definition := *brokerIndex[NodeID]

@@ -15,7 +15,7 @@ type check struct {
 	limits
 	// allowed lists the valid values of a string or list item.
 	allowed []string
-	// or is an additional valid number outside [low, high].
+	// For the kind betweenOr, the field "or" is one additional valid number outside [low, high].
 	or int64
 }
 

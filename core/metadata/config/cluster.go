@@ -29,8 +29,8 @@ const (
 	ReplicaSelector       = "replica.selector.class"
 )
 
-// SlowSessionMs is Kafka's default for BrokerSessionMs. If that setting is unset, it applies to
-// Apache Kafka brokers and to brokers with a long heartbeat interval.
+// SlowSessionMs is Kafka's default for BrokerSessionMs. If BrokerSessionMs is unset, this timeout
+// is used for Apache Kafka brokers and for brokers with a long heartbeat interval.
 const SlowSessionMs = 9000
 
 // RackAwareSelector is the value of ReplicaSelector that sends consumers to a replica in their
@@ -147,7 +147,7 @@ func (l Layers) cluster() (*Cluster, error) {
 }
 
 // Clustered reports whether the node is part of a multi-node cluster or allows other nodes to join
-// it. Allowing joins requires a controller listener and no static voter set.
+// it. Other nodes can join if this node has a controller listener and no static voter set.
 func (l Layers) Clustered() bool {
 	if roles := l.Roles(); !roles.Broker || !roles.Controller {
 		return true
@@ -173,8 +173,8 @@ func (l Layers) StaticVoterCount() int {
 }
 
 // controllerNames returns the names of the controller listeners in upper case. The default is
-// CONTROLLER. There is no default if listener.security.protocol.map is set, so a listener named
-// CONTROLLER is then a client listener.
+// CONTROLLER, unless listener.security.protocol.map is set. In that case there is no default, and a
+// listener that is merely named CONTROLLER is a client listener.
 func (l Layers) controllerNames() []string {
 	names, _, _ := l.BrokerValue(ControllerListenerNames)
 	if _, from, _ := l.BrokerValue(ListenerProtocolMap); names == "" && from == FromDefault {
@@ -246,8 +246,8 @@ func (l Layers) controllerListener() (Listener, error) {
 }
 
 // advertiseController returns the controller listener with its advertised address: the one in
-// advertised.listeners, or else the bind address. For a wildcard address see
-// wildcardControllerHost.
+// advertised.listeners, or else the bind address. If that is a wildcard address,
+// wildcardControllerHost chooses the host.
 func (l Layers) advertiseController(e endpoint) (Listener, error) {
 	c, err := l.listenerAt(e)
 	if err != nil {

@@ -39,7 +39,8 @@ broker.session.timeout.ms=9000
 		joins bool
 	}{
 		{"", false}, {"controller.listener.names=CONTROLLER", false},
-		{"controller.quorum.bootstrap.servers=a:9093", false}, // still standalone
+		// bootstrap servers without a controller listener
+		{"controller.quorum.bootstrap.servers=a:9093", false},
 		{"listeners=CONTROLLER://a:9092\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT", false},
 		{"listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093", true},
 		{"listeners=A://a:9092,B://a:9093\ncontroller.listener.names=B\n" +

@@ -55,7 +55,7 @@ type Definition struct {
 	Name string
 	Type Type
 	// Default is the default value in canonical form. If Unset is true there is no default, and Doc
-	// explains what that means.
+	// explains the behaviour without a value.
 	Default string
 	Unset   bool
 	// check constrains the value beyond its type.
@@ -69,13 +69,14 @@ type Definition struct {
 	// Synonyms lists the node settings that apply if this one is unset, in order of precedence. For a
 	// topic setting, these are its broker-level name and that setting's own synonyms.
 	Synonyms []Synonym
-	// Idle lists the list items that are accepted but have no effect. Doc explains why.
+	// Idle applies to List settings: it holds the items that are accepted but have no effect. Doc
+	// explains why.
 	Idle []string
 	// Inert marks a setting that is validated, stored and described but has no effect. Doc explains
 	// why.
 	Inert bool
-	// Extension marks a topic or group setting that Kafka 4.3 lacks. It is described only if it is set
-	// or requested by name, so that a described configuration can be applied to a Kafka cluster.
+	// Extension marks a topic or group setting that Kafka 4.3 lacks. DescribeConfigs returns it only
+	// if it is set or requested by name, so that the output can be applied to a Kafka cluster.
 	Extension bool
 	// Doc is the user documentation, in complete sentences.
 	Doc string
@@ -126,9 +127,9 @@ func Broker(name string) (definition *Definition, ok bool) {
 // Brokers returns all node setting definitions, sorted by name. The caller must not modify them.
 func Brokers() []Definition { return brokerDefinitions }
 
-// General returns the general-purpose subset of Brokers. Among others, it omits the share and
-// streams group settings, and the security, quota and role settings, which refer to files and
-// secrets or can lock clients out.
+// General returns the general-purpose subset of Brokers. It omits, among others, the share and
+// streams group settings. It also omits the security, quota and role settings, because they refer
+// to files and secrets or can lock clients out.
 func General() []Definition { return nodeDefinitions[:] }
 
 //tidy:allow package-variable a read-only table

@@ -50,9 +50,9 @@ func (l Layers) DynamicNumber(name string) int64 {
 	return number(definition.Default)
 }
 
-// WhyNotKept checks a dynamic broker setting that is in neither Brokers nor Dynamic. It returns an
-// error for unsupported Kafka settings, topic and group settings, and likely typos. Other unknown
-// settings are stored, as in Kafka, because a plug-in may use them.
+// WhyNotKept returns the reason to reject a dynamic broker setting that is in neither Brokers nor
+// Dynamic. It rejects unsupported Kafka settings, topic and group settings, and likely typos. For
+// any other name it returns nil: the setting is stored, as in Kafka, because a plug-in may use it.
 func WhyNotKept(name string) error {
 	_, unserved := findUnserved(name)
 	_, ofTopic := Topic(name)

@@ -11,8 +11,9 @@ import (
 const EnvironmentPrefix = "ODRADEK_"
 
 // KafkaEnvironmentPrefix marks the variables that configure Apache Kafka's container image:
-// KAFKA_NUM_PARTITIONS sets num.partitions. Two underscores mean an underscore and three a dash.
-// EnvironmentPrefix takes precedence.
+// KAFKA_NUM_PARTITIONS sets num.partitions. In a variable's name, _ stands for a dot, __ for an
+// underscore and ___ for a dash. An ODRADEK_ variable overrides a KAFKA_ variable for the same
+// setting.
 const KafkaEnvironmentPrefix = "KAFKA_"
 
 // kafkaImageVariables lists the KAFKA_ variables that configure Java, its logging or the image
@@ -49,8 +50,9 @@ func fromEnvironment(variables []string) []rawSetting {
 	return append(kafkas, ours...)
 }
 
-// unknownWarning downgrades the error for an unknown optional setting to a warning. Kafka client
-// applications have KAFKA_ variables of their own and may share the broker's environment.
+// unknownWarning downgrades the error for an unknown setting to a warning if the setting came from
+// a KAFKA_ variable. Kafka client applications have KAFKA_ variables of their own and may share the
+// broker's environment.
 func (r rawSetting) unknownWarning(err error) (warning string, ok bool) {
 	if !r.optional || !errors.Is(err, ErrUnknownSetting) {
 		return "", false

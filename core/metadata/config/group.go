@@ -48,7 +48,7 @@ func WhyNoGroupSetting(name string) string {
 
 // GroupConfig holds the membership settings of one consumer, share or streams group.
 type GroupConfig struct {
-	// SessionTimeoutMs and the others are within the node's bounds. HeartbeatIntervalMs is less than
+	// All three values are within the node's bounds. HeartbeatIntervalMs is less than
 	// SessionTimeoutMs, unless the bounds have changed since the group's settings were validated.
 	SessionTimeoutMs     int64
 	HeartbeatIntervalMs  int64

@@ -31,8 +31,8 @@ const (
 // constraint requires a relation between two numeric settings.
 type constraint struct{ name, relation, other string }
 
-// checkConstraints returns an *InvalidValue for the first violated constraint. It skips constraints
-// whose other field is empty.
+// checkConstraints returns an *InvalidValue for the first violated constraint. It skips a
+// constraint that names no second setting, which stands for a missing bound.
 func checkConstraints(constraints []constraint, valueOf func(name string) string) error {
 	for _, c := range constraints {
 		if c.other == "" {

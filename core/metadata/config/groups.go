@@ -57,8 +57,8 @@ const (
 // (KIP-848). An empty group can always change protocol.
 type MigrationPolicy string
 
-// The migration policies, in lower case as in GroupSettings. The setting itself is
-// case-insensitive.
+// The migration policies. The setting is case-insensitive, and GroupSettings converts it to these
+// lower-case values.
 const (
 	MigrateBothWays MigrationPolicy = "bidirectional"
 	MigrateUp       MigrationPolicy = "upgrade"
@@ -186,8 +186,8 @@ func (l Layers) GroupSettings() GroupSettings {
 	}
 }
 
-// clamp clamps a value. A dynamic value was valid when it was set, but the node may have
-// restarted with different limits since.
+// clamp limits a value to a range. A dynamic value can be out of range: it was valid when it was
+// set, but the node may since have restarted with different limits.
 func clamp(value int64, l limits) int64 { return min(max(value, l.low), l.high) }
 
 // checkGroups validates the constraints between group settings. Source: Kafka,

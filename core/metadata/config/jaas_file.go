@@ -87,8 +87,9 @@ func modulesOf(sections []jaasSection, name string) []jaasModule {
 	return nil
 }
 
-// JAASSection returns the login modules of a section of a JAAS file, NAME { ... };, as a value of
-// sasl.jaas.config; it is empty if there is no such section. Properties are not expanded.
+// JAASSection returns the login modules of the named section of a JAAS file, formatted as a value
+// of sasl.jaas.config. The value is empty if there is no such section. References to ${properties}
+// are not expanded.
 func JAASSection(file, name string) (value string, err error) {
 	sections, err := parseJAASFile(file)
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`)

@@ -26,7 +26,8 @@ type jaasSources struct {
 	latin1 map[string]string
 }
 
-// keepLatin1 records a setting's ISO 8859-1 decoding, replacing that of any overridden value.
+// keepLatin1 records the ISO 8859-1 decoding of a sasl.jaas.config setting if it differs from the
+// UTF-8 value. If g overrides an earlier value of the setting, the earlier decoding is dropped.
 func (j *jaasSources) keepLatin1(g rawSetting) {
 	delete(j.latin1, g.name)
 	if strings.HasSuffix(g.name, SASLJAAS) && g.latin1 != g.value {
@@ -40,7 +41,8 @@ func (j *jaasSources) keepLatin1(g rawSetting) {
 // jaasContext holds the login modules for one mechanism of one listener.
 type jaasContext struct {
 	modules []jaasModule
-	// setting names the modules' source. It is empty for the JAAS file.
+	// setting is the name of the setting that the modules came from, or empty if they came from the
+	// JAAS file.
 	setting string
 }
 
@@ -91,8 +93,9 @@ func (l Layers) jaasContext(listener, mechanism string) (c jaasContext, err erro
 	return section, nil
 }
 
-// ofClass returns the modules of one of Kafka's classes. The package may be omitted. A different
-// package is accepted only if no module matches exactly.
+// ofClass returns the modules of one of Kafka's login module classes, given by its full name. A
+// module may omit the Java package. A module with the same class name in a different package
+// matches only if no module has the exact name.
 func (c jaasContext) ofClass(class string) []jaasModule {
 	exact := slices.ContainsFunc(c.modules, func(m jaasModule) bool { return m.class == class })
 	return slices.DeleteFunc(slices.Clone(c.modules), func(m jaasModule) bool {
@@ -101,8 +104,8 @@ func (c jaasContext) ofClass(class string) []jaasModule {
 	})
 }
 
-// users returns the PLAIN passwords by user. The first module that names a user wins, and within a
-// module the last option.
+// users returns the PLAIN passwords by user. If several modules define a user, the first module
+// wins. If one module defines a user twice, the last option wins.
 func (c jaasContext) users() map[string]string {
 	passwords := map[string]string{}
 	for _, module := range slices.Backward(c.ofClass(plainModule)) {
@@ -115,9 +118,9 @@ func (c jaasContext) users() map[string]string {
 	return passwords
 }
 
-// credentials returns the first user name and password in a module of the given class. It falls
-// back to the other supported class, because in Java all login modules share their credentials
-// through one Subject.
+// credentials returns the first user name and password in a module of the given class. If there is
+// none, it tries the PLAIN and then the SCRAM modules, because in Java all login modules share
+// their credentials through one Subject.
 func (c jaasContext) credentials(class string) (user, password string) {
 	for _, m := range slices.Concat(c.ofClass(class), c.ofClass(plainModule), c.ofClass(scramModule)) {
 		module := LoginModule{Options: m.options}

@@ -56,8 +56,10 @@ func cutWord(text string) (word, rest string, err error) {
 	if strings.ContainsAny(word, "“”„‘’") {
 		return "", "", errors.New(`replace typographic quotation marks with "`)
 	}
-	// Java ignores the rest of the line after a slash. If the semicolon is on that line, Java fails.
-	// Otherwise it silently truncates the value, which may be a password, so reject that case.
+	// In Java, a slash in an unquoted value starts a comment. If the closing semicolon is on the same
+	// line, the comment hides it and Java rejects the text, so accepting the whole word changes no
+	// working configuration. Otherwise Java silently truncates the value, which may be a password, so
+	// reject that case.
 	if strings.Contains(word, "/") {
 		if next := strings.IndexAny(rest, ";\n"); next < 0 || rest[next] != ';' {
 			return "", "", errors.New("an unquoted value contains a slash: put it in quotation marks")
@@ -66,8 +68,8 @@ func cutWord(text string) (word, rest string, err error) {
 	return word, rest, nil
 }
 
-// cutQuoted removes a quoted string from the front of text. As in Java, the end of the line closes
-// it, and single-letter and octal escapes are supported, but not \u.
+// cutQuoted removes a quoted string from the front of text. As in Java, a line break also ends the
+// string. Single-letter and octal escapes are supported, but \u is not.
 func cutQuoted(text string) (quoted, rest string, err error) {
 	var out strings.Builder
 	for i := 1; i < len(text); i++ {

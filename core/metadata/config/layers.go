@@ -43,9 +43,9 @@ type Entry struct {
 type Static struct {
 	// entries is sorted by name, without duplicates.
 	entries []Entry
-	// quorum is set by WithQuorum.
+	// quorum is set by WithQuorum: the node runs a controller quorum even though it is the only voter.
 	quorum bool
-	// machineHost is nil without WithMachineHost.
+	// machineHost returns the machine's name or address. It is nil unless set by WithMachineHost.
 	machineHost func() string
 	jaas        jaasSources
 	// provided names the settings whose values came from a config provider.

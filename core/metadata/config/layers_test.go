@@ -118,9 +118,12 @@ func TestBrokerValuesAgainstKafka(t *testing.T) {
 	}
 }
 
-// isKnownBrokerDifference reports whether Odradek deliberately differs. It formats numbers without
-// an exponent, has no remote storage to conflict with, does not let the ELR feature forbid a
-// per-broker min.insync.replicas, and rejects max.connections=0 with its own message.
+// isKnownBrokerDifference reports whether Odradek deliberately differs from Kafka's recorded
+// result, want. Unlike Kafka, Odradek:
+//   - formats numbers without an exponent,
+//   - has no remote storage settings that a value could conflict with,
+//   - allows a per-broker min.insync.replicas while the ELR feature is enabled, and
+//   - rejects max.connections=0, with its own message.
 func isKnownBrokerDifference(name, want string) bool {
 	return name == "log.cleaner.min.cleanable.ratio" && strings.Contains(want, "no more") ||
 		strings.Contains(want, "ConfigException") || strings.Contains(want, "ELR") ||

@@ -89,11 +89,13 @@ type rawSetting struct {
 	name  string
 	value string
 	place string
-	// latin1 is the value as Apache Kafka would decode it. It is empty for sources that Kafka lacks.
+	// latin1 is the value decoded as ISO 8859-1, as Apache Kafka would read it. It is empty for flags
+	// and ODRADEK_ variables, which Kafka does not read.
 	latin1 string
 	// unresolved is the original text, if the value came from a config provider.
 	unresolved string
-	// optional is set if an unknown name causes only a warning.
+	// optional is set for a KAFKA_ environment variable, for which an unknown name causes only a
+	// warning.
 	optional bool
 }
 
@@ -104,13 +106,16 @@ func (s Sources) gather() ([]rawSetting, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.FileName, err)
 	}
-	asJava, _ := parseLines(Latin1(s.File)) // the syntax is ASCII, so the properties match by index
+	// the syntax is ASCII, so asJava[i] is the same property as properties[i]
+	asJava, _ := parseLines(Latin1(s.File))
 	for i, p := range properties {
 		place := fmt.Sprintf("%s line %d", s.FileName, p.Line)
 		all = append(all, rawSetting{name: p.Key, value: p.Value, latin1: asJava[i].Value, place: place})
 	}
 	for _, g := range fromEnvironment(s.Environment) {
-		if g.optional { // Kafka's image writes its variables to a properties file
+		// Only KAFKA_ variables are optional. Kafka's container image writes them to a properties file,
+		// so Kafka would read them as ISO 8859-1.
+		if g.optional {
 			g.latin1 = Latin1(g.value)
 		}
 		all = append(all, g)

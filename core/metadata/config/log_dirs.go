@@ -13,7 +13,8 @@ const (
 	LogDirFailureTimeoutMs = "log.dir.failure.timeout.ms"
 	// LogDirStallTimeoutMs is how long I/O may take before its directory counts as stalled.
 	LogDirStallTimeoutMs = "log.dir.stall.timeout.ms"
-	// AlterLogDirsRate is read with Layers.DynamicNumber.
+	// AlterLogDirsRate throttles replica moves between log directories. It is dynamic-only, so read it
+	// with Layers.DynamicNumber.
 	AlterLogDirsRate = "replica.alter.log.dirs.io.max.bytes.per.second"
 )
 
@@ -64,7 +65,7 @@ func (l Layers) logDirs() (metadata string, data []string, err error) {
 	if metadata = strings.TrimSpace(metadata); metadata == "" {
 		metadata = data[0]
 	}
-	if !l.Roles().Broker { // a controller-only node has no other logs
+	if !l.Roles().Broker { // a controller-only node stores only the metadata log
 		return metadata, []string{metadata}, nil
 	}
 	for i, dir := range data {

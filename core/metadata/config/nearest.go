@@ -9,9 +9,9 @@ import (
 // nameBytesMax limits the names that are compared. A longer name is not a typo.
 const nameBytesMax = 100
 
-// Nearest returns the name that the user most likely meant: the one with the smallest edit distance
-// (insertions, deletions, substitutions and transpositions), if that is at most a third of the
-// length. Ties go to the first.
+// Nearest returns the element of names that the user most likely meant by name: the one with the
+// smallest edit distance (insertions, deletions, substitutions and transpositions). ok is false if
+// that distance exceeds a third of name's length. In a tie, the earlier element wins.
 func Nearest(name string, names []string) (nearest string, ok bool) {
 	if len(name) > nameBytesMax {
 		return "", false
@@ -20,7 +20,7 @@ func Nearest(name string, names []string) (nearest string, ok bool) {
 	best := len(name)/3 + 1
 	for _, candidate := range names {
 		if max(len(candidate)-len(name), len(name)-len(candidate)) >= best {
-			continue // the length difference is a lower bound
+			continue // the edit distance is at least the difference in length
 		}
 		if d := editdistance.Between(name, candidate); d < best {
 			nearest, best, ok = candidate, d, true

@@ -53,8 +53,9 @@ const (
 const shardsMax = 1024
 
 // Limits on the partition counts of __consumer_offsets and __transaction_state. The controller
-// creates a topic in one atomic write of at most 10,000 records: one for the topic, one per setting
-// (three and five respectively) and one per partition.
+// creates a topic in one atomic write of at most 10,000 records: one for the topic, one per topic
+// setting and one per partition. __consumer_offsets has three settings, and __transaction_state has
+// five.
 const (
 	offsetsTopicPartitionsMax     = 10_000 - 4
 	transactionTopicPartitionsMax = 10_000 - 6

@@ -53,7 +53,7 @@ func parseISODuration(text string) (ms int64, ok bool) {
 func durationComponent(text string, unitMs int64) (ms int64, ok bool) {
 	whole, fraction, hasFraction := strings.Cut(strings.Replace(text, ",", ".", 1), ".")
 	count, err := strconv.ParseInt(whole, 10, 64)
-	limit := math.MaxInt64 / 8 / unitMs // the sum of all components cannot overflow
+	limit := math.MaxInt64 / 8 / unitMs // low enough that adding up all components cannot overflow
 	if err != nil || count > limit || count < -limit || hasFraction && unitMs != 1000 ||
 		len(fraction) > 9 || !isDigits(fraction+"0") {
 		return 0, false

@@ -48,8 +48,8 @@ func (l Layers) mechanismValue(listener, mechanism, name string) string {
 	return l.ListenerValue(listener, name)
 }
 
-// prefixed returns the definition of a setting with a listener prefix. It has no default, because
-// the unprefixed setting is the fallback.
+// prefixed returns the definition of a setting with a listener prefix. The definition has no
+// default, because the unprefixed setting is the fallback.
 func prefixed(name string) (*Definition, bool) {
 	_, base, ok := cutPrefix(name)
 	if !ok {
@@ -80,7 +80,8 @@ func cutPrefix(name string) (owner string, base *Definition, ok bool) {
 func (s *Static) strayPrefixes() (warnings []string) {
 	value, _, _ := StaticLayers(s).BrokerValue(Listeners)
 	endpoints, _ := parseEndpoints(Listeners, value) // Load has validated the listeners
-	// a broker uses these settings to reach controllers
+	// A broker-only node does not open the controller listeners, but uses their settings to connect to
+	// the controllers.
 	if l := StaticLayers(s); !l.Roles().Controller {
 		for _, name := range l.controllerNames() {
 			endpoints = append(endpoints, endpoint{name: name})

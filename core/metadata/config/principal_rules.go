@@ -16,8 +16,9 @@ type PrincipalRules []principalRule
 // principalRule is one mapping rule. A nil pattern means DEFAULT.
 type principalRule struct {
 	pattern *regexp.Regexp
-	// whole is pattern anchored at both ends. emptyAtEnd matches a single character after which
-	// pattern matches the empty string.
+	// whole is pattern anchored at both ends. emptyAtEnd is any one character followed by pattern.
+	// Matching it against a subject's last character tests whether pattern matches the empty string at
+	// the subject's end; see apply.
 	whole, emptyAtEnd *regexp.Regexp
 	// template is the replacement in regexp.Expand syntax.
 	template string
@@ -106,8 +107,9 @@ func (rules PrincipalRules) Name(subject string) (name string, ok bool) {
 
 func (r *principalRule) apply(subject string) string {
 	name := r.pattern.ReplaceAllString(subject, r.template)
-	// After a match that ends at the end of the subject, Java also replaces the empty match that
-	// follows it, so RULE:.*/a/ yields "aa". Do the same, because ACLs written for Kafka rely on it.
+	// If a match reaches the end of the subject, Java then also replaces an empty match at the end,
+	// which Go does not. In Java, RULE:.*/a/ therefore yields "aa". Do the same, because ACLs written
+	// for Kafka rely on those names.
 	matches := r.pattern.FindAllStringIndex(subject, -1)
 	if last := matches[len(matches)-1]; last[0] < last[1] && last[1] == len(subject) &&
 		r.emptyAtEnd.MatchString(subject[len(subject)-1:]) {

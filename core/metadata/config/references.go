@@ -50,8 +50,9 @@ func ReplaceReferences(value string, replace func(Reference) string) string {
 	}
 }
 
-// refersTo reports whether a value refers to a provider in the comma-separated list (declared), and
-// whether it refers to any other provider (undeclared).
+// refersTo classifies the config provider references in a value. declared is true if one names a
+// provider in the comma-separated list providers, and undeclared is true if one names any other
+// provider.
 func refersTo(providers, value string) (declared, undeclared bool) {
 	ReplaceReferences(value, func(r Reference) string {
 		listed := slices.Contains(splitList(providers), r.Provider)
@@ -61,8 +62,8 @@ func refersTo(providers, value string) (declared, undeclared bool) {
 	return declared, undeclared
 }
 
-// resolve replaces the references in the effective settings, and drops the config.providers.*
-// settings.
+// resolve replaces the config provider references in the settings. It drops the config.providers.*
+// settings, and any value with a reference that a later value overrides.
 func (s Sources) resolve(all []rawSetting) (resolved []rawSetting, warnings []string, err error) {
 	final := map[string]string{}
 	for _, g := range all {
@@ -93,7 +94,7 @@ func (s Sources) resolve(all []rawSetting) (resolved []rawSetting, warnings []st
 			if g.value, err = resolver.Resolve(g.value); err != nil {
 				problems = append(problems, fmt.Errorf("%s: %s: %w", g.place, g.name, err))
 			}
-			g.latin1, _ = resolver.Resolve(g.latin1) // on failure there is no Latin-1 value
+			g.latin1, _ = resolver.Resolve(g.latin1) // the Latin-1 value is optional, so ignore an error
 		}
 		resolved = append(resolved, g)
 	}
@@ -136,8 +137,9 @@ func redact(err error, all ...rawSetting) error {
 }
 
 // Sensitive reports whether a node setting's value must be hidden: a password, or free text from a
-// config provider. Numbers, fixed choices and values that other responses expose are not secret,
-// and clients depend on them.
+// config provider. Other values from a provider are shown, because they are not secret and clients
+// depend on them: numbers, fixed choices, and settings such as listeners that other responses
+// expose anyway.
 func (s *Static) Sensitive(d *Definition) bool {
 	switch d.Name {
 	case BrokerRack, Listeners, AdvertisedListeners, LogDirs, LogDir, MetadataLogDir, QuorumVoters:

@@ -15,8 +15,9 @@ type SASL struct {
 	SessionMs map[string]int64
 	// Passwords maps PLAIN users to their passwords.
 	Passwords map[string]string
-	// Latin1Passwords holds the same users as Apache Kafka would decode them from a properties file.
-	// These credentials are accepted too. The map is nil if the UTF-8 and ISO 8859-1 decodings agree.
+	// Latin1Passwords is Passwords decoded as ISO 8859-1, which is how Apache Kafka reads a properties
+	// file. Clients may authenticate with either form. The map is nil if the UTF-8 and ISO 8859-1
+	// decodings agree.
 	Latin1Passwords map[string]string
 	// OAuth is nil unless OAUTHBEARER is enabled.
 	OAuth *OAuth
@@ -88,8 +89,10 @@ func (l Layers) passwords(listener string) (users, latin1 map[string]string, err
 		return nil, nil, err
 	}
 	users = context.users()
-	// Having no PLAIN users is valid in two cases: the JAAS file's section may serve the listener's
-	// other mechanisms, and a broker-only node is only a client of the controller listener.
+	// Having no PLAIN users is valid in two cases:
+	//   - The modules come from the JAAS file and the listener also has other mechanisms, for which
+	//     the file's section may be intended.
+	//   - The listener is the controller listener of a broker-only node, which only connects to it.
 	optional := context.setting == "" && l.ListenerValue(listener, SASLMechanisms) != MechanismPlain ||
 		l.onlyConnectsTo(listener)
 	if len(users) == 0 && !optional {

@@ -1,6 +1,7 @@
 package config
 
-// Settings of the background scrub. Apache Kafka has no scrub.
+// Settings of the background scrub, which reads the logs to detect corruption. Apache Kafka has no
+// scrub.
 const (
 	ScrubBytesPerSecond = "log.scrub.bytes.per.second"
 	ScrubIntervalMs     = "log.scrub.interval.ms"

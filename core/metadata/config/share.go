@@ -46,8 +46,9 @@ const (
 	ShareWriteTimeoutMs         = "share.coordinator.write.timeout.ms"
 )
 
-// shareTopicPartitionsMax leaves room for the topic and its seven settings in the 10,000 records
-// that the controller writes atomically.
+// shareTopicPartitionsMax limits the partitions of __share_group_state. The controller creates a
+// topic in one atomic write of at most 10,000 records: one for the topic, seven for its settings
+// and one per partition.
 const shareTopicPartitionsMax = 10_000 - 8
 
 // ShareSettings holds the node settings for share groups that a group cannot override.

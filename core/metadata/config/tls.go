@@ -141,7 +141,8 @@ func ReadTLS(value func(name string) string) TLS { //sim:unreached the simulator
 // TLS returns the settings of a listener.
 func (l Layers) TLS(listener string) TLS { //sim:unreached the simulator has no TLS
 	t := ReadTLS(func(name string) string { return l.ListenerValue(listener, name) })
-	if protocol, _ := l.protocolOf(listener); protocol == SASLSSL { // KIP-684
+	// SASL_SSL ignores the unprefixed ssl.client.auth (KIP-684)
+	if protocol, _ := l.protocolOf(listener); protocol == SASLSSL {
 		t.ClientAuth, _, _ = l.BrokerValue(ListenerSetting(listener, SSLClientAuth))
 	}
 	return t
@@ -179,7 +180,8 @@ func isTLSSetting(name string) bool {
 }
 
 // CheckTLSChange rejects a dynamic ssl.* change unless it is for one listener of one broker,
-// because only that broker can check its files. Source: Kafka, DynamicBrokerConfig.
+// because only that broker can check the keystore and truststore files. Source: Kafka,
+// DynamicBrokerConfig.
 func CheckTLSChange(name string, allBrokers bool) error {
 	problem := ""
 	switch {

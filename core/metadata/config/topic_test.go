@@ -124,9 +124,9 @@ func TestTopicValuesAgainstKafka(t *testing.T) {
 	}
 }
 
-// isKnownDifference reports whether Odradek deliberately differs. Remote storage is rejected by the
-// controller, not by the setting's definition, and messages show a double above 2^63 without an
-// exponent.
+// isKnownDifference reports whether Odradek deliberately differs from Kafka's recorded result,
+// want. There are two differences: the controller, not the setting's definition, rejects remote
+// storage, and error messages show a double above 2^63 without an exponent.
 func isKnownDifference(name, value, want string) bool {
 	return name == config.RemoteStorageEnable && strings.Contains(want, "Tiered Storage") ||
 		name == config.MinCleanableDirtyRatio && strings.Contains(want, "Value must be no more") &&

@@ -104,8 +104,8 @@ type Node struct {
 	Listeners []Listener
 	// LogDir is the directory of the metadata log: metadata.log.dir, or else the first of LogDirs.
 	LogDir string
-	// LogDirs holds the partition directories. If LogDir is one of them, the strings are equal. A
-	// controller-only node has just LogDir.
+	// LogDirs holds the directories that store partitions. If one of them is also the metadata log
+	// directory, its string equals LogDir exactly. On a controller-only node the list has just LogDir.
 	LogDirs                []string
 	LogDirFailureTimeoutMs int64
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.

@@ -25,7 +25,7 @@ type TransactionSettings struct {
 	// Verification is set if a leader checks with the coordinator that the producer has added the
 	// partition to its transaction.
 	Verification bool
-	// TopicPartitions and the following fields apply when the topic is created.
+	// TopicPartitions and the following fields apply when __transaction_state is created.
 	TopicPartitions   int32
 	TopicMinISR       int32
 	TopicSegmentBytes int

@@ -20,18 +20,20 @@ type unserved struct {
 	// rejected is set if ignoring the setting would defeat the user's intent. Otherwise it is accepted
 	// with a warning.
 	rejected bool
-	// catchAll marks a catch-all prefix whose Kafka settings are all listed elsewhere. A KAFKA_
-	// environment variable that matches only this prefix probably belongs to another program.
+	// catchAll marks a prefix row that no real Kafka setting reaches: every Kafka setting with that
+	// prefix is supported or has its own row. A KAFKA_ environment variable that matches only such a
+	// row probably belongs to another program.
 	catchAll bool
-	// harmless lists the values that are accepted because they match the actual behaviour. The empty
-	// value is always accepted.
+	// harmless lists the values that are accepted even if rejected is set, because Odradek already
+	// behaves as they specify. The empty value is always accepted.
 	harmless string
 	// reason is the explanation that follows the setting's name in a warning or error.
 	reason string
 }
 
-// findUnserved returns the row for a name. ok is false if the table does not know it as a Kafka
-// setting. A name that matches only a prefix counts as a typo if it is close to a supported name.
+// findUnserved returns the row of unservedSettings for a name, or false if there is none. A name
+// that matches only a prefix row but is close to a supported name is treated as a typo, so ok is
+// false for it too.
 func findUnserved(name string) (row unserved, ok bool) {
 	for _, row := range unservedSettings {
 		if row.name == name {
@@ -54,7 +56,8 @@ func findUnserved(name string) (row unserved, ok bool) {
 	if _, ofTopic := Topic(name); ofTopic {
 		return unserved{}, false
 	}
-	// Unknown share and streams settings only cause a warning: existing files may contain them.
+	// Existing configuration files may contain share and streams settings that are not node settings.
+	// Match those to a row, so that they cause a warning rather than an error.
 	if _, ofGroup := Group(name); ofGroup {
 		return unserved{reason: "is a group setting: use `odradek configs alter group`"},
 			strings.HasPrefix(name, "share.")

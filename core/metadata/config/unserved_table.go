@@ -30,7 +30,8 @@ const kafkaSecurity = "org.apache.kafka.common.security."
 //
 //tidy:allow package-variable a read-only table
 var unservedSettings = [...]unserved{
-	// Load handles these two settings itself. The rows serve to reject dynamic changes.
+	// Load handles these two settings itself. They are listed here only so that dynamic changes to
+	// them are rejected.
 	{name: brokerID, rejected: true, reason: "is node.id's old name, and is read only at startup"},
 	{name: Providers + ".", rejected: true, reason: "is read only at startup"},
 

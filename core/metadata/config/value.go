@@ -70,7 +70,7 @@ func (d *Definition) parse(trimmed string) (canonical, problem string) {
 		return formatDecimal(number), ""
 	case List:
 		items := splitList(trimmed)
-		if d.check.kind != throttledReplicas { // Kafka keeps duplicates in these lists
+		if d.check.kind != throttledReplicas { // Kafka keeps duplicates only in throttled replica lists
 			items = dedupe(items)
 		}
 		return strings.Join(items, ","), ""

@@ -15,8 +15,8 @@ func (s *Static) WithMachineHost(host func() string) *Static {
 	return &with
 }
 
-// ownHost returns this node's host in controller.quorum.voters, or else the configured host, or
-// else the machine's. It returns "" if none is known.
+// ownHost returns this node's host in controller.quorum.voters, or else the configured argument, or
+// else the machine's host name. It returns "" if none is known.
 func (l Layers) ownHost(configured string) string {
 	id, _, _ := l.BrokerValue(NodeID)
 	for _, v := range l.Voters() {
@@ -40,9 +40,10 @@ func (l Layers) wildcardControllerHost(clients []Listener) string {
 }
 
 // WildcardHost returns the host that a cluster node registers for a Listener without an
-// AdvertisedHost: the host of its controller listener, or else the machine's. It returns "" if that
-// is localhost. All nodes then run on one machine, so a client can reach all of them at the host
-// that it first connected to.
+// AdvertisedHost: the host of its controller listener, or else the machine's host name.
+//
+// If that host is localhost, it returns "". All nodes then run on one machine, so a client can
+// reach each of them at the host that it first connected to.
 func (l Layers) WildcardHost(c *Cluster) string {
 	host := l.ownHost(c.Controllers.AdvertisedHost)
 	if host == "localhost" || host == "127.0.0.1" || host == "::1" {

@@ -23,7 +23,9 @@ func TestAccessIsKept(t *testing.T) {
 	}
 	credential := &record.UserScramCredentialRecord{Name: ann, Mechanism: 2}
 	all := []record.Record{
-		quota(1, false, user, client), quota(2, false, client, user), // the same entity
+		// These two records name the same entity with its parts in different orders, so the second
+		// replaces the first.
+		quota(1, false, user, client), quota(2, false, client, user),
 		quota(3, false, user), quota(4, false, record.QuotaEntity{Type: "user"}),
 		quota(0, true, user),
 		entry(1), entry(2), &record.RemoveAccessControlEntryRecord{ID: record.UUID{1}},

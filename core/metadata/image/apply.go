@@ -199,8 +199,8 @@ func (d *Delta) setNextProducerID(r *record.ProducerIDsRecord) error {
 	return nil
 }
 
-// addName indexes a topic by name. A name with a dot or an underscore is also added to the
-// collision index.
+// addName indexes a topic by name. A name with a dot or an underscore is also added to
+// i.collisions, which finds names that differ only in those two characters.
 func (i *Image) addName(topic *Topic) {
 	i.topics = tree.Set(i.topics, topic.Name, topic)
 	if !hasCollisionChars(topic.Name) {

@@ -24,16 +24,17 @@ type Broker struct {
 	Fenced               bool
 	InControlledShutdown bool
 	LogDirs              []record.UUID
-	// CordonedLogDirs receive no new partitions. It is nil if no record has set it.
+	// CordonedLogDirs lists the log directories that receive no new partitions. It is nil if no record
+	// has set it.
 	CordonedLogDirs []record.UUID
 }
 
 // Active reports whether the broker can become a partition leader.
 func (b *Broker) Active() bool { return !b.Fenced && !b.InControlledShutdown }
 
-// HasOnlineDir reports whether a replica in a log directory is available. A broker that registered
-// before metadata.version 3.7-IV2 lists no directories, so all of its directories count as online.
-// Source: KIP-858.
+// HasOnlineDir reports whether the given log directory is online, so that a replica in it is
+// available. A broker that registered before metadata.version 3.7-IV2 lists no directories, so all
+// of its directories count as online. Source: KIP-858.
 func (b *Broker) HasOnlineDir(dir record.UUID) bool {
 	if !dir.IsAssigned() {
 		return dir != record.LostDirectory()

@@ -25,14 +25,16 @@ var (
 // Finish.
 type Delta struct {
 	base *Image
-	// next is base with all changes applied, except those still in topics.
+	// next is base with all changes applied, except the topic changes that are still held in the
+	// topics map.
 	next Image
 	// topics holds mutable copies of the changed topics until flushTopics stores them in next. A nil
 	// value marks a deleted topic.
 	topics map[kafka.TopicID]*Topic
-	// named maps the name of each created topic in the topics map to its ID.
+	// named maps name to ID for the topics that were created since the last flushTopics.
 	named map[string]kafka.TopicID
-	// touched, resources and brokers collect the keys for Changes.
+	// touched, resources and brokers collect the changed topics, configuration resources and brokers,
+	// from which Finish builds Changes.
 	touched   keySet[kafka.TopicID]
 	resources keySet[Resource]
 	brokers   keySet[kafka.BrokerID]

@@ -100,8 +100,8 @@ func (i *Image) Partition(of kafka.TopicPartition) *Partition {
 	return topic.Partition(of.Partition)
 }
 
-// Colliding returns the first topic whose name equals name if dots are replaced by underscores. Two
-// such topics would have the same metric names.
+// Colliding returns the first existing topic whose name equals the given one when dots and
+// underscores are treated as the same character. Two such topics would have the same metric names.
 func (i *Image) Colliding(name string) (other string, ok bool) {
 	if !hasCollisionChars(name) {
 		return "", false

@@ -57,7 +57,7 @@ func TestKafkaSnapshotMatchesLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Kafka numbers the records of a snapshot from 0.
+	// Read the whole snapshot: its offsets count from 0 and are unrelated to those of the log.
 	written := readLog(t, snapshot, 1<<62)
 	loaded, err := load(slices.Values(written), at(72))
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// metadataVersion is the first feature in a snapshot, because it can determine how later records
-// are read.
+// metadataVersion names the feature that is written first in a snapshot, because its level can
+// determine how later records are read.
 const metadataVersion = "metadata.version"
 
 // Records yields the records that rebuild this image from an empty one. They are in the order of

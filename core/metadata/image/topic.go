@@ -34,8 +34,9 @@ func (t *Topic) PartitionCount() int { return len(t.partitions) }
 type Partition struct {
 	// Replicas lists the assigned brokers, starting with the preferred leader.
 	Replicas []kafka.BrokerID
-	// ISR is a subset of Replicas. It is empty if all replicas are down and its last members have
-	// moved to the ELR. Apache Kafka does this even for a partition with a single replica.
+	// ISR is a subset of Replicas. It is empty if all replicas are down and the last ISR members have
+	// moved to the ELR. Apache Kafka empties the ISR in this way even for a partition with a single
+	// replica.
 	ISR              []kafka.BrokerID
 	RemovingReplicas []kafka.BrokerID
 	AddingReplicas   []kafka.BrokerID

@@ -65,7 +65,8 @@ func features(c *schema.Coder, values *[]Feature) {
 // broker epoch is the record's offset. Source: KIP-631.
 type RegisterBrokerRecord struct {
 	BrokerID kafka.BrokerID
-	// IsMigratingZkBroker is obsolete, and kept so that old logs can be read (version 2).
+	// IsMigratingZkBroker was added in record version 2. It is obsolete, and kept so that old logs can
+	// be read.
 	IsMigratingZkBroker bool
 	// IncarnationID changes each time the broker starts.
 	IncarnationID UUID
@@ -77,9 +78,10 @@ type RegisterBrokerRecord struct {
 	// Fenced is set while the broker may not lead or join an ISR.
 	Fenced               bool
 	InControlledShutdown bool
-	// LogDirs are the IDs of the broker's log directories (version 3).
+	// LogDirs are the IDs of the broker's log directories (added in record version 3).
 	LogDirs []UUID
-	// CordonedLogDirs accept no new partitions (version 4, KIP-1066). Nil means not reported.
+	// CordonedLogDirs are the log directories that accept no new partitions. Nil means that the broker
+	// has not reported them. The field was added in record version 4 (KIP-1066).
 	CordonedLogDirs []UUID
 }
 
@@ -185,11 +187,13 @@ type BrokerRegistrationChangeRecord struct {
 	BrokerID    kafka.BrokerID
 	BrokerEpoch kafka.BrokerEpoch
 	Fenced      Change
-	// InControlledShutdown can be set, but only a new registration clears it (version 1).
+	// InControlledShutdown is Set or Unchanged: only a new registration clears the flag. It was added
+	// in record version 1.
 	InControlledShutdown Change
-	// LogDirs replaces the log directories when it is not empty (version 2).
+	// LogDirs replaces the log directories when it is not empty (added in record version 2).
 	LogDirs []UUID
-	// CordonedLogDirs replaces the cordoned log directories when it is not nil (version 3).
+	// CordonedLogDirs replaces the cordoned log directories when it is not nil (added in record
+	// version 3).
 	CordonedLogDirs []UUID
 }
 

@@ -113,8 +113,8 @@ type LeaderChange struct {
 // Voter is a member of the quorum.
 type Voter struct {
 	ID kafka.BrokerID
-	// DirectoryID is the ID of the voter's metadata directory, or zero in a static quorum
-	// (LeaderChange version 1, KIP-853).
+	// DirectoryID is the ID of the voter's metadata directory, or zero in a static quorum.
+	// LeaderChange encodes it from version 1 (KIP-853).
 	DirectoryID UUID
 }
 
@@ -197,7 +197,7 @@ type Voters struct {
 // VoterNode is a member of a dynamic quorum, with its endpoints.
 type VoterNode struct {
 	Voter
-	// Endpoints has one entry per listener. Their Protocol is not encoded.
+	// Endpoints has one entry per listener. The Protocol field of an Endpoint is not encoded here.
 	Endpoints []Endpoint
 	// KRaftMin and KRaftMax are the supported range of kraft.version.
 	KRaftMin int16

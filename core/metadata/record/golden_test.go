@@ -37,8 +37,9 @@ func unhex(t *testing.T, text string) []byte {
 	return raw
 }
 
-// reencode checks that a record round-trips, and returns its contents as text. It uses the version
-// in the third byte, because Kafka may have chosen a newer one than Odradek would.
+// reencode checks that a record round-trips, and returns its contents as text. It encodes with the
+// record's original version, which is its third byte, because Kafka may have chosen a newer version
+// than Odradek would.
 func reencode(t *testing.T, text string) string {
 	t.Helper()
 	raw := unhex(t, text)

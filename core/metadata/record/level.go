@@ -2,10 +2,10 @@ package record
 
 import "odradek/core/assert"
 
-// VersionAt returns the record version to write at a metadata.version level. Kafka requires this:
-// an older node cannot read a newer record version, and a newer node rejects metadata that it could
-// not write at that level. Fields that the version lacks are omitted. Source: Kafka's
-// MetadataVersion.
+// VersionAt returns the record version to write at a metadata.version level. Kafka requires records
+// to match the level: an older node cannot read a newer record version, and a newer node rejects
+// metadata that it could not write at that level. Fields that the returned version lacks are
+// omitted from the encoding. Source: Kafka's MetadataVersion.
 func VersionAt(entry Record, level int16) int16 {
 	version := entry.Version()
 	for _, limit := range levels {
@@ -26,7 +26,8 @@ func At(entry Record, level int16) Record {
 	return entry
 }
 
-// levels lists the metadata.version that introduced each record version, newest first for each key.
+// levels lists the metadata.version level (since) that introduced each record version, newest first
+// for each key.
 //
 //tidy:allow package-variable a read-only table
 var levels = [...]struct {

@@ -30,7 +30,7 @@ func TestVersionsFollowTheMetadataVersion(t *testing.T) {
 	}
 }
 
-// A record that is applied before it is written equals the record that is read back.
+// At returns the same record as encoding it at that metadata.version level and parsing the result.
 func TestAtMatchesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entry, level := drawRecord(t), rapid.Int16Range(7, 30).Draw(t, "level")

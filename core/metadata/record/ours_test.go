@@ -79,9 +79,9 @@ func sampleRecords() []record.Record {
 }
 
 // TestKafkaReadsOurs compares our encoding with testdata/ours.txt, where each record is followed by
-// the output of Kafka's dump tool. To regenerate it, pass -segment a file named
-// 00000000000000000000.log, dump that with --cluster-metadata-decoder, and put each payload under
-// its bytes.
+// the output of Kafka's dump tool. To regenerate that file, run the test with -segment
+// DIR/00000000000000000000.log and dump the segment with --cluster-metadata-decoder. Then paste
+// each decoded payload below the line with that record's bytes.
 func TestKafkaReadsOurs(t *testing.T) {
 	b := batch.NewBuilder()
 	var lines []string

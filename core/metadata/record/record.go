@@ -53,7 +53,7 @@ type Record interface {
 	fields(c *schema.Coder, version int16)
 }
 
-// Parse wraps these errors with details of the record.
+// Parse returns one of these errors, wrapped with details of the record.
 var (
 	// ErrMalformed means that the bytes are not a valid record.
 	ErrMalformed = errors.New("malformed metadata record")

@@ -48,7 +48,7 @@ const (
 	Recovered LeaderRecoveryState = 0
 	// Recovering means that the leader is still recovering from an unclean election.
 	Recovering LeaderRecoveryState = 1
-	// RecoveryUnchanged is the default of a PartitionChangeRecord.
+	// RecoveryUnchanged, in a PartitionChangeRecord, leaves the recovery state as it is.
 	RecoveryUnchanged LeaderRecoveryState = -1
 )
 
@@ -65,10 +65,10 @@ type PartitionRecord struct {
 	RecoveryState  LeaderRecoveryState
 	LeaderEpoch    kafka.LeaderEpoch
 	PartitionEpoch kafka.PartitionEpoch
-	// Directories holds each replica's log directory (version 1, KIP-858).
+	// Directories holds each replica's log directory (added in record version 1, KIP-858).
 	Directories []UUID
-	// ELR and LastKnownELR are the eligible leader replicas and the last known ones (version 2,
-	// KIP-966). Nil means none.
+	// ELR lists the eligible leader replicas, and LastKnownELR the last known members of the ELR. Nil
+	// means none. Both were added in record version 2 (KIP-966).
 	ELR          []kafka.BrokerID
 	LastKnownELR []kafka.BrokerID
 }
@@ -76,8 +76,8 @@ type PartitionRecord struct {
 // Key is KeyPartition.
 func (r *PartitionRecord) Key() Key { return KeyPartition }
 
-// Version is 2 if the record has an ELR, and otherwise 1, because a cluster may not have enabled
-// the ELR feature.
+// Version is 2 if the record has an ELR, and otherwise 1. Version 2 is used only when needed,
+// because a cluster may not have enabled the ELR feature.
 func (r *PartitionRecord) Version() int16 {
 	if r.ELR != nil || r.LastKnownELR != nil {
 		return 2
@@ -118,7 +118,7 @@ func brokersOrNull(c *schema.Coder, ids *[]kafka.BrokerID) {
 	schema.NullableArray(c, ids, 4, schema.Int32)
 }
 
-// LeaderUnchanged is the default leader of a PartitionChangeRecord.
+// LeaderUnchanged, in a PartitionChangeRecord, leaves the leader as it is.
 const LeaderUnchanged kafka.BrokerID = -2
 
 // PartitionChangeRecord changes a partition. Nil fields are unchanged. It increments the partition

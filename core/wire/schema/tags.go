@@ -49,7 +49,7 @@ func (c *Coder) putTags(fields []Tagged) {
 		c.putUvarint(f.tag)
 		from := len(c.bytes)
 		f.field(c)
-		var length [binary.MaxVarintLen32]byte // inserted before the field, now that its size is known
+		var length [binary.MaxVarintLen32]byte // the field's length, to insert in front of it
 		n := binary.PutUvarint(length[:], uint64(len(c.bytes)-from))
 		c.bytes = slices.Insert(c.bytes, from, length[:n]...)
 	}

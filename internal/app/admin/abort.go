@@ -23,8 +23,9 @@ func OpenTransactionAt(
 	return open, false, err
 }
 
-// TrackedTransaction reports whether a coordinator will complete an open transaction in its
-// partition. Coordinators omit the transactional IDs that the caller may not describe.
+// TrackedTransaction reports whether a coordinator knows the open transaction and will write its
+// marker to the partition. It cannot find a transactional ID that the caller is not authorized to
+// describe, because coordinators omit those IDs.
 func TrackedTransaction(
 	ctx context.Context, adm *kadm.Client, open kadm.DescribedProducer,
 ) (t kadm.DescribedTransaction, tracked bool, err error) {
@@ -39,7 +40,7 @@ func WriteAbortMarker(ctx context.Context, adm *kadm.Client, open kadm.Described
 	responses, err := adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
 		ProducerID:    open.ProducerID,
 		ProducerEpoch: open.ProducerEpoch,
-		// The epoch is -1 until the producer's first transaction marker.
+		// The coordinator epoch is -1 if the partition has no marker from this producer yet.
 		CoordinatorEpoch: max(0, open.CoordinatorEpoch),
 		Topics:           kadm.TopicsSet{open.Topic: {open.Partition: {}}},
 	})

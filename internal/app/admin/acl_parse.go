@@ -49,8 +49,9 @@ func ParseACLPattern(resource acl.ResourceType, name string) acl.Pattern {
 	return acl.Pattern{Resource: resource, Type: acl.Literal, Name: name}
 }
 
-// ExpandACLs returns a copy of base for each named operation and each pattern that supports it. It
-// fails if an operation or a pattern is left unused. patterns must not be empty.
+// ExpandACLs returns a copy of base for each combination of an operation and a pattern whose
+// resource type supports that operation. It fails if an operation or a pattern is in no such
+// combination. patterns must not be empty.
 func ExpandACLs(base acl.Entry, operations []string, patterns ...acl.Pattern) ([]acl.Entry, error) {
 	var all []acl.Entry
 	for _, word := range operations {

@@ -40,7 +40,8 @@ func ListACLs(ctx context.Context, broker kmsg.Requestor, principal *string) ([]
 	return entries, ResponseError("list ACLs", response.ErrorCode, response.ErrorMessage)
 }
 
-// CreateACLs creates ACLs. Unless the request fails, it returns one error or nil per entry.
+// CreateACLs creates ACLs. It returns the result of each entry, nil for success, or an error if the
+// whole request failed.
 func CreateACLs(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) ([]error, error) {
 	const op = "add ACLs"
 	var q kmsg.CreateACLsRequest
@@ -65,7 +66,8 @@ func CreateACLs(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry)
 }
 
 // DeleteACLs deletes the ACLs that equal the entries, which must not contain the filter values ANY
-// and MATCH. Unless the request fails, it returns ErrUnknownACL, another error or nil per entry.
+// and MATCH. It returns the result of each entry, or an error if the whole request failed. A result
+// is nil for success, and ErrUnknownACL if no such ACL exists.
 func DeleteACLs(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) ([]error, error) {
 	const op = "remove ACLs"
 	var q kmsg.DeleteACLsRequest

@@ -6,7 +6,8 @@ import (
 	"odradek/internal/base/dirstate"
 )
 
-// condition describes one of dirstate.Conditions. Its text follows "broker N".
+// condition maps a flag that a broker reports (dirstate.Conditions) to a Problem. The problem's
+// summary is "broker N" followed by text.
 type condition struct {
 	flag dirstate.Conditions
 	kind ProblemKind
@@ -45,7 +46,8 @@ func (b *BrokerHealth) matching(id int32, conditions []condition) (all []Problem
 	return all
 }
 
-// reportedProblems returns the faults that an Odradek broker has named, except failed directories.
+// reportedProblems returns the faults that an Odradek broker reports in DescribeLogDirs, except
+// failed log directories.
 func (b *BrokerHealth) reportedProblems(id int32) (all []Problem) {
 	for _, e := range b.impaired {
 		switch {

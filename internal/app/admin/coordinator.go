@@ -10,11 +10,11 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// AwaitCoordinator waits while a group has no coordinator, and fails if ctx ends meanwhile. Other
-// errors are left for the caller's next request to report.
+// AwaitCoordinator waits until a group has a coordinator, and fails if ctx is done first. It
+// ignores all errors except COORDINATOR_NOT_AVAILABLE; the caller's next request reports them.
 //
-// Apache Kafka starts to create __consumer_offsets at the first lookup, and the client does not
-// retry the lookups of its describe requests.
+// Apache Kafka starts to create __consumer_offsets at the first FindCoordinator request, and the
+// client does not retry FindCoordinator when it describes a group.
 func AwaitCoordinator(ctx context.Context, client kmsg.Requestor, group string) error {
 	unavailable := func(c kmsg.FindCoordinatorResponseCoordinator) bool {
 		return c.ErrorCode == kerr.CoordinatorNotAvailable.Code

@@ -45,7 +45,8 @@ type Member struct {
 	Host       string
 	Rack       *string
 	Epoch      *int32 // nil in a classic group
-	// Subscribed lists the topics, followed by the pattern between slashes if there is one.
+	// Subscribed lists the subscribed topics, followed by the subscription's regular expression, if
+	// any, written as /PATTERN/.
 	Subscribed []string
 	// Assigned is the current assignment. Target is the assignment that the member is converging
 	// to; it is nil in a classic or share group.

@@ -65,7 +65,7 @@ func capitalize(word string) string {
 // GroupType returns the type of a group in lower case, such as classic or share. It returns "" if
 // no reachable broker lists the group.
 func GroupType(ctx context.Context, client *kgo.Client, name string) string {
-	groups, _ := ListGroups(ctx, client, GroupFilter{}) // a partial list may still have it
+	groups, _ := ListGroups(ctx, client, GroupFilter{}) // a partial list may still contain the group
 	for _, g := range groups {
 		if g.Name == name {
 			return strings.ToLower(g.Type)

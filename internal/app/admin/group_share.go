@@ -9,13 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// findShareGroups replaces the groups that were not found with share groups of the same name.
+// findShareGroups looks up, as share groups, the entries of groups that were not found under
+// another group type, and replaces each entry that it finds.
 func findShareGroups(ctx context.Context, adm *kadm.Client, groups map[string]*Group) {
 	names := groupsWhere(groups, func(g *Group) bool { return isOtherType(g.Err) })
 	if len(names) == 0 {
 		return
 	}
-	described, _ := adm.DescribeShareGroups(ctx, names...) // older brokers lack the API
+	described, _ := adm.DescribeShareGroups(ctx, names...) // ignore errors: older brokers lack the API
 	for name, d := range described {
 		if isOtherType(d.Err) {
 			continue
@@ -40,7 +41,8 @@ func addShareOffsets(ctx context.Context, adm *kadm.Client, groups map[string]*G
 	if len(names) == 0 {
 		return
 	}
-	// An unavailable share coordinator must leave time for the lag of the other groups.
+	// Use only half of the remaining time, so that the lag of the other groups can still be read if a
+	// share coordinator is unavailable.
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)

@@ -10,8 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// findStreamsGroups replaces the groups that were not found with streams groups of the same name.
-// kgo does not route this API, so each request goes to the coordinator that responded before.
+// findStreamsGroups looks up, as streams groups, the entries of groups that were not found under
+// another group type, and replaces each entry that it finds. kgo does not route
+// StreamsGroupDescribe, so each request is sent to the coordinator that is already recorded in the
+// entry.
 func findStreamsGroups(ctx context.Context, client *kgo.Client, groups map[string]*Group) {
 	byCoordinator := map[int32][]string{}
 	for _, name := range groupsWhere(groups, func(g *Group) bool { return isOtherType(g.Err) }) {
@@ -32,7 +34,8 @@ func findStreamsGroups(ctx context.Context, client *kgo.Client, groups map[strin
 	}
 }
 
-// fromStreams presents each active task as the partitions that it consumes.
+// fromStreams converts the description of a streams group to a Group. A member's assignment lists
+// the partitions that its active tasks consume.
 func fromStreams(d kmsg.StreamsGroupDescribeResponseGroup, coordinator kadm.BrokerDetail) *Group {
 	g := &Group{Name: d.Group, Type: "Streams", Protocol: "streams", State: d.State,
 		Coordinator: coordinator, Epoch: d.Epoch, AssignmentEpoch: d.AssignmentEpoch,

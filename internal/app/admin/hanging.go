@@ -22,9 +22,10 @@ func IdleLongerThan(idle time.Duration, now time.Time) func(kadm.DescribedProduc
 	}
 }
 
-// FindHangingTransactions returns the transactions that satisfy wanted and are open in a partition
-// although no coordinator will complete them there. If partitions is empty, it searches all
-// partitions. With an error, the result may be incomplete.
+// FindHangingTransactions returns the hanging transactions for which wanted returns true. A
+// transaction is hanging if it is open in a partition but no coordinator will write its marker
+// there. If partitions is empty, all partitions are searched. With an error, the result may be
+// incomplete.
 func FindHangingTransactions(
 	ctx context.Context, adm *kadm.Client, partitions Assignment,
 	wanted func(kadm.DescribedProducer) bool,

@@ -36,8 +36,9 @@ type BrokerHealth struct {
 	Endpoint *kadm.BrokerDetail
 	// Unfenced is set if the Metadata response lists the broker.
 	Unfenced bool
-	// Replicas counts the replicas on the broker. The others count those that are leaders, are
-	// outside the ISR, have no leader, and are the only member of the ISR.
+	// Replicas counts the replicas on the broker. The other fields count subsets of them: leader
+	// replicas (Leaders), replicas outside the ISR (OutOfSync), replicas of leaderless partitions
+	// (Offline), and replicas that are the only member of their ISR (SingleISR).
 	Replicas, Leaders, OutOfSync, Offline, SingleISR int
 
 	// Probe sets the remaining fields. DiskFull is nil if unknown.
@@ -52,10 +53,11 @@ type BrokerHealth struct {
 	Logs    map[PartitionID]LogExtent
 	Sampled time.Time
 
-	// failed and pending are the partitions that the broker should lead but does not serve, because
-	// of a storage error and for any other reason.
+	// failed and pending are the partitions that the broker should lead but does not serve. The cause
+	// is a storage error for failed, and any other error for pending.
 	failed, pending []partitionKey
-	// impaired and conditions are what the broker reports in DescribeLogDirs, even if it is fenced.
+	// impaired lists the broker's full or stalled directories, and conditions its other faults. Both
+	// come from its DescribeLogDirs response, and so are available even if the broker is fenced.
 	impaired   dirstate.Report
 	conditions dirstate.Conditions
 }
@@ -168,7 +170,7 @@ func (h *Health) Problems() (all []Problem) {
 		case len(b.FailedDirs) > 0:
 			add(DiskFailed, id, "broker %d has a failed log directory: %s", id,
 				strings.Join(b.FailedDirs, ", "))
-		case len(b.impaired) > 0: // reportedProblems names the directories
+		case len(b.impaired) > 0: // reportedProblems, below, reports these directories
 		case b.hasFullDisk():
 			all = append(all, fullDisk(id, ""))
 		case len(b.failed) > 0:

@@ -23,7 +23,8 @@ const settleTimeout = time.Second
 // OffsetQuery looks up offsets so that an unavailable partition does not affect the others.
 type OffsetQuery struct {
 	Client *kgo.Client
-	// Topics supplies the leaders, because a metadata request could go to a broker that hangs.
+	// Topics is the metadata in which leaders are looked up. The caller supplies it because a new
+	// Metadata request could go to a broker that hangs.
 	Topics kadm.TopicDetails
 	// Committed selects the read_committed isolation level.
 	Committed bool
@@ -67,7 +68,8 @@ func (q OffsetQuery) List(
 	for range leaders {
 		addShard(listed, <-shards)
 	}
-	// The client looks up the current leaders for a retry.
+	// Retry the partitions with retriable errors. Their leaders may have changed, so use
+	// RequestSharded, which looks up the current ones.
 	for deadline := time.Now().Add(settleTimeout); time.Now().Before(deadline); {
 		failed := kadm.TopicsSet{}
 		listed.Each(func(o kadm.ListedOffset) {
@@ -125,7 +127,7 @@ func addShard(listed kadm.ListedOffsets, shard kgo.ResponseShard) {
 	} else if request, ok := shard.Req.(*kmsg.ListOffsetsRequest); ok {
 		for _, t := range request.Topics {
 			for _, p := range t.Partitions {
-				// A retry that runs out of time must not replace the first error.
+				// Keep the partition's first error. A retry that runs out of time must not replace it.
 				if errors.Is(listed[t.Topic][p.Partition].Err, ErrMissingResult) {
 					set(t.Topic, p.Partition, -1, -1, cmp.Or(shard.Err, ErrMissingResult))
 				}
@@ -142,8 +144,9 @@ type Readable struct {
 	Err error
 }
 
-// Readable returns the range of each of the partitions. A new leader returns OFFSET_NOT_AVAILABLE
-// until enough replicas confirm its high watermark, but serves the records below the one it has.
+// Readable returns the readable range of each partition. A new leader rejects ListOffsets with
+// OFFSET_NOT_AVAILABLE until its high watermark has caught up, but still serves fetches. In that
+// case the end of the range comes from a Fetch response.
 func (q OffsetQuery) Readable(
 	ctx context.Context, name string, partitions []int32,
 ) map[int32]Readable {

@@ -36,7 +36,8 @@ func (l LogExtent) Records() int64 {
 
 // LogExtents is the result of DescribeLogs.
 type LogExtents struct {
-	// OffsetErr and SizeErr each hold one reason why values are unknown despite a leader.
+	// OffsetErr and SizeErr each hold one of the errors that left the offsets or the size of a
+	// partition unknown. Partitions without a leader cause no error.
 	OffsetErr, SizeErr error
 
 	mutex sync.Mutex
@@ -49,7 +50,7 @@ func (l *LogExtents) Of(topic string, partition int32) LogExtent {
 }
 
 // DescribeLogs queries the leaders of the topics concurrently. Unlike kadm it does not wait for
-// elections, so a dead broker costs no time and a hung one no more than ctx allows.
+// elections, so a dead broker causes no delay. A hung broker delays it until ctx is done.
 func DescribeLogs(ctx context.Context, client *kgo.Client, topics kadm.TopicDetails) *LogExtents {
 	l := &LogExtents{logs: map[PartitionID]*LogExtent{}}
 	leaders := map[int32]bool{}
@@ -71,7 +72,7 @@ func (l *LogExtents) query(ctx context.Context, broker kmsg.Requestor, id int32,
 	var dirs *kmsg.DescribeLogDirsResponse
 	earliest := ListOffsetsRequest(led, int64(kafka.EarliestTimestamp))
 	starts, err := earliest.RequestWith(ctx, broker)
-	if err != nil && ctx.Err() == nil { // the connection may predate a restart of the broker
+	if err != nil && ctx.Err() == nil { // retry once: the connection may be stale
 		starts, err = earliest.RequestWith(ctx, broker)
 	}
 	if err == nil {
@@ -126,7 +127,8 @@ func (l *LogExtents) addOffsets(response *kmsg.ListOffsetsResponse, set func(*Lo
 func OffsetsAtTime(ctx context.Context, adm *kadm.Client, topic string, partitions []int32,
 	millis int64) (kadm.Offsets, error) {
 	op := "list offsets by timestamp for " + topic
-	// ListOffsets gives negative timestamps other meanings, such as the end of the log.
+	// Clamp the time to 0: ListOffsets treats negative timestamps as special values, such as the end
+	// of the log.
 	listed, err := adm.ListOffsetsAfterMilli(ctx, max(millis, 0), topic)
 	offsets := kadm.Offsets{}
 	for _, p := range partitions {

@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// pickStagger is how long a broker may be silent before the next one is tried as well.
+	// pickStagger is how long Pick waits for a broker before it also tries the next broker.
 	pickStagger = 150 * time.Millisecond
-	// pingTimeout bounds a check that outlives the call to Pick.
+	// pingTimeout bounds a ping, which may continue after Pick has returned.
 	pingTimeout = 30 * time.Second
 )
 
-// BrokerPicker selects a broker for requests that any broker can serve, where kgo might choose one
-// that hangs. It keeps to one broker while that responds, so that metadata only moves forward.
-// The zero value is ready for concurrent use with one client.
+// BrokerPicker selects a broker for requests that any broker can serve, because kgo might choose a
+// hung broker. It reuses a broker for as long as it responds, so that the caller never sees older
+// metadata than before. The zero value is ready for concurrent use with one client.
 type BrokerPicker struct{ last atomic.Pointer[kgo.Broker] }
 
 // Prefer makes a broker the first choice.
@@ -58,7 +58,8 @@ func (p *BrokerPicker) Pick(ctx context.Context, client *kgo.Client) (kmsg.Reque
 	return nil, wrap(op, failure)
 }
 
-// ping does not use the caller's context, because cancelling a request closes a shared connection.
+// ping checks that a broker responds to a Metadata request. It does not use the context of Pick's
+// caller, because cancelling a request closes the connection, which other requests share.
 func ping(client *kgo.Client, broker *kgo.Broker) error {
 	ctx, cancel := context.WithTimeout(client.Context(), pingTimeout)
 	defer cancel()
@@ -66,7 +67,7 @@ func ping(client *kgo.Client, broker *kgo.Broker) error {
 	q.Topics = []kmsg.MetadataRequestTopic{} // nil would list every topic
 	response, err := q.RequestWith(ctx, broker)
 	if err == nil && len(response.Brokers) != len(client.DiscoveredBrokers()) {
-		client.ForceMetadataRefresh() // the client learns nothing from a direct request
+		client.ForceMetadataRefresh() // a direct request does not update the client's metadata
 	}
 	return err
 }

@@ -22,12 +22,12 @@ import (
 const (
 	// quorumRetryInterval is the backoff between DescribeQuorum requests.
 	quorumRetryInterval = 200 * time.Millisecond
-	// fencedTimeout is the longest that a broker that is down may delay a probe.
+	// fencedTimeout limits the probe of a fenced broker, which is probably down.
 	fencedTimeout = time.Second
 )
 
-// Probe queries the disks, partition leaders and quorum through all brokers concurrently.
-// The client's first seed broker must be the source of h.
+// Probe queries the disks, partition leaders and quorum through all brokers concurrently. The
+// client's first seed broker must be the broker whose metadata h was read from.
 //
 // Metadata alone is not enough: without a quorum, nothing fences dead brokers. Each request goes to
 // a specific broker, because kgo might otherwise choose one that hangs.
@@ -85,7 +85,8 @@ func (b *BrokerHealth) probe(ctx context.Context, client *kgo.Client, m *kadm.Me
 func (b *BrokerHealth) probeFenced(ctx context.Context, client *kgo.Client) {
 	ctx, cancel := context.WithTimeout(ctx, fencedTimeout)
 	defer cancel()
-	_ = withBroker(ctx, client, b.Endpoint, func(broker kmsg.Requestor) error { // it is usually down
+	// Ignore the error: a fenced broker is usually down.
+	_ = withBroker(ctx, client, b.Endpoint, func(broker kmsg.Requestor) error {
 		return b.probeDirs(ctx, broker)
 	})
 }
@@ -111,7 +112,7 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 	}
 	if slices.ContainsFunc(b.impaired,
 		func(e dirstate.Entry) bool { return e.State&dirstate.Full != 0 }) {
-		b.DiskFull = new(true) // Dirs lacks a separate metadata directory
+		b.DiskFull = new(true) // covers a separate metadata directory, which Dirs omits
 	}
 	for id, size := range replicaSizes(response) {
 		if log, leads := b.Logs[id]; leads {
@@ -122,8 +123,9 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 	return nil
 }
 
-// probeLeaders requests the latest offset of each partition that the broker should lead. The
-// metadata still names a leader whose log is corrupt if no other replica can take over.
+// probeLeaders requests the latest offset of each partition that the broker should lead. This
+// detects corrupt logs: if no other replica can take over, the metadata still lists the broker as
+// the leader.
 func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
 	m *kadm.Metadata) error {
 	q := ListOffsetsRequest(ledBy(m.Topics, b.Endpoint.NodeID), int64(kafka.LatestTimestamp))
@@ -166,7 +168,7 @@ func probeQuorum(ctx context.Context, broker kmsg.Requestor) QuorumProbe {
 		if err == nil {
 			return QuorumProbe{State: &r.Topics[0].Partitions[0]}
 		}
-		if !wait.Sleep(ctx, quorumRetryInterval) { // an election may be in progress
+		if !wait.Sleep(ctx, quorumRetryInterval) { // retry: an election may be in progress
 			return QuorumProbe{Lost: true}
 		}
 	}

@@ -40,8 +40,8 @@ func describeQuorum(ctx context.Context, client kmsg.Requestor) (
 // staleVoterMillis is how far a voter's last fetch may trail the most recent one in the quorum.
 const staleVoterMillis = 5000
 
-// leaderClock returns the time of the response in Unix milliseconds. The leader reports the current
-// time as its own last fetch.
+// leaderClock returns the leader's time when it sent the response, in Unix milliseconds. This is
+// the latest LastFetchTimestamp, because the leader reports the current time as its own last fetch.
 func leaderClock(q *QuorumState) (now int64) {
 	for _, v := range q.CurrentVoters {
 		now = max(now, v.LastFetchTimestamp)

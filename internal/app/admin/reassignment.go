@@ -73,7 +73,8 @@ func (plan ReassignmentPlan) Start(ctx context.Context, client *kgo.Client) (int
 func CancelReassignments(ctx context.Context, client *kgo.Client, all []Reassignment) (int, error) {
 	var plan ReassignmentPlan
 	for _, r := range all {
-		plan = append(plan, Placement{Topic: r.Topic, Partition: r.Partition}) // null replicas cancel
+		// A null replica list cancels the partition's reassignment.
+		plan = append(plan, Placement{Topic: r.Topic, Partition: r.Partition})
 	}
 	return plan.submit(ctx, client, "cancel the reassignment of")
 }

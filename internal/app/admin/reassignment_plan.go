@@ -118,8 +118,9 @@ type ReassignmentReview struct {
 	Risks []string
 }
 
-// Review checks a plan against the cluster without changing anything. The controller validates each
-// partition separately, and would start the valid part of a plan that has a mistake.
+// Review checks a plan against the cluster without changing anything. Call it before Start: the
+// controller validates each partition separately, so it would start the valid part of a plan that
+// has a mistake.
 func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) (
 	r ReassignmentReview, err error) {
 	if err := plan.validate(); err != nil {

@@ -17,7 +17,8 @@ type CopyProgress struct {
 	Measured bool
 	// Copied and Total are sums over the added replicas.
 	Copied, Total units.ByteSize
-	// Unreported lists the target brokers that did not report their replica. They count as empty.
+	// Unreported lists the target brokers that did not report their replica. Those replicas count as
+	// empty.
 	Unreported []int32
 }
 

@@ -21,7 +21,7 @@ import (
 type ReassignmentProgress struct {
 	// Moving partitions are being copied to another broker or log directory.
 	Moving []Placement
-	// Bytes estimates the data that they still have to copy.
+	// Bytes estimates the data that remains to be copied.
 	Bytes units.ByteSize
 	// Misplaced partitions are not moving and do not match the plan.
 	Misplaced []Placement
@@ -33,7 +33,8 @@ type ReassignmentProgress struct {
 type ReassignmentWait struct {
 	// Plan, if set, selects the partitions and their expected placement.
 	Plan ReassignmentPlan
-	// RequestTimeout limits each check, and the time for brokers to learn of a completed move.
+	// RequestTimeout limits each check. It is also how long Run waits, once nothing is moving, for the
+	// brokers' metadata to match Plan.
 	RequestTimeout time.Duration
 	// Report receives the result of each check that finds remaining work.
 	Report func(ReassignmentProgress)

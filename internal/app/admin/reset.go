@@ -112,7 +112,8 @@ func ExistingPartitions(
 // logOffsets holds the ListOffsets responses that a reset needs.
 type logOffsets struct {
 	start, end, byTime kadm.ListedOffsets
-	// err explains the partitions that are missing. It matters only if the reset includes one.
+	// err is the reason why partitions are missing from the responses. It is reported only if the
+	// reset includes such a partition.
 	err error
 }
 

@@ -8,8 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Survey is Probe for monitoring. It also records the end offset and size of each leader's log, and
-// it does not depend on a seed broker, which may have died since the client was created.
+// Survey is a variant of Probe for monitoring. It also records the end offset and size of each
+// leader's log, and it does not depend on a seed broker, which may have died since the client was
+// created.
 func (h *Health) Survey(ctx context.Context, client *kgo.Client, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -54,7 +54,7 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 		for _, c := range r.Configs {
 			if slices.Contains(throttleRates, c.Key) &&
 				(r.Name == "" || c.Source == kmsg.ConfigSourceDynamicBrokerConfig) {
-				rate, _ := strconv.ParseInt(c.MaybeValue(), 10, 64) // 0 if hidden
+				rate, _ := strconv.ParseInt(c.MaybeValue(), 10, 64) // 0 if the broker hides the value
 				t.Brokers, t.Rate = append(t.Brokers, r.Name), max(t.Rate, units.ByteSize(rate))
 			}
 		}
@@ -72,8 +72,8 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 	return t, wrap(op, err)
 }
 
-// SetThrottle limits the replication of topics on all brokers. It also updates existing per-broker
-// rates, which would override the default.
+// SetThrottle limits the replication of topics on all brokers, by setting the cluster-wide default
+// rate. It also updates any existing per-broker rates, because they would override that default.
 func SetThrottle(ctx context.Context, client kmsg.Requestor, rate units.ByteSize,
 	topics []string) error {
 	old, err := ReadThrottle(ctx, client)

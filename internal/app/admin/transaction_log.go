@@ -11,9 +11,9 @@ import (
 
 const transactionLog = "__transaction_state"
 
-// CheckTransactionLog fails if a partition of the transaction log is offline. No broker then lists
-// its transactional IDs or reports an error, so their transactions would appear to hang. A user who
-// may not describe the topic gets no check.
+// CheckTransactionLog fails if a partition of the transaction log is offline. ListTransactions
+// silently omits the transactional IDs of such a partition, so their transactions would appear to
+// hang. The check is skipped if the user is not authorized to describe the topic.
 func CheckTransactionLog(ctx context.Context, adm *kadm.Client) error {
 	metadata, err := adm.Metadata(ctx, transactionLog)
 	if err != nil && !errors.Is(err, kerr.TopicAuthorizationFailed) {

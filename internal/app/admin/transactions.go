@@ -29,7 +29,7 @@ func ListTransactions(
 		pattern = "(?s).*" + regexp.QuoteMeta(filter.IDContains) + ".*"
 	}
 	found, err := adm.ListTransactionsByTxPattern(ctx, nil, filter.States, pattern)
-	// Before version 2, the request does not carry the pattern.
+	// Filter here as well: before version 2, ListTransactions has no pattern field.
 	listed := slices.DeleteFunc(found.Sorted(), func(t kadm.ListedTransaction) bool {
 		return !strings.Contains(t.TxnID, filter.IDContains)
 	})
@@ -43,7 +43,8 @@ func ListTransactions(
 }
 
 // openLongerThan keeps the open transactions that started before a Unix time in milliseconds. The
-// API's duration filter is missing from old brokers, and also matches IDs without a transaction.
+// duration filter of ListTransactions is not used, because old brokers lack it and it also matches
+// IDs without an open transaction.
 func openLongerThan(
 	ctx context.Context, adm *kadm.Client, listed []kadm.ListedTransaction, before int64,
 ) ([]kadm.ListedTransaction, error) {

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// PasswordIterations is the SCRAM iteration count. Clients pay it at each authentication.
+	// PasswordIterations is the SCRAM iteration count. Clients compute these iterations at each
+	// authentication.
 	PasswordIterations = 2 * sasl.IterationsMin
 	// PasswordBytesMax limits the size of a password that a front end reads.
 	PasswordBytesMax = 4096
@@ -87,7 +88,8 @@ func ListUsers(ctx context.Context, broker kmsg.Requestor, names ...string) ([]U
 }
 
 // SetPassword creates or replaces a user's credentials. It sends one request per mechanism, because
-// a request may list a user only once, so a failure can leave only the first one changed.
+// a request may list a user only once. After a failure, the password may have changed for only the
+// first mechanism.
 func SetPassword(ctx context.Context, adm *kadm.Client, user, password string) error {
 	for _, mechanism := range SCRAMMechanisms {
 		responses, err := adm.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: user,

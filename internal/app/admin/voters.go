@@ -44,7 +44,8 @@ func (m QuorumMember) Active() bool {
 type Quorum struct {
 	LeaderEpoch   int32
 	HighWatermark int64
-	// Voters and Observers are sorted by ID, with the most recently active directory first.
+	// Voters and Observers are sorted by ID. If a node appears with several directory IDs, the entry
+	// that fetched most recently is first.
 	Voters, Observers []QuorumMember
 }
 
@@ -138,7 +139,8 @@ func (q *Quorum) PlanAdd(id int32, endpoints []Endpoint) (c VoterChange, err err
 	return c, nil
 }
 
-// PlanRemove checks that the quorum keeps a majority without a voter.
+// PlanRemove plans the removal of voter id. It fails if the remaining voters would have no running
+// majority.
 func (q *Quorum) PlanRemove(id int32) (c VoterChange, err error) {
 	op := fmt.Sprintf("remove voter %d", id)
 	i := slices.IndexFunc(q.Voters, func(v QuorumMember) bool { return v.ID == id })

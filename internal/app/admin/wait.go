@@ -17,8 +17,9 @@ import (
 const (
 	// pollInterval is the pause between two checks of a condition.
 	pollInterval = 400 * time.Millisecond
-	// parkedFetchMillis exceeds the 500 ms for which a quorum leader delays a fetch response. Kafka
-	// updates a voter's last fetch time when it responds, even if the voter has since stopped.
+	// parkedFetchMillis is how much later than the baseline a voter's last fetch must be to prove that
+	// the voter is running. A quorum leader holds a fetch for up to 500 ms, and Kafka updates the
+	// voter's last fetch time when it responds, even if the voter has since stopped.
 	parkedFetchMillis = 600
 )
 
@@ -33,7 +34,7 @@ type HealthWait struct {
 	// Report receives the result of each failed check.
 	Report func([]Problem)
 
-	// baseline is the quorum at the first of the current series of successful checks.
+	// baseline is the quorum state at the first successful check since the last failed check.
 	baseline *QuorumState
 }
 
@@ -109,8 +110,8 @@ func (h *Health) IsVoter(id int32) bool {
 		func(v kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool { return v.ReplicaID == id })
 }
 
-// compareViews checks that the metadata of every broker shows a recovered cluster. The source of h
-// may not have learned yet that a broker restarted and left the ISRs.
+// compareViews checks that the metadata of every broker shows a recovered cluster. The broker that
+// h was read from may not have learned yet that a broker restarted and left the ISRs.
 func (h *Health) compareViews(ctx context.Context, client *kgo.Client,
 	timeout time.Duration) []Problem {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -137,8 +138,9 @@ func (h *Health) compareViews(ctx context.Context, client *kgo.Client,
 	return slices.DeleteFunc(problems, func(p Problem) bool { return p.Summary == "" })
 }
 
-// confirmVoters requires each follower to fetch after the baseline and to reach its high watermark.
-// A single response cannot distinguish a running voter from one that has just stopped.
+// confirmVoters returns a problem for each follower that has not both fetched after the baseline
+// and reached the baseline's high watermark. A single DescribeQuorum response cannot distinguish a
+// running voter from a voter that has just stopped.
 func (w *HealthWait) confirmVoters(q *QuorumState) (all []Problem) {
 	if w.baseline == nil || w.baseline.LeaderEpoch != q.LeaderEpoch || w.baseline.HighWatermark < 0 {
 		w.baseline = q

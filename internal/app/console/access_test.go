@@ -22,7 +22,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// gateClient is a browser in front of a gate. Tests control the clock and the broker behind it.
+// gateClient simulates a browser that sends requests to an access.Gate. Tests control the gate's
+// clock and the broker that it connects to.
 type gateClient struct {
 	t       *testing.T
 	gate    *access.Gate
@@ -132,7 +133,7 @@ func TestAccessSignIn(t *testing.T) {
 	g.signIn("alice", "secret").expect(303)
 }
 
-func TestAccessFollowsTheCluster(t *testing.T) {
+func TestAccessTracksListenerAndPasswordChanges(t *testing.T) {
 	t.Parallel()
 	plaintext := nodetest.Start(t).Addr(1)
 	g := newGateClient(t, "", access.Exposure{Loopback: true}, &access.Cluster{})

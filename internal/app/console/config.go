@@ -24,8 +24,9 @@ type Config struct {
 	ReadOnly bool
 	// Connect is a Kafka Connect worker, or nil.
 	Connect *connectapi.Client
-	// Simulator says how to run simulations. Its Enabled field is ignored; see EnableSimulator.
+	// Simulator configures the simulator section. Its Enabled field is ignored; see EnableSimulator.
 	Simulator simulator.Options
-	// EnableSimulator overrides the default, which is to enable it only for an unsecured cluster.
+	// EnableSimulator overrides the default, which enables the simulator only for an unsecured
+	// cluster.
 	EnableSimulator *bool
 }

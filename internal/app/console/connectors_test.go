@@ -80,7 +80,7 @@ func TestConnectorSecretsStayHidden(t *testing.T) {
 		t.Fatalf("the worker received %s", <-changes)
 	}
 	save(revision, "tasks.max=2").expect(303)
-	<-changes // the validation
+	<-changes // skip the validation request
 	if got := <-changes; !strings.Contains(got, `"pin":"s3cret","tasks.max":"2"`) {
 		t.Errorf("the worker received %s", got)
 	}

@@ -20,8 +20,8 @@ import (
 	"odradek/node/nodetest"
 )
 
-// groupsFixture has a topic "orders" with two partitions. Partition 0 has 10 records, of which the
-// one at offset N is 10-N days old.
+// groupsFixture has a topic "orders" with two partitions. Partition 0 has 10 records, and the
+// record at offset N is 10-N days old.
 type groupsFixture struct {
 	*visitor
 	cluster *nodetest.Cluster
@@ -71,7 +71,7 @@ func (f groupsFixture) commit(group string, partition int32, offset int64) {
 	f.check(kadm.NewClient(f.client).CommitAllOffsets(f.t.Context(), group, offsets))
 }
 
-// open requests a page as a browser first does.
+// open requests a page like a browser's initial load, without the live update header.
 func (f groupsFixture) open(target string) response {
 	return f.send(httptest.NewRequest(http.MethodGet, target, nil))
 }
@@ -216,9 +216,11 @@ func TestQueuePages(t *testing.T) {
 	f.await(mail, "Backlog 10", "Dead letters 60")
 	for range 2 {
 		f.post(mail+"/redrive", "confirm", "yes").expect(http.StatusSeeOther)
-		f.await(mail, "Backlog 71", "Dead letters 0") // with the transaction marker
+		f.await(mail, "Backlog 71", "Dead letters 0") // 10 jobs + 60 redriven + 1 transaction marker
 	}
-	letters[0].Value = nil // without a copy, and orders has no offset 1000
+	// This dead letter cannot be redriven: it has no copy of the job, and its source offset, 1000,
+	// does not exist.
+	letters[0].Value = nil
 	letters[0].Headers = append(letters[0].Headers,
 		kgo.RecordHeader{Key: "__dlq.errors.offset", Value: []byte("1000")})
 	f.produce(letters[0])

@@ -35,7 +35,8 @@ func visit(t *testing.T, addrs []string, options ...kgo.Opt) *visitor {
 	return &visitor{t, routes(web.Options{Timeout: time.Minute}), session}
 }
 
-// get requests a page as live.js does, so that it includes the slow data.
+// get requests a page as a live update from live.js, so that the response includes the slow data
+// that an initial load omits.
 func (v *visitor) get(target string) response {
 	r := httptest.NewRequest(http.MethodGet, target, nil)
 	r.Header.Set("X-Live", "1")

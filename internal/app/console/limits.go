@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// connectionsMax protects the file descriptors of a broker in the same process.
+	// connectionsMax limits HTTP connections, so that the console cannot exhaust the file descriptors
+	// of a broker in the same process.
 	connectionsMax = 1024
 	// writeTimeout is how long a client may stall a response.
 	writeTimeout = time.Minute
@@ -39,7 +40,8 @@ func limitWrites(next http.Handler, timeout time.Duration) http.Handler {
 	})
 }
 
-// deadlineWriter clears the deadline between writes, because HTTP/2 enforces it on idle streams.
+// deadlineWriter sets a deadline for each write. It clears the deadline afterwards, because HTTP/2
+// would enforce it even while the stream is idle.
 type deadlineWriter struct {
 	http.ResponseWriter
 	controller *http.ResponseController
@@ -63,5 +65,5 @@ func (w *deadlineWriter) Flush() { _ = w.FlushError() } // the next write return
 func (w *deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func (w *deadlineWriter) setDeadline(deadline time.Time) {
-	_ = w.controller.SetWriteDeadline(deadline) // fails only if the write does too
+	_ = w.controller.SetWriteDeadline(deadline) // if this fails, so does the write
 }

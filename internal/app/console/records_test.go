@@ -180,14 +180,15 @@ func (v *recordsTopic) deleteBefore(offset int64) {
 	v.must(results.Error())
 }
 
-// link returns the value of the first attribute that ends with a text, or "".
+// link returns the value of the first attribute="value" in the page's HTML, or "". attribute may
+// include preceding markup, as in `rel="next" href`.
 func (v *recordsTopic) link(page response, attribute string) string {
 	_, rest, _ := strings.Cut(page.Body.String(), attribute+`="`)
 	value, _, _ := strings.Cut(rest, `"`)
 	return html.UnescapeString(value)
 }
 
-// lists checks the values on a page and on all that follow it.
+// lists checks the values on a page and on all following pages.
 func (v *recordsTopic) lists(target string, want ...string) {
 	v.t.Helper()
 	var got []string

@@ -35,7 +35,7 @@ const (
 type Server struct {
 	config   Config
 	listener net.Listener
-	// host is the host of URL.
+	// host is the host name or IP address that the URL method reports.
 	host string
 
 	// The remaining fields are set by Start.
@@ -78,9 +78,9 @@ func (s *Server) Exposure() access.Exposure {
 	}
 }
 
-// Start serves the console in the background. It returns the error of access.Exposure.Check, if
-// any. An unreachable cluster is not an error, because that check also applies to every request.
-// ctx bounds startup only.
+// Start serves the console in the background. It fails if access.Exposure.Check rejects the
+// configuration. It succeeds if the cluster is unreachable, which is safe because the gate repeats
+// the exposure check on every request. ctx bounds startup only.
 func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slog.Logger) error {
 	gate, err := access.NewGate(access.Options{Cluster: cluster, Exposure: s.Exposure(),
 		Logger: logger, Now: time.Now})
@@ -89,7 +89,8 @@ func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slo
 	}
 	ctx, cancel := context.WithTimeout(ctx, detectTimeout)
 	defer cancel()
-	// While the cluster is down, fail only if the console could be served in neither case.
+	// If the cluster is down, it is unknown whether sign-in is required. Fail only if the exposure
+	// check fails both with and without sign-in.
 	if unreachable := gate.Detect(ctx); unreachable == nil {
 		err = s.Exposure().Check(gate.RequiresSignIn())
 	} else {
@@ -119,7 +120,8 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handle
 	if cluster.Secured || cluster.SASL != nil {
 		return secured
 	}
-	// A cluster that is down may turn out to require sign-in, so each request chooses.
+	// A cluster that is down now may turn out to require sign-in, so choose the router for each
+	// request.
 	unsecured := s.router(options, true)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.gate.RequiresSignIn() {
@@ -130,7 +132,7 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handle
 	})
 }
 
-// router adds the sections that depend on the configuration to the others.
+// router returns a router with all sections, including those that depend on the configuration.
 func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
 	router := routes(options)
 	connectors.Register(router, connectors.Options{Worker: s.config.Connect})

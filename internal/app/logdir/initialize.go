@@ -16,8 +16,9 @@ import (
 	"odradek/internal/app/nodeopts"
 )
 
-// markerName is the empty file by which Initialize declares a directory new. The node writes
-// meta.properties itself, because it may have to request its cluster ID and node ID first.
+// markerName is the empty file that Initialize creates to mark a directory as initialized.
+// Initialize cannot write meta.properties, because the node may first have to request its cluster
+// ID and node ID.
 const markerName = "odradek.initialized"
 
 // IsInitialized reports whether a node or Initialize has used the directory.
@@ -32,7 +33,7 @@ func IsInitialized(path string) (bool, error) {
 	}), err
 }
 
-// Initialize creates the directory if necessary, and lets a node start on it although
+// Initialize creates the directory if necessary, and lets a node start on it even if
 // auto.init.log.dirs.enable is false.
 func Initialize(ctx context.Context, path string) error {
 	directory, err := Open(ctx, path, diskio.Options{NoReserve: true})
@@ -43,7 +44,8 @@ func Initialize(ctx context.Context, path string) error {
 	if err == nil {
 		err = syncDir(path)
 	}
-	// Abandon removes the lock file, which the node may be unable to open if it has another owner.
+	// Use Abandon rather than Close, to remove the lock file. If the node runs as another user, it
+	// might be unable to open that file.
 	return errors.Join(err, directory.Abandon())
 }
 
@@ -55,7 +57,7 @@ func syncDir(path string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// MountPoint returns the root of the file system that has path, which must exist.
+// MountPoint returns the mount point of the file system that contains path, which must exist.
 func MountPoint(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err == nil {
@@ -71,7 +73,8 @@ func MountPoint(path string) (string, error) {
 	return "", err
 }
 
-// openInitialized is Open, but writes nothing to a directory that the node must not initialize.
+// openInitialized is like Open. If the node requires initialized directories and path is not
+// initialized, it fails without writing anything.
 func openInitialized(ctx context.Context, node *config.Node, path string,
 	o diskio.Options) (*diskio.Directory, error) {
 	if node.RequireInitializedDirs {

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// checkpointName is Kafka's file of log start offsets. Records before them are deleted, although
-// they may still be in the segments:
+// checkpointName is Kafka's file of log start offsets. Records before a log start offset count as
+// deleted, even if they are still in a segment:
 //
 //	0              version
 //	2              lines
@@ -22,14 +22,15 @@ import (
 const checkpointName = "log-start-offset-checkpoint"
 
 // ImportLinkedStartOffsets copies the log start offsets of symlinked partitions from their original
-// log directories. Users who had several log.dirs under Apache Kafka link all partitions into one,
-// and deleted records would otherwise reappear. The caller holds the lock, and no broker runs yet.
+// log directories into the checkpoint of dir. Users who had several log.dirs under Apache Kafka may
+// link all partitions into one directory; without these offsets, deleted records would reappear.
+// The caller must hold the lock on dir, and the broker must not have started.
 func ImportLinkedStartOffsets(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
-	linked := map[string]map[string]int64{} // by directory
+	linked := map[string]map[string]int64{} // start offsets by original directory, then partition
 	var own map[string]int64
 	changed := false
 	for _, e := range entries {

@@ -23,7 +23,7 @@ func Property(dir, key string) (value string, err error) {
 	if err != nil {
 		return "", err
 	}
-	text, _ = textsum.Verify(text) // it corrects a flipped bit
+	text, _ = textsum.Verify(text) // corrects a single flipped bit
 	properties, err := config.ParseProperties(string(text))
 	if err != nil {
 		return "", fmt.Errorf("read meta.properties: %w", err)

@@ -15,7 +15,7 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// ErrLocked is node.ErrDirectoryLocked.
+// ErrLocked means that the log directory is in use. Package node exports it as ErrDirectoryLocked.
 var ErrLocked = errors.New("log directory is locked")
 
 // A killed process holds the lock until the kernel has freed its memory, so Open retries.

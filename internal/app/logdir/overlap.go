@@ -15,8 +15,8 @@ import (
 // ownedName matches the names in a directory that the broker may move or delete.
 var ownedName = regexp.MustCompile(`^journal$|-\d+($|\.)`)
 
-// CheckOverlap rejects directories that share files. The broker would take those for two copies of
-// a partition, and delete one.
+// CheckOverlap rejects directories that share files. The broker would mistake a shared partition
+// for two copies, and delete one of them.
 func CheckOverlap(node *config.Node) error {
 	paths := node.Directories()
 	for i, outer := range paths {
@@ -58,7 +58,8 @@ func checkLinks(dir string, all []string) error {
 	return nil
 }
 
-// childOf returns the entry of outer that leads to inner, if there is one.
+// childOf reports whether inner is inside outer, and returns the first element of its path relative
+// to outer.
 func childOf(outer, inner string) (name string, nested bool) {
 	relative, err := filepath.Rel(resolve(outer), resolve(inner))
 	name, _, _ = strings.Cut(relative, "/")
@@ -79,7 +80,7 @@ func resolve(path string) string {
 	return path
 }
 
-// sameFile also detects bind mounts.
+// sameFile reports whether two paths refer to the same file, including through a bind mount.
 func sameFile(a, b string) bool {
 	first, errA := os.Stat(a)
 	second, errB := os.Stat(b)

@@ -12,19 +12,21 @@ import (
 	"odradek/diskio"
 )
 
-// Set is the locked directories of a node.
+// Set holds the locked directories of a node.
 type Set struct {
-	// Opened starts with the directory of the metadata log.
+	// Opened holds the directories that were opened. The first is the directory of the metadata log.
 	Opened []*diskio.Directory
-	// data is log.dirs without the disks, or nil if the node has one directory.
+	// data has an entry for each of log.dirs, with its Disk unset. It is nil if the node has one
+	// directory.
 	data []env.LogDir
-	// guarded is diskio.Options.Guarded, if the node has several directories.
+	// guarded is set by AbandonHungCalls. If the node has several directories, each refers to it
+	// through diskio.Options.Guarded.
 	guarded atomic.Bool
 }
 
-// OpenAll creates and locks a node's directories. They share the limit on open files. A directory
-// that cannot be opened, or must not be initialized, is left offline, unless it is locked, holds
-// the metadata log, or is the last of log.dirs.
+// OpenAll creates and locks a node's directories, which share the limit on open files. A directory
+// that cannot be opened, or must not be initialized, is left offline. OpenAll fails instead if that
+// directory is locked or holds the metadata log, or if all of log.dirs would be offline.
 func OpenAll(ctx context.Context, node *config.Node,
 	options func(path string) diskio.Options) (*Set, error) {
 	if err := CheckOverlap(node); err != nil {
@@ -56,8 +58,8 @@ func OpenAll(ctx context.Context, node *config.Node,
 	return s, nil
 }
 
-// ImportStartOffsets calls ImportLinkedStartOffsets for each directory. An error takes a directory
-// offline, and is returned only for that of the metadata log.
+// ImportStartOffsets calls ImportLinkedStartOffsets for each directory. It returns an error only if
+// the directory of the metadata log fails. Any other directory that fails is taken offline.
 func (s *Set) ImportStartOffsets() error {
 	for i, d := range s.Opened {
 		if err := ImportLinkedStartOffsets(d.Path()); err != nil {
@@ -71,11 +73,12 @@ func (s *Set) ImportStartOffsets() error {
 	return nil
 }
 
-// Several reports whether the node has several directories, whose disks are guarded.
+// Several reports whether the node has several directories. Their disks are then guarded by package
+// diskguard.
 func (s *Set) Several() bool { return s.data != nil }
 
-// AbandonHungCalls makes guarded disks stop waiting for a hung file system. Startup needs every
-// directory and does not retry, so call it afterwards.
+// AbandonHungCalls makes guarded disks stop waiting for calls to a hung file system. Call it only
+// after startup, which needs every directory and does not retry an abandoned call.
 func (s *Set) AbandonHungCalls() { s.guarded.Store(true) }
 
 // indexOf returns a directory's position in s.data, or -1.
@@ -86,18 +89,20 @@ func (s *Set) indexOf(d *diskio.Directory) int {
 // Close releases the locks.
 func (s *Set) Close() {
 	for _, d := range s.Opened {
-		_ = d.Close() // everything that matters has been synced
+		_ = d.Close() // all durable data has been synced
 	}
 }
 
-// Abandon is Close after a failed startup. It removes what OpenAll has created.
+// Abandon releases the locks after a failed startup, and removes the files and directories that
+// OpenAll created.
 func (s *Set) Abandon() {
 	for _, d := range slices.Backward(s.Opened) {
 		_ = d.Abandon() // the startup error matters more
 	}
 }
 
-// Disks are one shard's handles for a Set. The embedded one is that of the metadata log.
+// Disks holds one shard's handles for a Set. The embedded Disk is the directory of the metadata
+// log.
 type Disks struct {
 	env.Disk
 	all  []*diskio.Disk

@@ -16,7 +16,8 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// While startup waits for disk space, it checks and logs at these intervals.
+// While startup waits for disk space, it checks the free space and logs a message at these
+// intervals.
 const (
 	spacePollInterval = time.Second
 	spaceLogInterval  = 30 * time.Second
@@ -49,9 +50,10 @@ func (w *SpaceWait) Available() (bytes []int64) {
 	return bytes
 }
 
-// Await reports whether to retry a startup that failed with err. If a disk was full, it waits
-// until ctx is done or a directory has more space than before or after that attempt. A lack of
-// inodes or descriptors is retried after a pause.
+// Await reports whether to retry a startup that failed with err. before is the result of Available
+// before that attempt. If a disk was full, Await waits until ctx is done, or until a directory has
+// more space than it had either before or right after the attempt. A lack of inodes or descriptors
+// is retried after a pause.
 func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
 	switch {
 	case errors.Is(err, env.ErrNoInodes):
@@ -76,7 +78,8 @@ func (w *SpaceWait) Await(ctx context.Context, before []int64, err error) bool {
 	}
 }
 
-// pause logs why startup is waiting, and reports whether ctx has outlasted the poll interval.
+// pause logs why startup is waiting, and sleeps for the poll interval. It returns false if ctx is
+// done.
 func (w *SpaceWait) pause(ctx context.Context, cause error, remedy string, err error) bool {
 	if now := time.Now(); now.Sub(w.loggedAt) >= spaceLogInterval {
 		w.loggedAt = now

@@ -5,12 +5,13 @@ import (
 	"fmt"
 )
 
-// ErrConfig is node.ErrConfig.
+// ErrConfig means that the settings are invalid. Package node exports it under the same name.
 var ErrConfig = errors.New("invalid configuration")
 
 // Error is a startup error with the parts that the serve command prints separately.
 type Error struct {
-	// Err is the cause. errors.Is also matches Kind, which is not part of the message.
+	// Err is the cause. Kind is an optional sentinel, such as ErrConfig, that errors.Is matches but
+	// that is not part of the message.
 	Err, Kind error
 	// Hint is the remedy, if one is known.
 	Hint string

@@ -6,28 +6,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Conditions is a set of storage faults of a whole node. Only DescribeLogDirs responses have it.
+// Conditions is a set of storage faults of a whole node. It is sent only in DescribeLogDirs
+// responses.
 type Conditions uint64
 
 // The conditions. Their values are part of the protocol.
 const (
-	// OutOfInodes: a directory is Full for lack of inodes.
+	// OutOfInodes means that a directory is Full because it has no free inodes.
 	OutOfInodes Conditions = 1 << iota
-	// OutOfDescriptors: a file could not be opened in the last seconds.
+	// OutOfDescriptors means that a file could not be opened in the last few seconds for lack of
+	// descriptors.
 	OutOfDescriptors
-	// HistoryConflict: a peer with another metadata history was rejected in the last seconds.
+	// HistoryConflict means that a peer with a different metadata history was rejected in the last few
+	// seconds.
 	HistoryConflict
-	// RecoveringMetadata: the node has yet to replace its corrupt metadata log or quorum-state.
+	// RecoveringMetadata means that the node has not yet replaced its corrupt metadata log or
+	// quorum-state file.
 	RecoveringMetadata
-	// CorruptReplicas await repair.
+	// CorruptReplicas means that some replicas are corrupt and await repair.
 	CorruptReplicas
-	// UnverifiedReplacements: logs are kept until the leader's is verified.
+	// UnverifiedReplacements means that the node is keeping some local logs until it has verified the
+	// leader's logs that would replace them.
 	UnverifiedReplacements
-	// StrayLogs were set aside, and await an operator.
+	// StrayLogs means that logs were renamed to *-stray directories, and await an operator.
 	StrayLogs
 )
 
-// conditionsTag is the number of the field, a uvarint.
+// conditionsTag is the tag of the field, whose value is a uvarint.
 const conditionsTag = 10_002
 
 // AddIf adds a condition if it holds.

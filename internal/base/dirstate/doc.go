@@ -1,6 +1,7 @@
-// Package dirstate describes the directories of a node that cannot make progress, and encodes that
+// Package dirstate describes which of a node's directories are full or stalled, and encodes that
 // description as a tagged field. Brokers send it to the controller in BrokerHeartbeat requests, and
-// to administrators in DescribeLogDirs responses. Apache Kafka and older versions ignore it.
+// to administrators in DescribeLogDirs responses. Apache Kafka ignores the field, as do Odradek 0.3
+// and earlier.
 //
-// The package is deterministic. The page is docs/disks.md.
+// The package is deterministic. See docs/disks.md.
 package dirstate

@@ -6,14 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// State is the set of reasons why a directory is impaired. It is zero for a healthy one.
+// State is the set of reasons why a directory is impaired. It is zero for a healthy directory.
 type State uint8
 
 const (
 	// Full means that only the reserved space is left.
 	Full State = 1 << iota
-	// Stalled means that I/O did not complete within log.dir.stall.timeout.ms, and has not yet
-	// completed promptly since.
+	// Stalled means that an I/O operation exceeded log.dir.stall.timeout.ms, and no operation has
+	// completed promptly since then.
 	Stalled
 )
 
@@ -29,17 +29,18 @@ type Entry struct {
 	State State
 }
 
-// Names of entries that are not one directory.
+// Special entry names, which are neither a path nor a directory ID.
 const (
-	// Node is Stalled while the node cannot apply metadata.
+	// Node names the node itself. Its state is Stalled while the node cannot apply metadata.
 	Node = ""
-	// AllDirs is present in a heartbeat if every online entry of log.dirs is impaired.
+	// AllDirs is the name of an entry that a heartbeat includes if every online directory in log.dirs
+	// is impaired.
 	AllDirs = "all"
-	// MetadataDir is the directory of the metadata log in a heartbeat.
+	// MetadataDir is the name that a heartbeat uses for the directory of the metadata log.
 	MetadataDir = "metadata"
 )
 
-// Report lists what is impaired on a node. It is empty for a healthy one.
+// Report lists the impaired directories of a node. It is empty for a healthy node.
 type Report []Entry
 
 // Add appends an entry unless state is zero.

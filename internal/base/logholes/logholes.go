@@ -22,7 +22,8 @@ type Log struct {
 	Segments []Segment
 	// Files are the names in the partition's directory.
 	Files []string
-	// RecoveryPoint and Start are from the checkpoints, and negative without an entry.
+	// RecoveryPoint and Start (the log start offset) come from Kafka's checkpoint files. Each is
+	// negative if its file has no entry for the partition.
 	RecoveryPoint, Start int64
 	// Clean is set if there is a clean shutdown marker, and Marker is its text.
 	Clean  bool
@@ -33,7 +34,8 @@ type Log struct {
 
 // Check returns an error that names the first offsets that are provably missing, or nil.
 func (l *Log) Check() error {
-	// A shutdown or roll leaves a producer snapshot at the recovery point. Truncation deletes it.
+	// Trust the recovery point only after a clean shutdown, or if it has a producer snapshot. A
+	// shutdown or segment roll writes that snapshot, and a truncation deletes it.
 	if l.RecoveryPoint <= 0 || !l.Clean && !l.has(l.RecoveryPoint, ".snapshot") {
 		return nil
 	}
@@ -41,8 +43,8 @@ func (l *Log) Check() error {
 	for i, s := range l.Segments {
 		from, to := max(end, l.Start), min(s.Base, l.RecoveryPoint)
 		if from < to {
-			if why := l.explainGap(i, end, to); why != "" {
-				return fmt.Errorf("offsets %d to %d are missing: %s", from, to-1, why)
+			if evidence := l.explainGap(i, end, to); evidence != "" {
+				return fmt.Errorf("offsets %d to %d are missing: %s", from, to-1, evidence)
 			}
 		}
 		end = max(end, s.Next)
@@ -54,7 +56,8 @@ func (l *Log) Check() error {
 	return nil
 }
 
-// explainGap returns the evidence that the gap before segment i had records, or "".
+// explainGap describes the evidence that the gap [from, to) before segment i once held records. It
+// returns "" if there is none.
 func (l *Log) explainGap(i int, from, to int64) string {
 	if i == 0 && !l.Clean {
 		return "" // retention may have advanced since the checkpoint
@@ -78,8 +81,9 @@ func (l *Log) explainGap(i int, from, to int64) string {
 	return ""
 }
 
-// startIsExact reports whether the first segment must contain Start, or 0 without an entry. Kafka
-// omits most entries, and with tiered storage its log starts before the first local segment.
+// startIsExact reports whether the first segment must contain Start, or offset 0 if the checkpoint
+// has no entry. This holds only after a clean shutdown of Odradek. Apache Kafka omits most entries,
+// and with tiered storage its log starts before the first local segment.
 func (l *Log) startIsExact() bool {
 	if !strings.Contains(l.Marker, `"odradekStates"`) {
 		return false
@@ -95,7 +99,7 @@ func (l *Log) has(base int64, suffix string) bool {
 	return slices.Contains(l.Files, fmt.Sprintf("%020d%s", base, suffix))
 }
 
-// beginsKeyless returns Keyless of the first segment that is not empty.
+// beginsKeyless reports whether the first non-empty segment starts with a record that has no key.
 func beginsKeyless(segments []Segment) bool {
 	i := slices.IndexFunc(segments, func(s Segment) bool { return s.Next > s.Base })
 	return i >= 0 && segments[i].Keyless

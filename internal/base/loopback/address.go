@@ -23,7 +23,7 @@ func FreeAddress() (string, error) {
 	return free.Addr().String(), server.Close() // the side that closes first enters TIME_WAIT
 }
 
-// MustFreeAddress is FreeAddress for a test, which fails on an error.
+// MustFreeAddress is like FreeAddress, but fails the test on an error.
 func MustFreeAddress(t interface{ Fatal(...any) }) string {
 	address, err := FreeAddress()
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"sync"
 )
 
-// unlimited is below the values near MaxInt64 that mean no limit in cgroup v1 and the Go runtime.
+// unlimited is the threshold from which a value means no limit. Both cgroup v1 and the Go runtime
+// use values near MaxInt64 for that.
 const unlimited = 1 << 60
 
 // Limit is a memory limit. The zero value means none.
@@ -21,8 +22,8 @@ type Limit struct {
 	Source string
 }
 
-// Detect returns the limit as of the first call, so a Go memory limit that is derived from the
-// result does not affect later calls.
+// Detect returns the process's memory limit. It caches the first result, so that a Go memory limit
+// that the caller derives from it does not change later results.
 func Detect() Limit { return detectOnce() }
 
 var detectOnce = sync.OnceValue(func() Limit {
@@ -45,7 +46,7 @@ func detect(root fs.FS, goLimit int64) (limit Limit) {
 		case listsMemory(fields[1]):
 			for _, dir := range directories(mounts, "cgroup", fields[2]) {
 				limit.lowerToFile(root, dir+"/memory.limit_in_bytes", "")
-				// This includes the ancestors that are not mounted in a container.
+				// The hierarchical limit also covers ancestor cgroups, which a container may not have mounted.
 				limit.lowerToFile(root, dir+"/memory.stat", "hierarchical_memory_limit ")
 			}
 		}
@@ -84,7 +85,8 @@ func directories(mounts, fileSystem, cgroup string) (dirs []string) {
 
 func listsMemory(list string) bool { return slices.Contains(strings.Split(list, ","), "memory") }
 
-// lowerToFile applies the number that follows label in a file.
+// lowerToFile reads the number that follows label in file, and lowers the limit to it if it is
+// smaller.
 func (l *Limit) lowerToFile(root fs.FS, file, label string) {
 	_, rest, _ := strings.Cut(read(root, file), label)
 	value, _, _ := strings.Cut(rest, "\n")

@@ -55,7 +55,8 @@ func Start(command *exec.Cmd, o Options) (*Process, error) {
 	setOrphanSignal(command, cmp.Or(o.OrphanSignal, syscall.SIGKILL))
 	started := make(chan error)
 	go func() { // exits with the process
-		// The kernel sends the orphan signal when the thread that started the child exits.
+		// Keep this thread alive until the child exits: the kernel sends the orphan signal when the
+		// thread that started the child exits, even if the parent process is still running.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		started <- command.Start()

@@ -14,7 +14,8 @@ import (
 
 // CPUTime returns the user and system time of a process since it started.
 func CPUTime(pid int) (time.Duration, error) {
-	// The clock of clock_getcpuclockid(3) includes threads that have exited.
+	// Read the process's CPU clock, which includes threads that have exited. The clock ID is computed
+	// as in clock_getcpuclockid(3).
 	var total unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|2), &total); err != nil {
 		return 0, fmt.Errorf("read the CPU time of process %d: %w", pid, err)
@@ -31,7 +32,7 @@ func ThreadCPUTime(pid int, text string) (total time.Duration, _ error) {
 			continue
 		}
 		var used time.Duration
-		data, _ := os.ReadFile(thread + "/schedstat") // Sscan fails if this does
+		data, _ := os.ReadFile(thread + "/schedstat") // a read error makes Sscan fail below
 		if _, err := fmt.Sscan(string(data), &used); err != nil {
 			return 0, errors.New("no thread times in /proc: use a kernel with CONFIG_SCHED_INFO")
 		}

@@ -11,7 +11,8 @@ import (
 // discardBytes is the most that one system call discards.
 const discardBytes = 1 << 20
 
-// discard drops bytes in the kernel (MSG_TRUNC) without copying them. TLS data has to be read.
+// discard drops bytes in the kernel (MSG_TRUNC) without copying them. That works only for plain
+// TCP, so on a TLS connection it reads them instead.
 func (c *Conn) discard(bytes int64) error {
 	socket, ok := c.conn.(*net.TCPConn)
 	if !ok {

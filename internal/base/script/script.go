@@ -14,12 +14,14 @@ import (
 type Format struct {
 	// Indent is added to each output line. Any line that starts with white space is output.
 	Indent string
-	// Prefixes lists what output lines start with. The commands print the prefixes themselves.
+	// Prefixes lists the prefixes that mark a line as output. The commands print the prefixes
+	// themselves.
 	Prefixes []string
 	// Separator precedes the output, which is on the command's line.
 	Separator string
-	// Prompt starts each command. All other lines are output, except for comments and one blank
-	// line before a command or comment. Commands are not split: only Command.Text is set.
+	// Prompt starts each command. All other lines are output, except for comments and for a blank line
+	// directly before a command or comment. In this format, a command is not split into a name and
+	// arguments: only Command.Text is set.
 	Prompt string
 
 	// Assign separates an option's key from its value. The default is "=".

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Long reports whether the long suite is running. The variable has no ODRADEK_ prefix, because
+// Long reports whether the long suite is running. LONG_TESTS has no ODRADEK_ prefix, because
 // brokers that the tests start would reject it as an unknown setting.
 func Long() bool { return os.Getenv("LONG_TESTS") == "1" }
 
@@ -52,7 +52,7 @@ func QuickChecks(t testing.TB, n int) {
 			t.Fatal(err)
 		}
 	}
-	t.Setenv("RAPID_CHECKS", strconv.Itoa(n)) // panics in a parallel test
+	t.Setenv("RAPID_CHECKS", strconv.Itoa(n)) // Setenv panics if the test is parallel
 	set(strconv.Itoa(n))
 	t.Cleanup(func() { set(checks.DefValue) })
 }

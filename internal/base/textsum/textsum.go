@@ -19,7 +19,8 @@ const (
 type Status int
 
 const (
-	// Absent means that the text has no checksum: Apache Kafka or an earlier release wrote it.
+	// Absent means that the text has no checksum, as in files written by Apache Kafka or by Odradek
+	// 0.3 and earlier.
 	Absent Status = iota
 	// Intact means that the checksum matches.
 	Intact
@@ -79,8 +80,9 @@ func distance(a, b []byte) (n int) {
 	return n
 }
 
-// Correct flips the one bit that makes sum the Sum of data, and reports whether there is such a
-// bit. A CRC is linear, so the change that a flip causes depends only on its distance from the end.
+// Correct looks for a single bit of data whose flip makes Sum(data) equal sum. It flips that bit
+// and reports whether it found one. A CRC is linear, so the effect of a flip on the CRC depends
+// only on the bit's distance from the end.
 func Correct(data []byte, sum uint32) bool {
 	difference, change := Sum(data)^sum, uint32(1)
 	for bit := 8*len(data) - 1; bit >= 0 && difference != 0; bit-- {

@@ -17,7 +17,7 @@ func TestEveryFlippedBitIsCorrected(t *testing.T) {
 	}
 }
 
-func TestOtherTextsStayAsTheyAre(t *testing.T) {
+func TestVerifyLeavesOtherTextsUnchanged(t *testing.T) {
 	for _, c := range []struct {
 		text []byte
 		want Status

@@ -2,6 +2,6 @@
 //
 // After a leader change, the consumer validates its offset against the leader epoch of the last
 // record that it returned. Transaction markers and aborted records advance the offset but not that
-// epoch. If they belong to a later epoch, validation reports kgo.ErrDataLoss for an intact log, and
-// the consumer continues from the end of the older epoch.
+// epoch. If those markers or records belong to a later epoch, validation reports kgo.ErrDataLoss
+// for an intact log, and the consumer continues from the end of the older epoch.
 package truncation

@@ -7,7 +7,7 @@ import (
 )
 
 // ConfigUnit returns the unit that the suffix of a Kafka config name implies, in the plural, or "".
-// length is zero unless the unit is one of time.
+// length is the duration of a time unit, and zero for other units.
 func ConfigUnit(name string) (unit string, length time.Duration) {
 	switch suffix := name[strings.LastIndexByte(name, '.')+1:]; suffix {
 	case "bytes":

@@ -47,7 +47,8 @@ func Current() string {
 
 func sourceOf(info *debug.BuildInfo) Source {
 	if info.Main.Path != modulePath {
-		// The VCS settings describe the other program. A replaced module's version is arbitrary.
+		// Odradek is a dependency, so the VCS settings describe the main program instead. Use the module
+		// version, unless a replace directive has made it meaningless.
 		i := slices.IndexFunc(info.Deps, func(m *debug.Module) bool { return m.Path == modulePath })
 		if i < 0 || info.Deps[i].Replace != nil {
 			return Source{}

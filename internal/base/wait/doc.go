@@ -1,5 +1,5 @@
 // Package wait sleeps, polls and retries on the system clock, until a context is done.
 //
-// Deterministic code must wait on its own clock instead. Only Backoff, which is arithmetic, is
-// safe there.
+// Deterministic code must wait on its own clock instead. It may only use Backoff, which reads no
+// clock.
 package wait

@@ -17,8 +17,8 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Until calls done, at least once, until it returns true. It sleeps for interval between calls,
-// and returns false if ctx is done first.
+// Until calls the function done, at least once, until it returns true. It sleeps for interval
+// between calls, and returns false if ctx ends first.
 func Until(ctx context.Context, interval time.Duration, done func() bool) bool {
 	for !done() {
 		if !Sleep(ctx, interval) {

@@ -31,7 +31,8 @@ func (h handler) WithGroup(name string) slog.Handler {
 	return handler{h.Handler.WithGroup(name), h.scrubber}
 }
 
-// scrub turns arbitrary values into text, because a handler could follow their pointers.
+// scrub hides the secrets in attributes. It converts values of arbitrary types to text first,
+// because the next handler could otherwise reach a secret through their pointers.
 func (h handler) scrub(attrs ...slog.Attr) (scrubbed []slog.Attr) {
 	for _, attr := range attrs {
 		value := attr.Value.Resolve()

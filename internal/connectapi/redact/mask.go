@@ -14,7 +14,7 @@ var secretWords = []string{"password", "secret", "token", "credential", "jaas", 
 	"keystore.key", "api.key", "apikey", "api-key"}
 
 var (
-	// reference matches a value that only says where a secret is.
+	// reference matches a config provider reference, which holds only the location of a secret.
 	reference = regexp.MustCompile(`^\$\{(?:env|file|directory):[^{}]+\}$`)
 	// embeddedSecrets capture credentials in URLs and connection strings, even in malformed ones.
 	embeddedSecrets = []*regexp.Regexp{
@@ -23,7 +23,8 @@ var (
 		regexp.MustCompile(`(?i)(?:^|[\s;,])\w*password\s*=\s*('(?:\\.|[^'])*'|"(?:\\.|[^"])*"|\S+)`),
 	}
 	queryParameter = regexp.MustCompile(`[?&]([^=&?]+)=([^&]+)`)
-	// publicParameters are the only query parameters shown, since tokens have arbitrary names.
+	// publicParameters are the only query parameters whose values are shown. All others are hidden,
+	// because a parameter of any name may hold a token.
 	publicParameters = []string{"user", "ssl", "sslmode", "sslrootcert", "sslcert", "sslkey",
 		"currentSchema", "ApplicationName", "application_name"}
 )

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// A secret shorter than wordBytesMax is hidden only as a whole word, or no text would survive.
+// A secret shorter than wordBytesMax is hidden only where it is a whole word. Otherwise it would
+// match parts of many ordinary words.
 const wordBytesMax = 4
 
 // passwordPattern matches passwords in URLs, connection strings, JAAS configs and HTTP headers.

@@ -106,7 +106,7 @@ func (g *Gateway) ListOffsets(
 		return nil, nil
 	}
 	request := kmsg.NewPtrListOffsetsRequest()
-	request.TimeoutMillis = 1000 // kgo adds this to its own timeout; only remote storage needs it
+	request.TimeoutMillis = 1000 // only remote storage needs it; short, as kgo adds it to its timeout
 	timestamp := int64(latestTimestamp)
 	switch boundary {
 	case gateway.LogStartOffset:
@@ -217,7 +217,7 @@ func inOrder[K comparable, V any](keys []K, found map[K]V, err error) ([]V, erro
 	return values, nil
 }
 
-// partitionsByTopic also removes duplicates, which brokers reject.
+// partitionsByTopic groups partitions by topic and removes duplicates, which brokers reject.
 func partitionsByTopic(partitions []gateway.TopicPartition) map[string][]int32 {
 	topics, seen := map[string][]int32{}, map[gateway.TopicPartition]bool{}
 	for _, p := range partitions {
@@ -236,7 +236,8 @@ func offsetsByTopic(offsets []gateway.Offset) map[string][]gateway.Offset {
 	return topics
 }
 
-// text converts a nullable string of the protocol, and nullable is its inverse.
+// text converts a nullable protocol string to a Go string, with "" for null. The function nullable
+// does the reverse.
 func text(s *string) string {
 	if s == nil {
 		return ""

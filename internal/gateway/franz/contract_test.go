@@ -26,7 +26,7 @@ func TestContract(t *testing.T) {
 	if *bootstrap == "" {
 		seeds = nodetest.StartCluster(t).Addrs()
 	}
-	var cases sync.WaitGroup // the cases mostly wait, so they need not share GOMAXPROCS
+	var cases sync.WaitGroup // the cases mostly wait, so avoid t.Parallel's GOMAXPROCS limit
 	for _, c := range gatewaytest.Cases() {
 		cases.Go(func() {
 			t.Run(c.Name, func(t *testing.T) { check(t, c.Run(newEnv(t, seeds))) })

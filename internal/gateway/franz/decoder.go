@@ -22,8 +22,8 @@ const (
 // decoder decodes fetched record batches into reused slices.
 type decoder struct {
 	decompressor kgo.Decompressor
-	scratch      []kgo.Record     // one record batch
-	records      []gateway.Record // one Poll
+	scratch      []kgo.Record     // kgo's output for one record batch
+	records      []gateway.Record // the records of the current Poll
 }
 
 // GetRecords implements kgo.PoolRecords.
@@ -72,9 +72,10 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 	return slices.Clip(d.records[start:])
 }
 
-// decodePlain decodes an uncompressed batch of committed records in place, until d.records has
-// the length limit. kgo would expand all of it at once, by 200 bytes per record. It returns false
-// to leave any other batch, or the rest of a malformed one, to kgo.
+// decodePlain decodes an uncompressed batch of committed records in place, and stops when d.records
+// reaches limit. This saves memory, because kgo decodes a whole batch at once, at 200 bytes per
+// record. It returns false for any other batch and for the rest of a malformed batch, which kgo
+// then decodes.
 func (d *decoder) decodePlain(c *cursor, limit int) bool {
 	b, _, err := batch.Next(c.fetched.RecordBatches)
 	if c.partial == nil {

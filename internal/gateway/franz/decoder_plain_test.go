@@ -12,7 +12,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// kgo decodes the compressed batch, and decodePlain the other.
+// The same records are decoded twice: from a compressed batch by kgo, and from an uncompressed
+// batch by decodePlain.
 func TestPlainBatchDecodesLikeCompressedOne(t *testing.T) {
 	const count = 2*pollRecordsMax + 5
 	decodeAll := func(codec batch.Codec) (records []gateway.Record, polls int) {

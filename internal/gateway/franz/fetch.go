@@ -14,11 +14,14 @@ import (
 )
 
 const (
-	// fetchWait is how long a broker holds an empty fetch, which delays a new assignment.
+	// fetchWait is how long a broker may hold a fetch that finds no data. A newly assigned partition
+	// may have to wait this long for its first fetch.
 	fetchWait = 250 * time.Millisecond
-	// partialFetchWait applies if a fetch omits a partition that will need the next one.
+	// partialFetchWait is the maximum wait of a fetch that omits one of the leader's partitions. It is
+	// short, because that partition has to wait for the next fetch.
 	partialFetchWait = 10 * time.Millisecond
-	// leaderAgeMax bounds how long a reader follows an isolated leader that has been replaced.
+	// leaderAgeMax is how often leaders are looked up even without an error. It bounds how long a
+	// reader keeps fetching from a former leader that is cut off from the cluster.
 	leaderAgeMax = 10 * time.Second
 )
 
@@ -70,7 +73,8 @@ func (c *cursor) applyMetadata(topic *kmsg.MetadataResponseTopic, deletedAfter t
 	}
 }
 
-// fail stops fetching: permanently, or until the leader has been looked up again.
+// fail stops fetching the partition. After a retriable error, fetching resumes once the leader has
+// been looked up again.
 func (c *cursor) fail(err error) {
 	if c.leader = noLeader; !gateway.Retriable(err) {
 		c.err = err
@@ -101,11 +105,11 @@ func (r *reader) fetchFrom(leader int32) {
 		default:
 			cursors, c.fetching = append(cursors, c), true
 			if c.lastStableOffset < 0 {
-				wait = 0 // the owner may be waiting for the lag
+				wait = 0 // the caller may be waiting for Lag
 			}
 		}
 	}
-	// A broker fills its response in request order, so the partitions served last go last.
+	// A broker fills its response in request order, so put the most recently served partitions last.
 	slices.SortStableFunc(cursors,
 		func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
 	r.fetching[leader] = true

@@ -46,7 +46,8 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 	defaults := []kgo.Opt{
 		kgo.DialTimeout(requestTimeout),
 		kgo.RequestTimeoutOverhead(requestTimeout),
-		kgo.ProduceRequestTimeout(time.Second), // adds to the above; the sum must fit a transaction
+		// kgo adds RequestTimeoutOverhead to this. The sum must fit in the transaction timeout.
+		kgo.ProduceRequestTimeout(time.Second),
 		kgo.RetryBackoffFn(backoff),
 		kgo.RequestRetries(3),
 		kgo.AlwaysRetryEOF(),
@@ -100,7 +101,8 @@ func (g *Gateway) newClient(overrides ...kgo.Opt) (*kgo.Client, error) {
 	return client, nil
 }
 
-// versions excludes the versions of the offset requests that replace topic names with IDs.
+// versions returns the maximum request versions. It excludes the newer versions of OffsetCommit,
+// OffsetFetch and TxnOffsetCommit, which identify topics by ID instead of by name.
 func versions() *kversion.Versions {
 	v := kversion.Stable()
 	v.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
@@ -109,7 +111,8 @@ func versions() *kversion.Versions {
 	return v
 }
 
-// conflictingOption names a harmful option that a later option cannot undo, if the client has one.
+// conflictingOption returns the name of a client option that breaks the gateway's contract and
+// cannot be overridden by a later option, or "" if there is none.
 func conflictingOption(client *kgo.Client) string {
 	switch {
 	case client.OptValue(kgo.ConsumerGroup) != "":

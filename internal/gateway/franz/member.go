@@ -17,7 +17,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// member has its own client, so that no other request delays a heartbeat.
+// member implements gateway.Member. It has its own client, so that no other request delays a
+// heartbeat.
 type member struct {
 	gateway *Gateway
 	config  gateway.MemberConfig
@@ -44,8 +45,9 @@ func (m *member) Join(metadata []byte) (gateway.Assignment, error) {
 	m.stopHeartbeats()
 	m.joined = true
 	g := m.gateway
-	// A rebalance outlasts a session only if a live member is slow. The caller then joins again,
-	// which is harmless. Waiting for RebalanceTimeout would hide a silent coordinator for minutes.
+	// Time out shortly after the session timeout, because waiting for RebalanceTimeout would hide an
+	// unresponsive coordinator for minutes. A rebalance takes longer only if a live member is slow.
+	// The caller then joins again, which is harmless.
 	ctx, cancel := context.WithTimeout(g.ctx, m.config.SessionTimeout+g.callTimeout/2)
 	defer cancel()
 	for {
@@ -159,7 +161,8 @@ func (m *member) stopHeartbeats() {
 	m.heartbeats.Wait()
 }
 
-// sendHeartbeats returns when ctx ends, the coordinator rejects the member or the owner hangs.
+// sendHeartbeats sends heartbeats until ctx is done, the coordinator rejects the member, or Status
+// has not been called for RebalanceTimeout.
 func (m *member) sendHeartbeats(ctx context.Context, generation gateway.Generation) {
 	for lastPoll := time.Now(); wait.Sleep(ctx, m.config.HeartbeatInterval); {
 		if m.polled.Swap(false) {

@@ -15,9 +15,10 @@ import (
 	"odradek/internal/gateway"
 )
 
-// offsetsSuffix forms the second transactional ID of a producer, for transactions without records.
-// kgo does not end such a transaction, and ending it directly would bump the epoch that kgo holds
-// (KIP-890). A plain OffsetCommit is no substitute: a delayed one could rewind a later commit.
+// offsetsSuffix forms a producer's second transactional ID, which it uses for transactions without
+// records. kgo does not end such a transaction, and sending EndTxn directly with the first ID would
+// bump the epoch that kgo holds (KIP-890). A plain OffsetCommit is not an alternative, because a
+// delayed request could overwrite a later commit.
 const offsetsSuffix = "-offsets"
 
 type producer struct {
@@ -26,7 +27,8 @@ type producer struct {
 	client  *kgo.Client
 	buffer  *sendBuffer
 
-	// Both are nil without a transactional ID. kgo initializes and commits withRecords.
+	// withRecords serves transactions that contain records, and kgo initializes and commits it.
+	// offsetsOnly serves those without (see offsetsSuffix). Both are nil without a transactional ID.
 	withRecords, offsetsOnly *transaction
 }
 
@@ -80,8 +82,8 @@ func producerOptions(config gateway.ProducerConfig, version2 bool) []kgo.Opt {
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MaxBufferedRecords(sendRecordsMax),
 		kgo.MaxBufferedBytes(0),
-		kgo.RecordDeliveryTimeout(0),      // it would count from the record's event time
-		kgo.RequestRetries(math.MaxInt32), // every request has a deadline
+		kgo.RecordDeliveryTimeout(0),      // disabled: kgo measures it from the record's timestamp
+		kgo.RequestRetries(math.MaxInt32), // each request's context deadline limits the retries
 		kgo.StopProducerOnDataLossDetected(),
 	}
 	if config.TransactionalID != "" {
@@ -162,7 +164,8 @@ func (p *producer) commitTransaction(
 	}
 	t.open = false
 	if err != nil {
-		// Even a fencing error proves nothing: it may answer the retry of a successful request.
+		// Even after a fencing error the outcome is unknown, because the error may be the response to a
+		// retry of a successful request.
 		return gateway.CommitResult{Outcome: gateway.Unknown,
 			Err: fmt.Errorf("commit transaction %s: %w", t.id, classify(err))}
 	}
@@ -209,7 +212,7 @@ func (p *producer) commitOffsets(
 func (p *producer) Close() {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	// After a failure here, the next producer or the transaction timeout aborts instead.
+	// Ignore errors. The next producer or the transaction timeout then aborts the transaction.
 	for _, t := range []*transaction{p.withRecords, p.offsetsOnly} {
 		if t != nil && t.open {
 			_ = p.client.AbortBufferedRecords(ctx)

@@ -16,18 +16,19 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// quarantineMax ends the probing of an address that may have left the cluster.
+// quarantineMax limits how long an address is probed, because its broker may have left the cluster.
 const quarantineMax = time.Minute
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// quarantine makes a silent broker look like a stopped one to all clients of a gateway. After one
-// timeout it closes the broker's connections and fails new ones, until a probe gets a response.
+// quarantine makes an unresponsive broker look like a stopped broker to all clients of a gateway.
+// After one timeout it closes the broker's connections and fails new dials, until a probe gets a
+// response.
 //
-// Without it, every connection waits for its own timeout, and kgo keeps using a hung coordinator:
-// only a failed dial or an error code makes it look for another.
+// Without the quarantine, every connection would wait for its own timeout, and kgo would keep using
+// a hung coordinator. kgo looks up the coordinator again only after a failed dial or an error code.
 type quarantine struct {
-	options []kgo.Opt // for probes
+	options []kgo.Opt // for the clients that probe unresponsive brokers
 	dialer  dialFunc
 
 	ctx    context.Context
@@ -35,7 +36,7 @@ type quarantine struct {
 	probes sync.WaitGroup
 
 	mutex       sync.Mutex
-	silent      map[string]bool // by address
+	silent      map[string]bool // the addresses in quarantine
 	connections map[*connection]bool
 }
 
@@ -52,7 +53,8 @@ func newQuarantine(options []kgo.Opt, dialer dialFunc) *quarantine {
 	return q
 }
 
-// clientOptions attach a client. The dialer already includes TLS.
+// clientOptions returns the options that make a client use the quarantine. They disable kgo's TLS,
+// because the wrapped dialer already performs the handshake.
 func (q *quarantine) clientOptions() []kgo.Opt {
 	return []kgo.Opt{kgo.DialTLSConfig(nil), kgo.Dialer(q.dial), kgo.WithHooks(q)}
 }

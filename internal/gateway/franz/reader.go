@@ -22,8 +22,9 @@ const (
 	noLeader       = -1
 )
 
-// reader keeps fetched data encoded until Poll returns it. Each request runs on a goroutine that
-// hands its completion back to Poll, so only the reader's owner touches its state.
+// reader implements gateway.Reader. It keeps fetched data encoded until Poll returns it. Each
+// request runs on a goroutine that passes a completion callback to Poll, so only the caller of Poll
+// touches the reader's state.
 type reader struct {
 	gateway *Gateway
 	config  gateway.ReaderConfig
@@ -36,13 +37,13 @@ type reader struct {
 
 	cursors  map[gateway.TopicPartition]*cursor
 	ordered  []*cursor      // in the order of assignment
-	fetching map[int32]bool // by broker ID
+	fetching map[int32]bool // IDs of the brokers with a fetch in flight
 	fetches  int64          // counts the fetch responses
 
 	lookingUp   bool
 	lastLookup  time.Time
 	lastWarning time.Time
-	err         error // permanent
+	err         error // a permanent error, which Poll returns
 
 	decoder decoder
 	batches []gateway.Batch
@@ -55,16 +56,17 @@ type cursor struct {
 	position         int64
 	lastStableOffset int64 // -1 until the first fetch
 	paused           bool
-	err              error // permanent
+	err              error // a permanent error, which Poll returns in Batch.Err
 
 	topicID             [16]byte
 	leader, leaderEpoch int32
 	missingSince        time.Time
 
 	fetching bool
-	servedAt int64                            // reader.fetches when it last received data
-	fetched  kmsg.FetchResponseTopicPartition // what Poll has not returned yet
-	partial  *batch.Records                   // the position in the first batch, or nil
+	// the value of reader.fetches when this cursor last received data
+	servedAt int64
+	fetched  kmsg.FetchResponseTopicPartition // the data that Poll has not returned yet
+	partial  *batch.Records                   // iterates over a partly decoded first batch, or is nil
 }
 
 // NewReader implements gateway.Gateway.

@@ -15,8 +15,9 @@ import (
 	"odradek/internal/gateway"
 )
 
-// rejectionsMax is how many consecutive first requests must be dropped before the TLS or SASL
-// options are blamed. A crashing broker also drops a request, but then refuses connections.
+// rejectionsMax is how many times in a row connect's request must fail before connect blames the
+// TLS or SASL options. One failure is not enough, because a crashing broker also drops a request. A
+// crashed broker refuses the next connection, which connect reports as an ordinary error.
 const rejectionsMax = 5
 
 // call retries an admin operation for up to callTimeout.

@@ -20,7 +20,8 @@ const (
 	chunkBytes = 64 << 10
 	// recordOverhead approximates what kgo needs per record besides its bytes.
 	recordOverhead = 256
-	// sendRecordsMax follows from the above. As kgo's limit, it keeps kgo itself from blocking.
+	// sendRecordsMax exceeds the number of records that fit in sendBytesMax. It is kgo's
+	// MaxBufferedRecords, so that kgo itself never blocks.
 	sendRecordsMax = 2 * sendBytesMax / recordOverhead
 )
 
@@ -33,10 +34,10 @@ type sendBuffer struct {
 	failure  atomic.Pointer[error]
 
 	current      *chunk
-	sealedBytes  int         // of the chunks that have not been received from acknowledged
+	sealedBytes  int         // size of the full chunks not yet received from the acknowledged channel
 	acknowledged chan *chunk // has capacity for every chunk
 
-	// kgo's callbacks, which run one at a time, own these until a flush succeeds.
+	// Only kgo's callbacks, which run one at a time, may access ranges until a flush succeeds.
 	ranges []gateway.Range // at most one per record batch
 }
 
@@ -46,8 +47,9 @@ type chunk struct {
 	data     []byte
 	size     int
 	callback func(*kgo.Record, error)
-	// pending falls with each callback and rises by len(records) when the chunk is sealed, so it
-	// returns to zero exactly once.
+	// pending is decremented by each record's callback, and increased by len(records) when the chunk
+	// is full. It therefore returns to zero exactly once: when the chunk is full and all its callbacks
+	// have run.
 	pending atomic.Int32
 }
 
@@ -80,7 +82,8 @@ func (b *sendBuffer) send(p gateway.TopicPartition, r *gateway.Record) {
 	}
 }
 
-// flush waits for all records, and returns the end offsets written since takeRanges.
+// flush waits for all records to be acknowledged, and returns the end offsets of the partitions
+// written since the last takeRanges.
 func (b *sendBuffer) flush(ctx context.Context) ([]gateway.Offset, error) {
 	if b.failure.Load() == nil && b.client.Flush(ctx) != nil {
 		b.failTimeout()
@@ -99,7 +102,8 @@ func (b *sendBuffer) flush(ctx context.Context) ([]gateway.Offset, error) {
 		func(a, b gateway.Offset) bool { return a.TopicPartition == b.TopicPartition }), nil
 }
 
-// takeRanges may only follow a successful flush.
+// takeRanges returns and clears the ranges written so far. It may only be called after a successful
+// flush.
 func (b *sendBuffer) takeRanges() (ranges []gateway.Range) {
 	ranges, b.ranges = b.ranges, nil
 	return ranges
@@ -152,8 +156,8 @@ func (b *sendBuffer) addPending(c *chunk, delta int32) {
 	}
 }
 
-// copy copies bytes into the chunk, preserving the difference between null and empty. When data
-// grows, earlier records keep the old array.
+// copy copies bytes into the chunk, preserving the difference between null and empty. If c.data is
+// reallocated, earlier records still point to the old array, which stays valid.
 func (c *chunk) copy(bytes []byte) []byte {
 	if bytes == nil {
 		return nil

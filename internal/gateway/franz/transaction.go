@@ -11,11 +11,12 @@ import (
 	"odradek/internal/gateway"
 )
 
-// transaction sends the requests of a transactional ID that kgo sends only for its own groups.
+// transaction sends the requests of one transactional ID directly. kgo itself commits offsets in a
+// transaction only for its own group consumer, which this package does not use.
 type transaction struct {
 	client   *kgo.Client
 	id       string
-	version2 bool // the cluster adds partitions implicitly and bumps the epoch at each end (KIP-890)
+	version2 bool // KIP-890: partitions are added implicitly, and each EndTxn bumps the epoch
 
 	producerID int64
 	epoch      int16

@@ -7,8 +7,9 @@ import (
 	"odradek/internal/gateway"
 )
 
-// rebalance has a second member join, request a rebalance and leave. Each member waits for the
-// other's commit in a generation before it ends that generation.
+// rebalance checks the group while a second member joins, requests a rebalance and leaves. Before
+// each of these steps, the second member waits until the first has committed in the current
+// generation.
 func rebalance(s *script) {
 	p := s.topic(1)[0]
 	s.parallel(func(s *script) {
@@ -67,8 +68,9 @@ func failedJoin(s *script) {
 	}
 }
 
-// memberConfig assigns each member its own metadata and the size of the group. Its session outlasts
-// every wait, so that an expiry cannot pass for a leave.
+// memberConfig returns a config whose assignor gives each member its own metadata and the size of
+// the group. The session timeout exceeds waitMax, so that a test cannot mistake an expired session
+// for a LeaveGroup.
 func (s *script) memberConfig(instanceID string) gateway.MemberConfig {
 	return gateway.MemberConfig{
 		Group: s.name, InstanceID: instanceID, ProtocolType: "contract", Protocol: "echo",

@@ -60,7 +60,7 @@ func fencedProducer(s *script) {
 	equal("records", values(s.read(s.reader(p), p, 4)), "a")
 }
 
-// recordTooLarge exceeds the topic's limit, and then the client's.
+// recordTooLarge sends a record above the topic's size limit, and then one above the client's.
 func recordTooLarge(s *script) {
 	p := s.topic(1, gateway.TopicConfig{Name: "max.message.bytes", Value: "1000"})[0]
 	for _, size := range []int{100_000, 1_100_000} {

@@ -19,7 +19,7 @@ func roundTrip(s *script) {
 	}
 	for _, r := range records() {
 		producer.Send(p[1], r)
-		clear(r.Key) // Send has copied the record
+		clear(r.Key) // safe, because Send must have copied the record
 		clear(r.Value)
 		for _, h := range r.Headers {
 			clear(h.Value)

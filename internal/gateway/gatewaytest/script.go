@@ -11,16 +11,17 @@ import (
 )
 
 const (
-	// waitMax ends a wait for something that should happen at once.
+	// waitMax is the timeout for a condition that should hold almost at once.
 	waitMax      = 20 * time.Second
 	pollInterval = 5 * time.Millisecond
 )
 
-// script runs the steps of a case. A failed check unwinds to run, as testing.T.Fatal would.
+// script runs the steps of a case. A failed check ends the case, like testing.T.Fatal: it panics
+// with a violation, which the function run returns as an error.
 type script struct {
 	gateway.Gateway
 	env      Env
-	name     string // of the case's topic, group and transactional ID
+	name     string // used as the case's topic name, group ID and transactional ID
 	cleanups []func()
 }
 
@@ -49,7 +50,7 @@ func (s *script) catch(body func(*script)) (err error) {
 	return nil
 }
 
-// parallel runs each body as a separate process would.
+// parallel runs the bodies concurrently, each with its own gateway, as if in separate processes.
 func (s *script) parallel(bodies ...func(*script)) {
 	errs := make([]error, len(bodies))
 	var processes []func(gateway.Gateway)

@@ -66,8 +66,8 @@ func (v *view) checkTargets(d *Description) []finding {
 	return all
 }
 
-// subscribed returns the partitions that a described member subscribes to and that existed before
-// the group.
+// subscribed returns the partitions of the topics that any member in d subscribes to. It omits
+// partitions that were added after the first member joined.
 func (v *view) subscribed(d *Description) []kafka.TopicPartition {
 	var all []kafka.TopicPartition
 	for _, topic := range v.history.Topics {
@@ -160,9 +160,10 @@ func checkStableMeansConverged(v *view) []finding {
 	return all
 }
 
-// expectedAssignment returns the assignment of a converged member. That is its target assignment,
-// without the topics that it subscribes to only through a regular expression that is not resolved
-// yet. Source: Kafka, CurrentAssignmentBuilder.
+// expectedAssignment returns the assignment that the member must have once the group is stable.
+// That is its target assignment, with one exception: while the member's regular expression is
+// unresolved, topics that it subscribes to only through that expression are left out. Source:
+// Kafka, CurrentAssignmentBuilder.
 func (m *Described) expectedAssignment() []kafka.TopicPartition {
 	if !m.Regex {
 		return m.Target
@@ -173,8 +174,8 @@ func (m *Described) expectedAssignment() []kafka.TopicPartition {
 	})
 }
 
-// checkStableClassic checks that no partition of a stable classic group has two owners. All
-// assignments come from one SyncGroup request of the leader.
+// checkStableClassic checks that no partition of a stable classic group has two owners. That must
+// hold because all assignments come from a single SyncGroup request of the group leader.
 func (v *view) checkStableClassic(d *Description) []finding {
 	var all []finding
 	holder := map[kafka.TopicPartition]MemberID{}

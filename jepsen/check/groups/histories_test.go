@@ -221,7 +221,8 @@ func TestScriptsAreRead(t *testing.T) {
 	}
 }
 
-// A coordinator load permits a stale heartbeat only in that coordinator's groups.
+// While a coordinator is loading, a stale heartbeat may succeed, but only in that coordinator's
+// groups.
 func TestLoadingExemptsOnlyItsGroups(t *testing.T) {
 	for group, want := range map[Group]check.Result{"g": check.Pass, "other": check.Fail} {
 		h := parseHistory(t, `syncs m1 id=1 at=1..2 asked=1 told=1

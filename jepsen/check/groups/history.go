@@ -191,7 +191,7 @@ type Settlement struct {
 	Group Group
 	// Healed is when all faults had healed. Settled is when a description first showed exactly the
 	// live members, with all partitions assigned. Finished is when every record was consumed and
-	// committed. The last two are negative if that never happened.
+	// committed. Settled and Finished are negative if the group never got that far.
 	Healed, Settled, Finished time.Duration
 	// Bound is the time allowed after Healed for both Settled and Finished.
 	Bound time.Duration
@@ -221,13 +221,13 @@ type Rules struct {
 	Vanishes bool
 }
 
-// Loading is an interval in which a coordinator had not loaded its members yet, or was paused and
-// unaware that it had been replaced. Like Kafka, a loading coordinator returns no error for a
-// classic Heartbeat, so that members wait instead of rejoining. A replaced coordinator may also
-// respond to JoinGroup with a stale generation.
+// Loading is an interval in which a coordinator's responses are unreliable, for one of two reasons.
+// Either it had not loaded its members yet: as in Kafka, it then answers a classic Heartbeat
+// without an error, so that members wait instead of rejoining. Or it had been paused and did not
+// know that it had been replaced: it may then also respond to JoinGroup with a stale generation.
 type Loading struct{ From, To check.Event }
 
-// Coordinator holds the Reloads and Loading of a single group's coordinator; see History.
+// Coordinator is like History.Reloads and History.Loading, but for the coordinator of one group.
 type Coordinator struct {
 	Reloads []check.Event
 	Loading []Loading
@@ -247,14 +247,14 @@ type History struct {
 	Topics       []Topic
 	Settlements  []Settlement
 	Loads        []Load
-	// Reloads are the events at which a coordinator had reloaded its log. A classic group loses its
-	// unpersisted state: a member that left after the last completed SyncGroup is a member again until
-	// its session expires.
+	// Reloads are the events at which a coordinator had reloaded its log. A reload loses the
+	// unpersisted state of a classic group: a member that left after the last completed SyncGroup is a
+	// member again until its session expires.
 	Reloads []check.Event
 	// Loading lists the intervals in which a coordinator was loading its log.
 	Loading []Loading
-	// Coordinators holds the loads that affect a single group. Reloads and Loading apply to all
-	// groups, for an observer that cannot distinguish coordinators.
+	// Coordinators holds the reloads and loading intervals that affect a single group. An observer
+	// that cannot tell coordinators apart uses Reloads and Loading instead, which apply to all groups.
 	Coordinators map[Group]Coordinator
 	// Names holds the topic names for messages.
 	Names map[kafka.TopicID]string

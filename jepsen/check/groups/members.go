@@ -26,13 +26,15 @@ func memberInvariants() []Invariant {
 	}
 }
 
-// checkSingleOwner finds two tenures of one partition whose confirmed intervals overlap:
+// checkSingleOwner finds two members that owned one partition at the same time. A member certainly
+// owns a partition from the start of its tenure until it sends its last request that the
+// coordinator confirms:
 //
 //	a   begin |----------------| confirmed
 //	b              begin |---------------| confirmed
 //
-// The coordinator must have confirmed both tenures after the second began, because a delayed
-// assignment can reach a client that is no longer a member.
+// An overlap counts only if the coordinator confirmed both tenures after the second began, because
+// a delayed assignment can reach a client that is no longer a member.
 func checkSingleOwner(v *view) []finding {
 	type certain struct {
 		*Tenure
@@ -73,10 +75,12 @@ func checkEpochMonotonic(v *view) []finding {
 	return append(all, v.checkGroupEpochs()...)
 }
 
-// checkMemberEpochs checks that the epochs that a member receives never decrease. In the consumer
-// protocol, every join resets the comparison, including a delayed duplicate. A classic join resets
-// it only if the group may have become empty and been replaced by a consumer group. The new group
-// admits the member under its old ID and restarts at epoch 1.
+// checkMemberEpochs checks that the epochs that a member receives never decrease.
+//
+// Earlier epochs are disregarded after every consumer-protocol join, even a delayed duplicate.
+// After a classic join, they are disregarded only if the group may have been deleted and recreated
+// as a consumer group: the new group admits the member under its old ID and starts again at epoch
+// 1.
 func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 	var all []finding
 	var last *Ask // the completed request with the highest epoch
@@ -99,7 +103,7 @@ func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 			all = append(all, found([]int{last.ID, a.ID}, "%s received epoch %d in operation %d, and "+
 				"later epoch %d in operation %d", l.member, last.Told, last.ID, a.Told, a.ID))
 		}
-		if a.Consumer || a.Kind == Syncs { // a crash can undo any other epoch
+		if a.Consumer || a.Kind == Syncs { // an unsynced classic generation can be lost in a crash
 			pending = append(pending, a)
 			slices.SortFunc(pending, func(a, b *Ask) int { return cmp.Compare(a.Return, b.Return) })
 		}
@@ -108,8 +112,9 @@ func (v *view) checkMemberEpochs(l *memberHistory) []finding {
 }
 
 // checkGenerations checks that no classic member receives a generation older than one that was
-// synced before its request. JoinGroup writes nothing to the log, so a coordinator that is unaware
-// of its replacement may still serve it. The following SyncGroup then fails.
+// synced before its request. A JoinGroup during a Loading interval is exempt: it writes nothing to
+// the log, so a coordinator that is unaware of having been replaced may still answer with an old
+// generation. The following SyncGroup then fails.
 func (v *view) checkGenerations() []finding {
 	var all []finding
 	best := v.synchronised()
@@ -215,7 +220,8 @@ func checkStaticIdentity(v *view) []finding {
 				len(old.requests) == 0 || old.requests[0].Call >= l.requests[0].Call {
 				continue
 			}
-			// Both were confirmed, so the instance ID belongs to the member that joined later.
+			// Both members were confirmed. If old was confirmed before l sent its first request, the
+			// instance ID now belongs to l, and old must be fenced.
 			if by, kind := v.successAfter(old, l.first); by != 0 && old.first < l.requests[0].Call {
 				all = append(all, found([]int{by}, "%s has held instance ID %s since event %d, but a later "+
 					"%s from its predecessor %s succeeded (operation %d)", l.member,
@@ -262,7 +268,8 @@ func (v *view) checkMemberExpiry() []finding {
 			case a.Outcome == check.Unknown:
 				// The request may have taken effect, but cannot have ended the session.
 			case a.Kind == Leaves || a.Kind == Joins && !a.Consumer:
-				// A joining member waits for the rebalance, and a crash can lose its unpersisted state.
+				// After a leave or a classic join, no session is guaranteed. A joining member waits for the
+				// rebalance, and a coordinator crash can lose the join, which is not persisted yet.
 				alive, synced = nil, -1
 			case a.Code == kafka.ErrUnknownMemberID:
 				if alive != nil && alive.Return < a.Call && !v.replaced(l, a.Return) &&
@@ -274,12 +281,14 @@ func (v *view) checkMemberExpiry() []finding {
 				}
 				alive = nil
 			case a.Code != kafka.None:
-				alive = nil // this includes a rebalance, whose timeout may have started long before
+				alive = nil // an error may mean a rebalance, whose timeout may have started long before
 			case a.Kind == Syncs:
-				// The session timeout may still run from the JoinGroup, which may have been sent long before.
+				// The session timeout may count from the earlier JoinGroup, so this request does not prove a
+				// renewal.
 				alive, synced = nil, a.Told
 			case a.Owes:
-				alive = nil // the revocation timeout may have started long before
+				// the member must revoke partitions, and the timeout for that may have started long before
+				alive = nil
 			case a.Consumer || a.Told == synced:
 				alive = a
 			}

@@ -162,8 +162,9 @@ func (m *model) heartbeat(c *modelClient) {
 	})
 }
 
-// reconcile moves a consumer-protocol member towards its target assignment. The member revokes
-// partitions first, and receives only unowned ones.
+// reconcile moves a consumer-protocol member towards its target assignment. The member must first
+// revoke the partitions outside its target. It then receives the target partitions that no other
+// member still holds.
 func (m *model) reconcile(member *modelMember, reported []kafka.Partition) {
 	taken := func(p kafka.Partition) bool {
 		for _, other := range m.members {
@@ -266,7 +267,7 @@ func (m *model) commit(c *modelClient, p kafka.Partition, at kafka.Offset) {
 }
 
 // fetchOffset sends an OffsetFetch. If the client owns the partition, it starts consuming at the
-// result.
+// returned offset.
 func (m *model) fetchOffset(c *modelClient, p kafka.Partition) {
 	if c.busy {
 		return

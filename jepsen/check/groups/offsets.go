@@ -59,7 +59,8 @@ func (v *view) checkOffsetExpiry() []finding {
 	return all
 }
 
-// conflicting describes two conflicting zones.
+// conflicting describes two zones (see register.go) that would require the committed offset to have
+// two values at once.
 func (v *view) conflicting(r *register, a, b *zone) finding {
 	return found([]int{a.first.ID, a.last.ID, b.first.ID, b.last.ID},
 		"%s: the committed offset was %d %q from event %d (operation %d) to event %d (operation %d), "+
@@ -73,8 +74,9 @@ func (v *view) conflicting(r *register, a, b *zone) finding {
 type span struct{ from, to check.Event }
 
 // subscribedSpans returns the merged intervals in which some member certainly subscribed to a
-// topic. That is certain if all of the member's subscriptions included the topic, or if the member
-// owned one of the topic's partitions and had not unsubscribed.
+// topic. There are two kinds: a member's whole membership, if every subscription that it sent
+// included the topic; and the time in which a member owned one of the topic's partitions and had
+// not unsubscribed.
 func (v *view) subscribedSpans(topic kafka.TopicID) []span {
 	var certain []span
 	for _, l := range v.members {
@@ -195,8 +197,9 @@ func checkFencedCommit(v *view) []finding {
 // returns nil if there is none.
 //
 // As in Kafka, the classic protocol does not persist a removal until the next generation is synced.
-// A coordinator that reloads before then restores the member until its session expires. No other
-// member can own its partitions meanwhile, because that requires the next generation.
+// If the coordinator reloads earlier, the member is restored until its session expires, so such a
+// removal does not count. This is safe, because the member's partitions cannot be reassigned
+// without the next generation.
 func (v *view) removalBefore(c *Commit) *Ask {
 	l := v.byMember[c.Member]
 	if l == nil {

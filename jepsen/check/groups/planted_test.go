@@ -121,7 +121,7 @@ func plantOldEpoch(_ chooser, h *History) bool {
 		again := *a
 		again.Operation = after(h)
 		again.Told--
-		again.Session = 0 // keep it out of the expiry check
+		again.Session = 0 // so that checkMemberExpiry ignores this request
 		h.Asks = append(h.Asks, again)
 		return !slices.ContainsFunc(h.Asks, func(b Ask) bool {
 			return b.Member == a.Member && b.Kind == Joins && b.Call > a.Call

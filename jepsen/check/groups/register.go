@@ -10,12 +10,16 @@ import (
 
 // A committed offset is a register: commits write it, fetches read it, and every value is written
 // once. Each fetch thus identifies the commit that it saw, so linearizability can be checked
-// without a search (Gibbons and Korach, 1997). The operations on one value form a cluster, which
-// starts with the commit. Let f be the cluster's first return, and s its last call:
+// without a search (Gibbons and Korach, 1997).
+//
+// A commit and the fetches that saw its value form a cluster. Let f be the cluster's first return,
+// and s its last call. The interval between f and s is the cluster's zone. It is a forward zone if
+// f comes before s, and a backward zone otherwise:
+//
 //	    commit    |-----|            commit |-------|
-//	    fetch           |---|        fetch     |--------|
-//	                 f  s                      s    f
-//	forward zone:    <-->            backward: <---->
+//	    fetch              |---|     fetch     |--------|
+//	                    f  s                   s    f
+//	forward zone:       <-->         backward: <---->
 //
 // The register had the value throughout a forward zone, and at some instant of a backward zone. A
 // history is linearizable if and only if no fetch returns before its commit is called, no two
@@ -134,7 +138,8 @@ func (r *register) zones(mayBeEmpty func(*Read) bool) []*zone {
 		case c != nil && c.Outcome != check.Failed && c.Call < read.Return:
 			put(c, read.Operation)
 		}
-		// Other invariants report the remaining cases.
+		// Skip a value that was never committed, rejected or not sent yet: checkOffsetStable and
+		// checkFencedCommit report those.
 	}
 	for _, c := range r.commits {
 		if c.Outcome == check.OK || byCommit[c] != nil && c.Outcome == check.Unknown {
@@ -146,7 +151,7 @@ func (r *register) zones(mayBeEmpty func(*Read) bool) []*zone {
 		}
 	}
 	for _, d := range r.deletes {
-		if d.Outcome == check.OK { // the register was empty at some instant
+		if d.Outcome == check.OK { // a successful deletion left the register empty at some instant
 			all = append(all, &zone{first: d.Operation, last: d.Operation})
 		}
 	}

@@ -18,9 +18,10 @@ const (
 	searchOpenMax       = 15
 )
 
-// RunSearched is like Run, but cross-checks the registers with Porcupine. A disagreement is a bug
-// in one of the two, and fails the history. Unlike the rest of the package, it reads the clock and
-// starts goroutines, which outlive the call only if a search times out.
+// RunSearched is like Run, but cross-checks the registers with the Porcupine linearizability
+// checker. If the invariants and Porcupine disagree, one of them has a bug, and the history fails.
+// Unlike the rest of the package, RunSearched reads the clock and starts goroutines, which outlive
+// the call only if a search times out.
 func RunSearched(h *History, s check.Search) (check.Verdict, check.Searched) {
 	var verdict check.Verdict
 	var searched check.Searched
@@ -43,7 +44,7 @@ func (v *view) crossCheck(r *register, s check.Search, verdict *check.Verdict,
 	a, _ := conflict(r.zones(v.mayBeEmpty(r)))
 	switch {
 	case r.impossible():
-		return // no linearization can exist, and an invariant reports it
+		return // a fetch returned a value that no commit wrote, which an invariant already reports
 	case len(operations) > searchOperationsMax || maxConcurrency(operations) > searchOpenMax:
 		searched.Wide++
 		return
@@ -84,9 +85,10 @@ type step struct {
 	value  Value
 }
 
-// operations converts a register's operations for Porcupine. A fetch that may have seen a deleted
-// or expired offset gets a concurrent write of the empty value. That makes the search lenient,
-// because the write can also explain another fetch.
+// operations converts a register's operations for Porcupine. If a fetch found no offset, and the
+// offset may have been deleted or expired, a write of the empty value is added concurrently with
+// that fetch. lenient is then set, because the added write may also explain another fetch and so
+// hide a violation.
 func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool) {
 	add := func(s step, call, ret check.Event) {
 		all = append(all, porcupine.Operation{ClientId: len(all), Input: s, Call: int64(call),
@@ -110,7 +112,8 @@ func (v *view) operations(r *register) (all []porcupine.Operation, lenient bool)
 		case c.Outcome == check.OK:
 			add(step{true, c.Value}, c.Call, c.Return)
 		case c.Outcome == check.Unknown && again:
-			add(step{true, c.Value}, c.Call, at) // it took effect before its first read returned
+			// the commit had taken effect by the time a fetch first returned its value
+			add(step{true, c.Value}, c.Call, at)
 		}
 	}
 	for _, d := range r.deletes {

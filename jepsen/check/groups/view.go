@@ -38,7 +38,7 @@ type memberHistory struct {
 	commits  []*Commit // successful commits, sorted by call
 	// first is the earliest event at which the membership was certainly persisted, or check.Never.
 	first check.Event
-	// last is the call of the last request that confirmed the membership.
+	// last is when the member sent its last request or commit that confirmed the membership.
 	last check.Event
 }
 
@@ -90,9 +90,9 @@ func views(h *History) []*view {
 	return all
 }
 
-// asEvidence returns the request unchanged, unless it is a classic Heartbeat that overlaps a
-// coordinator load. It then returns a copy with an unknown outcome, because a loading coordinator
-// responds without checking the member.
+// asEvidence discounts a successful classic Heartbeat that overlaps a coordinator load, because a
+// loading coordinator responds without checking the member. It returns a copy of such a request
+// with an unknown outcome, and any other request unchanged.
 func (h *History) asEvidence(a *Ask) *Ask {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a
@@ -173,8 +173,9 @@ func (m *memberHistory) alwaysSubscribed(topic kafka.TopicID) bool {
 
 // memberships returns the intervals in which the member certainly belonged to the group. A
 // consumer-protocol member keeps its ID when it rejoins after a removal, so each join starts a new
-// interval. In a mixed group that also holds for classic members, which the coordinator admits
-// under any ID that they send. Source: Kafka, GroupMetadataManager.classicGroupJoinToConsumerGroup.
+// interval. The same holds for a classic member of a consumer group (mixedGroup), because the
+// coordinator admits it under any ID that it sends. Source: Kafka,
+// GroupMetadataManager.classicGroupJoinToConsumerGroup.
 func (m *memberHistory) memberships(mixedGroup bool) []span {
 	var all []span
 	now := span{from: check.Never}
@@ -200,7 +201,8 @@ func (m *memberHistory) memberships(mixedGroup bool) []span {
 	return all
 }
 
-// confirmedUntil returns the call of the last request that confirmed a tenure, or 0.
+// confirmedUntil returns the event at which the member sent its last request that confirmed the
+// tenure, or 0 if there is none.
 func (v *view) confirmedUntil(t *Tenure) check.Event {
 	l := v.byMember[t.Member]
 	if l == nil {

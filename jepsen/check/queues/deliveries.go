@@ -41,7 +41,8 @@ func (c *checker) isolation() {
 	for _, v := range c.views {
 		unstableUntil := check.Event(0)
 		for _, r := range v.records {
-			if !r.Removable { // the last stable offset ignores deleted records
+			// an open transaction does not hold back the last stable offset once its records are deleted
+			if !r.Removable {
 				unstableUntil = max(unstableUntil, r.OpenUntil)
 			}
 			for _, d := range r.deliveries {

@@ -9,8 +9,8 @@
 //     session ends or the leader loses its in-memory state.
 //   - An acknowledgement below the start offset succeeds without any effect, so two members can
 //     both have a confirmed accept of one record.
-//   - Acquisitions are not stored. A leader that does not yet know of its successor can therefore
-//     deliver a record that was accepted there.
+//   - Acquisitions are not stored. A leader that does not know that it has been replaced can
+//     therefore deliver a record that a member has already accepted at the new leader.
 //
 // Read history.go first, then rules.go. See docs/simulation.md.
 package queues

@@ -27,7 +27,8 @@ type Settings struct {
 	DeliveryLimit int16
 	ReadCommitted bool
 	DeadLetters   bool
-	// Backoff is the first redelivery delay, or 0. It grows by Multiplier up to BackoffMax.
+	// Backoff is the delay before the first redelivery, or 0 for none. Each further redelivery
+	// multiplies the delay by Multiplier, up to BackoffMax.
 	Backoff, BackoffMax time.Duration
 	Multiplier          int
 }
@@ -48,7 +49,7 @@ type Entry struct {
 	Control, Aborted bool
 	// Removable is set if DeleteRecords, retention or compaction may have removed the record.
 	Removable bool
-	// OpenUntil is an event before which the record's transaction had not ended, or 0.
+	// OpenUntil is an event up to which the record's transaction was certainly still open, or 0.
 	OpenUntil check.Event
 }
 
@@ -56,8 +57,8 @@ type Entry struct {
 type Period struct {
 	// Start is the initial start offset, or kafka.NoOffset if the leader chooses it.
 	Start kafka.Offset
-	// MayReset is set if a reset without a response may take effect during the period. Only contents
-	// and liveness are then checked.
+	// MayReset is set if an offset reset got no response and so may take effect during the period.
+	// Only record contents and liveness are checked in such a period.
 	MayReset bool
 	Fetches  []*Fetch
 	Acks     []*Ack
@@ -71,8 +72,9 @@ type Request struct {
 	Member string
 	// Sent and Received are on a clock that all clients share.
 	Sent, Received kafka.Instant
-	// Term identifies the leader's in-memory state, which holds the locks. It changes whenever a
-	// leader loads the partition. It is 0 if it is unknown or changed during the request.
+	// Term identifies one period in which a leader had the share partition, and so its locks, in
+	// memory. A new term starts whenever a leader loads the partition. Term is 0 if the term is
+	// unknown or changed during the request.
 	Term uint64
 }
 
@@ -80,8 +82,8 @@ func (r *Request) sameTerm(other *Request) bool { return r.Term != 0 && r.Term =
 
 // Session is a share session.
 type Session struct {
-	// OpenUntil is an event before which the session had not ended: the call of its last successful
-	// request.
+	// OpenUntil is an event up to which the session was certainly still open: the call of its last
+	// successful request.
 	OpenUntil check.Event
 }
 

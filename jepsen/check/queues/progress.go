@@ -38,8 +38,8 @@ func (c *checker) noneSkipped(r *record) {
 	}
 }
 
-// lag checks that the reported lag includes every unfinished record. It counts only delivered
-// records, which were certainly below the high watermark.
+// lag checks that the reported lag is at least the number of unfinished records. Only delivered
+// records are counted, because only they were certainly below the high watermark.
 func (c *checker) lag(v *view) {
 	for _, p := range v.Progress {
 		if p.Stale || p.Start < 0 || p.Lag == -1 {

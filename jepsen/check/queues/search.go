@@ -10,9 +10,9 @@ import (
 	"odradek/jepsen/check"
 )
 
-// The other rules compare pairs of operations. The search requires a single order of all operations
-// on a record, so it also finds two redeliveries after one release, or an accept by a former
-// holder.
+// The rules in the other files compare pairs of operations. The linearizability search in this file
+// requires a single legal order of all operations on a record, so it also finds two redeliveries
+// after one release, or an accept by a former holder.
 
 // searchOperationsMax bounds one search, whose cost is exponential in the concurrent operations.
 const searchOperationsMax = 24
@@ -68,8 +68,9 @@ func (c *checker) searchTerm(r *record, term uint64) {
 	}
 }
 
-// operations returns the operations of a term and their IDs. A release that may or may not apply
-// never returns, so the search can place it last, where it has no effect.
+// operations returns the record's operations in one leader term (see Request.Term), and their IDs.
+// If it is unknown whether a release took effect, its return event is set to check.Never. The
+// search can then order that release last, where it affects no other operation.
 func (r *record) operations(term uint64) (all []porcupine.Operation, ids []int) {
 	add := func(input any, q *Request, returned check.Event) {
 		all = append(all, porcupine.Operation{Input: input, Call: int64(q.Call), Return: int64(returned)})
@@ -106,13 +107,14 @@ func (r *record) stepAck(s lockState, a ack, term uint64) (bool, lockState) {
 	case s.final || a.Outcome != check.OK || a.Term != term:
 	case r.mayHoldUnseen(a):
 		s.holder, s.final = nil, a.kind.isFinal()
-	default: // only a record below the start offset explains the success
+	default: // a non-holder's ack succeeds only if the record is below the start offset
 		return r.mayEndUnseen(a), lockState{final: true}
 	}
 	return true, s
 }
 
-// mayHoldUnseen reports whether a fetch that the search omits may have given a's sender the record.
+// mayHoldUnseen reports whether the sender of a may have acquired the record through a fetch that
+// is left out of the search, because the fetch's outcome or term is unknown.
 func (r *record) mayHoldUnseen(a ack) bool {
 	omitted := func(f *Fetch) bool { return f.Member == a.Member && f.Call < a.Return }
 	return slices.ContainsFunc(r.view.lost, omitted) ||
@@ -121,8 +123,9 @@ func (r *record) mayHoldUnseen(a ack) bool {
 		})
 }
 
-// mayEndUnseen reports whether an event that the search omits may have finished the record before
-// the acknowledgement.
+// mayEndUnseen reports whether something that is left out of the search may have finished the
+// record before a returned: the group skipping the record, the delivery limit, or a final
+// acknowledgement whose outcome or term is unknown.
 func (r *record) mayEndUnseen(a ack) bool {
 	return r.mayBeSkipped() || r.mayBeExhausted(a.Return) ||
 		slices.ContainsFunc(r.acks, func(other ack) bool {

@@ -113,14 +113,15 @@ func (r *record) mayBeExhausted(before check.Event) bool {
 		if d.Call < before && reaches(d.Count, d.Call) {
 			return true
 		}
-		if !d.Stale { // its count includes all earlier deliveries that were stored
+		// d.Count includes all earlier stored deliveries, so only later lost fetches can add to it
+		if !d.Stale {
 			unseen = max(unseen, d.Call)
 		}
 	}
 	return reaches(0, unseen)
 }
 
-// mayBeSkipped reports whether the group need not process the record.
+// mayBeSkipped reports whether the group may skip the record without processing it.
 func (r *record) mayBeSkipped() bool {
 	return r.offset < r.view.start || r.Control || r.Removable ||
 		r.Aborted && r.view.settings.ReadCommitted
@@ -131,7 +132,8 @@ func (r *record) mayBeFinal(before check.Event) bool {
 	return r.mayBeSkipped() || r.mayBeAcked(before, Gap, Accept, Reject) || r.mayBeExhausted(before)
 }
 
-// lockedDuring reports whether the lock of d was certainly held until request q was served.
+// lockedDuring reports whether the member that received delivery d certainly still held the
+// record's lock when request q was served.
 func (r *record) lockedDuring(d delivery, q *Request) bool {
 	if !d.sameTerm(q) || d.Session.OpenUntil < q.Return {
 		return false
@@ -140,7 +142,8 @@ func (r *record) lockedDuring(d delivery, q *Request) bool {
 	for _, a := range r.acks {
 		switch {
 		case a.Request == q || a.Member != d.Member || a.Call > q.Return || a.Return < d.Call:
-		case a.Call == d.Call && a.Outcome == check.OK: // piggybacked on the fetch, so applied before it
+		// the ack was sent in d's own fetch request, so it was applied before d
+		case a.Call == d.Call && a.Outcome == check.OK:
 		case a.kind != Renew:
 			return false
 		case a.Outcome == check.OK && a.sameTerm(q) && a.Received < expiry:

@@ -22,8 +22,8 @@ func groupChecks() []Check {
 func checkOffsetsToo(v *view) []finding {
 	var all []finding
 	for _, p := range v.Progress {
-		// A transaction with an unknown outcome and no scanned records may or may not have committed, so
-		// several offsets can be legal.
+		// Several offsets can be legal: if a transaction has an unknown outcome and sent no records to a
+		// scanned partition, nothing shows whether it committed.
 		legal, last := []kafka.Offset{kafka.NoOffset}, "no transaction"
 		for _, t := range v.transactions {
 			for _, o := range t.Offsets {

@@ -122,7 +122,8 @@ func checkAtomic(v *view) []finding {
 	return all
 }
 
-// visibility describes how many of a transaction's records are visible, and the first missing one.
+// visibility returns a finding that states how many of t's records are visible, and names the first
+// missing one.
 func (v *view) visibility(t *written, what string) finding {
 	missing := ""
 	for i, r := range t.Records {
@@ -136,8 +137,8 @@ func (v *view) visibility(t *written, what string) finding {
 		t.sent, missing)
 }
 
-// fence holds the transaction with the highest epoch that any client had received up to a given
-// event.
+// fence marks an increase of a producer ID's epoch: by event at, a client had received the epoch
+// that transaction latest used. Commits with a lower epoch must fail from then on.
 type fence struct {
 	at     check.Event
 	latest *written

@@ -34,7 +34,7 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// line is one line of a script: a verb, NAME=VALUE and A:B.
+// line is one line of a script: a verb followed by words of the form NAME=VALUE or A:B.
 type line struct {
 	verb   string
 	values map[string]string

@@ -12,8 +12,8 @@ type Transaction struct {
 	check.Operation
 	// Name identifies the transaction in violations.
 	Name string
-	// Producer ran the transaction, or is zero if unknown. Begun is an event by which the client had
-	// received the producer's epoch.
+	// Producer is the producer that ran the transaction, or zero if unknown. Begun is an event by
+	// which the client had received the producer's epoch.
 	Producer Producer
 	Begun    check.Event
 	// Records holds the records in the order sent, whether acknowledged or not.
@@ -71,8 +71,8 @@ type Progress struct {
 	// Transforms is set if the group produces one record per input record, in order, and commits the
 	// offset in the same transaction.
 	Transforms bool
-	// Derived has an entry for each output record, in log order, with the offset and hash of its input
-	// record.
+	// Derived lists the group's output records in log order. Each is represented by the offset and
+	// hash of the input record from which it was made.
 	Derived []check.Record
 }
 

@@ -32,7 +32,8 @@ type model struct {
 	owner int
 	// read is the consumer's position in each partition.
 	read [modelPartitions]kafka.Offset
-	// group holds the transforming group's offsets, and derived its output.
+	// group holds the committed offsets of the consume-transform-produce group, and derived its
+	// output.
 	group   [modelPartitions]kafka.Offset
 	derived [modelPartitions][]check.Record
 }
@@ -156,8 +157,8 @@ func (m *model) writeMarkers(number int, commit bool) {
 	}
 }
 
-// stable returns a partition's committed records between from and the last stable offset, and that
-// offset.
+// stable returns a partition's committed records from offset from up to the last stable offset. It
+// returns the last stable offset as to.
 func (m *model) stable(p int, from kafka.Offset) (all []check.Record, to kafka.Offset) {
 	for to = from; int(to) < len(m.logs[p]); to++ {
 		r := m.logs[p][to]

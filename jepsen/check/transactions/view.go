@@ -18,8 +18,8 @@ type view struct {
 	places map[Record]kafka.Offset
 }
 
-// written is a transaction with two counts: the records sent to scanned partitions, and those that
-// are visible in the scans.
+// written is a transaction with two counts. sent is the number of records that it sent to
+// partitions that have a Scan, and visible is the number of those records that the scans found.
 type written struct {
 	*Transaction
 	sent, visible int

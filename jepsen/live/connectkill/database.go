@@ -17,7 +17,8 @@ import (
 const (
 	database     = "postgres"
 	historyTable = "pgbench_history"
-	// toastTable has one partition, which the sink needs to carry TOAST values across key changes.
+	// toastTable has large values that PostgreSQL stores out of line (TOAST). Its topic has a single
+	// partition, because otherwise the sink could not preserve such a value when a row's key changes.
 	toastTable = "documents"
 
 	bothSchemas = `
@@ -38,8 +39,9 @@ const (
 			SELECT nextval('ids'), i, 0, repeat(md5(i::text), 80) FROM generate_series(1, 500) i;
 		INSERT INTO probes SELECT generate_series(1, 20), 0;`
 
-	// churnScript adds deletes, changes to new and to reused keys, unchanged TOAST values and
-	// rollbacks. A sequence key is never used again, so a lost delete stays visible.
+	// churnScript is a pgbench script with deletes, updates that move a row to a new or a previously
+	// used key, updates that leave a TOAST value unchanged, and rollbacks. A key taken from the
+	// sequence is never assigned to another row, so a lost delete leaves a visible surplus row.
 	churnScript = `\set item random(1, 2000)
 \set document random(1, 500)
 \set choice random(1, 10)
@@ -109,8 +111,9 @@ func (r *run) stopLoad() {
 	r.pgbench = nil
 }
 
-// catchUp commits a marker transaction on the source, with enough keys to reach every partition,
-// and waits until both sinks have applied it.
+// catchUp waits until the target has caught up with the source. It commits a transaction on the
+// source that changes enough keys to reach every partition, and waits until both sink connectors
+// have applied it.
 func (r *run) catchUp() error {
 	r.probe++
 	rows, err := r.source.Query(r.ctx, database, fmt.Sprintf(`UPDATE probes SET n = %d;
@@ -138,8 +141,9 @@ func (r *run) catchUp() error {
 	return err
 }
 
-// compare checks that each table is the same on both servers. An interrupted snapshot repeats rows,
-// so the history table must have each row exactly as often as its topic does, and at least once.
+// compare checks that each table is the same on both servers. historyTable is an exception: an
+// interrupted snapshot repeats rows, and this table's sink appends every event. The target must
+// therefore have each of its rows once per event in the table's topic, and at least once.
 func (r *run) compare() error {
 	r.result.Rows = 0
 	for _, table := range allTables() {
@@ -160,7 +164,8 @@ func (r *run) compare() error {
 	return nil
 }
 
-// compareRows compares pairs of a row's text and its ID, in any order.
+// compareRows compares two tables in any order. Each row is a pair of its text and its ID. The
+// target must have each source row copies(ID) times, and at least once.
 func compareRows(source, target [][]string, copies func(id string) int) error {
 	const examplesMax = 10
 	surplus := map[string]int{}

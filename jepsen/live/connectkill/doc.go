@@ -1,5 +1,6 @@
-// Package connectkill replicates one PostgreSQL server to another through real workers and brokers
-// while it kills all of them, and checks that the target tables equal the source tables.
+// Package connectkill replicates one PostgreSQL server to another through real Connect workers and
+// brokers. Meanwhile it kills the workers, the brokers and both servers. It then checks that the
+// target tables equal the source tables.
 //
 // Upserts would hide a repeated change, so there are two more checks: a consumer verifies that no
 // streamed change is in a topic twice, and a second sink appends to a table that has no key.

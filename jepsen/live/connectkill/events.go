@@ -24,7 +24,8 @@ func topicsOf(tables []string) (topics []string) {
 	return topics
 }
 
-// change identifies a streamed change. Its LSN alone is not unique.
+// change identifies a change that the source connector streamed from PostgreSQL's log. The log
+// sequence number (LSN) alone is not unique.
 type change struct {
 	topic, key, op string
 	lsn            int64
@@ -35,7 +36,7 @@ type partition struct {
 	index int32
 }
 
-// events checks the committed records of the source.
+// events checks the committed records that the source connector writes.
 type events struct {
 	snapshots                      atomic.Int64
 	snapshotStarted, snapshotEnded chan struct{}
@@ -43,7 +44,7 @@ type events struct {
 
 	mutex     sync.Mutex
 	streamed  map[change]int64 // maps each change to its offset
-	history   map[string]int   // events by key
+	history   map[string]int   // number of events for each key of the history table
 	positions map[partition]int64
 }
 

@@ -71,10 +71,11 @@ func (r *run) takeOver() error {
 	return inOrder(r.catchUp, r.startWorkers)
 }
 
-// pauseWorker creates zombie tasks, which resume after their successors have made progress.
+// pauseWorker pauses a worker until other workers have taken over its tasks and made progress. Its
+// old tasks then resume as zombies.
 func (r *run) pauseWorker() error {
 	p := r.victim().process
-	_ = p.Signal(syscall.SIGSTOP) // catchUp reports an exit
+	_ = p.Signal(syscall.SIGSTOP) // if the worker has exited, catchUp reports it
 	defer p.Signal(syscall.SIGCONT)
 	wait.Sleep(r.ctx, sessionTimeout)
 	return r.catchUp()

@@ -116,7 +116,8 @@ func (r *run) startBrokers() (err error) {
 	return err
 }
 
-// interruptSnapshots injects each fault as soon as a new snapshot has committed its first rows.
+// interruptSnapshots injects each of snapshotFaults as soon as the source connector has committed
+// the first rows of a new snapshot of the tables.
 func (r *run) interruptSnapshots() error {
 	for _, f := range snapshotFaults() {
 		select {

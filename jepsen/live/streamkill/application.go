@@ -22,15 +22,15 @@ const (
 	partitions = 3
 	windowSize = 2 * time.Second
 	joinWindow = time.Second
-	// grace is the grace period of the windows. It exceeds the skew that a recovery can cause between
-	// the writers of a repartition topic. Otherwise their interleaving would decide which records are
-	// late.
+	// grace is the grace period of the windows. After a recovery, one writer of a repartition topic
+	// can lag behind the others. grace exceeds that lag, because otherwise the order in which their
+	// records interleave would decide which records count as late.
 	grace = 2 * stepTimeout
 )
 
-// RunInstance runs one instance of the application. The command in Test.Instance calls it with its
-// last argument, and with a config that may select a backend. It returns after SIGTERM, or when the
-// parent process has exited.
+// RunInstance runs one instance of the application. The command in Test.Instance must call it,
+// passing the command's last argument as argument. config may select a backend. RunInstance returns
+// after SIGTERM, or when the parent process has exited.
 func RunInstance(ctx context.Context, argument string, config streams.Config) error {
 	var c instanceConfig
 	if json.Unmarshal([]byte(argument), &c) != nil || len(c.Brokers) == 0 || c.StateDir == "" {
@@ -63,8 +63,8 @@ func topology() *streams.Topology {
 
 	windows := streams.TumblingWindows(windowSize)
 	reportWindows("window", streams.WindowedBy(byCustomer, windows.Grace(grace)))
-	// Without repartitioning, the input order determines which records are late and when a window
-	// closes.
+	// This stream is not repartitioned, so the input order alone determines which records are late and
+	// when a window closes.
 	reportWindows("closed", streams.WindowedBy(orders.GroupByKey(), windows.EmitOnClose()))
 
 	report("paid", streams.Join(

@@ -17,7 +17,7 @@ type instance struct {
 	stateDir string
 
 	process *process.Process // nil unless started
-	// unwatch is called before a deliberate exit, which must not fail the run.
+	// unwatch stops treating an exit of the process as a failure. Call it before a deliberate exit.
 	unwatch context.CancelFunc
 }
 
@@ -28,7 +28,8 @@ type instanceConfig struct {
 	SessionTimeout time.Duration
 }
 
-// start starts the process. If it exits by itself, the run fails: it must survive every fault.
+// start starts the process. The application must survive every fault, so the run fails if the
+// process exits by itself.
 func (i *instance) start() error {
 	config, err := json.Marshal(instanceConfig{i.run.Bootstrap, i.stateDir, i.run.SessionTimeout})
 	if err != nil {
@@ -36,7 +37,8 @@ func (i *instance) start() error {
 	}
 	arguments := append(slices.Clone(i.run.Instance[1:]), string(config))
 	command := exec.Command(i.run.Instance[0], arguments...)
-	if _, err := command.StdinPipe(); err != nil { // closes if this process dies
+	// stdin closes if the test dies, which stops the instance
+	if _, err := command.StdinPipe(); err != nil {
 		return err
 	}
 	p, err := process.Start(command, process.Options{
@@ -55,7 +57,7 @@ func (i *instance) start() error {
 }
 
 func (i *instance) signal(signal syscall.Signal) {
-	_ = i.process.Signal(signal) // an exit has already failed the run
+	_ = i.process.Signal(signal) // fails only after an exit, which has already failed the run
 }
 
 func (i *instance) kill() {
@@ -72,7 +74,8 @@ func (i *instance) stop() error {
 	i.unwatch()
 	err := i.process.Stop(syscall.SIGTERM, stepTimeout)
 	if i.process.State().Sys().(syscall.WaitStatus).Signal() == syscall.SIGTERM {
-		return nil // a process that has only just started has no signal handler yet
+		// SIGTERM killed the process before it had installed its signal handler, which is not a failure
+		return nil
 	}
 	return err
 }

@@ -16,7 +16,8 @@ type order struct {
 
 func (o order) partition() int32 { return int32(o.shop % partitions) }
 
-// shopWindow is a window that is emitted when it closes.
+// shopWindow identifies one time window of one shop. The application emits its order count only
+// when the window closes.
 type shopWindow struct {
 	shop  int
 	start int64
@@ -25,7 +26,7 @@ type shopWindow struct {
 // expectation is an output value that has not been read yet.
 type expectation struct {
 	value string
-	since time.Time // when the input that causes it was sent
+	since time.Time // when the input that causes this output was sent
 }
 
 // model predicts the application's output and checks the actual output. It is safe for concurrent

@@ -22,7 +22,8 @@ func TestModel(t *testing.T) {
 		m := newModel()
 		m.add(order{id: 1, customer: 7, shop: 3, placedAt: 10, paidAt: 1010})
 		m.add(order{id: 2, customer: 7, shop: 3, placedAt: 2000, paidAt: 3001})
-		m.add(order{id: 3, customer: 7, shop: 3, placedAt: 1999}) // late for the shop's window
+		// arrives after the shop's window has closed
+		m.add(order{id: 3, customer: 7, shop: 3, placedAt: 1999})
 		var err error
 		for result := range strings.SplitSeq(strings.Replace(exact, c.old, c.new, 1), ",") {
 			key, value, _ := strings.Cut(result, "=")

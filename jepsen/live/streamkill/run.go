@@ -31,8 +31,8 @@ type Test struct {
 	Binary   string
 	Nodes    int
 	Settings []string
-	// Bootstrap, if not empty, lists the brokers of an empty cluster to use instead. They are never
-	// killed.
+	// Bootstrap, if not empty, lists the brokers of an existing, empty cluster. The test then starts
+	// no brokers of its own, and kills none.
 	Bootstrap []string
 	// Instance is the command that runs an application instance. The test appends one argument, which
 	// the command must pass to RunInstance. Instances is the number of instances, at least 2.
@@ -55,8 +55,8 @@ type Test struct {
 type Result struct {
 	Orders, Results            int
 	InstanceKills, BrokerKills int
-	// Delays maps each fault to the longest time from an input to its committed result in each of its
-	// rounds.
+	// Delays maps a fault's name to one value per round with that fault: the longest time from an
+	// input to its committed result.
 	Delays map[string][]time.Duration
 }
 
@@ -69,7 +69,7 @@ type run struct {
 	instances []*instance
 	client    *kgo.Client
 	model     *model
-	positions [partitions]atomic.Int64 // in the results topic
+	positions [partitions]atomic.Int64 // next offset to read in each partition of the results topic
 	result    Result
 }
 

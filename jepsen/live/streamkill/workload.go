@@ -16,7 +16,8 @@ import (
 
 const (
 	customers, shops = 100, 12
-	// disorderMillisMax is how far an order's event time may lag, which makes some orders late.
+	// disorderMillisMax is how far an order's event time may lag behind the time it is sent. The lag
+	// makes some orders arrive after their window has closed.
 	disorderMillisMax = 300
 )
 

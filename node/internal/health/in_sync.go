@@ -46,8 +46,9 @@ func (s *Shards) OutOfSync(ctx context.Context, self kafka.BrokerID) (count int,
 	return count, nil
 }
 
-// outOfSync ignores a partition without a leader, which may be waiting for another node to start,
-// and a replica that a reassignment is adding, on which availability does not depend yet.
+// outOfSync reports whether the node's replica of p has to rejoin the ISR. It ignores a partition
+// without a leader, which may be waiting for another node to start. It also ignores a replica that
+// a reassignment is adding, because availability does not depend on that replica yet.
 func outOfSync(p *image.Partition, self kafka.BrokerID) bool {
 	return p.Leader != kafka.NoBroker && slices.Contains(p.Replicas, self) &&
 		!slices.Contains(p.ISR, self) && !slices.Contains(p.AddingReplicas, self)

@@ -13,21 +13,22 @@ import (
 	"odradek/netio"
 )
 
-// Stalls are counted in ticks, so that a process that was suspended as a whole does not blame its
-// shards.
+// Stalls are counted in ticks rather than in elapsed time, so that shards are not reported as
+// stalled after the whole process was suspended.
 const (
-	// TickInterval is how often Shards.Tick is to be called.
+	// TickInterval is the interval at which the caller must call Shards.Tick.
 	TickInterval = time.Second
-	// stallTicksUnready is when a stall is logged and fails /readyz.
+	// stallTicksUnready is the number of ticks after which a stall is logged and /readyz fails.
 	stallTicksUnready = 5
-	// stallTicksDead is when it fails /healthz, which usually gets the process restarted.
+	// stallTicksDead is the number of ticks after which /healthz fails, which usually causes a
+	// restart.
 	stallTicksDead = 60
 )
 
 // readyTimeout is how long NotReady waits for shard 0.
 const readyTimeout = 2 * time.Second
 
-// Shards are the shards of a node.
+// Shards monitors the shards of a node and runs functions on them.
 type Shards struct {
 	// Network runs the shards. Only Register may be called before it is set.
 	Network *netio.Node
@@ -38,7 +39,8 @@ type watchedShard struct {
 	// shard and monitor belong to the shard's thread. They are nil if it failed to boot.
 	shard   *broker.Shard
 	monitor *broker.Monitor
-	// ticks is the age of the pending check, or 0.
+	// ticks counts the calls to Tick since the shard last ran its monitor check. It stays at 0 or 1
+	// while the shard is responsive.
 	ticks atomic.Int64
 }
 
@@ -74,7 +76,8 @@ func Call[T any](ctx context.Context, s *Shards, fn func(first *broker.Shard, do
 	}
 }
 
-// Tick schedules each shard's monitor, and logs the shards that have not run it for a while.
+// Tick posts a monitor check to each shard, and logs the shards whose previous check has still not
+// run after stallTicksUnready ticks.
 func (s *Shards) Tick(log env.Log) {
 	s.tick(log, func(shard int, fn func()) { s.Network.Shard(shard).Post(fn) })
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// lookupTimeout allows for one retry of the system's resolver.
+// lookupTimeout limits a DNS lookup. It is long enough for the system's resolver to retry once.
 const lookupTimeout = 6 * time.Second
 
 // nodeAddress is an address that a node has registered.
@@ -19,7 +19,8 @@ type nodeAddress struct {
 	port uint16
 }
 
-// lookupHost returns no addresses for a name that does not resolve, as a dead node's may not.
+// lookupHost resolves a host name. It returns nil on failure, because a dead node's name may no
+// longer resolve.
 func lookupHost(ctx context.Context, host string) []net.IP {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -27,9 +28,11 @@ func lookupHost(ctx context.Context, host string) []net.IP {
 	return ips
 }
 
-// registeredID finds the ID that is registered with one of the node's advertised addresses. The
-// same spelling wins over a name that resolves to an IP address. Two different names never match:
-// behind a proxy that routes by SNI, all brokers share one IP address and port.
+// registeredID returns the ID of the registered node that has one of this node's advertised
+// addresses. It first looks for an identical host and port. It then also accepts a pair of hosts of
+// which one is a name that resolves to the other, an IP address. Two different names never match,
+// even if they resolve alike: behind a proxy that routes by SNI, all brokers share one IP address
+// and port.
 func registeredID(ctx context.Context, node *config.Node, registered []nodeAddress,
 	lookup func(context.Context, string) []net.IP) (int32, bool) {
 	resolves := func(name, address string) bool {

@@ -20,7 +20,7 @@ import (
 	"odradek/netio/certs"
 )
 
-// timeout bounds each request to the cluster, and the retries.
+// timeout limits each request to the cluster, and the total time spent on retries.
 const timeout = 10 * time.Second
 
 const securityHint = "a node joins with the security protocol, certificates and credentials of " +
@@ -28,7 +28,7 @@ const securityHint = "a node joins with the security protocol, certificates and 
 
 var errUnreachable = errors.New("the cluster is unreachable")
 
-// Security has the client side of a listener's TLS and SASL settings.
+// Security holds the TLS and SASL settings with which a client connects to a listener.
 type Security struct {
 	tls  *certs.Profile
 	auth sasl.Mechanism

@@ -19,8 +19,8 @@ import (
 	"odradek/netio/certs"
 )
 
-// The default client port is the first of 9092, 9102, ... that is free together with the next
-// port, which is for the controller listener.
+// The default client port is the first port p in 9092, 9102, ... for which both p and p+1 are free.
+// The controller listener uses p+1.
 const (
 	defaultPort = 9092
 	portStep    = 10
@@ -29,11 +29,12 @@ const (
 
 // Joiner derives the settings of a joining node. Call Load, then Complete.
 type Joiner struct {
-	// Addresses are those of nodes of the cluster, as host or host:port.
+	// Addresses lists nodes of the cluster, as host or host:port.
 	Addresses []string
-	// Diagnose is nodeopts.Options.Diagnose.
+	// Diagnose, if not nil, explains a failed connection. See nodeopts.Options.Diagnose.
 	Diagnose func(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error
-	// Waiting is called with a description of the wait for a node ID, and with "" when it succeeds.
+	// Waiting is called with a status message while the node waits for its ID, and with "" once it has
+	// the ID.
 	Waiting func(stage string)
 
 	sources  config.Sources
@@ -42,10 +43,12 @@ type Joiner struct {
 	security Security
 }
 
-// Load is config.Load for the settings that the user has given.
+// Load loads the user's settings as config.Load does, and keeps them for Complete. If loading
+// fails, it retries with the join addresses as the quorum's bootstrap servers, because the settings
+// of a broker-only node are invalid without them.
 func (j *Joiner) Load(sources config.Sources) (*config.Static, []string, error) {
 	static, warnings, err := config.Load(sources)
-	if err != nil { // the settings of a broker-only node are invalid without controllers
+	if err != nil {
 		if j.seeds, err = parseAddresses(j.Addresses); err != nil {
 			return nil, nil, err
 		}
@@ -121,7 +124,7 @@ func (j *Joiner) nodeID(ctx context.Context, log env.Log, layers config.Layers) 
 	if id, err := logdir.Property(node.LogDir, config.NodeID); !errors.Is(err, fs.ErrNotExist) {
 		return id, err
 	}
-	for _, dir := range node.LogDirs { // the metadata disk may have been replaced
+	for _, dir := range node.LogDirs { // the metadata disk may be new, so try log.dirs
 		if id, err := logdir.Property(dir, config.NodeID); err == nil {
 			return id, nil
 		}
@@ -152,9 +155,10 @@ func parseAddresses(addresses []string) (seeds []string, err error) {
 	return seeds, nil
 }
 
-// defaultListeners returns listeners on the local address of the route to peer.
+// defaultListeners returns a client listener and a controller listener, on the local IP address
+// that this machine uses to reach peer.
 func defaultListeners(ctx context.Context, peer string) (string, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "udp", peer) // sends nothing
+	conn, err := new(net.Dialer).DialContext(ctx, "udp", peer) // a UDP dial only finds a route
 	if err != nil {
 		return "", fmt.Errorf("find a route to %s: %w", peer, err)
 	}

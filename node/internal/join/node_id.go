@@ -49,8 +49,9 @@ func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Nod
 	}
 }
 
-// requestNodeID returns the ID that is registered with this node's address, because then its disk
-// was replaced. Otherwise it reserves one above all IDs in use, those of stopped nodes included.
+// requestNodeID obtains a node ID from the cluster. If this node's address is already registered,
+// the node is assumed to be returning with a replaced disk, and gets the registered ID. Otherwise
+// it reserves an ID above all IDs in use, including those of stopped nodes.
 func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, error) {
 	client, err := j.connect(ctx)
 	if err != nil {
@@ -72,7 +73,7 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 	if id, ok := registeredID(ctx, node, brokers, lookupHost); ok {
 		return id, nil
 	}
-	quorum, err := requestQuorum(ctx, client, nil) // controllers need not be brokers
+	quorum, err := requestQuorum(ctx, client, nil) // to find controller-only nodes too
 	if err != nil || quorum == nil {
 		return last + 1, err
 	}
@@ -100,8 +101,8 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 	return id, err
 }
 
-// requestQuorum sends DescribeQuorum, with broker.NodeIDTag unless reserve is nil. The response is
-// nil if the node lacks the permission.
+// requestQuorum sends DescribeQuorum. If reserve is not nil, it is sent in the tagged field
+// broker.NodeIDTag to reserve a node ID. The response is nil if this node is not authorized.
 func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
 	*kmsg.DescribeQuorumResponse, error) {
 	q := kmsg.NewPtrDescribeQuorumRequest()

@@ -33,7 +33,7 @@ func fetch(ctx context.Context, address string) ([]byte, error) {
 	if err := checkURL(request.URL); err != nil {
 		return nil, err
 	}
-	// A connection in the pool of http.DefaultTransport would outlive the node.
+	// Use a private transport: a connection pooled by http.DefaultTransport would outlive the node.
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	defer transport.CloseIdleConnections() // also cancels an abandoned dial
 	client := http.Client{Transport: transport, Timeout: fetchTimeout,
@@ -76,7 +76,8 @@ func readBounded(r io.Reader) ([]byte, error) {
 	return raw, err
 }
 
-// isProvider reports whether address is a permitted URL of a server.
+// isProvider reports whether address is a permitted http or https URL, rather than a file or an
+// invalid URL.
 func isProvider(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && u.Host != "" && checkURL(u) == nil

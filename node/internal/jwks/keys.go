@@ -16,10 +16,11 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// reloadBackoff limits the reloads caused by unknown key IDs, which any client can send.
+// reloadBackoff is the minimum time between reloads of a key set. An unknown key ID triggers a
+// reload, and any client can send one.
 const reloadBackoff = 5 * time.Second
 
-// startupTimeout is how long startup waits for a provider.
+// startupTimeout is how long startup waits for an identity provider to return its keys.
 const startupTimeout = 3 * time.Second
 
 // keySet has the current public keys of one token issuer.
@@ -89,7 +90,7 @@ func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(
 	}
 }
 
-// withConsequence adds to a load error what it means for clients.
+// withConsequence extends a load error with its effect on clients.
 func (k *keySet) withConsequence(err error) error {
 	if k.current.Load() == nil {
 		return fmt.Errorf("%w; bearer tokens are rejected until a retry succeeds; "+

@@ -50,7 +50,8 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	snapshots[0].Add(succeeded, "odradek_tls_handshakes_total", "result", "succeeded")
 	snapshots[0].Add(failed, "odradek_tls_handshakes_total", "result", "failed")
 	set.addSnapshots(snapshots, &s.latencies, time.Now())
-	// The counters matter most when part of the cluster is down, so this error is not fatal.
+	// A failure to collect offsets does not fail the scrape, because the other metrics matter most
+	// when part of the cluster is down.
 	set.put(stats.One(s.serving.Load() && s.addOffsets(ctx, set) == nil),
 		"odradek_offsets_scrape_success")
 	return set.Set, nil
@@ -115,11 +116,13 @@ func (g gauges) addDescriptors(directories []*diskio.Directory) {
 	}
 }
 
-// quantileWindow is the shortest period that quantiles cover. With a scrape in every window, they
-// cover at most two.
+// quantileWindow is the minimum period that latency quantiles cover. If scrapes are at least this
+// frequent, the quantiles cover about one to two windows.
 const quantileWindow = time.Minute
 
-// latencyHistory keeps the histograms of two earlier scrapes, by series.
+// latencyHistory keeps the cumulative histograms of two earlier scrapes, by series. Quantiles are
+// computed from the samples recorded since older. Once newer is quantileWindow old, it replaces
+// older.
 type latencyHistory struct {
 	older, newer map[string]stats.LatencySample
 	newerAt      time.Time

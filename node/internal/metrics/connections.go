@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// connectionsMax protects the file descriptors that the logs need.
+// connectionsMax limits the HTTP connections, so that they cannot use up the file descriptors that
+// the partition logs need.
 const connectionsMax = 16
 
 // connections are the server's open connections, least recently active first.
@@ -16,8 +17,8 @@ type connections struct {
 	open  []net.Conn
 }
 
-// update records a change of state. Beyond the limit it closes the least recently active
-// connection, so that idle ones cannot keep out a probe.
+// update records a connection's change of state. Above connectionsMax it closes the least recently
+// active connection, so that idle connections cannot block a health probe.
 func (c *connections) update(conn net.Conn, state http.ConnState) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -29,7 +30,7 @@ func (c *connections) update(conn net.Conn, state http.ConnState) {
 		c.open = append(c.open, conn)
 	}
 	if len(c.open) > connectionsMax {
-		_ = c.open[0].Close() // its handler ends with an error
+		_ = c.open[0].Close() // any request in progress on it fails
 		c.open = slices.Delete(c.open, 0, 1)
 	}
 }

@@ -78,7 +78,9 @@ func (g gauges) addGroups(ctx context.Context, client *kgo.Client) error {
 	for i := range listed {
 		names[i] = listed[i].Name
 	}
-	names = slices.Compact(names) // this node responded in place of every broker
+	// The client sends ListGroups once per broker, but all its connections lead to this node, so each
+	// group is listed several times.
+	names = slices.Compact(names)
 	described, err := admin.DescribeGroups(ctx, client, names)
 	if err != nil {
 		return err

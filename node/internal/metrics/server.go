@@ -30,7 +30,8 @@ import (
 const (
 	// scrapeTimeout bounds a scrape. It equals Prometheus's default.
 	scrapeTimeout = 10 * time.Second
-	// offsetsTimeout is the part of it for offsets and groups, which may need other brokers.
+	// offsetsTimeout is the part of scrapeTimeout for collecting offsets and groups, which may involve
+	// other brokers.
 	offsetsTimeout = 8 * time.Second
 )
 
@@ -41,7 +42,7 @@ type Server struct {
 	http   http.Server
 	// pushed is nil without telemetry.enable.
 	pushed *clientmetrics.Store
-	// Close cancels ctx and waits for running: the accept loop and all connections.
+	// Close cancels ctx and waits for running, which counts the accept loop and all connections.
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -54,13 +55,14 @@ type Server struct {
 	certificates atomic.Pointer[certs.Store]
 	serving      atomic.Bool
 
-	// mutex serializes scrapes. The first one creates client.
+	// mutex serializes scrapes. client is created by the first scrape that collects offsets.
 	mutex     sync.Mutex
 	client    *kgo.Client
 	latencies latencyHistory
 }
 
-// Listen starts the server. Without metrics.listener, it returns a server that has no listener.
+// Listen starts the server. If metrics.listener is not set, it returns a Server that serves
+// nothing.
 func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Server, error) {
 	s := &Server{nodeID: int32(node.NodeID)}
 	if node.MetricsListener == "" && withTelemetry {
@@ -105,7 +107,8 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Serve
 // Addr returns the listener's host:port, or "".
 func (s *Server) Addr() string { return s.addr }
 
-// Attach sets the sources of the metrics that need no shard.
+// Attach sets the sources of the disk and certificate metrics, which are available before the
+// shards start.
 func (s *Server) Attach(directories []*diskio.Directory, certificates *certs.Store) {
 	s.directories.Store(&directories)
 	s.certificates.Store(certificates)
@@ -117,7 +120,8 @@ func (s *Server) Observe(shards *health.Shards) { s.shards.Store(shards) }
 // SetServing enables the metrics that are collected with Kafka requests.
 func (s *Server) SetServing() { s.serving.Store(true) }
 
-// ReceiveTelemetry is broker.Config.Telemetry.
+// ReceiveTelemetry stores the metrics that a client has pushed. It implements
+// broker.Config.Telemetry.
 func (s *Server) ReceiveTelemetry(push *telemetry.Push) error {
 	return s.pushed.Receive(push, time.Now())
 }

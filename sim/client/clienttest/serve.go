@@ -52,7 +52,8 @@ func (q *Question) Answer(response kmsg.Response) {
 	}
 }
 
-// door adapts a request handler to env.Door.
+// door adapts a request handler to env.Door, the callbacks through which the network reports
+// connections and frames.
 type door func(q *Question)
 
 // Opened implements env.Door.
@@ -70,7 +71,8 @@ func (d door) Received(c env.Conn, frame *env.Frame) {
 	from := c.Attached().(*connection)
 	q := &Question{Request: request, from: from, correlation: binary.BigEndian.Uint32(p[4:])}
 	from.pending = append(from.pending, q)
-	body := p[10+binary.BigEndian.Uint16(p[8:]):] // the client ID is never null
+	// skip the header, assuming that the client ID is not null
+	body := p[10+binary.BigEndian.Uint16(p[8:]):]
 	if request.IsFlexible() {
 		body = body[1:]
 	}

@@ -18,7 +18,8 @@ func (a *Asker) forApache(request kmsg.Request) {
 	}
 	switch q := request.(type) {
 	case *kmsg.MetadataRequest:
-		// Kafka auto-creates topics after it responds.
+		// Avoid auto-creation, because Kafka creates the topics only after it responds. Versions below 4
+		// cannot disable it, so for those drop the topics that do not exist.
 		q.AllowAutoTopicCreation = false
 		if q.Version < 4 {
 			q.Topics = slices.DeleteFunc(q.Topics, func(t kmsg.MetadataRequestTopic) bool {

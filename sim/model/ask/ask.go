@@ -72,12 +72,15 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 		dedupeProtocols(join)
 	}
 	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
-		// A mutated request could set the default user's quota and throttle all clients.
+		// Only validate: after makeOdd, the request could set the default user's quota and so throttle
+		// all clients.
 		quotas.ValidateOnly = true
 	}
 	if users, ok := request.(*kmsg.AlterUserSCRAMCredentialsRequest); ok {
 		for i, u := range users.Upsertions {
-			if u.Name != "" && !a.state.Owns(u.Name) { // other clients would see that user
+			// Restore this client's prefix if makeOdd removed it, so that the user does not affect other
+			// clients.
+			if u.Name != "" && !a.state.Owns(u.Name) {
 				users.Upsertions[i].Name = a.state.Prefix + u.Name
 			}
 		}

@@ -75,8 +75,8 @@ func (a *Asker) transactionalID() string {
 	return a.state.Prefix + oneOf(a.draw, []string{"transaction-0", "transaction-1"})
 }
 
-// writeTxnMarkers generates markers that the broker rejects, because the model does not track other
-// producers.
+// writeTxnMarkers generates markers with producer ID -1, which the broker rejects. A valid ID could
+// belong to another client's producer, which the model does not track.
 func (a *Asker) writeTxnMarkers() kmsg.Request {
 	q := kmsg.NewPtrWriteTxnMarkersRequest()
 	for range 1 + a.draw.Below(2) {

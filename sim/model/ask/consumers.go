@@ -88,8 +88,8 @@ func (a *Asker) subscribe(q *kmsg.ConsumerGroupHeartbeatRequest) {
 	}
 }
 
-// fillHeartbeat fills in a member's heartbeat. Usually it has the current epoch, and either reports
-// the assigned partitions or omits them.
+// fillHeartbeat fills in member m's heartbeat. The heartbeat usually carries the member's current
+// epoch, and either lists the partitions that the member owns or omits the list.
 func (a *Asker) fillHeartbeat(q *kmsg.ConsumerGroupHeartbeatRequest, m *model.Consumer) {
 	q.MemberID, q.MemberEpoch = m.ID, m.Epoch
 	if m.InstanceID != nil && !a.draw.OneIn(4) {

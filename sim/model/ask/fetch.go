@@ -38,8 +38,8 @@ func (a *Asker) fetch(version int16) kmsg.Request {
 }
 
 // session makes a fetch open a session or continue an existing one. It returns how many partitions
-// the request may list. A session that uses LastFetchedEpoch is continued only in versions that
-// support it.
+// the request may list. A fetch below version 12 has no LastFetchedEpoch, so it opens a new session
+// instead of continuing one in which that field is set.
 func (a *Asker) session(q *kmsg.FetchRequest, version int16) (most int) {
 	q.SessionEpoch = 0
 	if len(a.state.Sessions) == 0 || a.draw.OneIn(4) {

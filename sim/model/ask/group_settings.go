@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// One in groupSettingsOneIn config requests concerns a group.
+// A config request is about a group with probability 1/groupSettingsOneIn.
 const groupSettingsOneIn = 4
 
 // groupSettings sometimes generates a request about a group's config, and otherwise returns nil.
@@ -59,7 +59,8 @@ func (a *Asker) groupSetting() (name, value string) {
 		return oneOf(a.draw, []string{"share.unknown", "streams.num.warmup.replicas",
 			"session.timeout.ms", "consumer.unknown", ""}), "45000"
 	}
-	// Favour consumer settings: the model checks their effects too.
+	// Choose a consumer.* setting half of the time, because the model also checks how those settings
+	// affect the group.
 	consumer := a.draw.OneIn(2)
 	definition := oneOf(a.draw, slices.DeleteFunc(slices.Clone(config.Groups()),
 		func(d config.Definition) bool {

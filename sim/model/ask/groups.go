@@ -91,8 +91,8 @@ func (a *Asker) someTopic() (name string, id [16]byte, partitions int) {
 	return name, [16]byte{}, 1
 }
 
-// group returns the named group, or an empty one. Members with unknown IDs are omitted, because the
-// client cannot send requests for them.
+// group returns a copy of the named group, or an empty group. It omits members whose IDs the client
+// has not received yet, because the client cannot send requests for them.
 func (a *Asker) group(name string) *model.Group {
 	for _, g := range a.state.Groups {
 		if g.Name == name {

@@ -13,7 +13,7 @@ import (
 // longestText is the maximum length of a protocol string in bytes.
 const longestText = 1<<15 - 1
 
-// settingsTooMany exceeds the limit on dynamic broker settings.
+// settingsTooMany is a number of dynamic broker settings that exceeds the broker's limit.
 const settingsTooMany = 1100
 
 // Limits generates a request that hits one of Odradek's own limits or triggers one specific error.
@@ -81,7 +81,8 @@ func (a *Asker) alterAtLimits() kmsg.Request {
 	return q
 }
 
-// padded prefixes a value with spaces, which affect only its length.
+// padded prefixes a value with spaces, usually up to the maximum string length. The spaces do not
+// change the value's meaning.
 func (a *Asker) padded(value string) string {
 	if a.draw.OneIn(4) {
 		return " " + value
@@ -101,7 +102,8 @@ func (a *Asker) oddTopicSetting() (name, value string) {
 	return "segment.ms", a.padded("1000000")
 }
 
-// oddBrokerSetting returns a dynamic broker setting, or one that has its own error message.
+// oddBrokerSetting returns a broker setting and value. The setting is either dynamic or one that
+// the broker rejects with a specific error message.
 func (a *Asker) oddBrokerSetting() (name, value string) {
 	one := oneOf(a.draw, [][2]string{{"log.roll.ms", "0"}, {"log.retention.ms", "0"},
 		{"log.roll.ms", "1000000"}, {"max.connections.per.ip", "0"}, {"compression.gzip.level", "3"},

@@ -14,9 +14,9 @@ import (
 // instancesMax is the number of instance IDs for static members.
 const instancesMax = 2
 
-// Members generates concurrent requests from one group's members. Each needs its own connection,
-// because JoinGroup and SyncGroup requests wait for each other. Some members send nothing, and some
-// are new.
+// Members generates concurrent requests from one group's members. Each request needs its own
+// connection, because JoinGroup and SyncGroup requests wait for each other. Some members send
+// nothing, and some are new.
 func Members(draw *chance.Stream, state *model.Kafka) []kmsg.Request {
 	all := members(draw, state)
 	for i := range all {
@@ -119,8 +119,8 @@ func (a *Asker) generation(g *model.Group) int32 {
 	return g.Generation
 }
 
-// sessionsMillis lists the session timeouts to request. Some expire before the next request, and
-// some outlast a broker restart.
+// sessionsMillis lists the session timeouts to request. With the shortest, the session expires
+// before the member's next request. With the longest, it outlasts a broker restart.
 var sessionsMillis = []int32{1, 2, 3, 500, 2_000, 5_000}
 
 // join generates a JoinGroup. Its rebalance timeout is short, because other members may never join.
@@ -185,7 +185,7 @@ func (a *Asker) sync(g *model.Group, one *model.GroupMember, version int16) kmsg
 	return q
 }
 
-// dedupeProtocols removes duplicate protocols from a JoinGroup. They make Apache Kafka stop
+// dedupeProtocols removes duplicate protocols from a JoinGroup. Duplicates make Apache Kafka stop
 // responding to the whole group.
 func dedupeProtocols(q *kmsg.JoinGroupRequest) {
 	var once []kmsg.JoinGroupRequestProtocol

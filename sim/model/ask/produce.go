@@ -87,7 +87,8 @@ func (a *Asker) record(offsetDelta int32) kmsg.Record {
 	if a.draw.OneIn(4) {
 		r.Headers = []kmsg.Header{{Key: "header", Value: r.Key}, {Key: "", Value: nil}}
 	}
-	r.Length = int32(len(r.AppendTo(nil)) - 1) // excludes the one-byte length field
+	// subtract the length field itself, which is one byte while Length is 0
+	r.Length = int32(len(r.AppendTo(nil)) - 1)
 	return r
 }
 

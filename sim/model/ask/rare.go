@@ -228,7 +228,8 @@ func (a *Asker) mixTopics() kmsg.Request {
 	return q
 }
 
-// nameIfOld copies the topic names to TopicNames for versions without topic IDs.
+// nameIfOld copies the topic names to TopicNames, the field that versions before 6 use instead of
+// Topics.
 func nameIfOld(q *kmsg.DeleteTopicsRequest) {
 	for _, t := range q.Topics {
 		if q.Version < 6 && t.Topic != nil {

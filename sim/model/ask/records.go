@@ -32,8 +32,8 @@ func (a *Asker) records(key, version int16) kmsg.Request {
 	return nil
 }
 
-// settingsOfRecords returns the topic settings that affect records, each followed by values with a
-// visible effect.
+// settingsOfRecords returns the topic settings that affect records. Each row holds a setting's name
+// and then values that have a visible effect.
 func settingsOfRecords() [][]string {
 	return [][]string{
 		{"message.timestamp.type", "LogAppendTime", "CreateTime"},
@@ -79,8 +79,8 @@ type targetPartition struct {
 	log       *model.Log
 }
 
-// pickPartitions picks distinct partitions, grouped by topic. most limits their number.
-// Occasionally it adds a partition that does not exist.
+// pickPartitions picks at random up to `most` distinct partitions, grouped by topic. Occasionally
+// it adds a partition that does not exist.
 func (a *Asker) pickPartitions(most int) [][]targetPartition {
 	var topics [][]targetPartition
 	for _, t := range a.state.Topics {

@@ -47,7 +47,8 @@ func Value(draw *chance.Stream, d *config.Definition) string {
 	return strconv.FormatInt(low+int64(a.draw.Below(span+1)), 10)
 }
 
-// list returns a random subset of choice. A list without choices is a list of throttled replicas.
+// list returns a random comma-separated subset of choice. If choice is empty, the setting is a list
+// of throttled replicas, and list returns a value in that format.
 func (a *Asker) list(choice []string) string {
 	if len(choice) == 0 {
 		return oneOf(a.draw, []string{"", "*", "0:1", "0:1,1:1"})
@@ -69,9 +70,9 @@ func (a *Asker) resource() (kind kmsg.ConfigResourceType, name string) {
 	return kmsg.ConfigResourceTypeTopic, a.topicName()
 }
 
-// settingOf returns a setting and value for a resource type. For a broker it returns an unknown
-// setting with the client's prefix, because real ones affect all clients. Kafka keeps unknown
-// settings for plug-ins.
+// settingOf returns a setting and value for a resource type. For a broker it makes up a name with
+// the client's prefix, because changing a real setting would affect all clients. Kafka stores
+// unknown broker settings, since a plug-in may use them.
 func (a *Asker) settingOf(kind kmsg.ConfigResourceType) (name, value string, isList bool) {
 	if kind == kmsg.ConfigResourceTypeBroker {
 		return a.state.Prefix + "setting-" + strconv.Itoa(int(a.draw.Below(3))), "secret", false

@@ -18,8 +18,8 @@ const (
 )
 
 // Spoil corrupts the framing, header or records of about half of a Produce request's batches, as a
-// broken client would. Some batches stay valid, because the broker accepts a trailing partial batch
-// and gaps in offset deltas.
+// broken client would. Some of the changed batches remain valid, because the broker accepts a
+// trailing partial batch and gaps in offset deltas.
 func Spoil(draw *chance.Stream, q *kmsg.ProduceRequest) {
 	if named := draw.Fork("transaction"); named.OneIn(4) {
 		q.TransactionID = kmsg.StringPtr("nobody has begun it")
@@ -127,7 +127,7 @@ func leaveGaps(draw *chance.Stream, plain []byte) (all []byte) {
 		}
 		gap += int32(draw.Below(3))
 		record.OffsetDelta += gap
-		record.Length = 0 // encodes as one byte, which the next line subtracts
+		record.Length = 0 // 0 encodes as one byte; the next line subtracts that byte
 		record.Length = int32(len(record.AppendTo(nil)) - 1)
 		all, plain = record.AppendTo(all), plain[end:]
 	}
@@ -144,7 +144,7 @@ func spoilBytes(draw *chance.Stream, b []byte) []byte {
 		return append(b, byte(draw.Below(128)))
 	default:
 		if len(b) > 0 {
-			b[at] = 1 + byte(draw.Below(127)) // keeps every varint minimally encoded
+			b[at] = 1 + byte(draw.Below(127)) // 1 to 127 keeps every varint minimally encoded
 		}
 	}
 	return b

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// One in insideOneIn corrupted batches is changed only inside its compressed data. One in
-	// longOneIn of those gets a very long record.
+	// Spoil passes a corrupted batch to spoilInside with probability 1/insideOneIn. spoilInside then
+	// uses a very long record with probability 1/longOneIn.
 	insideOneIn = 4
 	longOneIn   = 8
 	// longBytes is a record length that exceeds the amount that the broker decompresses at once.
@@ -89,7 +89,8 @@ func spoilLong(draw *chance.Stream, b *kmsg.RecordBatch) {
 		record.Key, record.Value = record.Value, record.Key
 	}
 	record.Headers = []kmsg.Header{{Key: "header", Value: nil}}
-	record.Length = int32(len(record.AppendTo(nil)) - 1) // excludes the one-byte length field
+	// subtract the length field itself, which is one byte while Length is 0
+	record.Length = int32(len(record.AppendTo(nil)) - 1)
 	plain := record.AppendTo(nil)
 	end := len(plain)
 	switch draw.Below(6) {
@@ -100,9 +101,9 @@ func spoilLong(draw *chance.Stream, b *kmsg.RecordBatch) {
 	case 2:
 		plain[end-1] = 0xff // an unterminated varint
 	case 3:
-		plain[end-9] = 4 // two headers
+		plain[end-9] = 4 // set the header count, a zigzag varint, to 2; only one header follows
 	case 4:
-		plain[end-9] = 1 // a negative header count
+		plain[end-9] = 1 // set the header count to -1
 	default:
 		plain = plain[:1+draw.Below(8)]
 	}

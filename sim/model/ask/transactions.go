@@ -11,13 +11,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionsMax is the number of transactional IDs per client. Each has its own partitions,
-// because the order of concurrent markers in a shared partition would be unknown.
+// transactionsMax is the number of transactional IDs per client. Each ID writes to its own
+// partitions: if two shared a partition, the model could not know the order of their transaction
+// markers.
 const transactionsMax = 2
 
-// Transactions generates a transactional producer's request, in the old or the new protocol: it
-// initializes, produces, commits offsets, commits or aborts. Some requests are unusual but legal,
-// such as a repeated EndTxn, a stale epoch, an empty commit or a reinitialization.
+// Transactions generates a transactional producer's next request, in the protocol before or after
+// KIP-890. The request initializes the producer, writes records, commits offsets, or ends the
+// transaction. Some requests are unusual but legal, such as a repeated EndTxn, a stale epoch, an
+// empty commit or a reinitialization.
 func Transactions(draw *chance.Stream, state *model.Kafka) kmsg.Request {
 	a := &Asker{draw: draw, state: state}
 	p := a.transactor()
@@ -158,7 +160,8 @@ func (a *Asker) transactionalBatch(p *transactor, log *model.Log) []byte {
 		record := a.record(b.NumRecords)
 		record.TimestampDelta64, record.Key = 0, fmt.Append(nil, "key-", a.draw.Below(keysMax))
 		record.Length = 0
-		record.Length = int32(len(record.AppendTo(nil)) - 1) // excludes the one-byte length field
+		// subtract the length field itself, which is one byte while Length is 0
+		record.Length = int32(len(record.AppendTo(nil)) - 1)
 		b.Records = record.AppendTo(b.Records)
 		b.NumRecords++
 	}

@@ -10,15 +10,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// changesMax limits the mutations per field. It is enough to cover all kinds of responses.
+// changesMax limits how often each response field is mutated in a run. The limit is high enough to
+// cover all kinds of responses.
 const changesMax = 40
 
 // Altered counts, per response field (such as Metadata.Topics.ErrorCode), the mutations tried and
 // those that the judge missed.
 type Altered struct{ Tried, Missed map[string]int }
 
-// Alter mutates each field of a response in turn and checks the result with a copy of the judge. It
-// skips fields that the response's version lacks.
+// Alter tests the judge: it mutates each field of a response in turn, and counts a miss if a copy
+// of the judge accepts the mutated response. It skips fields that the response's version lacks.
 func (a *Altered) Alter(judge *model.Judge, x *model.Exchange) {
 	expected := x.Seen
 	defer func() { x.Seen = expected }()

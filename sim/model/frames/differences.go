@@ -18,8 +18,9 @@ func differs(request kmsg.Request) bool {
 	case *kmsg.ListOffsetsRequest, *kmsg.DeleteRecordsRequest:
 		return namesTwice(q)
 	case *kmsg.FetchRequest:
-		// Kafka mishandles these three cases. It mishandles a negative MaxBytes only in the first
-		// partition, and rejects an invalid isolation level only after advancing the session.
+		// Kafka mishandles three cases: a session ID of MinInt32, a negative MaxBytes (only for the first
+		// partition), and an invalid isolation level within a session, where it advances the session
+		// before it rejects the request.
 		return q.SessionID == math.MinInt32 || q.MaxBytes < 0 ||
 			q.SessionID != 0 && (q.IsolationLevel < 0 || q.IsolationLevel > 1)
 	}

@@ -91,7 +91,8 @@ func send(conn scripts.Conn, request kmsg.Request) error {
 	return conn.Send(formatter.AppendRequest(nil, request, 0))
 }
 
-// draw generates a request. If apis lacks CreateTopics, it creates the initial topics first.
+// draw generates a request. If no topic exists and apis lacks CreateTopics, it returns a request
+// that creates the initial topics instead.
 func (d *Drawn) draw(draw *chance.Stream, api *wire.API, apis []wire.API) kmsg.Request {
 	state := d.Transport.Judge.Some()
 	creates := func(api wire.API) bool { return api.Key == wire.KeyCreateTopics }

@@ -18,8 +18,8 @@ func Broker() (model.Broker, error) {
 	return b, err
 }
 
-// Apache is like Broker for Apache Kafka, whose format tool sets a cluster-wide
-// min.insync.replicas.
+// Apache is like Broker, but models an Apache Kafka broker. Kafka's storage format tool sets a
+// cluster-wide min.insync.replicas, so the model has that default too.
 func Apache() (model.Broker, error) {
 	b, err := Broker()
 	b.Apache, b.Defaults = true, []model.Setting{{Name: config.MinInsyncReplicas, Value: "1"}}

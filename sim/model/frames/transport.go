@@ -86,7 +86,7 @@ func (c *conn) Receive() (reply []byte, closed bool, err error) {
 	if x.Seen, err = parseResponse(x.Request, reply); err != nil {
 		x.Seen = nil
 		c.transport.report(c.transport.Judge.Unanswered(x))
-		return reply, closed, nil // the script reports the error
+		return reply, closed, nil // the script decodes the reply too, and reports the error
 	}
 	if c.transport.Before != nil && c.transport.Judge.Open() == 1 {
 		c.transport.Before(x)
@@ -95,8 +95,9 @@ func (c *conn) Receive() (reply []byte, closed bool, err error) {
 	return reply, closed, nil
 }
 
-// markProcessed records that a Produce with acks=0 was processed: a later request was answered, or
-// the broker closed the connection to signal an error.
+// markProcessed tells the judge that the broker has processed a Produce with acks=0. The client
+// knows this once a later request gets its response, or the broker closes the connection to signal
+// an error.
 func (c *conn) markProcessed(x *model.Exchange) {
 	x.Silent, x.Returned, x.WallUntil = true, c.transport.Now(), c.transport.Wall()
 	c.transport.report(c.transport.Judge.Answered(x))

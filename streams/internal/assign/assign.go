@@ -16,9 +16,10 @@ type Task struct {
 	LagMax      int64 // 0 selects the constant LagMax
 }
 
-// Member is what a member reports about itself.
+// Member describes a member's process and local state, as reported in its subscription.
 type Member struct {
-	// Process is shared by members that fail together, and so hold no standbys for each other.
+	// Process identifies the member's process. Members of one process fail together, so they hold no
+	// standbys for each other.
 	Process  string    `json:"process"`
 	Replicas []Replica `json:"replicas,omitempty"`
 }
@@ -71,11 +72,11 @@ func Assign(tasks []Task, members []Member, standbys int) []Share {
 type plan struct {
 	tasks    []Task
 	members  []Member
-	replicas [][]Replica // by task and member
+	replicas [][]Replica // indexed by task, then by member
 	furthest []int64     // by task: the highest position reported
-	owner    []int       // by task
-	counts   [][]int     // by subtopology and member
-	total    []int       // by member
+	owner    []int       // by task: the index of the member that runs it
+	counts   [][]int     // number of active tasks, by subtopology and member
+	total    []int       // number of active tasks, by member
 }
 
 func newPlan(tasks []Task, members []Member) *plan {
@@ -167,8 +168,9 @@ func (p *plan) count(t, delta int) {
 	p.total[p.owner[t]] += delta
 }
 
-// addStandbys places standbys in processes that have no copy of the task. It prefers members that
-// have the state, until they hold their even share of all standbys.
+// addStandbys places each standby in a process that has no replica of the task yet. It prefers
+// members that already have the task's state, unless they already hold their fair share of the
+// standbys. copies lists, by task, the members that hold a replica.
 func (p *plan) addStandbys(shares []Share, copies [][]int, standbys int) {
 	standbys = min(standbys, len(p.members)-1)
 	var stateful []int
@@ -198,7 +200,8 @@ func (p *plan) addStandbys(shares []Share, copies [][]int, standbys int) {
 // rank is compared lexicographically.
 type rank [3]int
 
-// choice keeps the first candidate of the lowest rank.
+// choice keeps the best candidate offered so far: the one with the lowest rank, or the first in a
+// tie.
 type choice struct {
 	task, member int
 	rank         rank

@@ -14,7 +14,7 @@ import (
 
 const large = 100 * LagMax
 
-// caughtUp returns what members report once they have restored their shares.
+// caughtUp returns one Member per share, with every replica fully restored.
 func caughtUp(shares ...Share) (members []Member) {
 	for m, share := range shares {
 		member := Member{Process: strconv.Itoa(m)}

@@ -1,8 +1,8 @@
-// Package assign distributes tasks among the members of a group, and encodes what the members
-// exchange in a rebalance. It is a pure function of what they report. Read assign.go first.
+// Package assign distributes tasks among the members of a group, and encodes the messages of a
+// rebalance. The assignment is a pure function of the members' subscriptions. Read assign.go first.
 //
-// Every task is active on exactly one member. The assignment converges to a balanced one, in which
-// the members' task counts differ by at most 1, per subtopology and in total. A task never leaves a
-// member that has its state for one that lacks it: the destination first restores a warm-up
+// Every task is active on exactly one member. Assignments converge to a balance in which the
+// members' task counts differ by at most 1, per subtopology and in total. A task never moves from a
+// member that has its state to a member that does not: the destination first restores a warm-up
 // replica, and then requests another rebalance (KIP-441).
 package assign

@@ -9,39 +9,42 @@ import (
 	"odradek/internal/gateway"
 )
 
-// The group protocol. Messages have the consumer protocol's format, so that tools show the lag and
-// brokers retain the offsets, with JSON as the user data. An incompatible change needs a new name.
+// The names of the group protocol. Messages have the consumer protocol's format, so that tools show
+// the lag and brokers retain the offsets. Their user data field holds JSON. An incompatible change
+// needs a new Protocol name.
 const (
 	ProtocolType = "consumer"
 	Protocol     = "odradek-streams-v1"
 )
 
-// Layout identifies the meaning of task indexes. Members can share work only if theirs are equal.
+// Layout is a fingerprint of the task list that task indexes refer to. Members can share work only
+// if their layouts are equal.
 type Layout struct {
 	Topology   string `json:"topology"`   // a hash of each subtopology's inputs and stores
 	Partitions string `json:"partitions"` // a hash of the task counts
 }
 
-// Subscription is what a member sends to the leader.
+// Subscription is the metadata that a member sends to the group leader in JoinGroup.
 type Subscription struct {
 	Member
 	Layout  Layout `json:"layout"`
 	Address string `json:"address,omitempty"`
-	// Incumbent means that this process has had an assignment, so its topology is the group's.
+	// Incumbent is set if the member has received an assignment before, and therefore runs the group's
+	// topology.
 	Incumbent bool `json:"incumbent,omitempty"`
 	// Nonce differs in every join, which makes the coordinator start a rebalance.
 	Nonce string `json:"nonce"`
 }
 
-// Assignment is what the leader sends to a member.
+// Assignment is the data that the group leader sends to a member in SyncGroup.
 type Assignment struct {
 	Share
-	// Layout is the group's. A member with another layout receives no tasks.
+	// Layout is the group's layout. A member with a different layout receives no tasks.
 	Layout Layout `json:"layout"`
 	// Deferred means that the member was left out of the assignment, because layouts differ.
 	Deferred bool `json:"deferred,omitempty"`
-	// Nonce and Address repeat the subscription. They reveal an assignment that the coordinator
-	// kept from before a static member's restart.
+	// Nonce and Address echo the subscription. They let a restarted static member detect that the
+	// coordinator returned the assignment from before the restart.
 	Nonce   string  `json:"nonce"`
 	Address string  `json:"address,omitempty"`
 	Owners  []Owner `json:"owners,omitempty"`
@@ -55,7 +58,7 @@ type Owner struct {
 
 // Encode returns the member metadata of a subscription to topics.
 func (s Subscription) Encode(topics []string) []byte {
-	data, _ := json.Marshal(s) // strings and numbers cannot fail
+	data, _ := json.Marshal(s) // marshalling strings and numbers cannot fail
 	return (&kmsg.ConsumerMemberMetadata{Topics: topics, UserData: data}).AppendTo(nil)
 }
 
@@ -81,7 +84,7 @@ func (a Assignment) Encode(inputs []gateway.TopicPartition) []byte {
 		last := &topics[len(topics)-1]
 		last.Partitions = append(last.Partitions, p.Partition)
 	}
-	data, _ := json.Marshal(a) // strings and numbers cannot fail
+	data, _ := json.Marshal(a) // marshalling strings and numbers cannot fail
 	return (&kmsg.ConsumerMemberAssignment{Topics: topics, UserData: data}).AppendTo(nil)
 }
 

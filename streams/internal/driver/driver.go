@@ -24,15 +24,15 @@ type Config struct {
 
 // Driver holds the topics, tasks and stores of one application.
 type Driver struct {
-	config     Config // with the counts of all topics and the current time
+	config     Config // Partitions covers all topics; Now is the current time
 	logs       map[string][]Entry
 	partitions map[gateway.TopicPartition]*partition
 	ready      readyHeap
 	tasks      []*runner
 	stores     map[storeID]*store.Store
-	retired    task.Counters // of the tasks before the last restart
+	retired    task.Counters // totals of the tasks discarded by restarts
 	failures   []*task.Failure
-	hops       int // of the record being processed
+	hops       int // number of topics that the current record has passed through
 }
 
 // Entry is a record of a topic.
@@ -41,7 +41,7 @@ type Entry struct {
 	Partition int32
 }
 
-// runner is a task and what it has committed.
+// runner is a task with its committed offsets.
 type runner struct {
 	*task.Task
 	sub       *graph.Subtopology
@@ -155,7 +155,7 @@ func (d *Driver) store(spec *graph.Store, partition int32) *store.Store {
 func (d *Driver) restore(spec *graph.Store, e Entry) {
 	if e.Key != nil {
 		records := []store.Record{{Key: e.Key, Value: e.Value, Time: e.Timestamp}}
-		_ = d.store(spec, e.Partition).Restore(records, state.Checkpoint{}) // memory cannot fail
+		_ = d.store(spec, e.Partition).Restore(records, state.Checkpoint{}) // in-memory: no errors
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"odradek/streams/state"
 )
 
-// These limits turn an endless cycle of topics into an error: how many topics one input may pass
-// through, and how many records may wait in a partition.
+// These limits turn an endless cycle of topics into an error. hopsMax limits the topics that one
+// input record may pass through, and pendingMax the records queued in a partition.
 const hopsMax, pendingMax = 10_000, 1 << 20
 
 // partition holds the records that its reader has yet to process.
@@ -28,8 +28,8 @@ type pendingRecord struct {
 	hops int
 }
 
-// Pipe writes a record and processes everything that follows from it. A record that fails under
-// the stop policy is discarded, and the first such failure is returned.
+// Pipe writes a record, and processes it and all resulting records. If the error policy is to stop,
+// Pipe discards each record that fails and returns the first failure.
 func (d *Driver) Pipe(to gateway.TopicPartition, r gateway.Record) error {
 	d.hops = 0
 	d.append(to, r)
@@ -51,7 +51,7 @@ func (d *Driver) Advance(millis int64) error {
 	})
 }
 
-// Commit commits all tasks, including the effects of what they flush.
+// Commit commits all tasks, and also processes and commits the records that they flush.
 func (d *Driver) Commit() error {
 	return d.untilQuiet(func(r *runner) (bool, error) { return r.Dirty(), d.commit(r) })
 }

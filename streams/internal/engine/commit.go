@@ -15,17 +15,18 @@ const (
 	bufferedBytesMax = 16 << 20
 	// transactionTimeoutMax is a broker's default transaction.max.timeout.ms.
 	transactionTimeoutMax = 15 * time.Minute
-	// raisedTimeoutAgeMax is how long a raised timeout outlasts the last slow transaction.
+	// raisedTimeoutAgeMax is how long a raised transaction timeout stays in effect after the last slow
+	// transaction.
 	raisedTimeoutAgeMax = 10 * time.Minute
 )
 
-// transaction is the producer and the work since the last commit.
+// transaction holds the producer and tracks the work since the last commit.
 type transaction struct {
 	producer gateway.Producer // nil after an abort
-	timeout  time.Duration    // of the producer
-	slowAt   time.Time        // when a transaction last came close to the initial timeout
+	timeout  time.Duration    // the producer's transaction timeout
+	slowAt   time.Time        // when a transaction last took half the initial timeout or more
 
-	began         time.Time // zero until a task has run
+	began         time.Time // when a task first ran in this transaction; zero if none has
 	dueAt         time.Time
 	bufferedBytes int
 }
@@ -49,7 +50,8 @@ func (t *transaction) closeProducer() {
 	}
 }
 
-// newProducer also ends the open transaction of this instance's previous producer or process.
+// newProducer creates the producer. Doing so ends any transaction that this instance's previous
+// producer or process left open.
 func (e *Engine) newProducer() error {
 	config := gateway.ProducerConfig{Timeout: e.txn.timeout}
 	if !e.config.AtLeastOnce {
@@ -69,14 +71,16 @@ func (e *Engine) send(p gateway.TopicPartition, r gateway.Record) { e.txn.produc
 
 func (t *assigned) dirty() bool { return t.runner.Dirty() }
 
-// commitDue counts the interval from the previous commit, so sparse input is committed at once.
+// commitDue reports whether to commit now. The commit interval starts at the previous commit, so
+// sparse input is committed immediately.
 func (e *Engine) commitDue(now time.Time) bool {
 	return e.txn.full() || !now.Before(e.txn.dueAt) &&
 		(e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty))
 }
 
-// commitBefore commits the work that preceded a handler's failure, and returns err. If the commit
-// fails, that work is repeated instead, and so is the failure.
+// commitBefore returns err. If err is a callback failure, it first commits the work that preceded
+// the failure. If that commit fails, it returns the commit error instead; the work is then repeated
+// and the failure recurs.
 func (e *Engine) commitBefore(err error) error {
 	if isFailure(err) {
 		if commitErr := e.commit(); commitErr != nil {
@@ -86,7 +90,8 @@ func (e *Engine) commitBefore(err error) error {
 	return err
 }
 
-// commit commits the work of all running tasks, or aborts it and returns why.
+// commit commits the work of all running tasks. On failure it aborts the work and returns the
+// error.
 func (e *Engine) commit() error {
 	dirty := slices.DeleteFunc(slices.Clone(e.running), func(t *assigned) bool { return !t.dirty() })
 	if len(dirty) == 0 {
@@ -124,7 +129,8 @@ func (e *Engine) sendPending(tasks []*assigned) error {
 		}
 	}
 	if e.config.AtLeastOnce {
-		// A changelog must not record that a timer fired or a window closed while its output can
+		// There is no transaction, so wait until the output is acknowledged before sending the changelog
+		// records. A changelog must not record that a timer fired or a window closed while its output can
 		// still be lost.
 		if result := e.txn.producer.Commit(e.group.generation, nil); result.Err != nil {
 			return fmt.Errorf("write output: %w", result.Err)
@@ -140,8 +146,9 @@ func (e *Engine) sendPending(tasks []*assigned) error {
 	return nil
 }
 
-// commitOffsets ends the transaction. It includes offsets that have not moved, as after a timer,
-// because only offsets make the coordinator check the generation.
+// commitOffsets commits the transaction with the tasks' input offsets. It includes unchanged
+// offsets, for example when only a timer fired, because the coordinator checks the generation only
+// when offsets are committed.
 func (e *Engine) commitOffsets(tasks []*assigned) error {
 	ends := e.txn.producer.Flush()
 	var ids []TaskID
@@ -182,17 +189,18 @@ func (e *Engine) applyCommitted(tasks []*assigned, ends []gateway.Offset) error 
 	return nil
 }
 
-// abort discards all uncommitted work. The next producer settles the transaction, and the tasks
-// then learn its outcome from the committed offsets and the changelogs.
+// abort discards all uncommitted work. Creating the next producer completes or aborts the open
+// transaction, and the tasks then restart from the committed offsets and the changelogs.
 func (e *Engine) abort() {
 	e.txn.closeProducer()
 	e.txn.end()
 	e.suspendAll()
 }
 
-// adaptTimeout doubles the transaction timeout after a failed transaction whose own work used much
-// of it, since a slow handler or a large fan-out would otherwise fail forever. The timeout returns
-// to its initial value later, because it also delays recovery from a crash.
+// adaptTimeout doubles the transaction timeout if a transaction failed after processing for at
+// least half of that timeout. Without this, a slow callback or a large fan-out would time out on
+// every retry. The timeout is reset later, because a long timeout also delays recovery from a
+// crash.
 func (e *Engine) adaptTimeout(worked time.Duration, err error) {
 	t, initial, now := &e.txn, e.config.TransactionTimeout, e.gateway.Now()
 	if worked >= initial/2 {

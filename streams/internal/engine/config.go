@@ -13,8 +13,8 @@ import (
 	"odradek/streams/state"
 )
 
-// Config configures an Engine. Graph, Gateway and InstanceID are required. streams.Config documents
-// the fields that it shares.
+// Config configures an Engine. Graph, Gateway and InstanceID are required. Fields that also exist
+// in streams.Config are documented there.
 type Config struct {
 	Graph   *graph.Graph
 	Gateway gateway.Gateway
@@ -26,7 +26,7 @@ type Config struct {
 
 	Backend state.Backend
 	Dir     string
-	// Inventory is what an earlier engine with this Dir last passed to SaveInventory.
+	// Inventory is the list that the previous engine with this Dir last passed to SaveInventory.
 	Inventory     []LocalStore
 	SaveInventory func([]LocalStore)
 
@@ -34,14 +34,15 @@ type Config struct {
 	AtLeastOnce       bool
 	Standbys          int
 	ReplicationFactor int16
-	// TakeoverLagMax replaces assign.LagMax, so that short simulations have warm-up replicas.
+	// TakeoverLagMax overrides assign.LagMax. Simulations lower it, so that even their short
+	// changelogs need warm-up replicas.
 	TakeoverLagMax int64
 
 	CommitInterval     time.Duration
 	SessionTimeout     time.Duration
 	ProcessingTimeout  time.Duration // the group's rebalance timeout
 	TransactionTimeout time.Duration // the initial value; see adaptTimeout
-	// MaintenanceInterval separates the checks for changed topics and the trimming of repartition
+	// MaintenanceInterval is how often the engine checks for changed topics and trims repartition
 	// topics.
 	MaintenanceInterval time.Duration
 

@@ -6,7 +6,7 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// logFailure reports a record that the error policy has tolerated.
+// logFailure logs a record that the error policy skipped or dead-lettered.
 func (e *Engine) logFailure(f *task.Failure) {
 	if topic := e.config.Policy.DeadLetterTopic; topic != "" {
 		e.logger.warnLimited("sent a record to the dead-letter topic; the metrics count them all",
@@ -16,8 +16,9 @@ func (e *Engine) logFailure(f *task.Failure) {
 	e.logger.warnLimited("skipped a record; the metrics count all such records", "error", f)
 }
 
-// logLate reports the late records of a commit, before they are added to the totals. It includes
-// stream time because one timestamp in the future makes all following records late.
+// logLate warns if a commit includes late records. It must run before they are added to the totals.
+// The warning includes stream time, because one timestamp in the future makes all following records
+// late.
 func (e *Engine) logLate(t *assigned) {
 	if t.runner.Counters().Late > t.counted.Late {
 		e.logger.warnLimited("dropped late records; raise the window's Grace, or if stream time is "+

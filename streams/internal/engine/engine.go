@@ -11,7 +11,8 @@ import (
 	"odradek/streams/state"
 )
 
-// turnMax bounds waiting and processing between checks for a rebalance or a stop.
+// turnMax limits how long one turn, a call of Step, waits or processes before the engine checks for
+// a rebalance or a stop.
 const turnMax = 100 * time.Millisecond
 
 // errTopicsChanged makes the engine close its tasks and check the topics again.
@@ -31,16 +32,16 @@ type Engine struct {
 
 	layout   *layout // nil until the topics are ready
 	tasks    []*assigned
-	running  []*assigned // those of tasks that have a runner
+	running  []*assigned // the subset of tasks that have a runner
 	inputs   map[gateway.TopicPartition]*assigned
-	nextTurn int // index in running, modulo its length
+	nextTurn int // index in running of the next task to process, modulo the length
 	dormant  []dormantStore
 	upstream []upstreamCheck // by subtopology
 
 	restoreBusy   bool // the last poll of a changelog made progress
 	retry         backoff
 	maintenanceAt time.Time
-	adminAt       time.Time // tasks make no admin calls before this
+	adminAt       time.Time // after failed admin calls, tasks make none until this time
 	totals        Totals
 	view          View
 	publishAt     time.Time
@@ -97,7 +98,7 @@ func (e *Engine) Step() error {
 	case errors.Is(err, gateway.ErrInstanceFenced):
 		err = e.reclaimInstanceID(err)
 	case gateway.Retriable(err):
-		e.logger.warnLimited(e.waitingFor(), "error", err)
+		e.logger.warnLimited(e.retryMessage(), "error", err)
 		err = nil
 	}
 	if err != nil {
@@ -183,8 +184,8 @@ func (e *Engine) setUp() error {
 	return nil
 }
 
-// waitingFor returns the log message for a retriable error in the current phase.
-func (e *Engine) waitingFor() string {
+// retryMessage returns the log message for a retriable error in the current phase.
+func (e *Engine) retryMessage() string {
 	switch {
 	case e.layout == nil:
 		return "waiting to start"

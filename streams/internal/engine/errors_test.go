@@ -27,7 +27,7 @@ func TestErrors(t *testing.T) {
 		"deleted changelog":        deletedChangelog,
 		"offsets out of range":     offsetsOutOfRange,
 		"faulty disk":              faultyDisk,
-		"mistakes":                 mistakes,
+		"invalid configurations":   invalidConfigurations,
 		"slow handler":             slowHandler,
 		"maintenance":              maintenance,
 		"unknown commit outcome":   unknownOutcome,
@@ -183,7 +183,7 @@ func faultyDisk(f *fixture) {
 	f.expectCounts()
 }
 
-func mistakes(f *fixture) {
+func invalidConfigurations(f *fixture) {
 	expect := func(text string) func(any, error) {
 		return func(_ any, err error) {
 			if err == nil || !strings.Contains(err.Error(), text) {

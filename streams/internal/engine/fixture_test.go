@@ -34,7 +34,7 @@ type fixture struct {
 	cluster *nodetest.Cluster
 	client  *kgo.Client
 	admin   *kadm.Client
-	counts  map[string]int64 // of the words passed to write
+	counts  map[string]int64 // expected counts of the words that write produced
 }
 
 // newFixture starts a cluster that has the topic "lines".
@@ -50,8 +50,8 @@ func newFixture(t *testing.T, options ...nodetest.Option) *fixture {
 	return f
 }
 
-// scenarios runs subtests concurrently, each with its own cluster. They mostly wait, so the
-// limit of t.Parallel, one per CPU, would only slow them down.
+// scenarios runs subtests concurrently, each with its own cluster. It avoids t.Parallel for them,
+// because they mostly wait and t.Parallel runs only one test per CPU.
 func scenarios(t *testing.T, all map[string]func(*fixture)) {
 	t.Parallel()
 	var running sync.WaitGroup
@@ -256,7 +256,7 @@ func (in *instance) counts() *streams.StoreView[string, int64] {
 	return view
 }
 
-// awaitNoLag waits until the group has committed all its input, as a standard tool sees it.
+// awaitNoLag waits until the admin client reports no lag for the group.
 func (f *fixture) awaitNoLag() {
 	f.Helper()
 	f.await("the group's lag", func() bool {

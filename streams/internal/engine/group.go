@@ -13,7 +13,8 @@ import (
 const (
 	// heartbeatIntervalMax bounds how long a rebalance waits for a healthy member to notice it.
 	heartbeatIntervalMax = 500 * time.Millisecond
-	// promotionIntervalMin separates a rebalance from the next one that warm-up replicas request.
+	// promotionIntervalMin is the minimum time from an assignment until the member requests a
+	// rebalance to promote its warm-up replicas.
 	promotionIntervalMin = time.Second
 	// A fenced instance rejoins up to reclaimsMax times in a row. The count restarts after
 	// reclaimSessions session timeouts without fencing.
@@ -27,13 +28,13 @@ const ErrTopologyConflict gateway.PermanentError = "the group runs a topology wi
 // membership is the engine's state in its group.
 type membership struct {
 	member     gateway.Member
-	generation gateway.Generation // of the assignment in effect
+	generation gateway.Generation // generation of the current assignment
 	owners     []assign.Owner
 	assignedAt time.Time
 	joins      int
 	reclaims   int
 	fencedAt   time.Time
-	rejoin     bool // no task runs until the next assignment
+	rejoin     bool // the engine must rejoin; no task runs until the next assignment
 }
 
 func (e *Engine) newMember() error {
@@ -43,7 +44,7 @@ func (e *Engine) newMember() error {
 		ProtocolType: assign.ProtocolType, Protocol: assign.Protocol,
 		SessionTimeout: c.SessionTimeout, RebalanceTimeout: c.ProcessingTimeout,
 		HeartbeatInterval: min(c.SessionTimeout/3, heartbeatIntervalMax),
-		Assign:            e.lead,
+		Assign:            e.computeAssignments,
 	})
 	if err == nil {
 		e.group.member = member
@@ -51,8 +52,8 @@ func (e *Engine) newMember() error {
 	return err
 }
 
-// rebalance commits and rejoins. Every member does so before any gets its new assignment, so a task
-// can move in a single rebalance.
+// rebalance commits and rejoins the group. All members commit before any of them receives its new
+// assignment, so a task can move in a single rebalance.
 func (e *Engine) rebalance() error {
 	g := &e.group
 	g.rejoin = true
@@ -77,13 +78,14 @@ func (e *Engine) rebalance() error {
 	case err != nil:
 		return err
 	case usable:
-		return e.accept(joined.Generation, a)
+		return e.applyAssignment(joined.Generation, a)
 	case a.Nonce != sent.Nonce:
-		return nil // the predecessor's assignment; the next join starts a rebalance
+		return nil // a stale assignment from before this instance restarted; join again
 	case a.Layout.Topology != sent.Layout.Topology:
 		return fmt.Errorf("join group %s: %w", joined.Generation.Group, ErrTopologyConflict)
 	}
-	// Either this member's partition counts are stale, or another member is about to act.
+	// Either this member's partition counts are stale, or another member has a different layout and is
+	// about to refresh it or stop.
 	if err := e.checkTopics(); err != nil {
 		return err
 	}
@@ -98,9 +100,10 @@ func joinError(err error) error {
 	return err
 }
 
-// reclaimInstanceID rejoins as a new member after FENCED_INSTANCE_ID. That error does not prove a
-// duplicate: a new coordinator may have loaded this instance's previous member ID, or an abandoned
-// JoinGroup may have arrived late. A duplicate also reclaims the ID, so the error then repeats.
+// reclaimInstanceID rejoins as a new member after FENCED_INSTANCE_ID. That error does not prove
+// that another instance has the same ID: a new coordinator may have loaded this instance's previous
+// member ID, or an abandoned JoinGroup may have arrived late. A real duplicate also reclaims the
+// ID, so the error repeats until reclaimsMax is reached.
 func (e *Engine) reclaimInstanceID(cause error) error {
 	g, now := &e.group, e.gateway.Now()
 	if now.Sub(g.fencedAt) > reclaimSessions*e.config.SessionTimeout {
@@ -137,9 +140,9 @@ func (e *Engine) subscription() assign.Subscription {
 	return s
 }
 
-// lead computes the group's assignments. The group's topology is that of a member that is already
-// running, so a misconfigured newcomer stops only itself.
-func (e *Engine) lead(members []gateway.MemberMetadata) ([][]byte, error) {
+// computeAssignments runs on the group leader. It takes the group's topology from a member that is
+// already running, so a misconfigured new member stops without affecting the others.
+func (e *Engine) computeAssignments(members []gateway.MemberMetadata) ([][]byte, error) {
 	common := assign.Assignment{Layout: e.layout.hashes}
 	subscriptions := make([]assign.Subscription, len(members))
 	for i, m := range members {
@@ -176,9 +179,10 @@ func (e *Engine) lead(members []gateway.MemberMetadata) ([][]byte, error) {
 	return encoded, nil
 }
 
-// accept puts an assignment into effect. Tasks that stay keep running, unless another member may
-// have owned them in a generation that this one missed.
-func (e *Engine) accept(generation gateway.Generation, a assign.Assignment) error {
+// applyAssignment puts an assignment into effect. Retained tasks keep running, unless this member
+// missed a generation. In that case they restart, because another member may have owned them
+// meanwhile.
+func (e *Engine) applyAssignment(generation gateway.Generation, a assign.Assignment) error {
 	g := &e.group
 	if generation.MemberID != g.generation.MemberID || generation.ID != g.generation.ID+1 {
 		e.suspendAll()

@@ -31,7 +31,7 @@ func TestInstances(t *testing.T) {
 }
 
 func scaleOutAndIn(f *fixture) {
-	f.write(1500) // more than a page of a scan
+	f.write(1500) // enough words that a store scan needs more than one page
 	a := f.start(wordCount(), streams.Config{Address: "a"})
 	a.awaitTasks(4, 0)
 	b := f.start(wordCount(), streams.Config{Address: "b"})
@@ -97,7 +97,7 @@ func standbyTakesOver(f *fixture) {
 	f.write(100)
 	f.await("the standbys", func() bool { return a.Metrics().Restored+b.Metrics().Restored >= 100 })
 	before := b.Metrics().Restored
-	f.awaitNoLag() // so that no transaction has to time out
+	f.awaitNoLag() // so that instance a leaves no transaction to time out
 	a.disconnect()
 	f.write(101)
 	f.expectCounts()

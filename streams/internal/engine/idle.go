@@ -12,7 +12,8 @@ const (
 	// upstreamCheckInterval, plus the commit interval, is how far upstream tasks may lag while they
 	// count as keeping up.
 	upstreamCheckInterval = 500 * time.Millisecond
-	// upstreamSampleAgeMax is the number of those intervals for which a sample of ends is usable.
+	// upstreamSampleAgeMax is the number of check intervals for which sampled end offsets remain
+	// usable.
 	upstreamSampleAgeMax = 4
 )
 
@@ -25,7 +26,8 @@ const (
 	backlogPresent
 )
 
-// upstreamCheck is the last comparison of a subtopology's upstream topics with their offsets.
+// upstreamCheck is the last comparison of the end offsets of a subtopology's upstream topics with
+// the group's committed offsets.
 type upstreamCheck struct {
 	at     time.Time
 	ends   []int64
@@ -86,8 +88,8 @@ func (e *Engine) checkBacklog(t *assigned) (backlog, error) {
 	return backlogNone, nil
 }
 
-// checkUpstream finds no backlog if the tasks that feed sub have committed all their input, or, if
-// they are busy, all that existed at the previous check.
+// checkUpstream returns backlogNone if the tasks that feed sub have committed all their input, or
+// at least all input that existed at the previous check.
 func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
 	last, now := &e.upstream[sub.ID], e.gateway.Now()
 	interval := upstreamCheckInterval + e.config.CommitInterval
@@ -101,7 +103,8 @@ func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
 	if len(partitions) == 0 {
 		return backlogNone, nil
 	}
-	// Offsets come first, so that the ends include the output of the work that they cover.
+	// Fetch the committed offsets first, so that the end offsets include the output of the committed
+	// work.
 	positions, err := e.committedPositions(partitions)
 	if err != nil {
 		return backlogUnknown, err

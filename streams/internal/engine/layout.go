@@ -24,14 +24,14 @@ func (id TaskID) String() string { return fmt.Sprintf("%d_%d", id.Subtopology, i
 type layout struct {
 	*topics.Set
 	graph   *graph.Graph
-	ids     []TaskID // by the index that the group protocol uses
+	ids     []TaskID // the group protocol identifies a task by its index here
 	tasks   []assign.Task
 	sources []string
 	hashes  assign.Layout
 }
 
-// newLayout leaves stateless steps and sinks out of the hashes, so that a rolling upgrade can
-// change them.
+// newLayout lists the tasks of g and computes the hashes. The hashes omit stateless steps and
+// sinks, so that a rolling upgrade can change them.
 func newLayout(g *graph.Graph, set *topics.Set, lagMax int64) *layout {
 	l := &layout{Set: set, graph: g}
 	topology, partitions := fnv.New64a(), fnv.New64a()

@@ -22,23 +22,23 @@ const (
 	roles
 )
 
-// assigned is a task of this member. Standbys and warm-up replicas remain in the second state.
+// assigned is a task of this member. Standbys and warm-up replicas remain in the restoring state.
 //
 //	suspended --prepare--> restoring --start--> running
 //	    ^----------------------+-----suspend------+
 type assigned struct {
-	index  int // in the layout
+	index  int // index in layout.ids
 	id     TaskID
 	sub    *graph.Subtopology
 	role   role
-	stores []*replica.Store // a prefix of sub.Stores, and all of them once prepared
+	stores []*replica.Store // the stores of sub.Stores opened so far; all, once prepared
 
 	prepared bool
 	runner   *task.Task       // nil unless running
-	offsets  []gateway.Offset // the last committed ones, if active and prepared
+	offsets  []gateway.Offset // last committed offsets, if active and prepared
 	fresh    bool             // the group had no offsets for the task
 	counted  task.Counters    // the part of runner's counters that is in the totals
-	used     time.Duration    // processing time beyond that of the least served task
+	used     time.Duration    // processing time, minus that of the task that has run least
 
 	retry    backoff
 	retryAt  time.Time
@@ -54,7 +54,7 @@ func (e *Engine) find(index int) *assigned {
 	return nil
 }
 
-// prepareTasks prepares suspended tasks for about one turn, the active ones first.
+// prepareTasks prepares suspended tasks, the active ones first. It stops after about turnMax.
 func (e *Engine) prepareTasks() error {
 	start := e.gateway.Now()
 	if start.Before(e.adminAt) {
@@ -70,7 +70,7 @@ func (e *Engine) prepareTasks() error {
 			if gateway.Retriable(err) {
 				e.postponeAdmin(start)
 				delay := t.retry.next()
-				// The other suspended tasks go first.
+				// Delay the retry, so that the other suspended tasks are prepared first.
 				t.retryAt = now.Add(delay + 2*now.Sub(start))
 				if delay == backoffMax || now.Sub(start) >= backoffMax {
 					e.logger.warnLimited("a task is waiting for a broker, or for the transaction of "+
@@ -87,15 +87,16 @@ func (e *Engine) prepareTasks() error {
 	return nil
 }
 
-// postponeAdmin gives running tasks as much time as failed admin calls have taken since start.
+// postponeAdmin is called when admin calls that began at start have failed. It delays further admin
+// calls by as long as those took, so that running tasks get at least half of the time.
 func (e *Engine) postponeAdmin(start time.Time) {
 	if now := e.gateway.Now(); len(e.running) > 0 {
 		e.adminAt = now.Add(now.Sub(start))
 	}
 }
 
-// prepare starts a task's restore. The offsets come first: once they are stable, the changelogs
-// hold everything that a former owner will ever commit.
+// prepare starts a task's restore. It fetches the committed offsets first: once they are stable, a
+// former owner can commit nothing more to the changelogs.
 func (e *Engine) prepare(t *assigned) error {
 	for _, spec := range t.sub.Stores[len(t.stores):] {
 		s, err := e.openStore(spec, t.id.Partition)

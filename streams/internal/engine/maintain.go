@@ -7,7 +7,7 @@ import (
 	"odradek/internal/gateway"
 )
 
-// maintain does the periodic work. What fails is repeated in the next interval.
+// maintain does the periodic work. Failed operations are retried in the next interval.
 func (e *Engine) maintain() error {
 	if e.gateway.Now().Before(e.maintenanceAt) {
 		return nil

@@ -10,8 +10,8 @@ import (
 // Observer receives everything needed to replay an engine's work. Arguments are valid only during
 // the call, except that the bytes of records are never overwritten.
 type Observer interface {
-	// Opened reports that a restored task starts at offsets. Its steps since the last Committing
-	// are void.
+	// Opened reports that a restored task starts at offsets. The task's steps since the last
+	// Committing have been discarded.
 	Opened(id TaskID, offsets []gateway.Offset)
 	// Step reports a completed step.
 	Step(id TaskID, step *task.Step)

@@ -16,10 +16,11 @@ const (
 	inputBytesMax = 128 << 10
 	// timeSlice is how long a task runs before the next one does.
 	timeSlice = 2 * time.Millisecond
-	// restoreWaitMax bounds a wait for one reader while another one expects data.
+	// restoreWaitMax limits a blocking poll of one reader while another reader expects data.
 	restoreWaitMax = 5 * time.Millisecond
-	// Reading the clock costs as much as a simple step. It is read once per stride of records, which
-	// grows up to strideMax while a stride takes less than strideDurationMax.
+	// Reading the clock costs as much as processing a simple record, so runTask reads it only after
+	// each group of records, called a stride. The stride doubles up to strideMax records, and drops to
+	// 1 whenever a stride takes strideDurationMax or longer.
 	strideMax         = 32
 	strideDurationMax = 500 * time.Microsecond
 )
@@ -60,7 +61,7 @@ func (e *Engine) poll() error {
 	return e.pollChangelogs(changelogWait)
 }
 
-// waitTime returns the time until the next work that needs no new data.
+// waitTime returns how long poll may block before other work, such as a timer or a commit, is due.
 func (e *Engine) waitTime() time.Duration {
 	if e.restoreBusy {
 		return 0
@@ -108,9 +109,10 @@ func (e *Engine) enqueue(batch gateway.Batch) error {
 	return nil
 }
 
-// process gives the tasks that have work a time slice each, until the turn or buffer space ends.
-// A task that has used more time than another one waits. With an equal number of batches instead, a
-// task with large batches or a large fan-out would starve the tasks downstream.
+// process runs each task that has work for one time slice, until the turn ends or the write buffers
+// are full. It skips a task that has run at least a slice longer than another. Tasks share time
+// rather than batch counts, because a task with large batches or a large fan-out would otherwise
+// starve the tasks downstream.
 func (e *Engine) process() error {
 	now := e.gateway.Now()
 	deadline := now.Add(min(turnMax, e.config.CommitInterval))
@@ -170,7 +172,7 @@ func (e *Engine) runTask(t *assigned, now, deadline time.Time) error {
 	}
 }
 
-// observe handles the results of a task's step.
+// observe passes a completed step to the Observer, and classifies the step's error.
 func (e *Engine) observe(t *assigned, step *task.Step, err error) error {
 	if step != nil {
 		e.config.Observer.Step(t.id, step)
@@ -178,7 +180,7 @@ func (e *Engine) observe(t *assigned, step *task.Step, err error) error {
 	return stepError(err)
 }
 
-// stepError classifies a step's error, which comes from a handler or else from a store.
+// stepError returns a callback's failure unchanged, and treats any other error as a disk error.
 func stepError(err error) error {
 	if isFailure(err) {
 		return err

@@ -48,8 +48,8 @@ func (e *Engine) newRestorer() (*replica.Restorer, error) {
 	}, nil
 }
 
-// loadGlobals advances the first global store that is incomplete. A new instance loads them all
-// before it joins, so that it takes no tasks that it cannot run yet.
+// loadGlobals continues to restore the first incomplete global store. A new instance loads all
+// global stores before it joins the group, so that it is not assigned tasks that it cannot run yet.
 func (e *Engine) loadGlobals() (err error) {
 	if e.group.member.Status() == gateway.Rebalancing {
 		return e.rebalance()
@@ -97,11 +97,11 @@ func (e *Engine) restoreLag(t *assigned) (offsets int64) {
 	return offsets
 }
 
-// restoreProgress is what has been logged about a restore.
+// restoreProgress tracks a restore for progress logging.
 type restoreProgress struct {
 	total           int64
 	start, loggedAt time.Time
-	remaining       int64 // at loggedAt
+	remaining       int64 // offsets that were left to restore at loggedAt
 }
 
 // reportRestore logs the start, progress and end of a restore that is large or slow.

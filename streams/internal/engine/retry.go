@@ -11,7 +11,7 @@ import (
 const (
 	backoffMin = 20 * time.Millisecond
 	backoffMax = 500 * time.Millisecond
-	// logInterval separates repetitions of a warning or of a progress message.
+	// logInterval is the minimum time between repetitions of a warning or a progress message.
 	logInterval = 10 * time.Second
 )
 
@@ -27,7 +27,7 @@ func (b *backoff) next() time.Duration {
 type limitedLogger struct {
 	*slog.Logger
 	clock gateway.Clock
-	last  map[string]time.Time // by message, which is a constant
+	last  map[string]time.Time // when each message was last logged; bounded, as messages are constants
 }
 
 func newLimitedLogger(logger *slog.Logger, clock gateway.Clock) *limitedLogger {

@@ -16,18 +16,19 @@ import (
 	"odradek/streams/internal/topics"
 )
 
-// stepped is an engine that the test steps, on a gateway whose clock and commits it controls.
-type stepped struct {
+// steppedEngine is an engine whose Step the test calls directly. It wraps the gateway to control
+// the clock and the commit results.
+type steppedEngine struct {
 	gateway.Gateway
 	f      *fixture
 	engine *engine.Engine
 
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
-	timeout       time.Duration // of the latest producer
+	timeout       time.Duration // transaction timeout of the latest producer
 	loseResponses bool          // commits succeed, but their outcome is unknown
 }
 
-func (s *stepped) start(f *fixture, t *streams.Topology) {
+func (s *steppedEngine) start(f *fixture, t *streams.Topology) {
 	g, err := graph.Of(t).Build()
 	f.check(err)
 	cluster, err := franz.New(
@@ -41,7 +42,7 @@ func (s *stepped) start(f *fixture, t *streams.Topology) {
 	f.Cleanup(func() { f.check(s.engine.Close()) })
 }
 
-func (s *stepped) until(what string, done func(*engine.View) bool) {
+func (s *steppedEngine) until(what string, done func(*engine.View) bool) {
 	s.f.Helper()
 	s.f.await(what, func() bool {
 		s.f.check(s.engine.Step())
@@ -49,22 +50,24 @@ func (s *stepped) until(what string, done func(*engine.View) bool) {
 	})
 }
 
-func (s *stepped) process(total int64) {
+func (s *steppedEngine) process(total int64) {
 	s.f.Helper()
 	s.until("the input", func(v *engine.View) bool { return v.Processed >= total })
 }
 
-func (s *stepped) Now() time.Time { return time.Now().Add(s.skew) }
+func (s *steppedEngine) Now() time.Time { return time.Now().Add(s.skew) }
 
-// ListOffsets responds for changelogs like a deposed leader that has seen no writes.
-func (s *stepped) ListOffsets(b gateway.Boundary, p []gateway.TopicPartition) ([]int64, error) {
+// ListOffsets reports the changelog as empty, as a deposed leader that has seen no writes would.
+func (s *steppedEngine) ListOffsets(
+	b gateway.Boundary, p []gateway.TopicPartition,
+) ([]int64, error) {
 	if p[0].Topic == changelog {
 		b = gateway.LogStartOffset
 	}
 	return s.Gateway.ListOffsets(b, p)
 }
 
-func (s *stepped) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {
+func (s *steppedEngine) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {
 	p, err := s.Gateway.NewProducer(config)
 	s.timeout = config.Timeout
 	return &steppedProducer{p, s, s.skew}, err
@@ -72,8 +75,8 @@ func (s *stepped) NewProducer(config gateway.ProducerConfig) (gateway.Producer, 
 
 type steppedProducer struct {
 	gateway.Producer
-	s    *stepped
-	skew time.Duration // at the previous commit
+	s    *steppedEngine
+	skew time.Duration // the clock skew at the previous commit
 }
 
 func (p *steppedProducer) Commit(g gateway.Generation, o []gateway.Offset) gateway.CommitResult {
@@ -89,7 +92,7 @@ func (p *steppedProducer) Commit(g gateway.Generation, o []gateway.Offset) gatew
 }
 
 func slowHandler(f *fixture) {
-	var s stepped
+	var s steppedEngine
 	s.start(f, wordCountWith(func(line string) []string {
 		s.skew += 25 * time.Second
 		return strings.Fields(line)
@@ -102,7 +105,7 @@ func slowHandler(f *fixture) {
 }
 
 func unknownOutcome(f *fixture) {
-	s := stepped{loseResponses: true}
+	s := steppedEngine{loseResponses: true}
 	s.start(f, wordCount())
 	f.write(1)
 	s.until("both subtopologies", func(v *engine.View) bool { return v.FailedCommits == 2 })
@@ -113,7 +116,7 @@ func unknownOutcome(f *fixture) {
 }
 
 func maintenance(f *fixture) {
-	var s stepped
+	var s steppedEngine
 	s.start(f, wordCount())
 	f.write(10)
 	s.process(11)

@@ -13,15 +13,15 @@ import (
 // dormantAgeMax is how long the files of a revoked task are kept in case it returns.
 const dormantAgeMax = 10 * time.Minute
 
-// LocalStore describes a store's files. It lets a restarted instance ask for the tasks whose state
-// it has without opening them. It is a hint, on which no result depends.
+// LocalStore describes a store's files. It lets a restarted instance report its local state in
+// JoinGroup without opening the stores. It is only a hint; correctness does not depend on it.
 type LocalStore struct {
 	Name       string
 	Partition  int32
 	Checkpoint state.Checkpoint
 }
 
-// dormantStore is a closed store.
+// dormantStore is a closed store whose files are still on disk.
 type dormantStore struct {
 	LocalStore
 	since time.Time
@@ -67,7 +67,7 @@ func (e *Engine) closeState() error {
 	return err
 }
 
-// discardState empties all stores after corruption, since they may share files.
+// discardState empties all stores after one was found corrupt, since stores may share files.
 func (e *Engine) discardState(cause error) (err error) {
 	for _, g := range e.globals {
 		if g.store != nil {
@@ -133,10 +133,11 @@ func (e *Engine) positions() map[TaskID]int64 {
 	return positions
 }
 
-// deleteDormant deletes the files of long-unused stores, for about one turn.
+// deleteDormant deletes the files of stores that have been closed for dormantAgeMax. It stops after
+// about turnMax.
 func (e *Engine) deleteDormant() {
 	if slices.ContainsFunc(e.tasks, func(t *assigned) bool { return !t.prepared }) {
-		return // such a task may be about to open one
+		return // an unprepared task may be about to open a dormant store
 	}
 	start := e.gateway.Now()
 	for len(e.dormant) > 0 && e.gateway.Now().Sub(start) < turnMax {

@@ -10,8 +10,8 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// View is the engine state that other goroutines may read, provided that they lock out the holder
-// of Config.Lock.
+// View is the engine state that other goroutines may read. They must hold Config.Lock or its read
+// lock.
 type View struct {
 	Totals
 	// Assigned means that the engine has an assignment and is not rebalancing.
@@ -19,7 +19,7 @@ type View struct {
 	Tasks    []TaskStatus
 	// GlobalLag is the number of offsets that global stores have yet to apply.
 	GlobalLag int64
-	// Stores are those of running tasks, and the loaded global stores.
+	// Stores lists the stores of running tasks and the loaded global stores.
 	Stores []ReadableStore
 
 	layout *layout
@@ -73,7 +73,8 @@ func (v *View) Owner(id TaskID) string {
 	return ""
 }
 
-// publish updates the View. A store must leave it before the store is closed, cleared or restored.
+// publish updates the View. A store must be removed from the View before it is closed, cleared or
+// restored.
 func (e *Engine) publish() {
 	e.publishAt = e.gateway.Now().Add(turnMax)
 	e.config.Lock.Lock()

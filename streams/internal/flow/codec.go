@@ -13,7 +13,7 @@ type Codec[T any] interface {
 	Decode(data []byte) (T, error)
 }
 
-// Codecs are the codecs of a stream, topic or key-value store. One that is unknown is nil.
+// Codecs are the codecs of a stream, topic or key-value store. An unknown codec is nil.
 type Codecs[K, V any] struct {
 	Key   Codec[K]
 	Value Codec[V]
@@ -32,7 +32,8 @@ func PartitionKey(codec any, encoded []byte) []byte {
 	return encoded
 }
 
-// Coder is a codec with a buffer, for one operator of one task. An error fails the step.
+// Coder is a codec with a buffer, for one operator of one task. Its methods return no error: they
+// pass it to Operator.Fail, which abandons the task's current step.
 type Coder[T any] struct {
 	op     *task.Operator
 	codec  Codec[T]
@@ -87,10 +88,10 @@ func (c *Coder[T]) Decode(data []byte) (value T) {
 	return value
 }
 
-// Null recognizes the results of callbacks that mean null: a nil pointer, interface or []byte.
+// Null detects callback results that represent null: a nil pointer, interface or []byte.
 type Null[T any] struct{ test func(T) bool }
 
-// NullOf inspects T, so call it once and not for each record.
+// NullOf returns the Null for T. It uses reflection, so call it once rather than for each record.
 func NullOf[T any]() Null[T] {
 	var zero T
 	switch t := reflect.TypeFor[T](); {

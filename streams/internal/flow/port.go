@@ -6,7 +6,8 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// Record is what stream operators exchange. A null part holds the zero value.
+// Record is a decoded record that passes between stream operators. A null key or value holds the
+// zero value.
 type Record[K, V any] struct {
 	Key                K
 	Value              V
@@ -37,7 +38,7 @@ func NewPort[T any](node *graph.Node) *Port[T] { return &Port[T]{Node: node} }
 // Connect adds a consumer, which is a child of the port's node. Each task calls open once.
 func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 	if node.Builder != p.Node.Builder {
-		return // AddNode has reported the mistake
+		return // AddNode has reported the error
 	}
 	p.consumers = append(p.consumers, func(op *task.Operator) func(T) { return open(op.For(node)) })
 }

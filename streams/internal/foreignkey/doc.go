@@ -7,10 +7,9 @@
 //	left task  --- Request, keyed by the foreign key ---> right task (Subscriptions)
 //	left task <--- Response, keyed by the primary key --- right task
 //
-// Responses from different right tasks arrive in any order. Each therefore carries
-// the [Hash] of the left value that it belongs to, and the left task discards it if
-// the row has changed since. That is safe because every change of a left row gets a
-// response of its own.
+// Responses from different right tasks arrive in any order. Each response therefore carries the
+// [Hash] of the left value that caused it, and the left task discards the response if the row has
+// changed since. That is safe because every change of a left row gets a response of its own.
 //
 // Start with requests.go.
 package foreignkey

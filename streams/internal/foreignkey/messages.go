@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// Both messages have one layout. A new format must set an unused flag.
+// Requests and responses share this layout. A new format must set an unused flag.
 //
 //	| flags u8 | partition i32 | hash 16 bytes | primary key or right value |
 const headerBytes = 1 + 4 + len(Hash{})
@@ -18,7 +18,7 @@ const (
 
 // Subscriber identifies the version of a left row that a message belongs to.
 type Subscriber struct {
-	Partition int32 // of the left task
+	Partition int32 // the partition of the left task, to which responses are sent
 	Hash      Hash
 }
 
@@ -49,9 +49,9 @@ type Response struct {
 	// Found reports whether the right row exists, and Value is its value.
 	Found bool
 	Value []byte
-	// Quiet means that a missing right row yields a tombstone only if the join still
-	// has a result for the left row. It does if the response that would have deleted
-	// the result was discarded as stale.
+	// Quiet suppresses the tombstone for a missing right row, unless the join still has a result for
+	// the left row. Such a result remains if the response that would have deleted it was discarded as
+	// stale.
 	Quiet bool
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Hash identifies the value of a left row. The zero Hash means that it is deleted.
+// Hash identifies the value of a left row. The zero Hash means that the row is deleted.
 type Hash [16]byte
 
 // HashOf returns the hash of an encoded value.

@@ -15,7 +15,7 @@ type Subscriptions struct {
 	key, end, value []byte
 }
 
-// Apply adds or removes the subscription of a request, if its action says so.
+// Apply adds the request's subscription for Subscribe, and removes it for Unsubscribe.
 func (s *Subscriptions) Apply(foreignKey []byte, r Request, timestamp int64) {
 	s.key = append(appendPrefix(s.key[:0], foreignKey, 0), r.PrimaryKey...)
 	switch {

@@ -17,7 +17,7 @@ type Builder struct {
 	nodes       []*Node
 	topics      []*Topic
 	stores      []*Store
-	mistakes    []error
+	errs        []error
 }
 
 // Node is one step of a topology.
@@ -27,14 +27,15 @@ type Node struct {
 	Kind    string // such as "Filter"
 	Site    string // the user's file:line
 	Parents []*Node
-	// Stores are those that the node reads or writes. Nodes that share a store run in the same
+	// Stores lists the stores that the node reads or writes. Nodes that share a store run in the same
 	// task, and their inputs must be co-partitioned, unless the store is global.
 	Stores []*Store
-	// Interleaves exempts the node's parents from being co-partitioned.
+	// Interleaves is set if the node only merges its parents' records, so that the parents need not be
+	// co-partitioned.
 	Interleaves bool
 	// Reads is set for a source, and Writes for a sink.
 	Reads, Writes *Topic
-	// Open is a source's task.OpenSource.
+	// Open is set for a source node, and holds a task.OpenSource.
 	Open any
 }
 
@@ -42,7 +43,7 @@ type Node struct {
 type Topic struct {
 	Name        string
 	Repartition bool  // the application creates the topic, and deletes consumed records
-	Partitions  int32 // of a repartition topic; 0 derives the count
+	Partitions  int32 // for a repartition topic; if 0, Resolve derives the count
 	site        string
 }
 
@@ -51,7 +52,8 @@ type Store struct {
 	Name string
 	// Changelog is the topic from which the store is restored. AddStore sets it, unless Global.
 	Changelog string
-	// Global marks a read-only copy of all partitions of the user's topic Changelog.
+	// Global marks a store that is a read-only copy of all partitions of a user's topic. Changelog
+	// then names that topic.
 	Global bool
 	// TTLMillis, if positive, expires entries by stream time.
 	TTLMillis int64
@@ -144,9 +146,9 @@ func (b *Builder) findTopic(name string) *Topic {
 	return nil
 }
 
-// Errorf records a mistake at the user's file:line. Build returns it.
+// Errorf records an error at the user's file:line. Build returns it.
 func (b *Builder) Errorf(format string, args ...any) {
-	b.mistakes = append(b.mistakes, fmt.Errorf("%s: %w", callSite(), fmt.Errorf(format, args...)))
+	b.errs = append(b.errs, fmt.Errorf("%s: %w", callSite(), fmt.Errorf(format, args...)))
 }
 
 func (b *Builder) checkName(what, name, topic string) {
@@ -186,8 +188,8 @@ func callSite() string {
 	}
 }
 
-// Handle is embedded in streams.Topology. It lets streamstest reach the builder although
-// Topology exports no method for that.
+// Handle is embedded in streams.Topology. It lets streamstest access the builder although Topology
+// exports no method for that.
 type Handle struct{ b *Builder }
 
 // Handle returns the builder's handle.

@@ -11,7 +11,7 @@ type Graph struct {
 	Application   string
 	IdleMillis    int64 // see Builder
 	Subtopologies []*Subtopology
-	Topics        []*Topic // of sources and sinks
+	Topics        []*Topic // the topics of sources and sinks
 	Stores        []*Store // including Globals
 	Globals       []*Store
 	nodes         []*Node
@@ -25,12 +25,12 @@ type Subtopology struct {
 	Stores  []*Store // without global stores
 }
 
-// Build returns the graph, or all mistakes. It does not change the builder.
+// Build returns the graph, or all validation errors. It does not change the builder.
 func (b *Builder) Build() (*Graph, error) {
 	if b == nil {
 		return nil, errors.New("invalid topology: create it with NewTopology")
 	}
-	if err := errors.Join(slices.Concat(b.mistakes, b.validate())...); err != nil {
+	if err := errors.Join(slices.Concat(b.errs, b.validate())...); err != nil {
 		return nil, fmt.Errorf("invalid topology %q: %w", b.application, err)
 	}
 	g := &Graph{
@@ -58,32 +58,33 @@ func (b *Builder) Build() (*Graph, error) {
 	return g, nil
 }
 
-func (b *Builder) validate() (mistakes []error) {
+func (b *Builder) validate() (errs []error) {
 	if len(b.nodes) == 0 && len(b.stores) == 0 {
 		return []error{errors.New("it reads no topic; call From")}
 	}
 	for _, t := range b.topics {
 		if readers := filter(b.nodes, func(n *Node) bool { return n.Reads == t }); len(readers) > 1 {
-			mistakes = append(mistakes, fmt.Errorf(
+			errs = append(errs, fmt.Errorf(
 				"%s: topic %q is already read at %s; reuse that stream or table",
 				readers[1].Site, t.Name, readers[0].Site))
 		}
 	}
 	for _, s := range filter(b.stores, func(s *Store) bool { return !s.Global }) {
 		if len(users(b.nodes, s)) == 0 {
-			mistakes = append(mistakes, fmt.Errorf(
+			errs = append(errs, fmt.Errorf(
 				"%s: store %q is unused; pass it to Process or remove it", s.site, s.Name))
 		}
 		if t := b.findTopic(s.Changelog); t != nil {
-			mistakes = append(mistakes, fmt.Errorf(
+			errs = append(errs, fmt.Errorf(
 				"%s: topic %q is the changelog of store %q; choose another name",
 				t.site, t.Name, s.Name))
 		}
 	}
-	return mistakes
+	return errs
 }
 
-// Store returns a store, or nil, and its subtopology, which is nil for a global store.
+// Store returns the named store, or nil if there is none, and its subtopology. The subtopology is
+// nil for a global store.
 func (g *Graph) Store(name string) (*Store, *Subtopology) {
 	i := slices.IndexFunc(g.Stores, func(s *Store) bool { return s.Name == name })
 	if i < 0 {
@@ -133,7 +134,7 @@ func (g *Graph) CheckDeadLetterTopic(name string) error {
 	return checkName("dead-letter topic", name, name)
 }
 
-// feeders returns the topics that the writers of t read.
+// feeders returns the source topics from which records flow into t.
 func (g *Graph) feeders(t *Topic) []*Topic {
 	return sources(filter(g.nodes, func(n *Node) bool { return n.Writes == t }))
 }
@@ -160,7 +161,8 @@ func filter[T any](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
 }
 
-// components divides all into the smallest groups that split no set, preserving its order.
+// components returns the connected components of all, in which two elements are connected if they
+// share a set. It preserves the order of all.
 func components[T comparable](all []T, sets [][]T) (groups [][]T) {
 	parent := map[T]T{}
 	root := func(v T) T {

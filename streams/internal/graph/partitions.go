@@ -18,8 +18,9 @@ func (p Partitions) highest(topics []*Topic) (count int32) {
 	return count
 }
 
-// Resolve returns known plus the required counts of the repartition and changelog topics. Known
-// must have the user's source topics. Resolve fails if co-partitioned topics differ.
+// Resolve returns a copy of known with the partition counts of the repartition and changelog topics
+// added. The map known must include the user's source topics. Resolve fails if co-partitioned
+// topics have different counts.
 //
 // A repartition topic takes the count of the topics that it is co-partitioned with, or else the
 // highest count among the topics that feed it.
@@ -48,7 +49,7 @@ func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 			derived = append(derived, group)
 		}
 	}
-	for range derived { // a count passes through each group at most once
+	for range derived { // each pass propagates counts at least one group further
 		for _, group := range derived {
 			for _, t := range group {
 				counts.raise(group, counts.highest(g.feeders(t)))

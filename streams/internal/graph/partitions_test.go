@@ -23,7 +23,7 @@ func TestResolve(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		build func(b *Builder, two, five *Node)
-		want  Partitions // nil for a mismatch
+		want  Partitions // nil if Resolve must report a co-partitioning error
 	}{
 		{"join", func(b *Builder, two, five *Node) { b.AddNode("Join", two, five) }, nil},
 		{"shared store", func(b *Builder, two, five *Node) {

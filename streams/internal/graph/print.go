@@ -76,5 +76,6 @@ func (g *Graph) Mermaid() string {
 	return "flowchart TD\n" + shapes.String() + edges.String()
 }
 
-// label quotes a name. The only markup that a valid name can hold is Markdown's underscore.
+// label quotes a name and escapes underscores, the only Markdown markup that a valid name can
+// contain.
 func label(name string) string { return `"` + strings.ReplaceAll(name, "_", "#95;") + `"` }

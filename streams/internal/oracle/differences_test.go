@@ -12,7 +12,7 @@ var differences = []struct{ name, topology, java, want string }{
 	// When time jumps, Java's store expires a window before its final result is emitted.
 	{"expired-final-window", "tumbling-count-grace0-close",
 		"a@100-110 1 100", "a@0-10 1 1, a@100-110 1 100"},
-	// The same happens to sessions when the store drops a segment.
+	// Java's store also loses a session before its final result is emitted, when it drops a segment.
 	{"expired-final-session", "session-count-grace0-close",
 		"a@60010-60010 1 60010", "a@59990-59990 1 59990, a@60010-60010 1 60010"},
 	// Java's store hides a session 1 ms before it closes, so a record splits or overwrites it.
@@ -20,7 +20,8 @@ var differences = []struct{ name, topology, java, want string }{
 		"a@10-10 1 10, b@15-15 1 15, a@10-10 1 10", "a@10-10 1 10, b@15-15 1 15, a@10-10 2 10"},
 	// Java drops headers from session updates, though not from final results or other windows.
 	{"session-headers", "session-count-grace0", "a@1-1 1 1", "a@1-1 1 1 h=trace"},
-	// Java omits the old value of a session of one instant, so it counts that session twice.
+	// Java omits the old value of a session whose start equals its end, so it counts that session
+	// twice.
 	{"regrouped-session", "session-regrouped", "a 1 1, a 2 1", "a 1 1, a 1 1"},
 	// Java subtracts an old value for the new window 13-23, and adds the window 24-34 twice.
 	{"regrouped-sliding", "sliding-regrouped",
@@ -29,11 +30,13 @@ var differences = []struct{ name, topology, java, want string }{
 	{"empty-foreign-value", "foreign-left", "a A+? 2", "a A+ 2"},
 	// Java's explicit repartitioning silently drops records with a null key.
 	{"repartition-null-key", "stream-repartition", "", "null A 1"},
-	// A null value expires join records in Java's memory store. Go follows its RocksDB store.
+	// In Java's in-memory store, a record with a null value can expire join records. Go matches Java's
+	// RocksDB store.
 	{"memory-join-store", "join-inner-before10-after10-grace0", "", "a A+C 20"},
 	// If Before or After is 0 or less, Java expires a record early and misses an in-order partner.
 	{"one-sided-join", "join-inner-before0-after10-grace0", "", "a A+C 20"},
-	// Java moves a window that ends before time 0 to time 0, and joins a record outside of it.
+	// Java clamps a window that ends before time 0 to time 0, and so joins a record outside the
+	// window.
 	{"join-near-epoch", "join-inner-before15-after-5-grace5", "a B+A 3", ""},
 	// If a left row changes twice in quick succession, Java can discard the response that would
 	// delete its result. The result then stays, although the row has no partner.
@@ -74,8 +77,9 @@ func withJavaLosses(topology string, records []record) []record {
 	return records
 }
 
-// deletesStaleResult recognizes stale-foreign-result: Java emits nothing for the last step, which
-// changes a left row, and Go deletes a result that Java still has for that row.
+// deletesStaleResult reports whether a mismatch is the known difference "stale-foreign-result":
+// Java emits nothing for the last step, which changes a left row, and Go deletes a result that Java
+// still has for that row.
 func deletesStaleResult(topology string, steps run, got []string) bool {
 	last := steps[len(steps)-1]
 	key := formatToken(last.input.Key, last.input.NullKey)

@@ -8,9 +8,10 @@
 // timestamps, headers and order of the output after every input: without commits, with commits,
 // and with restarts from the changelogs. Start with replay_test.go.
 //
-// The deliberate differences are in differences_test.go, each with a minimal transcript. Inputs
-// are never adjusted to avoid one. Instead, the recorder gives Java a setting or an extra step
-// that corrects it, with a comment that names the difference, or that file has a narrow exemption.
+// The deliberate differences are in differences_test.go, each with a minimal transcript. Inputs are
+// never adjusted to avoid a difference. Instead, either the recorder corrects Java's behaviour with
+// a setting or an extra step, and names the difference in a comment, or differences_test.go has a
+// narrow exemption.
 //
 // # Transcripts
 //

@@ -34,7 +34,8 @@ func process(s sources, topic string, state *store, f func(*context, *store, rec
 	})
 }
 
-// locate emits a record's position with another time and header, and then the record itself.
+// locate emits two records. The first holds the input's topic, offset and stream time, with a later
+// timestamp and an extra header. The second is the input itself.
 func locate(c *context, _ *store, in record) {
 	topic, _, offset := c.Source()
 	out := in

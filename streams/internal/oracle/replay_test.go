@@ -25,7 +25,8 @@ func allCases() cases {
 	return c
 }
 
-// schedule is what happens after each input record. It must not affect the output.
+// schedule decides whether to commit or restart after each input record. It must not affect the
+// output.
 type schedule struct {
 	name  string
 	after func(d *streamstest.Driver, index int)

@@ -97,7 +97,7 @@ func regroup(t *table) *streams.GroupedTable[string, string] {
 	return streams.GroupTableBy(t, "g", by, text, text)
 }
 
-// changes shows the old and new values that a table passes to later steps.
+// changes returns a stream that exposes the old and new values that t passes to later steps.
 func changes(t *table) *stream {
 	return streams.AggregateTable(regroup(t), "changes", initial,
 		func(_, v, a string) string { return change(a, "+", v) },

@@ -25,7 +25,8 @@ const (
 const ErrChangelogLost gateway.PermanentError = "delete the application's group and internal " +
 	"topics to reprocess the input, or reset the group's offsets to continue without that state"
 
-// EncodeEnds returns the suffix of a task's offset metadata. ends is from Producer.Flush.
+// EncodeEnds encodes the stores' changelog end offsets as a suffix for the task's offset metadata.
+// The argument ends is the result of Producer.Flush.
 func EncodeEnds(stores []*Store, ends []gateway.Offset) string {
 	var data []byte
 	for _, s := range stores {
@@ -42,8 +43,8 @@ func EncodeEnds(stores []*Store, ends []gateway.Offset) string {
 	return endsSeparator + base64.RawStdEncoding.EncodeToString(data)
 }
 
-// LoadEnds removes the suffix from the metadata of a task's committed offsets, and makes the next
-// restore of its stores reach those ends.
+// LoadEnds removes the suffix from the metadata of a task's committed offsets. The end offsets in
+// the suffix become the minimum targets of the stores' next restore.
 func LoadEnds(stores []*Store, offsets []gateway.Offset) error {
 	for _, s := range stores {
 		s.logs[0].committedEnd = 0
@@ -75,7 +76,8 @@ func (l *changelog) loadEnd(entry []byte) error {
 	return nil
 }
 
-// end returns the changelog's position after a transaction with the given sorted ends.
+// end returns the changelog's end offset after a transaction. The argument ends lists the end
+// offsets of the partitions that the transaction wrote, sorted by partition.
 func (l *changelog) end(ends []gateway.Offset) int64 {
 	if i, written := slices.BinarySearchFunc(ends, l.TopicPartition, gateway.Offset.Compare); written {
 		return ends[i].Offset

@@ -8,7 +8,7 @@ import (
 	"odradek/streams/state"
 )
 
-// The first byte of a key in a global store's backend.
+// The first byte of a key in a global store's backend distinguishes checkpoints from data.
 const (
 	checkpointSpace = 0
 	dataSpace       = 1
@@ -17,7 +17,7 @@ const (
 // globalBackend keeps a checkpoint for each partition of the topic, atomically with the data.
 type globalBackend struct {
 	state.Store
-	partition int32 // that the next Apply advances
+	partition int32 // the partition whose checkpoint the next Apply writes
 }
 
 func dataKey(key []byte) []byte { return slices.Concat([]byte{dataSpace}, key) }
@@ -43,7 +43,8 @@ func (g *globalBackend) Apply(changes []state.Change, checkpoint state.Checkpoin
 	for _, c := range changes {
 		batch = append(batch, state.Change{Key: dataKey(c.Key), Value: c.Value})
 	}
-	value, _ := binary.Append(nil, binary.BigEndian, checkpoint) // a fixed-size type cannot fail
+	// encoding a fixed-size type cannot fail
+	value, _ := binary.Append(nil, binary.BigEndian, checkpoint)
 	batch = append(batch, state.Change{Key: checkpointKey(g.partition), Value: value})
 	return g.Store.Apply(batch, checkpoint)
 }

@@ -12,7 +12,8 @@ import (
 	"odradek/streams/state"
 )
 
-// checkpointAgeMax leaves half of the tombstone retention for the restore and for clock skew.
+// checkpointAgeMax is the maximum age of a checkpoint from which a lagging store may catch up. It
+// leaves half of the tombstone retention as a margin for the restore and for clock skew.
 const checkpointAgeMax = topics.TombstoneRetention / 2
 
 // Locker has the methods of sync.Locker.
@@ -35,8 +36,9 @@ type Restorer struct {
 	records []store.Record
 }
 
-// Follow starts to read a store's changelog, after discarding local state that it cannot extend.
-// The target is the current high watermark, so the restore waits out open transactions.
+// Follow starts to read a store's changelog. It first discards local state that the changelog
+// cannot bring up to date. The restore target is at least the current high watermark, so the
+// restore waits for open transactions to end.
 func (r *Restorer) Follow(s *Store) error {
 	var partitions []gateway.TopicPartition
 	for _, l := range s.logs {
@@ -85,7 +87,7 @@ func (l *changelog) unusable(logStartOffset int64, now time.Time) string {
 	case c.Offset < logStartOffset || c.Offset > l.target:
 		return "its checkpoint is outside the changelog"
 	case c.Offset == l.target || c.Offset == l.committedEnd && c.Offset+1 == l.target:
-		// At most a transaction marker is missing.
+		// The store lacks at most a transaction marker, so it is usable however old its checkpoint is.
 	case now.Sub(time.UnixMilli(c.Time)) > checkpointAgeMax:
 		return "compaction may have removed tombstones that it lacks"
 	}
@@ -124,8 +126,8 @@ func (r *Restorer) Lag(s *Store) (offsets int64) {
 	return offsets
 }
 
-// Poll applies what arrives within timeout, and reports whether anything did. A store whose
-// position is out of range is unfollowed; the caller follows it again.
+// Poll applies the changelog records that arrive within timeout, and reports whether any arrived.
+// It unfollows a store whose position is out of range; the caller must then call Follow again.
 func (r *Restorer) Poll(timeout time.Duration) (progress bool, err error) {
 	if len(r.logs) == 0 {
 		return false, nil

@@ -12,7 +12,7 @@ import (
 	"odradek/streams/state"
 )
 
-// ErrDisk is the class of failures of a backend.
+// ErrDisk is wrapped around every backend failure.
 const ErrDisk gateway.PermanentError = "check the free space and permissions of the state " +
 	"directory, or delete it to restore from the changelogs"
 
@@ -38,7 +38,7 @@ type changelog struct {
 	target int64
 }
 
-// Open opens the store spec. A global store has the partition 0.
+// Open opens the store that spec describes. For a global store, at.Partition is 0.
 func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set) (*Store, error) {
 	backend, err := b.Open(at)
 	if err != nil {
@@ -56,7 +56,8 @@ func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set
 	for _, p := range partitions {
 		l := &changelog{
 			TopicPartition: p, store: s, topicID: set.IDs[p.Topic], checkpoint: backend.Checkpoint()}
-		// Files with another topic ID may not have the global layout. Follow discards them.
+		// If the files have another topic ID, they may not be in globalBackend's format, so do not read
+		// per-partition checkpoints from them. Restorer.Follow discards such files.
 		if spec.Global && l.checkpoint.TopicID == l.topicID {
 			if l.checkpoint, err = s.global.checkpointOf(p.Partition); err != nil {
 				return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
@@ -67,7 +68,7 @@ func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set
 	return s, nil
 }
 
-// DiskError adds the class ErrDisk to a backend's error, unless it is nil.
+// DiskError wraps a backend's error with ErrDisk. It returns nil if err is nil.
 func DiskError(err error) error {
 	if err == nil {
 		return nil
@@ -102,7 +103,8 @@ func (s *Store) SendChanges(send func(gateway.TopicPartition, gateway.Record)) e
 	return DiskError(s.Err())
 }
 
-// Apply applies the uncommitted writes, whose transaction has committed with the given ends.
+// Apply writes the buffered writes to the backend after their transaction has committed. The
+// argument ends holds the transaction's changelog end offsets.
 func (s *Store) Apply(ends []gateway.Offset, now time.Time) error {
 	l := s.logs[0]
 	l.checkpoint = state.Checkpoint{Offset: l.end(ends), TopicID: l.topicID, Time: now.UnixMilli()}

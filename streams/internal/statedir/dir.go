@@ -56,8 +56,9 @@ func Lock(root, application string) (*Dir, error) {
 // Unlock releases the directory.
 func (d *Dir) Unlock() error { return d.lock.Unlock() }
 
-// loadID replaces a missing or corrupt ID. The file is not synced: losing the ID only makes the
-// group wait for the predecessor's session timeout.
+// loadID reads the instance ID, and generates a new one if the file is missing or corrupt. The file
+// is not synced: losing the ID only makes the group wait until the previous instance's session
+// times out.
 func loadID(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -3,6 +3,6 @@
 //	ROOT/APPLICATION/N/lock           held while an instance uses the directory
 //	ROOT/APPLICATION/N/instance-id    the instance's identity in its group
 //
-// A restarted process takes the first free directory, and with it the state and the identity of its
-// predecessor.
+// A restarted process takes the first free directory, and inherits the state and the instance ID
+// that were left there.
 package statedir

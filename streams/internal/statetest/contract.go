@@ -36,7 +36,7 @@ func equalsMap(t *testing.T, backend state.Backend) {
 			key := randomKey(random)
 			changes[i].Key = key
 			delete(model, string(key))
-			if step/25%2 == 0 && random.IntN(4) > 0 { // grow and shrink in turn
+			if step/25%2 == 0 && random.IntN(4) > 0 { // alternate between growing and shrinking
 				changes[i].Value = bytes.Repeat([]byte{byte(i)}, random.IntN(2<<random.IntN(13)))
 				model[string(key)] = string(changes[i].Value)
 			}
@@ -63,7 +63,7 @@ func equalsMap(t *testing.T, backend state.Backend) {
 	Must(t, s.Close())
 }
 
-// randomKey returns short keys, nil among them, that are often prefixes of others.
+// randomKey returns a short key, possibly nil. The keys are often prefixes of each other.
 func randomKey(random *rand.Rand) (key []byte) {
 	for range random.IntN(6) {
 		key = append(key, "\x00a\xff"[random.IntN(3)])

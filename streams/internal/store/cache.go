@@ -11,11 +11,11 @@ const (
 	cacheBytesMax = 1 << 20
 	// entryOverheadBytes estimates the memory of an entry besides key and value.
 	entryOverheadBytes = 112
-	// slackBytesMax is how far a reused buffer may exceed twice the size needed.
+	// A buffer is reused only if its capacity is at most twice the needed size plus slackBytesMax.
 	slackBytesMax = 64
 )
 
-// presence is what is known about a key in the backend.
+// presence records whether a key is in the backend.
 type presence uint8
 
 const (
@@ -31,18 +31,19 @@ func presenceOf(found bool) presence {
 	return absent
 }
 
-// entry is the current state of a key, unless it is both clean and unread.
+// entry caches the current state of a key. If it is not dirty and its backend field equals unread,
+// the key has not been loaded yet.
 type entry struct {
 	key     []byte
 	stamped []byte // timestamp and value; only a timestamp after Delete
-	next    *entry // in the same bucket
+	next    *entry // next entry in the same bucket
 	hash    uint32
 	hits    uint8 // lookups, halved by each eviction
 	backend presence
 	present bool
 	dirty   bool
 	wasPut  bool
-	short   [32]byte // backs a short key, which saves a CPU cache miss per lookup
+	short   [32]byte // holds a short key inline, which saves a CPU cache miss per lookup
 }
 
 func (e *entry) bytes() int { return entryOverheadBytes + len(e.key) + len(e.stamped) }
@@ -54,8 +55,8 @@ type cache struct {
 	buckets    []*entry // the length is a power of two
 	entries    []*entry // in order of insertion
 	free       []*entry // removed by the last eviction
-	last       *entry   // saves the second lookup of a read-modify-write
-	addedBytes int      // since the last eviction
+	last       *entry   // the latest result; saves a lookup when a Put follows a Get
+	addedBytes int      // bytes added since the last eviction
 }
 
 func newCache() cache {
@@ -144,7 +145,8 @@ func (c *cache) evict() {
 	})
 }
 
-// reuse returns an empty, non-nil buffer for size bytes: buffer if its size suits.
+// reuse returns an empty, non-nil slice with capacity for size bytes. It reuses buffer unless that
+// is too small or much too large.
 func reuse(buffer []byte, size int) []byte {
 	if buffer == nil || cap(buffer) < size || cap(buffer) > 2*size+slackBytesMax {
 		return make([]byte, 0, (size+15)&^15)

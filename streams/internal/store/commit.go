@@ -38,8 +38,8 @@ func (s *Store) Changes(yield func(Record) bool) {
 	}
 }
 
-// needsTombstone reads the backend only for a key that was put and then deleted,
-// such as a timer, because that key is probably not there.
+// needsTombstone reports whether a deleted key may be in the backend. It reads the backend only for
+// a key that was put and then deleted, such as a timer, because such a key is probably absent.
 func (s *Store) needsTombstone(e *entry) bool {
 	if e.backend == unread && e.wasPut {
 		_, found, err := s.backend.Get(nil, e.key)
@@ -59,7 +59,9 @@ func (s *Store) Commit(checkpoint state.Checkpoint) error {
 			s.batch = append(s.batch, state.Change{Key: e.key})
 		}
 		e.dirty, e.backend = false, presenceOf(e.present)
-		s.cache.addedBytes += max(len(e.stamped)-slackBytesMax, 0) // in case it has grown
+		// The entry is now evictable, so count its value towards the next eviction: it may have grown
+		// since the entry was added.
+		s.cache.addedBytes += max(len(e.stamped)-slackBytesMax, 0)
 	}
 	s.apply(checkpoint)
 	s.committedHorizon = s.horizon

@@ -9,7 +9,7 @@ import (
 // index orders the dirty entries by key. Scans update it on demand, so a store
 // that is never scanned does not pay for it.
 type index struct {
-	tree  *btree.BTreeG[*entry] // holds a prefix of Store.dirty
+	tree  *btree.BTreeG[*entry] // holds the first tree.Len() entries of Store.dirty
 	hint  btree.PathHint
 	pivot *entry
 }
@@ -31,7 +31,7 @@ func (x *index) removeLast(dirty []*entry) {
 	}
 }
 
-// walk visits the entries from key on, inclusive. A nil key is unlimited.
+// walk visits the entries in key order, starting at key, inclusive. A nil key visits all entries.
 func (x *index) walk(key []byte, reverse bool, visit func(*entry) bool) {
 	x.pivot.key = key
 	switch {

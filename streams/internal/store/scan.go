@@ -20,21 +20,21 @@ func (s *Store) Range(from, to []byte, visit Visitor) { s.scan(from, to, false, 
 // ReverseRange is Range in descending order.
 func (s *Store) ReverseRange(from, to []byte, visit Visitor) { s.scan(from, to, true, visit) }
 
-// scan merges the dirty entries into the backend's.
+// scan merges the dirty entries with the backend's entries.
 type scan struct {
 	store    *Store
-	bounds   []byte // backs from and to, since the visitor may reuse the caller's
+	bounds   []byte // copy of from and to, since the visitor may modify the caller's slices
 	from, to []byte
 	reverse  bool
 	visit    Visitor
 	stopped  bool
 
-	ahead      []*entry // the next dirty entries, in lookahead
+	ahead      []*entry // the next dirty entries; a slice of lookahead
 	lookahead  [lookaheadMax]*entry
-	more       bool // further dirty entries may follow ahead
+	more       bool // there may be more dirty entries after those in ahead
 	dirtyCount int  // len(store.dirty) when ahead was filled
 
-	onBackend func(key, stamped []byte) bool // merge, bound once
+	onBackend func(key, stamped []byte) bool // c.merge, bound once to avoid an allocation
 }
 
 func (s *Store) scan(from, to []byte, reverse bool, visit Visitor) {
@@ -116,7 +116,8 @@ func (c *scan) emit(key, stamped []byte) {
 	}
 }
 
-// refill seeks past key if ahead is used up or the visitor has written new keys.
+// refill reloads c.ahead with the dirty entries after key, if c.ahead is used up or the visitor has
+// written new keys.
 func (c *scan) refill(key []byte) {
 	if !c.stopped && (len(c.ahead) == 0 && c.more || c.dirtyCount != len(c.store.dirty)) {
 		c.seek(key, false)

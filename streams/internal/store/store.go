@@ -30,10 +30,10 @@ type Store struct {
 	cache      cache
 	dirty      []*entry // written since the last commit, in order of first write
 	dirtyBytes int
-	index      index  // dirty, in key order
+	index      index  // the dirty entries in key order
 	undo       []undo // writes since the savepoint
 	batch      []state.Change
-	scans      []*scan // idle, for reuse
+	scans      []*scan // finished scans, kept for reuse
 
 	ttlMillis        int64
 	horizon          int64 // entries with an earlier timestamp have expired
@@ -41,7 +41,7 @@ type Store struct {
 	sweep            sweep
 }
 
-// undo holds what a write replaced.
+// undo holds an entry's state from before a write.
 type undo struct {
 	entry    *entry
 	stamped  []byte
@@ -101,8 +101,9 @@ func (s *Store) Delete(key []byte, timestamp int64) {
 	s.write(key, nil, timestamp).present = false
 }
 
-// write moves the entry's buffer into the undo log, and takes in exchange the one
-// that an earlier step left there, so it usually allocates nothing.
+// write records a write to key. It moves the entry's old value buffer into the undo log. For the
+// new value, it reuses the buffer that an earlier step left in the same undo slot, so it usually
+// does not allocate.
 func (s *Store) write(key, value []byte, timestamp int64) *entry {
 	e := s.cache.entry(key)
 	var spare []byte

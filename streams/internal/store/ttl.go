@@ -2,15 +2,15 @@ package store
 
 import "math"
 
-// sweepEntriesMin is the number of entries that Expire checks besides two for
-// each written key, which keeps it ahead of the store's growth.
+// Expire checks sweepEntriesMin entries plus two for each written key, so that it scans faster than
+// the store grows.
 const sweepEntriesMin = 256
 
 // sweep is the position of the cyclic scan that deletes expired entries. Reads
 // already hide those entries, so the position need not survive a crash.
 type sweep struct {
-	next    []byte // nil between passes
-	horizon int64  // at the start of the latest pass
+	next    []byte // the key at which the scan resumes; nil between passes
+	horizon int64  // Store.horizon at the start of the latest pass
 }
 
 // SetTime sets the stream time by which entries expire.

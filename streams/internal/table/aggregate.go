@@ -4,7 +4,7 @@ import (
 	"odradek/streams/internal/flow"
 )
 
-// Fold returns an aggregate, which may be absent, updated with a value.
+// Fold applies a value to an aggregate, which may be absent, and returns the new aggregate.
 type Fold[K, V, A any] = func(key K, value V, aggregate Row[A]) A
 
 // Counter returns the fold that adds step for each value.

@@ -10,15 +10,17 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// coalescedKeysMax bounds the changes that one operator holds back. Their size is bounded by the
-// write buffers of the stores that they came from, which force a commit.
+// coalescedKeysMax bounds the number of changes that one operator holds back. Their size needs no
+// limit here: they also fill the write buffers of the stores that they came from, and full buffers
+// force a commit.
 const coalescedKeysMax = 100_000
 
-// compactKeysMin is the least number of new keys between two removals of void changes.
+// compactKeysMin is the minimum number of new keys between two removals of no-op changes.
 const compactKeysMin = 1024
 
-// Coalesce merges the changes of each key until the next commit. Lookups return the rows that it
-// has emitted: a join that saw a deletion early would never emit its tombstone.
+// Coalesce merges the changes of each key until the next commit. Lookups return the last emitted
+// rows, not the pending ones, because a join that saw a deletion early would never emit its
+// tombstone.
 func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 	out := in
 	bufferOf := func(op *task.Operator) *coalescer[K, V] {
@@ -50,22 +52,25 @@ func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 	return out
 }
 
-// coalescer is empty at every commit, so it needs no store.
+// coalescer holds changes back until the next commit. It is empty at every commit, so it needs no
+// store.
 type coalescer[K, V any] struct {
 	op     *task.Operator
 	emit   func(Change[K, V])
 	keys   *flow.Coder[K]
 	values flow.Codec[V] // for dead letters; may be nil
-	// rowsExpire is set if rows vanish without a tombstone, so that every deletion matters.
+	// rowsExpire is set if the input has a TTL. Rows then expire without a tombstone, so every
+	// deletion must be emitted.
 	rowsExpire bool
 
 	held      []heldChange[K, V] // in the order of each key's first change
-	index     map[string]int     // of held, by encoded key
-	undo      []overwritten[V]   // by the current step
+	index     map[string]int     // encoded key to position in held
+	undo      []overwritten[V]   // rows that the current step overwrote
 	flushed   int                // the number of held changes that the current flush has reached
-	compactAt int                // twice the length of held after the last removal of void changes
+	compactAt int                // twice the length of held after the last removal of no-op changes
 
-	// The task restores these lengths of held and undo before it calls rollback.
+	// heldLength and undoLength track len(held) and len(undo). When a step fails, the task resets them
+	// to their values at the savepoint, and rollback then truncates the slices to match.
 	heldLength, undoLength *int64
 }
 
@@ -74,8 +79,9 @@ type heldChange[K, V any] struct {
 	encodedKey string
 }
 
-// void reports whether the row is absent both before and after the change.
-func (c *coalescer[K, V]) void(h *heldChange[K, V]) bool {
+// isNoOp reports whether a change can be dropped, because the row is absent both before and after
+// it.
+func (c *coalescer[K, V]) isNoOp(h *heldChange[K, V]) bool {
 	return !h.New.Present && !h.Old.Present && !c.rowsExpire
 }
 
@@ -97,7 +103,8 @@ func newCoalescer[K, V any](op *task.Operator, codecs flow.Codecs[K, V]) *coales
 	return c
 }
 
-// beginStep removes void changes from time to time. A growing session leaves one per record.
+// beginStep clears the undo log and periodically removes no-op changes. A growing session window
+// leaves one such change per record.
 func (c *coalescer[K, V]) beginStep() {
 	c.undo, *c.undoLength = c.undo[:0], 0
 	if len(c.held) < c.compactAt+compactKeysMin {
@@ -106,7 +113,7 @@ func (c *coalescer[K, V]) beginStep() {
 	kept := 0
 	for i := range c.held {
 		h := &c.held[i]
-		if c.void(h) {
+		if c.isNoOp(h) {
 			delete(c.index, h.encodedKey)
 			continue
 		}
@@ -137,7 +144,8 @@ func (c *coalescer[K, V]) add(change Change[K, V]) {
 	}
 }
 
-// rollback cannot undo a flush, and need not: a task whose flush fails is never committed.
+// rollback undoes the changes since the savepoint. It cannot undo a flush, which is safe because a
+// task whose flush fails is never committed.
 func (c *coalescer[K, V]) rollback() {
 	for _, u := range slices.Backward(c.undo[*c.undoLength:]) {
 		if u.index < len(c.held) {
@@ -155,7 +163,7 @@ func (c *coalescer[K, V]) flush() {
 	key := []byte{}
 	for i := range c.held {
 		h := &c.held[i]
-		if c.flushed++; c.void(h) {
+		if c.flushed++; c.isNoOp(h) {
 			continue
 		}
 		key = append(key[:0], h.encodedKey...)
@@ -170,7 +178,8 @@ func (c *coalescer[K, V]) flush() {
 	c.held, *c.heldLength, c.compactAt, c.flushed = truncate(c.held, 0), 0, 0, 0
 }
 
-// tryEncode returns nil if the codec fails or panics, which must not fail the whole flush.
+// tryEncode encodes value. It returns nil if the codec fails or panics, so that one value cannot
+// fail the whole flush.
 func tryEncode[V any](codec flow.Codec[V], value V) []byte {
 	defer func() { _ = recover() }() // the step that encodes the value reports the failure
 	if data, err := codec.Append([]byte{}, value); err == nil {

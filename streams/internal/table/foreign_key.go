@@ -107,8 +107,9 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) openResolve(w *writer[K, Out]) func(me
 	}
 }
 
-// openLeft returns a lookup that also hashes the row. Requests use it too, instead of hashing the
-// change, because a value may encode differently once it has passed through a store.
+// openLeft returns a function that looks up a left row and hashes it. Requests also take their hash
+// from this lookup, not from the change, because a value may encode differently after a round trip
+// through a store.
 func (j *ForeignKeyJoin[K, L, F, R, Out]) openLeft(
 	op *task.Operator,
 ) func(K) (Row[L], foreignkey.Hash) {

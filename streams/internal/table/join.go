@@ -7,7 +7,7 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// Joiner describes a join: the sides that a result can lack, and how to compute its value.
+// Joiner describes a join: which sides are optional, and how to compute the result's value.
 type Joiner[L, R, Out any] struct {
 	Kind string
 	// Valid is false if the user's function is nil.
@@ -44,8 +44,8 @@ func Outer[L, R, Out any](kind string, f func(*L, *R) Out) *Joiner[L, R, Out] {
 // IsInner reports whether a result requires both sides.
 func (j *Joiner[L, R, Out]) IsInner() bool { return !j.rightOptional }
 
-// join returns the result for two rows. Its time is the latest of their times, and at least
-// earliest.
+// join returns the result for two rows. The result's time is the maximum of the present rows' times
+// and the argument earliest.
 func (j *Joiner[L, R, Out]) join(l Row[L], r Row[R], earliest int64) Row[Out] {
 	timestamp := l.latest(r.latest(earliest))
 	if l.Present && (r.Present || j.rightOptional) || r.Present && j.leftOptional {

@@ -45,7 +45,8 @@ func keep(_, value string) bool    { return checksum(value)%3 != 0 }
 
 func reference(key, value string) (string, bool) { return keyOf(key, value), keep(key, value) }
 
-// query is a table, and its model: the value of a key, computed from the current inputs.
+// query pairs a table with its model, a function that computes a key's value from the current
+// inputs.
 type query struct {
 	table *textTable
 	value func(key string) *string
@@ -58,7 +59,7 @@ func when(present bool, value string) *string {
 	return nil
 }
 
-// generator draws a tree of operators, with a topic for each leaf.
+// generator builds a random tree of operators, with a topic for each leaf.
 type generator struct {
 	t          *rapid.T
 	topology   *streams.Topology
@@ -170,7 +171,7 @@ func (g *generator) regroup(in query) query {
 	}}
 }
 
-// write pipes a burst of updates. One that contains poison must have no effect.
+// write pipes a burst of updates. A burst that contains poison must have no effect.
 func (g *generator) write(s *script) {
 	topic := rapid.SampledFrom(slices.Sorted(maps.Keys(g.inputs))).Draw(g.t, "topic")
 	key := rapid.SampledFrom(keys()).Draw(g.t, "key")

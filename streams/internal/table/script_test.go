@@ -21,8 +21,9 @@ func textStream(t *streams.Topology, topic string) *streams.Stream[string, strin
 	return streams.From(t, topic, streams.String, streams.String)
 }
 
-// burstTable applies all comma-separated values of a record in one step, so that a foreign-key
-// join receives stale responses, and poison rolls back the updates before it.
+// burstTable returns a table that applies all comma-separated values of a record in one step. Such
+// a burst makes a foreign-key join receive stale responses, and a poison value rolls back the
+// burst's earlier updates.
 func burstTable(t *streams.Topology, topic string) *textTable {
 	bursts := streams.From(t, topic, streams.String, streams.Nullable(streams.String))
 	updates := streams.FlatMapValues(bursts, func(burst *string) (values []*string) {

@@ -23,7 +23,8 @@ func (r Row[V]) Pointer() *V {
 	return &value
 }
 
-// latest returns the later of timestamp and the row's time, if the row is present.
+// latest returns the later of timestamp and the row's time. If the row is absent, it returns
+// timestamp.
 func (r Row[V]) latest(timestamp int64) int64 {
 	if r.Present {
 		return max(r.Time, timestamp)
@@ -31,7 +32,7 @@ func (r Row[V]) latest(timestamp int64) int64 {
 	return timestamp
 }
 
-// Change is an update of one key, which is never null. Its timestamp is New.Time, also for a
+// Change is an update of one key, which is never null. Its timestamp is New.Time, even for a
 // deletion. Old is meaningful only if a consumer has requested [OldRows].
 type Change[K, V any] struct {
 	Key      K
@@ -48,7 +49,7 @@ type Needs uint8
 const (
 	// OldRows requests Change.Old, which costs a read or another call of a callback.
 	OldRows Needs = 1 << iota
-	// Lookups announces calls of Table.OpenLookup.
+	// Lookups declares that a consumer will call Table.OpenLookup.
 	Lookups
 )
 
@@ -58,7 +59,8 @@ type Table[K, V any] struct {
 	Codecs flow.Codecs[K, V]
 	// Need adds to the work that the operator and its inputs must do.
 	Need func(Needs)
-	// OpenLookup returns a lookup for an operator whose node uses Stores.
+	// OpenLookup returns a lookup in this table for the given operator. That operator's node must use
+	// all the stores in the Stores field.
 	OpenLookup func(*task.Operator) Lookup[K, V]
 	Stores     []*graph.Store
 }

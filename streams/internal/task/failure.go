@@ -23,7 +23,7 @@ const (
 // messageBytesMax bounds the error text in a dead letter, since an error may quote its input.
 const messageBytesMax = 1024
 
-// Policy converts from streams.ErrorPolicy, which documents it.
+// Policy mirrors streams.ErrorPolicy, which documents the fields.
 type Policy struct {
 	Skip            bool
 	DeadLetterTopic string
@@ -31,7 +31,7 @@ type Policy struct {
 
 func (p Policy) stops() bool { return !p.Skip && p.DeadLetterTopic == "" }
 
-// Failure converts to streams.RecordError, which documents it.
+// Failure mirrors streams.RecordError, which documents the fields.
 type Failure struct {
 	Topic     string
 	Partition int32
@@ -51,12 +51,14 @@ func (f *Failure) Error() string {
 // Unwrap returns the cause.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// stopping carries a failure that stops the task to the end of the step, through any Isolate.
-type stopping struct{ *Failure }
+// fatalFailure wraps a failure that must stop the task. Isolate passes it on instead of applying
+// the error policy.
+type fatalFailure struct{ *Failure }
 
-// Isolate runs work that the current record only triggers: a timer, a closed window, a flushed
-// update. If the work fails and the policy continues, it alone is rolled back, and its dead letter
-// has the given key, value and timestamp. The argument what names the work, such as "timer".
+// Isolate runs work that is triggered by the current step but fails independently of it: a timer, a
+// closed window or a flushed update. If run fails and the policy is to continue, only its effects
+// are rolled back, and its dead letter has the given key, value and timestamp. The argument what
+// names the work, such as "timer".
 //
 // Remove the work from its queue outside of run, or it would fail again with every later record.
 func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run func()) {
@@ -66,13 +68,13 @@ func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run 
 	}
 	start := t.save()
 	if err := t.try(run); err != nil {
-		if _, stops := err.(stopping); stops {
+		if _, stops := err.(fatalFailure); stops {
 			t.fail(err)
 		}
 		failure := t.taskFailure(fmt.Errorf("%s of %s at %s, key %.64q: %w",
 			what, o.node.Kind, o.node.Site, string(key), err))
 		if t.config.Policy.stops() {
-			t.fail(stopping{failure})
+			t.fail(fatalFailure{failure})
 		}
 		t.rollback(start)
 		t.tolerate(failure, gateway.Record{Key: key, Value: value, Timestamp: timestamp})
@@ -85,8 +87,8 @@ func (t *Task) fail(err error) {
 	panic(err)
 }
 
-// try returns the failure that run raises, or its panic. A violated assertion is a bug in the
-// library, which no policy may skip.
+// try calls run, and returns the failure that it raises or its panic as an error. An assertion
+// violation panics again, because it is a library bug that no policy may skip.
 func (t *Task) try(run func()) (err error) {
 	returned := false
 	defer func() {
@@ -109,8 +111,8 @@ func (t *Task) try(run func()) (err error) {
 	return nil
 }
 
-// panicError describes the current panic and its origin. Unlike a stack trace, the text is the
-// same in every run, as a dead letter must be.
+// panicError describes the current panic and its origin. Unlike a stack trace, the text is
+// deterministic, which dead letters require.
 func panicError(cause any) error {
 	err, ok := cause.(error)
 	if !ok {
@@ -129,7 +131,7 @@ func panicError(cause any) error {
 }
 
 func (t *Task) stepFailure(err error) *Failure {
-	if stop, ok := err.(stopping); ok {
+	if stop, ok := err.(fatalFailure); ok {
 		return stop.Failure
 	}
 	if t.step.Kind != RecordStep {

@@ -6,13 +6,14 @@ import (
 	"odradek/streams/internal/graph"
 )
 
-// idleIntervalMillisMax is the longest interval between idle advances. Each costs a commit.
+// idleIntervalMillisMax is the longest interval between idle advances, which move stream time
+// forward while there is no input. Each advance costs a commit.
 const idleIntervalMillisMax = 1000
 
 // idleClock measures how long a task has had no input.
 type idleClock struct {
 	running bool
-	from    int64 // wall-clock time after this has not been added to stream time yet
+	from    int64 // wall-clock time up to which idle time has been accounted for
 }
 
 // Idle reports whether an idle advance is due. Call it regularly: the idle period starts at the
@@ -40,7 +41,8 @@ func (t *Task) Idle(now int64) bool {
 // ResetIdle restarts the idle period.
 func (t *Task) ResetIdle() { t.idle.running = false }
 
-// Advance adds the elapsed idle time to stream time, if Idle. Its results are those of Process.
+// Advance adds the elapsed idle time to stream time if Idle reports true. It returns the same
+// results as Process.
 func (t *Task) Advance(now int64) (*Step, error) {
 	if !t.Idle(now) {
 		return nil, nil

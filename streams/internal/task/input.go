@@ -26,18 +26,18 @@ type Input struct {
 	task   *Task
 	source Source
 
-	records  []gateway.Record // those before head have been processed
+	records  []gateway.Record // records[:head] have been processed
 	head     int
 	bytes    int
-	next     int64 // the position after records
+	next     int64 // the offset to fetch after the last queued record
 	caughtUp bool
 
 	decoded  bool // source holds the head record, whose event time is headTime
 	headTime int64
 }
 
-// Add queues records, copying the slice but not their bytes. Next is the position after them,
-// which may pass transaction markers.
+// Add queues records, copying the slice but not their bytes. The argument next is the offset to
+// fetch after them, which may skip transaction markers.
 func (in *Input) Add(records []gateway.Record, next int64) {
 	if in.head >= in.Buffered() {
 		n := copy(in.records, in.records[in.head:])
@@ -52,7 +52,8 @@ func (in *Input) Add(records []gateway.Record, next int64) {
 	in.task.dirty = in.task.dirty || in.Position() != before
 }
 
-// SetLag reports how far the partition extends beyond what was added. Lag starts as unknown.
+// SetLag records how many offsets of the partition have not been added yet. The lag is initially
+// unknown.
 func (in *Input) SetLag(lag int64, known bool) { in.caughtUp = known && lag <= 0 }
 
 // Buffered returns the number of queued records.
@@ -75,8 +76,8 @@ func (in *Input) pop() {
 	in.head++
 }
 
-// peekTime returns the event time of the head record. A record that fails to decode goes first,
-// and fails again in its own step, where the error policy applies.
+// peekTime returns the event time of the head record. For a record that fails to decode it returns
+// the lowest time, so that the record is processed next and fails under the error policy.
 func (in *Input) peekTime() int64 {
 	if !in.decoded {
 		in.headTime = math.MinInt64

@@ -42,8 +42,9 @@ func (t *Task) encodeMetadata() string {
 	return metadataPrefix + base64.RawStdEncoding.EncodeToString(data)
 }
 
-// restoreMetadata uses the metadata with the highest stream time. The inputs differ only if one
-// is new, a tool has reset its offset, or a commit without a transaction was partial.
+// restoreMetadata restores stream time and the durable variables from the committed metadata with
+// the highest stream time. The inputs' metadata differs only if an input is new, a tool has reset
+// its offset, or a non-transactional commit was partial.
 func (t *Task) restoreMetadata() error {
 	var values map[uint64]int64
 	for _, offset := range t.config.Offsets {

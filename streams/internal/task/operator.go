@@ -60,9 +60,10 @@ func (o *Operator) Store(spec *graph.Store) *store.Store {
 // Sink returns the writer of the node's topic.
 func (o *Operator) Sink() *Sink { return o.task.newSink(o.node.Writes.Name) }
 
-// Durable returns a variable that is committed with the offsets and restored by a rollback. Its
-// name is stable, such as a store's name and a suffix; equal names share a variable. The variable
-// receives its committed value after all operators have been created.
+// Durable returns a variable that is committed with the offsets and restored by a rollback. The
+// name must stay the same across restarts, for example a store's name plus a suffix. Calls with the
+// same name return the same variable. The variable receives its committed value after all operators
+// have been created.
 func (o *Operator) Durable(name string, initial int64) *int64 {
 	id := variableID(name)
 	for _, v := range o.task.variables {
@@ -94,7 +95,8 @@ func (o *Operator) OnStreamTime(hook func(streamTime int64)) {
 	o.hooks.record = append(o.hooks.record, func() { hook(o.task.streamTime) })
 }
 
-// OnTick calls hook once the wall clock has reached deadline, and possibly earlier.
+// OnTick calls hook once the wall clock has reached the time that deadline returns. The hook may
+// also run earlier, when another operator's deadline is reached.
 func (o *Operator) OnTick(deadline func() int64, hook func()) {
 	o.hooks.deadline, o.hooks.tick = append(o.hooks.deadline, deadline), append(o.hooks.tick, hook)
 }
@@ -102,7 +104,8 @@ func (o *Operator) OnTick(deadline func() int64, hook func()) {
 // OnFlush calls hook before each commit.
 func (o *Operator) OnFlush(hook func()) { o.hooks.flush = append(o.hooks.flush, hook) }
 
-// OnRollback calls hook after stores and variables have been rolled back, also by Isolate.
+// OnRollback calls hook after stores and variables have been rolled back, including rollbacks by
+// Isolate.
 func (o *Operator) OnRollback(hook func()) { o.hooks.rollback = append(o.hooks.rollback, hook) }
 
 // StreamTime returns the task's stream time, which includes the current record.
@@ -126,12 +129,13 @@ func (o *Operator) CountDropped() { o.task.counters.Dropped++ }
 // CheckTime fails the step unless timestamp is in [0, TimeMax].
 func (o *Operator) CheckTime(timestamp int64) { o.task.checkTime(timestamp) }
 
-// Fail abandons the step, or the innermost Isolate, for the error policy. It does not return.
+// Fail abandons the step, or the innermost Isolate call, and applies the error policy to err. It
+// does not return.
 func (o *Operator) Fail(err error) { o.task.fail(o.locate(err)) }
 
-// Stop is Fail for a mistake in the topology. It stops the task under every policy, since
-// skipping would discard valid records.
-func (o *Operator) Stop(err error) { o.task.fail(stopping{o.task.stepFailure(o.locate(err))}) }
+// Stop is like Fail, for an error in the topology itself. It stops the task under every policy,
+// since skipping would discard valid records.
+func (o *Operator) Stop(err error) { o.task.fail(fatalFailure{o.task.stepFailure(o.locate(err))}) }
 
 func (o *Operator) locate(err error) error {
 	return fmt.Errorf("%s at %s: %w", o.node.Kind, o.node.Site, err)

@@ -6,7 +6,7 @@ import (
 	"odradek/internal/gateway"
 )
 
-// Between steps, a task retains an output buffer of at most this size.
+// These limits bound the output buffers that a task keeps for reuse between steps.
 const (
 	outputChunkBytes         = 32 << 10
 	retainedOutputRecordsMax = 1024
@@ -15,7 +15,7 @@ const (
 // output holds the records of the current step, which may yet be rolled back.
 type output struct {
 	records     []outputRecord
-	chunk       []byte // backs the latest keys and values
+	chunk       []byte // holds the copies of the latest keys and values
 	deadLetters *Sink
 }
 
@@ -79,8 +79,9 @@ func (o *output) copy(data []byte) []byte {
 	return o.chunk[start:len(o.chunk):len(o.chunk)]
 }
 
-// SendFlushed sends the output of a flush so far, so that it need not be buffered. Only a flush
-// hook may call it, outside of Isolate: a task whose flush fails is never committed.
+// SendFlushed sends the output that a flush has produced so far, so that it need not be buffered.
+// Only a flush hook may call it, outside of Isolate. Sending early is safe because a task whose
+// flush fails is never committed.
 func (o *Operator) SendFlushed() {
 	for _, s := range o.task.stores {
 		if s.Err() != nil {

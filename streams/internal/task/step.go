@@ -6,19 +6,19 @@ import (
 	"odradek/internal/gateway"
 )
 
-// Step is everything besides the task's state that determines a unit of processing.
+// Step describes one unit of processing. Together with the task's state, it determines the result.
 type Step struct {
 	Kind       StepKind
 	Now        int64          // wall-clock time
-	Topic      string         // of a RecordStep
-	Record     gateway.Record // of a RecordStep
-	StreamTime int64          // to which an IdleStep advances
+	Topic      string         // set for a RecordStep
+	Record     gateway.Record // set for a RecordStep
+	StreamTime int64          // the new stream time of an IdleStep
 }
 
 // StepKind is the cause of a step.
 type StepKind uint8
 
-// The steps of Process, Tick, Advance and Flush.
+// The kinds of step, run by Process, Tick, Advance and Flush respectively.
 const (
 	RecordStep StepKind = iota
 	TickStep
@@ -26,8 +26,8 @@ const (
 	FlushStep
 )
 
-// Process processes the earliest queued record, if Ready. It returns the step, which is valid
-// until the next one, or nil if there was none or it failed.
+// Process processes the earliest queued record, if Ready. It returns the completed step, which is
+// valid until the next step, or nil if no record was ready or the step failed.
 //
 // After a *Failure the step has been rolled back, and earlier steps can still be committed. Any
 // other error comes from a store, and the transaction must be aborted.
@@ -54,7 +54,7 @@ func (t *Task) Deadline() int64 {
 	return deadline
 }
 
-// Tick fires a bounded number of due wall-clock timers. Its results are those of Process.
+// Tick fires a bounded number of due wall-clock timers. It returns the same results as Process.
 func (t *Task) Tick(now int64) (*Step, error) {
 	if now < t.Deadline() {
 		return nil, nil
@@ -63,8 +63,8 @@ func (t *Task) Tick(now int64) (*Step, error) {
 	return t.run(nil)
 }
 
-// Flush emits what operators hold back until a commit. Its results are those of Process, except
-// that the task must not be committed after any error.
+// Flush emits the output that operators hold back until a commit. It returns the same results as
+// Process, but the task must not be committed after any error.
 func (t *Task) Flush(now int64) (*Step, error) {
 	if !t.dirty || len(t.hooks.flush) == 0 {
 		return nil, nil
@@ -96,7 +96,7 @@ func (t *Task) run(in *Input) (*Step, error) {
 	var stop *Failure
 	if err := t.try(func() { t.execute(in) }); err != nil {
 		t.rollback(start)
-		_, stops := err.(stopping)
+		_, stops := err.(fatalFailure)
 		if failure := t.stepFailure(err); stops || t.config.Policy.stops() {
 			stop = failure
 		} else {
@@ -166,7 +166,7 @@ func (t *Task) setStreamTime(streamTime int64) {
 
 // savepoint is a state within a step to which the task can return. Savepoints nest.
 type savepoint struct {
-	saved             int // the index in Task.saved of the variables, which the store marks follow
+	saved             int // start in Task.saved of the variables' values, followed by the store marks
 	outputs, failures int
 	streamTime        int64
 	late, dropped     int64

@@ -13,10 +13,11 @@ import (
 const (
 	// NoTime is the stream time before the first record.
 	NoTime = -1
-	// TimeMax is the highest valid timestamp. It is in 2262: franz-go converts timestamps to
-	// nanoseconds, so it would write a later one incorrectly. Adding durations cannot overflow.
+	// TimeMax is the highest valid timestamp, in the year 2262. franz-go converts timestamps to
+	// nanoseconds, so it would write a later one incorrectly. Adding a duration to a valid timestamp
+	// cannot overflow.
 	TimeMax = math.MaxInt64 / 1_000_000
-	// Never is a deadline that does not arrive.
+	// Never is a deadline that is never reached.
 	Never = math.MaxInt64
 )
 
@@ -25,7 +26,7 @@ type Config struct {
 	Graph       *graph.Graph
 	Subtopology int
 	Partition   int32
-	// Partitions has the counts of the sources, the sinks and the dead-letter topic.
+	// Partitions has the partition counts of the source, sink and dead-letter topics.
 	Partitions graph.Partitions
 	// Store returns a restored store of this task, or a global one. The caller commits the stores.
 	Store func(*graph.Store) *store.Store
@@ -53,19 +54,19 @@ type Task struct {
 	dirty      bool
 	counters   Counters
 
-	step     Step // the current or latest one
+	step     Step // the current or latest step
 	output   output
 	saved    []int64    // a stack of variables and store marks; see savepoint
-	raised   error      // by Operator.Fail, in case a user's callback recovers the panic
-	failures []*Failure // tolerated in this step
+	raised   error      // the error from Operator.Fail, kept in case a callback recovers the panic
+	failures []*Failure // skipped or dead-lettered in this step
 }
 
 // Counters count events since the task was created.
 type Counters struct {
 	Processed    int64 // input records, including skipped and dead-lettered ones
 	Produced     int64 // output records, including dead letters
-	Skipped      int64 // failures
-	DeadLettered int64 // failures
+	Skipped      int64 // failures that were skipped
+	DeadLettered int64 // failures written to the dead-letter topic
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 }
@@ -127,8 +128,8 @@ func (t *Task) open() {
 	}
 }
 
-// Inputs returns the partitions that the task reads. A source topic with fewer partitions than
-// the subtopology has tasks may be missing.
+// Inputs returns the partitions that the task reads. It omits a source topic that has no partition
+// with the task's number.
 func (t *Task) Inputs() []*Input { return t.inputs }
 
 // Input returns the task's partition of a topic, or nil.
@@ -148,7 +149,8 @@ func (t *Task) Counters() Counters { return t.counters }
 // Dirty reports whether there is anything to commit.
 func (t *Task) Dirty() bool { return t.dirty }
 
-// Offsets returns the positions and metadata to commit, all of them together. Call Flush first.
+// Offsets returns the positions and metadata of all inputs, which must be committed together. Call
+// Flush first.
 func (t *Task) Offsets() []gateway.Offset {
 	metadata := t.encodeMetadata()
 	offsets := make([]gateway.Offset, len(t.inputs))

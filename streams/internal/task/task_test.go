@@ -62,7 +62,7 @@ func start(t testing.TB, config Config) (task *Task, a, b *Input) {
 	return task, task.Input("a"), task.Input("b")
 }
 
-// add queues the last records of a partition.
+// add queues records with the given timestamps, and marks the input as caught up.
 func add(in *Input, timestamps ...int64) {
 	for _, timestamp := range timestamps {
 		in.Add([]gateway.Record{{Key: []byte{}, Timestamp: timestamp, Offset: in.next}}, in.next+1)
@@ -88,7 +88,7 @@ func expectSteps(t *testing.T, task *Task, want ...int64) {
 func TestEarliestRecordGoesFirst(t *testing.T) {
 	task, a, b := start(t, Config{Policy: Policy{Skip: true}})
 	add(a, 2, 1, undecodable, 5, 9)
-	expectSteps(t, task) // b's lag is unknown
+	expectSteps(t, task) // nothing is processed while b's lag is unknown
 	add(b, 3)
 	b.SetLag(1, true)
 	expectSteps(t, task, 2, 1, undecodable, 3)
@@ -168,7 +168,8 @@ func TestPartitionMatchesKafkaClients(t *testing.T) {
 	})
 }
 
-// Any metadata starts a task, whose own metadata then round-trips.
+// FuzzMetadata checks that a task starts with any offset metadata, and that the metadata it then
+// writes round-trips.
 func FuzzMetadata(f *testing.F) {
 	for _, seed := range []string{"", "AgAAAAAAAAAH", "odradek1:AAAAAAAAAAc", "odradek1:gAAAAAAAAAA"} {
 		f.Add(seed)

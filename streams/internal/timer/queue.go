@@ -12,7 +12,7 @@ import (
 const (
 	// timersPerTickMax lets the caller commit and poll while a backlog of wall-clock timers fires.
 	timersPerTickMax = 1024
-	// slotBytes is the size of a clock and a due time.
+	// slotBytes is the encoded size of a slot: a clock followed by a due time.
 	slotBytes = 9
 )
 
@@ -38,18 +38,18 @@ type Queue struct {
 	op       *task.Operator
 	store    *store.Store
 	callback func(Timer)
-	earliest [Wall + 1]*int64 // by clock: no timer is due before this, which saves most scans
+	earliest [Wall + 1]*int64 // by clock: no timer is due earlier, so most scans are skipped
 	firing   bool
 
 	idKey, queueKey []byte
 }
 
-// NewQueue opens the timers in s, and has the task call callback for each when it is due.
+// NewQueue opens the timers stored in s. The task calls callback for each timer when it is due.
 func NewQueue(op *task.Operator, s *store.Store, callback func(Timer)) *Queue {
 	q := &Queue{op: op, store: s, callback: callback}
 	for clock := Stream; clock <= Wall; clock++ {
 		q.earliest[clock] = op.Volatile(0)
-		q.fire(clock, 0, 0) // only finds the earliest timer
+		q.fire(clock, 0, 0) // fires nothing; only initializes q.earliest
 	}
 	op.OnStreamTime(q.FireUntil)
 	op.OnTick(func() int64 { return *q.earliest[Wall] },
@@ -57,8 +57,8 @@ func NewQueue(op *task.Operator, s *store.Store, callback func(Timer)) *Queue {
 	return q
 }
 
-// Set adds or replaces a timer. One that a callback sets is not due before its clock has
-// advanced, so that firing terminates.
+// Set adds or replaces a timer. A timer set from within a timer callback is not due until its clock
+// advances, so that callbacks cannot keep firing each other forever.
 func (q *Queue) Set(t Timer) {
 	q.op.CheckTime(t.Time)
 	due := t.Time
@@ -74,7 +74,8 @@ func (q *Queue) Set(t Timer) {
 	*q.earliest[t.Clock] = min(*q.earliest[t.Clock], due)
 }
 
-// Cancel deletes a timer, if it exists. It leaves the timer's first key in q.idKey.
+// Cancel deletes a timer, if it exists. It leaves the store key of the timer's id entry in q.idKey,
+// which Set relies on.
 func (q *Queue) Cancel(key []byte, name string) {
 	q.idKey = binary.AppendUvarint(append(q.idKey[:0], 0), uint64(len(name)))
 	q.idKey = append(append(q.idKey, name...), key...)

@@ -21,12 +21,12 @@ const (
 	segmentBytes = 64 << 20
 	// replicationFactorDefault applies if the cluster has enough brokers.
 	replicationFactorDefault = 3
-	// A created topic appears in each broker's metadata after a short delay.
+	// A new topic takes a moment to appear in every broker's metadata, so Run polls for it.
 	visibilityChecksMax = 40
 	visibilityInterval  = 25 * time.Millisecond
 )
 
-// ErrPartitions is the class of errors about mismatched partition counts.
+// ErrPartitions is wrapped by errors about mismatched partition counts.
 const ErrPartitions gateway.PermanentError = "mismatched partition counts"
 
 // Setup prepares the topics of a topology.
@@ -34,7 +34,7 @@ type Setup struct {
 	Gateway           gateway.Gateway
 	Graph             *graph.Graph
 	DeadLetterTopic   string
-	ReplicationFactor int16 // 0 selects one that suits the cluster
+	ReplicationFactor int16 // 0 derives the factor from the number of brokers
 	Logger            *slog.Logger
 }
 
@@ -45,8 +45,9 @@ type Set struct {
 	names      []string
 }
 
-// Run returns the topics once all exist. A missing source topic is a retriable error. Run creates
-// nothing until the sources exist and all partition counts match.
+// Run creates the missing topics, and returns the set once all of them exist. A missing source
+// topic is a retriable error. Run creates nothing until the sources exist and all partition counts
+// match.
 func (s Setup) Run() (*Set, error) {
 	names := s.names()
 	found, err := describe(s.Gateway, names)
@@ -67,7 +68,8 @@ func (s Setup) Run() (*Set, error) {
 		if found, err = describe(s.Gateway, names); err != nil {
 			return nil, err
 		}
-		// Another client may have created a topic first, with another count.
+		// Check the partition counts again: another client may have created a topic first, with a
+		// different count.
 		if specs, err = s.plan(found); len(specs) == 0 {
 			return found, err
 		}
@@ -123,7 +125,8 @@ func describe(admin gateway.Admin, names []string) (*Set, error) {
 	return set, nil
 }
 
-// plan returns the topics to create. An output topic gets the highest count among the sources.
+// plan returns the topics to create. An output topic gets the highest partition count among the
+// source topics.
 func (s Setup) plan(found *Set) (specs []gateway.TopicSpec, err error) {
 	var missing []string
 	highest := int32(1)
@@ -203,7 +206,8 @@ func (s Setup) create(specs []gateway.TopicSpec) error {
 		if err != nil {
 			return err
 		}
-		// A lone broker may be the first of a cluster, whose default then makes the request wait.
+		// A single live broker may be the first of a larger cluster. Use its default replication factor,
+		// so that the topics are not created until enough brokers are up.
 		if brokers > 1 {
 			factor = int16(min(brokers, replicationFactorDefault))
 		}

@@ -2,8 +2,9 @@ package window
 
 import "odradek/streams/internal/store"
 
-// Accumulator is the typed half of an aggregation. It holds the current record and
-// one decoded aggregate. An encoded aggregate is nil if it is null or absent.
+// Accumulator is the part of an aggregation that knows the Go types of keys and values. It holds
+// the current record and one decoded aggregate. An encoded aggregate is nil if it is null or
+// absent.
 type Accumulator interface {
 	// Load sets the aggregate, to the initial value if stored is nil.
 	Load(stored []byte)
@@ -12,7 +13,8 @@ type Accumulator interface {
 	// Add adds the current record to the aggregate, and returns the encoded result,
 	// which is valid until the next Add.
 	Add() []byte
-	// Emit forwards the aggregate under the current record's key. It replaces old.
+	// Emit forwards the aggregate under the current record's key. The argument old is the window's
+	// previous encoded aggregate.
 	Emit(w Window, old []byte, time int64)
 	// EmitStored is Emit for an encoded result. It leaves the aggregate unchanged.
 	EmitStored(result Result, old []byte)
@@ -35,7 +37,7 @@ type Aggregation struct {
 	accumulator Accumulator
 	view        view
 
-	late       bool     // the current record has missed a window
+	late       bool     // one of the current record's windows had closed
 	neighbors  []Result // stored windows near the current record
 	valueArena []byte   // backs the values of neighbors
 }
@@ -48,8 +50,8 @@ func NewAggregation(spec Spec, s *store.Store, accumulator Accumulator) *Aggrega
 	}
 }
 
-// Process adds the accumulator's current record to its open windows, and then
-// closes and expires windows. It reports whether any of its windows was closed.
+// Process adds the accumulator's current record to its open windows, and then closes and expires
+// windows. It reports whether the record was late, that is, one of its windows had already closed.
 func (a *Aggregation) Process(key []byte, time int64) (late bool, err error) {
 	if err := a.begin(a.spec.Kind, time); err != nil {
 		return false, err
@@ -88,7 +90,8 @@ func (a *Aggregation) addHopping(key []byte, time int64) {
 	}
 }
 
-// update adds the current record to base, and stores and emits the result.
+// update adds the current record to the aggregate in base, and stores the result under storeKey.
+// Unless EmitOnClose is set, it also emits the result, with old as the previous aggregate.
 func (a *Aggregation) update(storeKey []byte, base Result, old []byte) {
 	a.accumulator.Load(base.Value)
 	value := a.accumulator.Add()
@@ -107,15 +110,15 @@ func (a *Aggregation) write(storeKey, value []byte, time int64) {
 	}
 }
 
-// addNeighbor copies a result out of a scan.
+// addNeighbor appends r to neighbors. It copies the value, which is valid only during the scan.
 func (a *Aggregation) addNeighbor(r Result) {
 	a.valueArena = append(a.valueArena, r.Value...)
 	r.Value = a.valueArena[len(a.valueArena)-len(r.Value):]
 	a.neighbors = append(a.neighbors, r)
 }
 
-// finish ends a step. It emits before it expires, so that no jump in time loses a
-// final result.
+// finish ends a step. It emits closed windows before it deletes expired ones, so that a jump in
+// time cannot lose a final result.
 func (a *Aggregation) finish() {
 	if open := a.spec.openFrom(a.observed); !a.spec.EmitOnClose {
 		a.due = open
@@ -125,14 +128,15 @@ func (a *Aggregation) finish() {
 	if horizon := a.spec.expiryHorizon(a.observed); horizon > a.expired[0] {
 		limit := expiriesPerStepMax
 		if a.spec.Kind == Hopping {
-			limit += int(a.spec.Size / a.spec.Advance) // what one record may add
+			limit += int(a.spec.Size / a.spec.Advance) // the number of windows that one record may create
 		}
 		a.expire(spaceByTime, &a.expired[0], horizon, limit, a.remove)
 	}
 	a.save()
 }
 
-// emitClosed emits the windows with an index time in [due, open).
+// emitClosed emits the windows whose index time (a session's end, or another window's start) is in
+// [a.due, open).
 func (a *Aggregation) emitClosed(open int64) {
 	from := a.due
 	a.due = never

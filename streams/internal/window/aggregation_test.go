@@ -162,12 +162,12 @@ func TestAggregationMatchesModel(t *testing.T) {
 
 func checkAggregation(t *rapid.T, spec Spec) {
 	m := &model{Spec: spec, observed: -1, windows: grid{}, records: grid{}}
-	d, c := newDisk(), newCollector(t)
+	d, c := newLoggedStore(), newCollector(t)
 	a := NewAggregation(spec, d.Store, c)
 	for id := '0'; id < 'z'; id++ {
 		key, time := drawRecord(t, m.observed)
 		if spec.Kind == Sliding && time+m.Grace < m.observed && time+m.Size+m.Grace >= m.observed {
-			continue // partly late: defined only by Kafka Streams' transcripts
+			continue // the model omits partly late records; package oracle tests them
 		}
 		c.key, c.id = key, string(id)
 		d.Savepoint()
@@ -202,7 +202,7 @@ func checkAggregation(t *rapid.T, spec Spec) {
 	equal(t, "entries after expiry", 1, d.entries())
 }
 
-func checkQueries(t *rapid.T, m *model, d *disk, key string, interval Window) {
+func checkQueries(t *rapid.T, m *model, d *loggedStore, key string, interval Window) {
 	want := m.windows.where(func(c cell) bool {
 		retained := !m.closed(c) || m.lastInstant(c)+m.Retention >= m.observed
 		return retained && c.Start <= interval.End && m.lastInstant(c) >= interval.Start

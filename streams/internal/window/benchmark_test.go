@@ -8,7 +8,7 @@ import (
 	"odradek/streams/state"
 )
 
-// discard is an Accumulator and a Joiner that costs nothing.
+// discard is an Accumulator and a Joiner that does nothing.
 type discard []byte
 
 func (discard) Load([]byte)                        {}
@@ -25,14 +25,14 @@ func BenchmarkAggregation(b *testing.B) {
 	for name, kind := range map[string]Kind{"hopping": Hopping, "session": Session} {
 		b.Run(name, func(b *testing.B) {
 			spec := Spec{Kind: kind, Size: 10_000, Advance: 2000, EmitOnClose: true}
-			a := NewAggregation(spec, newDisk().Store, make(discard, 8))
+			a := NewAggregation(spec, newLoggedStore().Store, make(discard, 8))
 			benchmark(b, a.store, a.Process)
 		})
 	}
 }
 
 func BenchmarkJoin(b *testing.B) {
-	j := NewJoin(JoinSpec{Reach: [2]int64{10_000, 10_000}}, newDisk().Store, discard{})
+	j := NewJoin(JoinSpec{Reach: [2]int64{10_000, 10_000}}, newLoggedStore().Store, discard{})
 	value := make([]byte, 32)
 	benchmark(b, j.store, func(key []byte, time int64) (bool, error) {
 		return j.Process(Side(time%2), key, value, time)

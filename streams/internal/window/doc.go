@@ -1,10 +1,11 @@
 // Package window implements windowed aggregations and stream-stream joins over
 // encoded keys and values. Times are Unix milliseconds.
 //
-// An operator keeps all of its state in one store, including its observed time and
-// its watermarks, so a rollback or a restore needs no help from it. It deletes
-// expired entries itself, by event time. The changelog must be compacted without a
-// retention limit: the broker's clock says nothing about which windows are open.
+// An operator keeps all of its state in one store, including its observed time and its watermarks,
+// so rolling back or restoring the store also rolls back or restores the operator. It deletes
+// expired entries itself, by event time. The changelog must be compacted without a retention limit:
+// time-based retention uses the broker's clock, and could delete windows that are still open in
+// event time.
 //
 // The first byte of a store key selects a key space:
 //
@@ -19,8 +20,8 @@
 //	p time side key            join: list of unmatched records
 //	o list-key number          join: a full chunk of a list
 //
-// Only sliding windows and out-of-order session records need a range scan per
-// record. Emission and expiry scan from a watermark, past the deleted keys.
+// Only sliding windows and out-of-order session records need a range scan per record. Emission and
+// expiry start their scans at a watermark, which skips the deleted keys.
 //
 // Read aggregation.go or join.go first. The typed_*.go files connect them to a task.
 package window

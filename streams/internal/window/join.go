@@ -7,14 +7,15 @@ import (
 	"odradek/streams/internal/store"
 )
 
-// segmentsPerLookupMax bounds the cost of a window that was widened after its store
-// was created. The original window spans at most 3 segments.
+// segmentsPerLookupMax limits how many time segments one lookup reads. The segment length is fixed
+// when the store is created, so that the join window spans at most 3 segments. A window that is
+// widened later spans more.
 const segmentsPerLookupMax = 256
 
 // Side is an input of a join.
 type Side uint8
 
-// Of unmatched records with equal times, the right ones are emitted first.
+// The order of these values makes unmatched right records precede left records with the same time.
 const (
 	Right Side = iota
 	Left
@@ -33,7 +34,8 @@ type JoinSpec struct {
 
 func (s *JoinSpec) size() int64 { return s.Reach[Left] + s.Reach[Right] }
 
-// Joiner is the typed half of a join. It holds the current record.
+// Joiner is the part of a join that knows the Go types of keys and values. It holds the current
+// record.
 type Joiner interface {
 	// Matched emits the join of the current record, which is from side, with other.
 	Matched(side Side, other []byte, time int64)
@@ -111,15 +113,17 @@ func (j *Join) beginJoin(time int64) error {
 	return nil
 }
 
-// closed reports whether a record no longer waits for a partner.
+// closed reports whether the window of a record with the given side and time has closed, so that
+// the record no longer waits for a partner.
 func (j *Join) closed(side Side, time int64) bool {
 	return time+j.spec.Reach[side]+j.spec.Grace < j.observed
 }
 
-// retainedFrom returns the lowest time of a side's records that can still match.
-// Each side expires by its own time, so a lagging input keeps its records.
+// retainedFrom returns the lowest time of a side's records that can still match. Expiry follows the
+// highest record time of that side alone, so a lagging input keeps its records.
 func (j *Join) retainedFrom(side Side) int64 {
-	// Kafka Streams keeps size-1, which is too short if the other side's reach is 0 or less.
+	// Kafka Streams retains records for size-1, which is too short if the other side's reach is 0 or
+	// less.
 	retention := max(j.spec.size()-1, j.spec.Reach[side]) + j.spec.Grace
 	return max(j.stored[side]-retention, 0)
 }
@@ -131,7 +135,8 @@ func (j *Join) advanceSide(side Side, time int64) {
 	}
 }
 
-// match emits the results of a record, or makes it wait for a partner.
+// match emits a result for each partner of a record. An outer record without a partner is stored as
+// pending, or emitted at once if its window has ended.
 func (j *Join) match(side Side, key []byte, r record) {
 	other := side.other()
 	interval := Window{r.time - j.spec.Reach[other], r.time + j.spec.Reach[side]}
@@ -168,11 +173,12 @@ func (j *Join) find(side Side, key []byte, interval Window) []record {
 	return j.records
 }
 
-// emitUnmatched emits and deletes the waiting records whose windows have closed.
+// emitUnmatched emits and deletes the pending records whose windows have closed.
 //
-// The next scan runs when the window at time trigger closes. Kafka Streams uses the
-// last entry that it read, which is the one after it has seen an open window on
-// both sides. The choice decides the order of the output, so it is the same here.
+// It also sets j.trigger: Process scans again once the window of a record with that time has
+// closed. As in Kafka Streams, trigger is the time of the last entry read, and the scan stops one
+// entry after it has seen an open window on both sides. This rule determines the order of the
+// output, so it must match Kafka Streams.
 func (j *Join) emitUnmatched() {
 	from := j.due
 	j.due, j.trigger = never, never
@@ -191,7 +197,7 @@ func (j *Join) emitUnmatched() {
 		}
 		for _, r := range j.records {
 			if !j.spec.Outer[side] {
-				break // left by an earlier version of the topology
+				break // the records date from when this side of the join was outer
 			}
 			j.joiner.Closed(side, key, r.value, time)
 		}

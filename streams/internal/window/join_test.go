@@ -11,8 +11,8 @@ import (
 
 // pairer is a Joiner for values whose first byte identifies the record.
 type pairer struct {
-	id        byte     // of the current record
-	partners  []string // of the current record
+	id        byte     // ID of the current record
+	partners  []string // partners of the current record
 	unmatched string
 }
 
@@ -31,13 +31,13 @@ type joinInput struct {
 	side    Side
 	key     string
 	time    int64
-	matched bool // before it was emitted as unmatched
+	matched bool // found a partner before being emitted as unmatched
 }
 
 // joinModel is a nested-loop join.
 type joinModel struct {
 	JoinSpec
-	inputs []*joinInput // by time
+	inputs []*joinInput // sorted by time
 	newest [2]int64
 }
 
@@ -76,7 +76,7 @@ func TestJoinMatchesModel(t *testing.T) {
 			Outer: rapid.SampledFrom([][2]bool{{}, {Left: true}, {true, true}}).Draw(t, "outer"),
 			Grace: millis.Draw(t, "grace"),
 		}}
-		d, p, observed := newDisk(), &pairer{}, int64(0)
+		d, p, observed := newLoggedStore(), &pairer{}, int64(0)
 		j := NewJoin(m.JoinSpec, d.Store, p)
 		for id := byte('0'); id < 'z'; id++ {
 			in := &joinInput{id: id, side: Side(rapid.IntRange(0, 1).Draw(t, "side"))}

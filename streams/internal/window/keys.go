@@ -20,20 +20,21 @@ const timeBytes = 8
 // keyBuffer builds store keys. A result is valid until the next call.
 type keyBuffer []byte
 
-// plain returns: space key.
+// plain returns the store key "space key".
 func (b *keyBuffer) plain(space byte, key ...byte) []byte {
 	*b = append(append((*b)[:0], space), key...)
 	return *b
 }
 
-// byTime returns: space time key. A negative time, which only a bound has, becomes 0.
+// byTime returns the store key "space time key". A negative time, which occurs only in scan bounds,
+// becomes 0.
 func (b *keyBuffer) byTime(space byte, time int64, key []byte) []byte {
 	*b = append(appendTime(b.plain(space), max(time, 0)), key...)
 	return *b
 }
 
-// byKey returns: k length key time. The length keeps a key's entries apart from
-// those of the keys that it is a prefix of.
+// byKey returns the store key "k length key time". The length separates a key's entries from those
+// of longer keys with the same prefix.
 func (b *keyBuffer) byKey(key []byte, time int64) []byte {
 	*b = binary.AppendUvarint(b.plain(spaceByKey), uint64(len(key)))
 	*b = appendTime(append(*b, key...), max(time, 0))

@@ -2,14 +2,14 @@ package window
 
 import "encoding/binary"
 
-// A list holds records in arrival order. The entry under its key has the number of
-// full chunks, which are in the overflow space, and then the last chunk:
+// A list holds records in arrival order. The list's own entry holds the number of full chunks,
+// followed by the last chunk. The full chunks are in the overflow key space.
 //
 //	list  = count:uint32 chunk
 //	chunk = { time:int64 length:uvarint value }
 const (
 	countBytes = 4
-	// chunkBytesMax bounds what an append rewrites. A larger record has its own chunk.
+	// chunkBytesMax limits the bytes that an append rewrites. A larger record has its own chunk.
 	chunkBytesMax = 512
 )
 

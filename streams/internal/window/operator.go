@@ -22,15 +22,15 @@ const (
 var ErrLayout = errors.New("the store was written with different windows; " +
 	"restore the previous windows or rename the store")
 
-// progress is an operator's durable state besides its windows.
+// progress is the durable state of an operator, apart from the windows themselves.
 type progress struct {
 	kind     int64    // the Kind that wrote the store
 	observed int64    // the highest time seen, or -1
 	due      int64    // no entry with an earlier time awaits emission
-	expired  [2]int64 // earlier entries are deleted; a join has a watermark per Side
+	expired  [2]int64 // entries before this time have been deleted; joins index it by Side
 
 	// Joins only.
-	stored        [2]int64 // the highest time per Side
+	stored        [2]int64 // the highest record time of each Side
 	trigger       int64    // see Join.emitUnmatched
 	segmentMillis int64
 }
@@ -100,9 +100,8 @@ func (o *operator) scanFrom(space byte, time int64, visit store.Visitor) {
 	o.store.Range(o.key.byTime(space, time, nil), o.bound.plain(space+1), visit)
 }
 
-// expire calls remove for at most limit entries of a time-ordered space in
-// [*watermark, horizon). It advances the watermark if none is left, and otherwise
-// records where to resume.
+// expire calls remove for at most limit entries of a time-ordered space in [*watermark, horizon).
+// If no entries remain, it advances the watermark. Otherwise it stores the key at which to resume.
 func (o *operator) expire(
 	space byte, watermark *int64, horizon int64, limit int, remove func(key, value []byte),
 ) {

@@ -18,15 +18,15 @@ import (
 // farFuture is a time by which every window of a test has expired.
 const farFuture = 1 << 40
 
-// disk is a store and its changelog.
-type disk struct {
+// loggedStore is a store with its changelog.
+type loggedStore struct {
 	*store.Store
 	changelog []store.Record
 }
 
-func newDisk() *disk { return &disk{Store: store.NewMemory(store.Options{})} }
+func newLoggedStore() *loggedStore { return &loggedStore{Store: store.NewMemory(store.Options{})} }
 
-func (d *disk) commit(t rapid.TB) {
+func (d *loggedStore) commit(t rapid.TB) {
 	for r := range d.Changes {
 		r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
 		d.changelog = append(d.changelog, r)
@@ -35,13 +35,13 @@ func (d *disk) commit(t rapid.TB) {
 }
 
 // restore commits, and replaces the store with one built from the changelog.
-func (d *disk) restore(t rapid.TB) {
+func (d *loggedStore) restore(t rapid.TB) {
 	d.commit(t)
 	d.Store = store.NewMemory(store.Options{})
 	must(t, d.Restore(d.changelog, state.Checkpoint{}))
 }
 
-func (d *disk) entries() (n int) {
+func (d *loggedStore) entries() (n int) {
 	d.Range(nil, nil, func(_, _ []byte, _ int64) bool { n++; return true })
 	return n
 }
@@ -68,7 +68,7 @@ func drawRecord(t *rapid.T, observed int64) (key string, time int64) {
 
 func TestExpiryIsSpreadOverSteps(t *testing.T) {
 	for _, kind := range []Kind{Hopping, Sliding, Session} {
-		d, spec := newDisk(), Spec{Kind: kind, Size: 10, Advance: 10}
+		d, spec := newLoggedStore(), Spec{Kind: kind, Size: 10, Advance: 10}
 		a := NewAggregation(spec, d.Store, newCollector(t))
 		for key := range 2*expiriesPerStepMax + 10 {
 			_, err := a.Process(fmt.Append(nil, key), 100)
@@ -84,7 +84,7 @@ func TestExpiryIsSpreadOverSteps(t *testing.T) {
 }
 
 func TestIncompatibleStore(t *testing.T) {
-	d := newDisk()
+	d := newLoggedStore()
 	must(t, NewJoin(JoinSpec{Reach: [2]int64{5, 5}}, d.Store, nil).Advance(1))
 	must(t, NewJoin(JoinSpec{Reach: [2]int64{50, 50}}, d.Store, nil).Advance(1))
 	for _, err := range []error{
@@ -98,7 +98,8 @@ func TestIncompatibleStore(t *testing.T) {
 }
 
 func TestTimeOutOfRange(t *testing.T) {
-	a := NewAggregation(Spec{Kind: Hopping, Size: 5, Advance: 1}, newDisk().Store, newCollector(t))
+	a := NewAggregation(Spec{Kind: Hopping, Size: 5, Advance: 1},
+		newLoggedStore().Store, newCollector(t))
 	for _, time := range []int64{-1, 0, timeMax, timeMax + 1, math.MaxInt64} {
 		_, err := a.Process([]byte("a"), time)
 		equal(t, fmt.Sprint("accepted ", time), time == 0 || time == timeMax, err == nil)

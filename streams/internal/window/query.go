@@ -7,17 +7,17 @@ import (
 	"odradek/streams/internal/store"
 )
 
-// Query reads the retained, committed windows of one partition, page by page. With a
-// Key, they are in order of their ends.
+// Query reads the retained, committed windows of one partition, page by page. If Key is set, the
+// windows are ordered by end time.
 type Query struct {
 	Spec     Spec
 	Key      []byte // nil selects all keys
-	Interval Window // selects the windows that overlap it; includes its End
+	Interval Window // selects the windows that overlap it; End is inclusive
 	// A page ends once it has inspected PageEntriesMax entries, or holds PageBytesMax bytes.
 	PageEntriesMax, PageBytesMax int
 
-	Page   []Result // copies
-	Done   bool     // Page is the last one
+	Page   []Result // the current page, copied from the store
+	Done   bool     // Page is the last page
 	resume []byte   // the store key at which the next page starts
 }
 
@@ -29,7 +29,7 @@ func (q *Query) Next(committed store.Committed) error {
 	p.fail(p.load(p, &p.low, q.Spec.Kind))
 	first := min(max(q.Interval.Start, 0), never)
 	if q.Spec.Kind != Session {
-		first = q.Spec.openFrom(first) + q.Spec.Grace // the first window that reaches it
+		first = q.Spec.openFrom(first) + q.Spec.Grace // start of the first window that overlaps Interval
 	}
 	p.indexMin = max(first, q.Spec.retainedFrom(p.observed), 0)
 	switch {
@@ -61,7 +61,7 @@ type pageReader struct {
 func (p *pageReader) readAll() {
 	first, end := p.indexMin, p.startMax+1
 	if p.Spec.Kind == Session {
-		first, end = p.expired[0], never // index entries may lag
+		first, end = p.expired[0], never // a session may be indexed under an earlier end
 	}
 	from, to := p.low.byTime(spaceByTime, first, nil), p.high.byTime(spaceByTime, end, nil)
 	p.scan(from, to, func(indexKey, value []byte, time int64) bool {
@@ -69,7 +69,7 @@ func (p *pageReader) readAll() {
 	})
 }
 
-// readHopping seeks from one stored start to the next, and looks the key up in each.
+// readHopping seeks to each stored window start in turn, and looks up the key in that window.
 func (p *pageReader) readHopping() {
 	to := p.high.byTime(spaceByTime, p.startMax+1, nil)
 	for start, found := p.indexMin, true; found; start++ {

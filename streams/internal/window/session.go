@@ -1,17 +1,17 @@
 package window
 
-// newest is the session of a key with the highest end. It is stored under the bare
-// key, so that an in-order record costs one Get and one Put:
+// newest is the latest-ending session of a key. Its store key contains no window, so that an
+// in-order record costs one Get and one Put:
 //
 //	start, indexedEnd, olderEnd; then, unless the aggregate is null, byte 1 and the value
 //
 // The entry's timestamp is the session's end.
 type newest struct {
 	Window
-	// indexedEnd is the end in the session's index entry. It lags behind End until a
-	// scan reaches that entry.
+	// indexedEnd is the end time under which the session is indexed. Extending the session does not
+	// update the index, so indexedEnd lags behind End until a scan reaches the index entry.
 	indexedEnd int64
-	olderEnd   int64 // no other session of the key ends later; -1 without any
+	olderEnd   int64 // upper bound on the ends of the key's other sessions, or -1 if none
 	value      []byte
 	exists     bool
 }
@@ -40,7 +40,8 @@ func (a *Aggregation) putNewest(key []byte, n *newest) {
 	a.store.Put(a.key.plain(spaceNewest, key...), a.value, n.End)
 }
 
-// addSession merges the record with the sessions within the gap on either side.
+// addSession merges the record with the sessions that lie within the inactivity gap before or after
+// it.
 func (a *Aggregation) addSession(key []byte, time int64) {
 	endMin := max(time-a.spec.Size, a.spec.openFrom(a.observed), 0)
 	startMax := time + a.spec.Size
@@ -70,8 +71,9 @@ func (a *Aggregation) addSession(key []byte, time int64) {
 	}
 }
 
-// findOlder adds to neighbors. Open sessions are disjoint, so the order of their
-// ends is also that of their starts.
+// findOlder appends to neighbors the key's older sessions that end at or after endMin and start at
+// or before startMax. Open sessions are disjoint, so ordering them by end also orders them by
+// start.
 func (a *Aggregation) findOlder(key []byte, endMin, startMax int64) {
 	from, to := a.key.byKey(key, endMin), a.bound.byKey(key, never)
 	a.store.Range(from, to, func(storeKey, value []byte, time int64) bool {
@@ -91,8 +93,8 @@ func (a *Aggregation) mergeNeighbors() []byte {
 	return a.accumulator.Add()
 }
 
-// emitMerge emits a tombstone for each neighbor and then the merged session. Only a
-// session of a single instant is updated without a tombstone.
+// emitMerge emits a tombstone for each neighbor and then the merged session. As an exception, a
+// session whose start equals its end is updated without a tombstone.
 func (a *Aggregation) emitMerge(merged Window) {
 	if merged.Start == merged.End && len(a.neighbors) == 1 {
 		a.accumulator.Emit(merged, a.neighbors[0].Value, merged.End)
@@ -104,13 +106,13 @@ func (a *Aggregation) emitMerge(merged Window) {
 	a.accumulator.Emit(merged, nil, merged.End)
 }
 
-// putSession stores a session. n has no value if it was merged into that session.
+// putSession stores the session w. If the newest session n was merged into w, n.value is nil.
 func (a *Aggregation) putSession(key []byte, n *newest, w Window, value []byte) {
 	a.due = min(a.due, w.End)
 	switch {
 	case n.exists && w.End < n.End:
 		if n.value == nil {
-			a.moveIndex(key, n, n.Window) // a lagging entry could collide with w's
+			a.moveIndex(key, n, n.Window) // n's outdated index key could equal w's
 		}
 		a.putOlder(key, n, w, value)
 	case n.exists && w.Start == n.Start:
@@ -145,8 +147,8 @@ func (a *Aggregation) moveIndex(key []byte, n *newest, w Window) {
 	n.indexedEnd = w.End
 }
 
-// reindex reports whether an index entry lags. If so, it moves the entry forward,
-// where the current scan or a later one finds it again.
+// reindex reports whether an index entry lags behind its session's end. If so, it moves the entry
+// to that end, where the current scan or a later one finds it again.
 func (a *Aggregation) reindex(indexKey []byte) bool {
 	key, w := parseSessionIndex(indexKey)
 	n := a.view.newest(key)

@@ -19,8 +19,8 @@ func (a *Aggregation) addSliding(key []byte, time int64) {
 	}
 }
 
-// findSliding sets neighbors to the windows that contain time, newest first. It
-// returns the window before them, and whether the right window exists.
+// findSliding sets a.neighbors to the stored windows that contain time, newest first. It returns
+// the latest window that ends before time, if any, and whether the record's right window exists.
 func (a *Aggregation) findSliding(key []byte, time int64) (before Result, hasRight bool) {
 	from := a.key.byKey(key, max(time-2*a.spec.Size, a.spec.storedFrom(a.observed)))
 	a.store.ReverseRange(from, a.bound.byKey(key, time+2), func(k, value []byte, t int64) bool {
@@ -43,7 +43,7 @@ type slide struct {
 	*Aggregation
 	recordKey []byte
 	time      int64
-	before    Result // its Time is that of the previous record; no Value if there is none
+	before    Result // from findSliding; Value is nil if none; Time is the previous record's
 	hasRight  bool
 }
 
@@ -106,20 +106,21 @@ func (s *slide) extend(w Result) {
 	}
 }
 
-// create creates a window that holds the records of base and the record.
+// create creates the window at start, whose aggregate is base plus the current record.
 func (s *slide) create(start int64, base []byte) {
 	if s.accepts(start) {
 		w := Result{s.spec.startingAt(start), s.recordKey, base, s.time}
 		s.store.Put(s.key.byTime(spaceByTime, start, w.Key), nil, w.Time)
-		// A left window that is also the previous record's right window is created twice.
+		// The window may exist already: if the record's left window is also the previous record's right
+		// window, createAfter has just created it.
 		key := s.key.byKey(w.Key, start)
 		old, _, _ := s.store.Get(key)
 		s.update(key, w, old)
 	}
 }
 
-// createAfter creates the right window of the previous record, if the record is
-// the first one in it.
+// createAfter creates the right window of the previous record, if the current record is the first
+// in that window.
 func (s *slide) createAfter(previous int64) {
 	if start := previous + 1; start+s.spec.Size >= s.time && s.neighbor(start).Value == nil {
 		s.create(start, nil)

@@ -1,6 +1,7 @@
 package window
 
-// Kind selects the algorithm and the store layout. Its values are stored.
+// Kind selects the algorithm and the store layout. Its values are persisted, so they must not
+// change.
 type Kind uint8
 
 // The kinds of windows. Tumbling windows are hopping windows that advance by their size.
@@ -11,7 +12,8 @@ const (
 	joined
 )
 
-// Window is a time interval. Only a hopping window excludes its End.
+// Window is a time interval. End is exclusive for hopping windows, and inclusive for the other
+// kinds.
 type Window struct{ Start, End int64 }
 
 // Append turns an encoded key into the windowed key that Kafka Streams writes to topics.
@@ -32,7 +34,7 @@ type Spec struct {
 	EmitOnClose bool
 }
 
-// startingAt returns a hopping or sliding window.
+// startingAt returns the hopping or sliding window that begins at start.
 func (s *Spec) startingAt(start int64) Window { return Window{start, start + s.Size} }
 
 // openFrom returns the lowest index time of an open window. The index time is the
@@ -56,7 +58,7 @@ func (s *Spec) retainedFrom(observed int64) int64 {
 // storedFrom returns the lowest index time of a window that must not be deleted.
 func (s *Spec) storedFrom(observed int64) int64 {
 	if s.Kind == Sliding {
-		// An open window may be derived from the one that ends just before it starts.
+		// A new open window may be built from the window that ends just before its start.
 		return min(s.retainedFrom(observed), s.openFrom(observed)-s.Size-1)
 	}
 	return s.retainedFrom(observed)

@@ -123,8 +123,8 @@ func (a *accumulator[K, V, A, W]) EmitStored(r Result, old []byte) {
 	a.forward(a.record.Key, r.Window, a.decode(r.Value, r.Time), old)
 }
 
-// EmitFinal keeps a failure from affecting the record that closed the window. A dead
-// letter has the windowed key.
+// EmitFinal implements Accumulator. It isolates a failure from the record that closed the window.
+// The dead letter has the windowed key.
 func (a *accumulator[K, V, A, W]) EmitFinal(r Result) {
 	a.finalKey = r.Append(append(a.finalKey[:0], r.Key...), a.Spec.Kind == Session)
 	a.op.Isolate("closed window", a.finalKey, r.Value, r.Time, func() {

@@ -38,7 +38,7 @@ func (v *view) get(key []byte, w Window) Result {
 	return r
 }
 
-// resolve returns the window that an entry of the time-ordered space stands for.
+// resolve returns the window and aggregate that an entry of the time-ordered space refers to.
 func (v *view) resolve(indexKey, value []byte, time int64) Result {
 	if v.spec.Kind == Session {
 		key, w := parseSessionIndex(indexKey)

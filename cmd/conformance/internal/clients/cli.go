@@ -35,7 +35,8 @@ func (c *CLI) Consume(ctx context.Context, topic string, to io.Writer) error {
 	return command.Stream(ctx, nil, to, c.Binary, "consume", topic, "--bootstrap", c.Bootstrap)
 }
 
-// ProduceRecords runs the command once per record, because headers apply to a whole run.
+// ProduceRecords runs the command once per record, because --header applies to every record of an
+// invocation.
 func (c *CLI) ProduceRecords(ctx context.Context, topic string, records []Record) error {
 	for _, r := range records {
 		args := []string{"produce", topic, "--key-separator", "|", "--null", "<null>"}

@@ -37,8 +37,8 @@ func (c *Kcat) Consume(ctx context.Context, topic string, to io.Writer) error {
 		"-q", "-b", c.Bootstrap)
 }
 
-// ProduceRecords runs kcat once per record, because its flags for headers and nulls apply to a
-// whole run.
+// ProduceRecords runs kcat once per record, because its flags for headers and nulls apply to every
+// record of an invocation.
 func (c *Kcat) ProduceRecords(ctx context.Context, topic string, records []Record) error {
 	for _, r := range records {
 		args := []string{"-P", "-t", topic, "-p", "0", "-X", "acks=all", "-K", "|"}

@@ -31,7 +31,8 @@ func NewPython(dir, bootstrap string) (*Python, error) {
 // Name implements Client.
 func (c *Python) Name() string { return "kafka-python" }
 
-// Codecs omits the codecs that need packages other than Debian's python3-kafka.
+// Codecs returns only the codecs that work with Debian's python3-kafka alone. The other codecs need
+// extra packages.
 func (c *Python) Codecs() []string { return []string{"none", "gzip"} }
 
 func (c *Python) run(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {

@@ -108,7 +108,7 @@ func debian(ctx context.Context, name string, installed func() bool) error {
 	}
 	_, err := command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
 	if err != nil {
-		// A fresh machine has no package lists.
+		// A fresh machine has no package lists. Download them and retry.
 		if _, err = command.Output(ctx, nil, "apt-get", "update", "-q"); err == nil {
 			_, err = command.Output(ctx, nil, "apt-get", "install", "-y", "-q", name)
 		}

@@ -12,7 +12,8 @@ import (
 // ClassPathVariable names the environment variable that is the default for -kafka-classpath.
 const ClassPathVariable = "KAFKA_CLASSPATH"
 
-// heap is twice the limit in Kafka's scripts, which helps the console producer with long lines.
+// heap sets the JVM's heap limit to twice that of Kafka's scripts, which helps the console producer
+// with long lines.
 const heap = "-Xmx512m"
 
 // quickStart disables the optimizing compiler, which does not pay off in a short run.

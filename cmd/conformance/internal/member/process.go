@@ -25,7 +25,8 @@ const (
 	sessionTimeout = 6 * time.Second
 	// heartbeatInterval determines how soon members notice a rebalance.
 	heartbeatInterval = 500 * time.Millisecond
-	// rebalanceTimeout allows members to rejoin on a machine that is busy starting other members.
+	// rebalanceTimeout is long enough for members to rejoin while the machine is busy starting other
+	// members.
 	rebalanceTimeout = 30 * time.Second
 	// stopTimeout is how long a member may take to commit and leave after SIGTERM.
 	stopTimeout = 30 * time.Second
@@ -46,8 +47,8 @@ type Program struct {
 	Protocols []string
 	// Silent is set if the client does not print its assignments.
 	Silent bool
-	// DropsRecord is set if SIGTERM can make the client commit a record without printing it. Such a
-	// member must be killed instead while records are arriving.
+	// DropsRecord is set if SIGTERM can make the client commit a record without printing it, so that
+	// the record appears lost. While records are arriving, end such a member with Kill, not Stop.
 	DropsRecord bool
 	// command returns the command line of a member.
 	command func(topic, group, protocol string) []string
@@ -110,7 +111,7 @@ func (m *Process) readOutput(in io.ReadCloser, topic string) {
 		}
 		m.lock.Unlock()
 	}
-	_ = in.Close() // read-only
+	_ = in.Close() // closing the read end cannot lose data
 	<-m.process.Exited()
 }
 
@@ -125,7 +126,8 @@ func (m *Process) Stop() error {
 	err := command.IgnoreExitStatus(m.process.Stop(syscall.SIGTERM, stopTimeout))
 	<-m.done
 	if err != nil {
-		// err ends with the process's log, which is empty because readOutput takes the output.
+		// Append the member's output. err would normally quote it from a log file, but a member has none:
+		// readOutput consumes its output.
 		return fmt.Errorf("%w%s", err, m.Output())
 	}
 	return nil

@@ -34,8 +34,8 @@ type Broker struct {
 const (
 	// DefaultTimeout is the Timeout for Odradek.
 	DefaultTimeout = 20 * time.Second
-	// TimeoutFactor scales the broker and case timeouts for other brokers, because each restart of
-	// Kafka starts a JVM.
+	// TimeoutFactor scales the broker and case timeouts for brokers other than Odradek, because each
+	// restart of Kafka starts a JVM.
 	TimeoutFactor = 5
 )
 
@@ -45,7 +45,8 @@ func OdradekCommand(binary string) []string {
 		"--log.dirs", "{dir}/data"}
 }
 
-// StartCommand starts a broker with an arbitrary command, and allows it the longer timeout.
+// StartCommand starts a broker with an arbitrary command, and multiplies its Timeout by
+// TimeoutFactor.
 func StartCommand(ctx context.Context, serve []string, dir string) (*Broker, error) {
 	b, err := New(serve, dir)
 	if err != nil {
@@ -117,7 +118,8 @@ func (b *Broker) Stop() error {
 	return err
 }
 
-// StopJVM is like Stop but accepts any exit status, because a JVM's status reports the signal.
+// StopJVM is like Stop, but for Apache Kafka. It accepts any exit status, because a JVM exits with
+// 128 plus the signal number even after a clean shutdown.
 func (b *Broker) StopJVM() error { return command.IgnoreExitStatus(b.Stop()) }
 
 // ResidentBytes returns the broker's resident memory in bytes, or 0 for an external broker or

@@ -13,8 +13,8 @@ import (
 
 // kafkaProperties configures one Apache Kafka node as broker and controller, with a log directory
 // that Odradek can take over. The broker session is short, because a killed broker cannot register
-// again until its session expires. Log start offsets are checkpointed often, because a kill before
-// the checkpoint undoes DeleteRecords.
+// again until its session expires. Log start offsets are checkpointed often, because Kafka loses
+// the effect of DeleteRecords if it is killed before the next checkpoint.
 const kafkaProperties = `process.roles=broker,controller
 node.id=1
 listeners=PLAINTEXT://{address},CONTROLLER://{controller}

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// linesPerFile is large enough for several batches.
+// linesPerFile is the number of lines that ExampleLines returns, enough to fill several record
+// batches.
 const linesPerFile = 20_000
 
 // ExampleLines returns log lines of varied length with carriage returns, tabs and non-ASCII text.

@@ -22,7 +22,7 @@ type Suite struct {
 	Broker    *server.Broker // nil for an external broker
 	Only      *regexp.Regexp
 	Timeout   time.Duration
-	Keep      string // directory for output to keep, or empty
+	Keep      string // directory in which cases save their output; empty if none is kept
 	Out       io.Writer
 	RunID     int64 // makes topic names unique across runs
 

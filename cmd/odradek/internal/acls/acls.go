@@ -75,7 +75,8 @@ Piped output is tab-separated: principal, permission, operation, resource, patte
 	return command
 }
 
-// explain replaces the error of a broker without an authorizer with a message and a remedy.
+// explain replaces SECURITY_DISABLED, which a broker without an authorizer returns, with a clearer
+// message and a hint. It returns other errors unchanged.
 func explain(err error) error {
 	if errors.Is(err, kerr.SecurityDisabled) {
 		return &clierr.Error{Message: "the broker has no authorizer, so all operations are allowed",

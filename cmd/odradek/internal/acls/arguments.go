@@ -32,7 +32,8 @@ func addACLFlags(command *cobra.Command) *aclFlags {
 	return f
 }
 
-// entries returns one ACL entry per operation and resource that supports it.
+// entries expands the arguments into one ACL entry for each pair of operation and resource,
+// skipping operations that do not apply to the resource's type.
 func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.Entry, err error) {
 	principal, patterns := admin.ParsePrincipal(args[0]), f.patterns(args[2:])
 	host, ok := admin.ParseACLHost(f.host)

@@ -85,8 +85,8 @@ func removeCommand(k *connection.Connector) *cobra.Command {
 	return command
 }
 
-// deleteACLs deletes each entry with both forms of an IPv6 host, because brokers compare hosts as
-// text. An entry is missing only if neither form exists.
+// deleteACLs deletes the entries. Brokers compare hosts as text, so an IPv6 host is tried both as
+// given and in Apache Kafka's form. An entry is reported as not found only if neither form exists.
 func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	entries []acl.Entry) error {
 	var forms []acl.Entry
@@ -114,7 +114,7 @@ func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
 	return reportACLs(c, "removed", reported, errs)
 }
 
-// portable returns an entry with its host in the form that Apache Kafka enforces.
+// portable returns e with its host in the text form that Apache Kafka matches connections against.
 func portable(e acl.Entry) acl.Entry {
 	e.Host = admin.PortableACLHost(e.Host)
 	return e

@@ -15,8 +15,8 @@ import (
 	"odradek/core/env"
 )
 
-// A patched request decodes correctly, and a response counts only if it acknowledges every
-// partition, even after a similar response was cached.
+// A request that is patched in place decodes correctly. A response is accepted only if it
+// acknowledges every partition, even if a similar response is cached.
 func TestCommitterValidatesResponses(t *testing.T) {
 	bench := &commitBench{partitions: 3}
 	c := newCommitter(bench.request(7))

@@ -151,8 +151,9 @@ func (b *committedBench) write(
 	return end, err
 }
 
-// plan reads the log once and records the requests. The last transaction marker can be written
-// after EndTxn returns, so responses count only once the last stable offset has reached end.
+// plan reads the log once and records the Fetch requests for later rounds. The last transaction
+// marker can be written after EndTxn returns, so plan repeats a request until the last stable
+// offset has reached end.
 func (l *readLog) plan(end int64) error {
 	for offset := int64(0); offset < end; {
 		request := fetchRequest(l.topic, 0, offset)

@@ -16,8 +16,8 @@ import (
 )
 
 // committer commits offsets sequentially on one connection. To keep the client's cost low, it
-// encodes the request once and patches it, and decodes a response only if it differs from the
-// previous one.
+// encodes the request once and overwrites only the correlation ID and offsets for each commit. A
+// response is decoded only if it differs from the previous response.
 type committer struct {
 	conn env.Conn
 	// frame is the encoded request, and offsetsAt holds the positions of the offsets in it.

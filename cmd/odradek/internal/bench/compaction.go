@@ -139,7 +139,7 @@ func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
 		records += l.records
 	}
 	b.bar.Show(func() string { return "waiting for the disk" })
-	syscall.Sync() // keep the writeback of the fill out of both phases
+	syscall.Sync() // flush the written data now, so that writeback affects neither phase
 	before, err := b.phase(ctx,
 		func(elapsed time.Duration) (bool, error) { return elapsed >= b.time, nil })
 	if err != nil {
@@ -187,8 +187,8 @@ func (b *compactionBench) fill(ctx context.Context) error {
 	})
 }
 
-// roll writes the canaries and forces new segments after them, because an active segment is never
-// compacted.
+// roll writes a canary record (see keyedLog.canary) to each log and then forces a new segment,
+// because the active segment is never compacted.
 func (b *compactionBench) roll(ctx context.Context) error {
 	for _, l := range b.logs {
 		var err error
@@ -203,7 +203,7 @@ func (b *compactionBench) roll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for range 2 { // the first write may be too early to roll the segment
+	for range 2 { // write twice: the segment may still be too young to roll at the first write
 		time.Sleep(settingsDelay)
 		for _, l := range b.logs {
 			if _, err := l.putCanary(); err != nil {

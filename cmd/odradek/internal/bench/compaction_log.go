@@ -29,7 +29,7 @@ const (
 	numberSize = 4
 )
 
-// canaryKey is the key of the unnumbered records that track compaction progress.
+// canaryKey is the key of the canary records, whose removal shows that compaction has finished.
 const canaryKey = "canary"
 
 // keyedLog writes one partition of a compacted topic and tracks its expected contents. It writes
@@ -45,11 +45,11 @@ type keyedLog struct {
 	// records counts the records written. noise supplies random bytes for values.
 	records int64
 	noise   []byte
-	// newest holds the number of the latest record of each key, counting from 1. verify resets an
-	// entry to 0.
+	// newest holds, for each key, the number of the last record written with it. Records are numbered
+	// from 1. verify sets an entry to 0 when it has seen the key.
 	newest []uint32
-	// canary is the offset of a record that is overwritten immediately. It disappears when compaction
-	// reaches the end of the log.
+	// canary is the offset of a record near the end of the log that has the same key as the next
+	// record. Once that offset is gone from the log, compaction has reached the end.
 	canary int64
 	// end is the log end offset.
 	end int64

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// steadyConnections is the number of connections that share the rate, one per partition.
+	// steadyConnections is the number of connections of a steadyLoad. Each writes to its own partition
+	// and sends an equal share of the records.
 	steadyConnections = 8
 	// steadyInFlight is high enough that a working broker never blocks the sender.
 	steadyInFlight = 1 << 16

@@ -141,7 +141,7 @@ func (b *queueBench) measure(ctx context.Context, workers int, rows *console.Tab
 		return err
 	}
 	var result *queuePhase
-	for _, duration := range []time.Duration{b.time / 5, b.time} { // the first is a warm-up
+	for _, duration := range []time.Duration{b.time / 5, b.time} { // the first run is a warm-up
 		if result, err = load.steady(ctx, duration); err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func (b *queueBench) measure(ctx context.Context, workers int, rows *console.Tab
 type queuePhase struct {
 	records int64
 	elapsed time.Duration
-	// broker holds the CPU time of the phase and the peak memory.
+	// broker holds the broker's CPU time and peak memory during the phase.
 	broker usage
 	// timed is set if the records carry their send times. mutex guards the latencies.
 	timed                bool

@@ -26,7 +26,8 @@ const (
 	queueFetchWait = 500 * time.Millisecond
 	// queueTimeout limits the wait for assignments, and for the last records of the steady phase.
 	queueTimeout = time.Minute
-	// queueIdleTimeout keeps the share sessions open while the backlog is written.
+	// queueIdleTimeout is the idle timeout of the workers' connections. It is long enough to keep
+	// their share sessions open while the backlog is written.
 	queueIdleTimeout = 10 * time.Minute
 	// memoryPoll is the interval between samples of the broker's memory.
 	memoryPoll = 100 * time.Millisecond
@@ -37,16 +38,16 @@ type queueLoad struct {
 	*queueBench
 	producer  *kgo.Client
 	consumers []*shareConsumer
-	// epoch is the origin of the send times in the records.
+	// epoch is the reference time: each record holds its send time as a duration since epoch.
 	epoch time.Time
-	// produced includes the records that the current phase has yet to send.
+	// produced counts the records sent so far, plus those that the current phase will send.
 	produced int64
 	accepted atomic.Int64
 	// failure is the first error of a produce, a fetch or an acknowledgement.
 	failure atomic.Pointer[error]
 }
 
-// shareConsumer is a worker.
+// shareConsumer is one worker: a member of the share group with its own client.
 type shareConsumer struct {
 	*kgo.Client
 	// lockLost is set if the acquisition locks of the current poll's records expired before they were
@@ -65,7 +66,8 @@ func (l *queueLoad) fail(op string, err error) {
 func (l *queueLoad) join(ctx context.Context, group string, workers int) (err error) {
 	for range workers {
 		consumer := &shareConsumer{}
-		// Without prefetching, an acknowledgement does not queue behind a waiting fetch.
+		// Disable prefetching (ShareMaxRecordsStrict), so that an acknowledgement never queues behind a
+		// fetch that is waiting for records.
 		consumer.Client, err = l.connection.NewClient(ctx,
 			kgo.ShareGroup(group), kgo.ConsumeTopics(queueTopic),
 			kgo.ShareMaxRecords(int32(l.batch)), kgo.ShareMaxRecordsStrict(),
@@ -105,7 +107,8 @@ func (l *queueLoad) close() {
 	closing.Wait()
 }
 
-// steady produces at the fixed rate, regardless of responses, until all records are accepted.
+// steady produces at --rate for the given duration, without waiting for responses. It returns when
+// the workers have accepted all the records.
 func (l *queueLoad) steady(ctx context.Context, duration time.Duration) (*queuePhase, error) {
 	count := max(1, int(duration.Seconds()*float64(l.rate)))
 	l.produced += int64(count)

@@ -27,7 +27,8 @@ const greedyClientID = "odradek-bench-greedy"
 
 // quotaBench implements `odradek bench quota`.
 type quotaBench struct {
-	// greedy is the throttled client. It also holds the flags shared with `bench records`.
+	// greedy is the client that exceeds its quota. It also holds the flags shared with `bench
+	// records`.
 	greedy       recordsBench
 	rate, rounds int
 	// limit is the quota in bytes per second, parsed from limitText.
@@ -45,7 +46,7 @@ type quotaPhase struct {
 	// bytes is the amount that the greedy client transferred during elapsed.
 	bytes   int64
 	elapsed time.Duration
-	// p50s and p99s are the other client's produce latencies per round, in microseconds.
+	// p50s and p99s are the unthrottled client's produce latencies per round, in microseconds.
 	p50s, p99s []int64
 }
 
@@ -163,7 +164,7 @@ func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 	return rows, nil
 }
 
-// measurePhase adds one round to a phase.
+// measurePhase runs p's workload for one round and adds the measurements to p.
 func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 	var connections sync.WaitGroup
 	defer connections.Wait()
@@ -177,7 +178,8 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 			}
 		})
 	}
-	wait.Sleep(ctx, b.greedy.time/2) // exhaust the burst allowance
+	// Let the greedy client use up its quota's burst allowance before measuring.
+	wait.Sleep(ctx, b.greedy.time/2)
 	before, begin := done.bytes.Load(), time.Now()
 	other := startSteady(ctx, b.greedy.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
 	wait.Sleep(ctx, b.greedy.time)

@@ -28,8 +28,8 @@ type recordsWorker struct {
 	written int64
 }
 
-// buildBatch returns a batch of at most batchBytes, but with at least one record, and its record
-// count.
+// buildBatch returns a record batch and its record count. The batch is at most batchBytes long,
+// unless a single record exceeds that.
 func buildBatch(batchBytes, valueBytes int) (built []byte, records int64) {
 	random, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
 	b, now := batch.NewBuilder(), kafka.Timestamp(time.Now().UnixMilli())

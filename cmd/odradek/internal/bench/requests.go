@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// fetchVersion is the last Fetch version in which the topic name is the only variable-length field
-	// before the records.
+	// fetchVersion is the last Fetch version in whose response the topic name is the only
+	// variable-length field before the records. skimFetch relies on that to read fields at fixed
+	// positions.
 	fetchVersion = 11
 	// fetchBytes is the default max.partition.fetch.bytes.
 	fetchBytes = 1 << 20

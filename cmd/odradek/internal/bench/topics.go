@@ -21,7 +21,7 @@ import (
 // leaderPoll is the interval between checks for the leaders of a new topic.
 const leaderPoll = 100 * time.Millisecond
 
-// withTopics deletes the topics before and after running measure, even if it fails.
+// withTopics deletes the topics before and after running measure, even if measure fails.
 func withTopics(ctx context.Context, k *connection.Connector, topics []string,
 	measure func(*kgo.Client) (*console.Table, error)) (*console.Table, error) {
 	client, err := k.NewClient(ctx)
@@ -77,7 +77,8 @@ func currentLeaders(ctx context.Context, adm *kadm.Client, topic string) ([]stri
 	if len(leaders) == 0 || len(leaders) != len(metadata.Topics[topic].Partitions) {
 		return nil, kerr.LeaderNotAvailable
 	}
-	// Metadata can name a leader that has not yet applied the change and still rejects requests.
+	// Metadata can name a broker that does not yet know that it is the leader, and still rejects
+	// requests. Send ListOffsets to check that every leader is ready.
 	ends, err := adm.ListEndOffsets(ctx, topic)
 	return leaders, errors.Join(err, ends.Error())
 }

@@ -155,7 +155,7 @@ func (b *transactionBench) produce(
 ) error {
 	value, start, end := make([]byte, b.bytes), time.Now(), b.from.Add(b.time)
 	for turn := producer; ; turn += b.producers {
-		if b.rate > 0 { // stagger the producers
+		if b.rate > 0 { // the producers take turns, at evenly spaced times
 			due := start.Add(time.Duration(turn) * time.Second / time.Duration(b.rate))
 			time.Sleep(min(time.Until(due), time.Until(end)))
 		}

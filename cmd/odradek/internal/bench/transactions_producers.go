@@ -70,12 +70,14 @@ const (
 	// In these versions, Produce starts a transaction and EndTxn bumps the epoch (KIP-890).
 	transactionalProduceVersion = 12
 	endTxnVersion               = 5
-	// retryBackoff is the backoff that clients use while the previous transaction completes.
+	// retryBackoff is the clients' backoff after CONCURRENT_TRANSACTIONS, which means that the
+	// previous transaction is still completing.
 	retryBackoff = 20 * time.Millisecond
 )
 
-// rawProducer sends Produce and EndTxn directly. A client library uses about as much CPU as the
-// broker, and its queueing would count as broker latency.
+// rawProducer sends Produce and EndTxn directly, without a client library. A library would use
+// about as much CPU as the broker, and time spent in the library's queues would count as broker
+// latency.
 type rawProducer struct {
 	id                  string
 	partition           int32

@@ -83,8 +83,9 @@ func Message(err error) string {
 	return err.Error()
 }
 
-// closedBeforeResponse reports whether the broker closed a connection at its first request. kgo
-// blames the security settings, but the command has already verified them when connecting.
+// closedBeforeResponse reports whether the broker closed a connection before its first response.
+// kgo's message for this case suggests wrong TLS or SASL settings. That is misleading once the
+// command has connected successfully, so callers replace the message.
 func closedBeforeResponse(err error) bool {
 	return errors.As(err, new(*kgo.ErrFirstReadEOF)) && !errors.As(err, new(*UnreachableError))
 }

@@ -29,7 +29,7 @@ type reassignOptions struct {
 	limit       units.ByteSize
 	execute     bool
 	asJSON      *bool
-	// allowFewer permits a lower replication factor.
+	// allowFewer permits a plan that lowers a partition's replication factor.
 	allowFewer bool
 	// limitGiven distinguishes --limit 0 from no flag.
 	limitGiven bool
@@ -102,7 +102,8 @@ func (o *reassignOptions) register(command *cobra.Command) {
 	flags.Var(&o.limit, "limit",
 		"replication throttle per node and second, such as 50MiB;\n"+
 			"--limit 0 removes an existing throttle")
-	flags.Lookup("limit").DefValue = "0" // hides the default, which differs from --limit 0
+	// hide the default in the help: omitting the flag differs from --limit 0
+	flags.Lookup("limit").DefValue = "0"
 	command.PreRun = func(*cobra.Command, []string) { o.limitGiven = flags.Changed("limit") }
 	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
 		"lower the replication factor where too few brokers are available")
@@ -113,7 +114,7 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if o.inFlightMax < 1 || o.replicas < 0 {
 		return clierr.Usagef("--at-once must be at least 1, and --replicas must not be negative")
 	}
-	// Cached metadata would hide the progress.
+	// Keep the metadata cache short-lived, so that each poll sees the reassignment's progress.
 	client, err := o.NewClient(ctx, kgo.MetadataMinAge(console.ProgressInterval/2))
 	if err != nil {
 		return err
@@ -159,8 +160,8 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	return plan.incomplete()
 }
 
-// fetchSizes returns the size of each replica. The drained broker does not have to respond, because
-// it may be down but not yet fenced.
+// fetchSizes returns the size of each replica. It tolerates a failed request to the broker being
+// drained, which may be down but not yet fenced.
 func fetchSizes(ctx context.Context, adm *kadm.Client, drained kafka.BrokerID) (
 	replicaSizes, error) {
 	dirs, err := adm.DescribeAllLogDirs(ctx, nil)

@@ -15,7 +15,7 @@ import (
 	"odradek/internal/base/units"
 )
 
-// clusterLayout is the input of a plan.
+// clusterLayout is the state of the cluster from which a movePlan is computed.
 type clusterLayout struct {
 	metadata    kadm.Metadata
 	registered  []int32
@@ -84,7 +84,7 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 		name, now := fmt.Sprint(p.Topic, "-", p.Number), l.metadata.Topics[p.Topic].Partitions[p.Number]
 		to := targets[name]
 		if _, inFlight := l.reassigning[p.Topic][p.Number]; inFlight && to == nil {
-			to = p.Replicas // also wait for this reassignment
+			to = p.Replicas // no new move is needed, but wait for the one in flight
 		}
 		switch {
 		case to == nil, constraints.Needed && !slices.Contains(now.Replicas, int32(o.drained)):

@@ -33,8 +33,8 @@ func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
 	return bytes
 }
 
-// refreshSizes updates the replica sizes. After an error it keeps the previous ones, which are used
-// only for the progress line.
+// refreshSizes updates the replica sizes, at most once per sizesInterval. It ignores errors and
+// keeps the old sizes, because they only affect the progress line.
 func (r *reassignment) refreshSizes(ctx context.Context) {
 	if r.Console.Now().Sub(r.sizedAt) < sizesInterval {
 		return

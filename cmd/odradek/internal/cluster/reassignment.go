@@ -26,7 +26,7 @@ type reassignment struct {
 	done           int
 	// topics are the topics to throttle.
 	topics []string
-	// inherited is set if this run has taken over the throttle of an earlier run.
+	// inherited is set if an earlier invocation left a throttle, which this one must remove.
 	inherited bool
 	sizes     replicaSizes
 	sizedAt   time.Time

@@ -81,10 +81,10 @@ type loss struct {
 	// intact, stale and lost count the partitions with a surviving ISR member, with only out-of-sync
 	// survivors, and with no surviving replica.
 	intact, stale, lost int
-	// unverified counts the intact partitions whose leader epochs show that the quorum was forked with
-	// --lost-voters. Their ISRs may be stale.
+	// unverified counts the intact partitions whose leader epochs show that the quorum was recovered
+	// with --lost-voters. Their ISRs may be out of date.
 	unverified int
-	// elect holds the stale partitions.
+	// elect holds the partitions counted in stale, which need an unclean leader election.
 	elect kadm.TopicsSet
 }
 

@@ -144,7 +144,7 @@ func (c *localCluster) run(ctx context.Context) error {
 		node := exec.CommandContext(ctx, self, c.arguments(n)...)
 		node.Env = append(os.Environ(), fmt.Sprint("GOMAXPROCS=", c.cores()))
 		node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) }
-		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // only the parent receives Ctrl-C
+		node.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that only the parent receives Ctrl-C
 		out, in := io.Pipe()
 		node.Stdout, node.Stderr = in, in
 		if err := node.Start(); err != nil {
@@ -158,7 +158,7 @@ func (c *localCluster) run(ctx context.Context) error {
 			defer all.Done()
 			c.relay(out, n, &lock)
 		}()
-		go func() { // exits with the node
+		go func() { // exits when the node does
 			defer all.Done()
 			err := node.Wait()
 			in.Close()
@@ -173,7 +173,7 @@ func (c *localCluster) run(ctx context.Context) error {
 	}
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	go func() { // exits with the last node
+	go func() { // exits after the last node has exited
 		all.Wait()
 		stop()
 	}()

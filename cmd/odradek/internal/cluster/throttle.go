@@ -12,9 +12,9 @@ import (
 	"odradek/internal/base/units"
 )
 
-// inheritThrottle reports an existing replication throttle. A run that resumes moves or has --limit
-// adopts the throttle and removes it at the end. Other runs keep it, because an operator may have
-// set it.
+// inheritThrottle prints a note if a replication throttle is already active. If this run resumes
+// moves or has --limit, it takes over the throttle and removes it at the end. Otherwise the
+// throttle stays, because an operator may have set it.
 func (r *reassignment) inheritThrottle(ctx context.Context, topics []string, resumed bool) {
 	limit, throttled := activeThrottle(ctx, r.admin, topics)
 	if len(throttled) == 0 {
@@ -32,8 +32,9 @@ func (r *reassignment) inheritThrottle(ctx context.Context, topics []string, res
 	fmt.Fprintf(r.Console.Err, "a replication throttle of %s/s is active: %s\n", limit, outcome)
 }
 
-// activeThrottle reads the configs that setThrottle writes. It finds nothing without the
-// DescribeConfigs permission, which a reassignment does not require.
+// activeThrottle returns the rate and the topics of an existing replication throttle. It ignores
+// errors, because the user may lack the DescribeConfigs permission, which a reassignment does not
+// require.
 func activeThrottle(ctx context.Context, adm *kadm.Client, topics []string) (
 	limit units.ByteSize, throttled []string) {
 	defaults, _ := adm.DescribeBrokerConfigs(ctx)

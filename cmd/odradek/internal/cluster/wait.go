@@ -45,7 +45,7 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 	request := flags.Duration("request-timeout", probeTimeout,
 		"maximum `TIME` to wait for a broker to respond")
 	nodes := flags.Int32Slice("nodes", nil, "also wait for the nodes with these comma-separated `IDS`")
-	flags.Lookup("nodes").DefValue = "0" // hides the empty list
+	flags.Lookup("nodes").DefValue = "0" // hide the empty default in the help
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		switch {

@@ -18,7 +18,8 @@ import (
 	"odradek/jepsen/live"
 )
 
-// resumeTime lets a cluster that was paused handle its expired timeouts before it is measured.
+// resumeTime is the wait between resuming a paused cluster and measuring it. The cluster needs it
+// to handle the timeouts that expired during the pause.
 const resumeTime = 3 * time.Second
 
 // bulkBench holds the flags of bench bulk.
@@ -66,7 +67,7 @@ func (b *bulkBench) check() error {
 	return nil
 }
 
-// contender is a cluster or the disk.
+// contender is one subject of the comparison: a cluster, or the disk alone.
 type contender = measure.Contender[throughput]
 
 func (b *bulkBench) measure(ctx context.Context, r *run) (_ *console.Table, err error) {
@@ -100,7 +101,7 @@ func (b *bulkBench) measure(ctx context.Context, r *run) (_ *console.Table, err 
 	return bulkTable(contenders, clusters)
 }
 
-// bulkTable compares each contender with the first. The disk has no cluster.
+// bulkTable compares each contender with the first. The disk contender has no entry in clusters.
 func bulkTable(contenders []*contender, clusters map[*contender]*cluster) (*console.Table, error) {
 	rows := &console.Table{Columns: []string{"measured", "mib per second", "slowest", "fastest",
 		"ratio", "cores", "peak memory", "full isr"}}

@@ -20,7 +20,7 @@ import (
 const (
 	// nodeCount is the size of a cluster, and the replication factor of its topics.
 	nodeCount = 3
-	// pollInterval is the time between retries, and the resolution of the times that await measures.
+	// pollInterval is the time between await's retries. It limits the precision of measured waits.
 	pollInterval = 50 * time.Millisecond
 	// attemptTimeout limits one attempt of await, so that it notices a node's exit.
 	attemptTimeout = time.Minute
@@ -35,12 +35,14 @@ type cluster struct {
 	profileDir string
 	client     *kgo.Client
 	admin      *kadm.Client
-	// idleTopics are the topics that growIdle has created, and idlePartitions their total size.
+	// idleTopics are the topics that growIdle has created, and idlePartitions is their total partition
+	// count.
 	idleTopics     []topic
 	idlePartitions int
 }
 
-// start starts the cluster that the common flags describe. --set overrides arguments.
+// start starts a cluster as configured by the flags that all benchmarks share. It passes arguments
+// to each node, followed by the --set overrides, which take precedence.
 func (r *run) start(ctx context.Context, roundTrip time.Duration,
 	arguments ...string) (*cluster, error) {
 	arguments = slices.Concat(arguments, r.arguments)
@@ -48,13 +50,13 @@ func (r *run) start(ctx context.Context, roundTrip time.Duration,
 		arguments = append(arguments, "--profile", r.profileDir)
 	}
 	c, err := r.startProgram(ctx, r.binary, roundTrip, arguments)
-	if c != nil { // also after an error, so that close saves the logs
+	if c != nil { // set profileDir even after an error, so that close saves the logs
 		c.profileDir = r.profileDir
 	}
 	return c, err
 }
 
-// startProgram starts a cluster of any broker. The run closes it.
+// startProgram starts a cluster whose nodes run the given broker program. run.cleanUp closes it.
 func (r *run) startProgram(ctx context.Context, program string, roundTrip time.Duration,
 	arguments []string) (_ *cluster, err error) {
 	r.progress("starting %d nodes of %s", nodeCount, program)
@@ -97,7 +99,7 @@ func (c *cluster) eachNode(f func(*live.Process) error) error {
 	return nil
 }
 
-// exitError reports, once, that a node has exited unexpectedly.
+// exitError returns an error if a node has exited unexpectedly. Each exit is reported only once.
 func (c *cluster) exitError() error { return c.eachNode((*live.Process).Ended) }
 
 // permanentError is an error that await does not retry.

@@ -20,7 +20,8 @@ func TestAwaitBrokersSeesABrokerThatJoinsAfterTheFirstResponse(t *testing.T) {
 	defer client.Close()
 	c := &cluster{run: &run{timeout: time.Minute}, client: client, admin: kadm.NewClient(client)}
 	for len(client.DiscoveredBrokers()) != nodeCount-1 {
-		if _, err := c.admin.ListBrokers(kadm.WithAuthorizedOps(t.Context())); err != nil { // uncached
+		// WithAuthorizedOps makes kadm bypass its metadata cache.
+		if _, err := c.admin.ListBrokers(kadm.WithAuthorizedOps(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 	}

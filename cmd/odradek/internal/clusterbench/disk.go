@@ -17,8 +17,8 @@ const (
 	writesPerFlush = 16
 )
 
-// flushRate appends to one file per node concurrently, for about the given length of time. It
-// returns the MiB per second and file that became durable.
+// flushRate measures the disk by appending to one file per node concurrently, for about the given
+// time. It returns the rate at which each file was written and flushed, in MiB per second.
 func flushRate(ctx context.Context, dir string, length time.Duration) (float64, error) {
 	dir, err := os.MkdirTemp(dir, "disk-")
 	if err != nil {

@@ -4,5 +4,5 @@
 // The package never connects to a broker that it did not start. A run kills its nodes and deletes
 // their data, also when it fails or is interrupted.
 //
-// Read run.go first, then idle.go. The methods are in docs/benchmarks.md.
+// Read run.go first, then idle.go. The methodology is described in docs/benchmarks.md.
 package clusterbench

@@ -17,7 +17,7 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// rateMax bounds --rate, which one goroutine must sustain.
+// rateMax is the upper limit of --rate, because a single goroutine sends all records.
 const rateMax = 100_000
 
 // idleBench holds the flags of bench idle.

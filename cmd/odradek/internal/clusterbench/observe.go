@@ -70,9 +70,9 @@ func (c *cluster) quorum(ctx context.Context) (leader, epoch int32, err error) {
 	return leader, epoch, err
 }
 
-// fencings returns a table cell with the number of times that brokers have been fenced. Polling
-// would miss short episodes, so it reads the nodes' logs. The cell is empty if the logs are not in
-// Odradek's format.
+// fencings returns a table cell with the number of times that brokers have been fenced. It reads
+// the nodes' logs, because polling the metadata would miss a broker that is fenced only briefly.
+// The cell is empty if the logs are not in Odradek's format.
 func (c *cluster) fencings() (cell any, err error) {
 	most := 0
 	err = c.eachNode(func(node *live.Process) error {

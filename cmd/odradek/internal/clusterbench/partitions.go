@@ -136,7 +136,8 @@ func (b *partitionsBench) restart(ctx context.Context, c *cluster) error {
 	}
 	victims := c.nodes
 	if !b.killAll {
-		victims = []*live.Process{c.nodes[controller%nodeCount]} // the next one: IDs start at 1
+		// Pick the node after the controller. IDs start at 1, so the controller's ID is its index.
+		victims = []*live.Process{c.nodes[controller%nodeCount]}
 	}
 	var kills sync.WaitGroup
 	for _, node := range victims {

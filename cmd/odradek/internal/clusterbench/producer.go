@@ -14,7 +14,7 @@ import (
 const (
 	// recordBytes is the size of every record's value.
 	recordBytes = 1024
-	// activePartitions is the size of the topic that idle and bulk produce to.
+	// activePartitions is the partition count of the topic that bench idle and bench bulk produce to.
 	activePartitions = 12
 )
 

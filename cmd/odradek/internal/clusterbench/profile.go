@@ -16,7 +16,8 @@ func (c *cluster) profiled(ctx context.Context, phase string, work func() error)
 	if c.profileDir == "" {
 		return work()
 	}
-	// This starts new CPU profiles. The second call overwrites the files.
+	// Saving restarts the nodes' CPU profiles. Save once now, so that the profiles saved after work
+	// cover nothing else. The second save overwrites the files of the first.
 	if err := c.saveProfiles(ctx, phase); err != nil {
 		return err
 	}

@@ -103,7 +103,7 @@ func checkProgram(flag, program string) error {
 
 // execute measures, prints the results and cleans up.
 func (r *run) execute(ctx context.Context, b benchmark) (err error) {
-	// Clean up when the terminal closes too, unless the command runs under nohup.
+	// Also clean up on SIGHUP (the terminal closed), unless it is ignored, as under nohup.
 	if !signal.Ignored(syscall.SIGHUP) {
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
@@ -117,7 +117,7 @@ func (r *run) execute(ctx context.Context, b benchmark) (err error) {
 	r.progress = measure.NewProgress(r.console.Err)
 	rows, err := b.measure(ctx, r)
 	for _, c := range r.clusters {
-		err = cmp.Or(c.exitError(), err) // a crash explains any other error
+		err = cmp.Or(c.exitError(), err) // prefer a node's crash, which probably caused any other error
 	}
 	if ctx.Err() != nil {
 		err = clierr.ErrInterrupted

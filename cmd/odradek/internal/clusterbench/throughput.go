@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// backlogRecordsMax is how far producers may run ahead of the high watermarks. With acks=1 they
-	// would otherwise outrun the followers until those leave the ISR.
+	// backlogRecordsMax is how far producers may run ahead of the high watermarks. Without a limit,
+	// acks=1 producers would outrun the followers, which would then leave the ISR.
 	backlogRecordsMax = 256 << 20 / recordBytes
 	// sampleInterval is the time between checks of the high watermarks and ISRs under load.
 	sampleInterval = 250 * time.Millisecond
@@ -32,7 +32,7 @@ type saturation struct {
 	sent, committed atomic.Int64
 }
 
-// throughput is the result of a saturation.
+// throughput is the result of measuring a saturation load.
 type throughput struct {
 	// mibPerSecond is the rate at which record values pass the high watermarks.
 	mibPerSecond float64

@@ -17,7 +17,7 @@ import (
 	"odradek/jepsen/live"
 )
 
-// topicPartitionsMax is the size of the topics that make up a large number of partitions.
+// topicPartitionsMax is the maximum partition count of a topic that growIdle creates.
 const topicPartitionsMax = 5000
 
 // topic is a topic with a replica on every node.
@@ -26,7 +26,7 @@ type topic struct {
 	partitions int
 }
 
-// growIdle creates topics, one at a time, until they have total partitions.
+// growIdle creates idle topics, one at a time, until their partition counts add up to total.
 func (c *cluster) growIdle(ctx context.Context, total int) error {
 	for c.idlePartitions < total {
 		t := topic{fmt.Sprint("idle-", len(c.idleTopics)+1),
@@ -114,7 +114,8 @@ func (c *cluster) committed(ctx context.Context, t topic) (records int64, err er
 	return records, err
 }
 
-// promptDeletion makes brokers delete segment files quickly. Pass it to clusters that use discard.
+// promptDeletion is a broker flag that shortens the delay before segment files are deleted. Pass it
+// when starting a cluster on which discard is called.
 const promptDeletion = "--log.segment.delete.delay.ms=500"
 
 // discard deletes a topic and waits for the disk, so that neither writeback nor deletion competes

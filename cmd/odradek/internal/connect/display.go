@@ -13,7 +13,8 @@ import (
 	"odradek/internal/base/units"
 )
 
-// reportInterval is the minimum time between reports of a connector's counts without a terminal.
+// reportInterval is the minimum time between a connector's progress reports when there is no
+// terminal.
 const reportInterval = 5 * time.Second
 
 // display shows the progress of connectors along with their log. It redraws one line on a terminal,
@@ -99,7 +100,7 @@ func (d *display) report(p worker.Progress, text string) {
 	row := &console.Table{
 		Columns: []string{"connector", "tasks", "running", "records", "rejected", "failures", "error"}}
 	row.Add(p.Connector, p.Tasks, p.Running, p.Records, p.Rejected, p.Failures, optional(p.Error))
-	_ = d.console.Print(row, true) // a lost report must not stop the connectors
+	_ = d.console.Print(row, true) // a failure to print must not stop the connectors
 }
 
 func describe(p worker.Progress) string {

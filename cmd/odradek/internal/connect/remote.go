@@ -31,7 +31,7 @@ type remote struct {
 // action is the body of a command that calls the REST API.
 type action func(ctx context.Context, r *remote, args []string) error
 
-// withRemote adds the flags to a command, and makes it run body.
+// withRemote adds the flags for connecting to a worker to command, and makes it run body.
 func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.Command {
 	r := &remote{console: c, asJSON: console.JSONFlag(command)}
 	flags := command.Flags()
@@ -114,7 +114,8 @@ func (r *remote) printJSON(value any) error {
 	return err
 }
 
-// confirm reports the result of a change, unless it failed with err.
+// confirm returns err if it is not nil. Otherwise it prints the result of a change to a connector,
+// such as "created".
 func (r *remote) confirm(name, result string, err error) error {
 	if err != nil {
 		return err

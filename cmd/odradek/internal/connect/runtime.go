@@ -22,7 +22,7 @@ import (
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.
 const logCloseTimeout = 5 * time.Second
 
-// runtimeFlags are the flags that run and worker share.
+// runtimeFlags are the flags that `connect run` and `connect worker` share.
 type runtimeFlags struct {
 	*connection.Connector
 	group                  string

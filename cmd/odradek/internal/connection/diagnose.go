@@ -16,11 +16,13 @@ import (
 	"odradek/internal/base/rawconn"
 )
 
-// ErrSASLRequired is the cause of a Diagnose error for a SASL listener and no credentials.
+// ErrSASLRequired is the cause of the error that Diagnose returns if the listener requires SASL and
+// no credentials were given.
 var ErrSASLRequired = errors.New("SASL authentication is required")
 
-// Diagnose repeats a failed connection step by step to detect mismatched security settings, for
-// which a broker usually just closes the connection. It returns nil if it finds no mismatch.
+// Diagnose retries a failed connection one step at a time to detect security settings that do not
+// match the listener's. A broker usually reports such a mismatch only by closing the connection.
+// Diagnose returns nil if it finds no mismatch.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
 	transport, err := k.DialTransport(ctx, "tcp", address)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // Monitor reports when a broker becomes unreachable and when it recovers. kgo retries silently and
-// indefinitely, so without it a command would appear to hang.
+// indefinitely, so a command without a Monitor would appear to hang.
 type Monitor struct {
 	mutex sync.Mutex
 	// broker is the unreachable broker and cause is its error. cause is nil if there is no outage.
@@ -38,7 +38,9 @@ func NewMonitor(ctx context.Context) (context.Context, *Monitor) {
 	return ctx, m
 }
 
-// AuthErrorOr returns err, or the authentication failure that caused it.
+// AuthErrorOr returns the authentication error if there is one and err is not nil. Otherwise it
+// returns err. A failed authentication cancels the context, so err would only report the
+// cancellation.
 func (m *Monitor) AuthErrorOr(err error) error {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -71,7 +73,8 @@ func (m *Monitor) OnBrokerConnect(
 	}
 }
 
-// statusChange describes the change since the previous call, or returns "".
+// statusChange returns a message if an outage has started or ended since the previous call, and
+// otherwise "".
 func (m *Monitor) statusChange() string {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()

@@ -49,7 +49,8 @@ func parseClientProperties(text string) (p clientconfig.Properties, err error) {
 	return clientconfig.Parse(values, textfile.ReadSecret)
 }
 
-// resolveClientSettings replaces references to config providers in the settings that are used.
+// resolveClientSettings expands config provider references, such as ${file:...}, in the bootstrap
+// and security settings. The commands ignore all other settings.
 func resolveClientSettings(values map[string]string) error {
 	resolver, err := providers.New(values)
 	if err != nil {

@@ -92,7 +92,7 @@ func (f *securityFlags) load(ctx context.Context, c *console.Console) (*Security
 		return s, nil
 	}
 	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, "SCRAM-SHA-256"))
-	if _, err := creds.SASL(); errors.Is(err, clientconfig.ErrNoUser) { // before prompting
+	if _, err := creds.SASL(); errors.Is(err, clientconfig.ErrNoUser) { // validate before prompting
 		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
 	} else if err != nil {
 		return nil, clierr.Usagef("%v", err)

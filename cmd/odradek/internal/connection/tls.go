@@ -36,8 +36,9 @@ func (c encryptedConn) Write(plaintext []byte) (int, error) {
 // coalescingConn buffers the records that crypto/tls writes one at a time.
 type coalescingConn struct {
 	net.Conn
-	// remaining is a lower bound on the bytes still to come from the current Write. A record is longer
-	// than its plaintext, so the last record always triggers a flush.
+	// remaining is a lower bound on the bytes still to come from the current encryptedConn.Write. It
+	// starts at the plaintext length, and each TLS record's length is subtracted. Records are longer
+	// than their plaintext, so it is at most 0 after the last record, which triggers a flush.
 	remaining atomic.Int64
 	records   []byte
 }

@@ -35,7 +35,7 @@ func TestTLSWritesAreCoalesced(t *testing.T) {
 	serverEnd.SetDeadline(time.Now().Add(time.Minute))
 	server := tls.Server(serverEnd, &tls.Config{Certificates: []tls.Certificate{certificate},
 		SessionTicketsDisabled: true})
-	go server.Handshake() // returns with the client's handshake
+	go server.Handshake() // exits when the handshake ends
 	counted := &countedWrites{Conn: clientEnd}
 	client, err := encrypt(t.Context(), counted, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {

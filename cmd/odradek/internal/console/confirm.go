@@ -16,8 +16,9 @@ func YesFlag(command *cobra.Command) *bool {
 	return command.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
 }
 
-// Confirm prints the risks of an operation and returns nil if the user accepts them, with --yes or
-// at a prompt. Without risks it returns nil, and without a terminal it does not prompt.
+// Confirm prints the risks of an operation and returns nil if there are none or the user accepts
+// them, with --yes or at a prompt. If a prompt is needed but there is no terminal, it returns an
+// error.
 func (c *Console) Confirm(ctx context.Context, yes bool, risks ...string) error {
 	for _, risk := range risks {
 		fmt.Fprintf(c.Err, "warning: %s\n", risk)

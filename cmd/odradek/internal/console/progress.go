@@ -56,5 +56,5 @@ func (p *Progress) Clear() {
 // Enabled reports whether Show draws anything.
 func (p *Progress) Enabled() bool { return p.out != nil }
 
-// Disable turns the progress line off, for a command that uses the terminal for records.
+// Disable turns the progress line off. Commands that print records to the terminal call it.
 func (p *Progress) Disable() { p.out = nil }

@@ -20,7 +20,8 @@ type Status struct {
 	printedAt time.Time
 }
 
-// NewStatus returns a status line. A pipe receives nothing during the first interval.
+// NewStatus returns a status line. Without a terminal, the first line is printed only after
+// statusPipeInterval.
 func NewStatus(c *Console) *Status { return &Status{NewProgress(c), c, c.Now()} }
 
 // Set replaces the text of the line.

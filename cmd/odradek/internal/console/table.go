@@ -186,8 +186,8 @@ func FormatTerminal(value any) string {
 	return "-"
 }
 
-// fieldEscapes escapes only the separators, so that a script can pass a name with other control
-// characters back to a command.
+// fieldEscapes escapes the field and line separators of piped output. Other control characters are
+// left unchanged, so that a script can pass a name that contains them back to a command.
 var fieldEscapes = strings.NewReplacer("\t", `\t`, "\n", `\n`, "\r", `\r`)
 
 // FormatPipe formats a value for a pipe.

@@ -95,7 +95,7 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
 		"output `FORMAT`, with placeholders such as %s, %k and %o")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n",
 		"`TEXT` to print after each value, such as \\0; may be empty")
-	flags.Lookup("delimiter").DefValue = "\n" // the help escapes it
+	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
 	flags.BoolVar(&o.chomp, "chomp", false, "omit the delimiter after the last record")
 	flags.BoolVar(&o.committed, "committed", false, "use the read_committed isolation level")
 	flags.StringVarP(&o.group, "group", "g", "", "read as a member of this consumer `GROUP`")
@@ -158,7 +158,7 @@ func (o *consume) options() []kgo.Opt {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxPartitionBytes(consumerPartitionBytesMax),
 		kgo.FetchMaxBytes(consumerFetchBytesMax),
-		kgo.KeepControlRecords(), // they advance the position but are not printed
+		kgo.KeepControlRecords(), // control records advance the position but are not printed
 	}
 	if o.committed {
 		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))

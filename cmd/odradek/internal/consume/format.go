@@ -36,7 +36,7 @@ func (o *consume) sink() (*sink, error) {
 	case *o.asJSON:
 		encoder := json.NewEncoder(s.out)
 		encoder.SetEscapeHTML(false)
-		// bufio.Writer keeps write errors, and Flush returns them.
+		// The error can be ignored here: bufio.Writer keeps write errors, and Flush returns them.
 		s.write = func(record *kgo.Record) { _ = encoder.Encode(recordjson.From(record)) }
 	case o.format != "":
 		pieces, err := parseFormat(o.format)

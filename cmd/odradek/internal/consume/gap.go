@@ -13,8 +13,9 @@ import (
 )
 
 // skipGaps finishes idle partitions that have no records left before their end offset. Compaction
-// can leave empty batches at the end of a log. The client library hides them, so skipGaps inspects
-// the raw batches. It also abandons partitions that have become unavailable.
+// can leave empty batches at the end of a log. kgo hides them, so the reader would never reach the
+// end offset; skipGaps therefore fetches the raw batches. It also abandons partitions that have
+// become unavailable.
 func (r *reader) skipGaps(ctx context.Context) error {
 	for _, p := range r.ranges {
 		if p.done || r.byID[p.partition] == nil {

@@ -30,7 +30,8 @@ const (
 	// joinNoticeDelay is the time after which a slow join is reported. It exceeds the duration of a
 	// normal rebalance.
 	joinNoticeDelay = 5 * time.Second
-	// leaveNoticeDelay is the time after which a slow leave prints how to force an exit.
+	// leaveNoticeDelay is how long leaving the group may take before the user is shown how to force an
+	// exit.
 	leaveNoticeDelay = time.Second
 )
 
@@ -53,9 +54,11 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	if err := o.checkGroup(from); err != nil {
 		return err
 	}
-	// A closed pipe must cause a write error rather than kill the process before it leaves the group.
+	// Ignore SIGPIPE, so that a closed stdout causes a write error and the process can still leave the
+	// group.
 	signal.Ignore(syscall.SIGPIPE)
-	// Validate before joining, to avoid a needless rebalance.
+	// Check the topic with a client outside the group first: joining and then failing would cause a
+	// needless rebalance.
 	plain, err := o.NewClient(ctx)
 	if err != nil {
 		return err
@@ -106,7 +109,8 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	return err
 }
 
-// explainQueue replaces the error of a failed join if the group is a queue.
+// explainQueue replaces the error of a failed join with a clearer one if the group is a share group
+// (a queue).
 func (o *consume) explainQueue(ctx context.Context, client *kgo.Client, err error) error {
 	mismatch := errors.Is(err, kerr.InconsistentGroupProtocol) || errors.Is(err, kerr.GroupIDNotFound)
 	if !mismatch || admin.GroupType(ctx, client, o.group) != "share" {
@@ -146,7 +150,7 @@ func (o *consume) checkTopic(ctx context.Context, adm *kadm.Client) error {
 		return clierr.Wrap("request API versions", err)
 	}
 	for _, broker := range versions {
-		// Client-generated member IDs require version 1.
+		// The client generates its own member ID, which requires ConsumerGroupHeartbeat version 1.
 		if limit, ok := broker.KeyMaxVersion(int16(kmsg.ConsumerGroupHeartbeat)); !ok || limit < 1 {
 			return &clierr.Error{Message: fmt.Sprintf("broker %d does not support the consumer protocol "+
 				"(KIP-848)",
@@ -272,8 +276,9 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 	if len(r.byID) > 0 {
 		r.emptySince = time.Now()
 	}
-	// Commit the start offset even if no records arrive, so that the next member does not start at a
-	// later end offset. Marking is not enough: the client considers this offset already committed.
+	// Commit the start offsets even if no records arrive. Otherwise the partition's next owner would
+	// resolve --offset again and could skip records. MarkCommitOffsets would not work here, because
+	// kgo treats the start offsets as already committed.
 	if len(startOffsets) > 0 {
 		r.client.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{r.topic: startOffsets},
 			r.onCommit)
@@ -302,7 +307,7 @@ func (r *groupReader) atEnd() bool {
 	case len(r.byID) > 0:
 		return true
 	}
-	// The assignment stays empty if other members own all partitions.
+	// No partitions are assigned. Stop waiting after Timeout: other members may own them all.
 	if time.Since(r.emptySince) < r.Timeout {
 		return false
 	}
@@ -311,14 +316,14 @@ func (r *groupReader) atEnd() bool {
 	return true
 }
 
-// checkJoined detects a completed join and reports a slow one. A classic group waits for all
-// members to rejoin.
+// checkJoined sets r.joined once the join has completed, and prints a notice if it is slow. A join
+// can be slow because a classic group waits for all members to rejoin.
 func (r *groupReader) checkJoined() {
 	if r.joined {
 		return
 	}
 	_, generation := r.client.GroupMetadata()
-	r.joined = generation > 0 // both protocols start at 1
+	r.joined = generation > 0 // classic generations and KIP-848 member epochs both start at 1
 	switch waited := time.Since(r.emptySince); {
 	case r.joined:
 		r.emptySince = time.Now()
@@ -385,7 +390,8 @@ func (r *groupReader) leave() error {
 	if err == nil {
 		r.client.Close()
 	} else {
-		// Close would block on the same response. Process exit closes the connections.
+		// The leave request failed. Skip Close, which would also wait for its response. The connections
+		// close when the process exits.
 		fmt.Fprintf(r.Console.Err, "leave group %s: %s; the member is removed when its session expires\n",
 			r.group, clierr.Message(err))
 	}

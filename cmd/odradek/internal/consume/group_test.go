@@ -18,7 +18,8 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
-// newMembership starts partition n at offset 10*n+5 unless it has a committed offset.
+// newMembership returns a membership in which partition n starts at its committed offset, or at
+// 10*n+5 if it has none.
 func newMembership() *membership {
 	return &membership{topic: "orders", owned: map[int32]*partitionRange{},
 		resolveRanges: func(_ context.Context,

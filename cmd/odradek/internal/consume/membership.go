@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// commitInterval bounds the records repeated after a kill, at negligible cost.
+	// commitInterval is the time between automatic commits. It limits how many records are printed
+	// again after a kill.
 	commitInterval = time.Second
 	// rebalanceTimeout is how long a rebalance waits for this member, which may be blocked on stdout.
 	// It equals Kafka's default max.poll.interval.ms.
@@ -42,7 +43,8 @@ type membership struct {
 	// owned holds the assigned partitions. A value is nil until its start offset is known. A partition
 	// that is revoked and reassigned gets a new range.
 	owned map[int32]*partitionRange
-	// failed is the result of the last commit; reported is the last result shown to the user.
+	// failed is the error of the last commit, or nil. reported is the value of failed that was last
+	// shown to the user.
 	failed   error
 	reported error
 }
@@ -70,8 +72,8 @@ func (m *membership) assign(_ context.Context, _ *kgo.Client, topics map[string]
 	}
 }
 
-// adjust sets the start offsets of newly assigned partitions. It records them so that partitions
-// without a committed offset can get one.
+// adjust sets the start offsets of newly assigned partitions. It also stores their ranges in owned,
+// so that applyAssignment can commit the start offset of a partition that has no committed offset.
 func (m *membership) adjust(
 	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {

@@ -21,8 +21,8 @@ import (
 	"odradek/internal/base/units"
 )
 
-// ranges returns the offset range to read from each of the wanted partitions, or from all. An
-// unavailable partition is not an error: see partitionRange.incomplete.
+// ranges returns the offset range to read from each wanted partition, or from every partition if
+// wanted is empty. An unavailable partition is not an error: see partitionRange.incomplete.
 func (o *consume) ranges(
 	ctx context.Context, client *kgo.Client, from position.Position, wanted []int32,
 ) ([]*partitionRange, error) {

@@ -27,7 +27,8 @@ type partitionRange struct {
 	next      int64
 	end       int64
 	done      bool
-	// unresolved is the start position while next is -1, because the partition was unavailable.
+	// unresolved is the start position of a partition that was unavailable, in which case next is -1.
+	// The client resolves it when it reaches the leader.
 	unresolved kgo.Offset
 	// notBefore, if not zero, suppresses output until the first record with that timestamp or a later
 	// one.
@@ -35,8 +36,8 @@ type partitionRange struct {
 	// incomplete is set if the partition may have records that cannot be read.
 	incomplete error
 
-	// Used in a group: epoch is the leader epoch at next, and marked is the last offset marked for
-	// commit. Each is -1 if unknown.
+	// These fields are used only in a group. epoch is the leader epoch of the record before next, and
+	// marked is the last offset marked for commit. Each is -1 if unknown.
 	epoch  int32
 	marked int64
 }
@@ -64,7 +65,7 @@ type reader struct {
 	open    int // partitions that are not done
 	records int64
 	bytes   int64
-	// incomplete has the cause for each partition that cannot be read to its end.
+	// incomplete holds the error of each partition that cannot be read to its end.
 	incomplete map[int32]error
 }
 
@@ -146,7 +147,8 @@ func (r *reader) poll(ctx context.Context) error {
 	return nil
 }
 
-// fetchError returns the first error of a poll, ignoring the poll timeout.
+// fetchError returns previous, the error of an earlier partition in the same poll, if it is set.
+// Otherwise it returns p's error, or nil if the poll merely timed out.
 func (r *reader) fetchError(p kgo.FetchTopicPartition, previous error) error {
 	if previous != nil || errors.Is(p.Err, context.DeadlineExceeded) {
 		return previous
@@ -157,7 +159,8 @@ func (r *reader) fetchError(p kgo.FetchTopicPartition, previous error) error {
 	return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.Partition), p.Err)
 }
 
-// isCorruptBatch recognizes the client's CRC and length checks, whose errors have no type.
+// isCorruptBatch reports whether err comes from the client's CRC or length check. These errors have
+// no type, so their text is compared.
 func isCorruptBatch(err error) bool {
 	return err != nil && (strings.HasPrefix(err.Error(), "encoded crc ") ||
 		strings.HasPrefix(err.Error(), "encoded length "))

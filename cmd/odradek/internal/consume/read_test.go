@@ -11,7 +11,8 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 )
 
-// The error comes from the client library, so a change of its text fails this test.
+// isCorruptBatch matches the text of the client library's error. This test uses the real error, so
+// it fails if the library changes that text.
 func TestCorruptBatchErrorHasOffset(t *testing.T) {
 	batch := (&kmsg.RecordBatch{FirstOffset: 40, Magic: 2, CRC: 1}).AppendTo(nil)
 	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-12))
@@ -26,7 +27,8 @@ func TestCorruptBatchErrorHasOffset(t *testing.T) {
 	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "offset 45 is corrupt")
 }
 
-// A broker that cannot rebuild a transaction index fails only read_committed fetches.
+// The fetch in skipGaps must use the client's isolation level, because a broker that cannot rebuild
+// a transaction index fails only read_committed fetches.
 func TestIdlePartitionIsProbedAtTheSameIsolationLevel(t *testing.T) {
 	for level, committed := range []bool{false, true} {
 		r := &reader{consume: &consume{committed: committed}}

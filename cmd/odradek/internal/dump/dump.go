@@ -71,7 +71,7 @@ type dump struct {
 	file       string // current file
 	headerKind string // row kind of the last printed header
 	problems   int
-	// segments lists the segments read for the current argument.
+	// segments lists the segments read so far for the current command-line argument.
 	segments []logholes.Segment
 	// checkpoints caches the entries of checkpoint files, by path and partition directory.
 	checkpoints map[string]map[string][]kafka.Offset
@@ -95,7 +95,7 @@ func (d *dump) run(paths []string) error {
 				return errors.Join(clierr.File(err), d.out.Flush())
 			}
 		}
-		if files[0] != paths[i] { // a directory
+		if files[0] != paths[i] { // paths[i] is a directory
 			d.checkComplete(paths[i], files)
 		}
 	}

@@ -83,7 +83,8 @@ func (d *dump) offsetIndex(in *os.File, size int64) error {
 	return err
 }
 
-// checkIndexEntry verifies that the batch at position contains offset, unless log is nil.
+// checkIndexEntry verifies that the batch at position in log contains offset. at is the entry's
+// position in the index file. It does nothing if log is nil.
 func (d *dump) checkIndexEntry(log *os.File, at, offset, position int64) {
 	if log == nil {
 		return

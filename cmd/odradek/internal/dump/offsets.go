@@ -95,8 +95,9 @@ func (d *dump) inTopic(topic string) bool {
 	return strings.HasPrefix(filepath.Base(filepath.Dir(d.file)), topic+"-")
 }
 
-// groupRecord decodes a group or share coordinator's record. It returns nil for other records,
-// unknown types and corrupt records, and reports corruption as a problem.
+// groupRecord decodes a record of the group coordinator or the share coordinator. It returns nil
+// for any other record and for an unknown type. For a corrupt record, it reports a problem and
+// returns nil.
 func (d *dump) groupRecord(w *segmentWalk, b batch.Batch, r batch.Record) (shown *groupRecord) {
 	var err error
 	switch {
@@ -228,7 +229,8 @@ func decodeMembers(value object, group *record.GroupMetadataValue) {
 	}
 }
 
-// subscription decodes a member's subscription, or returns undecoded if it is malformed.
+// subscription decodes a member's subscription. If bytes is malformed, it returns the fallback
+// value, undecoded.
 func subscription(bytes []byte, undecoded any) any {
 	var m kmsg.ConsumerMemberMetadata
 	if m.ReadFrom(bytes) != nil {
@@ -243,7 +245,8 @@ func subscription(bytes []byte, undecoded any) any {
 		{"generation", int64(m.Generation)}, {"rack", displayValue(reflect.ValueOf(m.Rack))}}
 }
 
-// assignment decodes a member's assignment, or returns undecoded if it is malformed.
+// assignment decodes a member's assignment. If bytes is malformed, it returns the fallback value,
+// undecoded.
 func assignment(bytes []byte, undecoded any) any {
 	var a kmsg.ConsumerMemberAssignment
 	if a.ReadFrom(bytes) != nil {

@@ -42,7 +42,8 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 	}
 }
 
-// recordJSON prints a record as JSON: decoded if its type is known, otherwise in full.
+// recordJSON prints a record as JSON: decoded if its type is known, otherwise with its raw key,
+// value and headers.
 func (d *dump) recordJSON(b batch.Batch, r batch.Record, decoded *groupRecord) {
 	fields := []field{
 		{"offset", int64(b.Offset(r))},

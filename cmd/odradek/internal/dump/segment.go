@@ -133,8 +133,8 @@ func onlyZeros(in io.Reader) (bool, error) {
 	}
 }
 
-// batchWidths holds the terminal column widths of a batch. The producer epoch and sequence are
-// omitted.
+// batchWidths holds the terminal column widths of a batch's row; see dump.row. The two zeros omit
+// the producer epoch and the sequence.
 var batchWidths = []int{11, 12, 11, 7, 8, -6, -24, 5, 8, 0, 0, -1}
 
 func (d *dump) batch(w *segmentWalk, b batch.Batch) {

@@ -88,7 +88,7 @@ func (o *update) prepare(ctx context.Context, client *kgo.Client) (c connection.
 		if rows.Add(name, features[name].Level, o.levels[name]); features[name].Level != o.levels[name] {
 			c.Risks = append(c.Risks, o.risk(name))
 		} else if o.levels[name] == 0 && !o.downgrade {
-			delete(o.levels, name) // Kafka rejects an upgrade to level 0
+			delete(o.levels, name) // already at level 0; Kafka would reject an upgrade to 0
 		}
 	}
 	request := admin.FeatureUpdate{Levels: o.levels, Downgrade: o.downgrade, ValidateOnly: true}

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// A broker's heap grows by headroomBytes between collections, within these percentages of its live
-	// size. Buffers are off-heap, so the heap is small unless there are many partitions or groups.
+	// A broker's heap may grow by headroomBytes between collections, but by at least brokerPercentMin
+	// and at most brokerPercentMax percent of its live size. Buffers are off-heap, so the heap is
+	// small unless there are many partitions or groups.
 	headroomBytes    = 128 << 20
 	brokerPercentMin = 30
 	brokerPercentMax = 400
@@ -30,7 +31,7 @@ func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
 		runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, collected)
 		metrics.Read(samples)
 		live := int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
-		// Both setters stop the world, so they are called only for a change.
+		// SetGCPercent and SetMemoryLimit stop the world, so call them only when the value changes.
 		if next := brokerPercent(live); next != percent {
 			percent = next
 			SetGCPercent(percent)
@@ -56,8 +57,9 @@ func brokerPercent(liveBytes int64) int {
 	return int(min(max(100*headroomBytes/max(liveBytes, 1), brokerPercentMin), brokerPercentMax))
 }
 
-// softLimit leaves most of the memory to off-heap buffers and the page cache. It stays above the
-// live heap, because the collector would otherwise run continuously without freeing anything.
+// softLimit returns the runtime's soft memory limit, which leaves most of the memory to off-heap
+// buffers and the page cache. The limit stays above the live heap, because the collector would
+// otherwise run continuously without freeing anything.
 func softLimit(memoryBytes, liveBytes int64) int64 {
 	return max(memoryBytes/3, liveBytes+liveBytes/4+runtimeBytes)
 }

@@ -21,9 +21,10 @@ type csvDialect struct {
 	columns []int
 }
 
-// detectDialect picks the separator with which the first significant line parses as an offset or a
-// header. If there is none, it picks the first one that yields enough fields, so that the parse
-// error names the invalid field.
+// detectDialect determines the format of an offsets file. It picks the separator with which the
+// first line parses as an offset entry or a header, skipping blank lines, comments and "sep="
+// lines. If none does, it picks the first separator that yields enough fields, so that the later
+// parse error names the invalid field.
 func detectDialect(text string) csvDialect {
 	fallback := csvDialect{}
 	for _, separator := range []rune{',', ';', '\t'} {

@@ -129,7 +129,7 @@ func roundingHint(text string) string {
 func writePlan(out io.Writer, plan []plannedOffset) error {
 	writer := csv.NewWriter(out)
 	for _, p := range plan {
-		// writer.Error reports a failure below.
+		// If Write fails, writer.Error returns the error below.
 		_ = writer.Write([]string{p.topic, strconv.Itoa(int(p.partition)),
 			strconv.FormatInt(p.offset, 10)})
 	}
@@ -152,7 +152,7 @@ func exportPlan(c *console.Console, path string, plan []plannedOffset) error {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(file.Name()) // report the write error instead
+		_ = os.Remove(file.Name()) // best effort: the write error matters more
 		return clierr.File(err)
 	}
 	fmt.Fprintf(c.Err, "%s written to %s\n", units.Plural(int64(len(plan)), "offset"), path)

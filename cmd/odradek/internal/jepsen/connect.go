@@ -15,7 +15,7 @@ import (
 	"odradek/jepsen/live/connectkill"
 )
 
-// scaleMax bounds the rows that a run compares in memory.
+// scaleMax is the upper limit of --scale, because the tables are compared in memory.
 const scaleMax = 20
 
 // connectOptions are the flags of jepsen connect.

@@ -127,7 +127,9 @@ func (o *failoverOptions) run(ctx context.Context) error {
 	return o.console.Print(rows, *o.asJSON)
 }
 
-// clientWarmUp is twice franz-go's minimum metadata age, plus a margin; see live.Failover.Compare.
+// clientWarmUp is the default of --warm-up. A new franz-go client may have a metadata refresh
+// pending, and refreshes at most every 5 s. The warm-up lasts two such intervals plus a margin, so
+// that the client behaves like a long-running one.
 const clientWarmUp = 11 * time.Second
 
 // compareClients prints, for each fault, the time to a new leader and the pause of each client.
@@ -198,7 +200,7 @@ func (o *failoverOptions) measure(ctx context.Context, run func() error) (err er
 	err = run()
 	bar.Clear()
 	if ctx.Err() != nil {
-		_ = os.RemoveAll(o.Dir) // report the interrupt instead
+		_ = os.RemoveAll(o.Dir) // best effort: the interrupt matters more
 		return clierr.ErrInterrupted
 	}
 	if err != nil {

@@ -80,7 +80,7 @@ A failed run keeps its directory, which holds each broker's data and broker.log.
 	return command
 }
 
-// addFlags registers the flags and returns the destination of --set.
+// addFlags registers the flags and returns the slice that receives the values of --set.
 func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
 	flags := command.Flags()
 	overrides = new([]string)
@@ -105,7 +105,7 @@ func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
 		"run `N` transactional producers and a group that transforms their records")
 	flags.Uint64Var(&o.Seed, "seed", uint64(o.console.Now().UnixNano()),
 		"choose faults with this `SEED`; runs are still not reproducible")
-	flags.Lookup("seed").DefValue = "0" // hides the default, which is the current time
+	flags.Lookup("seed").DefValue = "0" // keep the default (the current time) out of the help
 	flags.StringVar(&o.Dir, "dir", "",
 		"store the brokers' data under this empty `DIR` (default: a temporary directory)")
 	flags.StringArrayVar(overrides, "set", nil,

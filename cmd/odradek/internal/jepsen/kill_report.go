@@ -22,20 +22,22 @@ func describeRound(r live.Round) string {
 	return text
 }
 
-// restartParts lists the durations in the report. Each name is a value of the JSON field "part" and
-// must not change; label is its text form.
+// restartParts lists the durations in the report. name is the value of the JSON field "part" and
+// must not change. label is used in the text report.
 var restartParts = []struct {
 	name, label string
 	of          func(live.Round) time.Duration
 }{
 	{"takeover from a killed node", "failover after kill -9",
-		func(r live.Round) time.Duration { return takeover(r, r.Killed > 0) }},
+		func(r live.Round) time.Duration { return failoverTime(r, r.Killed > 0) }},
 	{"takeover from a frozen node", "failover after SIGSTOP",
-		func(r live.Round) time.Duration { return takeover(r, r.Killed == 0 && !r.Stopped && !r.Cut) }},
+		func(r live.Round) time.Duration {
+			return failoverTime(r, r.Killed == 0 && !r.Stopped && !r.Cut)
+		}},
 	{"takeover from a node that is cut off", "failover after a network partition",
-		func(r live.Round) time.Duration { return takeover(r, r.Cut) }},
+		func(r live.Round) time.Duration { return failoverTime(r, r.Cut) }},
 	{"pause while a node is stopped and started", "pause during a controlled restart",
-		func(r live.Round) time.Duration { return takeover(r, r.Stopped) }},
+		func(r live.Round) time.Duration { return failoverTime(r, r.Stopped) }},
 	{"restart", "restart", func(r live.Round) time.Duration { return r.Restart }},
 	{"journal replay", "  journal replay",
 		func(r live.Round) time.Duration { return r.Recovery.Replay }},
@@ -43,8 +45,8 @@ var restartParts = []struct {
 	{"opening", "  opening", func(r live.Round) time.Duration { return r.Recovery.Opening }},
 }
 
-// takeover returns the round's failover time if wanted is true, and otherwise 0.
-func takeover(r live.Round, wanted bool) time.Duration {
+// failoverTime returns the round's failover time if wanted is true, and otherwise 0.
+func failoverTime(r live.Round, wanted bool) time.Duration {
 	if !wanted {
 		return 0
 	}

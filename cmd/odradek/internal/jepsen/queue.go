@@ -76,7 +76,7 @@ func (o *queueOptions) run(ctx context.Context) (err error) {
 	r, err := o.Run(ctx)
 	bar.Clear()
 	if ctx.Err() != nil {
-		_ = os.RemoveAll(o.Dir) // report the interrupt instead
+		_ = os.RemoveAll(o.Dir) // best effort: the interrupt matters more
 		return clierr.ErrInterrupted
 	}
 	if err != nil {

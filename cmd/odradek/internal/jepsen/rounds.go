@@ -40,7 +40,7 @@ func faultProgress(c *console.Console, bar *console.Progress,
 // the directory's path to the error of a failed run.
 func runError(ctx context.Context, err error, dir string) error {
 	if ctx.Err() != nil {
-		_ = os.RemoveAll(dir) // report the interrupt instead
+		_ = os.RemoveAll(dir) // best effort: the interrupt matters more
 		return clierr.ErrInterrupted
 	}
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 	"odradek/streams"
 )
 
-// instancesMax bounds the processes that a run starts.
+// instancesMax is the upper limit of --instances, and of --workers in jepsen connect.
 const instancesMax = 12
 
 // streamsOptions are the flags of jepsen streams.

@@ -163,8 +163,8 @@ func (f *kafkaFlags) consumerGroups() kafkaToolLine {
 	return kafkaToolLine{}
 }
 
-// properties returns the console tools' --property NAME=VALUE pairs. renamed is the flag's name
-// since Kafka 4.2.
+// properties returns the NAME=VALUE pairs that a console tool received with --property. Kafka 4.2
+// renamed that flag, so it also reads the flag's new name, renamed.
 func (f *kafkaFlags) properties(renamed string) map[string]string {
 	set := map[string]string{}
 	for _, pair := range append(f.all("property"), f.all(renamed)...) {
@@ -199,7 +199,7 @@ func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
 		format = `%k` + separator + format
 	}
 	group, offset := f.one("group"), f.one("offset")
-	untilEnd := f.one("timeout-ms") != "" // exit at the end of the log
+	untilEnd := f.one("timeout-ms") != "" // approximate --timeout-ms by exiting at the end of the log
 	switch {
 	case f.has("from-beginning"):
 		offset = "earliest"

@@ -83,7 +83,8 @@ func parseKafkaFlags(args []string) (*kafkaFlags, error) {
 	return given, nil
 }
 
-// has consumes a boolean flag; all and one consume flags with values.
+// has reports whether a boolean flag was given. Like f.all and f.one, it removes the flag from
+// f.values, so that translate can report the flags that remain as unsupported.
 func (f *kafkaFlags) has(name string) bool { return f.all(name) != nil }
 
 func (f *kafkaFlags) all(name string) []string {
@@ -99,8 +100,8 @@ func (f *kafkaFlags) one(name string) string {
 	return ""
 }
 
-// translate builds the odradek command line. An unconsumed flag is an error, because ignoring it
-// could change the command's meaning.
+// translate builds the odradek command line. A flag that the tool's translator did not read is an
+// error, because ignoring it could change the command's meaning.
 func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	translator := kafkaTranslator(tool)
 	if translator == nil {

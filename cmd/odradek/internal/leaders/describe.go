@@ -42,7 +42,8 @@ ELR.`,
 			}
 			rows := &console.Table{Empty: "no partitions", Columns: []string{
 				"topic", "partition", "leader", "epoch", "replicas", "isr", "elr", "last known elr"}}
-			list := func(ids []int32) []int32 { return append([]int32{}, ids...) } // never null in JSON
+			// so that JSON has [], not null
+			list := func(ids []int32) []int32 { return append([]int32{}, ids...) }
 			for _, p := range all {
 				rows.Add(p.Topic, p.Partition, console.NonNegative(int64(p.LeaderID)), p.LeaderEpoch,
 					p.Replicas, list(p.ISR), list(p.EligibleLeaderReplicas), list(p.LastKnownELR))

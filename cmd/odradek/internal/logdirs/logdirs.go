@@ -59,7 +59,7 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 				rows = partitionSizes(dirs)
 			}
 			if !*asJSON && !c.OutTerminal {
-				rows.Drop("incoming", "future") // scripts rely on the piped columns
+				rows.Drop("incoming", "future") // scripts rely on a fixed set of piped columns
 			}
 			return c.Print(rows, *asJSON)
 		})

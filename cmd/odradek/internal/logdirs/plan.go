@@ -70,8 +70,8 @@ func (r *request) plan(dirs kadm.DescribedLogDirs) (moves []move, err error) {
 	return moves, nil
 }
 
-// check rejects unknown replicas and directories, and replaces directory paths with the broker's
-// spelling.
+// check rejects unknown replicas and directories. It replaces r.from and r.to with the paths
+// exactly as the broker reports them, which may differ by a trailing slash, for example.
 func (r *request) check(dirs kadm.DescribedLogDirs) error {
 	known := slices.Sorted(maps.Keys(dirs))
 	for _, name := range []*string{&r.from, &r.to} {

@@ -97,7 +97,7 @@ func (o *offsets) run(command *cobra.Command, topics []string) error {
 		query := admin.OffsetQuery{Client: client, Topics: metadata.Topics,
 			Committed: o.at == "committed", Timeout: o.Timeout}
 		first := query.List(ctx, selected, timestamp)
-		// The end offset is also the result for a time after the last record.
+		// Fetch the end offset if there is no --at, or if the time in --at is after the last record.
 		needEnd := kadm.TopicsSet{}
 		first.Each(func(l kadm.ListedOffset) {
 			if l.Err == nil && (o.at == "" || timestamp >= 0 && l.Offset < 0) {
@@ -112,7 +112,8 @@ func (o *offsets) run(command *cobra.Command, topics []string) error {
 	})
 }
 
-// selected returns the selected partitions of the topics. Internal topics count only if named.
+// selected returns the selected partitions of the topics. Internal topics are included only if they
+// were named on the command line.
 func (o *offsets) selected(details []kadm.TopicDetail, named bool) (admin.Assignment, error) {
 	var selected admin.Assignment
 	for _, d := range details {

@@ -27,7 +27,7 @@ const (
 	Earliest Kind = iota
 	Latest
 	Offset
-	Tail // Value records before the end offset
+	Tail // the last Position.Value records of the partition
 	Time
 )
 

@@ -14,8 +14,8 @@ import (
 // lineParser converts input lines to records.
 type lineParser struct {
 	delimiter string
-	separator []byte // empty: the line is the value
-	null      []byte // the null marker, or nil
+	separator []byte // between key and value; if empty, the whole line is the value
+	null      []byte // the text that stands for null (--null), or nil
 	headers   []kgo.RecordHeader
 }
 
@@ -64,7 +64,7 @@ func (p *lineParser) maybeNull(field []byte) []byte {
 		return nil
 	}
 	if field == nil {
-		return []byte{} // empty is not null
+		return []byte{} // a nil slice would be sent as null
 	}
 	return field
 }

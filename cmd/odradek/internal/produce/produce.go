@@ -87,7 +87,7 @@ past an open transaction.`,
 		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
 		"as \\0")
-	flags.Lookup("delimiter").DefValue = "\n" // the help escapes it
+	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
 	flags.StringVar(&o.null, "null", "", "send a key or value equal to this `TEXT` as null")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil,
 		"add a header (`NAME=VALUE`) to each record; may be repeated")
@@ -182,14 +182,15 @@ func (o *produce) open() (io.ReadCloser, int64, error) {
 		return in, 0, nil
 	}
 	var start [3]byte
-	n, _ := in.ReadAt(start[:], 0) // the main read reports any error
+	n, _ := in.ReadAt(start[:], 0) // an error will recur when the lines are read
 	if note := bomWarning(start[:n]); note != "" && !o.quiet {
 		fmt.Fprintf(o.Console.Err, "odradek: note: %s %s\n", o.file, note)
 	}
 	return in, info.Size(), nil
 }
 
-// bomWarning returns a warning if start has a byte-order mark, because input is not decoded.
+// bomWarning returns a warning if the input starts with a byte-order mark. The input is sent
+// without decoding, so the mark becomes part of the first record.
 func bomWarning(start []byte) string {
 	switch {
 	case bytes.HasPrefix(start, []byte(config.MarkUTF8)):

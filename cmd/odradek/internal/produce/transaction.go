@@ -19,8 +19,8 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// markerPollInterval is the interval between checks that the transaction markers are written, which
-// takes a few milliseconds.
+// markerPollInterval is how often awaitMarkers checks whether the transaction markers have been
+// written. Writing them takes a few milliseconds.
 const markerPollInterval = 5 * time.Millisecond
 
 // transactionFlags holds the flags for transactional writes.
@@ -63,8 +63,8 @@ type transaction struct {
 	// requestTimeout limits the time to begin or end the transaction.
 	requestTimeout time.Duration
 
-	// mutex is held while producing. A record produced after the end would start a new transaction
-	// that is never completed.
+	// mutex guards ended and is held while producing. A record produced after the transaction has
+	// ended would start a new transaction that is never completed.
 	mutex sync.Mutex
 	ended bool
 	// outcome is the final state, for the summary.
@@ -145,8 +145,8 @@ func (t *transaction) end(c *console.Console, err error) error {
 
 // abort discards buffered records and aborts the transaction.
 func (t *transaction) abort(ctx context.Context) error {
-	// The first call unblocks a Produce that is waiting for buffer space; the second discards its
-	// record.
+	// Call AbortBufferedRecords twice. The first call unblocks a Produce that holds the mutex while it
+	// waits for buffer space. That Produce then buffers its record, which the second call discards.
 	if err := t.client.AbortBufferedRecords(ctx); err != nil {
 		return err
 	}
@@ -163,14 +163,15 @@ func (t *transaction) abort(ctx context.Context) error {
 	return err
 }
 
-// awaitMarkers waits until all partitions have the transaction marker. The coordinator responds
-// earlier, and a read_committed consumer started in between would miss the records.
+// awaitMarkers waits until all partitions have the transaction marker. The coordinator responds to
+// EndTxn before the markers are written, and a read_committed consumer started in between would
+// miss the records.
 func (t *transaction) awaitMarkers(ctx context.Context) {
 	adm := kadm.NewClient(t.client)
 	for ctx.Err() == nil {
 		described, err := adm.DescribeTransactions(ctx, t.id)
 		if err != nil || !strings.HasPrefix(described[t.id].State, "Prepare") {
-			return // older brokers lack DescribeTransactions; the outcome is unaffected
+			return // a broker may not support DescribeTransactions; the outcome is unaffected
 		}
 		wait.Sleep(ctx, markerPollInterval)
 	}

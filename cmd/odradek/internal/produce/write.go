@@ -71,7 +71,7 @@ func (w *writer) run(ctx context.Context, lines *lineReader) error {
 		case <-ticker.C:
 			w.showProgress()
 			if w.transaction != nil && w.stopped() {
-				return w.finish(ctx, nil) // do not wait for more input
+				return w.finish(ctx, nil) // a record failed: abort without waiting for more input
 			}
 		}
 	}
@@ -189,7 +189,7 @@ func (w *writer) drain(ctx context.Context, err error) error {
 	} else {
 		limited, cancel := context.WithCancel(flush)
 		defer cancel()
-		defer context.AfterFunc(ctx, cancel)() // a signal while flushing
+		defer context.AfterFunc(ctx, cancel)() // stop flushing on an interrupt
 		flush = limited
 	}
 	if flushErr := w.flush(flush); flushErr != nil && err == nil {

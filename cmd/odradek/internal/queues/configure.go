@@ -75,7 +75,8 @@ running, except when you add a topic. A topic that you add must already exist.`,
 	})
 	command.Flags().StringArrayVar(&o.settings.Unset, "unset", nil,
 		"restore the default of the group config `NAME`; may be repeated")
-	command.Flags().Lookup("partitions").Hidden = true // parse rejects it with an explanation
+	// parse rejects this flag for alter, with a hint
+	command.Flags().Lookup("partitions").Hidden = true
 	return command
 }
 
@@ -103,7 +104,7 @@ func (o *configureOptions) register(command *cobra.Command) *cobra.Command {
 	return command
 }
 
-// parse completes the Spec. given reports whether a flag was set.
+// parse validates the flags and fills in o.spec. given reports whether a flag was set.
 func (o *configureOptions) parse(given func(flag string) bool) (err error) {
 	if o.spec.Configs, err = o.configs(given); err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 // jobLog reports the events of a worker. It is safe for concurrent use.
 type jobLog struct {
 	asJSON bool
-	// jobStdout and jobStderr receive the output of the commands.
+	// jobStdout and jobStderr receive the output of the commands that process jobs.
 	jobStdout, jobStderr io.Writer
 	stdout, stderr       io.Writer
 
@@ -52,7 +52,7 @@ func newJobLog(c *console.Console, asJSON bool) *jobLog {
 	mutex := new(sync.Mutex)
 	share := func(out io.Writer) io.Writer {
 		if _, isFile := out.(*os.File); isFile {
-			return out // commands inherit the descriptor
+			return out // unwrapped, so that job commands inherit the descriptor
 		}
 		return lockedWriter{mutex, out}
 	}
@@ -97,7 +97,8 @@ func (l *jobLog) done(job worker.Job, outcome worker.Outcome, ackErr error) {
 	l.emit(job, event)
 }
 
-// disposition describes what happens to a failed job, or returns "" if it may be retried.
+// disposition describes what happens to a failed job. It returns "" if the job may be retried or
+// the failure policy is unknown.
 func (l *jobLog) disposition(job worker.Job, outcome worker.Outcome) string {
 	policy := l.policy.Load()
 	if policy == nil {

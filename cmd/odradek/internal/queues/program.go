@@ -26,8 +26,9 @@ import (
 )
 
 const (
-	// variableBytesMax bounds the variables for a record's key and headers. Without a bound, one
-	// record could exceed the kernel's limit and keep the command from starting.
+	// variableBytesMax limits the total size of the environment variables that describe a job. Without
+	// it, a record's key and headers could exceed the kernel's limit and keep the command from
+	// starting.
 	variableBytesMax = 64 << 10
 	// pipeTimeout limits the wait for background processes that keep a command's pipes open.
 	pipeTimeout = time.Second
@@ -58,7 +59,7 @@ func (p *program) check() error {
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil // a binary need not be readable
+		return nil // a binary can be executable without being readable
 	}
 	defer file.Close()
 	head, _ := io.ReadAll(io.LimitReader(file, shebangBytes)) // run reports an unreadable file

@@ -103,13 +103,14 @@ func (c clients) explain(ctx context.Context, name string, err error) error {
 	return f
 }
 
-// notFound returns the error for a missing queue. remedy applies unless another group has the name.
+// notFound returns the error for a missing queue, with remedy as its hint. If a group of another
+// type has that name, the error reports that instead.
 func (c clients) notFound(ctx context.Context, name, remedy string) error {
 	if kind := admin.GroupType(ctx, c.kafka, name); kind != "" && kind != "share" {
 		return &clierr.Error{Message: fmt.Sprintf("%s is a %s group, not a queue", name, kind),
 			Hint: fmt.Sprintf("see `odradek groups describe %s`; a queue needs a name of its own", name)}
 	}
-	known, _ := c.Names(ctx) // only for a suggestion
+	known, _ := c.Names(ctx) // on error, there is just no spelling suggestion
 	if best := cmdline.Suggest(name, known); best != "" {
 		remedy = fmt.Sprintf("did you mean %s? Otherwise %s", best, remedy)
 	}

@@ -25,7 +25,8 @@ type redriveOptions struct {
 	dryRun bool
 	retry  string
 	asJSON *bool
-	// warned has the topics for which the warning has been printed.
+	// warned holds the topics for which the warning that other groups also see the republished records
+	// has been printed.
 	warned               map[string]bool
 	republished, skipped int64
 	// skippedLetters holds the locations of the skipped dead letters, for the --retry hint.

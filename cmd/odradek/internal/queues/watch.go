@@ -16,8 +16,8 @@ const (
 	// watchInterval is how often a worker rereads the failure policy and checks for stalled dead
 	// letters.
 	watchInterval = time.Second
-	// stalledChecks is the number of checks without progress after which a stall is reported even
-	// though its cause is unknown.
+	// stalledChecks is how many checks without progress reportStall waits before it reports a stall
+	// whose cause it cannot find.
 	stalledChecks = 10
 )
 
@@ -28,7 +28,8 @@ func poll(ctx context.Context, interval time.Duration, step func() (done bool)) 
 	}
 }
 
-// readPolicy updates the log's copy of the failure policy. It reports whether access was denied.
+// readPolicy fetches the queue's failure policy and stores it in log.policy, or nil after an error.
+// It reports whether access was denied.
 func (o *workOptions) readPolicy(ctx context.Context, c clients, log *jobLog) (denied bool) {
 	policy, err := c.FailurePolicy(ctx, o.config.Queue)
 	if err == nil {
@@ -39,7 +40,8 @@ func (o *workOptions) readPolicy(ctx context.Context, c clients, log *jobLog) (d
 	return errors.Is(err, kerr.GroupAuthorizationFailed)
 }
 
-// reportStall explains, at most once, that unwritten dead letters keep the backlog above 0.
+// reportStall prints one message if dead letters cannot be written. Their jobs remain in the
+// backlog, so --until-empty would otherwise wait without explanation.
 func (o *workOptions) reportStall(ctx context.Context, c clients, log *jobLog) {
 	var previous []queue.Location
 	checks := 0

@@ -25,7 +25,8 @@ import (
 )
 
 const (
-	// concurrencyMax keeps a typo from exhausting the machine's processes.
+	// concurrencyMax is the upper limit of --concurrency, so that a typo cannot start more processes
+	// than the machine can run.
 	concurrencyMax = 1000
 	// emptyPoll is the interval at which --until-empty checks the backlog.
 	emptyPoll = 100 * time.Millisecond
@@ -149,11 +150,11 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 		log.started(job)
 		outcome := o.program.run(jobs, job)
 		if errors.Is(outcome.Err, errCannotRun) {
-			stop(outcome.Err) // otherwise the worker would exhaust every job's delivery limit
+			stop(outcome.Err) // stop fetching, or every job would fail until its delivery limit
 		}
 		return outcome
 	}
-	var watchers sync.WaitGroup // they exit on stop and kill
+	var watchers sync.WaitGroup // the watchers exit once stop and kill have been called
 	watchers.Go(func() {
 		select {
 		case <-jobs.Done():
@@ -194,7 +195,8 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 	return err
 }
 
-// awaitEmpty returns when the backlog is 0 or ctx is done. The worker reports outages.
+// awaitEmpty returns when the backlog is 0 or ctx is done. It ignores errors, because the worker
+// already reports outages.
 func (o *workOptions) awaitEmpty(ctx context.Context, c clients) {
 	wait.Until(ctx, emptyPoll, func() bool {
 		empty, err := c.IsEmpty(ctx, o.config.Queue, o.config.Topics)

@@ -199,7 +199,7 @@ func quotaTable(found kadm.DescribedClientQuotas, withUnits bool) *console.Table
 	return rows
 }
 
-// Alter applies ops to one entity and prints done on success.
+// Alter applies ops to one quota entity. On success it prints the message in done.
 func Alter(ctx context.Context, c *console.Console, adm *kadm.Client, entity kadm.ClientQuotaEntity,
 	ops []kadm.AlterClientQuotaOp, done string) error {
 	if err := admin.AlterQuotas(ctx, adm, entity, ops); err != nil {

@@ -63,7 +63,8 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 	flags.StringVar(&o.rollbackFile, "rollback-file", "",
 		"save the current replica lists as a plan in a new `FILE`")
 	flags.Var(&o.limit, "limit", "replication throttle per node and second, such as 50MiB")
-	flags.Lookup("limit").DefValue, flags.Lookup("replicas").DefValue = "0", "0" // hides the defaults
+	// hide the defaults in the help
+	flags.Lookup("limit").DefValue, flags.Lookup("replicas").DefValue = "0", "0"
 	flags.BoolVar(&o.dryRun, "dry-run", false, "check the plan without starting it")
 	command.RunE = func(command *cobra.Command, _ []string) (err error) {
 		switch {
@@ -126,7 +127,8 @@ func (o *start) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 
 func (o *start) apply(ctx context.Context, client *kgo.Client, undo admin.ReassignmentPlan) error {
 	if o.rollbackFile != "" {
-		// A repeated command must not overwrite the original placement.
+		// Fail if the file exists, so that rerunning the command cannot overwrite the saved original
+		// assignment.
 		file, err := os.OpenFile(o.rollbackFile, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 		if err == nil {
 			err = errors.Join(json.NewEncoder(file).Encode(undo), file.Close())

@@ -37,7 +37,7 @@ Piped output is tab-separated: bytes per second (empty if the broker hides it), 
 	}
 	asJSON := console.JSONFlag(command)
 	command.Flags().Var(&limit, "limit", "replication throttle per node and second, such as 50MiB")
-	command.Flags().Lookup("limit").DefValue = "0" // hides the default, which differs from --limit 0
+	command.Flags().Lookup("limit").DefValue = "0" // hide the default: omitting it differs from 0
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return k.WithClients(command, func(ctx context.Context, c *kgo.Client, _ *kadm.Client) error {
 			if limit > 0 {

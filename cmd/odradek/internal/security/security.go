@@ -92,7 +92,7 @@ func (t *trial) check() error {
 	if strings.ContainsAny(t.dir, ",\\\"'\n") {
 		return clierr.Usagef("path %q must not contain a comma, quote, backslash or newline", t.dir)
 	}
-	if entries, _ := os.ReadDir(t.dir); len(entries) > 0 { // write reports other errors
+	if entries, _ := os.ReadDir(t.dir); len(entries) > 0 { // t.write reports an unusable directory
 		return &clierr.Error{Message: t.dir + " is not empty",
 			Hint: "specify a new directory; existing keys are never overwritten"}
 	}

@@ -54,7 +54,8 @@ func Expand(
 func Topics(
 	ctx context.Context, adm *kadm.Client, names ...string,
 ) (kadm.Metadata, []kadm.TopicDetail, error) {
-	// The client rotates through the brokers, so the second request avoids one that hangs.
+	// Retry once if the first attempt times out. The client rotates through the brokers, so the retry
+	// avoids a broker that hangs.
 	brief, cancel := context.WithTimeout(ctx, firstAttemptTimeout)
 	defer cancel()
 	metadata, err := adm.Metadata(brief, names...)

@@ -157,8 +157,8 @@ func addSetting(flags *pflag.FlagSet, d *config.Definition, given *[]config.Entr
 	}
 }
 
-// addListenerSettings defines flags for the per-listener settings, provider settings and aliases
-// in args. Their names are not known in advance.
+// addListenerSettings defines a flag for each per-listener setting, provider setting or alias that
+// appears in args. These flags cannot be registered in advance, because their names are not known.
 func addListenerSettings(flags *pflag.FlagSet, args []string, given *[]config.Entry) {
 	for _, arg := range args {
 		name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
@@ -172,7 +172,8 @@ func addListenerSettings(flags *pflag.FlagSet, args []string, given *[]config.En
 	}
 }
 
-// flagError suggests the closest setting, including hidden ones.
+// flagError handles a flag parsing error. For an unknown flag, it suggests the most similar name,
+// even that of a flag hidden from the help.
 func flagError(command *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {
@@ -209,7 +210,7 @@ func environment(c *console.Console) []string {
 		ours := strings.HasPrefix(name, config.EnvironmentPrefix)
 		if ours && !known || strings.HasPrefix(name, config.KafkaEnvironmentPrefix) ||
 			slices.Contains(javaOptionVariables, name) {
-			found = append(found, pair) // config.Load reports unknown names
+			found = append(found, pair) // if the name is unknown, config.Load reports it
 		}
 	}
 	return found

@@ -24,7 +24,8 @@ const (
 	containerData   = "/var/lib/kafka/data"
 )
 
-// containerReady has the lines that Kafka logs when it is ready. Container tools wait for either.
+// containerReady holds the two lines that Kafka logs when it is ready. Container tools wait for one
+// or the other.
 const containerReady = "[BrokerLifecycleManager id=%d] The broker has been unfenced. " +
 	"Transitioning from RECOVERY to RUNNING.\n" +
 	"[KafkaRaftServer nodeId=%d] Kafka Server started\n"

@@ -48,7 +48,8 @@ Piped output is tab-separated: directory, mount point, status.`,
 	return command
 }
 
-// initialize inspects all directories before it changes one.
+// initialize prepares the log directories that are not yet initialized. It inspects all of them
+// before it changes any.
 func initialize(ctx context.Context, dirs []string) (_ *console.Table, err error) {
 	initialized := make([]bool, len(dirs))
 	for i := range dirs {

@@ -23,7 +23,7 @@ var javaOptionVariables = []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAF
 // readJAASFile reads the JAAS file named by the Java options in the environment, if any.
 func readJAASFile(environment []string) config.JAASFile {
 	file := config.JAASFile{Properties: javaProperties(environment)}
-	// Strip the second equals sign of -Dname==path, which makes Java use only that file.
+	// Java also accepts -Dname==path, meaning "use only this file". Strip the extra equals sign.
 	name := strings.TrimPrefix(file.Properties[jaasProperty], "=")
 	if file.Name, file.Err = config.ExpandProperties(name, file.Properties); file.Name == "" {
 		return file
@@ -61,11 +61,11 @@ func javaProperties(environment []string) map[string]string {
 	return properties
 }
 
-// splitJavaOptions splits at white space. The JVM honours quotes in its own variables; Kafka's
-// script does not.
+// splitJavaOptions splits a variable's value into options at white space. Quotes group words only
+// in the variables that the JVM reads itself, not in those that Kafka's start script expands.
 func splitJavaOptions(variable, value string) []string {
 	if !strings.Contains(variable, "JAVA") {
-		if strings.HasPrefix(value, `"`) { // an env file keeps the quotes around a whole value
+		if strings.HasPrefix(value, `"`) { // Docker's --env-file does not strip quotes
 			value = strings.TrimSuffix(value[1:], `"`)
 		}
 		return strings.Fields(value)

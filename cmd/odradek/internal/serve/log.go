@@ -39,14 +39,15 @@ func (l *stderrLog) open(layers config.Layers) *logging.Handler {
 		l.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
 	})
 	l.Handler = logging.New(l.queue, logging.Options{JSON: l.json, Now: l.console.Now})
-	// Handle SIGPIPE. By default, a Go program exits if it writes to stderr after the reader has gone.
+	// Catch SIGPIPE so that the node keeps running if stderr is a pipe whose reader has exited. By
+	// default, a Go program exits when it writes to such a pipe.
 	l.brokenPipe = make(chan os.Signal, 1)
 	signal.Notify(l.brokenPipe, syscall.SIGPIPE)
 	return l.Handler
 }
 
 // close logs the error that stopped the node, if any, and flushes the log. In text format, a
-// startup error is returned to be printed like that of any other command.
+// startup error is not logged but returned, so that it is printed like any other command's error.
 func (l *stderrLog) close(err error) error {
 	if l.Handler == nil {
 		return err
@@ -65,7 +66,8 @@ func (l *stderrLog) close(err error) error {
 	return err
 }
 
-// announceContainer prints the lines of Apache Kafka that container tools wait for.
+// announceContainer prints the lines that Apache Kafka logs when it is ready, which container tools
+// wait for.
 func (l *stderrLog) announceContainer(node *config.Node) {
 	text := fmt.Sprintf(containerReady, node.NodeID, node.NodeID)
 	if !l.json {

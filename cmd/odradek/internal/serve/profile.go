@@ -39,7 +39,7 @@ func profiled(c *console.Console, dir string, run func() error) error {
 			running = false
 		}
 		pprof.StopCPUProfile()
-		runtime.GC() // a heap profile describes the last collection
+		runtime.GC() // the heap profile is only as recent as the last GC
 		failure = errors.Join(failure, pprof.WriteHeapProfile(&heap),
 			writeProfile(dir, "cpu", &cpu), writeProfile(dir, "heap", &heap))
 		if failure != nil {

@@ -52,7 +52,7 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 			tuneProcess(stopped, log.Log, final.Shards)
 		},
 	}), nodeConfig)
-	// interrupted by a signal, with no other failure
+	// A signal interrupted startup, and nothing else failed.
 	if errors.Is(errors.Unwrap(err), context.Canceled) {
 		if settings == nil {
 			return clierr.ErrInterrupted
@@ -81,7 +81,8 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	return n.Wait()
 }
 
-// tuneProcess makes the process-wide changes that package node leaves to its host.
+// tuneProcess makes the process-wide changes that package node leaves to the program that embeds
+// it.
 func tuneProcess(stopped <-chan struct{}, log env.Log, shards int) {
 	go gctune.TuneBroker(stopped, log, memlimit.Detect().Bytes)
 	netio.RaiseGOMAXPROCS(shards)

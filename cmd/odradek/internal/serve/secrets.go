@@ -11,7 +11,8 @@ import (
 // containerSecrets is where Apache Kafka's image looks for key stores and their passwords.
 const containerSecrets = "/etc/kafka/secrets"
 
-// secretVariables maps the image's variables that name a secret file to their settings.
+// secretVariables maps each variable of Kafka's image that names a file in containerSecrets to the
+// variable of the corresponding setting.
 var secretVariables = map[string]string{
 	"KAFKA_SSL_KEYSTORE_FILENAME":      "KAFKA_SSL_KEYSTORE_LOCATION",
 	"KAFKA_SSL_TRUSTSTORE_FILENAME":    "KAFKA_SSL_TRUSTSTORE_LOCATION",
@@ -20,7 +21,10 @@ var secretVariables = map[string]string{
 	"KAFKA_SSL_TRUSTSTORE_CREDENTIALS": "KAFKA_SSL_TRUSTSTORE_PASSWORD",
 }
 
-// resolveSecrets replaces secretVariables with the corresponding settings, which they override.
+// resolveSecrets returns environment with each key of secretVariables replaced by the variable that
+// it maps to. The new variable's value is the path of the named file in directory or, for a
+// password, the file's contents. It overrides any value that environment already has for that
+// variable.
 func resolveSecrets(environment []string, directory string) (resolved []string, err error) {
 	replaced := map[string]bool{}
 	for _, variable := range environment {

@@ -199,7 +199,7 @@ func (r *simRun) printJSON(row *runResult) {
 	}
 	text, err := json.Marshal(line)
 	if err != nil {
-		line.Reason = err.Error() // no field of the row can fail to encode
+		line.Reason = err.Error() // not expected: every field of jsonRow can be encoded
 	}
 	fmt.Fprintf(r.console.Out, "%s\n", text)
 }

@@ -20,7 +20,8 @@ const (
 	shrinkTimeout  = time.Minute
 )
 
-// printShrunk minimizes a failing run, prints its decisions and returns the config that replays it.
+// printShrunk minimizes a failing run and prints the decisions (faults and client operations) that
+// remain. It returns the config that replays the minimized run.
 func (r *simRun) printShrunk(row *runResult) sim.Config {
 	failed := row.result.Report
 	c := r.config
@@ -74,7 +75,7 @@ func (r *simRun) writePage(run *page.Run) error {
 	if r.html == "" {
 		return nil
 	}
-	// Write-only, so that writing to a pipe fails once its reader has exited.
+	// Open write-only, so that writing to a pipe fails once its reader has exited.
 	file, err := os.OpenFile(r.html, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
 		return clierr.File(err)

@@ -123,7 +123,8 @@ func table(all ...kadm.DelegationToken) *console.Table {
 	return rows
 }
 
-// expiryCommand takes a token ID and looks up its HMAC, to keep the secret off the command line.
+// expiryCommand returns `tokens renew` or `tokens expire`. The command takes a token ID and looks
+// up the token's HMAC, to keep that secret off the command line.
 func expiryCommand(k *connection.Connector, verb, short string,
 	change func(*kadm.Client, context.Context, []byte, time.Duration) (time.Time, error),
 ) *cobra.Command {

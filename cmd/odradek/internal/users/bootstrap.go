@@ -33,7 +33,7 @@ func AddFirstUser(directory, user, password string) error {
 	if err := os.MkdirAll(directory, 0o750); err != nil {
 		return clierr.File(err)
 	}
-	file, err := os.CreateTemp(directory, broker.FirstUsersFile+".*") // mode 0600
+	file, err := os.CreateTemp(directory, broker.FirstUsersFile+".*") // CreateTemp uses mode 0600
 	if err != nil {
 		return clierr.File(err)
 	}

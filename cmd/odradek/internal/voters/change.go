@@ -113,7 +113,7 @@ func parseEndpoints(args []string) (all []admin.Endpoint, err error) {
 		if !named {
 			name, address = "", arg
 		}
-		host, text, _ := net.SplitHostPort(address) // both are empty after an error
+		host, text, _ := net.SplitHostPort(address) // on error both are empty, which is rejected below
 		port, err := strconv.ParseUint(text, 10, 16)
 		if err != nil || port == 0 || host == "" || net.ParseIP(host).IsUnspecified() {
 			return nil, clierr.Usagef("invalid address %q: expected the HOST:PORT at which the other "+

@@ -22,7 +22,8 @@ type Embedded struct {
 	target  *nodeListener
 }
 
-// Embed adds --console and the --console-* flags. The latter would crowd the help and are hidden.
+// Embed adds --console and the --console-* flags, and returns the console that they configure. The
+// --console-* flags are hidden to keep the help short.
 func Embed(c *console.Console, flags *pflag.FlagSet) *Embedded {
 	e := &Embedded{options: options{console: c, addressFlag: "console", prefix: "console-"}}
 	flags.StringVar(&e.options.config.Address, "console", "",
@@ -57,7 +58,8 @@ func (e *Embedded) URL() string {
 	return e.server.URL()
 }
 
-// CheckNode selects the listener for StartForNode. It implements nodeopts.Options.Check.
+// CheckNode selects the broker listener through which StartForNode will connect, and returns an
+// error if the console cannot be served safely with it. It implements nodeopts.Options.Check.
 func (e *Embedded) CheckNode(node config.Node, layers config.Layers) (err error) {
 	if e.server == nil {
 		return nil
@@ -68,7 +70,8 @@ func (e *Embedded) CheckNode(node config.Node, layers config.Layers) (err error)
 	return e.options.explain(e.server.Exposure().Check(e.target.Protocol.SASL()))
 }
 
-// StartForNode serves the console for the node in this process, given its Addrs.
+// StartForNode serves the console for the node in this process. addrs is the result of the node's
+// Addrs method.
 func (e *Embedded) StartForNode(ctx context.Context, addrs []string, logger *slog.Logger) error {
 	if e.server == nil {
 		return nil
@@ -76,7 +79,8 @@ func (e *Embedded) StartForNode(ctx context.Context, addrs []string, logger *slo
 	return e.options.explain(e.server.Start(ctx, e.target.cluster(addrs), logger))
 }
 
-// CheckPlaintext returns an error if the address is unsuitable for StartPlaintext.
+// CheckPlaintext returns an error if the console's address requires users to sign in. Call it
+// before StartPlaintext, which serves the console without sign-in.
 func (e *Embedded) CheckPlaintext() error {
 	if e.server == nil {
 		return nil

@@ -25,7 +25,7 @@ type nodeListener struct {
 	config.Listener
 	// index is the position in config.Node.Listeners.
 	index int
-	// secured reports that the node has an authorizer or any listener with TLS.
+	// secured is set if the node has an authorizer, or any listener with TLS or SASL.
 	secured bool
 	tls     config.TLS
 	// profile caches the certificates loaded from the files in tls.
@@ -34,7 +34,8 @@ type nodeListener struct {
 
 // selectListener chooses a listener that gives visitors no more access than other clients have. If
 // any listener requires authentication, only SASL listeners qualify. An unauthenticated listener on
-// such a node is typically protected by a firewall, and its anonymous principal is a super user.
+// such a node is typically an internal one whose anonymous principal is a super user, so the
+// console must not expose it.
 func selectListener(node *config.Node, tlsOf func(string) config.TLS) (*nodeListener, error) {
 	mutualTLS := func(l config.Listener) bool {
 		return l.Protocol.TLS() && strings.EqualFold(tlsOf(l.Name).ClientAuth, "required")
@@ -64,8 +65,9 @@ func selectListener(node *config.Node, tlsOf func(string) config.TLS) (*nodeList
 	return best, nil
 }
 
-// rank orders the listeners that qualify; the highest wins. A secured node avoids the inter-broker
-// listener. An unsecured one prefers it, because it is certain to reach the other nodes.
+// rank scores a listener for selectListener, which picks the highest score. On a secured node, the
+// inter-broker listener scores lowest. On an unsecured node it scores highest, because the other
+// nodes are certain to be reachable through it.
 func rank(node *config.Node, l config.Listener, secured bool) (points int) {
 	if interBroker := node.Cluster != nil && l.Name == node.Cluster.Brokers; interBroker != secured {
 		points += 2
@@ -90,8 +92,8 @@ func (l *nodeListener) cluster(addrs []string) *access.Cluster {
 		}}
 }
 
-// localAddress returns the bound address. The advertised one may be unreachable from the node
-// itself, as with a container's mapped port.
+// localAddress returns the address to which the listener is bound. The advertised address may be
+// unreachable from the node itself, as with a container's mapped port.
 func (l *nodeListener) localAddress(advertised string) string {
 	host, port := l.Host, strconv.Itoa(int(l.Port))
 	if host == "" {
@@ -119,7 +121,8 @@ func (l *nodeListener) dial(
 			return conn, err
 		}
 	}
-	// This is the first connection, or verification failed: the files may have been replaced.
+	// Load the certificates. Either this is the first connection, or verification failed and the files
+	// may have been replaced.
 	profile, err := certs.Load(l.tls)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,8 @@ var hostNamePattern = regexp.MustCompile(`^[\w.-]+(:\d+)?$`)
 type options struct {
 	console *console.Console
 	flags   *pflag.FlagSet
-	// addressFlag names the flag for config.Address. prefix precedes the names of the others.
+	// addressFlag is the name of the flag for config.Address. prefix is prepended to the names of all
+	// other flags.
 	addressFlag, prefix string
 
 	config           webserver.Config

@@ -85,7 +85,7 @@ func TestDialTrustsTheNodeWithoutUsingItsIdentity(t *testing.T) {
 	if _, err := cluster.Dial(t.Context(), "tcp", cluster.Seeds[0]); err == nil {
 		t.Fatal("an unrelated certificate was trusted")
 	}
-	if err := os.Rename(served, keystore); err != nil { // a rotation
+	if err := os.Rename(served, keystore); err != nil { // rotate the certificate
 		t.Fatal(err)
 	}
 	conn, err := cluster.Dial(t.Context(), "tcp", cluster.Seeds[0])

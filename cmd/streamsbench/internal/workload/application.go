@@ -32,7 +32,7 @@ func run(args []string, backend state.Backend) error {
 	profileDir, q, store := args[0], Queries[i], args[2]
 	config := streams.Config{
 		Bootstrap: []string{args[3]}, StateDir: args[4], CommitInterval: 100 * time.Millisecond,
-		SessionTimeout: 45 * time.Second, // Java's default, which outlasts the pauses
+		SessionTimeout: 45 * time.Second, // Java's default, longer than the pauses between rounds
 		ClientOptions:  []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression())},
 		Backend:        backend,
 	}

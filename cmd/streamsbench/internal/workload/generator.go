@@ -14,13 +14,13 @@ const (
 	vocabulary   = 100_000
 	zipfExponent = 1.1
 
-	// Each epoch of Nexmark has 1 person, 3 auctions and 46 bids.
+	// Nexmark generates events in groups, called epochs, of 1 person, 3 auctions and 46 bids.
 	auctionsPerEpoch = 3
 	bidsPerEpoch     = 46
 	epochMillis      = 5 // 10,000 events per second
 	activePersons    = 1000
 	activeAuctions   = 100
-	// hotInterval is the distance between the IDs of hot persons or auctions.
+	// Every hotInterval-th person or auction is "hot": a large share of the events refer to it.
 	hotInterval = 100
 
 	// startMillis is the time of the first event, the start of 2020.
@@ -105,7 +105,9 @@ func (g *generator) entity(offset int64) *kgo.Record {
 	return newRecord(key, value, epoch*epochMillis)
 }
 
-// recentID returns the current hot ID with probability hot, or else an active one.
+// recentID picks a person or auction ID no greater than latest. With probability hot, it returns
+// the newest hot ID (see hotInterval). Otherwise it picks at random among the newest IDs; active is
+// the number of candidates.
 func (g *generator) recentID(latest int64, active int, hot float64) int64 {
 	if g.random.Float64() < hot {
 		return latest / hotInterval * hotInterval

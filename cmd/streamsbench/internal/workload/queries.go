@@ -9,7 +9,8 @@ import (
 	"odradek/streams"
 )
 
-// An application reads InputTopic, and writes to its ID followed by OutputSuffix.
+// An application reads InputTopic. Its output topic is named after its ID, followed by
+// OutputSuffix.
 const (
 	ApplicationID = "go"
 	InputTopic    = "input"

@@ -15,15 +15,15 @@ import (
 	"odradek/connect"
 )
 
-// The journal has two slots, so that one is intact if a write is torn. Each is a CRC-32 and a
-// length, then a line of JSON, then the text to append.
+// The journal has two slots, at these byte offsets, so that one is intact if a write is torn. Each
+// slot holds a CRC-32 and a length, then a line of JSON, then the text to append.
 const (
 	doneSlot    = 0       // the last completed append, without its text
 	pendingSlot = 1 << 20 // the append in progress; the file is sparse before it
 	headerBytes = 8
 )
 
-// entry is one append.
+// entry describes one append: its position in the file, its text and the resulting offsets.
 type entry struct {
 	Position int64      `json:"position"`
 	Offsets  []progress `json:"offsets"`

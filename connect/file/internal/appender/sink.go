@@ -49,7 +49,7 @@ func Open(task *connect.Task, path string) (connect.Sink, error) {
 	return s, nil
 }
 
-// openFile is called for each append, so that the file can be rotated.
+// openFile opens the output file. Each append reopens it, so that it can be rotated.
 func (s *sink) openFile() (*os.File, error) {
 	file, err := s.task.Access.OpenFile(s.path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o666)
 	if errors.Is(err, os.ErrNotExist) {

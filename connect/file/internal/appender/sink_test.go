@@ -12,7 +12,7 @@ import (
 	"odradek/connect/data"
 )
 
-// fixture is a sink of one partition, whose values are their offsets.
+// fixture runs a sink for one partition, in which each record's value equals its offset.
 type fixture struct {
 	*testing.T
 	sink  *sink
@@ -71,7 +71,7 @@ func TestCrashDuringAppend(t *testing.T) {
 	const whole = "0\n1\n2\n3\n"
 	for _, c := range []struct {
 		file string
-		torn int64 // a position in the journal
+		torn int64 // the journal byte to corrupt, or 0 for none
 		want string
 	}{
 		{"0\n", pendingSlot + 20, whole}, {"0\n", 0, whole}, {"0\n1", 0, whole},
@@ -102,7 +102,7 @@ func TestJournalAppliesOnlyToItsOwnOffsets(t *testing.T) {
 	f.restart()
 	f.writeUntil(3, "2\n")
 
-	f.group = connect.SinkOffset{Offset: 1} // an operator rewinds
+	f.group = connect.SinkOffset{Offset: 1} // an operator rewinds the group's offset
 	f.restart()
 	f.writeUntil(2, "2\n1\n")
 

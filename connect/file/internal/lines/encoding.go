@@ -40,7 +40,7 @@ func Detect(head []byte, fallback Encoding) Encoding {
 			return e
 		}
 	}
-	if fallback == UTF8 && len(head) >= 4 { // two Latin characters in UTF-16 without a mark
+	if fallback == UTF8 && len(head) >= 4 { // no mark: look for two Latin characters in UTF-16
 		switch [4]bool{head[0] == 0, head[1] == 0, head[2] == 0, head[3] == 0} {
 		case [4]bool{false, true, false, true}:
 			return UTF16LE
@@ -51,7 +51,7 @@ func Detect(head []byte, fallback Encoding) Encoding {
 	return fallback
 }
 
-// width is the size of a code unit in bytes.
+// width returns the size of a code unit in bytes.
 func (e Encoding) width() int {
 	switch e {
 	case UTF16LE, UTF16BE:
@@ -87,7 +87,7 @@ func (e Encoding) startsCharacter(text []byte) bool {
 
 // decode converts a line to UTF-8. Invalid UTF-8 is kept; other invalid units become U+FFFD.
 func (e Encoding) decode(text []byte) string {
-	text = bytes.TrimPrefix(text, []byte(byteOrderMarks[e])) // appending tools repeat the mark
+	text = bytes.TrimPrefix(text, []byte(byteOrderMarks[e])) // an append may repeat the mark
 	if e == UTF8 {
 		return string(text)
 	}

@@ -29,9 +29,9 @@ func (e Encoding) Padding(text []byte) int {
 	return n - n%e.width()
 }
 
-// Next returns the first line of text and its size there, which is 0 if the line is incomplete.
-// A line ends with LF, CRLF or CR, or with the text if final is set. A line of more than limit
-// bytes is split between characters.
+// Next returns the first line of text and the number of bytes consumed, which is 0 if the line is
+// incomplete. A line ends with LF, CRLF or CR or, if final is set, at the end of text. A line of
+// more than limit bytes is split between characters.
 func (e Encoding) Next(text []byte, limit int, final bool) (line Line, size int) {
 	width := e.width()
 	limit -= limit % width

@@ -15,7 +15,7 @@ import (
 
 var errArchive = errors.New("unsupported compression; only gzip and bzip2 are read")
 
-// unsupportedMagic starts files of zstd, xz, lz4, zip, 7z and compress.
+// unsupportedMagic lists the magic numbers of zstd, xz, lz4, zip, 7z and compress files.
 var unsupportedMagic = []string{
 	"\x28\xb5\x2f\xfd", "\xfd7zXZ\x00", "\x04\x22\x4d\x18", "PK\x03\x04", "7z\xbc\xaf", "\x1f\x9d"}
 
@@ -27,8 +27,8 @@ type content struct {
 
 	stream io.Reader
 	window []byte // the bytes last read from stream
-	start  int64  // the position of window
-	err    error  // what ended stream
+	start  int64  // the offset of window in the uncompressed content
+	err    error  // the error that ended stream
 }
 
 func newContent(file *os.File) (*content, error) {
@@ -83,4 +83,4 @@ func (c *content) read(ctx context.Context, buffer []byte, position int64) ([]by
 	return nil, ctx.Err()
 }
 
-func (c *content) close() { _ = c.file.Close() } // read-only
+func (c *content) close() { _ = c.file.Close() } // nothing was written

@@ -9,7 +9,7 @@ import (
 	"odradek/connect/file/internal/lines"
 )
 
-// checksumBytes is the most that each of a cursor's checksums covers.
+// checksumBytes is the maximum number of bytes that each of a cursor's checksums covers.
 const checksumBytes = 1024
 
 var checksumTable = crc64.MakeTable(crc64.ECMA)
@@ -22,7 +22,7 @@ type cursor struct {
 	state
 
 	seen     entry     // the file at the last scan
-	changed  time.Time // when seen last changed
+	changed  time.Time // when a scan last found the file changed
 	unread   bool      // a read may return lines
 	partial  bool      // the file ends with an incomplete line
 	content  *content  // nil unless the file is open
@@ -56,7 +56,8 @@ func (c *cursor) setHead(text []byte) {
 	c.headLength, c.head = uint16(len(text)), checksum(text)
 }
 
-// seek moves the cursor to a position of file, or to its start if the file is shorter.
+// seek moves the cursor to position in file, or to the start of file if it is shorter than
+// position.
 func (c *cursor) seek(ctx context.Context, file *content, position int64) error {
 	length := min(position, checksumBytes)
 	head, err := file.read(ctx, make([]byte, length), 0)
@@ -80,7 +81,7 @@ func (c *cursor) matchesHead(ctx context.Context, file *content) (bool, error) {
 	return checksum(head) == c.head, err
 }
 
-// matches reports whether file, which is e opened, has the content that the cursor has read.
+// matches reports whether file has the content that the cursor has read. e is file's scan entry.
 func (c *cursor) matches(ctx context.Context, file *content, e entry) (bool, error) {
 	if same, err := c.matchesHead(ctx, file); !same || err != nil {
 		return false, err

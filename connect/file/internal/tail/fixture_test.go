@@ -64,7 +64,7 @@ func (f *fixture) scan() {
 	f.must(f.source.scan(context.Background()))
 }
 
-// read commits one batch, and reports whether it had anything.
+// read commits one batch, and reports whether any offset changed.
 func (f *fixture) read() bool {
 	batch := f.source.readBatch(context.Background())
 	for _, r := range batch.Records {

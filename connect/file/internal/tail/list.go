@@ -55,7 +55,7 @@ func (s *Source) stat(path string) (entry, error) {
 		err = errDirectory
 	case !info.Mode().IsRegular():
 		err = errSpecial
-	case !utf8.ValidString(path): // an offset could not name it
+	case !utf8.ValidString(path): // offsets store the path as a JSON string
 		err = errName
 	default:
 		return newEntry(path, info), nil

@@ -13,10 +13,12 @@ const (
 	identityFormat = "%d:%d:%d:%d:%d:%d:%x:%x"
 )
 
-// key is a source partition. A file that is present has the same key as in Kafka's connector.
+// key identifies a source partition. For a file that still exists, it is the same as in Kafka's
+// file connector.
 type key struct {
 	path string
-	// missing is non-zero for content that has left path, which may now name another file.
+	// missing is non-zero if the content is no longer at path. It distinguishes this key from the key
+	// of a new file at the same path.
 	missing int64
 }
 
@@ -27,7 +29,7 @@ type state struct {
 	origin      string // the path before rotation
 	inode       uint64 // without the device number, which can change at a reboot
 	modified    int64
-	archiveSize int64 // of a compressed file that has been read to its end
+	archiveSize int64 // the size of a compressed file, once it is fully read
 	headLength  uint16
 	head, tail  uint64
 	hasData     bool // the file was not empty at the last scan
@@ -106,15 +108,16 @@ func (s *Source) restore(offsets []connect.SourceOffset) error {
 		c.path, c.changed = path, s.now()
 		if other := restored[c.key]; other == nil {
 			restored[c.key], s.cursors = c, append(s.cursors, c)
-		} else if c.unverified { // an operator spelled the path differently
+		} else if c.unverified { // an operator's offset for the same file takes precedence
 			*other = *c
 		}
 	}
 	return nil
 }
 
-// changedOffsets returns the changes since the last call. They commit atomically, so a rename
-// moves an offset from one key to another. Between scans, only the cursors that were read change.
+// changedOffsets returns the offsets that have changed since the last call. A renamed file yields a
+// deletion of its old key and an offset for its new key, which commit atomically. The argument read
+// lists the cursors that were just read; unless a scan has run, no others can have changed.
 func (s *Source) changedOffsets(read []*cursor) (changes []connect.SourceOffset) {
 	if s.scanned {
 		read = s.cursors

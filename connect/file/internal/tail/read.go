@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// A batch is complete after batchBytes, and one read is readBytes unless a line is longer.
+	// batchBytes is the size at which a batch is full. readBytes is the size of one read, unless a
+	// line is longer.
 	batchBytes = 1 << 20
 	readBytes  = 64 << 10
 	// maxOpenFiles bounds the files that stay open so that they can be read after deletion.
@@ -39,7 +40,7 @@ func (s *Source) readBatch(ctx context.Context) connect.Batch {
 	var read []*cursor
 	for _, c := range s.cursors {
 		if s.stale {
-			break // newer files wait until the rotated one has been found
+			break // a file was rotated: rescan before reading newer files
 		}
 		if c.partial && s.isFinal(c) {
 			c.unread = true
@@ -57,7 +58,7 @@ func (s *Source) readBatch(ctx context.Context) connect.Batch {
 			c.unread = false
 		} else if err != nil {
 			s.release(c)
-			c.unread, c.partial, c.seen = false, false, entry{} // the next scan verifies it
+			c.unread, c.partial, c.seen = false, false, entry{} // the next scan rechecks the file
 		}
 		s.stale = errors.Is(err, errReplaced)
 		if c.content != nil && !c.unread && (c.content.compressed() || s.openFiles > maxOpenFiles) {
@@ -95,7 +96,8 @@ func (s *Source) release(c *cursor) {
 	}
 }
 
-// read advances the cursor or clears its unread flag.
+// read reads the next chunk of c's file. On success, either the cursor has advanced or c.unread is
+// false.
 func (s *Source) read(ctx context.Context, c *cursor) error {
 	if err := s.acquire(ctx, c); err != nil {
 		return err
@@ -108,7 +110,8 @@ func (s *Source) read(ctx context.Context, c *cursor) error {
 }
 
 func (s *Source) readChunk(ctx context.Context, c *cursor, length int) error {
-	// Reading the checksummed bytes in the same call detects a truncation since the scan.
+	// Also reread the bytes before the position, which c.tail covers. A checksum mismatch reveals that
+	// the file was truncated since the scan.
 	overlap := int(min(c.position, checksumBytes))
 	start := c.position - int64(overlap)
 	s.buffer = slices.Grow(s.buffer[:0], overlap+length)[:overlap+length]

@@ -10,7 +10,8 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 )
 
-// relocate finds the content of the cursors that are not at their paths any more.
+// relocate finds the new file of each lost cursor. A cursor is lost if the file at its path no
+// longer has the content that the cursor read.
 func (s *scan) relocate(lost []*cursor) {
 	removed := map[*cursor]bool{}
 	for _, c := range lost {
@@ -19,10 +20,10 @@ func (s *scan) relocate(lost []*cursor) {
 			s.occupied[c.path] = true
 			s.wantRotations(c)
 		}
-		// A cursor that has read nothing identifies no content. Its file is adopted again.
+		// A cursor at position 0 has no content to match. Remove it; adoptNewFiles creates a new one.
 		removed[c] = c.position == 0
 	}
-	// Every cursor tries strong evidence before any cursor tries weaker evidence.
+	// Try each method on all cursors before the next, less reliable method.
 	for _, find := range []func(*cursor) bool{
 		s.findRenamed, s.findCopy, s.findRewritten, s.findShortCopy,
 	} {
@@ -47,7 +48,8 @@ func (s *scan) wantRotations(c *cursor) {
 		return
 	}
 	for _, e := range s.rotations[c.origin] {
-		// Compression keeps the modification time, which is all that identifies an unread file.
+		// If c has read nothing, it has no checksum to match. Its rotated file is then recognised by an
+		// equal modification time, which compression preserves.
 		newer := e.modified > c.modified || e.modified == c.modified && c.position == 0 && c.hasData
 		if e.id.inode == c.inode || newer && strings.HasPrefix(e.path, c.origin) {
 			s.wanted[e.path] = c.origin
@@ -58,14 +60,15 @@ func (s *scan) wantRotations(c *cursor) {
 // moveTo assigns c to the first free candidate that has its content.
 func (s *scan) moveTo(c *cursor, candidates ...entry) bool {
 	for _, e := range candidates {
-		// Once a path has had other content, equal lines in it are new lines.
+		// Skip files that are taken. Also skip a missing cursor's old path if another file has been there
+		// since: lines there are new, even if they match.
 		if !s.isFree(e) || c.missing != 0 && e.path == c.path && s.occupied[e.path] {
 			continue
 		}
 		same, err := s.holds(e, c)
 		if err != nil {
 			s.warnUnreadable(e.path, err)
-			delete(s.wanted, e.path) // it is not known to be new
+			delete(s.wanted, e.path) // the file may not be new, so do not adopt it
 			c.changed = s.now()
 		} else if same {
 			s.assign(c, e)
@@ -98,11 +101,13 @@ func (s *scan) findRewritten(c *cursor) bool {
 	if c.unverified {
 		return exists && s.keep(c)
 	}
-	// If the old file is still open, it was deleted before this one was created.
+	// A missing cursor that still has its file open must not move: that file was deleted before the
+	// one now at the path was created, so the two are unrelated.
 	return exists && (c.missing == 0 || c.content == nil) && s.moveTo(c, e)
 }
 
-// findShortCopy handles a cursor that read lines written between the copy and the truncation.
+// findShortCopy handles a copytruncate rotation whose copy ends before the cursor's position. This
+// happens if the cursor read lines that were written between the copy and the truncation.
 func (s *scan) findShortCopy(c *cursor) bool {
 	if c.missing != 0 || c.path != c.origin || s.files[c.path].id.inode != c.inode {
 		return false
@@ -134,7 +139,7 @@ func (s *scan) expire(c *cursor) bool {
 	if c.content != nil {
 		info, err := c.content.file.Stat()
 		if err != nil || s.taken[c.seen.id] || len(s.byInode[c.inode]) > 0 {
-			s.release(c) // it was truncated
+			s.release(c) // the file was truncated
 		} else {
 			c.observe(newEntry(c.path, info), s.now())
 		}
@@ -155,5 +160,5 @@ func (s *scan) expire(c *cursor) bool {
 	}
 	base, _ := doublestar.SplitPattern(s.Pattern)
 	_, err := s.access.Stat(base)
-	return err == nil // otherwise the volume may be unmounted
+	return err == nil // keep the cursor if the base directory may be unmounted
 }

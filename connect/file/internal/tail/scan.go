@@ -20,19 +20,19 @@ const (
 	copyCheckBytes = 64 << 10
 )
 
-// scan is one assignment of cursors to files.
+// scan holds the state of one pass that matches cursors to files.
 type scan struct {
 	*Source
 	ctx context.Context
 
 	files     map[string]entry
 	byInode   map[uint64][]entry
-	rotations map[string][]entry // by each of their originals
-	listed    map[string]bool    // directories
+	rotations map[string][]entry // keyed by each path that originals returns
+	listed    map[string]bool    // the directories already listed
 	wanted    map[string]string  // the paths to read, each with its origin
 	owners    map[string]*cursor
 	occupied  map[string]bool // paths whose cursor was lost in this scan
-	taken     map[fileID]bool // a file with several names is read once
+	taken     map[fileID]bool // files with a cursor; a file with several names gets only one
 }
 
 func (s *Source) scan(ctx context.Context) error {
@@ -69,7 +69,7 @@ func (s *Source) scan(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// add makes a path without a cursor a candidate for one.
+// add records the file at path as a candidate for a cursor, unless it already has one.
 func (s *scan) add(path string) error {
 	if _, known := s.files[path]; known || s.owners[path] != nil {
 		return nil
@@ -95,7 +95,7 @@ func (s *scan) addDirectory(dir string) {
 	children, err := fs.ReadDir(tree{s.ctx, s.Source, dir}, ".")
 	s.warnUnreadable(dir, err)
 	for _, child := range children {
-		_ = s.add(filepath.Join(dir, child.Name())) // most are unrelated
+		_ = s.add(filepath.Join(dir, child.Name())) // ignore errors: most files are unrelated
 	}
 }
 
@@ -110,7 +110,8 @@ func (s *scan) assign(c *cursor, e entry) {
 	s.owners[e.path], s.taken[e.id] = c, true
 }
 
-// keep leaves a cursor at its path if its content is still there, or if a fault prevents the check.
+// keep leaves c at its path, and returns true, if the file there still has c's content or if an
+// error prevents the check.
 func (s *scan) keep(c *cursor) bool {
 	e, err := s.stat(c.path)
 	same := err == nil && e == c.seen
@@ -194,8 +195,9 @@ func (s *scan) adopt(e entry, origin string) {
 	s.warnUnreadable(e.path, err)
 }
 
-// mayBeCopy reports whether e may be a copy of the file of c, which a rotation is about to truncate
-// or delete. The cursor then moves to the copy, so reading it now would duplicate lines.
+// mayBeCopy reports whether e may be a copy of c's file, made by a rotation that is about to
+// truncate or delete the original. The cursor will then move to the copy, so reading the copy now
+// would duplicate lines.
 func (s *scan) mayBeCopy(e entry, c *cursor) bool {
 	if e.size == 0 {
 		return false // it is checked again when it grows
@@ -214,7 +216,7 @@ func (s *scan) mayBeCopy(e entry, c *cursor) bool {
 		if err != nil || bytes.Equal(original, start) {
 			return true, err
 		}
-		intact, err := c.matches(s.ctx, f, c.seen) // or it was truncated during this scan
+		intact, err := c.matches(s.ctx, f, c.seen) // false if truncated during this scan
 		return !intact, err
 	})
 	return copied || err != nil

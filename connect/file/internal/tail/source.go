@@ -35,7 +35,7 @@ type Options struct {
 	PathKey, PathInHeader bool
 }
 
-// Source is the connect.Source of the lines of files.
+// Source implements connect.Source. It produces a record for each line of the matching files.
 type Source struct {
 	Options
 	access connect.Access
@@ -46,7 +46,7 @@ type Source struct {
 	stored      map[key]state
 	lastMissing int64
 	openFiles   int
-	scanned     bool // since the last batch
+	scanned     bool // a scan has run since the last batch
 	stale       bool // a file was replaced since the last scan
 	nextScan    time.Time
 	warned      map[[2]string]bool

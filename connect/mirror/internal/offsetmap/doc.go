@@ -5,7 +5,7 @@
 // its size depends on how much the logs drift apart and not on the number of records.
 //
 // A translation is never past a record that the consumer has not read. This also holds for any
-// subset of a map's segments: a lost segment costs only precision.
+// subset of a map's segments: losing a segment only makes translation less precise.
 //
 // Read map.go first.
 package offsetmap

@@ -7,11 +7,13 @@ import (
 	"sort"
 )
 
-// SegmentsMax bounds a Map, at 24 KiB. Beyond it, old segments are merged.
+// SegmentsMax bounds the segments of a Map; a full Map takes 24 KiB. Beyond the limit, old segments
+// are merged.
 const SegmentsMax = 512
 
 // Segment states that the source records in [Start, End) were copied to the target offsets
-// [TargetStart, TargetEnd), earlier records before that range, and later records after it.
+// [TargetStart, TargetEnd). Earlier source records were copied before TargetStart, and later ones
+// at or after TargetEnd.
 type Segment struct {
 	Start, End             int64
 	TargetStart, TargetEnd int64
@@ -19,20 +21,20 @@ type Segment struct {
 	MinShift, MaxShift int64
 }
 
-// Run returns the segment of count records that are consecutive in both logs. With a count of
-// zero it relates two positions.
+// Run returns the segment of count records that are consecutive in both logs. With a count of zero,
+// the segment only maps a source position to a target position.
 func Run(source, target, count int64) Segment {
 	return Segment{source, source + count, target, target + count, target - source, target - source}
 }
 
-// join covers two segments, and whichever records were copied between them.
+// join returns a segment that covers a, b and any records copied between them.
 func join(a, b Segment) Segment {
 	return Segment{a.Start, b.End, a.TargetStart, b.TargetEnd,
 		min(a.MinShift, b.MinShift, a.TargetEnd-b.Start),
 		max(a.MaxShift, b.MaxShift, b.TargetStart-a.End)}
 }
 
-// repeats bounds the number of records that a consumer reads again after a translation.
+// repeats returns an upper bound on the records that a consumer reads again after a translation.
 func (s Segment) repeats() int64 {
 	return min(s.MaxShift-s.MinShift, s.End-s.Start, s.TargetEnd-s.TargetStart)
 }
@@ -44,8 +46,8 @@ type Map struct {
 	changed []int64
 }
 
-// Append records newly copied records. It extends the last segment if a translation then repeats
-// at most repeatsMax records.
+// Append adds a segment of newly copied records. It merges s into the last segment if an offset
+// translated with the result would make a consumer reread at most repeatsMax records.
 func (m *Map) Append(s Segment, repeatsMax int64) {
 	last, ok := m.Last()
 	for ; ok && last.End > s.Start; last, ok = m.Last() { // an operator has rewound the mirror
@@ -66,7 +68,9 @@ func (m *Map) Append(s Segment, repeatsMax int64) {
 	}
 }
 
-// mergeCheapest joins the neighbors that cause the fewest repeats relative to a consumer's lag.
+// mergeCheapest joins the two adjacent segments that are cheapest to merge. The cost is the number
+// of records that a consumer in that range would reread, divided by its lag, so old segments merge
+// first.
 func (m *Map) mergeCheapest() {
 	best, bestCost, end := 0, math.Inf(1), m.segments[len(m.segments)-1].End
 	for i, next := range m.segments[1:] {
@@ -125,8 +129,8 @@ func (m *Map) Last() (Segment, bool) {
 	return m.segments[len(m.segments)-1], true
 }
 
-// Downstream returns a target offset at or before the copy of every record from source onward,
-// including those that have not been copied yet.
+// Downstream translates a source offset to a target offset. No record at offset source or later has
+// its copy before the result, or will have once it is copied.
 func (m *Map) Downstream(source int64) int64 {
 	after := sort.Search(len(m.segments), func(i int) bool { return m.segments[i].Start > source })
 	if after == 0 {
@@ -139,8 +143,8 @@ func (m *Map) Downstream(source int64) int64 {
 	return min(max(source+s.MinShift, s.TargetStart), s.TargetEnd)
 }
 
-// Upstream returns a source offset at or before every record whose copy is, or will be, at
-// target or later.
+// Upstream translates a target offset back to a source offset. Every record whose copy is, or will
+// be, at offset target or later is itself at or after the result.
 func (m *Map) Upstream(target int64) int64 {
 	for _, s := range slices.Backward(m.segments) {
 		switch {

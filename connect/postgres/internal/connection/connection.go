@@ -72,8 +72,8 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// Open connects to the database. Whatever the server's defaults are, the session's text formats
-// are UTF-8, ISO dates, UTC, hexadecimal bytea and exact floats.
+// Open connects to the database. It overrides the server's defaults, so that the session always
+// uses UTF-8, ISO dates, UTC, hexadecimal bytea and exact floats.
 func Open(ctx context.Context, o Options, files Files) (*pgconn.PgConn, error) {
 	config, err := o.config(files)
 	if err != nil {
@@ -82,7 +82,8 @@ func Open(ctx context.Context, o Options, files Files) (*pgconn.PgConn, error) {
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	const invalidPassword = "28P01"
 	if cause, ok := errors.AsType[*pgconn.PgError](err); ok && cause.Code == invalidPassword {
-		// The full error begins with earlier attempts, such as optional TLS that the server refused.
+		// Return only the cause. The full error begins with earlier attempts, such as an optional TLS
+		// handshake that the server rejected.
 		return nil, fmt.Errorf("connect to %s port %d: %w", o.Host, o.Port, cause)
 	}
 	return conn, err

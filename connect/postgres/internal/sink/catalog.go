@@ -14,8 +14,9 @@ import (
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
-// describeTable lists columns, and unwraps domains and arrays down to a base type. Parameters for
-// money are numeric, whose format does not depend on the locale.
+// describeTable lists a table's columns, and unwraps domains and arrays down to a base type. For a
+// money column it gives numeric as the parameter type, because the text format of money depends on
+// the locale.
 const describeTable = `WITH RECURSIVE c AS (
 		SELECT attnum, atttypid AS type, atttypmod AS modifier, false AS is_array, 0 AS depth
 		FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
@@ -42,7 +43,7 @@ type table struct {
 	name    tableName
 	columns []*column
 	byName  map[string]*column
-	// statements maps a shape to the name of its prepared statement.
+	// statements maps a statement's shape (see appendShape) to its prepared name.
 	statements map[string]string
 }
 
@@ -99,8 +100,9 @@ func (c *catalog) bind(ctx context.Context, change *change) (*table, error) {
 
 func unbound(c cell) bool { return c.column == nil }
 
-// match sets the columns of a change, and returns the cells that need a new one, the key first. A
-// null without a schema has no type, so its column is added when a value arrives.
+// match sets the column of each cell of a change, and returns the cells without a column, key cells
+// first. A null without a schema is not returned, because its type is unknown; its column is added
+// once a non-null value arrives.
 func (c *catalog) match(t *table, change *change) (missing []cell) {
 	for _, cells := range [][]cell{change.key, change.values} {
 		for i := range cells {
@@ -153,8 +155,8 @@ func (c *catalog) describe(ctx context.Context, t *table) error {
 	*t = table{name: t.name, byName: map[string]*column{}, statements: map[string]string{}}
 	for i, row := range rows {
 		flag := func(i int) bool { return string(row[i]) == "t" }
-		modifier, _ := strconv.Atoi(string(row[2]))         // an int4
-		oid, _ := strconv.ParseUint(string(row[4]), 10, 32) // an oid
+		modifier, _ := strconv.Atoi(string(row[2]))         // cannot fail: the column is an int4
+		oid, _ := strconv.ParseUint(string(row[4]), 10, 32) // cannot fail: the column is an oid
 		column := &column{name: string(row[0]), index: i, oid: uint32(oid),
 			Type:      sqlvalue.Type{Name: string(row[1]), Modifier: modifier, Array: flag(3)},
 			generated: flag(5), alwaysIdentity: flag(6), toastable: flag(7)}
@@ -163,7 +165,8 @@ func (c *catalog) describe(ctx context.Context, t *table) error {
 	return nil
 }
 
-// createTable creates a table whose primary key is the first cells. Other columns allow NULL.
+// createTable creates a table with a column for each cell. The parameter keys is the number of
+// leading cells that form the primary key. Other columns allow NULL.
 func (c *catalog) createTable(ctx context.Context, t *table, cells []cell, keys int) error {
 	if len(cells) == 0 {
 		return badRecord("the record has no field from which to create the table %s", t.name)
@@ -182,7 +185,8 @@ func (c *catalog) createTable(ctx context.Context, t *table, cells []cell, keys 
 	return c.define(ctx, t, "CREATE TABLE IF NOT EXISTS %s (%s)", clauses)
 }
 
-// addColumns gives existing rows the default of each field, as the source's ALTER TABLE did.
+// addColumns adds a column for each cell. Existing rows get the field's default, as they did in the
+// source's ALTER TABLE.
 func (c *catalog) addColumns(ctx context.Context, t *table, cells []cell) error {
 	var clauses []string
 	for _, v := range cells {

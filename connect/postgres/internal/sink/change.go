@@ -22,7 +22,7 @@ const (
 	patchRow // an upsert that lacks unchanged TOAST values
 	deleteRow
 	truncateTable
-	saveRow // these three are in keychange.go
+	saveRow // this and the next two implement key changes; see keychange.go
 	loadRow
 	releaseRow
 )
@@ -42,8 +42,8 @@ type cell struct {
 type change struct {
 	action      action
 	table       tableName
-	op          string     // of an envelope
-	source      data.Value // of an envelope
+	op          string     // the "op" field of a Debezium envelope, or ""
+	source      data.Value // the "source" field of a Debezium envelope
 	key, values []cell
 }
 
@@ -57,7 +57,8 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 		c.source, _ = row.Field("source")
 		row, _ = row.Field("after")
 	}
-	// A tombstone has no source to name its table, but it follows a delete event that does.
+	// A tombstone has no "source" field, so it is skipped if the table name depends on that field. The
+	// delete event before it has already deleted the row.
 	tombstone := r.Value.Data == nil
 	switch {
 	case o.deletes && (op == "d" || tombstone && !o.names.usesSource):
@@ -86,8 +87,8 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 	return nil
 }
 
-// addOmitted adds a cell for each column that an event may have left out because its unchanged
-// TOAST value has a type without a placeholder.
+// addOmitted adds a cell for each TOASTable column that the event lacks. The source omits an
+// unchanged TOAST value if the column's type has no placeholder.
 func (c *change) addOmitted(t *table) {
 	if c.op == "" || len(c.key)+len(c.values) == len(t.columns) {
 		return

@@ -1,8 +1,8 @@
 // Package sink writes records to PostgreSQL tables.
 //
 // Each batch is one transaction: a compare-and-set of the offsets, then one prepared statement per
-// record, pipelined and in order. A batch that fails because of its data is halved until the bad
-// record is alone. Names reach SQL only as quoted identifiers, and row values only as parameters.
+// record, pipelined and in order. A batch that fails because of its data is bisected to isolate the
+// bad record. Names reach SQL only as quoted identifiers, and row values only as parameters.
 //
 // Read sink.go first. change.go interprets a record, and writer.go turns it into a statement.
 package sink

@@ -16,11 +16,11 @@ func badRecord(format string, arguments ...any) error {
 	return recordError{fmt.Errorf(format, arguments...)}
 }
 
-// causedByRecord separates bad data, which errors.tolerance may skip, from faults of the database
-// or its setup, which must never cost a record.
+// causedByRecord reports whether err is due to bad data, which errors.tolerance may skip. A fault
+// of the database or its setup must never cause a record to be skipped.
 func causedByRecord(err error) bool {
 	const dataException, constraint, viewCheck, limit, raised = "22", "23", "44", "54", "P0001"
-	const duplicateColumn = "42701" // also a field named like a system column
+	const duplicateColumn = "42701" // also returned for a field named like a system column
 	_, bad := errors.AsType[recordError](err)
 	return bad || hasState(err, dataException, constraint, viewCheck, limit, raised, duplicateColumn)
 }

@@ -74,7 +74,7 @@ func expectError(t *testing.T, err error, part string) {
 	}
 }
 
-// properties parses NAME=VALUE pairs that white space separates.
+// properties parses NAME=VALUE pairs separated by white space.
 func properties(text string) map[string]string {
 	values := map[string]string{}
 	for pair := range strings.FieldsSeq(text) {
@@ -89,8 +89,8 @@ const (
 	withSchemas = "key.converter.schemas.enable=true value.converter.schemas.enable=true "
 )
 
-// running is a sink that is assigned t-0, with JSON converters.
-type running struct {
+// runningSink is an open sink that is assigned t-0 and uses JSON converters.
+type runningSink struct {
 	database
 	sink     *sink
 	pipeline *pipeline.Pipeline
@@ -100,9 +100,11 @@ type running struct {
 
 var partition = connect.TopicPartition{Topic: "t"}
 
-func (d database) open(settings string) *running { return d.openAt(settings, 1, connect.NoOffset) }
+func (d database) open(settings string) *runningSink {
+	return d.openAt(settings, 1, connect.NoOffset)
+}
 
-func (d database) openAt(settings string, topicID byte, groupOffset int64) *running {
+func (d database) openAt(settings string, topicID byte, groupOffset int64) *runningSink {
 	d.Helper()
 	values := properties(`name=test connector.class=postgres-sink topics=t
 		key.converter=org.apache.kafka.connect.json.JsonConverter key.converter.schemas.enable=false
@@ -117,7 +119,7 @@ func (d database) openAt(settings string, topicID byte, groupOffset int64) *runn
 	opened, err := open(d.Context(), task)
 	d.must(err)
 	d.Cleanup(func() { opened.Close() })
-	r := &running{database: d, sink: opened.(*sink), pipeline: spec.New()}
+	r := &runningSink{database: d, sink: opened.(*sink), pipeline: spec.New()}
 	task.Reject = func(record connect.SinkRecord, cause error) error {
 		err := fmt.Errorf("%s: %w", record.Origin, cause)
 		if r.rejected = append(r.rejected, err.Error()); spec.Errors.Tolerate {
@@ -132,10 +134,10 @@ func (d database) openAt(settings string, topicID byte, groupOffset int64) *runn
 	return r
 }
 
-// message is a record in JSON. An empty key or value is null, and topic replaces "t".
+// message is a record in JSON. An empty key or value stands for null. The topic defaults to "t".
 type message struct{ topic, key, value, header, headerValue string }
 
-func (r *running) try(messages ...message) error {
+func (r *runningSink) try(messages ...message) error {
 	r.Helper()
 	records := make([]connect.SinkRecord, len(messages))
 	for i, m := range messages {
@@ -152,7 +154,7 @@ func (r *running) try(messages ...message) error {
 	return r.sink.Write(r.Context(), records)
 }
 
-func (r *running) write(messages ...message) {
+func (r *runningSink) write(messages ...message) {
 	r.Helper()
 	r.must(r.try(messages...))
 }

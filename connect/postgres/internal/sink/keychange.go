@@ -16,9 +16,10 @@ import (
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
-// A key change is a delete event and a create event, and the create lacks unchanged TOAST values.
-// The two can be in different transactions and tasks, so the delete saves the old row in a table,
-// from which the create takes it. If the create comes first, the saved row is left to expire.
+// A change of primary key arrives as a delete event and a create event, and the create event lacks
+// unchanged TOAST values. The events can be in different transactions and tasks, so the delete
+// saves the old row in keyChangesTable for the create to read. If the create comes first, the saved
+// row is left to expire.
 const (
 	newKeyHeader, oldKeyHeader = "__debezium.newkey", "__debezium.oldkey"
 
@@ -54,7 +55,8 @@ func (s statement) keyChangeSQL(where string) string {
 	}
 }
 
-// followKeyChange carries TOAST values to the new key, if the record is half of a key change.
+// followKeyChange carries unchanged TOAST values from the old key's row to the new key's, if the
+// record is the delete or the create event of a key change.
 func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkRecord) error {
 	c := &w.change
 	s, header := statement{action: releaseRow, table: t, key: c.key}, oldKeyHeader
@@ -107,7 +109,7 @@ func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRec
 	text := result.Rows[0][0]
 	if text == nil {
 		if text = result.Rows[0][1]; text == nil {
-			return nil // patchRow reports it
+			return nil // no old row: the change becomes a patchRow, for which send logs a warning
 		}
 		if w.deletes {
 			w.warn("a key change arrived before its delete event, so its TOAST values may be stale",
@@ -126,7 +128,7 @@ func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRec
 	return nil
 }
 
-// parseOldKey returns the fields of key with the values in a header, or nil if it is invalid.
+// parseOldKey returns a copy of key with the values from header, or nil if header is invalid.
 func parseOldKey(header []byte, key []cell) []cell {
 	var fields map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(header))
@@ -146,7 +148,8 @@ func parseOldKey(header []byte, key []cell) []cell {
 	return old
 }
 
-// fromJSON converts a decoded JSON value to the data model. like is another value of its field.
+// fromJSON converts a decoded JSON value to the data model. The parameter like is another value of
+// the same field: if it is a []byte, a JSON string is decoded as base64.
 func fromJSON(value, like any) any {
 	switch v := value.(type) {
 	case json.Number:

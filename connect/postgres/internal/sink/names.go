@@ -11,7 +11,8 @@ import (
 	"odradek/connect/postgres/internal/connection"
 )
 
-// identifierBytesMax is where PostgreSQL truncates a name, which could merge two tables or columns.
+// identifierBytesMax is the length at which PostgreSQL truncates a name. Longer names are rejected,
+// because truncation could merge two tables or columns.
 const identifierBytesMax = 63
 
 // tableName is a table's name. An empty schema is the connection's current schema.
@@ -73,7 +74,7 @@ func checkIdentifier(name, remedy string) error {
 	return nil
 }
 
-// check keeps records out of the system catalogs and the sink's own tables.
+// check rejects invalid names, the system catalogs and the sink's own tables.
 func (n tableName) check() error {
 	const remedy = "change collection.name.format or rename the topic with a transform"
 	if schema := fold(n.schema); strings.HasPrefix(schema, "pg_") || schema == "information_schema" ||

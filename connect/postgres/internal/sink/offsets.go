@@ -19,15 +19,17 @@ const (
 
 	setOffset = "INSERT INTO " + offsetsTable + ` AS stored VALUES ($1, $2, $3, $4, $5)
 		ON CONFLICT (connector, topic, partition) DO UPDATE SET topic_id = $4, next_offset = `
-	// resumeOffset takes the group's offset only if none is stored, and discards the offset of a
-	// deleted topic. As a write, it waits for a predecessor's commit that is still in flight.
+	// resumeOffset returns a partition's stored offset. If there is none, it stores the group's
+	// offset. If the stored offset belongs to a deleted topic of the same name, it is reset to -1.
+	// Because the statement is a write, it waits for any commit of the previous task that is still in
+	// flight.
 	resumeOffset = setOffset + `CASE WHEN stored.topic_id IN ($4, '') OR $4 = ''
 		THEN stored.next_offset ELSE -1 END RETURNING next_offset`
 	advanceOffset = "UPDATE " + offsetsTable + ` SET next_offset = $6
 		WHERE (connector, topic, partition, topic_id, next_offset) = ($1, $2, $3, $4, $5)`
 )
 
-// positions has the offset of the next record in some partitions.
+// positions maps partitions to the offset of their next record.
 type positions map[connect.TopicPartition]int64
 
 // offsetStore tracks the rows of the offsets table for one assignment.
@@ -65,7 +67,7 @@ func (s *offsetStore) resume(ctx context.Context, offsets []connect.SinkOffset) 
 	return nil
 }
 
-// begin starts a transaction that advances the offsets, provided that no other task has.
+// begin starts a transaction that advances the offsets. It fails if another task has changed them.
 func (s *offsetStore) begin(ctx context.Context, next positions) error {
 	var batch pgconn.Batch
 	var partitions []connect.TopicPartition

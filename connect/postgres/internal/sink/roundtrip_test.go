@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// recorded reads a file of the Debezium recording, which the source's tests compare with.
+// recorded reads a file of the Debezium recording in the source's testdata.
 func recorded(t *testing.T, name string) string {
 	content, err := os.ReadFile("../source/testdata/debezium/" + name)
 	if err != nil {
@@ -18,7 +18,8 @@ func recorded(t *testing.T, name string) string {
 	return string(content)
 }
 
-// recordedEvents returns events by table. A recording omits a schema that repeats.
+// recordedEvents returns a recording's events by table. The recording omits a schema that equals
+// the table's previous one, so recordedEvents fills it in.
 func recordedEvents(t *testing.T, name string, schemas bool) map[string][]message {
 	events, last := map[string][]message{}, map[string]json.RawMessage{}
 	for line := range strings.Lines(recorded(t, name+".jsonl")) {
@@ -57,7 +58,7 @@ func (d database) cells(table string) map[string]string {
 	return cells
 }
 
-// asEmitted applies to the source tables what Debezium's format cannot represent.
+// asEmitted changes the source tables to drop the details that Debezium's format cannot represent.
 const asEmitted = `
 	UPDATE numbers SET n = nullif(n, 'NaN'),
 		nv = CASE WHEN abs(nv) < 'Infinity' THEN trim_scale(nv) END;

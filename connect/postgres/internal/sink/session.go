@@ -46,7 +46,7 @@ func (s *session) setUp(ctx context.Context) error {
 	}
 	for i, create := range []string{createOffsets, createKeyChanges} {
 		if rows[0][i+1] != nil {
-			continue // CREATE needs its privilege even if the table exists
+			continue // even CREATE IF NOT EXISTS would require the CREATE privilege
 		}
 		if err := s.exec(ctx, ddlLock+create); err != nil {
 			return fmt.Errorf("%w; grant CREATE on the schema %q, or run: %s", err, s.schema, create)

@@ -87,8 +87,8 @@ func withSynonyms(all []connect.Setting) []connect.Setting {
 	return all
 }
 
-// spelled returns the name under which a setting is configured.
-func spelled(c connect.Config, name string) string {
+// configuredName returns the name under which a setting is configured.
+func configuredName(c connect.Config, name string) string {
 	if c.Has(synonyms[name]) {
 		return synonyms[name]
 	}
@@ -116,13 +116,13 @@ func parseOptions(c connect.Config) (*options, error) {
 	quote, quoteSQL := c.String("quote.identifiers"), c.String("quote.sql.identifiers")
 	o := &options{
 		mode:      modes[c.String("insert.mode")],
-		keyMode:   c.String(spelled(c, "primary.key.mode")),
-		keyFields: c.List(spelled(c, "primary.key.fields")),
+		keyMode:   c.String(configuredName(c, "primary.key.mode")),
+		keyFields: c.List(configuredName(c, "primary.key.fields")),
 		deletes:   c.Bool("delete.enabled"),
 		truncates: c.Bool("truncate.enabled"),
 		create:    basic || c.Bool("auto.create"),
 		evolve:    basic || c.Bool("auto.evolve"),
-		include:   c.List(spelled(c, "field.include.list")),
+		include:   c.List(configuredName(c, "field.include.list")),
 		exclude:   c.List("field.exclude.list"),
 		keepCase:  quote == "true" || quoteSQL == "always",
 		lowerCase: quote == "false" || quoteSQL == "never",
@@ -136,19 +136,19 @@ func parseOptions(c connect.Config) (*options, error) {
 	require := func(ok bool, name string, message ...any) {
 		if !ok {
 			problems = append(problems,
-				&connect.SettingError{Name: spelled(c, name), Message: fmt.Sprint(message...)})
+				&connect.SettingError{Name: configuredName(c, name), Message: fmt.Sprint(message...)})
 		}
 	}
 	var err error
 	o.connection, err = parseURL(strings.TrimSpace(c.String("connection.url")),
-		c.String(spelled(c, "connection.username")), c.String("connection.password"))
+		c.String(configuredName(c, "connection.username")), c.String("connection.password"))
 	require(err == nil, "connection.url", err)
-	o.names, err = parseNameFormat(c.String(spelled(c, "collection.name.format")))
+	o.names, err = parseNameFormat(c.String(configuredName(c, "collection.name.format")))
 	require(err == nil, "collection.name.format", err)
 	o.placeholder, err = sqlvalue.NewPlaceholder(c.String("unavailable.value.placeholder"))
 	require(err == nil, "unavailable.value.placeholder", err)
 	for _, s := range settings() {
-		require(!c.Has(s.Name) || c.String(s.Name) == c.String(spelled(c, s.Name)),
+		require(!c.Has(s.Name) || c.String(s.Name) == c.String(configuredName(c, s.Name)),
 			s.Name, "contradicts ", s.Name)
 	}
 	require(!o.keepCase || !o.lowerCase, "quote.sql.identifiers", "contradicts quote.identifiers")

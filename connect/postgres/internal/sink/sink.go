@@ -13,7 +13,8 @@ import (
 const (
 	// attemptsMax bounds the attempts of a transaction that deadlocks.
 	attemptsMax = 5
-	// checkpointInterval is how often the stored offsets pass records that the sink never received.
+	// checkpointInterval is how often the stored offsets are advanced past records that the sink never
+	// received, such as filtered ones.
 	checkpointInterval = time.Minute
 )
 
@@ -52,7 +53,8 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) error {
 	return nil
 }
 
-// isolate commits records in order, and rejects those that fail in a transaction of their own.
+// isolate commits records in order. If bad data fails the transaction, it splits the records in
+// half and retries each half, until it can reject the single bad record.
 func (s *sink) isolate(ctx context.Context, records []connect.SinkRecord) error {
 	next := positions{}
 	for i := range records {
@@ -75,8 +77,8 @@ func (s *sink) isolate(ctx context.Context, records []connect.SinkRecord) error 
 	return s.isolate(ctx, records[half:])
 }
 
-// commit runs a transaction. It retries a deadlock, and a failure that a table altered since it was
-// cached could explain.
+// commit writes records and offsets in one transaction. It retries after a deadlock. It also
+// retries once if table definitions were cached, because a table may have been altered since.
 func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next positions) error {
 	const rolledBack, noUniqueIndex = "40", "42P10"
 	s.writer.locked = false
@@ -94,7 +96,8 @@ func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next po
 			return nil
 		}
 		if s.writer.rollBack(ctx) != nil {
-			return fmt.Errorf("lost the database connection: %v", err) // never a record's fault
+			// not %w: err must not count as a bad record
+			return fmt.Errorf("lost the database connection: %v", err)
 		}
 		if hasState(err, noUniqueIndex) {
 			return fmt.Errorf("%w; upserts need a primary key or unique index on the key columns", err)
@@ -103,14 +106,15 @@ func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next po
 		if !cached && (!conflict || attempt == attemptsMax) {
 			return err
 		}
-		s.writer.locked = conflict // retries run one at a time, so they cannot deadlock each other
+		s.writer.locked = conflict // retry under ddlLock, so that retries cannot deadlock each other
 	}
 }
 
 // Flush has nothing to do, because Write commits.
 func (s *sink) Flush(context.Context) error { return nil }
 
-// Checkpoint keeps the stored offsets within the topic's retention when all records are filtered.
+// Checkpoint advances the stored offsets past filtered records. Otherwise, if all records were
+// filtered, the offsets would fall behind the topic's log start offset.
 func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset,
 	closing bool) ([]connect.SinkOffset, error) {
 	if !closing && time.Since(s.checkpointed) < checkpointInterval {

@@ -148,7 +148,7 @@ func TestPreparedStatementsAreBounded(t *testing.T) {
 
 func TestOffsets(t *testing.T) {
 	d := newDatabase(t, "CREATE TABLE t (v int)")
-	resume := func(topicID byte, group, want int64) *running {
+	resume := func(topicID byte, group, want int64) *runningSink {
 		t.Helper()
 		s := d.openAt("", topicID, group)
 		if s.next != want {
@@ -179,22 +179,22 @@ func TestOffsets(t *testing.T) {
 func TestUnchangedToastValues(t *testing.T) {
 	const unchanged = `{"n":2,"v":"__debezium_unavailable_value",
 		"b":["X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="]}`
-	leave, tombstone, arrive := event("d", 1, "null"), flat(1, ""), event("c", 2, unchanged)
-	leave.header, leave.headerValue = newKeyHeader, arrive.key
-	arrive.header, arrive.headerValue = oldKeyHeader, leave.key
-	sparse := arrive
+	deletion, tombstone, creation := event("d", 1, "null"), flat(1, ""), event("c", 2, unchanged)
+	deletion.header, deletion.headerValue = newKeyHeader, creation.key
+	creation.header, creation.headerValue = oldKeyHeader, deletion.key
+	sparse := creation
 	sparse.value = event("c", 2, "{}").value
 	for name, c := range map[string]struct {
 		batches     [][]message
 		want, saved string
 	}{
 		"update":       {[][]message{{event("u", 1, unchanged)}}, `[1 2 big \x01]`, "[0]"},
-		"key change":   {[][]message{{leave, tombstone, arrive}}, `[2 2 big \x01]`, "[0]"},
-		"create first": {[][]message{{arrive}, {leave, tombstone}}, `[2 2 big \x01]`, "[1]"},
+		"key change":   {[][]message{{deletion, tombstone, creation}}, `[2 2 big \x01]`, "[0]"},
+		"create first": {[][]message{{creation}, {deletion, tombstone}}, `[2 2 big \x01]`, "[1]"},
 		"omitted fields": {
-			[][]message{{leave, sparse, event("u", 2, `{"n":2}`)}}, `[2 2 big \x01]`, "[0]"},
+			[][]message{{deletion, sparse, event("u", 2, `{"n":2}`)}}, `[2 2 big \x01]`, "[0]"},
 		"restart and reuse of the old key": {
-			[][]message{{leave, tombstone, event("c", 1, `{"v":"new"}`)}, {arrive}},
+			[][]message{{deletion, tombstone, event("c", 1, `{"v":"new"}`)}, {creation}},
 			`[1 NULL new NULL] [2 2 big \x01]`, "[0]"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -16,7 +16,8 @@ type statement struct {
 	key, values []cell
 }
 
-// appendShape appends bytes that determine the SQL among the statements of one table.
+// appendShape appends the statement's shape: its action, key length and column indexes. Statements
+// on one table that have the same shape have the same SQL.
 func (s statement) appendShape(dst []byte) []byte {
 	dst = binary.AppendUvarint(append(dst, byte(s.action)), uint64(len(s.key)))
 	for _, cells := range [][]cell{s.key, s.values} {
@@ -27,7 +28,7 @@ func (s statement) appendShape(dst []byte) []byte {
 	return dst
 }
 
-// parameterTypes also checks that no two fields have the same column.
+// parameterTypes returns the OIDs of the parameters. It fails if two fields have the same column.
 func (s statement) parameterTypes() (oids []uint32, err error) {
 	fields := map[*column]string{}
 	for _, v := range slices.Concat(s.key, s.values) {
@@ -70,7 +71,8 @@ func (s statement) sql() string {
 		return insert + " ON CONFLICT (" + list(names[:len(s.key)]) + ") DO " + onConflict
 	case updateRow:
 		return update
-	case patchRow: // ON CONFLICT would check NOT NULL on the omitted columns even if the row exists
+	// avoid ON CONFLICT, which checks NOT NULL on omitted columns even for an existing row
+	case patchRow:
 		return "WITH found AS (" + update + ") " + insert + " WHERE NOT EXISTS (TABLE found)"
 	case deleteRow:
 		return "DELETE FROM " + name + where

@@ -24,7 +24,8 @@ func parseURL(text, user, password string) (o connection.Options, err error) {
 	if err != nil || u.Scheme != "postgresql" && u.Scheme != "postgres" || u.Fragment != "" {
 		return o, errURL
 	}
-	// A / or ? in the password would put its parts in the port or the database, which errors quote.
+	// An unescaped / or ? in the password would put parts of it in the port or database name, which
+	// error messages quote.
 	if strings.Contains(u.EscapedPath(), "@") || u.Path == "" && strings.Contains(u.RawQuery, "@") {
 		return o, errURL
 	}
@@ -68,7 +69,8 @@ func parseURL(text, user, password string) (o connection.Options, err error) {
 		name := slices.Sorted(maps.Keys(query))[0]
 		before, _, _ := strings.Cut("&"+u.RawQuery, "password=")
 		if !strings.Contains(before, "&"+name+"=") {
-			// The name may be the rest of a password.
+			// Do not quote the name: it follows "password=", so it may be part of a password with an
+			// unescaped &.
 			return o, fmt.Errorf("unsupported parameter; %w", errURL)
 		}
 		return o, fmt.Errorf("unsupported parameter %.40q; remove it", name)

@@ -44,7 +44,8 @@ type queued struct {
 }
 
 func newWriter(s *session, o *options, task *connect.Task) *writer {
-	// text is not nil, because a nil parameter is NULL rather than the empty string.
+	// text must start non-nil: parameters are slices of it, and a nil one would send an empty string
+	// as NULL.
 	return &writer{catalog: catalog{session: s, options: o, tables: map[tableName]*table{}},
 		task: task, text: []byte{}}
 }
@@ -69,7 +70,7 @@ func (w *writer) commit(ctx context.Context, records []connect.SinkRecord) error
 	return w.exec(ctx, "COMMIT")
 }
 
-// rollBack ends a failed transaction. The cache may describe DDL that this undoes.
+// rollBack ends a failed transaction. It clears the cache, which may reflect rolled-back DDL.
 func (w *writer) rollBack(ctx context.Context) error {
 	w.clearQueue()
 	if err := w.exec(ctx, "ROLLBACK"); err != nil {

@@ -73,7 +73,8 @@ func (h *harness) parse(text []byte) (o object) {
 	return o
 }
 
-// event returns a record in the format of Record.java, which omits a schema that repeats.
+// event converts a record to the format of the recordings, which Record.java wrote. That format
+// omits a schema that equals the topic's previous one.
 func (h *harness) event(r connect.Record, converter convert.Converter, schemas object) object {
 	event := object{"topic": r.Topic}
 	for name, value := range map[string]data.Value{"key": r.Key, "value": r.Value} {
@@ -128,11 +129,11 @@ func applyKnownDifferences(node any) {
 	case o["type"] == "array":
 		o["items"].(object)["optional"] = true // an array of enums can contain NULL too
 	case o["optional"] == true && o["field"] != "snapshot":
-		delete(o, "default") // converters would replace NULL with it
+		delete(o, "default") // converters would replace NULL with the default
 	}
 	for name, member := range o {
 		if applyKnownDifferences(member); strings.HasPrefix(name, "__debezium") {
-			delete(o, name+" schema") // headers are bytes
+			delete(o, name+" schema") // this source's headers are bytes without a schema
 		}
 	}
 }

@@ -8,10 +8,11 @@ import (
 	"odradek/connect/postgres/internal/source/catalog"
 )
 
-// listElement extends to the next comma that is neither escaped nor in a repetition such as {1,3}.
+// listElement matches one element of a list, up to the next comma that is neither escaped nor in a
+// repetition such as {1,3}.
 var listElement = regexp.MustCompile(`(?:\\.|\{\d+,\d*\}|[^,])+`)
 
-// patterns match whole names in any case, as in Debezium.
+// patterns match whole names and ignore case, as in Debezium.
 type patterns []*regexp.Regexp
 
 func (p patterns) match(name string) bool {
@@ -20,13 +21,15 @@ func (p patterns) match(name string) bool {
 
 type filter struct{ include, exclude patterns }
 
-// allows reports whether one of an object's names is included and none is excluded.
+// allows reports whether an object with the given alternative names passes the filter: at least one
+// name is included, and none is excluded.
 func (f filter) allows(names ...string) bool {
 	return (f.include == nil || slices.ContainsFunc(names, f.include.match)) &&
 		!slices.ContainsFunc(names, f.exclude.match)
 }
 
-// captures reports whether the lists select a table, by its own name or that of its root.
+// captures reports whether the include and exclude lists select a table, by its own name or that of
+// its partition root.
 func (c *config) captures(table, root catalog.Name) bool {
 	return c.schemas.allows(table.Schema, root.Schema) &&
 		c.tables.allows(table.String(), root.String())

@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// harness plays the worker for a source with its own database and slot.
+// harness stands in for the worker. It runs a source with its own database and slot.
 type harness struct {
 	testing.TB
 	ctx      context.Context
@@ -53,7 +53,7 @@ type harness struct {
 	log      bytes.Buffer
 
 	source  *source
-	offsets []connect.SourceOffset // committed
+	offsets []connect.SourceOffset // the last committed offsets
 }
 
 func newHarness(t testing.TB, setup string, settings ...string) *harness {
@@ -80,7 +80,8 @@ func newHarnessOn(
 	h.admin = h.session()
 	t.Cleanup(func() {
 		h.close()
-		// Frees the slot for other tests. It may fail while the backend exits.
+		// Drop the slot to make room for other tests. Ignore a failure: the exiting backend may still
+		// hold the slot.
 		_, _ = server.Query(ctx, "postgres", "SELECT pg_drop_replication_slot('"+h.name+"')")
 	})
 	h.sql(setup)
@@ -122,7 +123,7 @@ func (h *harness) session() *pgconn.PgConn {
 	return conn
 }
 
-// sql runs statements, with @ for the harness's name, and returns the last value selected.
+// sql runs statements after replacing each @ with h.name, and returns the last value selected.
 func (h *harness) sql(statements string) (value string) {
 	h.Helper()
 	results, err := h.admin.Exec(h.ctx, strings.ReplaceAll(statements, "@", h.name)).ReadAll()
@@ -135,7 +136,8 @@ func (h *harness) sql(statements string) (value string) {
 	return value
 }
 
-// slotHas evaluates a condition on the slot and its sender.
+// slotHas evaluates an SQL condition on the slot's rows in pg_replication_slots and
+// pg_stat_replication.
 func (h *harness) slotHas(condition string) bool {
 	h.Helper()
 	return h.sql("SELECT "+condition+" FROM pg_replication_slots "+
@@ -229,7 +231,7 @@ func (h *harness) expectNext(want ...string) {
 
 // summary returns the table, the operation, and the new row or else the key.
 func (h *harness) summary(r connect.Record) string {
-	h.text(r.Value) // checks it against its schema
+	h.text(r.Value) // checks the value against its schema
 	op, row := get(r.Value, "op").Data, get(r.Value, "after")
 	if op == nil {
 		op = "tombstone"

@@ -39,7 +39,7 @@ func open(ctx context.Context, task *connect.Task) (connect.Source, error) {
 	id := sha256.Sum256(fmt.Appendf(nil, "%q",
 		[]string{task.Connector, c.events.Prefix, c.events.Database, c.slot}))
 	if c.snapshotMode == "initial_only" {
-		c.slot = fmt.Sprintf("odradek_once_%x", id[:8]) // its own, because it will be dropped
+		c.slot = fmt.Sprintf("odradek_once_%x", id[:8]) // a private slot, because it will be dropped
 	}
 	c.events.Logger = task.Logger
 	s := &source{config: c, logger: task.Logger, access: task.Access,
@@ -66,7 +66,7 @@ func (s *source) connect(ctx context.Context, replicate bool) (*pgconn.PgConn, e
 		"application_name": s.application, "search_path": "pg_catalog", "jit": "off",
 		"IntervalStyle": "iso_8601", "lc_monetary": "C",
 		"row_security": "off", // fail rather than take a partial snapshot
-		// Backpressure can suspend a snapshot for any time.
+		// Disable timeouts: backpressure can suspend a snapshot indefinitely.
 		"statement_timeout": "0", "idle_in_transaction_session_timeout": "0",
 	}
 	if !replicate {
@@ -79,7 +79,8 @@ func (s *source) connect(ctx context.Context, replicate bool) (*pgconn.PgConn, e
 		"run ALTER ROLE "+connection.Quote(o.User)+" REPLICATION")
 }
 
-// start checks all that it can before it creates the slot, since an unused slot retains WAL.
+// start prepares the slot and starts streaming. It runs all possible checks before creating the
+// slot, because an unused slot retains WAL.
 func (s *source) start(ctx context.Context) error {
 	if err := s.checkServer(ctx); err != nil {
 		return err
@@ -92,7 +93,7 @@ func (s *source) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer connection.Close(sender) // no effect once the stream has taken it over
+	defer connection.Close(sender) // no effect once the stream has hijacked the connection
 	if err := s.checkSlot(ctx, sender, slot); err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func (s *source) checkServer(ctx context.Context) error {
 		timeout := time.Duration(server.SenderTimeoutMS) * time.Millisecond
 		s.statusInterval = min(s.statusInterval, timeout/4)
 	}
-	// Not every version has these settings, so they cannot be startup parameters.
+	// Disable two more timeouts. Not every version has them, so they cannot be startup parameters.
 	return s.exec(ctx, `SELECT set_config(name, '0', false) FROM pg_settings
 		WHERE name IN ('idle_session_timeout', 'transaction_timeout')`)
 }

@@ -9,17 +9,20 @@ import (
 	"odradek/connect/postgres/internal/source/replication"
 )
 
-// position follows every transaction whose commit record starts before lsn, and the first changes
-// of the one that commits at lsn. The zero value means that no offset is stored.
+// position is a point in the replication stream: after every transaction whose commit record starts
+// before lsn, and part of the way through the transaction that commits at lsn. The zero value means
+// that no offset is stored.
 type position struct {
 	lsn replication.LSN
-	// changes includes those that the settings skip, so it stays valid when the settings change.
+	// changes counts the processed changes of the transaction at lsn. It includes changes that the
+	// settings skip, so it stays valid when the settings change.
 	changes int64
-	// snapshot is set until the last row of a snapshot.
+	// snapshot is set while a snapshot is unfinished, and cleared with its last row.
 	snapshot bool
 }
 
-// advance never moves backwards: a server that rereads its WAL reports older positions.
+// advance moves p forward and reports whether it moved. It ignores an older position, which a
+// server reports while it rereads its WAL.
 func (p *position) advance(lsn replication.LSN, changes int64) (moved bool) {
 	if moved = lsn > p.lsn || lsn == p.lsn && changes > p.changes; moved {
 		p.lsn, p.changes = lsn, changes
@@ -31,7 +34,8 @@ func (p position) offset() map[string]any {
 	return map[string]any{"lsn": int64(p.lsn), "changes": p.changes, "snapshot": p.snapshot}
 }
 
-// parsePosition also accepts Debezium's offsets, and resumes after their last whole transaction.
+// parsePosition decodes a stored offset. It also accepts Debezium's offsets, for which it returns
+// the position after the last whole transaction.
 func parsePosition(offset map[string]any) (position, error) {
 	if offset == nil {
 		return position{}, nil

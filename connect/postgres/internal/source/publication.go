@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// managedComment marks a publication that a connector may extend without an explicit mode.
+	// managedComment marks a publication that a connector may extend even if
+	// publication.autocreate.mode is not set.
 	managedComment = "Created by the Odradek PostgreSQL source"
 	// maxNamedTables bounds the table names in one message.
 	maxNamedTables = 10
@@ -107,8 +108,9 @@ func (s *source) extendPublication(
 	return s.publicationError(s.exec(ctx, sql), sql)
 }
 
-// unpublished returns the captured tables that the publication lacks, split by whether they can be
-// updated once published. It prefers a root to its partitions, which covers future partitions.
+// unpublished returns the captured tables that the publication lacks. The unsafe ones have no
+// replica identity, so publishing them would make UPDATE and DELETE fail. It prefers a root table
+// to its partitions, because the root also covers future partitions.
 func (s *source) unpublished(tables []catalog.Table, viaRoot bool) (safe, unsafe []catalog.Table) {
 	lacksIdentity, covered := map[catalog.Name]bool{}, map[catalog.Name]bool{}
 	for _, t := range tables {

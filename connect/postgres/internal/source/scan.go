@@ -12,7 +12,8 @@ import (
 	"odradek/connect/postgres/internal/source/event"
 )
 
-// scan reads the same rows and columns of a table as the publication sends.
+// scan is the snapshot query of one table. It reads the rows and columns that the publication
+// sends.
 type scan struct {
 	table *event.Table
 	query string

@@ -52,7 +52,8 @@ func (s *source) freeSlot(ctx context.Context) (catalog.Slot, error) {
 }
 
 // checkSlot fails unless the slot has every change after the stored offset. With
-// snapshot.mode=when_needed it discards the offset instead.
+// snapshot.mode=when_needed, a gap is not an error: checkSlot discards the offset, which causes a
+// new snapshot.
 func (s *source) checkSlot(ctx context.Context, sender *pgconn.PgConn, slot catalog.Slot) error {
 	system, err := pglogrepl.IdentifySystem(ctx, sender)
 	var gap string
@@ -100,7 +101,8 @@ func (s *source) createSlot(ctx context.Context, sender *pgconn.PgConn, snapshot
 	return s.beginSnapshot(ctx, exported, lsn)
 }
 
-// snapshotWithTemporarySlot begins a snapshot at an exact LSN, which only a new slot provides.
+// snapshotWithTemporarySlot begins a snapshot when the connector's slot already exists. Only
+// creating a slot exports a snapshot at an exact LSN, so it creates a temporary one.
 func (s *source) snapshotWithTemporarySlot(ctx context.Context, sender *pgconn.PgConn) error {
 	name := fmt.Sprintf("odradek_snapshot_%d", sender.PID())
 	lsn, exported, err := s.exportSlot(ctx, sender, name, true)
@@ -113,7 +115,8 @@ func (s *source) snapshotWithTemporarySlot(ctx context.Context, sender *pgconn.P
 	return pglogrepl.DropReplicationSlot(ctx, sender, name, pglogrepl.DropReplicationSlotOptions{})
 }
 
-// exportSlot creates a slot. Its snapshot can be imported until sender's next command.
+// exportSlot creates a slot and returns its starting LSN and the name of its exported snapshot. The
+// snapshot can be imported only until sender runs another command.
 func (s *source) exportSlot(
 	ctx context.Context, sender *pgconn.PgConn, name string, temporary bool,
 ) (_ replication.LSN, exported string, _ error) {

@@ -13,15 +13,16 @@ import (
 	"odradek/connect/postgres/internal/source/replication"
 )
 
-// snapshot has exactly the transactions that committed before lsn. It reads one row ahead to mark
-// the last rows. TCP flow control suspends the query between polls.
+// snapshot reads the tables as of lsn: it sees exactly the transactions that committed before lsn.
+// It reads one row ahead to detect the last row of each table. TCP flow control suspends the query
+// between polls.
 type snapshot struct {
 	lsn   replication.LSN
 	time  time.Time
 	scans []scan
 
-	current  int                  // the scan of the next row
-	previous int                  // the scan of the row before it, or -1
+	current  int                  // index in scans for the next row
+	previous int                  // index in scans for the last row added to a batch, or -1
 	result   *pgconn.ResultReader // positioned at the next row
 	cells    []replication.Cell
 	rows     int64
@@ -79,7 +80,8 @@ func (s *source) readSnapshot(ctx context.Context) error {
 	}
 	s.logger.Info("snapshot finished", "rows", snap.rows)
 	s.snapshot, s.position.snapshot, s.nextHeartbeat = nil, false, time.Time{}
-	s.batch.Begin(s.transaction.xid, s.transaction.time) // the stream may have paused after Begin
+	// Restore the stream's transaction: the stream may have paused just after a Begin message.
+	s.batch.Begin(s.transaction.xid, s.transaction.time)
 	return s.exec(ctx, "COMMIT")
 }
 
@@ -100,7 +102,7 @@ func (s *snapshot) advance(ctx context.Context, conn *pgconn.PgConn) error {
 	return nil
 }
 
-// copyRow copies the next row to s.cells with one allocation, and returns its size in a batch.
+// copyRow copies the next row to s.cells with one allocation, and returns its estimated size.
 func (s *snapshot) copyRow() (size int) {
 	values := s.result.Values()
 	for _, value := range values {
@@ -120,7 +122,8 @@ func (s *snapshot) copyRow() (size int) {
 	return size + rowBytes + cellBytes*len(values)
 }
 
-// marker returns the place of a row of the given scan, once s has advanced past the row.
+// marker returns the event.Marker of the row just read from the given scan. s must already have
+// advanced to the next row.
 func (s *snapshot) marker(scan int) event.Marker {
 	switch {
 	case s.current == len(s.scans):

@@ -35,7 +35,7 @@ type source struct {
 	snapshot *snapshot           // nil unless one is pending or in progress
 
 	types       catalog.Types
-	relations   map[uint32]*event.Table // nil for a table that is not captured
+	relations   map[uint32]*event.Table // by OID; the value is nil for a table that is not captured
 	transaction transaction
 
 	batch      *event.Builder
@@ -43,7 +43,7 @@ type source struct {
 
 	position      position  // after the last record in batch
 	returned      position  // the last offset that Poll returned
-	nextHeartbeat time.Time // when an offset is worth a commit without any record
+	nextHeartbeat time.Time // earliest time to return an offset without records
 }
 
 // Poll implements connect.Source.
@@ -89,7 +89,7 @@ func (s *source) Committed(ctx context.Context, commit connect.Commit) error {
 	if s.finishedAt(committed) {
 		s.stream.Close()
 		s.stream = nil
-		// The task may be stopping, and never run again to release the slot's WAL.
+		// Ignore cancellation: a stopping task may never run again, and the slot would then retain WAL.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 		defer cancel()
 		return s.dropSlot(ctx)

@@ -14,7 +14,7 @@ import (
 // linger is how long a batch stays open after its first record.
 const linger = 5 * time.Millisecond
 
-// transaction is the one being received. Its commit LSN is 0 between transactions.
+// transaction is the transaction being received. Its commit LSN is 0 between transactions.
 type transaction struct {
 	commit  replication.LSN
 	xid     uint32
@@ -28,7 +28,8 @@ func (s *source) startStream(ctx context.Context, sender *pgconn.PgConn) (err er
 	if err != nil {
 		return fmt.Errorf("start replication from slot %s: %w", s.slot, err)
 	}
-	// The server silently skips to the slot's position, which could move until now.
+	// Check the slot again. Another client could have advanced it before this stream acquired it, and
+	// the server would silently start from the later position.
 	slot, err := catalog.ReadSlot(ctx, s.conn, s.slot)
 	if err != nil {
 		return err
@@ -36,7 +37,7 @@ func (s *source) startStream(ctx context.Context, sender *pgconn.PgConn) (err er
 	if replication.LSN(slot.Confirmed) > s.position.lsn {
 		return fmt.Errorf("another client advanced replication slot %s; set a unique slot.name", s.slot)
 	}
-	if s.position == s.returned { // the stored offset, which the previous task may not have confirmed
+	if s.position == s.returned { // still at the stored offset, which may not have been confirmed yet
 		s.stream.Confirm(s.position.lsn)
 		s.batch.Commit(s.position.lsn)
 	}
@@ -45,7 +46,8 @@ func (s *source) startStream(ctx context.Context, sender *pgconn.PgConn) (err er
 }
 
 func (s *source) readStream(ctx context.Context) error {
-	// A pending snapshot supersedes inserts and updates, but cannot remove a row.
+	// While an interrupted snapshot waits to be repeated, emit only removals. The new snapshot will
+	// send the inserted and updated rows, but cannot remove rows that were already sent.
 	s.batch.RemovalsOnly = s.position.snapshot
 	s.stream.SetDeadline(time.Now().Add(idleTimeout))
 	for lingering := false; !s.batchIsFull() && !s.snapshotIsNext(); {
@@ -74,7 +76,7 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 		if s.transaction.commit == 0 {
 			s.position.advance(m.LSN, 0)
 		}
-		if m.ReplyRequested { // a server that is shutting down waits until everything is confirmed
+		if m.ReplyRequested { // return an offset now: a stopping server waits until all WAL is confirmed
 			s.nextHeartbeat = time.Time{}
 		}
 	case replication.Begin:

@@ -15,7 +15,7 @@ func TestResumesAfterEveryChangeDespiteUnorderedAndEqualRowLSNs(t *testing.T) {
 	early := h.session()
 	h.check(early.Exec(h.ctx, "BEGIN").Close())
 	_, err := early.CopyFrom(h.ctx, strings.NewReader("2\n3\n4\n"), "COPY items (id) FROM STDIN")
-	h.check(err) // three rows in one WAL record
+	h.check(err) // COPY writes the three rows in one WAL record, so they share an LSN
 	h.sql("INSERT INTO items VALUES (1)")
 	h.check(early.Exec(h.ctx, "COMMIT").Close())
 	h.sql("SELECT pg_logical_emit_message(false, 'alone', ''); UPDATE items SET id = 5 WHERE id = 1")
@@ -26,7 +26,7 @@ func TestResumesAfterEveryChangeDespiteUnorderedAndEqualRowLSNs(t *testing.T) {
 	} {
 		h.expectNext(batch...)
 		h.awaitSlot(fmt.Sprintf("confirmed_flush_lsn = '%s'", h.source.position.lsn))
-		h.poll() // its commit fails
+		h.poll() // not committed, as if the commit had failed
 		h.open()
 	}
 	h.expect()

@@ -108,7 +108,7 @@ func (s *source) customKey(name, root catalog.Name, columns []catalog.Column) (k
 			s.logger.Warn("message.key.columns matches no column", "table", name.String())
 		}
 	}
-	if !s.events.Skipped.Delete && !deletesHave(key, columns) {
+	if !s.events.Skipped.Delete && !deletesIncludeKey(key, columns) {
 		return nil, fmt.Errorf("message.key.columns is outside the replica identity, so deletes "+
 			"would have no key; run ALTER TABLE %s REPLICA IDENTITY FULL before setting it, "+
 			"or add d to skipped.operations", name.SQL())
@@ -116,17 +116,19 @@ func (s *source) customKey(name, root catalog.Name, columns []catalog.Column) (k
 	return key, nil
 }
 
-// defaultKey is the primary key if deletes have it, and otherwise the replica identity's index.
+// defaultKey returns the columns of the primary key if deletes include them, and otherwise those of
+// the replica identity index.
 func defaultKey(columns []catalog.Column) []int {
 	key := ordered(columns, func(c catalog.Column) int { return c.PrimaryOrder })
-	if key != nil && deletesHave(key, columns) {
+	if key != nil && deletesIncludeKey(key, columns) {
 		return key
 	}
 	return ordered(columns, func(c catalog.Column) int { return c.IndexOrder })
 }
 
-// deletesHave reports whether every delete has the key. A table without an identity has no deletes.
-func deletesHave(key []int, columns []catalog.Column) bool {
+// deletesIncludeKey reports whether every delete includes the key columns. That is trivially true
+// for a table without a replica identity, which cannot have deletes.
+func deletesIncludeKey(key []int, columns []catalog.Column) bool {
 	return !slices.ContainsFunc(key, func(i int) bool { return !columns[i].Identity }) ||
 		!slices.ContainsFunc(columns, func(c catalog.Column) bool { return c.Identity })
 }

@@ -13,7 +13,8 @@ import (
 // The size of the largest decimal that common readers support.
 const maxPrecision, maxDecimalBytes = 38, 16
 
-// decimal is a decimal column. One that readers would not support is written as text.
+// decimal is a decimal column. If readers would not support its precision or scale, it is written
+// as text.
 type decimal struct {
 	scale, precision int
 	text             bool

@@ -25,7 +25,7 @@ type Format interface {
 type Buffer struct {
 	Schema         *data.Schema
 	Records, Bytes int
-	chunks         [][]byte // of whole records
+	chunks         [][]byte // no record spans two chunks
 }
 
 // Add copies a result of Format.Append.

@@ -15,9 +15,11 @@ import (
 	"odradek/connect/data"
 )
 
-// A buffered row is a sequence of cells, then endOfRow. A cell is its column plus 1 (a uvarint),
-// its repetition and definition levels (a byte each), its length plus 1 or 0 for null (a uvarint),
-// and its value in Parquet's plain encoding.
+// A buffered row is a sequence of cells followed by endOfRow. A cell consists of:
+//   - its column index plus 1, as a uvarint
+//   - its repetition and definition levels, one byte each
+//   - its length plus 1, or 0 for null, as a uvarint
+//   - its value in Parquet's plain encoding
 const endOfRow = 0
 
 // maxCells bounds a row. A null in an array of structs takes one cell for each field.

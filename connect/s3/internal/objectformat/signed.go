@@ -8,8 +8,9 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
-// signedType is a byte array that is ordered as a two's-complement integer. The library orders
-// decimals as unsigned bytes, and readers that trusted those bounds would skip matching rows.
+// signedType is a byte array that is ordered as a two's-complement integer. The Parquet library
+// orders decimals as unsigned bytes, so it would write wrong minimum and maximum statistics, and
+// readers that trust them would skip matching rows.
 type signedType struct{ parquet.Type }
 
 func (signedType) Compare(a, b parquet.Value) int {
@@ -17,7 +18,7 @@ func (signedType) Compare(a, b parquet.Value) int {
 	return bytes.Compare(x[:], y[:])
 }
 
-// sortable extends the sign of a decimal, and inverts it.
+// sortable sign-extends a decimal and flips its sign bit, so that byte order equals numeric order.
 func sortable(unscaled []byte) (key [maxDecimalBytes]byte) {
 	padding := len(key) - len(unscaled)
 	for i := range padding {

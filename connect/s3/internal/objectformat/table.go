@@ -20,11 +20,11 @@ const (
 type table struct {
 	schema *parquet.Schema
 	root   *node
-	kinds  []parquet.Kind // of each column
+	kinds  []parquet.Kind // the physical type of each column
 	err    error
 }
 
-// node is a part of a schema, which spans the columns from first to before end.
+// node is a subtree of a schema. It covers the columns in [first, end).
 type node struct {
 	schema     *data.Schema
 	optional   bool

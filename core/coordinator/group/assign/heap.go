@@ -2,8 +2,8 @@ package assign
 
 import "slices"
 
-// memberHeap is a min-heap of member indices. Only the first member's key may change, and the
-// caller must then call fixFirst.
+// memberHeap is a min-heap of member indices, ordered by less. Only the first member's load may
+// change, and the caller must then call fixFirst.
 type memberHeap struct {
 	members []int32
 	less    func(a, b int32) bool
@@ -21,7 +21,7 @@ func newMemberHeap(members []int32, before func(a, b int32) bool) *memberHeap {
 func (h *memberHeap) len() int     { return len(h.members) }
 func (h *memberHeap) first() int32 { return h.members[0] }
 
-// fixFirst restores the heap order after the first member's key has changed.
+// fixFirst restores the heap order after the first member's load has changed.
 func (h *memberHeap) fixFirst() { h.down(0) }
 
 // pop removes the first member.

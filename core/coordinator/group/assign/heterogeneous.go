@@ -11,9 +11,10 @@ import (
 // UniformHeterogeneousAssignmentBuilder.
 const roundsMax = 16
 
-// balanceHeterogeneous balances members with different subscriptions. It gives each unassigned
-// partition to the least loaded subscriber. It then moves partitions from the most to the least
-// loaded, topic by topic, until a round moves nothing.
+// balanceHeterogeneous balances members with different subscriptions. A member's load is its
+// partition count over all topics. Each unassigned partition first goes to the least loaded
+// subscriber of its topic. Then each round moves partitions from the most to the least loaded
+// subscriber, topic by topic, until a round moves nothing.
 func (o *owners) balanceHeterogeneous() {
 	subscribers := o.subscribers()
 	byLoad := o.byLoad(subscribers)
@@ -46,8 +47,9 @@ func (o *owners) subscribers() [][]int32 {
 	return subscribers
 }
 
-// byLoad sorts the subscribed topics. Those with the most partitions per subscriber come first,
-// because they leave the least choice. Ties go to fewer subscribers, then to the lower ID.
+// byLoad returns the indices of the subscribed topics, in the order in which to assign them. Topics
+// with the most partitions per subscriber come first, because they leave the least choice. Ties go
+// to the topic with fewer subscribers, then to the lower topic ID.
 func (o *owners) byLoad(subscribers [][]int32) []int {
 	var topics []int
 	for t := range o.spec.Topics {
@@ -101,9 +103,10 @@ func (o *owners) balanceTopic(t int, subscribers []int32) (moved bool) {
 		if o.counts[from]-o.counts[to] <= 1 {
 			break
 		}
-		// Only the first member of each heap needs fixing. The receiver is at most one above the minimum
-		// load, so it never becomes a donor. The donor is at most one below the maximum, so it never
-		// becomes a receiver.
+		// A move changes the loads of two members, and each may be in both heaps. It is still enough to
+		// fix the first member of each heap. The receiver ends at most one above the minimum load, so it
+		// never becomes a donor, and its position in the heap of donors (most) does not matter. Likewise,
+		// the donor ends at most one below the maximum load, so it never becomes a receiver.
 		last := len(held[from]) - 1
 		o.unassign(t, held[from][last])
 		o.assign(t, held[from][last], int(to))

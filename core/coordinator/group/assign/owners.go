@@ -15,7 +15,7 @@ type owners struct {
 	spec *Spec
 	// of[topic][partition] is the owner's member index, or unassigned.
 	of [][]int32
-	// counts is the number of partitions per member in of.
+	// counts[member] is the number of partitions assigned to that member.
 	counts []int
 }
 
@@ -60,7 +60,8 @@ func (o *owners) unassign(topic, partition int) {
 	o.counts[owner]--
 }
 
-// sets returns each member's target. An unchanged target reuses the existing Set.
+// sets returns each member's new target assignment. If a member's target is unchanged, the result
+// reuses the Set from the spec.
 func (o *owners) sets() []Set {
 	sets := make([]Set, len(o.spec.Members))
 	for t, partitions := range o.of {

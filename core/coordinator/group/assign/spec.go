@@ -30,7 +30,8 @@ type Member struct {
 	// Topics lists the subscribed topics that exist, sorted and without duplicates. All are in
 	// Spec.Topics.
 	Topics []kafka.TopicID
-	// Target is the current target. It may include unsubscribed and deleted topics.
+	// Target is the member's current target assignment. It may include unsubscribed and deleted
+	// topics.
 	Target Set
 }
 

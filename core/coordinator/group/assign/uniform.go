@@ -4,8 +4,8 @@ package assign
 // Balance takes priority over stickiness.
 //
 // With identical subscriptions, counts differ by at most one and no partition moves unnecessarily.
-// Otherwise each topic is spread over its subscribers by their total counts, until no single move
-// improves the balance.
+// With different subscriptions, each topic's partitions go to the subscribers that have the fewest
+// partitions overall, until no single move improves the balance.
 //
 // Source: KIP-848; Kafka, UniformAssignor. Ties are broken by ID, where Kafka uses hash map order.
 func Uniform(spec Spec) []Set {
@@ -23,9 +23,9 @@ func Uniform(spec Spec) []Set {
 
 // balanceHomogeneous balances members that all subscribe to all topics.
 //
-// With n partitions and m members, each gets n/m, and n%m members get one extra. Members that
-// already have more than n/m get the extras first. This minimises movement, because members lose
-// only partitions above their quota.
+// With n partitions and m members, each member's quota is n/m partitions, and n%m members get one
+// extra. Members that already have more than n/m get the extras first. This minimises movement,
+// because members lose only partitions above their quota.
 func (o *owners) balanceHomogeneous() {
 	total := 0
 	for _, t := range o.spec.Topics {

@@ -8,13 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Apply stores the group's latest record. A live group already changed its state when it wrote the
-// record, so only the persistent copy changes here.
+// Apply stores the group's latest record in g.stored, and changes nothing else. A live group
+// already updated its other fields when it wrote the record, and a loading group sets them in
+// Begin.
 func (g *Group) Apply(value *record.GroupMetadataValue) { g.stored = value }
 
 // Begin restores a loaded group from its last record and starts a full session for each member. It
-// triggers a rebalance if TakeOver recorded that one was due, or if the group exceeds
-// group.max.size. In an oversized group, the last members to rejoin are rejected.
+// triggers a rebalance if the record has no state timestamp, which is how TakeOver marks an
+// unfinished rebalance, or if the group exceeds group.max.size. In an oversized group, the last
+// members to rejoin are rejected.
 func (g *Group) Begin(s *Step) {
 	value := g.stored
 	if value == nil {
@@ -42,8 +44,8 @@ func (g *Group) Begin(s *Step) {
 	}
 }
 
-// loadMember restores a member from its record. Another implementation may have written it, so a
-// member that would violate an invariant is skipped.
+// loadMember restores a member from its record. It skips a member that would violate an invariant,
+// because another Kafka implementation may have written the record.
 func (g *Group) loadMember(value *record.GroupMetadataValue, r *record.GroupMember) {
 	if g.byID[r.MemberID] != nil || r.MemberID == "" || value.Protocol == nil {
 		return

@@ -18,7 +18,8 @@ func (g *Group) Expired(s *Step, t *timer.Timer) {
 	}
 }
 
-// onSessionTimeout removes an expired member or pending member ID.
+// onSessionTimeout removes the member whose session has expired, or drops a member ID that was
+// issued but never used to join.
 func (g *Group) onSessionTimeout(s *Step, t *timer.Timer) {
 	if p, ok := g.pending.Get(t.Member); ok && t == &p.session {
 		s.Decision.Volatile = true
@@ -32,8 +33,10 @@ func (g *Group) onSessionTimeout(s *Step, t *timer.Timer) {
 	if m == nil || t != &m.session {
 		return
 	}
-	// A member cannot heartbeat while its request is pending, and its session restarts with the
-	// response. A new member still expires, after newMemberJoinTimeoutMs.
+	// Ignore the timeout while the member's JoinGroup or SyncGroup is pending: the member cannot
+	// heartbeat then, and its session restarts with the response. A new member does expire during its
+	// first JoinGroup, because its timer measures newMemberJoinTimeoutMs instead of the session
+	// timeout.
 	if !m.isNew && (m.join != nil || m.sync != nil) {
 		return
 	}

@@ -21,17 +21,17 @@ type Group struct {
 	id     string
 	timers *timer.Queue
 
-	// stored is the last record, and changes only in Apply. It is nil for a group that has only
-	// committed offsets (a simple group, in Kafka) or is not written yet.
+	// stored is the group's last record, and changes only in Apply. It is nil if no record has been
+	// written yet, or if the group has only committed offsets (a simple group, in Kafka).
 	stored *record.GroupMetadataValue
 
 	state    State
 	previous State
-	// currentStateTimestamp is the time of the last transition, or NoTimestamp if unknown. An empty
-	// group's offset retention starts then.
+	// currentStateTimestamp is the time of the last state transition, or NoTimestamp if unknown. For
+	// an empty group, it is the start of the offsets' retention period.
 	currentStateTimestamp kafka.Timestamp
 	generation            kafka.Generation
-	// protocolType is empty until the first member joins; it outlives the members.
+	// protocolType is empty until the first member joins. It stays set after the last member leaves.
 	protocolType string
 	// protocol is the selected protocol, or nil if the generation has no members.
 	protocol *string
@@ -94,7 +94,8 @@ func (g *Group) Stored() iter.Seq[record.Record] {
 	}
 }
 
-// Idle reports whether the group has no members and no pending member IDs.
+// Idle reports whether the group has no members and no pending member IDs, which are IDs issued to
+// clients that have not joined with them yet.
 func (g *Group) Idle() bool { return g.state == Empty && g.pending.Len() == 0 }
 
 // transition moves the group to another state.
@@ -237,7 +238,8 @@ func (g *Group) rebalanceTimeoutMs() int32 {
 	return longest
 }
 
-// validate checks that the member exists and, if an instance ID is given, currently holds it.
+// validate checks that the member exists and, if an instance ID is given, that the instance ID
+// currently belongs to that member.
 func (g *Group) validate(memberID string, groupInstanceID *string) kafka.ErrorCode {
 	if groupInstanceID != nil {
 		switch existing := g.static[*groupInstanceID]; existing {

@@ -109,9 +109,10 @@ func (g *Group) joinKnown(s *Step, q *kmsg.JoinGroupRequest) {
 	g.rejoin(s, q, g.byID[q.MemberID])
 }
 
-// rejoin handles a JoinGroup from an existing member. With unchanged metadata it presumably lost
-// the response, and gets the current generation again. In Stable the leader always triggers a
-// rebalance, because it may have seen topic changes.
+// rejoin handles a JoinGroup from an existing member. If its metadata is unchanged and the join
+// phase is over, the member presumably lost the previous response, and gets the current generation
+// again. The exception is the leader of a Stable group, whose JoinGroup always triggers a
+// rebalance: the leader may be rejoining because the topic metadata changed.
 func (g *Group) rejoin(s *Step, q *kmsg.JoinGroupRequest, m *member) {
 	protocols := protocolsOf(q)
 	leader := g.leaderID == m.memberID
@@ -137,7 +138,8 @@ func (g *Group) update(s *Step, q *kmsg.JoinGroupRequest, m *member,
 	g.setJoin(m, &waiter{s.Ticket, q.Version})
 }
 
-// timeoutsOf returns a JoinGroup's timeouts in milliseconds. Version 0 uses one for both.
+// timeoutsOf returns a JoinGroup's timeouts in milliseconds. Version 0 has no rebalance timeout, so
+// the session timeout is used for both.
 func timeoutsOf(q *kmsg.JoinGroupRequest) (rebalance, session int32) {
 	if q.Version == 0 {
 		return q.SessionTimeoutMillis, q.SessionTimeoutMillis
@@ -166,8 +168,8 @@ func (g *Group) addAndRebalance(s *Step, q *kmsg.JoinGroupRequest, memberID stri
 	g.rebalance(s, "member joined")
 }
 
-// joinResponse builds a response for the current generation. The leader needs withMembers to
-// compute the assignment.
+// joinResponse builds a response for the current generation. If withMembers is set, the response
+// lists all members and their metadata, which the leader needs to compute the assignment.
 func (g *Group) joinResponse(memberID string, withMembers bool) kmsg.JoinGroupResponse {
 	response := kmsg.NewJoinGroupResponse()
 	response.Generation = int32(g.generation)

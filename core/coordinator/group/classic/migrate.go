@@ -34,8 +34,8 @@ func (g *Group) Members() []Member {
 	return members
 }
 
-// HandedOver retires the group after an upgrade. Pending requests fail with REBALANCE_IN_PROGRESS,
-// so that their members rejoin the new consumer group.
+// HandedOver retires the group after it has been upgraded to a consumer group. Pending requests
+// fail with REBALANCE_IN_PROGRESS, so that their senders rejoin, now in the consumer group.
 func (g *Group) HandedOver(s *Step) {
 	s.Decision.Volatile = true
 	for _, m := range g.members {
@@ -51,13 +51,13 @@ func (g *Group) HandedOver(s *Step) {
 	g.stopTimers()
 }
 
-// TakeOver creates and writes the classic group for a downgrade. The group is Stable at the given
-// generation, and members keep their assignments. If rebalance is set, they must rejoin. The
-// members must have a protocol in common.
+// TakeOver creates the classic group that replaces a downgraded consumer group, and writes its
+// record. The group is Stable at the given generation, and members keep their assignments. If
+// rebalance is set, they must rejoin. The members must have a protocol in common.
 //
 // A rebalance in progress is not persisted, so after a reload some partitions could stay
-// unassigned. With rebalance, the record therefore omits the state timestamp, which makes Begin
-// restart the rebalance. Kafka does not treat a missing timestamp this way. Source: Kafka,
+// unassigned. If rebalance is set, the record therefore omits the state timestamp, which makes
+// Begin restart the rebalance. Kafka does not treat a missing timestamp this way. Source: Kafka,
 // ClassicGroup.fromConsumerGroup.
 func TakeOver(id string, timers *timer.Queue, s *Step, generation kafka.Generation,
 	members []Member, rebalance bool) *Group {

@@ -33,9 +33,9 @@ func distinct(protocols []record.ClassicProtocol) []record.ClassicProtocol {
 	return unique
 }
 
-// supports reports whether a member with this protocol type and these protocols can join. One
-// protocol must be supported by all members. An empty group accepts any non-empty type and list.
-// Source: KIP-559.
+// supports reports whether a member with this protocol type and these protocols can join. At least
+// one of the protocols must be supported by all current members. An empty group accepts any
+// non-empty type and list. Source: KIP-559.
 func (g *Group) supports(protocolType string, protocols []kmsg.JoinGroupRequestProtocol) bool {
 	if g.state == Empty {
 		return protocolType != "" && len(protocols) > 0

@@ -14,8 +14,8 @@ type initialDelay struct {
 	running bool
 	// extended is true if a member has joined since the timer started.
 	extended bool
-	// delayMs is the current timer duration, and remainingMs the most that extensions can add.
-	// Together they stay within the rebalance timeout.
+	// delayMs is the duration for which the join timer was last set. remainingMs is the most that
+	// further extensions of the delay can add, so that the total stays within the rebalance timeout.
 	delayMs, remainingMs int32
 }
 
@@ -29,7 +29,7 @@ func (g *Group) rebalance(s *Step, cause string) {
 }
 
 // prepareRebalance starts the join phase. Pending SyncGroups fail at once, and the other members
-// learn of it from their next heartbeat.
+// learn of the rebalance from their next heartbeat.
 func (g *Group) prepareRebalance(s *Step, cause string) {
 	s.Log.Info("group rebalance started", "group", g.id, "generation", g.generation,
 		"cause", cause, "client_id", s.From.ID)
@@ -106,8 +106,8 @@ func (g *Group) completeJoin(s *Step) {
 	g.delay = initialDelay{}
 	g.removeWhere(s, func(m *member) bool { return m.join == nil && !m.isStatic() })
 	if len(g.members) > 0 && !g.electJoinedLeader() {
-		// Only static members remain, and none has rejoined. Wait another rebalance timeout. The minimum
-		// keeps a zero timeout from firing repeatedly in one turn.
+		// Only static members remain, and none has rejoined. Wait another rebalance timeout, but at least
+		// rejoinWaitMsMin: a timeout of 0 would fire again immediately, in a loop.
 		g.timers.Start(&g.join, s.after(max(g.rebalanceTimeoutMs(), rejoinWaitMsMin)))
 		return
 	}

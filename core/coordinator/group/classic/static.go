@@ -10,8 +10,8 @@ import (
 )
 
 // replaceStatic handles a restarted static member, which joins with a known instance ID and no
-// member ID. It replaces the old member, whose requests are then fenced. There is no rebalance if
-// the group is Stable and its protocol is unchanged. Source: KIP-345.
+// member ID. The new member replaces the old one, whose requests then fail with FENCED_INSTANCE_ID.
+// There is no rebalance if the group is Stable and its protocol is unchanged. Source: KIP-345.
 func (g *Group) replaceStatic(s *Step, q *kmsg.JoinGroupRequest, old *member, newID string) {
 	assert.That(g.state != Empty, "an empty group has no static member")
 	oldLeader := g.leaderID
@@ -23,15 +23,17 @@ func (g *Group) replaceStatic(s *Step, q *kmsg.JoinGroupRequest, old *member, ne
 			g.writeReplaced(s, replaced, m, oldLeader)
 			return
 		}
-		// The new metadata is too large to write. Rebalance instead; the leader's assignment is rejected
-		// if the record is still too large.
+		// With the new member's metadata, the group's record is too large to write. Fall through to a
+		// rebalance. If the record is still too large after that, Group.assign rejects the leader's
+		// assignment.
 	}
 	// Rebalance in CompletingRebalance too, because the leader may be computing an assignment for the
 	// old member ID.
 	g.rebalance(s, "static member replaced")
 }
 
-// replaceMember replaces old with a copy under newID, and fences its pending requests.
+// replaceMember replaces old with a copy under newID, and fails old's pending requests with
+// FENCED_INSTANCE_ID.
 func (g *Group) replaceMember(s *Step, old *member, newID string) *member {
 	if old.join != nil {
 		s.failJoin(*old.join, old.memberID, kafka.ErrFencedInstanceID)
@@ -61,9 +63,11 @@ func (g *Group) replaceMember(s *Step, old *member, newID string) *member {
 	return m
 }
 
-// writeReplaced writes the generation with the new member ID and responds to the member, which
-// keeps its assignment. A leader must not compute a new assignment. From version 9 it gets
-// SkipAssignment (KIP-814). In older versions it gets the old leader ID, and so acts as a follower.
+// writeReplaced writes replaced, the group's record with the new member ID, and responds to the
+// member, which keeps its assignment. If the member is the group leader, it must be kept from
+// computing a new assignment. From JoinGroup version 9 the response sets SkipAssignment (KIP-814).
+// In older versions the response names the old member ID as the leader, so the member acts as a
+// follower.
 func (g *Group) writeReplaced(s *Step, replaced record.Record, m *member, oldLeader string) {
 	s.Decision.Write(replaced)
 	w := *m.join

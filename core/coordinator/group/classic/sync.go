@@ -22,7 +22,7 @@ func (g *Group) Sync(s *Step, q *kmsg.SyncGroupRequest) {
 	case CompletingRebalance:
 		s.Decision.Volatile = true
 		if m.sync != nil {
-			// The member retried, probably on another connection.
+			// The member retried, probably on another connection. Fail its earlier SyncGroup.
 			s.failSync(*m.sync, kafka.ErrRebalanceInProgress)
 		}
 		m.sync = &w
@@ -89,7 +89,8 @@ func (g *Group) assign(s *Step, q *kmsg.SyncGroupRequest) {
 		}
 		s.respondSync(*m.sync, g.syncResponse(m))
 		m.sync = nil
-		// The session timer may have fired, and been ignored, while the request was pending.
+		// Restart the session timer, which may have fired and been ignored while the SyncGroup was
+		// pending.
 		g.resetSession(s, m)
 	}
 	g.transition(Stable, s.Wall)

@@ -65,8 +65,8 @@ func (g *Group) checkJoin(c *Call, q *kmsg.JoinGroupRequest, id string) kafka.Er
 	return kafka.None
 }
 
-// supportsClassic reports whether the joining member shares a protocol with all classic members, as
-// a downgrade requires.
+// supportsClassic reports whether the joining member shares a protocol with all classic members. A
+// later downgrade to a classic group needs such a common protocol.
 func (g *Group) supportsClassic(q *kmsg.JoinGroupRequest) bool {
 	if q.ProtocolType != ClassicProtocolType {
 		return false
@@ -98,8 +98,9 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 	}
 	held := reportedOwned(&subscription, s.Topics)
 	if downgrades {
-		// If the subscription changed, the target assignment is stale and the classic group rebalances,
-		// so there is no need to reconcile.
+		// This join downgrades the group to a classic one. If a change, such as this member's
+		// subscription, has raised the group epoch, the target assignment is stale. The classic group
+		// then starts with a rebalance, so the member need not be reconciled.
 		stale := s.g.assignmentEpoch < p.epoch
 		if !stale {
 			p.targetEpoch, p.target = s.g.assignmentEpoch, s.g.targetOf(updated)
@@ -119,8 +120,8 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 	return kafka.None
 }
 
-// admitClassic returns the member that sent a JoinGroup. A static member without a member ID
-// replaces the holder of its instance ID, even if the holder has not left.
+// admitClassic returns the member that sent a JoinGroup. A static member that joins without a
+// member ID replaces the existing member with its instance ID, even if that member has not left.
 func (s *step) admitClassic(q *kmsg.JoinGroupRequest, id string) (*member, kafka.ErrorCode) {
 	if q.InstanceID == nil {
 		m, _ := s.g.find(id)

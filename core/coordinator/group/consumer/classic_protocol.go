@@ -12,8 +12,8 @@ import (
 	"odradek/core/wire"
 )
 
-// ClassicProtocolType is the protocol type of classic consumers. Only they can be in a consumer
-// group, because only their metadata has a subscription.
+// ClassicProtocolType is the protocol type of classic consumers. A classic member of a consumer
+// group must have this type, because the metadata of other types contains no subscription.
 const ClassicProtocolType = "consumer"
 
 // classicVersionMax is the latest known version of the embedded consumer protocol. Later versions
@@ -38,8 +38,9 @@ func subscriptionOf(raw []byte) (subscription kmsg.ConsumerMemberMetadata, ok bo
 	return subscription, true
 }
 
-// validText repairs invalid UTF-8 in an embedded string, as package wire does for requests. Names
-// that are only looked up need no repair, because an invalid name matches no topic either way.
+// validText repairs invalid UTF-8 in a string from a classic member's metadata, as package wire
+// does for the strings of a request. Topic names that are only looked up need no repair, because an
+// invalid name matches no topic either way.
 func validText(text string) string {
 	if utf8.ValidString(text) {
 		return text
@@ -48,7 +49,8 @@ func validText(text string) string {
 }
 
 // reportedOwned returns the partitions that a classic member reports as owned, omitting unknown
-// topics. Before subscription version 1 (KIP-429), members revoke everything before joining.
+// topics. A version 0 subscription has no such field (KIP-429), but those members revoke all
+// partitions before joining, so the empty result is correct.
 func reportedOwned(subscription *kmsg.ConsumerMemberMetadata, topics Topics) *reported {
 	var held []assign.TopicPartitions
 	for _, t := range subscription.OwnedPartitions {

@@ -19,7 +19,9 @@ func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) co
 	if code == kafka.None {
 		code = m.checkProtocol(q)
 	}
-	// A member with partitions to revoke has just joined, and must finish that rebalance first.
+	// The member must rejoin if there is a newer target assignment, unless it has partitions to
+	// revoke. Such a member has just joined, and needs this response to learn which partitions to
+	// revoke.
 	if code == kafka.None && g.assignmentEpoch > m.epoch && m.state != UnrevokedPartitions {
 		g.waitForJoin(c, m)
 		code = kafka.ErrRebalanceInProgress
@@ -87,7 +89,7 @@ func (g *Group) classicMember(id string, instance *string, generation int32) (*m
 	return m, kafka.None
 }
 
-// hasUnreleased reports whether any partition that the member has yet to acquire is still owned.
+// hasUnreleased reports whether another member still owns a partition of m's target assignment.
 func (g *Group) hasUnreleased(m *member) bool {
 	for _, t := range g.target(m.id) {
 		for _, p := range t.Partitions {

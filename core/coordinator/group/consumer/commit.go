@@ -8,7 +8,8 @@ const consumerCommitVersion = 9
 
 // CommitCheck validates the individual partitions of an OffsetCommit.
 type CommitCheck struct {
-	// m is the member, nil if all partitions may be committed.
+	// m is the committing member, and epoch is the older member epoch in its request. m is nil if all
+	// partitions may be committed.
 	m     *member
 	epoch kafka.MemberEpoch
 }

@@ -16,14 +16,15 @@ type counts struct {
 	regexes *order.Map[string, int]
 	// assignors counts the members that request each assignor.
 	assignors *order.Map[string, int]
-	// instances maps instance IDs to member IDs. It is never ranged over.
+	// instances maps instance IDs to member IDs. It is never iterated over, so Go's random map order
+	// cannot affect the simulation.
 	instances map[string]string
 	// owners counts the members that own each partition, as assigned or pending revocation. It is
-	// never ranged over. Invariant: every count is 1 once the log is fully applied.
+	// never iterated over. Invariant: every count is 1 once the log is fully applied.
 	owners map[kafka.TopicPartition]int
 	// classic is the number of classic members.
 	classic int
-	// protocols counts the classic members that support each protocol. It is never ranged over.
+	// protocols counts the classic members that support each protocol. It is never iterated over.
 	protocols map[string]int
 }
 
@@ -58,7 +59,8 @@ func (c *counts) count(m *member, delta int) {
 		countText(c.assignors, *m.ServerAssignor, delta)
 	}
 	if m.static() {
-		// During a replacement two members briefly share the instance ID. The later one wins.
+		// While a static member is being replaced, the old and new members briefly share the instance ID.
+		// c.instances then maps it to the member that was added last.
 		if delta > 0 {
 			c.instances[*m.InstanceID] = m.id
 		} else if c.instances[*m.InstanceID] == m.id {

@@ -40,7 +40,7 @@ func (m *member) describe(target assign.Set,
 	d.ClientID, d.ClientHost = m.ClientID, m.ClientHost
 	d.SubscribedTopics = slices.Clone(m.SubscribedTopicNames)
 	d.SubscribedTopicRegex = m.SubscribedTopicRegex
-	// The member still owns the partitions pending revocation.
+	// Include the partitions pending revocation, because the member still owns them.
 	held := slices.Concat(m.assigned.set(), m.revoking.set())
 	d.Assignment.TopicPartitions = describeSet(assign.MakeSet(held), topics)
 	d.TargetAssignment.TopicPartitions = describeSet(target, topics)

@@ -2,10 +2,10 @@
 // target assignment, and each member converges on it through heartbeats.
 //
 // Three epochs track progress. The group epoch increases when the members, subscriptions or
-// subscribed topics change. The assignment epoch is the group epoch for which the target
-// assignment was computed. Each member has a member epoch. It reaches the assignment epoch by
-// revoking the partitions that it loses, and then acquires its new partitions as other members
-// release them:
+// subscribed topics change. The assignment epoch is the group epoch for which the target assignment
+// was computed. Each member has a member epoch, which advances to the assignment epoch once the
+// member has revoked the partitions that it loses. The member then acquires its new partitions as
+// other members release them:
 //
 //	                   +------- must revoke partitions --------+
 //	                   v                                       |

@@ -11,7 +11,7 @@ type Downgrade struct {
 	// Generation is the classic group's first generation, which is the group epoch.
 	Generation kafka.Generation
 	Members    []ClassicMember
-	// Rebalance is set if the members must rejoin because the group is not reconciled.
+	// Rebalance is set if the members must rejoin, because some may not have their target assignment.
 	Rebalance bool
 }
 
@@ -39,8 +39,8 @@ func (g *Group) downgradesWithout(s *Settings, removed []*member) bool {
 	return classic == size && size > 0 && s.MigrationPolicy.Downgrade() && size <= s.ClassicMaxSize
 }
 
-// downgradesFor reports whether the group is downgraded when a classic member takes over the
-// instance ID.
+// downgradesFor reports whether the group is downgraded when a classic member joins with the given
+// instance ID. That happens only if it replaces the last consumer-protocol member.
 func (g *Group) downgradesFor(s *Settings, instance *string) bool {
 	if instance == nil {
 		return false
@@ -50,8 +50,9 @@ func (g *Group) downgradesFor(s *Settings, instance *string) bool {
 		s.MigrationPolicy.Downgrade() && g.members.Len() <= s.ClassicMaxSize
 }
 
-// classicHaveTargets reports whether every classic member has reached its target. A Stable classic
-// group assumes so, and would never notify a member that has not. Kafka omits this check.
+// classicHaveTargets reports whether every classic member has reached its target assignment. If one
+// has not, the downgraded group must start with a rebalance: a Stable classic group would never
+// send that member its new assignment. Kafka omits this check.
 func (g *Group) classicHaveTargets() bool {
 	for _, m := range g.members.Entries() {
 		if m.classic() && (m.epoch < g.assignmentEpoch || m.state != Stable) {
@@ -61,8 +62,9 @@ func (g *Group) classicHaveTargets() bool {
 	return true
 }
 
-// convertToClassic replaces the step's records with the group's tombstones, and puts the remaining
-// members in s.downgrade. joining, if not nil, replaces the holder of its instance ID.
+// convertToClassic replaces the step's records with the group's tombstones, and puts all members
+// except the removed ones in s.downgrade. joining, if not nil, is a static member that replaces the
+// existing member with its instance ID.
 func (s *step) convertToClassic(removed []*member, joining *member, rebalance bool) {
 	down := &Downgrade{Generation: kafka.Generation(s.g.epoch), Rebalance: rebalance}
 	left := map[string]bool{}

@@ -17,9 +17,9 @@ type Group struct {
 	id string
 	// epoch is the group epoch, starting at 1.
 	epoch kafka.MemberEpoch
-	// metadataHash is the hash of the subscribed topics at that epoch.
+	// metadataHash is the hash of the subscribed topics' metadata at the current group epoch.
 	metadataHash int64
-	// assignmentEpoch is the group epoch that the targets were computed for. Invariant:
+	// assignmentEpoch is the group epoch for which the target assignment was computed. Invariant:
 	// assignmentEpoch <= epoch.
 	assignmentEpoch kafka.MemberEpoch
 	// assignmentTimestamp is when the targets were computed, or 0 if unknown.
@@ -31,8 +31,8 @@ type Group struct {
 	// regexes holds the resolved regular expressions.
 	regexes *order.Map[string, *record.ConsumerGroupRegularExpressionValue]
 
-	// needsRebalance makes the next step raise the group epoch, after an upgrade with an incomplete
-	// assignment. Applying the new epoch clears it.
+	// needsRebalance makes the next step raise the group epoch. Upgrade sets it if the classic group
+	// left some partitions unassigned, or may have. Applying the new epoch clears it.
 	needsRebalance bool
 
 	extra  extraRecords
@@ -42,20 +42,21 @@ type Group struct {
 	refresh refresh
 	// resolving is the regular expression resolution in progress, or nil.
 	resolving *resolution
-	// resolveFor is the topic filter of the client that triggered the next resolution.
+	// resolveFor limits the next resolution of regular expressions to the topics that one client is
+	// authorized to describe: the client whose request triggered the resolution.
 	resolveFor coordinator.TopicFilter
 }
 
-// extraRecords tracks records that have no member or target to represent them, but still need a
-// tombstone.
+// extraRecords tracks records in the log whose existence the other fields of Group do not show. The
+// group needs this to know whether it still has records, and which tombstones to write.
 type extraRecords struct {
 	// epoch and assignment are set if the group epoch and the assignment epoch have a record.
 	epoch, assignment bool
 	// partitionMetadata holds a legacy record that Kafka stopped writing in 4.1, or is nil. The next
 	// check of the topic metadata deletes the record.
 	partitionMetadata *record.ConsumerGroupPartitionMetadataValue
-	// orphans holds, by member ID, current assignments without a metadata record. During replay either
-	// record can come first.
+	// orphans holds, by member ID, the current assignments of members that have no metadata record.
+	// This happens during replay, where a member's assignment record can precede its metadata record.
 	orphans *order.Map[string, *member]
 }
 
@@ -84,7 +85,8 @@ type Call struct {
 	// Settings includes the group's overrides. See Settings.For.
 	Settings Settings
 	Topics   Topics
-	// Hashes is the caller's cache, which outlives Topics.
+	// Hashes is the caller's cache of topic hashes. Unlike Topics, it is kept from one call to the
+	// next.
 	Hashes *TopicHashes
 	Random env.Random
 	// Log may be nil. It is a pointer so that Call is comparable.
@@ -98,7 +100,7 @@ func (c *Call) log() env.Log {
 	return *c.Log
 }
 
-// Exists reports whether the group has any record. If not, it can be dropped unless it has timers.
+// Exists reports whether the group has any record. The coordinator drops a group that has none.
 func (g *Group) Exists() bool {
 	return g.extra.epoch || g.extra.assignment || g.extra.partitionMetadata != nil ||
 		g.members.Len() > 0 || g.extra.orphans.Len() > 0 || g.targets.Len() > 0 || g.regexes.Len() > 0

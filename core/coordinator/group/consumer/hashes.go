@@ -10,7 +10,8 @@ import (
 // The zero value is ready to use.
 type TopicHashes struct {
 	version int64
-	// byID is never ranged over.
+	// byID holds the hashes computed while Topics.Version equals version. It is never iterated over,
+	// so Go's random map order cannot affect the simulation.
 	byID map[kafka.TopicID]int64
 }
 

@@ -105,8 +105,8 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	response.MemberID = &updated.id
 	response.MemberEpoch = int32(updated.epoch)
 	response.HeartbeatIntervalMillis = int32(s.Settings.HeartbeatInterval.Milliseconds())
-	// Send the assignment on a join, on a full request (which follows a lost response), and when it
-	// has changed.
+	// Send the assignment if the member is joining, if the assignment has changed, or if the request
+	// is full. A client sends a full request, with all fields set, after it has lost a response.
 	full := q.RebalanceTimeoutMillis != -1 && q.Topics != nil &&
 		(q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil)
 	if joins || full || !known.assigned.equal(updated.assigned) {
@@ -142,8 +142,8 @@ func (m *member) withHeartbeat(c *Call, q *kmsg.ConsumerGroupHeartbeatRequest) *
 type plan struct {
 	// epoch is the group epoch after the step.
 	epoch kafka.MemberEpoch
-	// resubscribed is set if the member's subscription changed. It must then revoke unsubscribed
-	// topics at once.
+	// resubscribed is set if the member's subscription changed. The member must then revoke the
+	// partitions of unsubscribed topics at once, without waiting for a new target.
 	resubscribed bool
 	// targetEpoch and target are the assignment epoch and the member's target after the step.
 	targetEpoch kafka.MemberEpoch
@@ -151,7 +151,8 @@ type plan struct {
 }
 
 // changeMember writes the member's metadata if it changed, and raises the group epoch if the
-// subscriptions or their topics changed.
+// subscriptions or the subscribed topics changed. known and updated are the member before and after
+// the request.
 func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	namesChanged := false
 	if !known.sameMetadata(updated) {
@@ -162,7 +163,8 @@ func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	if f != nil {
 		return p, f
 	}
-	// An unresolved regular expression raises the epoch only once it is resolved.
+	// A new regular expression that has not been matched against the topic names yet does not raise
+	// the group epoch here. writeResolved raises the epoch once the matches are known.
 	bump := namesChanged || regex == regexResolved || s.g.needsRebalance
 	p.epoch = s.g.epoch
 	if bump || s.g.refresh.due(s.g, s.Topics) {

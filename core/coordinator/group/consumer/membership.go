@@ -48,8 +48,8 @@ func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member
 		}
 		return m, nil
 	}
-	// A consumer-protocol member must leave before its instance ID is reused. A classic member is
-	// replaced at once, as in the classic protocol.
+	// Another member has this instance ID. If that member uses the consumer protocol, it must leave
+	// first. If it is a classic member, it is replaced at once, as in the classic protocol.
 	if !existing.classic() && existing.epoch != kafka.StaticLeaveEpoch {
 		return nil, reject(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.",
@@ -80,7 +80,8 @@ func (g *Group) find(id string) (*member, *rejection) {
 	return m, nil
 }
 
-// checkInstance checks that member id holds the instance ID. m is the current holder, or nil.
+// checkInstance checks that the instance ID belongs to the member with the given ID. The receiver
+// is the member that currently has the instance ID, or nil if none does.
 func (m *member) checkInstance(id, instance string) *rejection {
 	if m == nil {
 		return reject(kafka.ErrUnknownMemberID, "Instance id %s is unknown.", instance)
@@ -92,9 +93,9 @@ func (m *member) checkInstance(id, instance string) *rejection {
 	return nil
 }
 
-// checkEpoch rejects a request with the wrong member epoch. Epoch 0 is a rejoin. The previous epoch
-// is accepted if the member owns a subset of its assignment, because the last response may have
-// been lost.
+// checkEpoch rejects a request with the wrong member epoch. Epoch 0 is a rejoin. The member's
+// previous epoch is also accepted, because the response with the new epoch may have been lost, but
+// only if every partition that the member reports as owned is still assigned to it.
 func (m *member) checkEpoch(epoch kafka.MemberEpoch, reported *reported) *rejection {
 	switch {
 	case epoch == kafka.JoinEpoch || epoch == m.epoch:
@@ -150,7 +151,8 @@ func (s *step) leave(q *kmsg.ConsumerGroupHeartbeatRequest) (
 		departed := *m
 		departed.epoch = kafka.StaticLeaveEpoch
 		departed.revoking = nil
-		// Reset the assignment epochs to 0, the epoch at which a replacement member starts.
+		// Reset the epoch at which each partition was assigned to 0, the member epoch at which a
+		// replacement member starts.
 		departed.assigned = own(m.assigned.set(), 0)
 		s.write(departed.currentRecord(s.g.id))
 		return response, nil
@@ -204,7 +206,7 @@ func randomID(random env.Random) string {
 		binary.BigEndian.PutUint64(id[8:], random.Uint64())
 		id[6] = id[6]&0x0f | 0x40
 		id[8] = id[8]&0x3f | 0x80
-		// A leading dash would look like a command-line option.
+		// Retry if the ID starts with a dash, because tools would take it for a command-line option.
 		if text := base64.RawURLEncoding.EncodeToString(id[:]); text[0] != '-' {
 			return text
 		}

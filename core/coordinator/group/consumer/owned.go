@@ -12,8 +12,9 @@ import (
 // owned is an immutable set of partitions, each with the epoch at which it was assigned. Topics are
 // sorted by ID and non-empty, partitions ascend, and AssignmentEpochs is parallel to Partitions.
 //
-// A commit with an epoch below a partition's assignment epoch is from an earlier ownership
-// (KIP-1251).
+// The epochs are used to validate offset commits: a commit whose member epoch is below a
+// partition's assignment epoch was sent before the member was last assigned that partition, and is
+// rejected (KIP-1251).
 type owned []record.AssignedPartitions
 
 // makeOwned normalises the partitions of a record. Records from before Kafka 4.3 have no assignment

@@ -6,8 +6,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// reconcile moves a member as far towards its target as possible, and writes its assignment if it
-// has changed. held is the set that the member reports as owned.
+// reconcile moves a member as far towards its target assignment as possible, and writes the
+// member's current assignment if that has changed. held is the set of partitions that the member
+// reports as owned.
 //
 // Source: KIP-848, "Reconciliation"; Kafka, CurrentAssignmentBuilder.
 func (s *step) reconcile(m *member, p plan, held *reported) *member {
@@ -128,8 +129,8 @@ func (s *step) diffAssignment(m *member, p plan) *assignmentDiff {
 	return &d
 }
 
-// dropUnsubscribed revokes the member's unsubscribed topics, and defers the rest of the
-// reconciliation.
+// dropUnsubscribed revokes the member's partitions of topics that it no longer subscribes to. It
+// assigns no partitions and does not advance the member epoch.
 func (s *step) dropUnsubscribed(m *member, held *reported) *member {
 	wanted := s.subscribedTopics(m)
 	var keep, revoke ownedBuilder
@@ -155,7 +156,8 @@ func (s *step) dropUnsubscribed(m *member, held *reported) *member {
 	return next
 }
 
-// topicSet is a set of topics. It is never ranged over.
+// topicSet is a set of topics. It is never iterated over, so Go's random map order cannot affect
+// the simulation.
 type topicSet map[kafka.TopicID]bool
 
 func (t topicSet) has(id kafka.TopicID) bool { return t[id] }

@@ -30,7 +30,8 @@ type regexChange int8
 const (
 	// regexSame means no change.
 	regexSame regexChange = iota
-	// regexChanged means that the new expression is unresolved. Resolving it raises the group epoch.
+	// regexChanged means that the new expression is unresolved: it has not been matched against the
+	// topic names yet. Raising the group epoch is deferred until the matches are known.
 	regexChanged
 	// regexResolved means that the new expression is already resolved, or empty.
 	regexResolved

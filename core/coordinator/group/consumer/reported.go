@@ -27,7 +27,8 @@ func ownedTopics(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) *reported {
 	return &reported{assign.MakeSet(held)}
 }
 
-// subsetOf reports whether all reported partitions are in o. It is false without a report.
+// subsetOf reports whether all reported partitions are in o. It returns false if r is nil, because
+// the member did not report its partitions.
 func (r *reported) subsetOf(o owned) bool {
 	if r == nil {
 		return false
@@ -42,7 +43,8 @@ func (r *reported) subsetOf(o owned) bool {
 	return true
 }
 
-// hasAny reports whether the member may still own a partition in o. It is true without a report.
+// hasAny reports whether the member may still own a partition in o. It returns true if r is nil,
+// because the member did not report its partitions.
 func (r *reported) hasAny(o owned) bool {
 	if r == nil {
 		return true

@@ -13,20 +13,23 @@ import (
 )
 
 const (
-	// resolveIntervalMin is the minimum time between resolutions, each of which scans all topic names.
-	// Source: Kafka, REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
+	// resolveIntervalMin is the minimum time between two resolutions, each of which matches the
+	// group's regular expressions against all topic names. Source: Kafka,
+	// REGEX_BATCH_REFRESH_MIN_INTERVAL_MS.
 	resolveIntervalMin = 10 * time.Second
-	// workPerStep limits the matching per step, measured as name bytes times regexp instructions. A
-	// large pattern can take seconds for 1,000 names. With a typical pattern, a step matches about
-	// 2,000 names in a few milliseconds. With the worst, it takes about 20 ms or matches a single
-	// name.
+	// workPerStep limits the regular expression matching in one step, because a large pattern can take
+	// seconds for 1,000 topic names. Matching a name costs its length in bytes times the pattern's
+	// instruction count. With a typical pattern, a step matches about 2,000 names in a few
+	// milliseconds. With the most expensive patterns, a step takes about 20 ms, or longer if matching
+	// a single name exceeds that.
 	workPerStep = 200_000
 )
 
 // resolution matches a group's regular expressions against all topic names, over several steps if
 // needed. Nothing is written until it finishes.
 type resolution struct {
-	// topics is a snapshot from the start. Later topics are left to the next resolution.
+	// topics is the metadata when the resolution started. Topics created later are left to the next
+	// resolution.
 	topics  Topics
 	started kafka.Timestamp
 	// filter limits the topics that can match. Nil allows all.
@@ -83,8 +86,8 @@ func (s *step) changeRegex(known, updated *member) (regexChange, *rejection) {
 }
 
 // resolveDue reports whether the group's regular expressions must be resolved. That is the case if
-// any is unresolved, topics were created, or the refresh interval has passed. fresh is set if the
-// member added a new expression.
+// any is unresolved, topics were created, or the refresh interval has passed. before and after are
+// the member's expression before and after the request. fresh is set if after is new to the group.
 func (s *step) resolveDue(before, after string, fresh bool) bool {
 	if !fresh && s.g.counts.regexes.Len() == 0 {
 		return false
@@ -92,8 +95,9 @@ func (s *step) resolveDue(before, after string, fresh bool) bool {
 	if s.g.resolving != nil || s.g.timers.isSet(timerResolve, "") {
 		return false
 	}
-	// All expressions are resolved together and share a timestamp. A future timestamp means that the
-	// wall clock was set back, and does not delay the resolution.
+	// Wait at least resolveIntervalMin after the last resolution. All expressions are resolved
+	// together, so the first one's timestamp is the time of that resolution. If the timestamp is in
+	// the future, the wall clock was set back, and there is no wait.
 	_, last, anyResolved := s.g.regexes.First()
 	millis := func(d time.Duration) kafka.Timestamp { return kafka.Timestamp(d / time.Millisecond) }
 	if anyResolved && s.Moment.Wall >= last.Timestamp &&
@@ -145,8 +149,8 @@ func (r *resolution) match(work int) {
 	for len(r.todo) > 0 && work > 0 {
 		regex, f := compileRegex(r.todo[0])
 		if f != nil {
-			// The expression was accepted earlier, possibly by a broker with wider limits. It matches
-			// nothing.
+			// The expression does not compile, although it was accepted earlier, possibly by a broker with
+			// wider limits. Treat it as matching no topics.
 			r.finish(nil)
 			continue
 		}
@@ -206,7 +210,8 @@ func (s *step) writeResolved(done *order.Map[string, *record.ConsumerGroupRegula
 	}
 }
 
-// dropRegexes deletes the resolved expressions that only these members use.
+// dropRegexes deletes the resolved expressions that only the given members use, and subtracts the
+// matched topics in change.
 func (s *step) dropRegexes(members []*member, change *change) {
 	counts := order.NewMap[string, int](cmp.Compare[string])
 	for _, m := range members {

@@ -58,7 +58,8 @@ func TestLargeGroupConverges(t *testing.T) {
 	}
 }
 
-// All members join at once. Targets are computed on every join, or at most once a second.
+// BenchmarkLargeGroup joins 1,000 members at once. It compares computing the target assignment on
+// every join with computing it at most once a second.
 func BenchmarkLargeGroup(b *testing.B) {
 	for _, interval := range []time.Duration{0, time.Second} {
 		b.Run(fmt.Sprint("interval=", interval), func(b *testing.B) {

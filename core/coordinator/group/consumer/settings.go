@@ -17,10 +17,10 @@ type Settings struct {
 	// HeartbeatInterval is group.consumer.heartbeat.interval.ms.
 	HeartbeatInterval, MinHeartbeatInterval, MaxHeartbeatInterval time.Duration
 	// AssignmentInterval is group.consumer.assignment.interval.ms (KIP-1263), the minimum time between
-	// target assignments. It batches members that join together.
+	// computations of the target assignment. Members that join together then share one computation.
 	AssignmentInterval, MinAssignmentInterval, MaxAssignmentInterval time.Duration
-	// RegexRefreshInterval is group.consumer.regex.refresh.interval.ms, the maximum age of a
-	// resolution.
+	// RegexRefreshInterval is group.consumer.regex.refresh.interval.ms, the time after which regular
+	// expressions are matched against the topic names again.
 	RegexRefreshInterval time.Duration
 	// MaxSize is group.consumer.max.size, in members.
 	MaxSize int

@@ -11,11 +11,12 @@ import (
 
 // refresh records the version of the topic metadata that the group epoch reflects.
 type refresh struct {
-	// seen is set once the topics have been checked, at version.
+	// seen is set once the subscribed topics have been checked for changes. version is the
+	// Topics.Version at the last check.
 	seen    bool
 	version int64
-	// epoch is the group epoch after that check. If the group's epoch is lower, the write failed and
-	// the check must be repeated.
+	// epoch is the group epoch that the last check resulted in. If the group's actual epoch is lower,
+	// the record with the new epoch was not written, and the check must be repeated.
 	epoch kafka.MemberEpoch
 }
 
@@ -105,7 +106,7 @@ func (c *change) hash(call *Call) int64 {
 			hashes = append(hashes, call.Hashes.Of(call.Topics, id, name))
 		}
 	}
-	// Merge the two maps, which are both sorted by name.
+	// Merge the group's subscription counts with this step's deltas. Both are sorted by topic name.
 	pending := c.sortedNames()
 	for name, count := range c.g.counts.names.Entries() {
 		for len(pending) > 0 && pending[0] < name {

@@ -123,7 +123,8 @@ func TestPartitionMetadataIsRemoved(t *testing.T) {
 	}
 }
 
-// A large resolution takes several steps and is written at the end.
+// Matching regular expressions against many topics takes several steps, and the result is written
+// at the end.
 func TestResolutionTakesManySteps(t *testing.T) {
 	w := newWorld()
 	sizes := map[string]int32{}

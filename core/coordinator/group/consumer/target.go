@@ -36,8 +36,8 @@ func (s *step) updateTarget(known, updated *member, p *plan) {
 }
 
 // intervalPassed reports whether the target assignment is old enough to replace. It also returns
-// true if the timestamp is unknown, or is in the future because the wall clock was set back. In the
-// latter case Kafka blocks assignment until the clock catches up.
+// true if the timestamp is unknown, or is in the future because the wall clock was set back. Kafka
+// differs for a future timestamp: it blocks assignment until the clock catches up.
 func (s *step) intervalPassed() bool {
 	interval := s.Settings.AssignmentInterval
 	return s.g.assignmentTimestamp == 0 || interval == 0 ||
@@ -126,7 +126,7 @@ type resolver struct {
 
 // topics returns the existing topics that a member subscribes to, sorted by ID.
 func (r *resolver) topics(m *member) []kafka.TopicID {
-	// Topic names, and patterns that match them, contain no newline.
+	// Newlines separate the parts of the cache key, because valid topic names cannot contain one.
 	key := strings.Join(m.SubscribedTopicNames, "\n") + "\n\n" + m.regex()
 	if topics, found := r.byText[key]; found {
 		return topics

@@ -36,8 +36,9 @@ type timer struct {
 // is ignored if its member does not exist, as after a failed write.
 type timers struct {
 	byTime *order.Map[timer, kafka.MemberEpoch]
-	// set maps each timer to its deadline. It is never ranged over.
-	set map[timer]kafka.Instant // keys have at = 0
+	// set maps each timer to its deadline. It is never iterated over, so Go's random map order cannot
+	// affect the simulation.
+	set map[timer]kafka.Instant // in the keys, the at field is always 0
 }
 
 func newTimers() timers {
@@ -50,7 +51,8 @@ func newTimers() timers {
 	}
 }
 
-// start starts or restarts a timer. epoch is the member's current epoch.
+// start starts or restarts a timer. For timerRebalance, epoch is the member's current epoch, which
+// timedOut checks. Other kinds ignore it.
 func (t *timers) start(kind timerKind, memberID string, at kafka.Instant,
 	epoch kafka.MemberEpoch) {
 	t.stop(kind, memberID)

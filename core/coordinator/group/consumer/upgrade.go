@@ -10,13 +10,13 @@ import (
 // UpgradeFault is the reason that a classic group cannot be upgraded, for the error message.
 type UpgradeFault string
 
-// Upgrade converts a classic group's members to a consumer group, returns its records and starts
-// the sessions. The generation becomes the epoch, and each member's assignment becomes its target.
-// If the classic group was rebalancing (settled is false) or its topics have grown, some partitions
-// may be unassigned, so the next step rebalances.
+// Upgrade builds a consumer group from a classic group's members, starts their sessions, and
+// returns the new group with its records. The generation becomes the group epoch, and each member's
+// assignment becomes its target. If the classic group was rebalancing (settled is false) or its
+// topics have gained partitions, some partitions may be unassigned, so the next step rebalances.
 //
 // Call it just before Group.Heartbeat for the joining consumer-protocol member. The records of both
-// must be written as one step.
+// calls must be written as one step.
 func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	members []ClassicMember) (*Group, coordinator.Decision, UpgradeFault) {
 	g := New(id)
@@ -53,9 +53,10 @@ func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	return g, d, ""
 }
 
-// allAssigned reports whether every partition of the named topics has an owner. The new metadata
-// hash reflects the current topics, so it would not reveal partitions added since the classic
-// leader's assignment.
+// allAssigned reports whether every partition of the named topics has an owner. Partitions added
+// since the classic leader's assignment have none. The metadata hash, which normally reveals added
+// partitions, would miss these, because Upgrade computes the group's first hash from the current
+// topics.
 func allAssigned(names []string, taken map[kafka.TopicPartition]bool, topics Topics) bool {
 	for _, name := range names {
 		id, found := topics.TopicID(name)

@@ -48,7 +48,8 @@ func Group(topics []int64) int64 {
 	return int64(xxh3.Hash(b))
 }
 
-// appendText appends a string as hash4j does: its UTF-16 code units, then their count.
+// appendText appends a string as Kafka's hashing library, hash4j, does: its UTF-16 code units, then
+// their count.
 func appendText(b []byte, text string) []byte {
 	units := utf16.Encode([]rune(text))
 	for _, unit := range units {

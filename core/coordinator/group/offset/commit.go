@@ -38,10 +38,11 @@ type Commit struct {
 	group string
 	// retentionMillis is the retention that the client requested (versions 2 to 4), or -1.
 	retentionMillis int64
-	// Topics lists the existing topics and partitions.
+	// Topics lists the request's topics and partitions that exist.
 	Topics []CommitTopic
-	// results starts with the errors for unknown topics and partitions, and buildResponse adds the
-	// rest. resultIndex maps topics to indices in results, and is nil if there is no such error.
+	// results holds the response topics. NewCommit adds the errors for unknown topics and partitions,
+	// and buildResponse adds the other results. resultIndex maps each topic to its index in results,
+	// and is nil if all topics and partitions are known.
 	results     []kmsg.OffsetCommitResponseTopic
 	resultIndex map[topicKey]int
 	version     int16
@@ -126,7 +127,8 @@ func (c *Commit) Refuse(code kafka.ErrorCode) *kmsg.OffsetCommitResponse {
 		func(*kmsg.OffsetCommitRequestTopicPartition) kafka.ErrorCode { return code })
 }
 
-// Write adds the commit's records to d and returns the response. Call either Write or Refuse, once.
+// Write adds the commit's records to d and returns the response. Call exactly one of Write and
+// Refuse on a Commit.
 func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 	d *coordinator.Decision) *kmsg.OffsetCommitResponse {
 	expires := kafka.NoTimestamp
@@ -216,9 +218,9 @@ func (c *Commit) add(topic CommitTopic, partitions []kmsg.OffsetCommitResponseTo
 	c.results[i].Partitions = append(c.results[i].Partitions, partitions...)
 }
 
-// tooLong reports whether metadata exceeds the limit. Kafka measures it in UTF-16 code units, and
-// that count never exceeds the byte length. Metadata that is too long for a record is always
-// rejected.
+// tooLong reports whether metadata exceeds offset.metadata.max.bytes or does not fit in a record.
+// Kafka counts that setting in UTF-16 code units. A string has no more code units than bytes, so
+// short metadata needs no counting.
 func tooLong(metadata *string, settings Settings) bool {
 	limit := int(settings.OffsetMetadataMaxBytes)
 	if metadata == nil || len(*metadata) <= min(limit, record.StringBytesMax) {

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Delete handles an OffsetDelete that the group allows (KIP-496). Only offsets of unsubscribed
-// topics are deleted.
+// Delete handles an OffsetDelete (KIP-496) that the caller has validated against the group. It
+// keeps the offsets of topics that the group subscribes to.
 func (s *Store) Delete(topics Topics, q *kmsg.OffsetDeleteRequest, subscribed func(string) bool,
 	d *coordinator.Decision) *kmsg.OffsetDeleteResponse {
 	response := kmsg.NewPtrOffsetDeleteResponse()

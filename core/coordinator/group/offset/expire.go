@@ -8,7 +8,8 @@ import (
 
 // Expiry is the start of an offset's retention period.
 type Expiry struct {
-	// since applies to all offsets. NoTimestamp selects each offset's commit time.
+	// since is the start of the retention period for all offsets. If it is NoTimestamp, each offset's
+	// period starts at its own commit time.
 	since kafka.Timestamp
 }
 
@@ -33,7 +34,7 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 
 // Expire writes tombstones for a group's expired offsets until the batch is full. It skips
 // subscribed topics and offsets with a pending transactional commit. It returns the number of
-// offsets scanned, and whether none remains.
+// offsets scanned, and whether the group will have no offsets left.
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
 	settings Settings, wall kafka.Timestamp, room *coordinator.Room,
 	d *coordinator.Decision) (seen int, all bool) {
@@ -93,7 +94,7 @@ func (s *Store) Groups(first string) func(yield func(string) bool) {
 	}
 }
 
-// group returns the first ID >= from of a group with offsets.
+// group returns the lowest group ID >= from that has committed or pending offsets.
 func (s *Store) group(from string) (group string, ok bool) {
 	for id := range s.groups.From(from) {
 		group, ok = id, true

@@ -48,8 +48,8 @@ func FetchResponse(version int16,
 	return response
 }
 
-// RefuseFetch returns one group's error result. Before version 2 only partitions have an error
-// code.
+// RefuseFetch returns one group's error result. Before version 2 the response has no top-level
+// error code, so each requested partition carries the error.
 func RefuseFetch(version int16, q *kmsg.OffsetFetchRequestGroup,
 	code kafka.ErrorCode) kmsg.OffsetFetchResponseGroup {
 	response := kmsg.NewOffsetFetchResponseGroup()
@@ -112,7 +112,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 			}
 			if value != nil && value.Metadata != "" {
 				if sent[Key{name, p}] {
-					continue // skip duplicates, whose metadata can be kilobytes
+					continue // the partition was requested twice: do not repeat kilobytes of metadata
 				}
 				sent[Key{name, p}] = true
 			}

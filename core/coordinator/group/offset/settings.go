@@ -17,8 +17,8 @@ func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	return Settings{OffsetMetadataMaxBytes: 4096, OffsetsRetentionMinutes: 7 * 24 * 60}
 }
 
-// retentionMillis returns the retention in milliseconds. A time.Duration overflows at 292 years,
-// and brokers are often configured with the maximum int32 in minutes.
+// retentionMillis returns the retention in milliseconds. It does not use time.Duration, which
+// overflows at 292 years, because brokers are often configured with the maximum int32 in minutes.
 func (s Settings) retentionMillis() kafka.Timestamp {
 	return kafka.Timestamp(s.OffsetsRetentionMinutes) * 60_000
 }

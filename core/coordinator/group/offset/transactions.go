@@ -36,7 +36,8 @@ type groupKey struct {
 type open struct {
 	// groups holds each partition's pending offsets in log order, at most one per producer.
 	groups *order.Map[string, *order.Map[Key, []openOffset]]
-	// producers lists the keys that each producer wrote. Some may have been deleted since.
+	// producers lists the keys for which each producer wrote a pending offset. A key stays listed even
+	// if a tombstone has since deleted that offset.
 	producers map[kafka.ProducerID][]groupKey
 }
 
@@ -87,8 +88,9 @@ func (s *Store) Unstable(group string, key Key) bool {
 	return len(s.open.at(groupKey{group, key})) > 0
 }
 
-// supersede invalidates a key's pending offsets after a non-transactional commit, or drops them
-// after a deletion.
+// supersede keeps a key's pending offsets from taking effect after a newer non-transactional
+// record. After a commit it sets their values to nil, so the key stays unstable until their
+// transactions end. After a tombstone (deleted is set) it removes them.
 func (o *open) supersede(at groupKey, deleted bool) {
 	if o.groups.Len() == 0 {
 		return // the common case

@@ -14,8 +14,8 @@ type ConsumerGroupMetadata struct {
 // ConsumerGroupMetadataValue is the state of the group as a whole.
 type ConsumerGroupMetadataValue struct {
 	Epoch kafka.MemberEpoch
-	// MetadataHash covers all subscribed topics, and is 0 if not yet set. A mismatch with the metadata
-	// image triggers a new assignment (KIP-1101).
+	// MetadataHash is the hash of the subscribed topics' metadata, or 0 if not yet set. A new
+	// assignment is triggered when the current metadata has a different hash (KIP-1101).
 	MetadataHash int64
 }
 
@@ -155,7 +155,7 @@ type ConsumerGroupRegularExpression struct {
 	Value             *ConsumerGroupRegularExpressionValue
 }
 
-// ConsumerGroupRegularExpressionValue is one resolution.
+// ConsumerGroupRegularExpressionValue is the result of matching the expression against the topics.
 type ConsumerGroupRegularExpressionValue struct {
 	Topics []string
 	// Version is the metadata log offset at which the expression was resolved.

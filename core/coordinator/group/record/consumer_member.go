@@ -74,9 +74,10 @@ func (v *ConsumerGroupMemberMetadataValue) fields(c *schema.Coder, _ int16) {
 	c.NullableText(&v.SubscribedTopicRegex)
 	schema.Int32(c, &v.RebalanceTimeoutMs)
 	c.NullableText(&v.ServerAssignor)
-	// Always write the tag, even for null, as Kafka does. Kafka's generated code ignores the schema's
-	// "null" default, so it would read a missing tag as an empty structure, which means a classic
-	// member. Records from before Kafka 3.8 lack the tag, and this package reads them as non-classic.
+	// Always write the tag, even for null, as Kafka does. If the tag were missing, Kafka would take
+	// the member for a classic one: its generated code ignores the schema's "null" default and reads
+	// an empty structure. Records from before Kafka 3.8 do lack the tag, and this package reads their
+	// members as non-classic.
 	c.Tags(schema.Tag(0, true, &v.ClassicMemberMetadata, classicOrNull))
 }
 
@@ -153,7 +154,8 @@ type ConsumerGroupCurrentMemberAssignment struct {
 // ConsumerGroupCurrentMemberAssignmentValue is the member's reconciliation state.
 type ConsumerGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch kafka.MemberEpoch
-	// PreviousMemberEpoch is still accepted, in case a response was lost.
+	// PreviousMemberEpoch is still accepted from the member, in case the response with MemberEpoch was
+	// lost.
 	PreviousMemberEpoch kafka.MemberEpoch
 	// State is a consumer.MemberState, numbered as in Kafka.
 	State                       int8
@@ -165,8 +167,8 @@ type ConsumerGroupCurrentMemberAssignmentValue struct {
 type AssignedPartitions struct {
 	TopicID    kafka.TopicID
 	Partitions []kafka.Partition
-	// AssignmentEpochs is parallel to Partitions, or nil in older records. It is used to fence commits
-	// from an earlier ownership.
+	// AssignmentEpochs is parallel to Partitions, or nil in older records. It fences offset commits
+	// that the member sent before the partition was last assigned to it.
 	AssignmentEpochs []kafka.MemberEpoch
 }
 

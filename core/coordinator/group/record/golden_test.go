@@ -41,8 +41,9 @@ func TestKafkaEncoding(t *testing.T) {
 	})
 }
 
-// roundTrip decodes a record and encodes it again. If old is set, the bytes may differ even in the
-// same version.
+// roundTrip decodes a record, encodes it again and compares the bytes. They may differ only if the
+// value is re-encoded in another version, or if old is set (the test data marks the record "#
+// old:").
 func roundTrip(t *testing.T, key, value []byte, old bool) string {
 	t.Helper()
 	r, err := record.Parse(key, value)

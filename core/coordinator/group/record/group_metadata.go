@@ -23,8 +23,8 @@ type GroupMetadataValue struct {
 	Protocol *string
 	// Leader is the leader's member ID, or nil if there are no members.
 	Leader *string
-	// CurrentStateTimestamp is the time of the last state transition (version 2). An empty group's
-	// offset retention starts then (KIP-211).
+	// CurrentStateTimestamp is the time of the last state transition (since version 2). An empty
+	// group's offset retention starts then (KIP-211).
 	CurrentStateTimestamp kafka.Timestamp
 	Members               []GroupMember
 }
@@ -32,11 +32,11 @@ type GroupMetadataValue struct {
 // GroupMember is a member of a generation.
 type GroupMember struct {
 	MemberID string
-	// GroupInstanceID is nil unless the member is static (version 3, KIP-345).
+	// GroupInstanceID is nil unless the member is static (since version 3, KIP-345).
 	GroupInstanceID *string
 	ClientID        string
 	ClientHost      string
-	// RebalanceTimeout is in milliseconds (version 1). Version 0 uses SessionTimeout.
+	// RebalanceTimeout is in milliseconds. Version 0 lacks the field and uses SessionTimeout instead.
 	RebalanceTimeout int32
 	// SessionTimeout is in milliseconds.
 	SessionTimeout int32

@@ -12,8 +12,8 @@ type OffsetCommit struct {
 	Group     string
 	Topic     string
 	Partition kafka.Partition
-	// Legacy is set for key type 0, which brokers before 0.9 wrote. It has the same meaning, and is
-	// kept so that the record round-trips.
+	// Legacy is set for key type 0, which brokers before 0.9 wrote. Type 0 means the same as type 1.
+	// The flag exists so that the record is re-encoded with its original type.
 	Legacy bool
 	Value  *OffsetCommitValue
 }
@@ -22,7 +22,7 @@ type OffsetCommit struct {
 type OffsetCommitValue struct {
 	// Offset is the next offset to consume.
 	Offset kafka.Offset
-	// LeaderEpoch is the epoch of the last consumed record (version 3, KIP-320), or
+	// LeaderEpoch is the epoch of the last consumed record (since version 3, KIP-320), or
 	// kafka.NoLeaderEpoch.
 	LeaderEpoch kafka.LeaderEpoch
 	// Metadata is an opaque string from the client.
@@ -33,7 +33,7 @@ type OffsetCommitValue struct {
 	// ExpireTimestamp overrides the group's retention, unless it is kafka.NoTimestamp. It is set only
 	// if the client requested a retention time (value version 1).
 	ExpireTimestamp kafka.Timestamp
-	// TopicID is zero if unknown (version 4, KIP-848).
+	// TopicID is zero if unknown (since version 4, KIP-848).
 	TopicID kafka.TopicID
 }
 

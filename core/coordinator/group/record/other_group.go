@@ -6,8 +6,8 @@ import (
 	"odradek/core/wire/schema"
 )
 
-// OtherGroup is the undecoded epoch record of a share or streams group. The coordinator does not
-// use it, because Parse decodes these records.
+// OtherGroup is the group epoch record of a share or streams group, with only the group ID decoded.
+// The coordinator does not use this type, because Parse decodes these records in full.
 type OtherGroup struct {
 	Group string
 	// Type is "share" or "streams".

@@ -77,8 +77,8 @@ func TestInvalidRecords(t *testing.T) {
 	}
 }
 
-// Invalid UTF-8 is replaced as in requests, so that a group is found under the same name. The
-// result can be encoded again.
+// Parse replaces invalid UTF-8 in the same way as request decoding does, so that a record and a
+// request yield the same group name. The parsed record can be encoded again.
 func TestStringsAreDecoded(t *testing.T) {
 	long := strings.Repeat("\xe9", record.StringBytesMax)
 	r, err := record.Parse([]byte("\x00\x01\x00\x04caf\xe9\x00\x01t\x00\x00\x00\x00"),

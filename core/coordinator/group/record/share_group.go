@@ -122,7 +122,8 @@ type ShareGroupStatePartitionMetadata struct {
 	Value   *ShareGroupStatePartitionMetadataValue
 }
 
-// ShareGroupStatePartitionMetadataValue groups the partitions by the progress of their state.
+// ShareGroupStatePartitionMetadataValue groups the partitions by whether their state is being
+// initialized, is initialized or is being deleted.
 type ShareGroupStatePartitionMetadataValue struct {
 	InitializingTopics []ShareTopic
 	InitializedTopics  []ShareTopic

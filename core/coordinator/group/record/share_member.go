@@ -101,7 +101,8 @@ type ShareGroupCurrentMemberAssignment struct {
 // ShareGroupCurrentMemberAssignmentValue is the member's epoch and partitions.
 type ShareGroupCurrentMemberAssignmentValue struct {
 	MemberEpoch kafka.MemberEpoch
-	// PreviousMemberEpoch is still accepted, in case a response was lost.
+	// PreviousMemberEpoch is still accepted from the member, in case the response with MemberEpoch was
+	// lost.
 	PreviousMemberEpoch kafka.MemberEpoch
 	// State is always 0 (stable), because share groups have no revocation phase.
 	State              int8

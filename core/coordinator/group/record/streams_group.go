@@ -50,7 +50,8 @@ type StreamsGroupMetadata struct {
 // StreamsGroupMetadataValue is the value of the record.
 type StreamsGroupMetadataValue struct {
 	Epoch kafka.MemberEpoch
-	// MetadataHash covers the existing topics of the topology.
+	// MetadataHash is the hash of the metadata of the topology's topics, omitting those that do not
+	// exist.
 	MetadataHash int64
 	// ValidatedTopologyEpoch is -1 while topics are missing or incorrectly partitioned.
 	ValidatedTopologyEpoch int32

@@ -33,7 +33,8 @@ func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
 				subscribers = append(subscribers, &holders[i])
 			}
 		}
-		// The least loaded subscribers come first, so they get the remainder.
+		// Put the least loaded subscribers first, so that they get the extra partitions of an uneven
+		// split.
 		order.SortStable(subscribers, func(a, b *holder) int { return len(a.next) - len(b.next) })
 		newPool(partitions, subscribers).balance()
 	}
@@ -44,7 +45,7 @@ func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
 	return targets
 }
 
-// holder is a member during an assignment.
+// holder is a member's working state while the assignor runs.
 type holder struct {
 	previous assign.Set
 	next     []kafka.TopicPartition
@@ -52,12 +53,14 @@ type holder struct {
 	count int
 }
 
-// pool divides partitions among members that subscribe to all of them. Each partition gets
-// ceil(members / partitions) holders, and each member quota or quota+1 partitions.
+// pool divides partitions among members that subscribe to all of them. Each partition has
+// ceil(members / partitions) slots, each for a different member, and each member gets either quota
+// or quota+1 partitions.
 type pool struct {
 	partitions []kafka.TopicPartition
 	members    []*holder
-	// holders lists the members that hold each partition. A partition has at most sharing holders.
+	// holders lists the members that hold each partition. Each list has at most sharing entries, the
+	// number of slots per partition.
 	holders        [][]*holder
 	sharing, quota int
 	// remainder is the number of members that may still exceed the quota.

@@ -2,14 +2,16 @@
 // assignments. Several members may hold one partition, so there is no revocation phase. Record
 // delivery belongs to the partition leader, and its durable state to the share coordinator.
 //
-// A group also tracks which partitions have such state. The package does no I/O: Group.Work
-// lists the pending share coordinator requests, and the broker reports their results.
+// A group also tracks which partitions have state in the share coordinator, by listing them in a
+// ShareGroupStatePartitionMetadata record. The package does no I/O: Group.Work lists the pending
+// share coordinator requests, and the broker reports their results.
 //
 //	subscription or reset --> initializing --> initialized --> deleting --> (not listed)
 //
 // Invariants: persistent state changes only in Apply, which accepts records in any order. A topic
-// is listed before it has state and until its state is deleted. Only initialized partitions are
-// assigned, and only an offset reset initializes them again, with a higher state epoch.
+// is added to that record before its state is created, and stays there until its state is deleted.
+// Only initialized partitions are assigned, and only an offset reset initializes them again, with a
+// higher state epoch.
 //
 // Read group.go, heartbeat.go, then state.go. Source: Kafka's GroupMetadataManager.
 package share

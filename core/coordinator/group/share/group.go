@@ -114,8 +114,8 @@ func (g *Group) isSettled(topics consumer.Topics) bool {
 	return g.settled && g.settledAt == topics.Version()
 }
 
-// subscription returns the sorted union of extra and the topics of all members except the given
-// ones.
+// subscription returns the sorted union of the topic names in extra and the topics that members
+// subscribe to. It skips the members whose IDs are in except.
 func (g *Group) subscription(extra []string, except ...string) []string {
 	names, last := slices.Clone(extra), extra
 	for id, m := range g.members.Entries() {

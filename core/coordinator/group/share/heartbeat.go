@@ -12,8 +12,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// A member that waits for its first partitions gets a short heartbeat interval. It doubles with
-// each heartbeat, so that an unavailable share coordinator does not cause a flood of requests.
+// A member that waits for its first partitions gets a short heartbeat interval. The interval
+// doubles with each heartbeat, so that an unavailable share coordinator does not cause a flood of
+// requests.
 const (
 	pollIntervalMin  = 50 * time.Millisecond
 	pollDoublingsMax = 10
@@ -93,8 +94,8 @@ func (h *heartbeat) updateMember(m *member, q *kmsg.ShareGroupHeartbeatRequest) 
 		ClientID: h.Client.ID, ClientHost: h.Client.Host, SubscribedTopicNames: h.names}))
 }
 
-// updateGroup updates the group epoch, the target assignment and the list of topics with state. A
-// nonempty cause forces a new epoch.
+// updateGroup updates the group epoch, the target assignment and the record of which topics have
+// state in the share coordinator. A nonempty cause, which is logged, forces a new epoch.
 func (h *heartbeat) updateGroup(cause string) {
 	g := h.g
 	names := g.subscription(h.names, h.memberID)
@@ -131,7 +132,7 @@ func (h *heartbeat) reconcile() (assigned []record.TopicPartitions, changed bool
 	if old.MemberEpoch == h.assignmentEpoch && h.epoch == h.g.epoch() {
 		return old.AssignedPartitions, false
 	}
-	// The target may be older than the subscription.
+	// The target may predate a subscription change, so drop the topics no longer subscribed to.
 	next, target := old, restrict(h.target, h.names, h.Topics)
 	next.AssignedPartitions = encodeSet(target)
 	changed = !target.Equal(decodeSet(old.AssignedPartitions))

@@ -8,8 +8,9 @@ import (
 )
 
 // BeginReset prepares an offset reset and creates the group if necessary. stored is the highest
-// state epoch of the partitions. The returned state epoch exceeds both stored and every epoch that
-// the group has used, which fences delayed requests and the state cached by partition leaders.
+// state epoch that the share coordinator has for the partitions. The returned state epoch exceeds
+// both stored and every epoch that the group has used, so it fences delayed requests and the state
+// cached by partition leaders.
 func (g *Group) BeginReset(c *Call, partitions []kafka.TopicPartition, stored kafka.MemberEpoch) (
 	kafka.MemberEpoch, *Rejection) {
 	if rejected := g.requireEmpty(); rejected != nil || len(partitions) == 0 {
@@ -30,8 +31,8 @@ func (g *Group) BeginReset(c *Call, partitions []kafka.TopicPartition, stored ka
 	return epoch, nil
 }
 
-// BeginDelete marks the state of the selected topics for deletion, and returns the selected topics
-// that may have state. The deletion then appears in Work.
+// BeginDelete marks the share coordinator's state of the selected topics for deletion, so that
+// Group.Work lists it. It returns the partitions of the selected topics that may have such state.
 func (g *Group) BeginDelete(c *Call, selected func(kafka.TopicID) bool) (assign.Set, *Rejection) {
 	if !g.Exists() {
 		return nil, g.notFound()

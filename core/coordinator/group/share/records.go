@@ -47,13 +47,13 @@ func (g *Group) applyMember(id string, value *memberMetadata) {
 	if !known {
 		m = &member{}
 		g.members.Put(id, m)
-		g.wakeBy(0) // Apply has no clock, so Expire starts the session
+		g.wakeBy(0) // Apply has no clock: fire the timer now, so that Expire starts the session
 	}
 	m.memberMetadata = *value
 	m.SubscribedTopicNames = sortedNames(value.SubscribedTopicNames)
 }
 
-// Stored yields the records that remain of the group in a fully compacted log.
+// Stored yields the group's records as they would remain in a fully compacted log.
 func (g *Group) Stored() iter.Seq[record.Record] {
 	var all []record.Record
 	for id, m := range g.members.Entries() {

@@ -26,7 +26,7 @@ func (g *Group) Expire(c *Call, room *coordinator.Room) {
 		g.membersRemoved(c, "member timed out", expired...)
 	}
 	if next != kafka.Never {
-		g.wakeBy(max(next, c.Now+1)) // after these records are applied
+		g.wakeBy(max(next, c.Now+1)) // not before Now+1, so that these tombstones are applied first
 	}
 }
 

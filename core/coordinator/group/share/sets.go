@@ -33,7 +33,8 @@ func subtract(a, b assign.Set) assign.Set {
 	}))
 }
 
-// restrict returns the part of a set whose topics exist and are in names, which is sorted.
+// restrict returns set without the topics that no longer exist or are not in names. names must be
+// sorted.
 func restrict(set assign.Set, names []string, topics consumer.Topics) assign.Set {
 	return slices.DeleteFunc(slices.Clone(set), func(t assign.TopicPartitions) bool {
 		name, exists := topics.TopicName(t.Topic)

@@ -9,11 +9,12 @@ import (
 	"odradek/core/kafka"
 )
 
-// states is a working copy of the group's ShareGroupStatePartitionMetadata. It omits deleted
-// topics, because the share coordinator removes their state by itself.
+// states is a working copy of the group's ShareGroupStatePartitionMetadata record, which lists the
+// partitions that may have state in the share coordinator. It omits deleted topics, because the
+// share coordinator removes their state by itself.
 //
-// All partitions of a topic become initializing when the group first uses the topic. If a partition
-// of a listed topic is in none of the sets, it was therefore added to the topic later. Such a
+// All partitions of a topic become initializing when the group first uses the topic. So if a topic
+// is listed but one of its partitions is not, that partition was added to the topic later. Such a
 // partition starts at offset 0 regardless of share.auto.offset.reset, so that the group skips none
 // of its records.
 type states struct {
@@ -55,9 +56,10 @@ func (g *Group) Work(topics consumer.Topics) Work {
 	return w
 }
 
-// BeginWork returns the pending requests, like Work. DeleteShareGroupState has no epoch for
-// fencing, so BeginWork rewrites the topic list before a deletion. A coordinator that has lost
-// leadership cannot commit that record, and therefore never sends the request.
+// BeginWork returns the pending requests, like Work. If they include a deletion, it also rewrites
+// the unchanged ShareGroupStatePartitionMetadata record. The write fences a former coordinator,
+// which is needed because DeleteShareGroupState carries no epoch: a coordinator that has lost
+// leadership cannot commit the record, and therefore never sends the request.
 func (g *Group) BeginWork(c *Call) Work {
 	w := g.Work(c.Topics)
 	if len(w.Delete) > 0 {
@@ -107,7 +109,8 @@ func (g *Group) states(topics consumer.Topics) *states {
 	}
 	s.initializing = assign.MakeSet(existing(g.listed.InitializingTopics))
 	s.initialized = assign.MakeSet(existing(g.listed.InitializedTopics))
-	// Kafka can list a topic as both in use and deleting. Such a topic keeps its state.
+	// A record written by Apache Kafka can list a topic as deleting and also as initializing or
+	// initialized. Do not delete the state of such a topic.
 	deleting := slices.DeleteFunc(topicsOf(existing(g.listed.DeletingTopics)), s.uses)
 	s.deleting = wholeTopics(deleting, topics)
 	return s
@@ -137,10 +140,11 @@ func (s *states) uses(id kafka.TopicID) bool {
 	return s.initializing.Of(id) != nil || s.initialized.Of(id) != nil
 }
 
-// lists reports whether a topic may have state.
+// lists reports whether a topic is in any of the three sets, which means that it may have state.
 func (s *states) lists(id kafka.TopicID) bool { return s.uses(id) || s.deleting.Of(id) != nil }
 
-// add marks unlisted topics as initializing. It skips topics whose state is still being deleted.
+// add marks the given topics as initializing, unless they are already initializing, initialized or
+// being deleted.
 func (s *states) add(ids []kafka.TopicID, topics consumer.Topics) {
 	added := wholeTopics(slices.DeleteFunc(slices.Clone(ids), s.lists), topics)
 	s.update(&s.initializing, union(s.initializing, added))

@@ -19,7 +19,7 @@ func (g *Group) rebalance(c *Call, epoch kafka.MemberEpoch, hash int64, cause st
 		"client_id", c.Client.ID)
 }
 
-// metadataHash hashes the named topics, which are sorted (KIP-1101).
+// metadataHash hashes the metadata of the named topics (KIP-1101). names must be sorted.
 func metadataHash(c *Call, names []string) int64 {
 	var hashes []int64
 	for _, name := range names {

@@ -116,7 +116,7 @@ func (w *world) advance(ms int) {
 
 // topics is a metadata image. A topic's ID is its index plus one, and a deleted topic has no name.
 type topics struct {
-	consumer.Topics // the methods that share groups do not use
+	consumer.Topics // nil; stands in for the methods that share groups never call
 	names           []string
 	counts          []int32
 	version         int64

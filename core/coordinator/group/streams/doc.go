@@ -4,9 +4,9 @@
 // computes a target assignment of active and standby tasks, and moves each member towards the
 // target in its heartbeats. The epochs work as in package consumer.
 //
-// Invariants: a task has at most one active owner, and exactly one in a Stable group. It moves only
-// after its owner has revoked it or has been fenced. A process never gets a second copy of a task.
-// No task is handed out while topics are missing.
+// Invariants: a task has at most one active owner, and exactly one in a Stable group. A task moves
+// only after its owner has revoked it or has been fenced. A process never gets a second copy of a
+// task. No task is handed out while topics are missing.
 //
 // Persistent state changes only in Apply, which accepts records in any order, so every compacted
 // form of the log loads to the same group. The in-memory state stays valid if a decision's records

@@ -19,7 +19,7 @@ func (s *step) addEndpoints(response *kmsg.StreamsGroupHeartbeatResponse,
 	q *kmsg.StreamsGroupHeartbeatRequest, sender *member, reassigned bool) {
 	g := s.g
 	changed := reassigned && sender.metadata.UserEndpoint != nil
-	if changed && g.Exists() { // the first member's table has epoch 0
+	if changed && g.Exists() { // no increase for the join that creates the group
 		g.endpointEpoch++
 	}
 	response.EndpointInformationEpoch = g.endpointEpoch
@@ -49,7 +49,7 @@ func (s *step) appendEndpoint(table []endpointPartitions, m *member) []endpointP
 }
 
 // inputPartitions lists the partitions that the given tasks read. A topic can have fewer partitions
-// than its subtopology has tasks.
+// than its subtopology has tasks, so task numbers beyond the topic's partition count are left out.
 func (s *step) inputPartitions(set tasks.Set) (list []activePartitions) {
 	for _, entry := range set.Wire() {
 		for _, topic := range s.topology.Inputs[entry.SubtopologyID] {

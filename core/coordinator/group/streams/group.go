@@ -84,7 +84,7 @@ func (g *Group) assignmentEpoch() kafka.MemberEpoch {
 	return g.assignment.AssignmentEpoch
 }
 
-// resolved is a topology with its layout at one version of the topics.
+// resolved is a topology with the layout computed for it at one version of the topic metadata.
 type resolved struct {
 	topology *topology.Topology
 	layout   *topology.Layout
@@ -92,7 +92,8 @@ type resolved struct {
 	hash     int64
 }
 
-// resolve returns the current layout of a topology. It is cached until one of its topics changes.
+// resolve returns the current layout of a topology. The result is cached until the metadata of one
+// of the topology's topics changes.
 func (g *Group) resolve(t *topology.Topology, topics Topics) resolved {
 	r := &g.resolved
 	if r.topology == t && r.version == topics.Version() {

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// step is one decision in progress.
+// step holds the inputs of one operation on the group and collects the records that it writes.
 type step struct {
 	*Call
 	g *Group
@@ -108,7 +108,8 @@ func reportedTasks(q *kmsg.StreamsGroupHeartbeatRequest) *tasks.Assignment {
 func (s *step) useTopology(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	t, sent := s.g.topology, (*record.StreamsGroupTopologyValue)(q.Topology)
 	if t == nil {
-		// A round trip drops unknown tagged fields, which alias the request's buffer.
+		// Copy the topology by encoding and parsing it. This drops unknown tagged fields, which point
+		// into the request's buffer.
 		r := &record.StreamsGroupTopology{GroupID: s.g.id, Value: sent}
 		parsed, err := record.Parse(r.AppendKey(nil), r.AppendValue(nil))
 		assert.That(err == nil, "an encoded topology can be parsed")
@@ -124,8 +125,8 @@ func (s *step) useTopology(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	return nil
 }
 
-// checkTasks rejects reported tasks that do not exist, unless the member still owns them. That
-// happens after a topic is recreated with fewer partitions.
+// checkTasks rejects reported tasks that do not exist, unless the member still owns them. A member
+// can own such a task after a topic is recreated with fewer partitions.
 func (s *step) checkTasks(m *member, q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	if !s.layout.Ready() {
 		return nil

@@ -125,7 +125,8 @@ func (m *model) checkCommit(c *client, partition int32, transactional bool) {
 	}
 }
 
-// check verifies that the members that are not fenced never run conflicting copies of a task.
+// check verifies that no task is active on two members, and that no process has two copies of a
+// task. It ignores fenced members.
 func (m *model) check() {
 	members, holders := m.assignments(), map[string]string{}
 	for _, c := range m.clients {

@@ -34,7 +34,8 @@ func TestMalformedAndOversizedTopologies(t *testing.T) {
 	}
 }
 
-// The topology is a chain in reverse order, so its partition counts need the most passes.
+// The topology is a chain of subtopologies listed in reverse order. This is the worst case for
+// deriving the partition counts, which then takes the most passes.
 func TestLargestTopology(t *testing.T) {
 	const length, partitions = 2000, topology.TasksMax / 2000
 	var words []string

@@ -12,7 +12,8 @@ import (
 	"odradek/core/order"
 )
 
-// member is the state of a member. It exists as long as any of its three records does.
+// member is the state of a group member. It exists as long as it has a metadata record, a target
+// assignment record or a current assignment record.
 type member struct {
 	id       string
 	metadata record.StreamsGroupMemberMetadataValue
@@ -34,7 +35,7 @@ type current struct {
 	since map[tasks.ID]kafka.MemberEpoch
 }
 
-// memberState is numbered as in the record.
+// memberState is a member's reconciliation state, numbered as in its current assignment record.
 type memberState int8
 
 const (
@@ -58,8 +59,8 @@ func (c *current) equal(other *current) bool {
 		c.state == other.state && c.assigned.Equal(other.assigned) && c.revoking.Equal(other.revoking)
 }
 
-// updated returns a copy of the member with the metadata from a heartbeat, in which null means
-// unchanged.
+// updated returns a copy of the member with the metadata from a heartbeat. A null field in the
+// request leaves the old value unchanged.
 func (m *member) updated(from coordinator.Client, q *kmsg.StreamsGroupHeartbeatRequest) *member {
 	next := *m
 	v := &next.metadata

@@ -27,13 +27,14 @@ func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 	return newMember(q.MemberID), nil
 }
 
-// checkEpoch accepts the member's epoch. It also accepts the previous one, since a response may
-// have been lost, provided that the member reports only tasks that are still assigned to it.
+// checkEpoch accepts the member's current epoch. It also accepts the previous epoch, since a
+// response may have been lost, provided that the member reports only tasks that are still assigned
+// to it.
 func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *tasks.Assignment) *Rejection {
 	relation := "smaller"
 	switch {
 	case m.state < stable || m.state > unreleased || !m.hasMetadata || s.g.topology == nil:
-		// A newer broker wrote the state, or records were lost.
+		// The member's state is unknown (a newer broker version wrote it), or records are missing.
 		return reject(kafka.ErrFencedMemberEpoch, "The streams group member is in a unknown state. "+
 			"The member must abandon all its tasks and rejoin.")
 	case epoch == m.epoch, epoch == m.previousEpoch && owned != nil && owned.Minus(m.assigned).Empty():
@@ -64,7 +65,8 @@ func (s *step) leave(q *kmsg.StreamsGroupHeartbeatRequest) (
 }
 
 // epochAfterRemoving returns the records that raise the group epoch when count members are removed.
-// If no member remains, it also raises the assignment epoch, because no heartbeat will do so.
+// If no member remains, the records also raise the assignment epoch, because no heartbeat will do
+// so.
 func (g *Group) epochAfterRemoving(count int) []record.Record {
 	next := g.inputs()
 	next.Epoch += kafka.MemberEpoch(count)

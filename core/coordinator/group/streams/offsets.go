@@ -41,8 +41,8 @@ func (g *Group) CheckCommit(by offset.Committer, topics []offset.CommitTopic) ka
 	return kafka.None
 }
 
-// ownedSince reports whether a member has owned the active task of a partition since an epoch.
-// Kafka Streams reads each topic in one subtopology.
+// ownedSince reports whether a member has owned the active task of a partition since an epoch. It
+// checks only one subtopology, because Kafka Streams never reads a topic in more than one.
 func (g *Group) ownedSince(m *member, epoch kafka.MemberEpoch, topic string, partition int32) bool {
 	readers := g.topology.Readers[topic]
 	if len(readers) == 0 {

@@ -6,16 +6,17 @@ import (
 	"odradek/core/coordinator/group/streams/internal/tasks"
 )
 
-// owners indexes the current assignments by task. It holds counts because two members can appear to
-// own a task while a compacted log is replayed.
+// owners indexes the current assignments by task. It counts a task's owners instead of naming one,
+// because two members can appear to own the task while a compacted log is replayed.
 type owners struct {
 	// active counts the active copies of each task. copies counts a task's active and standby copies
 	// in each process.
 	active map[tasks.ID]int
 	copies map[processTask]int
-	// former lists the processes of departed members that had a task, oldest first. A restarted
-	// process keeps its ID and its state directory, so the assignor prefers it. This is only a hint,
-	// and is lost when a compacted log is loaded.
+	// former lists, for each task, the processes of the departed members that owned it, oldest first.
+	// A restarted process keeps its ID and its state directory, so the assignor prefers to give the
+	// task back to that process. The lists are only a hint, and are lost when a compacted log is
+	// loaded.
 	former map[tasks.ID][]string
 }
 
@@ -24,7 +25,7 @@ type processTask struct {
 	task    tasks.ID
 }
 
-// formerMax bounds the former processes per task: the active copy and two standbys.
+// formerMax limits the processes remembered per task: enough for an active copy and two standbys.
 const formerMax = 3
 
 func newOwners() owners {
@@ -50,7 +51,7 @@ func addCount[K comparable](counts map[K]int, key K, delta int) {
 	}
 }
 
-// remember records the tasks of a departing member.
+// remember adds a departing member's process to o.former for each of the member's tasks.
 func (o *owners) remember(m *member) {
 	process := m.metadata.ProcessID
 	for _, id := range slices.Concat(m.assigned.Active, m.assigned.Standby) {

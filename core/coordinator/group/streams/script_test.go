@@ -184,8 +184,13 @@ func formatTasks(active, standby []kmsg.TaskIDs) string {
 		" standby []")
 }
 
-// parseTopology reads one subtopology per word, as a comma-separated list of: a source topic,
-// >repartition sink, <repartition source[:partitions], +changelog, or = to copartition the inputs.
+// parseTopology parses one subtopology per word. A word is a comma-separated list of:
+//
+//	NAME                 a source topic
+//	>NAME                a repartition sink topic
+//	<NAME[:PARTITIONS]   a repartition source topic
+//	+NAME                a changelog topic
+//	=                    copartitions the input topics listed so far
 func parseTopology(words ...string) (list []topology.Subtopology) {
 	for i, word := range words {
 		s := topology.Subtopology{SubtopologyID: strconv.Itoa(i)}

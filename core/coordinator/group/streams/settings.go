@@ -27,13 +27,15 @@ func DefaultSettings() Settings {
 
 // Topics is an immutable view of the cluster's topics.
 type Topics interface {
-	// Lookup returns a topic's partition count and metadata hash. The count is 0 if it is missing.
+	// Lookup returns a topic's partition count and metadata hash. The count is 0 if the topic does not
+	// exist.
 	Lookup(name string) (partitions int32, hash int64)
 	// Version changes whenever a topic changes.
 	Version() int64
 }
 
-// Call is the context of one decision.
+// Call holds the time, client, settings and topics with which a group handles one request or
+// timeout.
 type Call struct {
 	coordinator.Moment
 	Client   coordinator.Client

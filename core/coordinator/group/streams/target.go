@@ -8,8 +8,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// currentInputs returns the group epoch with the current topics and settings, and whether these
-// differ from the recorded ones.
+// currentInputs returns the value of the group's metadata record, rebuilt from the current topics
+// and settings but with the same group epoch. changed reports whether it differs from the stored
+// value.
 func (s *step) currentInputs() (present record.StreamsGroupMetadataValue, changed bool) {
 	recorded := s.g.inputs()
 	present = record.StreamsGroupMetadataValue{Epoch: recorded.Epoch, MetadataHash: s.hash,
@@ -21,7 +22,8 @@ func (s *step) currentInputs() (present record.StreamsGroupMetadataValue, change
 	return present, !sameValue(s.g.epochRecord(present), s.g.epochRecord(recorded))
 }
 
-// updateEpoch raises the group epoch if an input of the assignment has changed, and returns it.
+// updateEpoch raises the group epoch if an input of the assignment has changed, and returns the
+// resulting epoch.
 func (s *step) updateEpoch(memberChanged bool) kafka.MemberEpoch {
 	next, changed := s.currentInputs()
 	if changed && !s.layout.Ready() {
@@ -51,9 +53,9 @@ func (s *step) assignmentDelay(epoch kafka.MemberEpoch) string {
 	return ""
 }
 
-// assign computes and writes the target assignment for a group epoch. sender is the updated copy of
-// the heartbeat's member, which may be new, or nil if there is no heartbeat. Its target is updated
-// in place.
+// assign computes and writes the target assignment for a group epoch. sender is an updated copy of
+// the member that sent the heartbeat, which may not be in the group yet. assign sets sender's
+// target in place. sender is nil if a timer triggered the assignment.
 func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 	var members []*member
 	for id, m := range s.g.members.Entries() {

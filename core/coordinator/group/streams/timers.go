@@ -60,8 +60,9 @@ func (g *Group) Resume(c *Call) {
 	for _, m := range g.members.Entries() {
 		g.timers.renew(c, m, true)
 		if m.metadata.UserEndpoint != nil {
-			// Derive the epoch from the clock. Restarting at 0 could repeat the epoch of a member's outdated
-			// routing table.
+			// Members compare endpoint epochs to detect an outdated routing table. The epoch is not
+			// persisted, so derive it from the clock: if it restarted at 0, it could match the epoch of an
+			// outdated table.
 			g.endpointEpoch = int32(c.Wall & (1<<30 - 1))
 		}
 	}
@@ -70,11 +71,12 @@ func (g *Group) Resume(c *Call) {
 // NextDeadline returns when Expire must be called next, or kafka.Never.
 func (g *Group) NextDeadline() kafka.Instant { return g.timers.queue.Next() }
 
-// Expire returns the records that remove timed-out members, as many as fit in a batch, or the
-// assignment at the end of the initial delay.
+// Expire returns the records that remove timed-out members, as many as fit in a batch. If no member
+// timed out and the initial delay has ended, it returns the records of the deferred assignment.
 func (g *Group) Expire(c *Call) []record.Record {
 	var d coordinator.Decision
-	room := coordinator.NewRoom(&d, c.BatchBytesMax/2) // other groups share the batch
+	// use half of the batch, because other groups share it
+	room := coordinator.NewRoom(&d, c.BatchBytesMax/2)
 	removed, delayEnded := map[string]bool{}, false
 	for g.NextDeadline() <= c.Now && !room.Full() {
 		t := g.timers.queue.Take(c.Now)
@@ -82,7 +84,7 @@ func (g *Group) Expire(c *Call) []record.Record {
 		switch {
 		case t == g.timers.initialDelay:
 			delayEnded = true
-		case !found: // its join was not written
+		case !found: // the member's join was never written to the log
 			g.timers.remove(t.Member)
 		case t == &g.timers.members[m.id].session || m.state == unrevoked:
 			g.timers.queue.Start(t, c.Now.Plus(removalRetry))

@@ -27,7 +27,7 @@ func (r *Rejection) Response() *kmsg.StreamsGroupHeartbeatResponse {
 	response := newResponse()
 	response.ErrorCode = int16(r.Code)
 	if r.Message != "" {
-		// The message may quote IDs of the maximum string length.
+		// Truncate the message: it may quote an ID that already has the protocol's maximum string length.
 		response.ErrorMessage = kmsg.StringPtr(truncate(r.Message))
 	}
 	return response

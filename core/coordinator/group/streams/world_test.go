@@ -52,7 +52,8 @@ func (w *world) load() {
 	w.write(w.machine.Loaded(w.now))
 }
 
-// failOver compacts the first n records, loads a new coordinator and compares it with the old one.
+// failOver compacts the first n records of the log, loads a new coordinator from it, and checks
+// that the new coordinator has the same state as the old one.
 func (w *world) failOver(n int, dropTombstones bool) {
 	last := map[string]int{}
 	for i, r := range w.log[:n] {

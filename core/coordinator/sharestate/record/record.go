@@ -19,7 +19,8 @@ var ErrUnknown = errors.New("unknown record type")
 var ErrMalformed = errors.New("malformed __share_group_state record")
 
 // The stored delivery states, as Kafka numbers them. Acquired (1) exists only in the memory of the
-// partition leader. Archiving means that the record's dead letter is not yet acknowledged.
+// partition leader. Archiving means that the record's write to the dead-letter queue is not yet
+// acknowledged.
 const (
 	Available    = 0
 	Acknowledged = 2
@@ -68,8 +69,9 @@ type State struct {
 	Progress
 	// StateEpoch increases when the group coordinator initializes or resets the share partition.
 	StateEpoch int32
-	// Created is the time of the last snapshot that a request caused. Written is later if the
-	// snapshot was rewritten so that the log can be pruned.
+	// Created is the time of the last snapshot that a request caused. Written is the time of the
+	// latest snapshot of any kind: the coordinator also rewrites snapshots, so that it can prune the
+	// log.
 	Created, Written kafka.Timestamp
 }
 

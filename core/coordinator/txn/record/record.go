@@ -67,10 +67,10 @@ type Value struct {
 	Partitions []Partition
 	// Updated is when the record was written. Begun is when the transaction began, or NoTimestamp.
 	Updated, Begun kafka.Timestamp
-	// Version is the transaction.version that the client follows.
+	// Version is the transaction.version whose protocol the client uses.
 	Version int16
-	// LastEpoch is the previous epoch if the producer itself requested the bump. As in Kafka, it is
-	// not persisted.
+	// LastEpoch is the epoch before the last bump, if the producer itself requested that bump. It
+	// identifies a retry of that request. As in Kafka, it is not persisted.
 	LastEpoch kafka.ProducerEpoch
 }
 

@@ -9,8 +9,8 @@ import (
 	"odradek/core/log/internal/fileio"
 )
 
-// Kafka wrote message formats v0 and v1 before 0.11, and until 4.0 for topics configured so. The
-// magic byte is at the same position as in a batch:
+// Kafka wrote message formats v0 and v1 before 0.11, and until 4.0 for topics configured to use
+// them. The magic byte is at the same position as in a batch:
 //
 //	offset 8 | size 4 | crc 4 | magic 1 | attributes, timestamp, key, value
 const (
@@ -21,9 +21,9 @@ const (
 	oldSizeMin = 14
 )
 
-// LegacyMessage returns an error if an intact v0 or v1 message starts at a position, because
-// recovery must not truncate it as a torn write. It checks the CRC, since a torn batch header can
-// have any magic byte.
+// LegacyMessage returns an error if an intact v0 or v1 message starts at a position. The error
+// keeps recovery from mistaking the message for a torn write and truncating it. The message's CRC
+// is checked too, since a torn batch header can have any magic byte.
 func (r *Reader) LegacyMessage(position int64) error {
 	header := make([]byte, oldHeaderSize)
 	n, err := fileio.ReadAt(r.Task, r.File, header, kafka.Position(position))

@@ -48,7 +48,7 @@ func (r *Reader) At(position int64) (batch.Batch, error) {
 	if !errors.Is(err, batch.ErrShort) {
 		return b, err
 	}
-	// The batch is larger than a step, and its header now gives its size.
+	// The batch is larger than the read above. Its header is now buffered and gives the size to read.
 	have := r.Buffered(position)
 	if len(have) < batch.HeaderSize {
 		return nil, batch.ErrShort

@@ -8,13 +8,13 @@ import (
 	"odradek/core/task"
 )
 
-// ReadAll returns the contents of a file. It fails if that is larger than max bytes.
+// ReadAll returns the contents of a file. It fails if the file is larger than max bytes.
 func ReadAll(t *task.Task, disk env.Disk, name string, max int64) ([]byte, error) {
 	file, err := disk.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // it was only read
+	defer func() { _ = file.Close() }() // closing a file that was only read cannot lose data
 	if file.Size() > max {
 		return nil, fmt.Errorf("%s has %d bytes, exceeding the limit of %d",
 			name, file.Size(), max)

@@ -41,8 +41,9 @@ func Of(dir string, offset kafka.Offset, suffix string) string {
 	return dir + "/" + string(digits) + suffix
 }
 
-// Cleaned returns the temporary name of a compacted file. The swap's number distinguishes it from
-// the leftovers of earlier swaps.
+// Cleaned returns the temporary name of a file that compaction writes. swap is the sequence number
+// of the swap, the step that replaces the old segments by the output. The number keeps the name
+// distinct from files left over by earlier swaps.
 func Cleaned(name string, swap int64) string {
 	return fmt.Sprintf("%s.%d%s", name, swap, CleanedSuffix)
 }

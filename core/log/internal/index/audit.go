@@ -12,11 +12,12 @@ import (
 
 // Audit compares an index file with the entries computed from the segment's batches, in order.
 type Audit struct {
-	// unmatched are the remaining entries, from the first one that no batch has matched.
+	// unmatched are the file's entries that Match has not consumed yet.
 	unmatched []byte
 	// short is set if the file is missing or incomplete.
 	short bool
-	// Rebuilt collects the entries for a replacement. The caller appends them.
+	// Rebuilt collects the entries for a new index file, in case the existing file is wrong. The
+	// caller appends to it.
 	Rebuilt []byte
 }
 
@@ -33,7 +34,7 @@ func (a *Audit) Load(t *task.Task, of *Index) error {
 	return err
 }
 
-// Match accepts the next entry if it is the given one.
+// Match consumes the first unmatched entry of the file if it equals the given entry.
 func (a *Audit) Match(entry []byte) {
 	a.unmatched, _ = bytes.CutPrefix(a.unmatched, entry)
 }

@@ -11,8 +11,9 @@ import (
 )
 
 // A .txnindex decides which records a consumer and the cleaner discard, and Kafka's format has no
-// checksum. The log's State therefore has one for each file. The first use in a run checks the
-// whole file, and records a checksum for each block, against which every later read is checked.
+// checksum. The log's State therefore stores a checksum of each .txnindex. The first use after the
+// log is opened checks the whole file, and records a checksum for each block, against which every
+// later read is checked.
 //
 //	         load                 mismatch
 //	sealed --------> loaded -------------------> unverified <-- the State has no checksum
@@ -56,7 +57,8 @@ func addToBlocks(blocks []Checksum, i int, sum Checksum) []Checksum {
 	return blocks
 }
 
-// load checks a sealed index against its checksum. With a nil task it returns env.ErrCold instead.
+// load checks the file of a sealed index against its checksum. With a nil task it returns
+// env.ErrCold instead of reading the file.
 func (x *Transactions) load(t *task.Task) error {
 	switch {
 	case x.trust == loaded:
@@ -75,7 +77,7 @@ func (x *Transactions) load(t *task.Task) error {
 		sum := checksumOf(entry)
 		blocks, total = addToBlocks(blocks, i, sum), total+sum
 	}
-	switch { // another task may have finished first
+	switch { // the reads may have blocked, and another task may have changed x.trust meanwhile
 	case x.trust == sealed && total == x.sum:
 		x.trust, x.blocks = loaded, blocks
 	case x.trust == sealed:
@@ -140,8 +142,8 @@ type prefix struct {
 	lastBlock Checksum
 }
 
-// below returns the entries whose markers are below an offset. For an unverified index it returns
-// all entries, which stay until it is rebuilt.
+// below returns the count and checksums of the entries whose markers are below an offset. An
+// unverified index cannot be searched, so all its entries are counted: they stay until the rebuild.
 func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err error) {
 	p.entries, err = x.FirstFrom(t, offset)
 	whole := p.entries / transactionsPerBlock
@@ -163,8 +165,8 @@ func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err e
 	return p, err
 }
 
-// Exclude removes from the entry count and the checksum the listed transactions whose markers are
-// in [from, end).
+// Exclude updates the entry count and the checksum to omit some transactions: those in list whose
+// markers are in [from, end).
 func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, end kafka.Offset) {
 	for _, a := range list {
 		if a.LastOffset >= from && a.LastOffset < end {

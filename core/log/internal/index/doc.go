@@ -8,8 +8,8 @@
 //
 // The files have Apache Kafka's formats, which lack checksums. Callers must check an entry of
 // Offsets or Times against the batch that it refers to. Transactions checks its entries against a
-// checksum in the log's State. Every file can be rebuilt from the batches, so entries that do not
-// fit on a full disk stay in memory and fail no append.
+// checksum in the log's State. Every file can be rebuilt from the batches, so a full disk does not
+// fail an append: entries that cannot be written stay in memory.
 //
 // A lookup with a nil task returns env.ErrCold instead of blocking. Read index.go first.
 package index

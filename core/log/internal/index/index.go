@@ -63,7 +63,7 @@ func (x *Index) append(entry []byte) {
 	assert.That(len(entry) == x.entrySize, "an index entry has the size of its index")
 	x.pending = append(x.pending, entry...)
 	if len(x.pending) >= pendingMax {
-		_ = x.store() // after an error they stay pending, and Sync retries
+		_ = x.store() // after an error the entries stay pending, and Sync retries
 	}
 }
 
@@ -91,11 +91,12 @@ func (x *Index) KeepOpen() error {
 	if err := x.open(); !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
-	return nil // readers get zeros
+	return nil // the entries of a missing file read as zeros
 }
 
-// store writes the pending entries. It truncates a partial write, because the entries may change
-// before the retry and recovery validates an index only by its length.
+// store writes the pending entries. After a failed write it truncates the file to its previous
+// length. Leftover bytes could pass for valid entries, because recovery validates an index only by
+// its length, and the pending entries may change before the retry.
 func (x *Index) store() error {
 	if len(x.pending) == 0 {
 		return nil
@@ -123,7 +124,8 @@ func (x *Index) open() (err error) {
 	return err
 }
 
-// openToWrite is like open, but creates a missing file. Lost entries then read as zeros.
+// openToWrite is like open, but creates the file if it is missing. The entries that were lost with
+// the old file then read as zeros.
 func (x *Index) openToWrite() error {
 	err := x.open()
 	if errors.Is(err, env.ErrNotExist) {
@@ -208,7 +210,7 @@ func (x *Index) fill(t *task.Task, i int) error {
 	from := i - i%perBlock
 	want := min(perBlock, x.stored-from)
 	block := slices.Grow(x.cache[:0], want*x.entrySize)[:want*x.entrySize]
-	x.DropCache() // the read may block, and owns the buffer meanwhile
+	x.DropCache() // the read reuses the cache's buffer and may block, so other tasks must not use it
 	at := kafka.Position(from * x.entrySize)
 	n, err := x.read(t, block, at)
 	if err != nil {
@@ -299,11 +301,11 @@ func (x *Index) IsBeingRead() bool { return x.readers > 0 }
 // AllowClose reverts KeepOpen.
 func (x *Index) AllowClose() {
 	x.kept = false
-	_ = x.CloseIfIdle() // it closes only a durable file
+	_ = x.CloseIfIdle() // the file is closed only if it is synced, so an error loses no data
 }
 
-// OpenAndTrim opens or creates the file during recovery, and truncates it to the restored entries.
-// It reports whether the file has fewer than those.
+// OpenAndTrim opens or creates the file during recovery, and truncates it to the number of entries
+// that Restore has set. It reports whether the file has fewer entries than that.
 func (x *Index) OpenAndTrim() (short bool, err error) {
 	if x.file, err = fileio.OpenOrCreate(x.disk, x.Name); err != nil {
 		return false, err
@@ -321,7 +323,7 @@ func (x *Index) trim() (short bool, err error) {
 
 // SyncStored syncs the file if it is open. It leaves the pending entries to the next checkpoint.
 func (x *Index) SyncStored(t *task.Task) error {
-	const inFlight = -2 // a truncation or failed write during the sync overwrites this value
+	const inFlight = -2 // marks synced, to detect a truncation or failed write during the sync
 	stored := x.stored
 	if x.file == nil || stored == x.synced {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"odradek/core/journal/disktest"
 )
 
-// A partial write must not stay in an index. Its entries may be truncated before the retry, and
-// recovery trusts any index that is long enough.
+// A partial write must not stay in an index file. The log may be truncated before the write is
+// retried, which makes the written entries wrong, and recovery trusts any index that is long
+// enough.
 func TestPartialWriteIsTruncated(t *testing.T) {
 	disk := disktest.New()
 	x := NewOffsets(disk, "orders-0", 0)

@@ -72,8 +72,8 @@ func (x *Offsets) Before(t *task.Task, offset kafka.Offset) (int64, error) {
 	return position, err
 }
 
-// Floor returns the position of the last entry that is at or below limit and whose offset is below
-// upTo, or 0.
+// Floor returns the position of the last entry with a position <= limit and an offset < upTo, or 0
+// if there is none.
 func (x *Offsets) Floor(t *task.Task, limit int64, upTo kafka.Offset) (int64, error) {
 	i, err := x.CountWithin(t, limit, upTo)
 	if err != nil || i == 0 {
@@ -91,7 +91,7 @@ func (x *Offsets) CountWithin(t *task.Task, limit int64, upTo kafka.Offset) (int
 	})
 }
 
-// CountBelow returns the number of entries below an offset.
+// CountBelow returns the number of entries whose offset is below the given one.
 func (x *Offsets) CountBelow(t *task.Task, offset kafka.Offset) (int, error) {
 	return x.search(t, func(entry []byte) bool {
 		lastOffset, _ := x.decode(entry)

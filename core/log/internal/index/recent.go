@@ -2,8 +2,8 @@ package index
 
 import "odradek/core/kafka"
 
-// RecentReads caches where the last reads ended, because most readers of closed segments continue
-// there.
+// RecentReads caches the positions at which recent reads ended, because most reads of a closed
+// segment start where an earlier one ended.
 type RecentReads struct {
 	// ends is a ring, allocated at the first read.
 	ends []recentRead

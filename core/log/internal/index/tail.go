@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// tailFirst is the initial capacity of a Tail. It grows up to tailMax to cover the unflushed
-	// batches. Both are powers of two.
+	// tailFirst is the initial capacity of a Tail, which grows up to tailMax to cover the unflushed
+	// batches. Both constants are powers of two.
 	tailFirst = 16
 	tailMax   = 1024
 )
@@ -33,8 +33,9 @@ func (t *Tail) At(i int) Boundary { return t.ring[(t.first+i)&(len(t.ring)-1)] }
 // Clear empties the ring. Call it if the next batch will not directly follow the last one.
 func (t *Tail) Clear() { t.first, t.count = 0, 0 }
 
-// Add appends a batch boundary. A full ring grows, up to tailMax, if its oldest batch has offsets
-// at or above needed. Otherwise it evicts that batch.
+// Add appends a batch boundary. needed is the lowest offset that the ring should still cover. If
+// the ring is full, it evicts its oldest batch, unless that batch has offsets at or above needed:
+// then the ring grows instead, up to tailMax.
 func (t *Tail) Add(m Boundary, needed kafka.Offset) {
 	assert.That(t.count == 0 || t.At(t.count-1).Base < m.Base, "tail entries are in offset order")
 	if t.count == len(t.ring) {
@@ -57,8 +58,8 @@ func (t *Tail) grow() {
 	t.ring, t.first = grown, 0
 }
 
-// Find returns the index of the batch that contains an offset, or -1 if that is older than the
-// ring.
+// Find returns the index of the batch that contains an offset, or -1 if the offset precedes the
+// ring's oldest batch.
 func (t *Tail) Find(offset kafka.Offset) int {
 	low, high := -1, t.count-1
 	for low < high {
@@ -81,7 +82,7 @@ func (t *Tail) Boundary(i int, end Boundary) Boundary {
 }
 
 // Floor returns the index of the last boundary with a position <= limit and an offset <= upTo, or
-// -1 if that is older than the ring.
+// -1 if the ring has none. end is the boundary after the last batch.
 func (t *Tail) Floor(limit int64, upTo kafka.Offset, end Boundary) int {
 	low, high := -1, t.count
 	for low < high {

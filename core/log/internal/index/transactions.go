@@ -29,7 +29,8 @@ const TransactionEntrySize = 34
 type Transactions struct {
 	Index
 	trust trust
-	// sum is the checksum of all entries, and blocks has that of each block, pending entries included.
+	// sum is the checksum of all entries, and blocks holds the checksum of each block. Both include
+	// the pending entries.
 	sum    Checksum
 	blocks []Checksum
 	// Outdated is set if an unverified file may still have entries of truncated markers.
@@ -203,8 +204,8 @@ func (x *Transactions) StateBelow(t *task.Task, offset kafka.Offset) (Transactio
 	return TransactionsState{p.entries, p.sum, x.IsVerified()}, err
 }
 
-// OpenRestored truncates the file to the restored entries during recovery, and reports whether it
-// has all of them.
+// OpenRestored opens the file during recovery, and truncates it to the number of entries that
+// Restore has set. It reports whether the file has that many entries.
 func (x *Transactions) OpenRestored() (whole bool, err error) {
 	if x.stored == 0 {
 		return true, nil // recovery removes the file if there is one

@@ -18,8 +18,8 @@ type Entry struct {
 type Cache struct {
 	// Invariant: both the epochs and the start offsets increase strictly.
 	Entries []Entry
-	// Dirty is set if leader-epoch-checkpoint is outdated. begun is set if the latest epoch has no
-	// batch yet, in which case the file need not have it.
+	// Dirty is set if the leader-epoch-checkpoint file is outdated. begun is set if the latest epoch
+	// has no batch yet. The file may omit such an epoch, so adding it does not set Dirty.
 	Dirty, begun bool
 }
 
@@ -53,9 +53,11 @@ func (c *Cache) assign(epoch kafka.LeaderEpoch, offset kafka.Offset) {
 	}
 }
 
-// Extend records a batch that is appended at offset to a log that ends at end. It removes an
-// earlier epoch that started at end without a batch, even if compaction has left a gap before
-// offset: the gap belongs to the epoch before that.
+// Extend records the epoch of a batch that is appended at offset. end is the log end offset before
+// the append, which is below offset if compaction has left a gap.
+//
+// An older epoch that started at end but never got a batch is removed, so that the gap belongs to
+// the last epoch that has batches.
 func (c *Cache) Extend(end kafka.Offset, epoch kafka.LeaderEpoch, offset kafka.Offset) {
 	if n := len(c.Entries); n > 1 && c.Entries[n-1].Epoch < epoch && c.Entries[n-1].Start >= end {
 		c.Entries = c.Entries[:n-1]
@@ -87,7 +89,8 @@ func (c *Cache) At(offset kafka.Offset) kafka.LeaderEpoch {
 
 // EndOffsetFor returns the largest cached epoch that is not above the given one, and its end
 // offset: the start of the next epoch, or logEnd. For an epoch above all cached ones it returns
-// NoLeaderEpoch and NoOffset. For one below them it returns that epoch and the first start offset.
+// NoLeaderEpoch and NoOffset. For an epoch below all cached ones it returns the given epoch and the
+// first cached start offset.
 func (c *Cache) EndOffsetFor(
 	epoch kafka.LeaderEpoch, logEnd kafka.Offset,
 ) (kafka.LeaderEpoch, kafka.Offset) {

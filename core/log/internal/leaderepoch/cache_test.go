@@ -59,8 +59,9 @@ func TestTruncate(t *testing.T) {
 	}
 }
 
-// The leader of epoch 14 writes nothing. As a follower it then fetches offset 427 from a log in
-// which compaction has removed 424 to 426, which belong to epoch 13.
+// The leader of epoch 14 writes nothing, and then becomes a follower. The next batch that it
+// fetches is at offset 427, because compaction has removed 424 to 426. Those offsets must still
+// belong to epoch 13, not 14.
 func TestGapIsNotAssignedToEmptyEpoch(t *testing.T) {
 	var e Cache
 	e.Extend(0, 13, 0)

@@ -44,7 +44,8 @@ func Parse(text string) (entries []Entry, ok bool) {
 }
 
 // Covers reports whether a checkpoint is consistent with the epochs found in the batches. Both must
-// have the same latest epoch, and the checkpoint must give each epoch's first batch that epoch.
+// have the same latest epoch, and looking up the first batch of each epoch in the checkpoint must
+// return that epoch.
 func Covers(checkpoint, batches []Entry) bool {
 	known := Cache{Entries: checkpoint}
 	if known.Latest() != (&Cache{Entries: batches}).Latest() {

@@ -18,8 +18,9 @@ const (
 	stateVersion              = 3
 	firstCompactedVersion     = 2
 	FirstTransactionalVersion = 3
-	// deferredVersion has the layout of version 3 and marks a deferred log. Odradek 0.2 rejects this
-	// version, which keeps it from reporting the log's directory as lost.
+	// deferredVersion has the layout of version 3 and marks a deferred log, whose directory may not
+	// exist yet. Odradek 0.2 would report that directory as lost; the new version number makes it
+	// reject the State instead.
 	deferredVersion = 4
 )
 

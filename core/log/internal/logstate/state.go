@@ -13,13 +13,14 @@ import (
 
 // State is the content of a journal State entry: everything needed to reopen a log.
 //
-// Recovery opens the segments at the durable point, and replays the log's entries after
-// SyncedSequence in order. That restores the log exactly, without reading its segments.
+// Recovery opens the segments as they were at Durable, the point up to which they are synced, and
+// replays the log's entries after SyncedSequence in order. That restores the log exactly, without
+// reading its segments.
 type State struct {
 	// Policy is the log.FlushPolicy.
 	Policy uint8
-	// Truncated is set if the State records a truncation to End. Earlier entries may have higher
-	// offsets.
+	// Truncated is set if the State records a truncation to End. The log's earlier journal entries may
+	// then have offsets above End.
 	Truncated bool
 	// Deferred is set while the log's directory may be missing or incomplete: see log.CreateDeferred.
 	Deferred bool
@@ -27,8 +28,8 @@ type State struct {
 	// Incarnation distinguishes the log's entries from those of a deleted log with the same topic ID
 	// and partition.
 	Incarnation uint64
-	// SyncedSequence is the last entry whose effect is durable in the files, and Durable is the end of
-	// the files after that entry.
+	// SyncedSequence is the last journal entry whose effect is durable in the segment files, and
+	// Durable is the end of those files after that entry.
 	SyncedSequence journal.Sequence
 	Durable        DurablePoint
 	LogStartOffset kafka.Offset
@@ -36,12 +37,14 @@ type State struct {
 	Segments       []segment.State
 	Epochs         []leaderepoch.Entry
 	Producers      producer.Table
-	// FirstDirty is the offset up to which the log is compacted. Swaps is the number of the last
-	// segment swap, and Swapping has its new segments while their files may have temporary names.
+	// FirstDirty is the offset up to which the log is compacted. Swaps is the number of the last swap,
+	// in which compaction replaced segments by its output. Swapping lists the base offsets of that
+	// swap's new segments, as long as their files may still have temporary names.
 	FirstDirty kafka.Offset
 	Swaps      int64
 	Swapping   []kafka.Offset
-	// Aborted are the transactions that the .txnindex files may lack. Segments does not count them.
+	// Aborted are the aborted transactions that may be missing from the .txnindex files. The entry
+	// counts in Segments exclude them.
 	Aborted []producer.AbortedTransaction
 	// Version is the version that the State was decoded from.
 	Version int64

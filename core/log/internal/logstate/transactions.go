@@ -62,7 +62,8 @@ func (r *reader) transactions(s *State) {
 		for len(segments) > 0 && segments[0].Base < kafka.Offset(second) {
 			segments = segments[1:]
 		}
-		// Odradek 0.2 or 0.3 may have kept this record and changed the file.
+		// Use the checksum only if the segment and its entry count still match. Odradek 0.2 or 0.3 may
+		// have changed the .txnindex while keeping this record.
 		if len(segments) > 0 && segments[0].Base == kafka.Offset(second) &&
 			segments[0].Aborted.Entries == int(first) {
 			segments[0].Aborted.Sum, segments[0].Aborted.Verified = index.Checksum(fourth), true

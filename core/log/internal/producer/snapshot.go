@@ -27,8 +27,8 @@ import (
 //	       10 lastSequence     int32     34 coordinatorEpoch       int32
 //	       14 lastOffset       int64     38 currentTxnFirstOffset  int64
 //
-// It has only each producer's last batch; the journal's State also has the other four. Source:
-// Kafka's ProducerStateManager.
+// The file has only each producer's last batch; the journal's State has all five cached batches.
+// Source: Kafka's ProducerStateManager.
 const (
 	snapshotVersion    = 1
 	snapshotHeaderSize = 10

@@ -129,7 +129,7 @@ func (tb *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
 		// The producer is new, has expired or had its batches deleted, so accept any sequence.
 		return nil, kafka.None
 	}
-	if b.BaseSequence() == kafka.NoSequence { // written by a coordinator, which does not retry it
+	if b.BaseSequence() == kafka.NoSequence { // the batch is from a coordinator, which never retries
 		if b.ProducerEpoch() < p.epoch {
 			return nil, kafka.ErrInvalidProducerEpoch
 		}
@@ -163,7 +163,7 @@ func (tb *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
 	return nil, kafka.None
 }
 
-// Apply updates the state for an appended batch. If that is a marker which aborts a transaction
+// Apply updates the state for an appended batch. If the batch is a marker that aborts a transaction
 // with records, Apply returns the transaction.
 func (tb *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 	if b.ProducerID() < 0 {
@@ -297,9 +297,12 @@ func (tb *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
 	return oldest, ok
 }
 
-// DependsOn reports whether compaction must keep the header of a batch, because it has a producer's
-// last committed sequence or is the marker with its last epoch. Batches from committedEnd on may
-// still be truncated. lastDirty is the producer's last offset in the dirty part of the log.
+// DependsOn reports whether compaction must keep the header of a batch so that the producer state
+// can be rebuilt. It must keep a producer's last committed data batch or, if the producer's current
+// epoch has no data batch, the markers of that epoch.
+//
+// Batches from committedEnd on may still be truncated, so they do not count as committed. lastDirty
+// is the producer's last offset in the part of the log that is not compacted yet.
 func (tb *Table) DependsOn(b batch.Batch, committedEnd, lastDirty kafka.Offset) bool {
 	known := tb.byID[b.ProducerID()]
 	if known == nil {

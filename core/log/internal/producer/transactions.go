@@ -31,7 +31,7 @@ type endedTransaction struct{ first, last kafka.Offset }
 
 // transactions are the transactions that hold back the last stable offset.
 type transactions struct {
-	// open and ended are ordered by first.
+	// open and ended are sorted by their first offsets.
 	open  []openTransaction
 	ended []endedTransaction
 	// replicated is the highest high watermark passed to firstUnstable. The transactions with a marker

@@ -28,12 +28,14 @@ const (
 	// BufferedBatchMax is the largest batch that is buffered. Above it, the extra copy costs more than
 	// the call that it saves.
 	BufferedBatchMax = 4 << 10
-	// A segment reserves a quarter of its size at a time, between reserveBytesMin and reserveBytesMax.
-	// An idle partition thus holds little space, and a busy one makes few calls.
+	// Each reservation of disk space is a quarter of the segment's current size, clamped to
+	// [reserveBytesMin, reserveBytesMax]. An idle partition thus holds little space, and a busy one
+	// makes few calls.
 	reserveBytesMin = 64 << 10
 	reserveBytesMax = 8 << 20
-	// reservedBatchMin is the size from which an unbuffered batch also reserves space first. Otherwise
-	// ext4 accounts for each block separately, which is a quarter of the cost of the write.
+	// reservedBatchMin is the size from which an unbuffered batch also reserves disk space before it
+	// is written. Without a reservation, ext4 does its space accounting block by block, which takes a
+	// quarter of the write's time.
 	reservedBatchMin = 64 << 10
 )
 
@@ -44,7 +46,7 @@ type WriteBuffer struct {
 	bytesMax int
 	// batchMax is BufferedBatchMax, or less in a simulation in which small batches bypass the journal.
 	batchMax int
-	// segments have used the arena since it was last emptied.
+	// segments lists the segments that have used the arena since it was last emptied.
 	segments []*Segment
 	// pieces is the reused argument of WriteVector.
 	pieces [][]byte
@@ -76,7 +78,7 @@ func (s *Segment) tryBuffer(b batch.Batch, w *WriteBuffer) bool {
 		return false
 	}
 	if len(w.arena)+len(b) > w.bytesMax && w.Flush() != nil {
-		return false // the direct write reports the error
+		return false // the caller's direct write will report the error
 	}
 	from := len(w.arena)
 	w.arena = append(w.arena, b...)
@@ -115,9 +117,10 @@ func (s *Segment) reserve(bytes int64) bool {
 	return true
 }
 
-// probeSpace writes zeros after the last batch and truncates them again. Unlike a reservation, a
-// write may use the disk's emergency reserve. A crash in between leaves a torn tail, which recovery
-// truncates.
+// probeSpace checks that the disk has room for the given number of bytes, by writing zeros after
+// the last batch and truncating them again. This can succeed where a reservation fails, because a
+// write may use the disk's emergency reserve. A crash before the truncation leaves a torn tail,
+// which recovery removes.
 func (s *Segment) probeSpace(bytes int64) error {
 	if err := s.Flush(); err != nil {
 		return err

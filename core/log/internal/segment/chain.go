@@ -25,8 +25,9 @@ type Chain struct {
 	DirDirty bool
 	// Deleting is set while the log is being deleted. Sync then stops early, with ErrDeleting.
 	Deleting bool
-	// Status tracks the creation of a deferred log's directory. created is the directory's sequence
-	// number in rootSync.
+	// Status tracks the creation of the directory of a deferred log, which has none until its first
+	// append. created is the directory's sequence number among new directories. rootSync uses the
+	// number to check whether a sync of the parent directory has already made this one durable.
 	Status  dirStatus
 	created int
 }
@@ -116,8 +117,8 @@ func (c *Chain) AddUnordered(base kafka.Offset) (*Segment, error) {
 	return s, nil
 }
 
-// Truncate removes the records from offset on, which start at position in the segment with base
-// offset base.
+// Truncate removes the records from offset on. base and position locate the first of them: the base
+// offset of its segment, and its position in that file.
 func (c *Chain) Truncate(
 	t *task.Task, offset, base kafka.Offset, position int64,
 ) error {
@@ -136,7 +137,7 @@ func (c *Chain) Truncate(
 			batchfile.ErrCorrupt, c.Dir, position, base, s.Size, s.Base)
 	}
 	scratch := make([]byte, scratchBytes)
-	if c.disk.loop == nil { // during recovery, an error fails the whole startup
+	if c.disk.loop == nil { // during recovery there are no retries: an error fails the startup
 		return s.truncate(t, position, offset, scratch)
 	}
 	return fileio.Retry(t, func() error { return s.truncate(t, position, offset, scratch) })

@@ -10,13 +10,14 @@ import (
 	"odradek/core/task"
 )
 
-// While a pool has too many files open, a task closes the least recently used, as in a clock cache:
+// While a pool has too many files open, a task called the closer closes the least recently used
+// ones. It picks them with the clock algorithm:
 //
 //	segments | a | b | c | d | ... |       the hand closes a segment that was not used since
 //	               ^ hand                  it last passed
 //
 // The kernel may drop a writeback error once a file is closed, so a segment with unsynced data is
-// drained: synced, and then closed. That needs no descriptor, disk space or journal entry.
+// drained: synced, and then closed. Draining needs no new descriptor, disk space or journal entry.
 
 const (
 	// drainsMax is the number of segments that are drained concurrently.
@@ -38,7 +39,8 @@ type closer struct {
 	walks int
 }
 
-// BeginWalk keeps replaced segments open until EndWalk, for a task that holds a list of segments.
+// BeginWalk keeps the files of replaced or deleted segments open until EndWalk. A task calls it
+// before iterating over a list of segments that may become outdated while the task blocks.
 func (p *Pool) BeginWalk() { p.walks++ }
 
 // EndWalk ends a BeginWalk.
@@ -87,12 +89,12 @@ func (p *Pool) runCloser(t *task.Task) {
 		} else if !p.queue.Waiting() && p.drains == 0 {
 			return
 		}
-		// Unpinning is not signalled, so reaching the deadline is normal.
+		// Nothing signals that a response has unpinned a file, so poll: a timeout is not an error.
 		_ = p.changed.Wait(t, t.Now().Plus(closeRetryInterval), "files to become idle")
 	}
 }
 
-// next returns the segment at the hand.
+// next returns the segment that the clock hand points to.
 func (p *Pool) next() *Segment {
 	if p.hand >= len(p.segments) {
 		p.hand = 0
@@ -100,7 +102,8 @@ func (p *Pool) next() *Segment {
 	return p.segments[p.hand]
 }
 
-// closeIdle closes synced files. The hand passes each at most twice.
+// closeIdle closes synced, idle segments while too many files are open. The clock hand passes each
+// segment at most twice: first to clear its used bit, then to close it.
 func (p *Pool) closeIdle() {
 	for steps := 2 * len(p.segments); steps > 0 && p.excess() > 0 && len(p.segments) > 0; steps-- {
 		if s := p.next(); s.used || !s.CloseIfIdle() {
@@ -157,8 +160,8 @@ func (s *Segment) isIdle() bool {
 	return s.File != nil && s.readers == 0 && !s.syncing.Held && !s.IsPinned(0)
 }
 
-// mayDrain reports whether the closer may sync and close the segment. Compaction output is
-// excluded, because its Size includes unwritten batches.
+// mayDrain reports whether the closer may sync and close the segment. A segment that compaction is
+// still writing is excluded, because its Size includes unwritten batches.
 func (s *Segment) mayDrain() bool {
 	return !s.draining && !s.kept && !s.Compacting && s.syncFailed == nil && s.isUnsynced() &&
 		s.isIdle()
@@ -167,7 +170,7 @@ func (s *Segment) mayDrain() bool {
 // CloseIfIdle closes the files if they are synced and idle, and reports whether it did.
 func (s *Segment) CloseIfIdle() bool {
 	if s.Obsolete && s.Pool.walks == 0 && s.isIdle() {
-		_ = s.Retire() // its contents no longer matter
+		_ = s.Retire() // the segment was replaced or deleted, so a close error does not matter
 		return true
 	}
 	if s.kept || s.BufferedBytes > 0 || s.isUnsynced() || !s.isIdle() || s.holdsOnlyCopy() {
@@ -176,9 +179,9 @@ func (s *Segment) CloseIfIdle() bool {
 	s.written = s.Size
 	for _, x := range s.indexes() {
 		x.DropCache()
-		_ = x.CloseIfIdle() // it is durable
+		_ = x.CloseIfIdle() // the index is synced, so a close error loses no data
 	}
-	_ = s.closeFile() // likewise
+	_ = s.closeFile() // the log file is synced too
 	return true
 }
 
@@ -206,8 +209,8 @@ func (s *Segment) Drain(t *task.Task) error {
 	return err
 }
 
-// KeepAllOpen keeps the files of segments open until they are retired. After an error it keeps
-// none.
+// KeepAllOpen keeps the files of segments open until they are retired. If one cannot be opened, it
+// returns the error and allows all of them to be closed again.
 func KeepAllOpen(segments []*Segment) (err error) {
 	for i := 0; i < len(segments) && err == nil; i++ {
 		err = segments[i].keepOpen()

@@ -7,7 +7,9 @@ import (
 	"odradek/core/log/internal/filename"
 )
 
-// UseCleanedNames gives a segment without files the temporary names of a swap's output.
+// UseCleanedNames switches a segment to the temporary file names of compaction output. swap is the
+// sequence number of the swap, the step that will replace the old segments by this output. The
+// segment's files must not exist yet.
 func (s *Segment) UseCleanedNames(swap int64) {
 	s.Name = filename.Cleaned(s.Name, swap)
 	s.Offsets.Name = filename.Cleaned(s.Offsets.Name, swap)
@@ -23,7 +25,9 @@ func (s *Segment) RenameCleaned(dir string) error {
 	if s.Aborted.Exists {
 		names = append(names, [2]*string{&s.Aborted.Name, &plain.Aborted.Name})
 	} else {
-		s.Aborted.Name = plain.Aborted.Name // a truncation can make the segment the active one
+		// There is no .txnindex to rename. Set its final name anyway: a truncation may make the segment
+		// active again, and an aborted transaction would then create the file.
+		s.Aborted.Name = plain.Aborted.Name
 	}
 	for _, name := range names {
 		if err := s.Pool.Rename(*name[0], *name[1]); err != nil {
@@ -34,8 +38,8 @@ func (s *Segment) RenameCleaned(dir string) error {
 	return nil
 }
 
-// RemoveTransactionIndex removes the .txnindex of a replaced segment, unless the replacement has
-// renamed its own over it.
+// RemoveTransactionIndex removes the .txnindex of a replaced segment. It does nothing if the
+// replacement has a .txnindex, because renaming that file has already overwritten the old one.
 func (s *Segment) RemoveTransactionIndex(replacement *Segment) error {
 	if replacement.Aborted.Exists || !s.Aborted.HasFile() {
 		return nil

@@ -118,7 +118,8 @@ func (s *Segment) dropCorruption(position int64) {
 }
 
 // Overwrite writes intact bytes over a corrupt range of an open segment, without syncing them. It
-// first waits for a running sync, and returns ErrInterrupted if current then returns false.
+// first waits for any running sync. It then calls current to check that the repair is still valid,
+// and returns ErrInterrupted if it is not.
 func (s *Segment) Overwrite(t *task.Task, c *Corruption, good []byte, current func() bool) error {
 	s.syncing.Acquire(t) // a sync that is already running must not mark this write as durable
 	defer s.syncing.Release()

@@ -15,7 +15,8 @@ import (
 // dirStatus is the progress of creating a log's directory.
 type dirStatus uint8
 
-// The states of a directory. A deferred log goes from DirAbsent through dirUnsynced to DirDurable.
+// The states of a directory. A deferred log, whose directory is created only at its first append,
+// goes from DirAbsent through dirUnsynced to DirDurable.
 const (
 	DirDurable dirStatus = iota
 	DirAbsent
@@ -29,7 +30,7 @@ func (c *Chain) CreateFiles(id kafka.TopicID) error {
 		err = c.Active().create()
 	}
 	if err != nil {
-		_ = c.Active().CloseFiles() // they are empty
+		_ = c.Active().CloseFiles() // the files are empty, so a close error loses no data
 		return err
 	}
 	c.MarkUnsynced()
@@ -52,7 +53,8 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 		err = errors.Join(file.Sync(t), file.Close())
 	}
 	if err == nil {
-		// The kernel may have dropped a writeback error while the file was closed.
+		// Read the file back to verify it: the kernel may have dropped a writeback error while the file
+		// was closed, and the sync would then have succeeded.
 		_, err = textfile.ReadMetadata(t, c.disk, c.Dir)
 	}
 	if err == nil {
@@ -69,7 +71,7 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 	return nil
 }
 
-// rootSync shares syncs of the log directory among new partition directories.
+// rootSync lets new partition directories share one sync of their parent, the log directory.
 type rootSync struct {
 	// created counts the new partition directories, and synced counts the durable ones.
 	created, synced int

@@ -17,8 +17,8 @@ const loansSuspendedFor = time.Second
 
 // loans tracks the files that are lent to responses.
 type loans struct {
-	// lent counts the open segments that have Segment.lent set. mayLend clears stale flags only when
-	// the count reaches its limit.
+	// lent counts the open segments that have Segment.lent set. The flag stays set after the response
+	// was sent: mayLend clears such stale flags only when the count reaches its limit.
 	lent int
 	// orphans are lent files that were closed while pinned, and so still have a descriptor.
 	orphans []env.File
@@ -49,7 +49,7 @@ func (p *Pool) mayLend(now kafka.Instant) bool {
 		p.loansCheckedAt = now
 		p.dropOrphans()
 		for _, s := range p.segments {
-			// A file that was lent in this turn may be about to be pinned.
+			// Skip a file that was lent in this turn: its response may not have pinned it yet.
 			if s.lent && s.lentAt != now && !s.IsPinned(0) {
 				s.lent = false
 				p.lent--

@@ -20,21 +20,21 @@ const scratchBytes = 4096
 // the CRC.
 type Walker struct {
 	segment *Segment
-	// task is nil if the caller cannot block, and gets env.ErrCold instead.
+	// task is nil if the caller cannot block. A read that would block then returns env.ErrCold.
 	task    *task.Task
 	scratch []byte
-	// scratch holds n bytes of the file, from position from on.
+	// scratch holds n bytes of the file. from is the file position of the first one.
 	from int64
 	n    int
 }
 
-// NewWalker returns a walker that waits for the disk.
+// NewWalker returns a walker whose reads may block the task.
 func (s *Segment) NewWalker(t *task.Task) Walker {
 	return Walker{segment: s, task: t, scratch: make([]byte, scratchBytes)}
 }
 
-// CachedWalker returns a walker that fails with env.ErrCold instead of waiting. It uses a buffer
-// of the shard, so it is valid only until the caller blocks or creates another one.
+// CachedWalker returns a walker that fails with env.ErrCold instead of waiting. All such walkers of
+// a pool share one buffer, so the walker is valid only until the caller blocks or creates another.
 func (s *Segment) CachedWalker() Walker {
 	if s.Pool.scratch == nil {
 		s.Pool.scratch = make([]byte, scratchBytes)
@@ -97,9 +97,11 @@ func (s *Segment) PositionBefore(w *Walker, offset kafka.Offset) (int64, error) 
 const entriesTriedMax = 4
 
 // IndexedBetween returns the position of the last indexed batch that starts in (from, to.Position]
-// and ends below to.Base, or else from. The index has no checksum, so an entry is used only if the
-// batch at its position has its offset. Reading from an earlier position is slower, but gives the
-// same result.
+// and whose last offset is below to.Base. If there is none, it returns from.
+//
+// The index has no checksum, so an entry is used only if the batch at the entry's position ends at
+// the entry's offset. Otherwise an earlier entry is tried: scanning from there is slower, but finds
+// the same batch.
 func (s *Segment) IndexedBetween(w *Walker, from int64, to index.Boundary) (int64, error) {
 	limit, upTo := to.Position, to.Base
 	n, err := s.Offsets.CountWithin(w.task, limit, upTo)
@@ -121,9 +123,11 @@ func (s *Segment) IndexedBetween(w *Walker, from int64, to index.Boundary) (int6
 }
 
 // PositionBeforeTime returns the position of a batch before which all records are older than
-// timestamp. A corrupt time index entry can refer to a later batch that happens to have its
-// timestamp. The last two qualifying entries must therefore both match their batches, and the
-// earlier position is used.
+// timestamp.
+//
+// One time index entry is not trusted alone: if corrupt, it can refer to a later batch that happens
+// to have the same timestamp. The last two entries at or below timestamp must both match their
+// batches, and the earlier of their positions is returned. Otherwise the result is 0.
 func (s *Segment) PositionBeforeTime(w *Walker, timestamp kafka.Timestamp) (int64, error) {
 	n, err := s.Times.CountUpTo(w.task, timestamp)
 	if err != nil || n < 2 {

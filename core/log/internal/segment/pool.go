@@ -16,17 +16,19 @@ import (
 //	  (lend.go)                        ^              ^
 //	    closer.go closes files above this             opening another one waits, in FIFO order
 //
-// A caller that cannot block gets env.ErrCold or journal.ErrCongested at the bound, and then calls
-// the log's ReadCold or AwaitReady. Only responses hold files for long, so the queue always
-// advances. A file stays open until its user blocks, and longer if that user acquires the segment
-// or pins the file.
+// The limit may be exceeded briefly, up to the bound. At the bound, a caller that cannot block gets
+// env.ErrCold or journal.ErrCongested, and then waits in the log's ReadCold or AwaitReady. Only
+// fetch responses hold files for long, and they may hold only half of the limit, so every waiting
+// task eventually gets a descriptor. A file stays open at least until the task that uses it blocks.
+// To keep the file open for longer, the task acquires the segment or pins the file.
 
 // Pool is an env.Disk that tracks and limits its open files.
 type Pool struct {
 	env.Disk
-	// limit is the number of files that stay open. 0 means no limit, and segments then stays empty.
+	// limit is the number of files that stay open. 0 means no limit, in which case the segments list
+	// is not maintained.
 	limit int
-	// segments are those whose log file is open. others counts the remaining handles.
+	// segments lists the segments whose log file is open. others counts all other open files.
 	segments []*Segment
 	others   int
 	// onlyCopies counts the segments that stay open because their file was unlinked.
@@ -38,7 +40,8 @@ type Pool struct {
 	// most recently woken task may open.
 	queue    task.Signal
 	admitted *Segment
-	// syncers counts the tasks that write and sync a log's small files; syncerDone wakes the next.
+	// syncers counts the tasks between BeginSync and EndSync. syncerDone wakes the tasks that wait in
+	// BeginSync.
 	syncers    int
 	syncerDone task.Signal
 	closer
@@ -65,7 +68,8 @@ func NewPool(disk env.Disk, scanBytes int) *Pool {
 }
 
 // SetLimit sets the number of files that stay open. Call it before any file is opened. loop runs
-// the task that closes excess files, and a failed sync fails j. Both are nil during recovery.
+// the task that closes excess files. If one of that task's syncs fails, it marks the journal j as
+// failed. loop and j are nil during recovery.
 func (p *Pool) SetLimit(limit int, loop *task.Loop, j *journal.Journal) {
 	p.limit, p.loop, p.journal = limit, loop, j
 }
@@ -81,8 +85,9 @@ func (p *Pool) OverLimit() bool { return p.limit > 0 && p.count() > p.limit }
 // UnderLimit reports whether another file can be opened within the limit.
 func (p *Pool) UnderLimit() bool { return p.limit == 0 || p.count() < p.limit }
 
-// atBound reports whether opening a segment must wait. Two segments beyond the lent ones are always
-// allowed, so that files which cannot be closed do not stop the queue.
+// atBound reports whether the pool is so far above its limit that opening a segment must wait. Two
+// segments may always be open in addition to those lent to fetch responses, so that files which
+// cannot be closed do not block the queue forever.
 func (p *Pool) atBound() bool {
 	return p.limit > 0 && p.count() >= p.limit+max(p.limit/4, 2) && len(p.segments) >= p.lent+2
 }
@@ -152,9 +157,9 @@ func (s *Segment) MayOpen() bool {
 	return s.File != nil || f.limit == 0 || f.admitted == s || !f.queue.Waiting() && !f.atBound()
 }
 
-// MayAppend is like MayOpen for the active segment. Appends also wait after a roll at the bound,
-// and while the segment is being drained. Otherwise busy partitions would never release their
-// descriptors.
+// MayAppend is like MayOpen for the active segment. An append must also wait in the queue if the
+// segment is being synced in order to be closed, or was created by a roll while the pool was at its
+// bound. Otherwise busy partitions would never release their descriptors.
 func (s *Segment) MayAppend() bool {
 	if s.draining || s.overBound {
 		return s.Pool.admitted == s
@@ -170,7 +175,7 @@ func (s *Segment) NoteRoll() { s.overBound = s.Pool.atBound() }
 func (p *Pool) Await(t *task.Task, s *Segment, deadline kafka.Instant) error {
 	if p.journal.Failed() == nil {
 		p.startCloser()
-		defer p.startCloser() // the closer admits the next task
+		defer p.startCloser() // wake the closer, which admits the next waiting task
 		if err := p.queue.Wait(t, deadline, "a file descriptor"); err != nil {
 			return err
 		}
@@ -179,19 +184,20 @@ func (p *Pool) Await(t *task.Task, s *Segment, deadline kafka.Instant) error {
 	return nil
 }
 
-// Pace yields to the closer if too many files are open. Tasks that read one segment after another
-// call it.
+// Pace yields if too many files are open, so that the task that closes them can run. Tasks that
+// read one segment after another call it.
 func (p *Pool) Pace(t *task.Task) {
 	if p.closing && p.OverLimit() {
 		t.Yield()
 	}
 }
 
-// BeginSync waits until another task may write and sync a log's small files. Call EndSync
-// afterwards.
+// BeginSync limits how many tasks write and sync the small files of logs at once, because each
+// needs descriptors. It blocks until the caller may start. Call EndSync afterwards.
 func (p *Pool) BeginSync(t *task.Task) {
 	for p.limit > 0 && p.syncers >= max(p.limit/8, 2) {
-		_ = p.syncerDone.Wait(t, kafka.Never, "other logs to be synced") // no deadline
+		// the wait cannot fail without a deadline
+		_ = p.syncerDone.Wait(t, kafka.Never, "other logs to be synced")
 	}
 	p.syncers++
 }

@@ -15,8 +15,9 @@ type Scanned struct {
 	Position int64
 }
 
-// Scan visits every batch from a position to the segment's size, checking each.
-// The batches are valid during the visit only. Known corruption in deleted records is skipped.
+// Scan checks and visits every batch from a position to the segment's end. A batch is valid only
+// during its visit. Scan skips a known corrupt range if all its records are deleted, and fails at
+// any other corruption.
 func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) error {
 	s.Acquire()
 	defer s.Release()
@@ -47,8 +48,8 @@ func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) erro
 	return nil
 }
 
-// RebuildIndexes rebuilds the offset and time indexes of a segment whose batches are all durable.
-// The indexes end at the first corrupt batch, which does not take the log offline.
+// RebuildIndexes rebuilds the offset and time indexes of a segment whose batches are all durable. A
+// corrupt batch is not an error, so that the log stays online: indexing just stops there.
 func (s *Segment) RebuildIndexes(t *task.Task, indexIntervalBytes int64) error {
 	if err := errors.Join(s.Offsets.TruncateEntries(0), s.Times.TruncateEntries(0)); err != nil {
 		return err

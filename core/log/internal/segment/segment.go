@@ -31,8 +31,8 @@ type Segment struct {
 	Name string
 	Pool *Pool
 	// File is nil until Open, and after the pool has closed it. poolIndex is the segment's index in
-	// Pool.segments, and used is the reference bit of the pool's clock. kept is set if the file is
-	// about to be removed or replaced, and so must stay open.
+	// Pool.segments. used marks the segment as recently used, for the clock algorithm that picks files
+	// to close. kept is set if the file is about to be removed or replaced, and so must stay open.
 	File       env.File
 	poolIndex  int
 	used, kept bool
@@ -43,10 +43,11 @@ type Segment struct {
 	// handles that Relink has replaced; see unlinked.go.
 	onlyCopy bool
 	detached []env.File
-	// overBound is set if the pool was at its bound when a roll created the segment. Pool.Await clears
-	// it.
+	// overBound is set if a roll created the segment while the pool was at its bound on open files.
+	// The next append must then wait in Pool.Await, which clears the flag.
 	overBound bool
-	// lent is set if a response may hold the log file. lentAt is when it was last lent.
+	// lent is set if a fetch response may be holding the log file open. lentAt is when a response last
+	// got the file.
 	lent   bool
 	lentAt kafka.Instant
 	Size   int64
@@ -74,11 +75,12 @@ type Segment struct {
 
 	unwritten
 	// synced is the number of durable bytes, or -1 while the file's length is not durable. written is
-	// the position up to which writeback was started. Invariant: neither is above Size.
+	// the position up to which writeback was started. Invariant: synced <= Size and written <= Size.
 	synced  int64
 	written int64
-	// syncing is held during a sync of the log file, and syncFailed is the error of a failed one. The
-	// kernel reports a failure only once, so one of two concurrent syncs would succeed.
+	// syncing is held during a sync of the log file, and syncFailed is the error of a failed sync.
+	// Syncs must not overlap: the kernel reports a failure only once, so one of two concurrent syncs
+	// would wrongly succeed.
 	syncing    tasklock.Lock
 	syncFailed error
 	// BypassedTo is, during recovery, the end position of the batches that bypassed the journal.
@@ -87,8 +89,12 @@ type Segment struct {
 	// files.
 	readers int
 	Retired bool
-	// blankTail is set if the device cannot hold truncated data after the end of the file, so a torn
-	// append leaves zeros. Only then may a commit write its frame before the sync has finished.
+	// blankTail is set if no previously truncated data can remain on the device after the end of the
+	// file, so that a torn append leaves zeros rather than old batches.
+	//
+	// For a batch that bypasses the journal, the journal stores only a description. If blankTail is
+	// set, it may write that description while the segment is still being synced. Otherwise it must
+	// wait for the sync.
 	blankTail bool
 	// corrupt are the ranges known to be corrupt, in order.
 	corrupt []*Corruption
@@ -123,7 +129,8 @@ func (s *Segment) create() error {
 func (s *Segment) CreateReplacing() error {
 	err := s.create()
 	if errors.Is(err, env.ErrExist) {
-		// If only an index existed, the log file is open.
+		// Close before removing: if only an index file was left over, create has already opened the log
+		// file.
 		if err = errors.Join(s.CloseFiles(), s.Remove()); err == nil {
 			err = s.create()
 		}
@@ -206,8 +213,8 @@ func (s *Segment) Seal() {
 	s.releaseReservation()
 }
 
-// truncate removes the batches from position on, where the batch with offset starts. It then
-// rereads the batches after the last remaining index entry.
+// truncate removes the batches from a file position on. offset is the first offset that is removed.
+// It then rereads the batches after the last remaining index entry, to recompute the timestamps.
 func (s *Segment) truncate(
 	t *task.Task, position int64, offset kafka.Offset, scratch []byte,
 ) error {
@@ -216,7 +223,7 @@ func (s *Segment) truncate(
 	defer func() { s.Rewrites++ }()
 	s.Acquire()
 	defer s.Release()
-	s.syncing.Acquire(t) // wait for a running drain, whose sync does not cover the truncation
+	s.syncing.Acquire(t) // wait for a running sync, which does not cover this truncation
 	s.syncing.Release()
 	if err := errors.Join(s.Open(), s.Flush()); err != nil {
 		return err
@@ -373,7 +380,7 @@ func (s *Segment) Release() {
 	case s.Retired:
 		_ = s.CloseFiles() // nothing is written to a retired segment
 	case f.loop == nil && f.OverLimit():
-		s.CloseIfIdle() // recovery has no closer
+		s.CloseIfIdle() // during recovery no background task closes files
 	default:
 		f.wakeCloser()
 	}
@@ -383,7 +390,7 @@ func (s *Segment) Release() {
 func (s *Segment) Retire() error {
 	s.Retired = true
 	if s.readers > 0 {
-		_ = s.keepOpen() // a reader that needs a missing file gets its own error
+		_ = s.keepOpen() // if a file cannot be opened, the reader that needs it gets the error itself
 		return nil
 	}
 	return s.CloseFiles()
@@ -419,11 +426,14 @@ func (s *Segment) Sync(t *task.Task) error {
 	assert.That(!s.Retired, "a segment is retired only after its entries are committed")
 	s.Acquire()
 	defer s.Release()
-	s.blankTail = true // later batches go into later frames, which are written after this sync
+	// This sync makes any earlier truncation durable. It finishes before the journal writes entries
+	// for later batches, so blankTail can be set already.
+	s.blankTail = true
 	return s.SyncBatches(t)
 }
 
-// Bypassed returns the journal's description of a batch that bypasses it.
+// Bypassed returns the description that the journal stores in place of a batch that is written only
+// to the segment.
 func (s *Segment) Bypassed(position kafka.Position, b batch.Batch) journal.Bypassed {
 	header := b[:batch.HeaderSize:batch.HeaderSize]
 	if s.blankTail {
@@ -435,8 +445,8 @@ func (s *Segment) Bypassed(position kafka.Position, b batch.Batch) journal.Bypas
 	}
 }
 
-// IsSuspect reports whether the use of an index has shown it to be corrupt. A known corrupt batch
-// has to be repaired first.
+// IsSuspect reports whether an index was found to be corrupt or outdated and should be rebuilt. It
+// returns false while the segment has a known corrupt batch, which must be repaired first.
 func (s *Segment) IsSuspect() bool {
 	return (s.Offsets.Suspect || s.Times.Suspect || s.Aborted.Suspect || s.Aborted.Outdated) &&
 		!s.IsCorrupt()

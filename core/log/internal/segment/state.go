@@ -20,7 +20,8 @@ type State struct {
 	// after the last offset index entry.
 	LastTimeEntry kafka.Timestamp
 	SinceEntry    int64
-	// Aborted describes the durable entries of the .txnindex. It is not saved for the durable point.
+	// Aborted describes the durable entries of the .txnindex. It is not encoded for the segment in a
+	// logstate.DurablePoint.
 	Aborted index.TransactionsState
 }
 
@@ -55,8 +56,9 @@ func (s *State) DefaultCreated(now kafka.Timestamp) {
 	}
 }
 
-// OpenIndexes opens the offset and time indexes during recovery, and truncates them to the restored
-// entries. It returns the names of those that have fewer.
+// OpenIndexes opens the offset and time indexes during recovery, and truncates them to the entry
+// counts that Restore has set. It returns the names of the index files that have fewer entries than
+// that.
 func (s *Segment) OpenIndexes() (short []string, err error) {
 	for _, x := range []*index.Index{&s.Offsets.Index, &s.Times.Index} {
 		isShort, err := x.OpenAndTrim()

@@ -15,8 +15,9 @@ import (
 )
 
 // Another process may delete, rename or replace the file of an open segment. Reads and appends
-// still succeed, but the handle is then the only way to the data. The log's scrub and Close check
-// for such segments, and copy each from its handle to a new file with the original name.
+// still succeed, but the open handle is then the only way to reach the data. The log's scrub and
+// Close check for such segments, and copy each from its handle to a new file with the original
+// name.
 
 // restoreStepBytes is how much of a segment is copied at a time.
 const restoreStepBytes = 1 << 20
@@ -27,8 +28,9 @@ func (s *Segment) IsUnlinked() bool {
 	return ok && file.Unlinked()
 }
 
-// holdsOnlyCopy reports whether the open log file must stay open until it is restored. That applies
-// to at most a quarter of the pool's files, so that the queue for descriptors still advances.
+// holdsOnlyCopy reports whether the log file must stay open because it was unlinked, so that
+// closing it would lose its data. Such files may use at most a quarter of the pool's limit, so that
+// tasks waiting for a descriptor still get one.
 func (s *Segment) holdsOnlyCopy() bool {
 	f := s.Pool
 	if s.onlyCopy || f.onlyCopies >= f.limit/4 || !s.IsUnlinked() {
@@ -46,21 +48,25 @@ func (s *Segment) forgetOnlyCopy() {
 	}
 }
 
-// IsDetached reports whether the open log file is not the one in a listing of its directory.
+// IsDetached reports whether the open log file has been removed or replaced. entries is a sorted
+// listing of its directory.
 func (s *Segment) IsDetached(entries []env.Entry) bool {
 	if s.File == nil || s.kept {
 		return false
 	}
 	at, found := slices.BinarySearchFunc(entries, path.Base(s.Name),
 		func(e env.Entry, name string) int { return cmp.Compare(e.Name, name) })
-	// An operator may have replaced a corrupt file with an intact one.
+	// A corrupt segment whose file was replaced by one of the same size does not count as detached: an
+	// operator may have put an intact copy there, which Relink would overwrite.
 	return !found || entries[at].Size != s.File.Size() || !s.IsCorrupt() && s.IsUnlinked()
 }
 
 // Relink copies the segment from its open handle to a new file with the same name, and switches to
 // that file. Appends continue meanwhile. The caller must have acquired the segment. entries is the
-// listing of its directory. Relink skips the switch if live returns false, and otherwise calls
-// switched right after it.
+// listing of its directory.
+//
+// Relink calls live just before the switch, and discards the copy if live returns false. It calls
+// switched right after the switch.
 func (s *Segment) Relink(t *task.Task, entries []env.Entry, live func() bool,
 	switched func()) error {
 	disk, temporary := s.Pool.Disk, s.Name+".tmp"
@@ -72,12 +78,12 @@ func (s *Segment) Relink(t *task.Task, entries []env.Entry, live func() bool,
 		return s.Pool.noteError(err)
 	}
 	r := restoration{segment: s, file: file, buffer: make([]byte, restoreStepBytes)}
-	if err = r.catchUpAndSync(t); err == nil { // most of the work, while commits can still sync
+	if err = r.catchUpAndSync(t); err == nil { // copy most data before switchOver blocks other syncs
 		err = r.switchOver(t, live, switched)
 	}
 	if s.File != file {
 		_ = file.Close()           // the copy is discarded
-		_ = disk.Remove(temporary) // recovery ignores a leftover
+		_ = disk.Remove(temporary) // if this fails, recovery ignores the .tmp file
 	}
 	listed := slices.ContainsFunc(entries,
 		func(e env.Entry) bool { return e.Name == path.Base(s.Name) })
@@ -92,13 +98,14 @@ type restoration struct {
 	segment *Segment
 	file    env.File
 	buffer  []byte
-	// copied and synced are sizes of the copy. The copy is valid while the segment's Rewrites equals
-	// rewrites.
+	// copied is the number of bytes copied so far, and synced the number that are durable. rewrites is
+	// the segment's Rewrites when copying began; if that changes, copying starts over.
 	copied, synced int64
 	rewrites       int
 }
 
-// catchUp copies until the copy is complete, and returns without blocking again.
+// catchUp copies until the copy has all of the segment's bytes. It does not block after its last
+// check, so the copy is still complete when it returns.
 func (r *restoration) catchUp(t *task.Task) error {
 	for s := r.segment; ; {
 		if r.rewrites != s.Rewrites {
@@ -148,7 +155,7 @@ func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()
 		return err
 	}
 	if s.kept || !live() {
-		return nil // it was deleted meanwhile
+		return nil // the segment was deleted or replaced meanwhile
 	}
 	if err := s.Pool.Rename(s.Name+".tmp", s.Name); err != nil {
 		return err
@@ -168,7 +175,7 @@ func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()
 // closeDetached closes the handles that were replaced, once no task reads them.
 func (s *Segment) closeDetached() {
 	for _, file := range s.detached {
-		_ = file.Close() // it was copied
+		_ = file.Close() // the data is in the new file, so a close error does not matter
 	}
 	s.detached = nil
 }

@@ -12,8 +12,8 @@ const (
 	verifiedFor = time.Minute
 	// verifiedSpansMax limits the cached offset ranges of a segment. A sequential reader needs one.
 	verifiedSpansMax = 16
-	// rollGrace is how long after the last read of the active segment it may still be read without
-	// verification, if it has been rolled meanwhile.
+	// rollGrace is how long reads of a just-rolled segment still skip verification, counted from the
+	// last read while the segment was active.
 	rollGrace = time.Second
 )
 
@@ -27,8 +27,8 @@ type verifiedReads struct {
 
 type verifiedSpan struct{ from, end kafka.Offset }
 
-// NoteActiveRead records a read of the active segment, whose readers may finish it unverified for
-// a short time after a roll.
+// NoteActiveRead records a read of the active segment. If the segment is rolled, reads skip
+// verification until rollGrace after this call, so that its readers can finish it cheaply.
 func (s *Segment) NoteActiveRead(now kafka.Instant) { s.reads.graceUntil = now.Plus(rollGrace) }
 
 // NeedsVerification reports whether [from, end) of a closed segment must be verified before a read.

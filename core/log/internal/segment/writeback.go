@@ -6,9 +6,10 @@ import (
 	"odradek/core/kafka"
 )
 
-// Writeback is started in steps. Journal commits wait while the device writes a step, which takes
-// over a millisecond for a large one. Small steps shorten that wait, but need more I/O operations,
-// whose rate many devices limit, and each still delays a commit.
+// Writeback of a segment's dirty pages is started in steps: byte ranges of a fixed size, either
+// large or small. Journal commits wait while the device writes a step, which takes over a
+// millisecond for a large one. Small steps shorten that wait, but each one still delays a commit.
+// They also need more I/O operations, whose rate many devices limit.
 //
 // Small steps are therefore used only at a medium load. At a low load, large steps are too rare to
 // matter. At a high load, in bytes or in appends, there is no CPU time to spare.
@@ -33,15 +34,15 @@ type Writeback struct {
 	large int
 	// smallFrom is the earliest time of the next small step.
 	smallFrom kafka.Instant
-	// appends and bytes count the appends after the instant in since. All three are reset when bytes
-	// reaches a large step.
+	// appends and bytes count the appends of the current load measurement, which began at since. A new
+	// measurement begins when bytes reaches the size of a large step.
 	appends, bytes int
 	since          kafka.Instant
 	// mediumUntil is when the load stops counting as medium. Each measurement updates it.
 	mediumUntil kafka.Instant
 }
 
-// NewWriteback returns a pacer whose large steps have stepBytes.
+// NewWriteback returns a Writeback whose large steps are stepBytes long.
 func NewWriteback(stepBytes int, now kafka.Instant) Writeback {
 	return Writeback{large: stepBytes, since: now}
 }

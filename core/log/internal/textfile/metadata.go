@@ -55,7 +55,8 @@ func ParseMetadata(dir string, text []byte) (kafka.TopicID, error) {
 	return id, nil
 }
 
-// corruptBytesMax is the number of bytes in which a corrupt value may differ from the right one.
+// corruptBytesMax is the maximum number of bytes in which a value may differ from the expected one
+// and still count as a corrupt copy of it.
 const corruptBytesMax = 2
 
 // Resembles reports whether two values of equal length differ in at most corruptBytesMax bytes.
@@ -69,11 +70,13 @@ func Resembles(a, b []byte) bool {
 	return differing <= corruptBytesMax
 }
 
-// SalvageTopicID extracts the topic ID from a partition.metadata with a few corrupt bytes. If these
-// are in the ID, the result only Resembles the right one.
+// SalvageTopicID extracts the topic ID from a partition.metadata with a few corrupt bytes. If the
+// corrupt bytes are within the ID, the result differs slightly from the true ID, so compare it with
+// Resembles.
 func SalvageTopicID(text []byte) (id kafka.TopicID, ok bool) {
 	const idLength = 22
-	blank := bytes.TrimSuffix(EncodeMetadata(id), []byte("\n")) // Kafka writes no newline
+	// Kafka writes no final newline, so accept both lengths
+	blank := bytes.TrimSuffix(EncodeMetadata(id), []byte("\n"))
 	if len(text) != len(blank) && len(text) != len(blank)+1 {
 		return id, false
 	}

@@ -13,14 +13,16 @@ import (
 )
 
 // Kafka's checkpoint format has no field for a checksum, so the clean shutdown marker holds the
-// checksums. Both Kafka and Odradek remove the marker at startup, before they change a checkpoint.
+// checksums. They cannot become stale: both Kafka and Odradek remove the marker at startup, before
+// they change a checkpoint.
 
 // CheckpointSums are the checksums of the files in CheckpointNames.
 type CheckpointSums [3]uint32
 
 const checkpointSumsFormat = `"odradekCheckpoints":"%08x-%08x-%08x"`
 
-// CheckpointNames returns the recovery point, log start offset and cleaner checkpoints, in order.
+// CheckpointNames returns the file names of the recovery point, log start offset and cleaner
+// checkpoints, in that order.
 func CheckpointNames() [3]string {
 	return [...]string{filename.RecoveryPoints, filename.LogStartOffsets, filename.CleanerOffsets}
 }
@@ -39,7 +41,8 @@ func ParseCheckpointSums(marker string) (sums CheckpointSums, ok bool) {
 }
 
 // cleanShutdownFormat is the text of the clean shutdown marker, which lets Kafka skip log recovery.
-// It also has an identifier of the saved States, and checksums. Kafka ignores those fields.
+// Odradek adds fields that Kafka ignores: an identifier of the log States saved at this shutdown,
+// and checksums.
 const cleanShutdownFormat = `{"version":0,"brokerEpoch":%d,"odradekStates":"%s",%s,` +
 	`"odradekChecksum":"` + textsum.Placeholder + `"}`
 

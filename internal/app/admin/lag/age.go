@@ -15,11 +15,13 @@ import (
 )
 
 const (
-	// ageBytesMax is the budget of AddAges. Each leader can exceed it by one batch.
+	// ageBytesMax limits the total bytes that AddAges fetches. Each leader can exceed it by one batch.
 	ageBytesMax = 8 << 20
-	// fetchCostBytes is the least that a fetch is charged, which allows 512 fetches.
+	// fetchCostBytes is the minimum that a fetch counts towards ageBytesMax, which limits AddAges to
+	// 512 fetches.
 	fetchCostBytes = 16 << 10
-	// peekBytes covers about 50 consecutive transaction markers.
+	// peekBytes is the size limit of one fetch. It is enough to skip about 50 consecutive transaction
+	// markers.
 	peekBytes = 4 << 10
 	// peeksMax limits the fetches for one partition.
 	peeksMax = 8
@@ -30,12 +32,14 @@ var (
 	errNoRecord    = errors.New("found no record near the committed offset")
 )
 
-// AddAges reads the first unconsumed record of each lagging partition, as far as the budget allows.
-// It starts with the partitions in first, and then takes turns among the groups, highest lag first.
+// AddAges sets Oldest for each lagging partition by reading its first unconsumed record, and stops
+// fetching after ageBytesMax bytes. It starts with the partitions listed in first. It then takes
+// one partition from each group in turn, beginning with each group's most lagging partition.
 func (m *Measurement) AddAges(ctx context.Context, first ...*Partition) {
 	var spent atomic.Int64
 	fetch := func(ctx context.Context, peek admin.Peek) (admin.Peeked, error) {
-		// Checking in advance keeps a page that polls from filling the broker's authorizer log.
+		// Check the permission before fetching, so that a polling console page does not fill the broker's
+		// authorizer log with denials.
 		allowed := m.topics[peek.Topic].AuthorizedOperations
 		if allowed > 0 && allowed&(1<<kmsg.ACLOperationRead) == 0 {
 			return admin.Peeked{}, kerr.TopicAuthorizationFailed
@@ -48,7 +52,7 @@ func (m *Measurement) AddAges(ctx context.Context, first ...*Partition) {
 		return peeked, err
 	}
 	m.eachLeader(ctx, m.lagging(first), func(ctx context.Context, leader int32, led []*Partition) {
-		known := map[admin.Peek]age{} // groups are often at the same offset
+		known := map[admin.Peek]age{} // cache, as groups are often at the same offset
 		for _, p := range led {
 			peek := admin.Peek{Leader: leader, Topic: p.Topic, TopicID: m.topics[p.Topic].TopicID,
 				Partition: p.Partition, Offset: p.Next(), BytesMax: peekBytes}

@@ -24,7 +24,8 @@ func Describe(ctx context.Context, client *kgo.Client, names ...string) []*admin
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	// This also separates the groups that are not authorized, which would fail a whole request.
+	// Look up the coordinators first. This also identifies the groups that the caller may not
+	// describe, any one of which would fail a whole describe request.
 	coordinators := kadm.NewClient(client).FindGroupCoordinators(ctx, names...)
 	groups, byCoordinator := make([]*admin.Group, len(names)), map[int32][]int{}
 	for i, name := range names {
@@ -43,7 +44,8 @@ func Describe(ctx context.Context, client *kgo.Client, names ...string) []*admin
 			}
 			described, err := admin.DescribeCommitted(ctx, client, batch)
 			for _, i := range indexes {
-				// After a timeout, a group can be "not found" only because its type was not tried.
+				// Discard the results after a timeout: a group may be reported as not found only because the
+				// request for its group type was never sent.
 				if groups[i] = described[names[i]]; err != nil || ctx.Err() != nil {
 					groups[i] = &admin.Group{Name: names[i], Err: cmp.Or(err, ctx.Err())}
 				}

@@ -8,13 +8,14 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// ErrAgeSkipped means that a measurement used up its budget before it reached a partition.
+// ErrAgeSkipped means that AddAges reached its fetch limit, ageBytesMax, before it read the
+// partition.
 var ErrAgeSkipped = errors.New("too many lagging partitions to read a record from each")
 
 // Group is a group with its lag.
 type Group struct {
 	*admin.Group
-	// Partitions replaces the field of admin.Group. It is sorted by topic and partition.
+	// Partitions shadows admin.Group.Partitions. It is sorted by topic and partition.
 	Partitions []*Partition
 }
 
@@ -24,9 +25,9 @@ type Partition struct {
 	admin.GroupPartition
 	// Start is the log start offset, or -1 if it is unavailable.
 	Start int64
-	// TopicDeleted is set if the offset has outlived its topic or partition.
+	// TopicDeleted is set if the group has an offset for a topic or partition that no longer exists.
 	TopicDeleted bool
-	// NoRecords is set if the offsets before End are all transaction markers or have been compacted
+	// NoRecords is set if the unconsumed offsets are all transaction markers or have been compacted
 	// away. Lag is then 0.
 	NoRecords bool
 	// Oldest is the timestamp of the first unconsumed record. If it is zero although Lag is
@@ -55,7 +56,7 @@ func (p *Partition) setLag() {
 	case p.Err != nil || p.Committed < 0:
 		p.Lag = -1
 	case p.share && p.Lag >= 0:
-		p.Lag = min(p.Lag, left) // the broker has subtracted the finished records
+		p.Lag = min(p.Lag, left) // the broker's lag already excludes finished records
 	default:
 		p.Lag = left
 	}
@@ -63,10 +64,11 @@ func (p *Partition) setLag() {
 
 // Total is the lag of several partitions.
 type Total struct {
-	// Lag is -1 if no partition has one. It is a lower bound if Err is set.
+	// Lag is -1 if no partition has a known lag. It is a lower bound if Err is set.
 	Lag int64
 	Err error
-	// Oldest is the earliest timestamp found, or zero. A record may be older if AgeErr is set.
+	// Oldest is the earliest timestamp of an unconsumed record, or zero. If AgeErr is set, some
+	// partitions were not read and may hold an older record.
 	Oldest time.Time
 	AgeErr error
 }

@@ -81,7 +81,7 @@ func TestFindAge(t *testing.T) {
 	}
 }
 
-func TestGroupsTakeTurns(t *testing.T) {
+func TestLaggingOrdersGroupsRoundRobin(t *testing.T) {
 	visible := withLag(1)
 	m := Measurement{Groups: []*Group{
 		{Partitions: []*Partition{withLag(80), visible, withLag(90), withLag(0)}},

@@ -74,7 +74,7 @@ func (m *Measurement) loadMetadata(ctx context.Context, groups []*admin.Group) e
 		return nil // the request would list every topic
 	}
 	response, err := request.RequestWith(ctx, m.client)
-	if err != nil && ctx.Err() == nil { // the client may have picked a broker that has just failed
+	if err != nil && ctx.Err() == nil { // retry once: the broker may have just failed
 		response, err = request.RequestWith(ctx, m.client)
 	}
 	if err != nil {
@@ -90,8 +90,9 @@ func (m *Measurement) loadMetadata(ctx context.Context, groups []*admin.Group) e
 	return nil
 }
 
-// positions returns the partitions of a group. A share group has no state for a partition that was
-// added while it had no members; all of its records count as backlog.
+// positions returns the partitions of a group. For a share group it also includes partitions that
+// were added to a topic while the group had no members. The group has no state for them, so all
+// their records count as backlog.
 func (m *Measurement) positions(g *admin.Group) []admin.GroupPartition {
 	if g.Type != "Share" {
 		return g.Partitions
@@ -165,7 +166,8 @@ func (m *Measurement) addBounds(ctx context.Context, leader int32, partitions []
 	}
 }
 
-// listOffsets queries one leader. kadm would retry a failed leader until the deadline.
+// listOffsets sends ListOffsets directly to one leader. It avoids kadm, which would keep retrying a
+// failed leader until the deadline.
 func listOffsets(
 	ctx context.Context, leader kmsg.Requestor, set kadm.TopicsSet, timestamp kafka.Timestamp,
 ) (map[partitionKey]kadm.ListedOffset, error) {

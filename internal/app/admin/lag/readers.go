@@ -19,14 +19,15 @@ const (
 	// searchedMax and searchTimeout limit Readers.
 	searchedMax   = 50_000
 	searchTimeout = 5 * time.Second
-	// probedPartitionsMax bounds the response of withPossibleOffsets, which lists every partition
-	// for every group.
+	// probedPartitionsMax is the largest partition count for which withPossibleOffsets sends requests.
+	// Each response lists every partition for every group.
 	probedPartitionsMax = 100
 )
 
-// Readers returns the candidates that subscribe to a topic or have offsets in it. Kafka has no such
-// index, so it describes each candidate, the active ones first. unchecked counts those that failed
-// or exceeded the limits of the search, and err is the first failure.
+// Readers returns the candidates that subscribe to a topic or have offsets in it. Kafka cannot list
+// groups by topic, so Readers describes each candidate, starting with the active groups. unchecked
+// counts the candidates that failed or exceeded the limits of the search, and err is the first
+// failure.
 func Readers(
 	ctx context.Context, client *kgo.Client, topic kadm.TopicDetail, candidates []admin.ListedGroup,
 ) (readers []admin.ListedGroup, unchecked int, err error) {
@@ -59,8 +60,9 @@ func Readers(
 	return readers, unchecked, err
 }
 
-// withPossibleOffsets removes the groups that are known to have no offset in a topic, which costs
-// less than describing them. It keeps a group after any failure.
+// withPossibleOffsets returns groups without those that are known to have no committed offset in
+// topic. Fetching their offsets is cheaper than describing them. A group whose offsets cannot be
+// fetched is kept.
 func withPossibleOffsets(
 	ctx context.Context, client kmsg.Requestor, topic kadm.TopicDetail, groups []string,
 ) []string {

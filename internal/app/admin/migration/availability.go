@@ -46,7 +46,8 @@ func (c *checker) checkHealth() {
 	}
 }
 
-// checkAvailability reports what stops working while the node, or else any one node, is down.
+// checkAvailability reports what stops working while the node to migrate is down. If no node's
+// settings were given, it considers the loss of any one node.
 func (c *checker) checkAvailability() {
 	h, subject := c.cluster.health, "one node"
 	stops := func(id int32) bool { return c.node == nil || id == int32(c.node.NodeID) }

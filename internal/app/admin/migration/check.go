@@ -57,13 +57,14 @@ func Check(ctx context.Context, o Options) []Finding {
 	return c.evaluate()
 }
 
-// checker holds the inputs of the checks. Each is nil if it could not be read.
+// checker holds the inputs and findings of the checks. cluster, static and node are each nil if
+// they could not be read.
 type checker struct {
 	Options
 	cluster *cluster
 	static  *config.Static
 	node    *config.Node
-	// rejected names the entries of the file that are already reported as blockers.
+	// rejected lists the settings in the node's properties file that are already reported as blockers.
 	rejected []string
 	findings []Finding
 }

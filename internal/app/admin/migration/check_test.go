@@ -56,11 +56,12 @@ func newFixture(t *testing.T) fixture {
 	return f
 }
 
-// apply makes one change, written as "PLACE NAME=VALUE".
+// apply makes one change to the fixture, written as "PLACE NAME=VALUE". PLACE selects what to
+// change, such as "file" for the node's settings or "topic" for a topic config.
 func (f fixture) apply(change string) {
 	place, pair, _ := strings.Cut(change, " ")
 	name, value, _ := strings.Cut(pair, "=")
-	number, _ := strconv.Atoi(value) // only for places that take one
+	number, _ := strconv.Atoi(value) // 0 if the value is not a number
 	set := func(configs *[]kadm.Config, source kmsg.ConfigSource) {
 		*configs = append(*configs, kadm.Config{Key: name, Value: &value, Source: source})
 	}

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/base/units"
 )
 
-// verdict is how Odradek treats one config.
+// verdict describes how Odradek treats one config.
 type verdict struct {
 	// rejected is the reason why the config is invalid or unsupported.
 	rejected error
@@ -21,14 +21,14 @@ type verdict struct {
 	ignored string
 }
 
-// judgeSetting checks one broker setting in isolation.
-func judgeSetting(name, value string) verdict {
+// classifySetting checks one broker setting in isolation.
+func classifySetting(name, value string) verdict {
 	if d, ok := brokerDefinition(name); ok {
 		if name == config.AuthorizerClass && value != "" && value != config.StandardAuthorizer {
 			return verdict{rejected: fmt.Errorf("%s=%s: the only supported authorizer is %s", name, value,
 				config.StandardAuthorizer)}
 		}
-		return judgeValue(d, value)
+		return classifyValue(d, value)
 	}
 	if config.IsAlias(name) || strings.HasPrefix(name, config.Providers+".") {
 		return verdict{}
@@ -37,7 +37,7 @@ func judgeSetting(name, value string) verdict {
 	if err != nil {
 		return verdict{rejected: config.WhyNotServed(name)}
 	}
-	_, reason, _ := strings.Cut(strings.Join(warnings, "; "), ": ") // drops the location
+	_, reason, _ := strings.Cut(strings.Join(warnings, "; "), ": ") // strips the source prefix
 	return verdict{ignored: reason}
 }
 
@@ -48,8 +48,8 @@ func brokerDefinition(name string) (*config.Definition, bool) {
 	return config.Broker(name)
 }
 
-func judgeValue(d *config.Definition, value string) verdict {
-	if value == "" || strings.Contains(value, "${") { // hidden, or resolved by a config provider
+func classifyValue(d *config.Definition, value string) verdict {
+	if value == "" || strings.Contains(value, "${") { // hidden, or a config provider reference
 		return verdict{}
 	}
 	canonical, err := d.Canonical(value)
@@ -69,11 +69,11 @@ func (c *checker) checkBrokerConfigs() {
 		for _, setting := range b.configs {
 			switch setting.Source {
 			case kmsg.ConfigSourceStaticBrokerConfig:
-				found.add(c.judgeStatic(b, setting), fmt.Sprint(b.id))
+				found.add(c.checkStatic(b, setting), fmt.Sprint(b.id))
 			case kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig:
 				if c.node == nil || b == c.running() ||
 					!c.isMember() && setting.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig {
-					found.add(c.judgeDynamic(setting), fmt.Sprint(b.id))
+					found.add(c.checkDynamic(setting), fmt.Sprint(b.id))
 				}
 			}
 		}
@@ -81,9 +81,11 @@ func (c *checker) checkBrokerConfigs() {
 	c.addGrouped("settings", "broker", found)
 }
 
-// judgeStatic finds unsupported settings in files that the check cannot read. They only block the
-// broker that has them, unless they concern ZooKeeper.
-func (c *checker) judgeStatic(b *runningBroker, setting kadm.Config) Finding {
+// checkStatic checks a static setting that a running broker reports. This is the only way to check
+// other nodes, whose properties files cannot be read from here. An unsupported setting blocks only
+// that broker's migration, so it is just a warning when a particular node is being checked. An
+// unfinished ZooKeeper migration blocks every node.
+func (c *checker) checkStatic(b *runningBroker, setting kadm.Config) Finding {
 	name, value := setting.Key, setting.MaybeValue()
 	if name == "zookeeper.metadata.migration.enable" && value == "true" {
 		return Finding{Status: Blocker, Summary: "the migration from ZooKeeper is not finished",
@@ -97,7 +99,7 @@ func (c *checker) judgeStatic(b *runningBroker, setting kadm.Config) Finding {
 		return Finding{Status: Warning, Remedy: "switch consumers to group.protocol=classic",
 			Summary: "the consumer protocol is enabled, but a mixed cluster needs group.version=1 for it"}
 	}
-	err := judgeSetting(name, value).rejected
+	err := classifySetting(name, value).rejected
 	if err == nil || slices.Contains(c.rejected, name) {
 		return Finding{}
 	}
@@ -109,14 +111,14 @@ func (c *checker) judgeStatic(b *runningBroker, setting kadm.Config) Finding {
 	return f
 }
 
-// judgeDynamic checks a setting that the node will find in the cluster metadata.
-func (c *checker) judgeDynamic(setting kadm.Config) Finding {
+// checkDynamic checks a setting that the node will find in the cluster metadata.
+func (c *checker) checkDynamic(setting kadm.Config) Finding {
 	name, target := setting.Key, "brokers"
 	if setting.Source == kmsg.ConfigSourceDynamicBrokerConfig {
 		target = "broker ID"
 	}
 	d, known := brokerDefinition(name)
-	switch v := judgeSetting(name, setting.MaybeValue()); {
+	switch v := classifySetting(name, setting.MaybeValue()); {
 	case errors.Is(v.rejected, config.ErrUnknownSetting):
 		return Finding{Status: Note, Summary: "dynamic config " + name + " is unknown and has no effect"}
 	case v.rejected != nil:
@@ -140,7 +142,7 @@ func (c *checker) judgeDynamic(setting kadm.Config) Finding {
 	return f
 }
 
-// fileHas reports whether the node's settings result in the given value.
+// fileHas reports whether the node's startup settings give setting d the given value.
 func (c *checker) fileHas(d *config.Definition, value string) bool {
 	if _, static := config.Broker(d.Name); !static || c.static == nil {
 		return false
@@ -167,7 +169,9 @@ func (c *checker) compareRunningSettings() {
 		case name == config.AuthorizerClass && c.node.Authorization == nil:
 			c.add(Blocker, "security", "the running broker has an authorizer, but these settings would "+
 				"give every client full access").fix("set " + name + "=" + config.StandardAuthorizer)
-		case value == d.Default: // also reported for a setting that a dynamic synonym overrides
+		// Ignore a value that equals the default. Kafka also reports the default for a setting that a
+		// dynamic synonym overrides.
+		case value == d.Default:
 		case setting.Source == kmsg.ConfigSourceStaticBrokerConfig:
 			changed = append(changed, name)
 		case setting.Source == kmsg.ConfigSourceDefaultConfig && !set && d.Default != "" &&
@@ -194,7 +198,7 @@ func (c *checker) checkTopicConfigs() {
 		}
 		for _, setting := range t.Configs {
 			if setting.Source == kmsg.ConfigSourceDynamicTopicConfig {
-				found.add(judgeTopicConfig(setting.Key, setting.MaybeValue()), t.Name)
+				found.add(checkTopicConfig(setting.Key, setting.MaybeValue()), t.Name)
 			}
 		}
 	}
@@ -204,13 +208,13 @@ func (c *checker) checkTopicConfigs() {
 	}
 }
 
-func judgeTopicConfig(name, value string) Finding {
+func checkTopicConfig(name, value string) Finding {
 	d, known := config.Topic(name)
 	if !known {
 		return Finding{Status: Warning, Summary: name + " is unknown and has no effect",
 			Remedy: "`odradek configs alter topic NAME --unset " + name + "`"}
 	}
-	switch v := judgeValue(d, value); {
+	switch v := classifyValue(d, value); {
 	case name == config.RemoteStorageEnable && strings.EqualFold(value, "true"):
 		return Finding{Status: Blocker, Summary: "records in tiered storage would be unreadable",
 			Remedy: "copy the records that you need to a local topic, then disable " + name}

@@ -27,7 +27,8 @@ const (
 	severalDirsLevel = 17
 )
 
-// partitionDir excludes the directories of deleted, stray and future replicas.
+// partitionDir matches the name of a partition directory, except for deleted, stray and future
+// replicas.
 var partitionDir = regexp.MustCompile(`-\d+$`)
 
 func (c *checker) checkDirectories() {
@@ -35,7 +36,7 @@ func (c *checker) checkDirectories() {
 		c.add(Blocker, "directories", "%v", err).fix("correct log.dirs and metadata.log.dir")
 		return
 	}
-	owners := map[string]string{} // by directory ID
+	owners := map[string]string{} // maps directory.id to the directory's path
 	for _, dir := range c.node.Directories() {
 		if c.checkIdentity(dir, owners) {
 			c.checkContents(dir)
@@ -50,7 +51,8 @@ func (c *checker) checkDirectories() {
 	if b == nil {
 		return
 	}
-	// Names are compared, because a container can mount the same directories at other paths.
+	// Compare partition names instead of paths, because a container can mount the same directories at
+	// other paths.
 	found := grouped{}
 	for _, p := range b.dirs.SortedPartitions() {
 		name := fmt.Sprintf("%s-%d", p.Topic, p.Partition)
@@ -73,7 +75,7 @@ func (c *checker) checkDirectories() {
 func (c *checker) checkIdentity(dir string, owners map[string]string) bool {
 	version, err := logdir.Property(dir, "version")
 	property := func(key string) string {
-		value, _ := logdir.Property(dir, key) // err covers an unreadable file
+		value, _ := logdir.Property(dir, key) // a read error is already in err
 		return value
 	}
 	id, clusterID := property("directory.id"), property("cluster.id")
@@ -137,7 +139,7 @@ func (c *checker) checkContents(dir string) {
 		}
 		logs++
 		c.Progress("reading " + e.Name())
-		// Retention may delete a segment at any time.
+		// Ignore a missing file: retention may delete a segment at any time.
 		if old, err := hasOldFormat(filepath.Join(dir, e.Name())); old {
 			found.add(Finding{Status: Blocker, Summary: "message format v0 or v1 is not supported",
 				Remedy: "copy the topic, or delete the old records with `odradek delete-records`"}, e.Name())

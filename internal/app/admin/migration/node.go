@@ -60,13 +60,14 @@ func (c *checker) addSettingErrors(err error) {
 
 // dropRejected blanks the lines of unsupported entries, preserving the other line numbers.
 func (c *checker) dropRejected(text string) string {
-	properties, _ := config.ParseProperties(text) // Load has reported any error
+	properties, _ := config.ParseProperties(text) // config.Load has already reported any syntax error
 	lines := strings.Split(text, "\n")
 	end := len(lines)
 	for _, p := range slices.Backward(properties) {
 		start := min(p.Line-1, end)
-		if judgeSetting(p.Key, strings.TrimSpace(p.Value)).rejected != nil {
-			// Load checks the authorizer in its last stage, and other settings depend on it.
+		if classifySetting(p.Key, strings.TrimSpace(p.Value)).rejected != nil {
+			// Keep the line of an unsupported authorizer, because other settings depend on it. config.Load
+			// rejects it only in its last stage, so the earlier stages still run.
 			if c.rejected = append(c.rejected, p.Key); p.Key != config.AuthorizerClass {
 				clear(lines[start:end])
 			}
@@ -80,7 +81,7 @@ func (c *checker) dropRejected(text string) string {
 func (c *checker) checkMembership() {
 	h, id, layers := c.cluster.health, int32(c.node.NodeID), config.StaticLayers(c.static)
 	if h.Quorum.State == nil {
-		return // checkHealth reports it
+		return // checkHealth reports the missing quorum state
 	}
 	var voters, listed []int32
 	for _, v := range h.Quorum.State.CurrentVoters {
@@ -134,7 +135,7 @@ func (c *checker) checkSecurity() {
 		}
 		_, own := c.static.Get(config.ListenerSetting(l.Name, config.SASLMechanisms))
 		_, shared := c.static.Get(config.SASLMechanisms)
-		// GSSAPI is Kafka's default.
+		// If the setting is absent, Kafka defaults to GSSAPI (Kerberos).
 		if !own && !shared || hasKerberos(layers.ListenerValue(l.Name, config.SASLMechanisms)) {
 			c.add(Warning, "security", "in Kafka, listener %s %s", l.Name, kerberosSummary).
 				fix(kerberosRemedy)

@@ -16,7 +16,7 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// cluster is what the brokers report.
+// cluster holds the state that the brokers report.
 type cluster struct {
 	health *admin.Health
 	// features are those of the bootstrap broker.
@@ -37,7 +37,7 @@ type runningBroker struct {
 // topicsPerStep is the number of topics whose configs are read within one timeout.
 const topicsPerStep = 500
 
-// readCluster sets c.cluster, and reports what it cannot read.
+// readCluster sets c.cluster, and adds a finding for each part that it cannot read.
 func (c *checker) readCluster(ctx context.Context) {
 	c.Progress("connecting")
 	client, err := c.Connect(ctx)
@@ -91,7 +91,7 @@ func (c *checker) readBrokers(ctx context.Context, client *kgo.Client) {
 	failed := grouped{}
 	for _, id := range c.cluster.health.BrokerIDs() {
 		if !c.cluster.health.Brokers[id].Up() {
-			continue // checkHealth reports it
+			continue // checkHealth reports brokers that are down
 		}
 		b := &runningBroker{id: id}
 		c.cluster.brokers = append(c.cluster.brokers, b)
@@ -109,7 +109,7 @@ func (b *runningBroker) read(ctx context.Context, client *kgo.Client) (err error
 		return err
 	}
 	b.dirs, err = kadm.NewClient(client).DescribeBrokerLogDirs(ctx, b.id, nil)
-	if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) { // checkHealth reports that
+	if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) { // checkHealth reports a denial
 		return err
 	}
 	all, err := admin.DescribeConfigs(ctx, client, kmsg.ConfigResourceTypeBroker, fmt.Sprint(b.id))

@@ -58,7 +58,8 @@ func (c *Client) DeadLetters(ctx context.Context, q DeadLetterQuery) (DeadLetter
 	return page, err
 }
 
-// spansFrom returns the parts of spans at or after a location that are not known to be empty.
+// spansFrom trims spans to the parts at or after from. It drops the spans that are then empty,
+// unless they have an error.
 func spansFrom(spans []span, from Location) []span {
 	spans = slices.Clone(spans)
 	for i, s := range spans {

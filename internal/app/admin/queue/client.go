@@ -37,7 +37,7 @@ type Client struct {
 	adm   *kadm.Client
 }
 
-// ClientOptions returns the options that the argument of NewClient must have. They keep franz-go
+// ClientOptions returns the options that a client passed to NewClient must have. They keep franz-go
 // from caching the absence of a new topic.
 func ClientOptions() []kgo.Opt { return []kgo.Opt{kgo.MetadataMinAge(retryInterval)} }
 

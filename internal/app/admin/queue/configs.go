@@ -37,8 +37,8 @@ type Config struct {
 	Explicit bool
 }
 
-// Settings returns the group configs. Odradek lists its extensions only if they are set or named,
-// so a second request names them.
+// Settings returns the group configs. Odradek omits its own extension configs unless they are set
+// or requested by name, so a second request asks for them by name.
 func (c *Client) Settings(ctx context.Context, name string) (map[string]Config, error) {
 	configs, err := c.describeConfigs(ctx, name, nil)
 	if err != nil {
@@ -107,7 +107,7 @@ func (c *Client) BrokerConfig(ctx context.Context, key string) string {
 	return configValue(configs, key)
 }
 
-// configValue returns the value of a config of the only resource, or "".
+// configValue returns the value of a config, or "". resources must have at most one element.
 func configValue(resources kadm.ResourceConfigs, key string) string {
 	for _, resource := range resources {
 		for _, config := range resource.Configs {
@@ -119,7 +119,9 @@ func configValue(resources kadm.ResourceConfigs, key string) string {
 	return ""
 }
 
-// LimitValue returns a clause with the value of the broker config that ends message, or "".
+// LimitValue returns a suffix for an error message that ends with the name of a group.* broker
+// config. The suffix is ", which is VALUE", with that config's current value. It returns "" for any
+// other message, or if the value cannot be read.
 func (c *Client) LimitValue(ctx context.Context, message string) string {
 	key := message[strings.LastIndex(message, " ")+1:]
 	if !strings.HasPrefix(key, "group.") {

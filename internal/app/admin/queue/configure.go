@@ -31,7 +31,7 @@ type Spec struct {
 	Replicas   int16
 	// From determines the start offset of the partitions that have none.
 	From admin.ResetRule
-	// FromText describes From in the effects of a change.
+	// FromText is a human-readable form of From, for use in Change.Effects.
 	FromText string
 	// Configs are group configs. A nil value restores the default.
 	Configs map[string]*string
@@ -83,8 +83,10 @@ func (c *Client) Plan(ctx context.Context, spec Spec) ([]Change, error) {
 	}
 	p.planConfigs(configs)
 	for _, topic := range slices.Compact(slices.Sorted(slices.Values(spec.Topics))) {
+		// Skip a topic that is already in the queue. Partitions that were added to it later start
+		// according to share.auto.offset.reset.
 		if len(offsets[topic]) > 0 {
-			continue // auto.offset.reset covers partitions that were added later
+			continue
 		}
 		op := "add topic " + topic + " to queue " + spec.Name
 		if _, err := c.topic(ctx, topic); spec.MustExist && errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -116,7 +118,8 @@ func (c *Client) checkNewName(ctx context.Context, name string) error {
 	if strings.HasSuffix(name, progressSuffix) {
 		return fmt.Errorf("queue names that end in %s are reserved", progressSuffix)
 	}
-	// If a broker is down, the coordinator still rejects the conflict, in the last step.
+	// GroupType can miss a group whose broker is down. In that case the conflict is detected later, by
+	// the coordinator, when the plan's last change is applied.
 	if kind := admin.GroupType(ctx, c.kafka, name); kind != "" && kind != "share" {
 		return fmt.Errorf("%s is already the name of a %s group; choose another name", name, kind)
 	}
@@ -178,7 +181,7 @@ func (p *planner) planTopic(
 	p.add(op, func(ctx context.Context) error {
 		created, err := p.adm.CreateTopic(ctx, partitions, p.Replicas, configs, topic)
 		if errors.Is(err, kerr.TopicAlreadyExists) {
-			return nil // by a retry or a concurrent run
+			return nil // created by a retry or a concurrent run
 		}
 		return wrapDetail(op, err, created.ErrMessage)
 	})
@@ -189,8 +192,9 @@ func (p *planner) planTopic(
 	return false, wrapDetail(op, cmp.Or(err, validated[topic].Err), validated[topic].ErrMessage)
 }
 
-// planDeadLetters plans the creation or the opt-in of the dead-letter topic, which is current
-// unless the Spec changes it.
+// planDeadLetters plans to create the dead-letter topic, or to set deadLetterOptIn on an existing
+// topic. current is the queue's present dead-letter topic, which applies unless the Spec changes
+// it.
 func (p *planner) planDeadLetters(
 	ctx context.Context, current string, offsets kadm.ShareOffsets,
 ) error {

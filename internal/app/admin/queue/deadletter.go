@@ -70,7 +70,8 @@ func parseDeadLetter(record *kgo.Record, group string) (letter DeadLetter, ok bo
 // duplicateFilter remembers at least the last duplicateWindow dead letters.
 type duplicateFilter struct{ recent, older map[letterIdentity]bool }
 
-// letterIdentity includes the content, because a recreated topic reuses offsets.
+// letterIdentity identifies a dead letter. It includes checksums of the content, because a
+// recreated topic reuses offsets.
 type letterIdentity struct {
 	source     Location
 	key, value uint32
@@ -92,9 +93,9 @@ func (f *duplicateFilter) add(letter DeadLetter) bool {
 	return true
 }
 
-// scanSpans passes the queue's dead letters in the spans to visit in chunks, without duplicates.
-// rest is what remains of the span after the chunk. An unreadable span fails the scan only after
-// the others have been visited.
+// scanSpans reads the spans in chunks and calls visit with the queue's dead letters in each chunk,
+// without duplicates. rest is the part of the span after the chunk. If a span cannot be read, the
+// scan continues with the other spans and returns the error at the end.
 func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
 	visit func(letters []DeadLetter, rest span) error) (unreadable error) {
 	var seen duplicateFilter

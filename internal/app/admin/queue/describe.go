@@ -15,9 +15,10 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// liveCountsTag is Odradek's private tagged field in DescribeShareGroupOffsets. In a request it
-// addresses the partition leader. In a response partition it holds three big-endian int64s: the
-// records that are acquired, delayed and waiting for their dead letter.
+// liveCountsTag is Odradek's private tagged field in DescribeShareGroupOffsets. A request with this
+// tag queries the partition leader. In the response, each partition's tag holds three big-endian
+// int64s: the numbers of records that are acquired, delayed and waiting for their dead letter to be
+// written.
 const liveCountsTag = 10002
 
 // detailTimeout limits each optional part of a description, so that one unreachable broker does
@@ -107,7 +108,8 @@ func (c *Client) Summarize(ctx context.Context, name string) (*Queue, error) {
 		if end.Err != nil && offsets[end.Topic][end.Partition].Err == nil {
 			q.Warnings = append(q.Warnings, admin.PartitionError(end.Topic, end.Partition, end.Err))
 		}
-		// A partition that was added while the queue had no workers has no state yet.
+		// A partition that was added while the queue had no workers has no share state yet. Add an entry
+		// for it, so that its records count as backlog.
 		known := offsets[end.Topic]
 		if _, found := known[end.Partition]; !found && known != nil && end.Err == nil {
 			known[end.Partition] = kadm.ShareOffset{Topic: end.Topic, Partition: end.Partition, Lag: -1}
@@ -122,8 +124,8 @@ func (c *Client) Summarize(ctx context.Context, name string) (*Queue, error) {
 	return q, nil
 }
 
-// newPartition computes the backlog. The broker's lag includes offsets that retention has deleted
-// until a worker fetches, so it is limited to the length of the log.
+// newPartition computes the backlog of a partition. Until a worker fetches, the broker's lag still
+// includes offsets that retention has deleted, so the backlog is capped at the length of the log.
 func newPartition(o kadm.ShareOffset, starts, ends kadm.ListedOffsets) Partition {
 	p := Partition{Topic: o.Topic, Partition: o.Partition, Start: -1,
 		End:    admin.ListedOffset(ends, o.Topic, o.Partition),
@@ -139,8 +141,8 @@ func newPartition(o kadm.ShareOffset, starts, ends kadm.ListedOffsets) Partition
 	return p
 }
 
-// Describe adds to Summarize the configs, the leaders' counts, the oldest jobs and the number of
-// dead letters.
+// Describe is like Summarize, but also returns the configs, the leaders' counts, the oldest jobs
+// and the number of dead letters.
 func (c *Client) Describe(ctx context.Context, name string) (*Queue, error) {
 	q, err := c.Summarize(ctx, name)
 	if err != nil {
@@ -233,7 +235,7 @@ func (c *Client) addOldest(ctx context.Context, q *Queue) error {
 			if len(records) > 0 || next <= offset {
 				break
 			}
-			offset = next // after a transaction marker
+			offset = next // the batch was a transaction marker; try the next
 		}
 	}
 	return nil

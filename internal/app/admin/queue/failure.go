@@ -13,7 +13,7 @@ import (
 type FailurePolicy struct {
 	// MaxDeliveries is 0 if the broker does not report it.
 	MaxDeliveries int
-	// DeadLetterTopic is empty if such jobs are discarded.
+	// DeadLetterTopic is empty if jobs that reach MaxDeliveries are discarded.
 	DeadLetterTopic string
 }
 
@@ -26,8 +26,8 @@ func (c *Client) FailurePolicy(ctx context.Context, name string) (FailurePolicy,
 	return FailurePolicy{limit, configs[DeadLetterTopic].Value}, err
 }
 
-// Archiving returns the start offsets of those partitions of the topics in which a job is known to
-// be waiting for its dead letter.
+// Archiving returns the start offset of each partition of the topics that has a job waiting for its
+// dead letter to be written. It omits partitions whose state is unknown.
 func (c *Client) Archiving(ctx context.Context, name string, topics []string) (starts []Location) {
 	q, err := c.Summarize(ctx, name)
 	if err != nil {

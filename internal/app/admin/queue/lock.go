@@ -18,8 +18,9 @@ import (
 var ErrRedriveRunning = errors.New("another redrive of the queue is running")
 
 const (
-	// lockSession is how long the lock outlives a killed process. It is the shortest session that
-	// brokers accept by default. Where they do not, it is doubled up to lockSessionMax.
+	// lockSession is the session timeout of the lock, and so the time until a killed process loses it.
+	// It is the default minimum that brokers accept. If a broker rejects it, join doubles it, up to
+	// lockSessionMax.
 	lockSession    = 6 * time.Second
 	lockSessionMax = 5 * time.Minute
 	// lockHeartbeat is the interval between heartbeats, and the timeout of releasing the lock.
@@ -28,11 +29,12 @@ const (
 )
 
 // lock makes the caller the only member of a classic group, or returns ErrRedriveRunning. Each
-// caller offers a protocol of its own, and a coordinator rejects a member that shares no protocol
-// with the others.
+// caller joins with a unique protocol name, and a coordinator rejects a member that shares no
+// protocol with the existing members.
 //
-// Exactly-once does not depend on the lock, so losing it is not an error. It keeps a second redrive
-// from fencing the first, whose aborted records read_uncommitted consumers would receive.
+// Exactly-once delivery does not depend on the lock, so losing it is not an error. The lock only
+// keeps a second redrive from fencing the first. Fencing would abort a transaction, and
+// read_uncommitted consumers would receive its jobs twice.
 func (c *Client) lock(ctx context.Context, group string) (unlock func(), err error) {
 	instance := rand.Text()
 	held, release := context.WithCancel(context.WithoutCancel(ctx))
@@ -51,7 +53,7 @@ func (c *Client) lock(ctx context.Context, group string) (unlock func(), err err
 		defer cancel()
 		request := kmsg.NewPtrLeaveGroupRequest()
 		request.Group, request.Members = group, []kmsg.LeaveGroupRequestMember{{InstanceID: &instance}}
-		_, _ = request.RequestWith(ctx, c.kafka) // otherwise the session expires
+		_, _ = request.RequestWith(ctx, c.kafka) // on failure, the session timeout frees the lock
 	}
 	if err := c.awaitMember(ctx, group, instance, joined); err != nil {
 		unlock()
@@ -63,8 +65,8 @@ func (c *Client) lock(ctx context.Context, group string) (unlock func(), err err
 	return unlock, nil
 }
 
-// awaitMember returns once the group has the member. It does not wait for the JoinGroup response,
-// which group.initial.rebalance.delay.ms holds back.
+// awaitMember returns once the group lists the instance as a member. It does not wait for the
+// JoinGroup response, which is delayed by group.initial.rebalance.delay.ms.
 func (c *Client) awaitMember(
 	ctx context.Context, group, instance string, joined <-chan error,
 ) error {
@@ -79,7 +81,7 @@ func (c *Client) awaitMember(
 			return ctx.Err()
 		case <-time.After(retryInterval):
 		}
-		groups, _ := c.adm.DescribeGroups(ctx, group) // the join reports errors
+		groups, _ := c.adm.DescribeGroups(ctx, group) // errors arrive on joined instead
 		if slices.ContainsFunc(groups[group].Members, isMember) {
 			return nil
 		}

@@ -16,15 +16,19 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// The progress of a redrive is an offset in each partition of the dead-letter topic. It is the
-// greater of two values, because a transaction can commit only the first, and only the second
-// never expires.
+// A redrive republishes dead letters to their source partitions. Its progress is an offset in each
+// partition of the dead-letter topic. The offset is stored in two places, and the greater value
+// applies:
+//   - as the committed offset of a classic group, which can be part of a transaction but expires;
+//   - as the start offset of a share group (the checkpoint), which never expires but cannot be part
+//     of a transaction.
 const (
-	// commitsSuffix names the classic group whose offsets are committed with the republished jobs.
-	// Their metadata is the ID of the dead-letter topic.
+	// commitsSuffix, appended to a queue's name, gives the classic group. Its offsets are committed in
+	// the same transaction as the republished jobs. The metadata of each offset is the ID of the
+	// dead-letter topic.
 	commitsSuffix = progressSuffix + "-commits"
-	// progressSuffix names the share group whose start offsets are a checkpoint of those offsets,
-	// and the transactional ID.
+	// progressSuffix, appended to a queue's name, gives both the share group that holds the checkpoint
+	// and the redrive's transactional ID.
 	progressSuffix = ".odradek-redrive"
 )
 
@@ -38,14 +42,16 @@ type span struct {
 	Location
 	topicID kadm.TopicID
 	end     int64
-	// unsaved means that the checkpoint is behind Offset.
+	// unsaved means that Offset comes from the classic group's committed offset, and has not been
+	// copied to the share group's checkpoint yet.
 	unsaved bool
 	// err is set if the partition has records after end that cannot be read now.
 	err error
 }
 
 // pendingSpans returns, for each partition of a dead-letter topic, the part that the queue has not
-// redriven. Unless exact is set, it may overlook what a running or killed redrive has committed.
+// redriven. Unless exact is set, the result may include dead letters that a running or killed
+// redrive has just committed.
 func (c *Client) pendingSpans(ctx context.Context, name, topic string, exact bool) ([]span, error) {
 	detail, err := c.topic(ctx, topic)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -119,8 +125,9 @@ func errRecreated(topic string) error {
 	return fmt.Errorf("topic %s was recreated while it was being read; retry", topic)
 }
 
-// deleteCommits deletes the group of a queue's redrive commits. It waits for the lock of a redrive
-// that has just ended. A principal without access to the group leaves it to expire.
+// deleteCommits deletes the classic group that holds a queue's redrive offsets. It retries while
+// the group has a member, because a redrive that has just exited may still hold the lock. If the
+// principal has no access to the group, the group is left to expire.
 func (c *Client) deleteCommits(ctx context.Context, name string) error {
 	err := retryIf(ctx, func(err error) bool {
 		return isTransient(err) || errors.Is(err, kerr.NonEmptyGroup)

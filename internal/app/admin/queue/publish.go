@@ -18,11 +18,11 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// writeTimeout is the time after which a transaction takes no further batch.
+// writeTimeout is how long writeAll keeps adding batches to one transaction.
 const writeTimeout = 5 * time.Second
 
 // unconfirmedError is the error of a write that may have reached the log. It hides the cause from
-// errors.Is, so that no caller takes it for a rejection.
+// errors.Is, so that callers do not mistake it for a rejection.
 type unconfirmedError struct{ cause error }
 
 func (e unconfirmedError) Error() string { return e.cause.Error() }
@@ -32,18 +32,19 @@ type compression struct {
 	level int
 }
 
-// compressions are tried in order until a job fits its topic. Only the first is used for a batch
-// of several jobs. Zstd comes late because old consumers cannot read it.
+// compressions lists the codecs to try, in order, until a job is within its topic's size limit. A
+// batch of several jobs uses only the first. Zstd is last because old consumers cannot read it.
 var compressions = []compression{{batch.Snappy, batch.DefaultLevel},
 	{batch.Uncompressed, batch.DefaultLevel}, {batch.Gzip, batch.DefaultLevel}, {batch.Gzip, 9},
 	{batch.LZ4, 17}, {batch.Zstd, batch.DefaultLevel}, {batch.Zstd, 22}}
 
 // publish writes jobs in one transaction, sets their NewOffset and returns how many it committed.
-// If topicID is not nil, the transaction includes the progress in that dead-letter topic.
+// If topicID is not nil, the transaction also commits the redrive progress for that dead-letter
+// topic.
 //
-// Consumers with read_uncommitted receive aborted records, so it does not abort what it has
-// written unless it must. After a rejected write or the end of ctx it commits the jobs before that
-// point. If the leader rejects the job itself, it sets Skipped and returns no error.
+// publish avoids aborting written records, because read_uncommitted consumers still receive them.
+// If a write is rejected or ctx is done, it commits the jobs written so far. If the leader rejects
+// a job as invalid or too large, publish sets the job's Skipped and returns no error.
 func (p *producer) publish(
 	ctx context.Context, jobs []Redriven, topicID *kadm.TopicID,
 ) (committed int, err error) {
@@ -59,10 +60,12 @@ func (p *producer) publish(
 		return p.stage(steps, *topicID, next)
 	}
 	abort := func(cause error) (int, error) {
-		_ = p.end(steps, false) // otherwise the next redrive or the timeout aborts it
+		// If the abort fails, the next redrive or the transaction timeout aborts the transaction.
+		_ = p.end(steps, false)
 		return 0, cause
 	}
-	// The steps that need other ACLs or other brokers come before the first write.
+	// Add the partitions and stage the progress before writing any job. These steps need other ACLs
+	// and other brokers than Produce does, and if they fail now, no records have to be aborted.
 	if err := p.addPartitions(steps, jobs); err != nil {
 		return abort(err)
 	}
@@ -84,8 +87,8 @@ func (p *producer) publish(
 	return written, failed
 }
 
-// writeAll writes jobs in order, with one batch for neighbours that share a partition. It returns
-// how many it wrote.
+// writeAll writes jobs in order, and combines consecutive jobs for the same partition into one
+// batch. It returns the number of jobs written.
 func (p *producer) writeAll(ctx context.Context, jobs []Redriven) (written int, err error) {
 	deadline, batchMax := time.Now().Add(writeTimeout), len(jobs)
 	for written < len(jobs) && ctx.Err() == nil && time.Now().Before(deadline) {
@@ -163,7 +166,7 @@ func (p *producer) encode(jobs []Redriven, c compression) batch.Batch {
 func (p *producer) produce(
 	ctx context.Context, to admin.PartitionID, records batch.Batch,
 ) (base int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*retryTimeout) // retry ends first unless a broker hangs
+	ctx, cancel := context.WithTimeout(ctx, 2*retryTimeout) // only reached if a broker hangs
 	defer cancel()
 	unconfirmed, detail := false, ""
 	err = retry(ctx, func() error {

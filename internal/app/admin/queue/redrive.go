@@ -15,8 +15,8 @@ import (
 // ErrNoDeadLetterTopic means that a queue discards failed jobs.
 var ErrNoDeadLetterTopic = errors.New("the queue has no dead-letter topic")
 
-// A transaction is small, because read_uncommitted consumers receive its jobs twice if it aborts.
-// It ends with the job that reaches either limit.
+// Transactions are kept small, because read_uncommitted consumers receive the jobs of an aborted
+// transaction twice. A transaction ends with the job that reaches either limit.
 const (
 	transactionJobsMax  = 100
 	transactionBytesMax = 256 << 10
@@ -25,13 +25,13 @@ const (
 // RedriveRequest is the input of Redrive.
 type RedriveRequest struct {
 	Queue string
-	// DryRun writes nothing, and so does not find the jobs that a leader would reject.
+	// DryRun disables all writes. A dry run cannot detect the jobs that a leader would reject.
 	DryRun bool
-	// Retry selects dead letters that an earlier redrive has passed, instead of the pending ones.
-	// Nothing records that they were retried.
+	// Retry selects dead letters that an earlier redrive has already processed, instead of the pending
+	// dead letters. A retry does not change the stored progress.
 	Retry Selection
-	// Report receives the results in order: a job after its commit, and a skipped dead letter before
-	// the progress passes it.
+	// Report receives the results in order. A republished job is reported after its commit, and a
+	// skipped dead letter before the stored progress advances past it.
 	Report func([]Redriven) error
 }
 
@@ -50,9 +50,10 @@ type redrive struct {
 	RedriveRequest
 	// producer is nil in a dry run.
 	producer *producer
-	// partitions are the queue's share partitions. Headers must not direct a write anywhere else.
+	// partitions are the queue's share partitions. A dead letter whose headers name any other
+	// partition is never republished.
 	partitions kadm.ShareOffsets
-	// foreign has the reason to skip the jobs of each topic that was not found in partitions.
+	// foreign maps each topic that was not found in partitions to the reason for skipping its jobs.
 	foreign map[string]string
 	// originals are the records that were last read from a source partition.
 	originals []*kgo.Record
@@ -82,7 +83,8 @@ func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
 			return err
 		}
 		defer unlock()
-		// The progress is read after this, when no earlier producer can change it.
+		// Create the producer before reading the progress. This fences earlier producers, which could
+		// otherwise still change the progress.
 		if r.producer, err = c.newProducer(ctx, name); err != nil {
 			return err
 		}
@@ -150,7 +152,8 @@ func (r *redrive) republish(
 	return done, err
 }
 
-// gather returns the leading dead letters that fit one transaction, or one that must be skipped.
+// gather returns as many leading dead letters as fit in one transaction. If the first dead letter
+// must be skipped, it returns only that dead letter.
 func (r *redrive) gather(ctx context.Context, letters []DeadLetter) (jobs []Redriven, err error) {
 	bytes := 0
 	for _, letter := range letters[:min(len(letters), transactionJobsMax)] {
@@ -172,7 +175,8 @@ func (r *redrive) gather(ctx context.Context, letters []DeadLetter) (jobs []Redr
 	return jobs, nil
 }
 
-// resolve checks the partition of a dead letter, and reads its job there if it has no copy.
+// resolve checks that a dead letter's source partition belongs to the queue. If the dead letter has
+// no copy of the job, resolve reads the job from that partition.
 func (r *redrive) resolve(ctx context.Context, letter *DeadLetter) (skipped string, err error) {
 	source := letter.Source
 	if _, found := r.partitions[source.Topic][source.Partition]; !found {
@@ -204,8 +208,9 @@ func (r *redrive) resolve(ctx context.Context, letter *DeadLetter) (skipped stri
 	return "", nil
 }
 
-// checkEnd fails unless the log ends at a location for which a fetch returned nothing. The record
-// could also be above the high watermark of a new leader.
+// checkEnd is called when a fetch from at returned no records. It returns nil if at is at or past
+// the end of the log, so that the record does not exist. Otherwise it returns an error: the record
+// may exist but be above the high watermark of a new leader.
 func (c *Client) checkEnd(ctx context.Context, at Location) error {
 	topic, err := c.topic(ctx, at.Topic)
 	if err != nil {
@@ -218,8 +223,9 @@ func (c *Client) checkEnd(ctx context.Context, at Location) error {
 	return wrap("read "+at.String(), cmp.Or[error](log.Err, kerr.OffsetNotAvailable))
 }
 
-// explainForeign returns why a job is skipped whose partition is not one of the queue's. It fails
-// if every job would be skipped, or if ACLs may be hiding the partition.
+// explainForeign returns the reason for skipping a job whose partition does not belong to the
+// queue. It returns an error instead if the queue has no partitions, so that every job would be
+// skipped, or if the topic cannot be described, since ACLs may then be hiding the partition.
 func (r *redrive) explainForeign(ctx context.Context, topic string) (skipped string, err error) {
 	if r.foreign[topic] != "" {
 		return r.foreign[topic], nil

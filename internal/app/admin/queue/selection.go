@@ -7,10 +7,10 @@ import (
 )
 
 // Selection is a list of offset ranges in a dead-letter topic, written as 0:17,0:20-25.
-type Selection []selected
+type Selection []offsetRange
 
-// selected is the offsets [first, last] of a partition.
-type selected struct {
+// offsetRange is the offset range [first, last] of a partition.
+type offsetRange struct {
 	partition   int32
 	first, last int64
 }
@@ -31,7 +31,7 @@ func ParseSelection(text string) (Selection, error) {
 			return nil, fmt.Errorf("invalid value %q: expected PARTITION:OFFSET or "+
 				"PARTITION:FIRST-LAST, such as 0:17,0:20-25", part)
 		}
-		s = append(s, selected{int32(partition), int64(first), int64(last)})
+		s = append(s, offsetRange{int32(partition), int64(first), int64(last)})
 	}
 	return s, nil
 }
@@ -42,7 +42,7 @@ func (s Selection) With(at Location) Selection {
 		s[n].last++
 		return s
 	}
-	return append(s, selected{at.Partition, at.Offset, at.Offset})
+	return append(s, offsetRange{at.Partition, at.Offset, at.Offset})
 }
 
 // String returns the ranges, separated by commas.
@@ -56,8 +56,9 @@ func (s Selection) String() string {
 	return strings.Join(parts, ",")
 }
 
-// spans converts the selection, given the pending span of each partition. It rejects a dead letter
-// that is pending, because the next redrive would republish it again.
+// spans converts the selection to spans. pending holds, by partition, the dead letters that no
+// redrive has processed yet. Selecting one of them is an error, because a retry does not advance
+// the progress, so the next redrive would republish it again.
 func (s Selection) spans(pending []span) (spans []span, err error) {
 	for _, r := range s {
 		if int(r.partition) >= len(pending) || r.last >= pending[r.partition].Offset {

@@ -39,7 +39,9 @@ func (c *Client) newProducer(ctx context.Context, name string) (*producer, error
 		return nil, err
 	}
 	options := slices.Clone(c.kafka.Opts())
-	if level < 2 { // later request versions select KIP-890
+	// Below transaction.version 2, cap the request versions: later ones select the KIP-890 transaction
+	// protocol, which the cluster has not enabled.
+	if level < 2 {
 		versions := kversion.Stable()
 		versions.SetMaxKeyVersion(kmsg.Produce.Int16(), 11)
 		versions.SetMaxKeyVersion(kmsg.TxnOffsetCommit.Int16(), 4)
@@ -92,7 +94,8 @@ func (p *producer) addPartitions(ctx context.Context, jobs []Redriven) error {
 	})
 }
 
-// stage sets the progress that the transaction commits. It replaces an earlier value.
+// stage adds the redrive's progress, the offset next, to the transaction as an offset commit. A
+// later call in the same transaction replaces the value.
 func (p *producer) stage(ctx context.Context, topicID kadm.TopicID, next Location) error {
 	op := "commit offsets of group " + p.group + " with"
 	add := kmsg.NewPtrAddOffsetsToTxnRequest()
@@ -118,13 +121,15 @@ func (p *producer) stage(ctx context.Context, topicID kadm.TopicID, next Locatio
 	})
 }
 
-// end commits or aborts the transaction. After an error, the next producer learns the outcome.
+// end commits or aborts the transaction. After an error the outcome is unknown, until the next
+// redrive fences this producer and reads the committed progress.
 func (p *producer) end(ctx context.Context, commit bool) error {
 	request := kmsg.NewPtrEndTxnRequest()
 	request.TransactionalID, request.Commit = p.transactionalID, commit
 	request.ProducerID, request.ProducerEpoch = p.id, p.epoch
 	return send(ctx, p, "end the transaction of", request, func(r *kmsg.EndTxnResponse) int16 {
-		if r.ErrorCode == 0 && r.Version >= 5 && r.ProducerID >= 0 { // KIP-890
+		// KIP-890: each EndTxn bumps the epoch
+		if r.ErrorCode == 0 && r.Version >= 5 && r.ProducerID >= 0 {
 			p.id, p.epoch = r.ProducerID, r.ProducerEpoch
 			clear(p.sequences)
 		}

@@ -24,7 +24,7 @@ type acknowledgement struct {
 	partition   partition
 	first, last int64
 	status      kgo.AckStatus
-	// err is the result. An acknowledgement that has an error from the start is not sent.
+	// err is the result. If it is set before sending, the acknowledgement is not sent.
 	err error
 }
 
@@ -37,7 +37,8 @@ func (d *delivery) acknowledgement(status kgo.AckStatus) *acknowledgement {
 	return a
 }
 
-// finish acknowledges first and any other finished jobs, and frees their slots.
+// finish acknowledges the job first, together with any others waiting in s.finished, and frees
+// their slots.
 func (s *session) finish(first *delivery) {
 	s.markActive()
 	jobs := []*delivery{first}
@@ -85,7 +86,7 @@ func (s *session) acknowledge(acks []*acknowledgement) {
 	})
 	s.send(acks)
 	for i, a := range acks {
-		// One expired lock fails its whole partition, so the others are retried separately.
+		// One expired lock fails all acknowledgements for its partition, so retry each separately.
 		if len(acks) > 1 && s.epoch != 0 && errors.Is(a.err, kerr.InvalidRecordState) {
 			s.send(acks[i : i+1])
 		}

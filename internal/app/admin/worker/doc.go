@@ -5,8 +5,8 @@
 // per slot would not help, because the coordinator would divide the partitions among the slots.
 //
 // Invariants: a record is acquired only for a free slot, and the slot stays taken until the
-// acknowledgement has a result. A record is accepted only if its handler says so. Each broker has
-// one share session, with one request in flight.
+// acknowledgement has a result. A record is accepted only if its handler returns kgo.AckAccept.
+// Each broker has one share session, with one request in flight.
 //
 // Read worker.go first, then session.go. See docs/queues.md.
 package worker

@@ -13,7 +13,8 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// fetch acquires at most limit jobs. It can return jobs together with the error of a partition.
+// fetch acquires at most limit jobs. If one partition fails, it returns that error together with
+// the jobs from the other partitions.
 func (s *session) fetch(
 	assigned []partition, limit int, wait time.Duration,
 ) (jobs []*delivery, failed error) {
@@ -49,7 +50,7 @@ func (s *session) fetch(
 	for _, excess := range jobs[limit:] {
 		unused = append(unused, excess.acknowledgement(kgo.AckRelease))
 	}
-	s.acknowledge(unused) // on failure, the locks expire
+	s.acknowledge(unused) // if this fails, the records are released when their locks expire
 	if s.epoch == 0 {
 		return nil, unused[0].err
 	}
@@ -84,9 +85,9 @@ func (s *session) fetchRequest(
 	return request
 }
 
-// decode returns the acquired records of a partition, and acknowledgements for the acquired
-// offsets that have no record. Those are gaps (transaction markers and compacted records), unless
-// a batch could not be decoded, in which case they are released.
+// decode returns the acquired records of a partition as jobs, and acknowledgements for the acquired
+// offsets that have no record. Such offsets are normally acknowledged as gaps (transaction markers
+// and compacted records). If a batch could not be decoded, they are released instead.
 func decode(p partition, result *kmsg.ShareFetchResponseTopicPartition, requested time.Time) (
 	jobs []*delivery, unused []*acknowledgement, err error) {
 	op := fmt.Sprintf("fetch %s partition %d", p.topic, p.index)
@@ -113,7 +114,7 @@ func decode(p partition, result *kmsg.ShareFetchResponseTopicPartition, requeste
 		for _, record := range fetched.Records {
 			if record.Offset >= next && record.Offset <= acquired.LastOffset {
 				skipTo(record.Offset)
-				// The copy does not keep the other records of the batch in memory.
+				// Copy the record, so that the job does not keep the rest of the batch in memory.
 				job := Job{Record: new(*record), Delivery: acquired.DeliveryCount, Requested: requested}
 				jobs = append(jobs, &delivery{Job: job, partition: p})
 			}

@@ -78,7 +78,8 @@ func (m *membership) heartbeat(ctx context.Context) error {
 			m.assigned[topic.TopicID] = topic.Partitions
 		}
 	}
-	// A member without an assignment polls for one, so that it starts sooner.
+	// Without an assignment, leave nextHeartbeat in the past. The member then polls for an assignment
+	// every retryInterval, and so starts work sooner.
 	if len(m.assigned) > 0 {
 		interval := time.Duration(response.HeartbeatIntervalMillis) * time.Millisecond
 		m.nextHeartbeat = time.Now().Add(interval)
@@ -116,7 +117,7 @@ func (m *membership) route(ctx context.Context) (failed error) {
 	for leader := range routes {
 		if !m.sessions[leader] {
 			m.sessions[leader] = true
-			m.running.Go(newSession(m.worker, leader).run) // exits after stop and its last job
+			m.running.Go(newSession(m.worker, leader).run) // runs until stop is called and its jobs end
 		}
 	}
 	return failed

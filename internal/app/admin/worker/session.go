@@ -12,11 +12,12 @@ const (
 	// fetchWait is the maximum wait of a fetch. A waiting fetch occupies a slot and delays the
 	// session's acknowledgements, so it is short.
 	fetchWait = 200 * time.Millisecond
-	// For activePeriod after a job starts or finishes, fetches do not wait if that could delay other
-	// jobs. An empty fetch is then repeated after pollInterval.
+	// For activePeriod after a job starts or finishes, fetches use a maximum wait of 0 if waiting
+	// could delay other jobs. An empty fetch is then repeated after pollInterval.
 	activePeriod = time.Second
 	pollInterval = 25 * time.Millisecond
-	// renewIntervalMax keeps the client from closing the session's connection as idle.
+	// renewIntervalMax is the longest time between lock renewals. It is short enough that the Kafka
+	// client does not close the session's connection as idle.
 	renewIntervalMax = 5 * time.Second
 	// fetchBytes limits a response, except for its first batch.
 	fetchBytes = 16 << 20
@@ -33,7 +34,7 @@ type session struct {
 	epoch int32
 	// partitions are the partitions that the broker has in the session.
 	partitions []partition
-	// held are the jobs that are running or in finished.
+	// held are the jobs that are running, or are waiting in the finished channel.
 	held     []*delivery
 	finished chan *delivery
 	// backlogged reports whether the last fetch returned records.
@@ -73,7 +74,7 @@ func (s *session) run() {
 		if len(s.held) > 0 {
 			renew = time.After(time.Until(s.nextRenew))
 			if len(s.finished) > 0 || time.Now().After(s.nextRenew) {
-				slot = nil // acknowledgements come first
+				slot = nil // do not fetch while an acknowledgement or renewal is due
 			}
 		}
 		select {
@@ -135,7 +136,7 @@ func (s *session) start(d *delivery) {
 		}
 	}
 	s.held = append(s.held, d)
-	go func() { // exits with the handler; finished has room for every slot
+	go func() { // exits when Handle returns; s.finished has capacity for every slot
 		d.outcome = s.Handle(d.Job)
 		s.finished <- d
 	}()

@@ -54,7 +54,7 @@ type Config struct {
 	// Done is called once for each job. ackErr is nil if the broker confirmed the acknowledgement;
 	// otherwise the job may be delivered again.
 	Done func(job Job, outcome Outcome, ackErr error)
-	// Warn reports an error that the worker survives.
+	// Warn reports a non-fatal error.
 	Warn func(error)
 }
 

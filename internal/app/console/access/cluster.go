@@ -22,7 +22,7 @@ import (
 
 const (
 	timeoutDefault = 10 * time.Second
-	// hedgeDelay is how long a silent broker delays the attempt to reach the next one.
+	// hedgeDelay is how long to wait for a broker before also trying the next broker.
 	hedgeDelay = 250 * time.Millisecond
 	// fallbacksMax limits the brokers that are remembered in addition to the seeds.
 	fallbacksMax = 8
@@ -54,7 +54,8 @@ type Cluster struct {
 func (c *Cluster) mechanisms(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout())
 	defer cancel()
-	// Any name returns the list, but a broker logs a failure for one that is not enabled.
+	// The response lists the enabled mechanisms whichever mechanism is requested. Request a common
+	// mechanism, because the broker logs a failure if it is not enabled.
 	h := c.firstHandshake(ctx, "SCRAM-SHA-256")
 	switch {
 	case h.err != nil:
@@ -82,7 +83,7 @@ func (c *Cluster) verify(ctx context.Context, credentials sasl.Mechanism) error 
 	if err := h.conn.Authenticate(ctx, credentials, h.address); err != nil {
 		return err
 	}
-	// Only an authenticated connection receives metadata, whatever the mechanism reported.
+	// Confirm the result with a Metadata request, which succeeds only on an authenticated connection.
 	var metadata kmsg.MetadataResponse
 	request := &kmsg.MetadataRequest{Version: 4, Topics: []kmsg.MetadataRequestTopic{}}
 	if err := h.conn.RoundTrip(request, &metadata); err != nil {

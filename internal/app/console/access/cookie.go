@@ -14,7 +14,7 @@ func sessionCookie(r *http.Request, token string) *http.Cookie {
 	secure := r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://") ||
 		r.Header.Get("X-Forwarded-Proto") == "https"
 	cookie := &http.Cookie{Name: cookieName(r), Value: token, Path: "/", HttpOnly: true,
-		Secure: secure, SameSite: http.SameSiteLaxMode} // Strict would break links from other sites
+		Secure: secure, SameSite: http.SameSiteLaxMode} // Strict omits it on links from other sites
 	if token == "" {
 		cookie.MaxAge = -1
 	}
@@ -30,7 +30,8 @@ func sessionToken(r *http.Request) string {
 	return cookie.Value
 }
 
-// cookieName includes the port, because browsers share cookies between all ports of a host.
+// cookieName returns the name of the session cookie. The name includes the port, because browsers
+// share cookies between all ports of a host.
 func cookieName(r *http.Request) string {
 	name := "odradek-session"
 	if port := (&url.URL{Host: r.Host}).Port(); port != "" {

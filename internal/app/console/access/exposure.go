@@ -14,7 +14,7 @@ var (
 type Exposure struct {
 	// Loopback reports that the server is bound to a loopback address, and HTTPS that it uses TLS.
 	Loopback, HTTPS bool
-	// AllowUnauthenticated and AllowPlainHTTP disable the errors with those names.
+	// AllowUnauthenticated suppresses ErrUnauthenticated, and AllowPlainHTTP suppresses ErrPlainHTTP.
 	AllowUnauthenticated, AllowPlainHTTP bool
 }
 

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// MaintenanceInterval is how often to call Gate.Maintain. It determines how long a session
-	// outlives its password.
+	// MaintenanceInterval is how often to call Gate.Maintain. It determines how long a session stays
+	// valid after a password change.
 	MaintenanceInterval = 30 * time.Second
 	// verificationsMax limits concurrent SASL exchanges, which cost a connection and a key
 	// derivation each. Sign-in and maintenance have separate limits.
@@ -36,15 +36,18 @@ type Gate struct {
 	// shared is the session of all visitors if there is no sign-in.
 	shared   *web.Session
 	sessions sessionStore
-	// byClient and byAccount limit failed sign-ins. Both keys include the client's address, so that
-	// failures elsewhere cannot lock a user out.
+	// byClient and byAccount limit failed sign-ins. byClient is keyed by the client's address, and
+	// byAccount by address and user name, so that failures from another address cannot lock a user
+	// out.
 	byClient, byAccount *throttle
 	signInSlots         chan struct{}
-	// visited reports a request since the last maintenance. An unused console does not probe.
+	// visited is set if a request has arrived since the last Maintain. Maintain repeats Detect only if
+	// it is set.
 	visited atomic.Bool
 
 	mutex sync.Mutex
-	// detected is set once it is known whether users sign in. They do if mechanisms is not empty.
+	// detected is set once it is known whether sign-in is required. Sign-in is required if mechanisms
+	// is not empty.
 	detected   bool
 	mechanisms []string
 }
@@ -95,7 +98,7 @@ func (g *Gate) Handler(next http.Handler) http.Handler {
 	})
 }
 
-// admit reports whether visitors must sign in, or returns the reason to serve no page.
+// admit reports whether visitors must sign in. It returns an error if no page may be served.
 func (g *Gate) admit(ctx context.Context) (signIn bool, err error) {
 	g.visited.Store(true)
 	if detected, _ := g.state(); !detected {
@@ -152,8 +155,8 @@ func (g *Gate) state() (detected bool, mechanisms []string) {
 }
 
 // Maintain ends the sessions that have expired or whose credentials a broker now rejects. Brokers
-// keep connections open after a password change, so only a new connection reveals one. An outage
-// ends no session.
+// keep connections open after a password change, so Maintain verifies the credentials on a new
+// connection. An outage does not end sessions.
 func (g *Gate) Maintain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, MaintenanceInterval)
 	defer cancel()

@@ -51,15 +51,16 @@ func hostName(host string) string {
 	return strings.TrimSuffix(strings.ToLower((&url.URL{Host: host}).Hostname()), ".")
 }
 
-// isEmbeddedElsewhere reports whether another site loads a page in the background. It could not
-// read the response, but it could start searches and time them. Links remain allowed.
+// isEmbeddedElsewhere reports whether another site loads a page in the background. That site cannot
+// read the response, but could start searches and measure their duration. Links remain allowed.
 func isEmbeddedElsewhere(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
 	return (site == "cross-site" || site == "same-site") && !isAsset(r) &&
 		r.Header.Get("Sec-Fetch-Dest") != "document"
 }
 
-// isAsset uses the escaped path, as http.ServeMux does.
+// isAsset reports whether r requests a static file. It matches the escaped path, as http.ServeMux
+// does.
 func isAsset(r *http.Request) bool {
 	return r.Method == http.MethodGet && strings.HasPrefix(r.URL.EscapedPath(), "/assets/")
 }

@@ -34,7 +34,8 @@ type session struct {
 	// The store sets the remaining fields, under its mutex.
 	key           sessionKey
 	created, used time.Time
-	// requests is the number in flight. A session with an open stream is not idle.
+	// requests counts the requests in flight. While there is one, such as an open stream, the idle
+	// timeout does not apply.
 	requests int
 }
 

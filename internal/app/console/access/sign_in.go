@@ -31,7 +31,8 @@ const (
 // passwordMechanisms are the supported mechanisms other than bearer, in order of preference.
 var passwordMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}
 
-// requireSignIn responds to a request without a session. Scripts receive a status, not a form.
+// requireSignIn responds to a request without a session. It redirects a page load to the sign-in
+// form, and returns 401 to a script.
 func requireSignIn(w http.ResponseWriter, r *http.Request) {
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") ||
 		r.Header.Get("Sec-Fetch-Dest") == "empty" {
@@ -39,7 +40,8 @@ func requireSignIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	next := r.URL.RequestURI()
-	if r.Method != http.MethodGet { // return to the form, because its action may have no page
+	// After sign-in, return to the referring page, because a POST URL may not support GET.
+	if r.Method != http.MethodGet {
 		next = "/"
 		if referer, err := url.Parse(r.Referer()); err == nil {
 			next = returnURL(referer.RequestURI())
@@ -93,7 +95,9 @@ func (g *Gate) signIn(r *web.Request) error {
 			"Too many failed attempts. Try again in %d s.", seconds))
 	}
 	err := g.open(r.Context(), s)
-	// Brokers delay a rejection, so a client that disconnects early has also tested a password.
+	// Refund the attempt unless the broker rejected it or the client disconnected. A disconnect counts
+	// as a failure because brokers delay rejections: a client could infer from the delay that its
+	// guess was wrong, and hang up early.
 	if !isRejection(err) && r.Context().Err() == nil {
 		g.byClient.refund(client)
 		g.byAccount.refund(account)
@@ -155,7 +159,8 @@ type signInForm struct {
 	Cluster, Next, User, Mechanism string
 	// Mechanisms are the password mechanisms that the listener enables.
 	Mechanisms []string
-	// Bearer reports that the listener accepts tokens, and Ended that a session has ended.
+	// Bearer reports that the listener accepts tokens. Ended reports that the browser sent the cookie
+	// of a session that has ended.
 	Bearer, Ended bool
 }
 

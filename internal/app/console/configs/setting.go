@@ -87,7 +87,7 @@ func (s Setting) Origin() string {
 	return "Unknown"
 }
 
-// Readable returns a size or duration in larger units, or "" if that adds nothing.
+// Readable returns a size or duration in larger units, or "" if the value needs no conversion.
 func (s Setting) Readable() string {
 	unit, length := units.ConfigUnit(s.Name)
 	switch n, err := strconv.ParseInt(s.Value, 10, 64); {

@@ -11,7 +11,8 @@ import (
 // PlainValue converts a value such as "7 d", "4MiB" or "2,000" to the number that brokers expect.
 // It leaves other values for the broker to validate.
 func PlainValue(name, value string) string {
-	// In local.retention.*, -1 also means unlimited, but delete.retention.ms has no such value.
+	// "unlimited" is -1 for retention.* and local.retention.*. Match by prefix to exclude
+	// delete.retention.ms, which cannot be unlimited.
 	if strings.EqualFold(value, "unlimited") &&
 		strings.HasPrefix(strings.TrimPrefix(name, "local."), "retention.") {
 		return "-1"

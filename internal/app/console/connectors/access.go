@@ -13,7 +13,8 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// The operations on the cluster that stand in for Connect permissions. A change needs both.
+// Connect has no ACLs, so the console requires these operations on the cluster resource instead.
+// Viewing connectors requires viewOperation, and changing them requires both operations.
 const (
 	viewOperation   = kmsg.ACLOperationDescribeConfigs
 	changeOperation = kmsg.ACLOperationAlter
@@ -22,7 +23,8 @@ const (
 // changeTimeout allows for a rebalance of the workers, which a change waits for.
 const changeTimeout = 40 * time.Second
 
-// guard asks the broker on every request, so that revoking an ACL takes effect at once.
+// guard returns a handler that checks the user's permissions and then calls handler. It queries the
+// broker on every request, so that revoking an ACL takes effect at once.
 func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) web.Handler {
 	return func(r *web.Request) error {
 		if o.Worker == nil {
@@ -48,7 +50,7 @@ func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) w
 					"Changing them also needs Alter."}
 		}
 		name := r.Name("name")
-		if name == "" && r.PathValue("name") != "" { // it would select another route of the worker
+		if name == "" && r.PathValue("name") != "" { // an empty name would select another REST route
 			return web.NotFound("The connector's name is empty.")
 		}
 		return handler(&request{Request: r, worker: o.Worker, name: name,
@@ -57,8 +59,8 @@ func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) w
 	}
 }
 
-// clusterOperations returns what the user may do to the cluster. It is empty if the broker omits
-// the operations, and for a user without Describe.
+// clusterOperations returns the user's authorized operations on the cluster. The result is empty if
+// the broker omits them or the user lacks Describe.
 func clusterOperations(ctx context.Context, broker kmsg.Requestor) ([]kmsg.ACLOperation, error) {
 	const op = "check your permissions on the cluster"
 	q := kmsg.NewPtrDescribeClusterRequest()

@@ -52,7 +52,7 @@ func Register(router *web.Router, o Options) {
 type request struct {
 	*web.Request
 	worker *connectapi.Client
-	// name is the connector in the URL, if there is one, and path is its page.
+	// name is the connector named in the URL, if any, and path is the URL path of its page.
 	name, path string
 	canChange  bool
 }
@@ -70,7 +70,8 @@ func statusOf(err error) int {
 	return 0
 }
 
-// explain describes a failed call to the worker, whose message can quote the connector's settings.
+// explain converts a failed call to the worker into an error for the user. It hides secrets,
+// because the worker's message can quote the connector's settings.
 func (s settings) explain(op string, err error) error {
 	if err == nil {
 		return nil

@@ -18,7 +18,8 @@ type detailPage struct {
 	CanChange bool
 	Connector connectapi.State
 	TaskList  web.List[connectapi.TaskState]
-	// HasCounters is false for Apache Kafka's workers.
+	// HasCounters reports whether the worker provides record counts for tasks. Apache Kafka's workers
+	// do not.
 	HasCounters bool
 	Settings    connectapi.Config
 	Offsets     web.List[offset]
@@ -72,7 +73,8 @@ func showOffsets(r *request) error {
 	for _, o := range committed.Offsets {
 		rows = append(rows, offset{s.formatFields(o.Partition), s.formatFields(o.Offset)})
 	}
-	// Workers return any order. Comparing lengths puts partition 10 after partition 9.
+	// Workers return the offsets in any order. Comparing lengths first sorts partition 10 after
+	// partition 9.
 	slices.SortFunc(rows, func(a, b offset) int {
 		return cmp.Or(len(a.Partition)-len(b.Partition), cmp.Compare(a.Partition, b.Partition))
 	})
@@ -80,7 +82,8 @@ func showOffsets(r *request) error {
 	return r.render("offsets.html", r.name, p, nil)
 }
 
-// formatFields hides secrets, because some sources use their connection URL as the partition.
+// formatFields formats a source partition or offset. It hides secrets, because some source
+// connectors use their connection URL as the partition.
 func (s settings) formatFields(fields map[string]any) string {
 	for name, value := range fields {
 		if _, isNumber := value.(json.Number); !isNumber {

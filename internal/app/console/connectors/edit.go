@@ -15,7 +15,7 @@ import (
 const (
 	// definitionBytesMax is the largest request body that Odradek's workers accept.
 	definitionBytesMax = 1 << 20
-	// problemsMax limits the problems on a page.
+	// problemsMax limits the validation errors that the form shows.
 	problemsMax = 100
 )
 
@@ -82,7 +82,8 @@ func edit(r *request) error {
 	return r.Done(r.path, "Saved the settings.")
 }
 
-// check parses the form's text, restores the secrets of s, and has the worker validate the result.
+// check parses the form's text, replaces masked secrets with their stored values from s, and has
+// the worker validate the result.
 func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err error) {
 	if len(e.Text) > definitionBytesMax {
 		return d, web.Invalid("The settings are larger than %s.", units.ByteSize(definitionBytesMax))
@@ -139,7 +140,8 @@ func (r *request) showEditor(e *editor, failure error) error {
 	return r.render("edit.html", title, e, failure)
 }
 
-// connectorPlugins returns the sources and then the sinks, with one entry for all versions.
+// connectorPlugins returns the sources and then the sinks, with one entry per class even if it has
+// several versions.
 func connectorPlugins(all []connectapi.Plugin) []connectapi.Plugin {
 	all = slices.DeleteFunc(all, func(p connectapi.Plugin) bool {
 		return p.Type != "source" && p.Type != "sink"

@@ -32,7 +32,8 @@ func restart(r *request) error {
 	})
 }
 
-// requestState applies an action. state is its expected result, if that is known.
+// requestState applies an action to the connector and redirects to its page. If state is not empty,
+// it first waits briefly for the connector to reach that state.
 func (r *request) requestState(verb, state string, call action) error {
 	if err := r.apply(verb+" the connector", call); err != nil {
 		return err
@@ -43,7 +44,8 @@ func (r *request) requestState(verb, state string, call action) error {
 	return r.Done(r.path, "%s requested.", label(verb))
 }
 
-// awaitState waits briefly, so that the next page offers the actions of the new state.
+// awaitState waits briefly for a connector and its tasks to reach a state, so that the next page
+// offers the actions for that state.
 func (r *request) awaitState(name, state string) {
 	pending := func(t connectapi.TaskState) bool {
 		return t.State.State != state && t.State.State != connectapi.Failed
@@ -82,7 +84,8 @@ func remove(r *request) error {
 	return r.Done("/connectors", "Deleted connector %s.", r.name)
 }
 
-// apply reads the settings first, to hide their secrets in an error.
+// apply runs an action on the connector. It reads the settings first, so that it can hide their
+// secrets in an error.
 func (r *request) apply(op string, call action) error {
 	s, err := r.settings()
 	if err != nil {

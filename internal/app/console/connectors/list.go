@@ -30,7 +30,8 @@ func summarize(name, class string, status connectapi.Status) summary {
 	return s
 }
 
-// Health is the state to display. A worker reports RUNNING even if all tasks have failed.
+// Health returns the state to display, which is FAILED if a task of a running connector has failed.
+// The worker itself reports such a connector as RUNNING, even if all its tasks have failed.
 func (s summary) Health() string {
 	if s.State == connectapi.Running && s.Failed > 0 {
 		return connectapi.Failed

@@ -18,15 +18,17 @@ var (
 		`errors\.(tolerance|(log|retry|deadletterqueue)\..+)|snapshot\.mode|` +
 		`(table|schema|column|field)\.(in|ex)clude\.list|(key|value)\.converter\.schemas\.enable|` +
 		`.+\.(ms|seconds|size|bytes|records|retries))$`)
-	// transformSetting matches the settings of transforms and predicates, which receive no others.
+	// transformSetting matches the settings of transforms and predicates. These plugins receive only
+	// their own settings, so changing them cannot expose the connector's secrets.
 	transformSetting = regexp.MustCompile(`^(transforms|predicates)(\.|$)`)
 )
 
 // problem is a reason why a configuration cannot be stored. Setting may be empty.
 type problem struct{ Setting, Message string }
 
-// restore returns an edited configuration with the stored value in place of each unchanged mask.
-// If there are problems it returns nil: even validation can make a plugin connect to a host.
+// restore returns a copy of edited in which each masked secret that the user left unchanged is
+// replaced by its stored value. If there are problems, it returns a nil configuration, so that the
+// caller cannot even validate it: validation can make a plugin send a secret to a host.
 func (s settings) restore(edited connectapi.Config) (_ connectapi.Config, problems []problem) {
 	restored, changed := maps.Clone(edited), s.sensitiveChanges(edited)
 	connectorChanges := slices.DeleteFunc(slices.Clone(changed), transformSetting.MatchString)

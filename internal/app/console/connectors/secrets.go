@@ -18,7 +18,7 @@ import (
 const (
 	nameSetting  = "name"
 	classSetting = "connector.class"
-	// pluginsMax limits the requests for the definitions of one connector's plugins.
+	// pluginsMax limits how many of a connector's plugins readSettings asks the worker to describe.
 	pluginsMax = 32
 	// messageCharactersMax fits a Java stack trace with several causes.
 	messageCharactersMax = 20_000
@@ -28,26 +28,30 @@ var (
 	// pluginSetting matches a setting that names a plugin, and captures the prefix of its settings.
 	pluginSetting = regexp.MustCompile(
 		`^(?:((?:transforms|predicates)\.[^.]+)\.type|((?:key|value|header)\.converter))$`)
-	// secretName adds the names under which third-party plugins keep secrets as plain strings.
+	// secretName matches names under which third-party plugins keep secrets without declaring the type
+	// PASSWORD. It supplements redact.SuggestsSecret.
 	secretName = regexp.MustCompile(`(?i)passwd|passphrase|pwd|\bpass\b|user\.info|keyfile|webhook|` +
 		`(private|access|account|api|sas|license|encryption)[._-]?key$|connection[._]?string`)
-	// secretValue matches credentials whose extent within a value is hard to determine.
+	// secretValue matches values that embed a credential whose start or end is hard to find. Such a
+	// value is hidden entirely.
 	secretValue = regexp.MustCompile(`(?i)PRIVATE KEY-----|jdbc:oracle:\w+:[^@/]+/|\bbearer \S|` +
 		`(authorization|api[_-]?key)"?\s*:|"\w*(password|secret|token)"\s*:|` +
 		`;\s*\w*(pwd|key|secret|token)\s*=|;\s*password\s*=\s*\{`)
 )
 
-// settings is the configuration of a connector. Only masked may reach a browser.
+// settings is the configuration of a connector. Only the masked field, in which secrets are hidden,
+// may be sent to a browser.
 type settings struct {
 	stored, masked connectapi.Config
 	scrubber       redact.Scrubber
 }
 
-// declarations is what the worker reports about the settings of a connector's plugins.
+// declarations holds the setting definitions that the worker reports for a connector's plugins.
 type declarations struct {
 	// types has the type of each declared setting, such as PASSWORD.
 	types map[string]string
-	// unknown has the prefixes of the plugins that the worker cannot describe.
+	// unknown has the setting prefixes of the plugins that the worker did not describe. Settings with
+	// these prefixes are treated as secrets.
 	unknown []string
 }
 
@@ -104,14 +108,16 @@ func (d declarations) isSecret(name, value string) bool {
 	case "BOOLEAN", "SHORT", "INT", "LONG", "DOUBLE", "CLASS":
 		return false
 	}
-	// The URL of a token endpoint is no secret.
+	// Exempt names that end in .url: a setting such as token.endpoint.url suggests a secret but holds
+	// only an address.
 	return redact.SuggestsSecret(name) && !strings.HasSuffix(name, ".url") ||
 		secretName.MatchString(name) || secretValue.MatchString(value) ||
 		slices.ContainsFunc(d.unknown, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// scrub hides the stored secrets in a worker's message, and any other recognizable password: the
-// console does not know the values of references, or the secrets of earlier configurations.
+// scrub hides the stored secrets in a worker's message. It also hides any other recognizable
+// password, because the console knows neither the values of config provider references nor the
+// secrets of earlier configurations.
 func (s settings) scrub(text string) string {
 	text = web.Shorten(messageCharactersMax, s.scrubber.Text(text))
 	return redact.NewScrubber(redact.EmbeddedPasswords(text)).Text(text)
@@ -127,5 +133,6 @@ func (s settings) text() string {
 	return out.String()
 }
 
-// revision identifies the visible settings. A hash of the secrets would allow guessing them.
+// revision returns a hash of the masked settings. It excludes the secrets, because their hash would
+// allow guessing them offline.
 func (s settings) revision() string { return fmt.Sprintf("%x", sha256.Sum256([]byte(s.text()))) }

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// searchReuse is the lifetime of a search result as a multiple of the time that it took. A small
-	// cluster is searched at every update, and a large one rarely.
+	// searchReuse is how long a search result is cached, as a multiple of the duration of the search.
+	// A small cluster is therefore searched at every update, and a large cluster rarely.
 	searchReuse = 20
 	// searchesMax bounds the results that a session keeps.
 	searchesMax = 8
@@ -75,7 +75,8 @@ func findReaders(r *web.Request, topic kadm.TopicDetail) search {
 	}
 	lifetime := min(searchReuse*time.Since(begin), 30*time.Second)
 	if found.incomplete != nil {
-		lifetime = min(lifetime, 15*time.Second) // the time was probably spent on a failed broker
+		// Cap the lifetime further, because a failed broker probably inflated the search's duration.
+		lifetime = min(lifetime, 15*time.Second)
 	}
 	found.expires = time.Now().Add(lifetime)
 	return found

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// pageFetchesMax limits what one page reads from a dead-letter topic.
+// pageFetchesMax limits the fetches from a dead-letter topic for one page.
 const pageFetchesMax = 8
 
 type deadLettersPage struct {

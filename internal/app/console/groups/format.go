@@ -17,10 +17,10 @@ import (
 	"odradek/internal/base/units"
 )
 
-// atLeast precedes a lower bound.
+// atLeast is the prefix for a displayed value that is only a lower bound.
 const atLeast = "≥ "
 
-// figures is a lag as the pages display it.
+// figures holds a lag and its age, formatted for display.
 type figures struct {
 	Lag, Age string
 	// Records and Millis are the samples for the charts, or -1 for a gap.
@@ -37,7 +37,8 @@ func newFigures(total lag.Total, now time.Time) figures {
 	}
 	age := max(0, now.Sub(total.Oldest)) // a producer's clock can be ahead
 	if age > time.Second {
-		age = age.Truncate(time.Second) // the text and the chart round differently
+		// Drop the fraction, which the text and the chart would round differently.
+		age = age.Truncate(time.Second)
 	}
 	switch {
 	case f.Records == 0:
@@ -57,7 +58,7 @@ func newFigures(total lag.Total, now time.Time) figures {
 // caveats explains the values of a measurement that are unknown or lower bounds.
 type caveats struct {
 	Warning error
-	// Note is for a cause that is not a failure.
+	// Note explains a value that is missing because of ACLs or a load limit, rather than a failure.
 	Note string
 }
 
@@ -82,7 +83,8 @@ func caveatsOf(m *lag.Measurement) (c caveats) {
 	return c
 }
 
-// withVerb completes an error whose operation names only an object, such as "broker 2".
+// withVerb prepends verb to the operation of an admin.Error that names only an object, such as
+// "broker 2". It returns other errors unchanged.
 func withVerb(verb string, err error) error {
 	if failed, ok := errors.AsType[*admin.Error](err); ok {
 		return web.Wrap(verb+" "+failed.Op, failed.Err)
@@ -101,7 +103,8 @@ func stateTone(state string) string {
 	return "warn"
 }
 
-// typeName names a classic group that does not consume after its protocol.
+// typeName returns the group type to display. A classic group whose members are not consumers is
+// labelled Connect or Other, depending on its protocol.
 func typeName(groupType, protocol string) string {
 	switch {
 	case groupType != "Classic" && groupType != "":
@@ -114,8 +117,8 @@ func typeName(groupType, protocol string) string {
 	return "Other"
 }
 
-// isConnect reports whether a protocol is that of Connect workers. Offsets that such a group
-// commits are not a consumer's position, so it has no lag.
+// isConnect reports whether a protocol type belongs to Connect workers. Such a group has no lag,
+// because its committed offsets are not consumer positions.
 func isConnect(protocol string) bool {
 	return protocol == "connect" || protocol == "odradek-connect"
 }

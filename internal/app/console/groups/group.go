@@ -16,7 +16,7 @@ import (
 	"odradek/internal/base/units"
 )
 
-// partTimeout limits a query without which a page is still useful.
+// partTimeout limits a query for an optional part of a page.
 const partTimeout = 2 * time.Second
 
 // kind has the terms that differ between the pages of groups and of queues.
@@ -51,7 +51,8 @@ type subject struct {
 // Path returns the path of the subject's first page.
 func (s subject) Path() string { return web.Path(s.Kind.Segment, s.Group.Name) }
 
-// Consumes reports whether the group reads topics, unlike one that coordinates Connect workers.
+// Consumes reports whether the group reads topics. A group of Connect workers, for example, does
+// not.
 func (s subject) Consumes() bool {
 	g := s.Group
 	return !isConnect(g.Protocol) &&
@@ -103,7 +104,8 @@ func (s subject) failure(action string, err error) error {
 	if !errors.Is(err, kerr.NonEmptyGroup) {
 		return web.Wrap(action+" "+s.String(), err)
 	}
-	count := int64(max(1, len(s.Group.Members))) // one may have joined since the description
+	// A member may have joined since the group was described, so report at least one.
+	count := int64(max(1, len(s.Group.Members)))
 	return &web.Error{Status: http.StatusConflict,
 		Message: fmt.Sprintf("Cannot %s %s while it has %s.", action, s,
 			units.Plural(count, "active "+s.Kind.Member)),
@@ -111,7 +113,8 @@ func (s subject) failure(action string, err error) error {
 			"timeout, usually 45 s.", s.Kind.Member)}
 }
 
-// queues returns a client for every queue operation except Redrive, which needs fresh metadata.
+// queues returns a queue client that uses the session's Kafka client. Do not use it for Redrive,
+// which needs a new client with fresh metadata.
 func queues(r *web.Request) *queue.Client { return queue.NewClient(r.Client()) }
 
 type tab struct{ Suffix, Template, Text string }

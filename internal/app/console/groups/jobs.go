@@ -13,7 +13,7 @@ import (
 	"odradek/internal/base/units"
 )
 
-// countFetchesMax limits what each live update reads to count dead letters.
+// countFetchesMax limits the fetches with which each live update counts dead letters.
 const countFetchesMax = 2
 
 // jobCounts are the figures that only a queue has.

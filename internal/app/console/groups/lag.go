@@ -9,7 +9,8 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// lagPage is the first page of a group. It has figures only in a live update.
+// lagPage is the data of a group's main tab. The lag figures are filled in only by a live update,
+// not by the initial page load.
 type lagPage struct {
 	subject
 	Total   figures

@@ -18,13 +18,14 @@ type listPage struct {
 	Kind kind
 	// Topic, if set, restricts the lag to that topic.
 	Topic string
-	// Count is the number of groups before filtering. Some are missing if Incomplete is set.
+	// Count is the number of groups before filtering. If Incomplete is set, some groups may be missing
+	// from it.
 	Count      int
 	Incomplete error
 	List       web.List[admin.ListedGroup]
 	Rows       []listRow
 	Caveats    caveats
-	// Unsupported is set on the list of queues if the cluster cannot have any.
+	// Unsupported is set on the list of queues if the cluster does not support share groups.
 	Unsupported bool
 }
 
@@ -34,7 +35,7 @@ type listRow struct {
 	Path    string
 	Members int
 	Topics  []string
-	// MoreTopics counts those that Topics omits.
+	// MoreTopics is the number of topics omitted from Topics.
 	MoreTopics int
 }
 

@@ -33,7 +33,7 @@ func redrive(r *web.Request, s subject) error {
 	switch {
 	case err == nil && result.skipped == 0:
 		return r.Done(path, "%s", &result)
-	case err == nil: // a page, because the message of Done is shortened and shown once
+	case err == nil: // use an error page, because Done truncates its message and shows it only once
 		return web.Errorf(http.StatusUnprocessableEntity, "%s", &result)
 	case errors.Is(err, queue.ErrRedriveRunning):
 		return web.Errorf(http.StatusConflict, "A redrive of %s is already running.", s)

@@ -36,7 +36,7 @@ func decodePlan(text string) (offsets kadm.Offsets, err error) {
 	return offsets, nil
 }
 
-// applyReset sets the previewed offsets, unless the preview no longer describes their effect.
+// applyReset sets the previewed offsets. It fails if the preview is out of date.
 func applyReset(r *web.Request, s subject) error {
 	offsets, err := decodePlan(r.Field("plan"))
 	if err != nil {

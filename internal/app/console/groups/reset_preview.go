@@ -22,14 +22,15 @@ const resetPartitionsMax = 5000
 type resetPage struct {
 	subject
 	Topics []string
-	// Active is set while members prevent the reset.
+	// Active is the error to show if the group has members, which prevents a reset.
 	Active error
 	Rule   admin.ResetRule
 	Rows   []resetRow
 	// Plan is the encoded form of the rows that can be applied, and Count is their number.
 	Plan  string
 	Count int
-	// Repeated and Skipped are the sums over Rows.
+	// Repeated and Skipped count the offsets, over all Rows, that the group would consume again or
+	// skip after the reset.
 	Repeated, Skipped int64
 }
 
@@ -84,7 +85,8 @@ func planReset(r *web.Request, request admin.ResetRequest) ([]admin.OffsetReset,
 	return plan, err
 }
 
-// parseRule reads the field "to", and the field that it names if the rule has a value.
+// parseRule reads the reset strategy from the form field "to". For "offset", "shift" and "time",
+// the field with that name holds the value.
 func parseRule(r *web.Request, now time.Time) (rule admin.ResetRule, err error) {
 	to := r.Field("to")
 	switch to {
@@ -110,8 +112,8 @@ func parseRule(r *web.Request, now time.Time) (rule admin.ResetRule, err error) 
 	return rule, err
 }
 
-// selectPartitions returns the partitions that the form selects. The default is every partition of
-// those topics that still exist.
+// selectPartitions returns the partitions that the form selects. The default is all partitions of
+// the topics, skipping deleted topics.
 func selectPartitions(r *web.Request, topics []string) (admin.Assignment, error) {
 	topic, list := r.Field("topic"), strings.ReplaceAll(r.Field("partitions"), ", ", ",")
 	if topic != "" {

@@ -15,14 +15,15 @@ import (
 	"odradek/internal/base/units"
 )
 
-// valueBytesMax bounds a setting. The longest valid one is a topic name.
+// valueBytesMax bounds the value of a setting. The longest valid value is a topic name.
 const valueBytesMax = 249
 
 // setting is a group config in the form.
 type setting struct {
 	Key, Label string
-	// Value is the field's text, which is empty for the default. Was is its text when the form was
-	// first shown: only edited fields are saved, so that concurrent changes to others survive.
+	// Value is the text in the input field; empty selects the default. Was is the text that the field
+	// had when the form was first shown. A setting is saved only if the two differ, which preserves
+	// concurrent changes to other settings.
 	Value, Was string
 	// Current describes the value in effect.
 	Current  string

@@ -39,7 +39,7 @@ var remedies = map[admin.ProblemKind]string{
 		"`odradek leaders describe` lists the brokers to restart.",
 }
 
-// finding is something that needs attention.
+// finding is a problem or warning on the overview page.
 type finding struct {
 	// Tone is "bad" or "warn".
 	Tone, Summary, Detail string
@@ -50,7 +50,7 @@ type finding struct {
 // phrase is text followed by a command, which can be empty.
 type phrase struct{ Text, Command string }
 
-// Remedy returns the next step.
+// Remedy returns the advice for the finding, split into phrases at its backquoted commands.
 func (f finding) Remedy() (all []phrase) {
 	for pair := range slices.Chunk(strings.Split(f.remedy+"`", "`"), 2) {
 		all = append(all, phrase{pair[0], pair[1]})
@@ -63,7 +63,7 @@ func findingsOf(h *admin.Health) (all []finding) {
 	problems := h.Problems()
 	for i, p := range append(problems, h.Warnings()...) {
 		if b := h.Brokers[p.Node]; p.Kind == admin.VoterStale && b != nil && !b.Up() {
-			continue // already reported as a broker
+			continue // already reported as a broker failure
 		}
 		f := finding{Tone: "bad", Summary: strings.ToUpper(p.Summary[:1]) + p.Summary[1:],
 			remedy: remedies[p.Kind]}

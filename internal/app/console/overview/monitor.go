@@ -14,7 +14,8 @@ const (
 	probeTimeout = 3 * time.Second
 	// firstWait is how long a page load waits for the probes before it shows only the metadata.
 	firstWait = 350 * time.Millisecond
-	// partitionsPerSecond bounds the load of sampling, up to intervalMax.
+	// partitionsPerSecond limits the sampling rate. The interval between snapshots grows with the
+	// number of partitions, up to intervalMax.
 	partitionsPerSecond = 2000
 	intervalMin         = 900 * time.Millisecond
 	intervalMax         = 30 * time.Second
@@ -28,7 +29,7 @@ type snapshot struct {
 	// Probed is false if the snapshot has only metadata.
 	Probed  bool
 	Traffic traffic
-	// Reassigning is set by checkReassignments.
+	// Reassigning is the number of partitions being reassigned. checkReassignments sets it.
 	Reassigning int
 	samples     samples
 	taken       time.Time
@@ -40,14 +41,16 @@ func (s *snapshot) interval() time.Duration {
 	return min(max(scaled, intervalMin), intervalMax)
 }
 
-// monitor runs at most one survey at a time for all tabs of a session.
+// monitor takes the snapshots for a session. All of the session's browser tabs share it, and it
+// runs at most one survey at a time.
 type monitor struct {
 	mutex   sync.Mutex
 	latest  *snapshot
 	running *survey
 }
 
-// survey is a snapshot in progress. draft is valid after read is closed, and the rest after done.
+// survey is a snapshot in progress. Closing read publishes draft, a preliminary snapshot with only
+// metadata. Closing done publishes result and err.
 type survey struct {
 	read, done    chan struct{}
 	draft, result *snapshot
@@ -81,7 +84,8 @@ func observe(r *web.Request) (*snapshot, error) {
 	}
 }
 
-// refresh returns the current snapshot, if any, and the survey for the next one if that is due.
+// refresh returns the current snapshot, or nil. If a new snapshot is due, it also returns the
+// survey that produces it.
 func (m *monitor) refresh(session *web.Session, timeout time.Duration) (*snapshot, *survey) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
@@ -126,7 +130,9 @@ func (s *survey) run(session *web.Session, timeout time.Duration, previous *snap
 	next := &snapshot{Health: h, Probed: true, Traffic: unmeasured()}
 	h.Survey(client.Context(), client, probeTimeout+next.interval()/10)
 	for _, id := range h.BrokerIDs() {
-		if h.Brokers[id].Quorum.State != nil { // an isolated broker has stale metadata
+		// Prefer a broker that reported the quorum's state. A broker that is isolated from the
+		// controllers has stale metadata.
+		if h.Brokers[id].Quorum.State != nil {
 			picker.Prefer(client.Broker(int(id)))
 			break
 		}

@@ -21,7 +21,7 @@ const diskWarningPercent = 90
 type node struct {
 	ID                          int32
 	Address, Rack, Status, Tone string
-	// Broker is nil for a dedicated controller, and Voter for a dedicated broker.
+	// Broker is nil for a dedicated controller. Voter is nil for a dedicated broker.
 	Broker *admin.BrokerHealth
 	Voter  *voter
 	Disks  []disk
@@ -32,7 +32,8 @@ type node struct {
 // voter is a member of the controller quorum.
 type voter struct {
 	Active, Stale bool
-	// Offset is the end of its metadata log, and Lag the committed records it lacks. -1 is unknown.
+	// Offset is the end offset of the voter's metadata log. Lag is the number of committed records
+	// that the voter lacks. Each is -1 if unknown.
 	Offset, Lag int64
 }
 
@@ -81,7 +82,7 @@ func brokerNode(id int32, b *admin.BrokerHealth, probed bool) node {
 	return n
 }
 
-// Roles lists what the node is known to do.
+// Roles returns the node's known roles.
 func (n node) Roles() string {
 	switch {
 	case n.Voter == nil:
@@ -119,7 +120,7 @@ type nodePage struct {
 	Findings    []finding
 	Settings    web.List[configs.Setting]
 	SettingsErr error
-	// Slow means that the settings are left to a live update.
+	// Slow is set if the settings were not read in time. A live update then adds them.
 	Slow bool
 }
 
@@ -132,7 +133,8 @@ func showNode(r *web.Request) error {
 	page := nodePage{Probed: s.Probed, node: node{Status: "Checking"}}
 	if i := slices.IndexFunc(nodes, func(n node) bool { return fmt.Sprint(n.ID) == id }); i >= 0 {
 		page.node = nodes[i]
-	} else if s.Probed { // metadata alone omits dedicated controllers
+		// Report a missing node only after probing, because metadata alone omits dedicated controllers.
+	} else if s.Probed {
 		return web.NotFound("The cluster has no node %.20q.", id)
 	}
 	for _, f := range findingsOf(s.Health) {

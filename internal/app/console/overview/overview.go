@@ -32,7 +32,8 @@ type overviewPage struct {
 	// Address is a broker's address for the example commands.
 	Address                           string
 	BrokersUp, Topics, InternalTopics int
-	// LogBytes is the size of all replicas on the SizedBrokers that reported it, or -1.
+	// LogBytes is the total size of the replicas on the brokers that reported sizes, or -1 if none
+	// did. SizedBrokers counts those brokers.
 	LogBytes     int64
 	SizedBrokers int
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// checkReassignments explains under-replication, if there is any. On failure the warning stays.
+// checkReassignments counts the ongoing reassignments, and removes the under-replication that they
+// cause from the snapshot. If the request fails, the snapshot is unchanged.
 func (s *snapshot) checkReassignments(ctx context.Context, broker kmsg.Requestor) {
 	if len(s.UnderReplicated) == 0 || s.Quorum.State == nil {
 		return

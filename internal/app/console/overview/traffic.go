@@ -28,8 +28,9 @@ type sample struct {
 	recordBytes float64
 }
 
-// source must be equal for two samples to be comparable. Replicas differ in size, and the high
-// watermark jumps when a dead follower leaves the ISR.
+// source identifies the log that a sample was read from. Two samples are comparable only if their
+// sources are equal, because replicas differ in size, and the high watermark jumps when a dead
+// follower leaves the ISR.
 type source struct {
 	topic               kadm.TopicID
 	leader, leaderEpoch int32
@@ -72,8 +73,9 @@ type traffic struct {
 
 func unmeasured() traffic { return traffic{rate: rate{Records: -1, Bytes: -1}} }
 
-// measure compares each partition with itself, so that a partition that appears, disappears or
-// changes its leader causes no spike. It sets recordBytes in current.
+// measure computes the throughput from two samples of each partition. It skips a partition that was
+// created, was deleted or changed its leader, which would cause a spike. It sets recordBytes in
+// current.
 func measure(previous, current samples) traffic {
 	t, topics := unmeasured(), map[string]*rate{}
 	for id, now := range current {
@@ -105,7 +107,8 @@ func (s *sample) since(then *sample) rate {
 	switch s.recordBytes = then.recordBytes; {
 	case s.bytes < 0 || then.bytes < 0:
 		return rate{Records: records / seconds, Bytes: -1}
-	case growth < 0: // retention or compaction hides what was written
+	// Retention or compaction shrank the log, so estimate the bytes written from the record count.
+	case growth < 0:
 		growth = records * s.recordBytes
 	case records > 0:
 		s.recordBytes = growth / records

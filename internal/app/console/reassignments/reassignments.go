@@ -19,8 +19,8 @@ var files embed.FS
 
 const listPath = "/reassignments"
 
-// Register adds /reassignments and /new/reassignment. The parameters topic and partition fill in
-// the form of the latter.
+// Register adds /reassignments and /new/reassignment. The query parameters "topic" and "partition"
+// fill in the form at /new/reassignment.
 func Register(router *web.Router) {
 	section := router.Section("reassignments", files, template.FuncMap{"percent": percent})
 	section.Handle("GET "+listPath, list)
@@ -58,7 +58,8 @@ func list(r *web.Request) error {
 	return r.Render(web.Page{Template: "list.html", Title: "Reassignments", Data: p})
 }
 
-// measure fetches the parts of the page that depend on every broker, of which some may be down.
+// measure returns the progress of the reassignments and fetches the throttle. Both require a
+// request to every broker, so it uses a short timeout in case some are down.
 func (p *listPage) measure(r *web.Request, ongoing []admin.Reassignment) []admin.CopyProgress {
 	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/3)
 	defer cancel()
@@ -76,10 +77,11 @@ func (p *listPage) measure(r *web.Request, ongoing []admin.Reassignment) []admin
 	return rows
 }
 
-// percent rounds down, so that 100 means that nothing remains.
+// percent returns the progress, rounded down so that 100 means that nothing remains.
 func percent(p admin.CopyProgress) int64 { return int64(100 * p.Copied / max(1, p.Total)) }
 
-// cancelReassignments cancels those that the field partitions names as TOPIC-PARTITION, or all.
+// cancelReassignments cancels the reassignments in the form field "partitions", which is a list of
+// TOPIC-PARTITION or "all".
 func cancelReassignments(r *web.Request) error {
 	ongoing, err := admin.ListReassignments(r.Context(), r.Client())
 	if err != nil {
@@ -99,7 +101,8 @@ func cancelReassignments(r *web.Request) error {
 	if len(selected) == 0 {
 		return web.Errorf(http.StatusConflict, "The reassignment is no longer in progress.")
 	}
-	// The confirmation must not extend to reassignments that start while it is displayed.
+	// Replace "all" with the explicit list, so that confirming does not also cancel reassignments that
+	// start while the confirmation page is displayed.
 	r.PostForm.Set("partitions", strings.Join(names, " "))
 	if err := r.Confirm(web.Confirmation{
 		Title: "Cancel " + units.Plural(int64(len(selected)), "reassignment") + "?",

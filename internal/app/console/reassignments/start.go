@@ -20,7 +20,7 @@ import (
 const planPartitionsMax = 1000
 
 type formPage struct {
-	// IsPlan selects the form for JSON instead of the one for a single partition.
+	// IsPlan selects the form for a JSON plan instead of the form for a single partition.
 	IsPlan           bool
 	Brokers, Current []int32
 }
@@ -30,7 +30,8 @@ type reviewPage struct {
 	Plan         admin.ReassignmentPlan
 	Limit        units.ByteSize
 	RollbackJSON string
-	// Digest identifies all of the above. The form that starts the plan returns it.
+	// Digest is a hash of the other fields. The review form posts it back, and start runs the plan
+	// only if the hash is unchanged, so the effect is the one that the user reviewed.
 	Digest string
 }
 
@@ -90,7 +91,7 @@ func review(r *web.Request) (p reviewPage, err error) {
 		return p, err
 	}
 	if p.ReassignmentReview, err = p.Plan.Review(r.Context(), r.Client()); err != nil {
-		if !errors.As(err, new(*admin.Error)) { // no request failed
+		if !errors.As(err, new(*admin.Error)) { // Not a failed request, so the plan itself is invalid.
 			err = web.Invalid("Invalid plan: %v.", err)
 		}
 		return p, err

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// The amounts that a record's page shows. Downloads are complete.
+// Limits on how much of a record its page shows. They do not apply to downloads.
 const (
 	fieldBytesMax  = 256 << 10
 	headerBytesMax = 1 << 10
@@ -53,7 +53,9 @@ func (b *browser) detail(r *web.Request) error {
 			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),
 			display.Preview(h.Value, display.Auto, headerBytesMax, nil)})
 	}
-	record.Key, record.Value = nil, nil // a slow browser must not pin the batch
+	// Drop the references to the fetched batch, so that it can be freed while a slow browser reads the
+	// page.
+	record.Key, record.Value = nil, nil
 	clear(record.Headers)
 	if record.Attrs.IsTransactional() {
 		d.Transaction = b.transactionState(r, record)
@@ -76,7 +78,7 @@ func (b *browser) download(r *web.Request) error {
 	name := fmt.Sprintf("%s-%d-%d", record.Topic, record.Partition, record.Offset)
 	part := r.PathValue("part")
 	if part == "json" {
-		_ = jsonLines(&attachment{request: r, name: name + ".json"})(record) // the browser has left
+		_ = jsonLines(&attachment{request: r, name: name + ".json"})(record) // fails only on disconnect
 		return nil
 	}
 	data := map[string][]byte{"key": record.Key, "value": record.Value}[part]
@@ -89,7 +91,8 @@ func (b *browser) download(r *web.Request) error {
 		return web.NotFound("The record has no %.40s, or it is null.", part)
 	}
 	r.Writer.Header().Set("Content-Length", strconv.Itoa(len(data)))
-	_, _ = (&attachment{request: r, name: name + "-" + part + ".bin"}).Write(data) // likewise
+	// The write fails only if the browser has disconnected.
+	_, _ = (&attachment{request: r, name: name + "-" + part + ".bin"}).Write(data)
 	return nil
 }
 
@@ -119,7 +122,8 @@ func (b *browser) find(r *web.Request, partitionText, offsetText string) (*kgo.R
 	return record, err
 }
 
-// readOne returns nil if the topic's one selected partition has no record at the offset.
+// readOne returns the record at offset, or nil if there is none. topic must have exactly one
+// selected partition.
 func (b *browser) readOne(r *web.Request, topic *scan.Topic, offset int64) (*kgo.Record, error) {
 	if err := b.readers.acquire(r); err != nil {
 		return nil, err
@@ -129,7 +133,7 @@ func (b *browser) readOne(r *web.Request, topic *scan.Topic, offset int64) (*kgo
 	err := topic.Each(r.Context(), scan.Cursor{offset}, scan.Cursor{offset + 1},
 		func(record *kgo.Record) error {
 			found = new(*record)
-			found.Context = nil // it refers to the decoder's buffers
+			found.Context = nil // Context refers to the decoder's buffers
 			return nil
 		})
 	return found, web.Wrap("read the record", err)

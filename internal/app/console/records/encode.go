@@ -36,14 +36,15 @@ func losslessJSON(record *kgo.Record) recordjson.Record {
 	return out
 }
 
-// csvRows writes RFC 4180 with a byte order mark, which spreadsheets need to detect UTF-8. Write
-// errors of out must be sticky.
+// csvRows writes CSV (RFC 4180) with a byte order mark, which spreadsheets need to detect UTF-8. It
+// ignores an error in writing the header, so out must repeat that error on later writes, as
+// bufio.Writer does.
 func csvRows(out io.Writer) encoder {
 	fmt.Fprint(out, "\ufeffpartition,offset,timestamp,key,keyEncoding,value,valueEncoding,headers\r\n")
 	return func(record *kgo.Record) error {
 		var headers []byte
 		if len(record.Headers) > 0 {
-			// Strings always encode.
+			// Marshal cannot fail: the headers hold only strings.
 			headers, _ = json.Marshal(losslessJSON(&kgo.Record{Headers: record.Headers}).Headers)
 		}
 		_, err := fmt.Fprintf(out, "%d,%d,%s,%s,%s,%s\r\n", record.Partition, record.Offset,
@@ -53,7 +54,7 @@ func csvRows(out io.Writer) encoder {
 	}
 }
 
-// csvField returns the cells for a key or value and for its encoding.
+// csvField returns two CSV cells: the key or value, and the name of its encoding.
 func csvField(data []byte) string {
 	unusual := func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }
 	switch text := string(data); {
@@ -66,8 +67,8 @@ func csvField(data []byte) string {
 }
 
 // csvCell quotes text, and inserts an apostrophe wherever a spreadsheet could see the start of a
-// formula. One that splits at semicolons or tabs ignores the quotes, so that includes the positions
-// after those characters and after line breaks.
+// formula. That includes the positions after semicolons, tabs and line breaks, because a
+// spreadsheet that splits at semicolons or tabs ignores the quotes.
 func csvCell(text string) string {
 	var out strings.Builder
 	out.Grow(len(text) + 2)

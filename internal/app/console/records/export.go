@@ -17,7 +17,8 @@ import (
 
 const (
 	exportTimeout = 30 * time.Minute
-	// exportBufferBytes is the output up to which a failure still becomes an error page.
+	// exportBufferBytes is how much output is buffered. A failure before the first flush is still
+	// reported with an error page.
 	exportBufferBytes = 256 << 10
 )
 
@@ -72,7 +73,8 @@ func (b *browser) export(r *web.Request) error {
 	return nil
 }
 
-// exportError avoids the statuses at which the error page would repeat the export by itself.
+// exportError converts err for the error page. It replaces a status of 502 or above with 500,
+// because the error page for those statuses reloads itself, which would repeat the export.
 func exportError(err error) error {
 	e := *web.Explain(err)
 	if e.Message = "Nothing was exported. " + e.Message; e.Status >= http.StatusBadGateway {

@@ -16,12 +16,15 @@ import (
 
 const (
 	pageRecords = 50
-	// tailRecords is the most that one poll returns. A faster topic is sampled.
+	// tailRecords is the most records that one poll of a live tail returns. If more have arrived, the
+	// older ones are skipped.
 	tailRecords = 100
-	// A step is one request of a search or a live tail.
+	// pageBytesMax limits the bytes decoded for a page, and stepBytesMax those for a step, which is
+	// one request of a search or a live tail.
 	pageBytesMax = 256 << 20
 	stepBytesMax = 64 << 20
-	// The time budgets are fractions of the page timeout: by default 2.5 s and 0.5 s.
+	// The time budget of a page or a step is the request's timeout divided by these values: by default
+	// 2.5 s and 0.5 s.
 	pageTimeDivisor = 4
 	stepTimeDivisor = 20
 
@@ -38,10 +41,12 @@ type listing struct {
 	Notes          []string
 	// Previous and Next are the URLs of the adjacent pages in display order, if there are any.
 	First, Previous, Next string
-	// Tail is the URL of the next poll if the page has the newest records. Live starts a tail.
+	// Tail is the URL for the next poll of a live tail. It is set only if the page has the newest
+	// records. Live is the URL that starts a live tail.
 	Tail, Live            string
 	ExportAll, ExportPage string
-	// These count offsets: in the selected partitions, on this page, after it, and skipped by a tail.
+	// Total counts the offsets in the selected partitions, Scanned those covered by this page,
+	// Remaining those after this page, and Skipped those that a live tail skipped.
 	Total, Scanned, Remaining, Skipped int64
 	Bytes                              int64
 }
@@ -65,7 +70,8 @@ func (b *browser) list(r *web.Request) error {
 	if err == nil {
 		err = b.load(r, l)
 	}
-	// These failures keep the form, and the tabs that the user may still have access to.
+	// For invalid input or a missing topic permission, still render the page, so that the user keeps
+	// the form and the other tabs.
 	if err != nil && web.Explain(err).Status != http.StatusBadRequest &&
 		!errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return err
@@ -109,7 +115,8 @@ func (b *browser) load(r *web.Request, l *listing) error {
 	return nil
 }
 
-// query reads the parameters "before" and "after" of a page link, or "since" of a live tail.
+// query builds the scan for the request. The scan's position comes from the URL parameter "before"
+// or "after" in a page link, or "since" in a live tail.
 func (s *selection) query(r *web.Request, topic *scan.Topic) (q scan.Query[row], err error) {
 	q = scan.Query[row]{Limit: pageRecords, Match: s.match, Summarize: s.summarize,
 		BytesMax: pageBytesMax, Duration: r.Timeout() / pageTimeDivisor}
@@ -163,7 +170,8 @@ func (l *listing) addLinks(r *web.Request, topic *scan.Topic, page scan.Page[row
 	l.ExportPage = l.link(r, "/export", "scope", "page", "after", older, "before", newer)
 }
 
-// advanceTail moves a tail to the end of each partition, except those that it could not read.
+// advanceTail moves a live tail to the end of each partition. A partition that could not be read
+// keeps its position.
 func (l *listing) advanceTail(
 	r *web.Request, topic *scan.Topic, since scan.Cursor, page scan.Page[row],
 ) {

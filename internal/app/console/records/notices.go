@@ -38,7 +38,8 @@ func partitionFailures(topic *scan.Topic) (failures []error) {
 	}
 	for i, err := range failures {
 		message := ""
-		if errors.Is(err, kerr.LeaderNotAvailable) { // Kafka's description assumes an election
+		// Replace Kafka's description of this error, which claims that an election is in progress.
+		if errors.Is(err, kerr.LeaderNotAvailable) {
 			message = "No leader is available."
 		} else if errors.Is(err, errUnconfirmed) {
 			message = "The newest records may be missing until more replicas are back."

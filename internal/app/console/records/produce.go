@@ -11,10 +11,12 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// batchBytesMax exceeds the size of any form, so that the topic's max.message.bytes decides.
+// batchBytesMax exceeds the size of any form, so that only the topic's max.message.bytes limits a
+// record.
 const batchBytesMax = 8 << 20
 
-// produceForm shows an empty form, or a copy of the record at "partition" and the offset "copy".
+// produceForm shows an empty form. If the parameter "copy" is set, the form holds a copy of the
+// record at that offset of the parameter "partition".
 func (b *browser) produceForm(r *web.Request) error {
 	if r.ReadOnly() {
 		return web.Errorf(http.StatusForbidden, "This console is read-only.")
@@ -50,7 +52,8 @@ func (b *browser) produce(r *web.Request) error {
 		return renderDraft(r, d, err)
 	}
 	record.Topic, record.Partition = r.Name("topic"), int32(partition)
-	// A producer would wait for a missing topic or partition to appear.
+	// Check first that the topic and partition exist. Otherwise the producer would wait for them to
+	// appear instead of failing.
 	if _, err := openTopic(r, max(0, record.Partition), false); err != nil {
 		return renderDraft(r, d, err)
 	}

@@ -13,8 +13,9 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// Each reader or export holds fetch responses and one decompressed batch. Exports can take minutes,
-// so they have their own limit.
+// Limits on concurrent operations, over all sessions. They bound memory: each reader or export
+// holds fetch responses and one decompressed batch. Exports can take minutes, so they do not count
+// as readers.
 const (
 	readersMax   = 6
 	exportsMax   = 2
@@ -46,7 +47,7 @@ func Register(router *web.Router) {
 // slots is a counting semaphore.
 type slots chan struct{}
 
-// acquire waits for at most half of the page timeout.
+// acquire takes a slot. It fails if none becomes free within half of the request's timeout.
 func (s slots) acquire(r *web.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/2)
 	defer cancel()

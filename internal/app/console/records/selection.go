@@ -90,8 +90,8 @@ func (s *selection) origin(r *web.Request, topic *scan.Topic) scan.Cursor {
 	return topic.AtOffset(s.offset)
 }
 
-// cursor returns the position in a query parameter. The origin stands in for a missing parameter,
-// and for partitions that were unavailable when the link was made.
+// cursor returns the position in a query parameter. It uses the result of origin if the parameter
+// is missing, and for partitions that were unavailable when the link was created.
 func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan.Cursor, error) {
 	if r.Field(name) == "" {
 		return s.origin(r, topic), nil
@@ -123,7 +123,8 @@ func (s *selection) match(record *kgo.Record) bool {
 		s.searchIn("value").In(record.Value, s.value) || s.matchingHeader(record) != nil
 }
 
-// matchingHeader returns the first header that matches in the form NAME=VALUE, or nil.
+// matchingHeader formats each header as NAME=VALUE and returns the first that matches the search,
+// or nil.
 func (s *selection) matchingHeader(record *kgo.Record) []byte {
 	if s.searchIn("headers") == nil {
 		return nil
@@ -138,8 +139,9 @@ func (s *selection) matchingHeader(record *kgo.Record) []byte {
 	return nil
 }
 
-// link returns a URL below the topic's path. Its query has the request's selection, without a
-// cursor, and the given pairs of name and value.
+// link returns the URL of the topic's path plus suffix. The query keeps the request's selection
+// parameters, but not its cursor. pairs holds alternating names and values that add to or override
+// them.
 func (s *selection) link(r *web.Request, suffix string, pairs ...string) string {
 	names := []string{"partition", "q", "in", "isolation", "key", "value", "from"}
 	if s.From == "offset" || s.From == "time" {
@@ -151,7 +153,8 @@ func (s *selection) link(r *web.Request, suffix string, pairs ...string) string 
 	return withQuery(web.Path("topics", r.Name("topic"))+suffix, pairs...)
 }
 
-// withQuery appends pairs of name and value to a path. The last value wins; "" omits the name.
+// withQuery returns path with a query built from pairs, which holds alternating names and values.
+// If a name repeats, its last value wins. A name whose value is "" is omitted.
 func withQuery(path string, pairs ...string) string {
 	query := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {

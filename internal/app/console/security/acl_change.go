@@ -23,7 +23,7 @@ import (
 type review struct {
 	impact
 	Entries []acl.Entry
-	// Existing counts the requested ACLs that need not be created.
+	// Existing counts the requested ACLs that already exist.
 	Existing int
 	Deleting bool
 	Cancel   string
@@ -64,7 +64,8 @@ func createACLs(r *web.Request) error {
 	}
 	next := "/acls?q=" + url.QueryEscape(requested[0].Principal)
 	if p.mentions(requested[0].Principal)+len(requested) > web.PageSize {
-		next += url.QueryEscape(" " + requested[0].Name) // keeps the new ACLs on the first page
+		// Narrow the search by resource name, so that the new ACLs appear on the first page.
+		next += url.QueryEscape(" " + requested[0].Name)
 	}
 	entries := slices.DeleteFunc(slices.Clone(requested), func(e acl.Entry) bool {
 		return slices.Contains(p.entries, e)
@@ -114,7 +115,8 @@ func deleteACL(r *web.Request) error {
 	return r.Done(v.Cancel, "Deleted the ACL.%s", awaitACLs(r, v.Entries, false))
 }
 
-// origin returns the page that a row's form came from: a user's page, or list with its filters.
+// origin returns the URL of the page from which the form was posted: a user's page, or else the
+// path given as list. The URL keeps that page's filters.
 func origin(r *web.Request, list string) string {
 	if user := r.PostForm.Get("from-user"); user != "" {
 		list = web.Path("users", user)
@@ -146,15 +148,16 @@ func (p policy) mentions(principal string) (count int) {
 	return count
 }
 
-// authorizerSettings returns the settings of the first broker that responds. They only refine
-// warnings, so a failure counts as not reported.
+// authorizerSettings returns the authorizer settings of the first broker that responds. The
+// settings only refine warnings, so a failure is not an error: reported is then false.
 func authorizerSettings(r *web.Request) (settings acl.Settings, reported bool) {
 	brokers := admin.RegisteredBrokers(r.Context(), anyBroker{r}).NodeIDs()
 	brokers = brokers[:min(len(brokers), 3)] // enough to tolerate two failures
 	results := make(chan *policy, len(brokers))
 	for _, id := range brokers {
 		go func() {
-			// The request outlives the page, because cancelling it would close a shared connection.
+			// Do not use the HTTP request's context: cancelling the Kafka request when the page is done
+			// would close a connection that other requests share.
 			ctx, cancel := context.WithTimeout(r.Client().Context(), r.Timeout()/2)
 			defer cancel()
 			found, complete, err := admin.AuthorizerSettings(ctx, r.Client().Broker(int(id)), id)
@@ -173,7 +176,8 @@ func authorizerSettings(r *web.Request) (settings acl.Settings, reported bool) {
 	return settings, false
 }
 
-// awaitACLs waits until ACLs of one principal are all present or all absent.
+// awaitACLs waits until every broker lists all of the entries or, if present is false, none of
+// them. The entries must have the same principal.
 func awaitACLs(r *web.Request, entries []acl.Entry, present bool) (note string) {
 	return awaitBrokers(r, func(ctx context.Context, broker kmsg.Requestor) (bool, error) {
 		found, err := admin.ListACLs(ctx, broker, &entries[0].Principal)

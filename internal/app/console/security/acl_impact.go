@@ -10,7 +10,7 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// policy is what the console knows about a cluster's authorizer.
+// policy holds a cluster's ACLs and authorizer settings, as far as the console can read them.
 type policy struct {
 	entries  []acl.Entry
 	settings acl.Settings
@@ -72,7 +72,7 @@ func (p policy) deleting(e acl.Entry) impact {
 }
 
 // lockout returns a warning if the console's user can lose the permissions to manage ACLs. It
-// assumes the worst case for whatever is unknown: the principal, its address and the settings.
+// assumes the worst case if the principal, its address or the settings are unknown.
 func (p policy) lockout(after, changed []acl.Entry) string {
 	const manage = 1<<acl.Alter | 1<<acl.Describe
 	p.settings.AllowIfNoACL = p.mayBeOpen()
@@ -93,7 +93,8 @@ func (p policy) lockout(after, changed []acl.Entry) string {
 	return ""
 }
 
-// candidates returns e with each principal and host that the console's connections may have.
+// candidates returns the probes for a lockout check: entries with e's pattern, one for each
+// combination of principal and host that the console's connections may have.
 func (p policy) candidates(e acl.Entry) (all []acl.Entry) {
 	// candidatesMax bounds the work for a cluster resource with very many ACLs.
 	const candidatesMax = 64

@@ -14,7 +14,7 @@ import (
 	"odradek/internal/app/console/web"
 )
 
-// quotaForm is the data of quota_form.html. Entity is nil if the form asks for it.
+// quotaForm is the data of quota_form.html. Entity is nil if the user must enter it in the form.
 type quotaForm struct {
 	Entity entity
 	Fields []quotaField
@@ -66,7 +66,8 @@ func editQuotas(r *web.Request) error {
 type quotaChange struct {
 	ops   []kadm.AlterClientQuotaOp
 	items []string
-	// discards is set if a quota is removed, or replaced by a form that did not display it.
+	// discards is set if the change removes a quota, or overwrites one that the user has not seen
+	// because the form for new quotas shows no current values.
 	discards bool
 }
 
@@ -128,7 +129,8 @@ func changeQuotas(r *web.Request, e entity, editing bool,
 	return r.Done(pageWith(r, e), "Saved the quotas of %s.%s", web.Shorten(150, e.String()), note)
 }
 
-// pageWith returns the list of quotas, filtered if the entity may not be on its first page.
+// pageWith returns the URL of the quota list. If the list may have several pages, the URL searches
+// for e, so that e is visible.
 func pageWith(r *web.Request, e entity) string {
 	if rows, err := quotaRows(r); err == nil && len(rows) <= web.PageSize {
 		return "/quotas"

@@ -20,7 +20,8 @@ var (
 // entity is a user, a client ID, both, or an IP address. A nil name selects the default.
 type entity []kadm.ClientQuotaEntityComponent
 
-// typedEntity reads the form for new quotas, in which "*" selects the default, as in the CLI.
+// typedEntity returns the entity that the user typed into the form for new quotas. As in the CLI,
+// "*" selects the default.
 func typedEntity(form url.Values) (entity, error) {
 	exact := url.Values{}
 	for _, kind := range entityTypes {
@@ -42,7 +43,7 @@ func typedEntity(form url.Values) (entity, error) {
 	return linkedEntity(exact)
 }
 
-// linkedEntity reverses entity.URL.
+// linkedEntity parses an entity from a query that entity.URL produced.
 func linkedEntity(query url.Values) (e entity, err error) {
 	for _, kind := range entityTypes {
 		part := kadm.ClientQuotaEntityComponent{Type: kind}
@@ -101,8 +102,8 @@ func (e entity) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// precedence is lower for an entity whose quotas override another's: a name comes before the
-// default, and the user before the client ID.
+// precedence returns the entity's rank. Quotas with a lower rank override those with a higher rank.
+// A name ranks before the default, and the user before the client ID.
 func (e entity) precedence() (rank int) {
 	for _, kind := range entityTypes {
 		rank *= 3

@@ -39,7 +39,8 @@ func Register(router *web.Router) {
 	handleForm(section, "/quotas/edit", editQuotaForm, editQuotas)
 }
 
-// handleForm registers a form and its submission. show renders the form with an error, or nil.
+// handleForm registers show for GET and submit for POST on path. show renders the form; its second
+// argument is an error to display, and is nil for GET.
 func handleForm(section *web.Section, path string, show func(*web.Request, error) error,
 	submit web.Handler) {
 	section.Handle("GET "+path, func(r *web.Request) error { return show(r, nil) })

@@ -18,7 +18,8 @@ func newUserForm(r *web.Request, err error) error {
 	return r.Render(web.Page{Template: "user_new.html", Title: "New user", Nav: "/users", Err: err})
 }
 
-// createUser checks that the name is free, because the protocol has only an upsert.
+// createUser creates a SCRAM user. It first checks that the name is unused, because the protocol
+// has only an upsert.
 func createUser(r *web.Request) error {
 	name := r.Field("name")
 	password, err := takePassword(r)
@@ -60,7 +61,9 @@ func changePassword(r *web.Request) error {
 	if err != nil {
 		return passwordForm(r, err)
 	}
-	if name == r.Session.User { // the session can no longer open connections
+	// Users who change their own password stay on this page, without waiting for the brokers: their
+	// session has the old password and cannot open new connections.
+	if name == r.Session.User {
 		return r.Done(r.URL.EscapedPath()+"?changed", "Changed your password.")
 	}
 	return r.Done(web.Path("users", name), "Changed the password of %s.%s", web.Shorten(100, name),
@@ -70,7 +73,8 @@ func changePassword(r *web.Request) error {
 func deleteUser(r *web.Request) error {
 	name := r.Name("user")
 	if name == r.Session.User {
-		// Deleting the first credential can close the connection and leave the second in place.
+		// A user has one credential per SCRAM mechanism. Deleting the first could close the user's own
+		// connection before the second is deleted.
 		return &web.Error{Status: http.StatusConflict, Message: "You cannot delete your own user.",
 			Hint: "Sign in as another administrator to delete it."}
 	}

@@ -44,7 +44,8 @@ func (c child) run(ctx context.Context, s spec) (*timeline, error) {
 	case int64(len(page)) > c.outputBytesMax:
 		return nil, exceeded("output", units.ByteSize(c.outputBytesMax))
 	case isTimeline(page):
-		return newTimeline(s, page) // a failing seed exits with status 1
+		// Ignore err: the child exits with status 1 for a failing seed, but its timeline is valid.
+		return newTimeline(s, page)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return nil, exceeded("time", c.timeout)
 	case ctx.Err() != nil:

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limit has the kernel bound a child's memory and CPU time. The CPU limit also ends a child whose
-// console was killed.
+// limit sets resource limits on a child's memory and CPU time. The CPU limit also terminates a
+// child that is orphaned because the console was killed.
 func limit(pid int) error {
 	for resource, most := range map[int]uint64{
 		unix.RLIMIT_DATA: memoryBytesMax,

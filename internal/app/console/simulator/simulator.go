@@ -16,7 +16,7 @@ var files embed.FS
 type Options struct {
 	// Executable is the path of the odradek binary.
 	Executable string
-	// Workloads are the values that its --workload flag accepts. The first is the default.
+	// Workloads are the values that the binary's --workload flag accepts. The first is the default.
 	Workloads []Workload
 	// Enabled allows runs. Otherwise the page explains how to enable them.
 	Enabled bool

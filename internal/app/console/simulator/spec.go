@@ -19,8 +19,9 @@ type spec struct {
 	Nodes    int
 }
 
-// suggestion is a run that shows something worth seeing. The browser tests check that it still
-// does, since a change to the broker or the simulator can change what a seed does.
+// suggestion is an example run that the form offers. The browser tests check that it still matches
+// its description, because a change to the broker or the simulator can change the outcome of a
+// seed.
 type suggestion struct {
 	spec
 	Partition, Title, Description string

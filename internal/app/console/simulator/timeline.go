@@ -12,11 +12,12 @@ import (
 	"strings"
 )
 
-// navigationMark is where package sim/page leaves room for a link.
+// navigationMark is the placeholder that package sim/page writes for a link.
 const navigationMark = "<!-- navigation -->"
 
-// declaredPolicy matches the page's own policy, which precedes all data of the run. Its hashes are
-// those of the script and style embedded in the binary, so nothing else in the page can execute.
+// declaredPolicy matches the Content-Security-Policy that the page declares before any data of the
+// run. The policy has the hashes of the script and style embedded in the binary, so nothing else in
+// the page can execute.
 var declaredPolicy = regexp.MustCompile(`^(?s).{0,200}?"Content-Security-Policy" content="` +
 	`(default-src 'none'; script-src 'sha256-[\w+/=]+'; style-src 'sha256-[\w+/=]+');`)
 
@@ -57,6 +58,6 @@ func (t *timeline) serve(w http.ResponseWriter, r *http.Request) (err error) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", t.policy)
-	_, _ = io.Copy(w, body) // fails only if the browser has left
+	_, _ = io.Copy(w, body) // fails only if the browser has disconnected
 	return nil
 }

@@ -7,7 +7,8 @@ import (
 	"odradek/internal/base/units"
 )
 
-// confirmDeletion returns nil only for a confirmed POST request.
+// confirmDeletion returns nil if the request is a POST that confirms deleting the topic. Otherwise
+// it returns an error, normally the one that renders the confirmation page.
 func confirmDeletion(r *topicRequest) error {
 	if err := r.checkMutable(); err != nil {
 		return err

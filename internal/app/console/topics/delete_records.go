@@ -33,8 +33,9 @@ func deleteRecordsForm(r *topicRequest) error {
 	return r.render("delete_records.html", "Delete records", len(r.topic.Partitions)-1)
 }
 
-// deleteRecords resolves the form to offsets once and carries them through the confirmation, so
-// that records written in the meantime are kept.
+// deleteRecords handles the form that deletes records. It converts the user's selection to offset
+// ranges before asking for confirmation, and the confirmation posts those ranges back. Records
+// written in between are therefore kept.
 func deleteRecords(r *topicRequest) error {
 	if err := r.checkMutable(); err != nil {
 		return err

@@ -23,9 +23,10 @@ var topicOrders = map[string]func(a, b *summary) int{
 type listPage struct {
 	web.List[*summary]
 	Logs extents
-	// Hidden counts the internal topics that would otherwise match.
+	// Hidden counts the topics that match the filters but are not listed because they are internal.
 	Hidden int
-	// RefreshMillis grows with the cluster, because each update reads all metadata.
+	// RefreshMillis is the interval between live updates. It grows with the number of partitions,
+	// because each update reads all metadata.
 	RefreshMillis int
 }
 

@@ -58,7 +58,8 @@ func growForm(r *topicRequest) error {
 	return r.render("grow.html", "Add partitions", len(r.topic.Partitions))
 }
 
-// grow takes the new total, so that submitting the form twice adds partitions only once.
+// grow adds partitions. The form has the new total, so that submitting it twice adds partitions
+// only once.
 func grow(r *topicRequest) error {
 	if err := r.checkMutable(); err != nil {
 		return err

@@ -40,7 +40,8 @@ func riskOf(name, old string, next *string) string {
 	return ""
 }
 
-// lowers compares two limits, where a negative one is unlimited. It returns true if in doubt.
+// lowers reports whether next is a lower limit than old. A negative limit means unlimited. It
+// returns true if either value is not a number.
 func lowers(old, next string) bool {
 	from, fromErr := strconv.ParseInt(old, 10, 64)
 	to, toErr := strconv.ParseInt(next, 10, 64)

@@ -16,7 +16,8 @@ import (
 const (
 	// firstWait is how long a page load waits for offsets and sizes. A live update adds them later.
 	firstWait = 150 * time.Millisecond
-	// leaderTimeout is how long a hung leader can delay the values of the others.
+	// leaderTimeout limits the requests for offsets and sizes, so that a hung leader does not hold up
+	// the values from the other leaders for long.
 	leaderTimeout = 3 * time.Second
 )
 
@@ -44,7 +45,7 @@ func (t *total) add(n int64) {
 	}
 }
 
-// Prefix marks a lower bound.
+// Prefix returns "≥ " if Sum is only a lower bound, and otherwise "".
 func (t total) Prefix() string {
 	if t.Partial && t.Sum >= 0 {
 		return "≥ "
@@ -81,14 +82,17 @@ type extents struct {
 // SizesDenied reports whether the user may not describe log directories.
 func (e extents) SizesDenied() bool { return errors.Is(e.SizeErr, kerr.ClusterAuthorizationFailed) }
 
-// measure fills in the totals of the topics, unless that is slow and wait is false.
+// measure fills in the totals of the topics. If wait is false and that takes longer than firstWait,
+// it returns a pending result instead.
 func measure(r *web.Request, wait bool, topics ...*summary) extents {
 	details := kadm.TopicDetails{}
 	for _, t := range topics {
 		details[t.Topic] = t.TopicDetail
 	}
 	client, result := r.Client(), make(chan *admin.LogExtents, 1)
-	go func() { // outlives the page, because cancelling a request closes a shared connection
+	// This goroutine may outlive the HTTP request. It does not use that request's context, because
+	// cancelling a Kafka request closes a connection that others share.
+	go func() {
 		ctx, cancel := context.WithTimeout(client.Context(), leaderTimeout)
 		defer cancel()
 		result <- admin.DescribeLogs(ctx, client, details)

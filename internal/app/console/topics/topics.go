@@ -65,9 +65,9 @@ type topicRequest struct {
 	*web.Request
 	name  string
 	topic kadm.TopicDetail
-	// broker is the source of topic.
+	// broker is the broker that topic was read from.
 	broker kmsg.Requestor
-	// rejected is shown above a form that is returned with its input.
+	// rejected is the error shown above a form that is displayed again with the user's input.
 	rejected error
 }
 
@@ -101,7 +101,8 @@ func (r *topicRequest) render(template, title string, data any) error {
 		Assets: assets, Err: r.rejected})
 }
 
-// confirm is like Confirm, but fails if the topic was recreated while the question was open.
+// confirm is like Confirm, but fails if the topic was recreated while the confirmation page was
+// displayed.
 func (r *topicRequest) confirm(c web.Confirmation) error {
 	id := kafka.TopicID(r.topic.ID).String()
 	if r.PostForm.Has("topic-id") && r.PostForm.Get("topic-id") != id {
@@ -111,8 +112,8 @@ func (r *topicRequest) confirm(c web.Confirmation) error {
 	return r.Confirm(c)
 }
 
-// checkMutable protects internal topics: coordinators lose their state if partitions are added or
-// records are deleted.
+// checkMutable fails on a read-only console and for an internal topic. Coordinators lose their
+// state if partitions are added to an internal topic or its records are deleted.
 func (r *topicRequest) checkMutable() error {
 	if r.topic.IsInternal {
 		return web.Errorf(http.StatusForbidden, "Topic %s is internal and managed by the brokers.",
@@ -121,7 +122,8 @@ func (r *topicRequest) checkMutable() error {
 	return checkWritable(r.Request)
 }
 
-// checkWritable withholds a form that could not be submitted.
+// checkWritable fails on a read-only console, so that the user is not shown a form that cannot be
+// submitted.
 func checkWritable(r *web.Request) error {
 	if r.ReadOnly() {
 		return web.Errorf(http.StatusForbidden, "This console is read-only.")
@@ -129,7 +131,8 @@ func checkWritable(r *web.Request) error {
 	return nil
 }
 
-// failedChange describes the failure of a change, which after a timeout can still take effect.
+// failedChange converts the error of a change for display. After a timeout or an outage, it adds a
+// hint that the change may still have been applied.
 func failedChange(op string, err error, message string) error {
 	if err == nil {
 		return nil

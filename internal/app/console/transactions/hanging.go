@@ -22,7 +22,8 @@ type hangingPage struct {
 	Err error
 }
 
-// listHanging queries every partition, so the page loads first and does not refresh by itself.
+// listHanging lists the hanging transactions. The search queries every partition, so it runs in one
+// live update after the page has loaded, and is not repeated.
 func listHanging(r *web.Request) error {
 	page := web.Page{Template: "hanging.html", Title: "Hanging transactions", Nav: "/transactions"}
 	text := cmp.Or(r.Field("idle"), admin.TransactionTimeoutMax.String())
@@ -78,7 +79,7 @@ func abortHanging(r *web.Request) error {
 
 // selectedHanging returns the form's transaction if it is still open and has no coordinator.
 func selectedHanging(r *web.Request) (open kadm.DescribedProducer, err error) {
-	topic := r.PostForm.Get("topic") // the URL has the search's topic
+	topic := r.PostForm.Get("topic") // the URL's "topic" is the search filter
 	partition, badPartition := r.Int("partition", -1, 0, math.MaxInt32)
 	offset, badOffset := r.Int("offset", -1, 0, math.MaxInt64)
 	if topic == "" || partition < 0 || offset < 0 || badPartition != nil || badOffset != nil {

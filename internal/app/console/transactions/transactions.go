@@ -19,7 +19,7 @@ import (
 //go:embed *.html
 var files embed.FS
 
-// hangingPath is outside /transactions/, where every segment is a transactional ID.
+// hangingPath is not under /transactions/, because any name there could be a transactional ID.
 const hangingPath = "/hanging-transactions"
 
 // Register adds /transactions and /hanging-transactions.
@@ -35,7 +35,8 @@ func Register(router *web.Router) {
 
 type listPage struct {
 	web.List[kadm.ListedTransaction]
-	// Open describes the page's open transactions. Their states are newer than the list's.
+	// Open has the details of the open transactions on this page. They are fetched after the list, so
+	// their states may be newer than those in List.
 	Open                 kadm.DescribedTransactions
 	ListErr, DescribeErr error
 }

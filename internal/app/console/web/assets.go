@@ -11,7 +11,8 @@ import (
 	"odradek/core/assert"
 )
 
-// assetTypes is explicit because the system's MIME table can be wrong about JavaScript.
+// assetTypes maps file patterns to content types. The system's MIME table is not used, because it
+// can be wrong about JavaScript.
 var assetTypes = map[string]string{
 	"*.css": "text/css; charset=utf-8",
 	"*.js":  "text/javascript; charset=utf-8",

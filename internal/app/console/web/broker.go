@@ -7,7 +7,7 @@ import (
 )
 
 // AnyBroker returns a responding broker for requests that any broker can serve, such as Metadata.
-// Client might send them to one that hangs.
+// Request.Client might send them to a hung broker.
 func (r *Request) AnyBroker() (kmsg.Requestor, error) {
 	return State[admin.BrokerPicker](r.Session).Pick(r.Context(), r.Client())
 }

@@ -8,7 +8,8 @@ type Confirmation struct {
 	Title, Text string
 	// Items lists what the action affects.
 	Items []string
-	// Button labels the action, and Cancel is the path to return to without it.
+	// Button is the label of the button that confirms. Cancel is the path to go to if the user
+	// cancels.
 	Button, Cancel string
 	// Type, if set, is a name that the user must type. Use it when records would be lost.
 	Type string
@@ -22,9 +23,9 @@ type unconfirmed struct {
 
 func (u *unconfirmed) Error() string { return "not confirmed: " + u.Title }
 
-// Confirm returns nil if the user has confirmed this POST request. Otherwise the handler must
-// return the error, which renders a page that posts the same form again with a confirmation. The
-// form must not contain a secret.
+// Confirm returns nil if the user has confirmed this POST request. Otherwise it returns an error,
+// which the handler must return in turn. The router renders that error as a confirmation page that
+// posts the same form again. The page repeats the form's fields, so they must not contain a secret.
 func (r *Request) Confirm(c Confirmation) error {
 	if r.PostForm.Has("confirm") && (c.Type == "" || r.Field("confirm") == c.Type) {
 		return nil

@@ -1,5 +1,5 @@
-// Package web is what the console's sections share: routing, the page layout, errors, lists,
-// confirmations, styles and scripts.
+// Package web provides the code that the console's sections share: routing, the page layout,
+// errors, lists, confirmations, styles and scripts.
 //
 // A section embeds its templates and assets and registers its handlers:
 //

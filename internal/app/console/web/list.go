@@ -12,7 +12,8 @@ const PageSize = 50
 // List is the page of a list that the URL selects. Pass it to the "pager" template.
 type List[T any] struct {
 	Items []T
-	// First and Last are the positions of Items, from 1 and inclusive, among Total items.
+	// First and Last are the 1-based positions of the page's first and last item in the whole list,
+	// which has Total items.
 	First, Last, Total int
 	// Previous and Next are URLs, or empty at the ends of the list.
 	Previous, Next string
@@ -27,8 +28,8 @@ func Search[T any](r *Request, items []T, text func(T) string) []T {
 	})
 }
 
-// Sort sorts items by the order that the parameter sort names, in reverse after a "-". Ties keep
-// their order, as do all items if the name is unknown.
+// Sort sorts items with the entry of orders that the query parameter "sort" names. A leading "-"
+// reverses the order. The sort is stable, and an unknown name leaves the items unchanged.
 func Sort[T any](r *Request, items []T, orders map[string]func(a, b T) int) {
 	name, descending := strings.CutPrefix(r.Field("sort"), "-")
 	if compare := orders[name]; compare != nil && descending {
@@ -38,10 +39,11 @@ func Sort[T any](r *Request, items []T, orders map[string]func(a, b T) int) {
 	}
 }
 
-// Paginate returns the page that the parameter page selects, or the nearest one.
+// Paginate returns the page that the query parameter "page" selects, or the nearest page if it is
+// out of range.
 func Paginate[T any](r *Request, items []T) List[T] {
 	pages := max(1, (len(items)+PageSize-1)/PageSize)
-	page, _ := strconv.Atoi(r.Field("page")) // anything else selects the first
+	page, _ := strconv.Atoi(r.Field("page")) // an invalid number selects the first page
 	page = min(max(page, 1), pages)
 	start, end := (page-1)*PageSize, min(page*PageSize, len(items))
 	list := List[T]{Items: items[start:end], First: start + 1, Last: end, Total: len(items)}
@@ -57,7 +59,8 @@ func Paginate[T any](r *Request, items []T) List[T] {
 // Column is the heading of a sortable column. Pass it to the "sort" template.
 type Column struct{ Text, URL, Arrow string }
 
-// Column returns the heading for one of the orders of Sort.
+// Column returns a heading that shows text and sorts the list when clicked. order is a key of the
+// map passed to Sort.
 func (v *View) Column(order, text string) Column {
 	c := Column{Text: text, URL: v.With("sort", order, "page", "")}
 	switch v.Field("sort") {

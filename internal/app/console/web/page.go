@@ -32,7 +32,8 @@ type Page struct {
 	Err error
 }
 
-// View is the data of a template: {{.Data}}, {{.ReadOnly}}, {{.Form.Get "q"}}, {{.With "page" 2}}.
+// View is the data that a template receives. Templates use it as in {{.Data}}, {{.ReadOnly}},
+// {{.Form.Get "q"}} and {{.With "page" 2}}.
 type View struct {
 	Page
 	*Request
@@ -75,7 +76,7 @@ func (r *Request) Render(p Page) error {
 	if p.Err != nil {
 		r.Writer.WriteHeader(Explain(p.Err).Status)
 	}
-	_, _ = r.Writer.Write(whole) // fails only if the browser has left
+	_, _ = r.Writer.Write(whole) // fails only if the browser has disconnected
 	return nil
 }
 
@@ -116,7 +117,7 @@ func (r *Request) setMessage(value string, seconds int) {
 		MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
-// AssetsOf returns the page's assets that have an extension.
+// AssetsOf returns the page's assets with the given file extension.
 func (l layout) AssetsOf(extension string) []string {
 	return slices.DeleteFunc(slices.Clone(l.Assets), func(name string) bool {
 		return !strings.HasSuffix(name, extension)

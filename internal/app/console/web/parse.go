@@ -9,7 +9,8 @@ import (
 	"odradek/internal/base/units"
 )
 
-// plainMillisMin is a time in 1973. A smaller number is more likely to be seconds or a date.
+// plainMillisMin is the smallest number without a unit that ParseTime accepts as Unix milliseconds
+// (a time in 1973). A smaller number is more likely to be seconds or a date.
 const plainMillisMin = 100_000_000_000
 
 var (
@@ -34,7 +35,7 @@ func CompactDuration(text string) string {
 }
 
 // ParseTime is like units.ParseTime, and also accepts the forms that pages display. It rejects a
-// number whose unit is in doubt, and times before 1970, which have other meanings in ListOffsets.
+// number whose unit is ambiguous, and times before 1970, which have other meanings in ListOffsets.
 func ParseTime(text string, now time.Time) (millis int64, err error) {
 	plain, hasUnit := strings.TrimSuffix(text, " UTC"), false
 	if strings.HasPrefix(plain, "-") {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// nameMark precedes a name that cannot be a path segment: browsers resolve ".." even when it is
-// percent-encoded. Topic names never need it.
+// nameMark is prepended to a name that cannot be a path segment by itself, such as "..", which
+// browsers resolve even when it is percent-encoded. Topic names never need the mark.
 const nameMark = "~"
 
 // Path returns the URL path with the given segments, each of which can be any name or number.
@@ -24,7 +24,7 @@ func Path(segments ...any) string {
 	return path.String()
 }
 
-// Name returns the name that Path encoded at a wildcard of the route's pattern.
+// Name returns the value of a wildcard in the route's pattern, reversing the encoding of Path.
 func (r *Request) Name(wildcard string) string {
 	return strings.TrimPrefix(r.PathValue(wildcard), nameMark)
 }

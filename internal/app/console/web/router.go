@@ -49,8 +49,9 @@ func NewRouter(o Options) *Router {
 	return router
 }
 
-// unmatched redirects a path with a trailing slash. The mux has already cleaned the path, so the
-// target cannot name another host.
+// unmatched handles a path that matches no route. It redirects a path with a trailing slash to the
+// same path without it, and otherwise responds with 404. The mux has already cleaned the path, so
+// the redirect cannot name another host.
 func unmatched(r *Request) error {
 	target, slash := strings.CutSuffix(r.URL.EscapedPath(), "/")
 	if !slash || target == "" || r.Method != http.MethodGet {

@@ -52,8 +52,9 @@ func (s *Session) Close() {
 	s.client.Close()
 }
 
-// State returns the session's one value of type T, which starts as the zero value and needs its own
-// lock. Caches belong here, because ACLs give each user a different view of the cluster.
+// State returns the session's single value of type T, which starts as the zero value and needs its
+// own lock. Keep caches in the session, because ACLs give each user a different view of the
+// cluster.
 func State[T any](s *Session) *T {
 	value, _ := s.state.LoadOrStore((*T)(nil), new(T))
 	return value.(*T)
@@ -61,7 +62,7 @@ func State[T any](s *Session) *T {
 
 type sessionKey struct{}
 
-// WithSession returns a request context in which handlers act as s.
+// WithSession returns a request context that makes handlers use the session s.
 func WithSession(ctx context.Context, s *Session) context.Context {
 	return context.WithValue(ctx, sessionKey{}, s)
 }

@@ -23,7 +23,7 @@ const (
 	temporaryTopicsMax = 4
 	// partitionsMax limits the partitions of a topic.
 	partitionsMax = 8
-	// One single-node run in longNamesOneIn uses topic names of maximum length.
+	// In one out of longNamesOneIn single-node runs, temporary topics have names of maximum length.
 	longNamesOneIn = 4
 )
 
@@ -123,8 +123,8 @@ func (a *admin) createTopic(t *task.Task, op *chance.Stream) {
 	a.createTemporary(t, op, name)
 }
 
-// temporaryName returns a name for a temporary topic. In some single-node runs it has the maximum
-// length, which leaves no space for a directory suffix.
+// temporaryName returns a name for a temporary topic. In some single-node runs the name has the
+// maximum length, which leaves little space for suffixes in the names of its partition directories.
 func (a *admin) temporaryName(number int) string {
 	name := fmt.Sprintf("brief-%d", number)
 	draw := chance.New(a.Run.Shape.Seed, "topic names")
@@ -210,7 +210,7 @@ func (a *admin) pickTemporary(op *chance.Stream) *history.Topic {
 }
 
 // recreate recreates and deletes a topic several times in a row, as scripts do to empty it. A
-// lagging node must distinguish the incarnations.
+// lagging node must not confuse the successive topics of the same name.
 func (a *admin) recreate(t *task.Task, op *chance.Stream, topic *history.Topic) {
 	if a.Run.Shape.Nodes < 2 || !op.OneIn(2) {
 		return
@@ -332,7 +332,8 @@ func (a *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	case code == kafka.ErrPolicyViolation && target.Compacted && !target.Retention:
 		return check.Failed, check.Event(call.Returned) // the topic has no delete policy
 	case code == kafka.ErrOffsetOutOfRange:
-		// Legal: the end offset may have come from a broker that was then killed.
+		// OFFSET_OUT_OF_RANGE is legal here. The requested offset was derived from an end offset that a
+		// broker reported earlier, and that broker may have been killed since.
 		return check.Failed, check.Event(call.Returned)
 	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
 		a.FailOnLoss("DeleteRecords for %s failed with %v", target.Name, code)
@@ -340,7 +341,8 @@ func (a *admin) deleteOutcome(target *history.Topic, code kafka.ErrorCode,
 	return check.Unknown, check.Never
 }
 
-// One admin operation in traitsEvery exercises an optional feature of the run; see shape.Traits.
+// One out of traitsEvery admin operations exercises a trait: an optional feature that the seed has
+// enabled for this run. See shape.Traits.
 const traitsEvery = 10
 
 // traitStep occasionally performs a trait-specific operation and reports whether it did.

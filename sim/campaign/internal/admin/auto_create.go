@@ -51,7 +51,7 @@ func (a *admin) handleAutoCreate(topic *history.Topic, response *kmsg.MetadataRe
 	now check.Event, first bool) {
 	code := kafka.ErrorCode(response.ErrorCode)
 	switch {
-	case code == kafka.ErrUnknownTopicOrPartition: // retry
+	case code == kafka.ErrUnknownTopicOrPartition: // the topic does not exist yet; the caller retries
 	case code != kafka.None:
 		if !a.Run.Tolerates(code) {
 			a.FailOnLoss("topic %s was not auto-created: %v", topic.Name, code)

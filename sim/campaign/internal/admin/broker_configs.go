@@ -15,8 +15,8 @@ import (
 // A dynamic broker setting can be set per broker or cluster-wide. The per-broker value takes
 // precedence, then the cluster default, then the static configuration.
 
-// defaults holds the dynamic values that the admin has set, for the cluster (empty name) and for
-// one broker.
+// defaults holds the dynamic values that the admin has set, both cluster-wide (settingKey.broker is
+// empty) and for one broker.
 type defaults struct {
 	values map[settingKey]string
 	// inDoubt is set once a response is lost: the change may still take effect.
@@ -25,7 +25,8 @@ type defaults struct {
 
 type settingKey struct{ broker, name string }
 
-// changeDefault sets or deletes a setting in one scope and checks the effective value.
+// changeDefault sets or deletes a dynamic setting, either for one broker or cluster-wide, and
+// checks the effective value.
 func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	if a.defaults.inDoubt {
 		return

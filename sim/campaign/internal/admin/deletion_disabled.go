@@ -10,8 +10,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// checkDeletionDisabled tries to delete a topic with delete.topic.enable=false. The scanner
-// verifies that it remains.
+// checkDeletionDisabled checks that DeleteTopics fails when delete.topic.enable=false.
+// clients.Scanner later verifies that the topic still exists.
 func (a *admin) checkDeletionDisabled(t *task.Task, op *chance.Stream, kept *history.Topic) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(rpc.DrawVersion(op, 1, 6))

@@ -19,8 +19,8 @@ func (a *admin) electLeader(t *task.Task, op *chance.Stream) {
 }
 
 // rotateLeader rotates a partition's leadership under load. It polls each new leader for its end
-// offset until the leader responds, because a new leader may have a stale high watermark and lack
-// records that other replicas have.
+// offset until the leader responds. This tests the moment just after an election, when the new
+// leader may have a stale high watermark and lack records that other replicas have.
 func (a *admin) rotateLeader(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {

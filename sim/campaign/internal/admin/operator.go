@@ -23,7 +23,8 @@ type operator struct {
 	votersInLog bool
 	// broker is the broker on which alterUnknownSetting changes settings.
 	broker kafka.BrokerID
-	// setting is the number in the name of the current unknown setting, and settingState is its state.
+	// alterUnknownSetting makes up setting names that end in a number. setting is the current number,
+	// and settingState says whether that setting is set.
 	setting      int
 	settingState configState
 }
@@ -42,7 +43,8 @@ const (
 func (a *admin) operate(t *task.Task, op *chance.Stream) {
 	several := a.Run.Shape.Nodes > 1
 	switch kind := op.Below(4); {
-	// The voter set must not change in these runs; see scenarios/controller_port.go.
+	// Leave the voter set unchanged in runs that move a controller to another port; see
+	// scenarios/controller_port.go.
 	case kind == 0 && a.Run.Shape.Traits.MovesController:
 	case kind == 0 && several:
 		a.changeVoters(t, op)
@@ -102,7 +104,7 @@ func (a *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 		{kmsg.NewPtrDescribeUserSCRAMCredentialsRequest(), kafka.None},
 		{kmsg.NewPtrDescribeDelegationTokenRequest(), kafka.ErrDelegationTokenRequestNotAllowed},
 		{kmsg.NewPtrListPartitionReassignmentsRequest(), kafka.None},
-		{kmsg.NewPtrUnregisterBrokerRequest(), kafka.ErrBrokerIDNotRegistered}, // broker 0
+		{kmsg.NewPtrUnregisterBrokerRequest(), kafka.ErrBrokerIDNotRegistered}, // broker 0 does not exist
 	}
 	if a.Run.Shape.Traits.Secured {
 		queries[0].want = kafka.None // there are ACLs, and this filter matches none
@@ -126,7 +128,7 @@ func (a *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 			})
 	}
 	if moves, is := response.(*kmsg.ListPartitionReassignmentsResponse); is {
-		moves.Topics = slices.DeleteFunc(moves.Topics, // a reassignment inherited from Kafka
+		moves.Topics = slices.DeleteFunc(moves.Topics, // ignore a reassignment inherited from Kafka
 			func(m kmsg.ListPartitionReassignmentsResponseTopic) bool {
 				return m.Topic == reserved.LostBrokersTopic
 			})
@@ -142,8 +144,8 @@ func (a *admin) queryUnsupported(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// alterUnknownSetting sets or deletes an unknown broker setting, and checks that it is stored and
-// its value hidden. It skips a setting whose state is in doubt.
+// alterUnknownSetting sets or deletes a broker setting with a made-up name, and checks that the
+// broker stores it and hides its value. After a lost response it moves on to a new name.
 func (a *admin) alterUnknownSetting(t *task.Task, op *chance.Stream) {
 	o := &a.operator
 	if o.broker == kafka.NoBroker {

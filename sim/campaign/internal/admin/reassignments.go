@@ -73,8 +73,9 @@ func (a *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 	return all
 }
 
-// cancelReassignment starts a reassignment and cancels it immediately. The adding replicas must be
-// removed, and no reassignment may remain: see harness.Run.ReplicaBlocker.
+// cancelReassignment starts a reassignment and cancels it immediately. The controller must then
+// remove the replicas that were being added, and no reassignment may remain.
+// harness.Run.ReplicaBlocker checks this.
 func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -94,7 +95,7 @@ func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	request.Topics = append(request.Topics, topic)
 	id := target.Partition(partition)
 	sent, known := a.Run.Ledger.Assigned[id]
-	a.Run.Ledger.Assigned[id] = nil // the response may be lost, or the request delayed
+	a.Run.Ledger.Assigned[id] = nil // unknown until a response arrives
 	_, response := rpc.Call(t, broker, request)
 	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
 	if !ok {

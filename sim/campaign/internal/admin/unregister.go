@@ -10,12 +10,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// unregisterBroker unregisters a running broker. Its process must detect that, exit and register
-// again; see harness.Run.ReplicaBlocker.
+// unregisterBroker unregisters a running broker. The broker must detect this, exit, and register
+// again after its restart. harness.Run.ReplicaBlocker checks that it does.
 func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = 1 + int32(op.Below(uint64(a.Run.Shape.Nodes)))
-	a.unregistered = true // the response may be lost, or the request delayed
+	a.unregistered = true // set first: the request may succeed without a response
 	a.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
 	_, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.UnregisterBrokerResponse)

@@ -68,7 +68,8 @@ func (a *admin) raiseKRaftVersion(t *task.Task, op *chance.Stream) {
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version",
 		MaxVersionLevel: 1, UpgradeType: 1}}
 	a.Run.Cluster.KRaftUpgradeRequested = true
-	// A node's directory ID is unknown until it has registered or fetched.
+	// The controller may reject the upgrade until it knows every node's directory ID. It learns a
+	// node's directory ID when that node registers or fetches.
 	known := a.Run.Healed && a.Run.Unregistered() == nil &&
 		a.Run.QuorumBlocker() == harness.Blocker{} && a.Run.AllVotersFetched()
 	_, response := a.Call(t, request)

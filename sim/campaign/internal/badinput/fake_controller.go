@@ -21,7 +21,7 @@ const fakeControllerAddress env.Address = "fake-controller:9093"
 // fakeController sends an invalid response to every request. It implements env.Door.
 type fakeController struct{ draw chance.Stream }
 
-// AddFakeController adds the fake controller in runs with that trait.
+// AddFakeController adds the fake controller if the run's shape has Traits.FakeController set.
 func AddFakeController(r *harness.Run) {
 	if !r.Shape.Traits.FakeController {
 		return

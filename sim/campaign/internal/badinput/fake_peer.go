@@ -58,8 +58,8 @@ func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	defer conn.Close()
 	_, response := conn.Call(t, request)
 	if response == nil {
-		// A node that is still looking for its cluster does not respond, and a deposed controller does
-		// not know the outcome of a request.
+		// A missing response is legal if the node is still looking for its cluster, or if it was deposed
+		// as controller and so does not know the request's outcome.
 		if conn.Sound() && ready && n.Up() && n.Incarnations() == incarnation &&
 			quorumEpoch(n) == epoch && leadsQuorum(n) == led {
 			f.Fail("the broker closed the connection after an invalid %s", kmsg.NameForKey(request.Key()))
@@ -104,7 +104,8 @@ func quorumEpoch(n *harness.Node) kafka.LeaderEpoch {
 	return 0
 }
 
-// leadsQuorum reports whether a node leads the quorum. It may resign within an epoch.
+// leadsQuorum reports whether a node leads the quorum. This can change while the epoch does not,
+// because a leader may resign.
 func leadsQuorum(n *harness.Node) bool {
 	q := n.Quorum()
 	return q != nil && q.Leads()

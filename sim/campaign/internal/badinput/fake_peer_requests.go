@@ -39,8 +39,8 @@ func (f *fakePeer) draw(op *chance.Stream, to *harness.Node) kmsg.Request {
 	return f.invalidISRChange(op)
 }
 
-// drawMismatch returns the cluster ID and topic for a quorum request. One of them is invalid unless
-// valid is true.
+// drawMismatch returns the cluster ID and topic for a quorum request. If valid is true, both are
+// acceptable. Otherwise one of the two is wrong.
 func drawMismatch(op *chance.Stream) (cluster *string, topic string, valid bool) {
 	switch op.Below(4) {
 	case 0:
@@ -144,7 +144,8 @@ func invalidEnvelope(op *chance.Stream) kmsg.Request {
 	return q
 }
 
-// invalidRegistration returns a request from a broker that may not register or has no epoch.
+// invalidRegistration returns a BrokerRegistration that must be rejected, or a BrokerHeartbeat or
+// AllocateProducerIds request with an invalid broker epoch.
 func (f *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg.Request {
 	quorum := to.Quorum()
 	if quorum == nil {
@@ -163,7 +164,7 @@ func (f *fakePeer) invalidRegistration(op *chance.Stream, to *harness.Node) kmsg
 	q := kmsg.NewPtrBrokerRegistrationRequest()
 	q.SetVersion(rpc.DrawVersion(op, 2, 4))
 	q.BrokerID, q.IncarnationID, q.ClusterID = unknownBroker, [16]byte{1}, quorum.ClusterID
-	switch one := [16]byte{7}; op.Below(5) { // the request lists no features
+	switch one := [16]byte{7}; op.Below(5) { // q lists no features, so every case is invalid
 	case 0:
 		q.ClusterID = otherCluster
 	case 1:
@@ -189,7 +190,7 @@ func (f *fakePeer) invalidVoter(op *chance.Stream, to *harness.Node) kmsg.Reques
 		q := kmsg.NewPtrAddRaftVoterRequest()
 		q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}
 		q.TimeoutMillis = rpc.AdminTimeoutMillis
-		return q // the request has no listeners
+		return q // invalid because it has no listeners
 	}
 	q := kmsg.NewPtrUpdateRaftVoterRequest()
 	q.VoterID, q.VoterDirectoryID = unknownBroker, [16]byte{1}
@@ -236,7 +237,8 @@ func (f *fakePeer) invalidISRChange(op *chance.Stream) kmsg.Request {
 	return nil
 }
 
-// invalidateChange adds an error to a change that is valid apart from its ISR.
+// invalidateChange usually makes one field of an AlterPartition request invalid. Otherwise the
+// request is invalid only because its ISR is empty.
 func invalidateChange(op *chance.Stream, q *kmsg.AlterPartitionRequest,
 	topic *kmsg.AlterPartitionRequestTopic, change *kmsg.AlterPartitionRequestTopicPartition) {
 	switch op.Below(7) {

@@ -79,8 +79,8 @@ func garbage(op *chance.Stream, size int) []byte {
 	return p
 }
 
-// drawRequest returns a read-only request. A write with a flipped bit would have an unpredictable
-// effect.
+// drawRequest returns a read-only request, because the caller may flip bits in it. A write with a
+// flipped bit would have an unpredictable effect.
 func (f *frameFuzzer) drawRequest(op *chance.Stream) kmsg.Request {
 	if op.OneIn(2) {
 		request := kmsg.NewPtrMetadataRequest()

@@ -106,7 +106,7 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// One probe in futureOneIn uses a future version.
+// One out of futureOneIn probes uses an ApiVersions version that the broker does not support yet.
 const futureOneIn = 20
 
 // sendFutureVersion sends an unsupported version of ApiVersions. The response must list the
@@ -124,8 +124,8 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 }
 
 // lengthen fills a request's strings with nonexistent names and gives one string the maximum
-// length. If the request uses compact strings, it may exceed the maximum by one byte instead, and
-// then returns true.
+// length. If the request uses compact strings, that string may instead be one byte too long, in
+// which case lengthen returns true.
 func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
 	// Set valid timeouts, or the broker rejects these requests before validating their strings.
 	switch q := request.(type) {
@@ -143,7 +143,8 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 		length++
 	}
 	texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("x", length))
-	// The request's version may not encode the chosen field.
+	// Check the frame's length too: the request's version may not encode the chosen field, and then
+	// the request is valid.
 	return tooLong && len(rpc.Frame(request)) > length
 }
 

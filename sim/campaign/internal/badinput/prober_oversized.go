@@ -14,8 +14,8 @@ import (
 	"odradek/sim/client"
 )
 
-// One probe in oversizedOneIn exceeds the element limit. It costs as much as hundreds of other
-// probes.
+// One out of oversizedOneIn probes exceeds the limit on a request's elements. Such a probe costs as
+// much as hundreds of others.
 const oversizedOneIn = 60
 
 // oversized returns a well-formed request with too many topics, partitions or unknown tagged
@@ -77,7 +77,8 @@ func (p *prober) writeInternally(t *task.Task, op *chance.Stream) {
 		return
 	}
 	switch code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode); code {
-	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition: // no group exists yet
+	// INVALID_TOPIC_EXCEPTION is expected, unless the topic does not exist yet.
+	case kafka.ErrInvalidTopicException, kafka.ErrUnknownTopicOrPartition:
 	default:
 		p.Fail("Produce to internal topic %s returned %v", kafka.ConsumerOffsetsTopic, code)
 	}

@@ -13,7 +13,7 @@ import (
 	"odradek/sim/client"
 )
 
-// One probe in invalidUTF8OneIn contains invalid UTF-8.
+// One out of invalidUTF8OneIn probes contains invalid UTF-8.
 const invalidUTF8OneIn = 8
 
 // invalidUTF8 is an invalid string and Java's decoding of it.
@@ -31,10 +31,11 @@ func invalidStrings() []invalidUTF8 {
 	}
 }
 
-// sendInvalidUTF8 sends invalid UTF-8, which the response must echo as Java decodes it. A string
-// that is oversized after decoding closes the connection, unless it is the client ID.
+// sendInvalidUTF8 sends strings that are invalid UTF-8. The response must echo them as Java decodes
+// them, with U+FFFD for the invalid bytes. If that makes a string exceed the length limit, the
+// broker must close the connection, unless the string is the client ID.
 func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
-	const longer = wire.TextBytesMax/3 + 1 // each byte decodes to three
+	const longer = wire.TextBytesMax/3 + 1 // each 0xff decodes to the 3-byte U+FFFD
 	api := p.apis[op.Below(uint64(len(p.apis)))]
 	request := rpc.EmptyRequest(api.Key)
 	request.SetVersion(rpc.DrawVersion(op, api.ServedFrom, api.Max))

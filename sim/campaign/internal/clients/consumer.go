@@ -113,7 +113,7 @@ func (c *Consumer) fetch(t *task.Task, op *chance.Stream, cursors []*Cursor) {
 		return
 	}
 	if follower := op.Fork("near"); c.Run.Shape.Nodes > 1 && follower.OneIn(3) {
-		// Any replica may serve the fetch; other brokers return an error.
+		// Fetch from a random broker. Any replica may serve the fetch, and other brokers return an error.
 		id := kafka.BrokerID(1 + follower.Below(uint64(c.Run.Shape.Nodes)))
 		c.FetchWith(t, op, c.Client.Broker(t, id), c.DrawFetch(op, cursors[:1]), cursors[:1])
 		return
@@ -219,7 +219,7 @@ func (c *Consumer) handleFetch(t *task.Task, call *client.Call, k *Cursor,
 // reset moves a cursor to the start or end after OFFSET_OUT_OF_RANGE.
 func (c *Consumer) reset(t *task.Task, k *Cursor) {
 	if k.Topic.Temporary {
-		k.Offset = 0 // ListOffsets takes a topic name, which may have been reused
+		k.Offset = 0 // ListOffsets takes a topic name, which may have been reused by now
 		return
 	}
 	if l := ListOffset(c.Actor, t, k, kafka.EarliestTimestamp, 1); l != nil {

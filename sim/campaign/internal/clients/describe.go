@@ -40,8 +40,8 @@ func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	}
 }
 
-// shardsAreBehind reports whether a broker's shards have applied different metadata. A shard that
-// creates partitions has to wait for its disk.
+// shardsAreBehind reports whether the shards of any broker are at different points in the metadata
+// log. A shard falls behind while it waits for its disk to create partitions.
 func shardsAreBehind(r *harness.Run) bool {
 	for _, n := range r.Cluster.Brokers {
 		for _, shard := range n.Shards() {

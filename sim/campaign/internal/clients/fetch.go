@@ -39,8 +39,9 @@ type Cursor struct {
 	readReplica kafka.BrokerID
 }
 
-// mustBeKnown reports whether every shard of a single node must know the partition: its creation
-// was acknowledged and it is not being deleted.
+// mustBeKnown reports whether an "unknown partition" error for call would be a bug on a single
+// node: the partition's creation was acknowledged before the call, and no deletion has been
+// requested.
 func (k *Cursor) mustBeKnown(call *client.Call) bool {
 	return k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
 		max(k.Topic.Created, k.Topic.PartitionsSince) < check.Event(call.Called)
@@ -105,8 +106,9 @@ func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicParti
 	return nil
 }
 
-// DecodeRecords decodes records and checks the fields that the history omits. The result is valid
-// until the next call by any client.
+// DecodeRecords decodes records and checks the fields that the history does not record. All clients
+// share one decoding buffer, so the result is valid only until any of them calls DecodeRecords
+// again.
 func DecodeRecords(a *harness.Actor, topic *history.Topic, partition int32,
 	bytes []byte) (got client.Fetched, ok bool) {
 	got, err := a.Run.Reader.ReadAll(bytes)
@@ -157,7 +159,7 @@ func traceCompaction(a *harness.Actor, topic *history.Topic, got *client.Fetched
 // checkStorageError fails the run unless a fault explains a storage error.
 func checkStorageError(a *harness.Actor, topic *history.Topic, partition int32, call *client.Call) {
 	if a.Run.Shape.Nodes > 1 {
-		return // another broker may lead the partition
+		return // no fault is needed: another broker may lead the partition
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
 	if healthy && !a.Run.Shape.BitRot && topic.DeleteSent == check.Never {

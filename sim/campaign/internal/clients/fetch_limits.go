@@ -15,8 +15,8 @@ import (
 	"odradek/sim/client"
 )
 
-// fullWait is the max_wait of a fetch that must not wait. It is longer than any other delay in a
-// healed world.
+// fullWait is the max_wait of a fetch that must not wait. It is longer than any other delay once
+// faults have ended, so a response this late proves that the broker waited.
 const fullWait = 20 * time.Second
 
 // fetchBytesSmall is the broker's fetch size limit in some runs. fetchFull never requests more.
@@ -76,7 +76,7 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 			return true
 		}
 		found[i].returned = part
-		// The fetch may wait if records were deleted meanwhile.
+		// If records were deleted since they were counted, the fetch was allowed to wait.
 		untouched = untouched && part.ErrorCode == 0 && kafka.Offset(part.LogStartOffset) <= k.Offset
 	}
 	if untouched && waited {
@@ -123,8 +123,8 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 	return found, total
 }
 
-// checkFill checks that the first incomplete partition of a response had no space for another
-// batch.
+// checkFill finds the first partition for which the response omits available data, and checks that
+// its next batch would have exceeded a size limit.
 func (c *Consumer) checkFill(response *kmsg.FetchResponse, bytesMax int, found []partitionData) {
 	left := bytesMax
 	for i := range response.Topics {

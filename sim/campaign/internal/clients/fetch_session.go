@@ -50,7 +50,8 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	request.SessionID, request.SessionEpoch = s.id, s.epoch
 	for _, k := range cursors {
 		if k.Topic.Temporary && !s.withIDs {
-			// A temporary topic needs its topic ID. Start a new session next time.
+			// A temporary topic must be fetched by ID, but this session uses names. Start a new session next
+			// time.
 			c.resetSession()
 			return
 		}
@@ -90,8 +91,8 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// keepOptions usually repeats the options of the previous request, as real consumers do. A change
-// reactivates the session's idle partitions.
+// keepOptions usually repeats the options of the previous request, as real consumers do. Changed
+// options would make the broker re-examine the session's idle partitions.
 func (s *session) keepOptions(op *chance.Stream, request *kmsg.FetchRequest) {
 	if draw := op.Fork("session options"); s.last != nil && !draw.OneIn(10) {
 		request.SetVersion(s.last.Version)
@@ -100,9 +101,9 @@ func (s *session) keepOptions(op *chance.Stream, request *kmsg.FetchRequest) {
 	s.last = request
 }
 
-// sessionBroker returns a connection to the session's broker, or to a random leader if fresh is
-// set, and the cursors whose partitions it leads. It returns nil if a partition in the session has
-// changed leader.
+// sessionBroker returns a connection and the cursors whose partitions that connection's broker
+// leads. The broker is the session's broker or, if fresh is set, the leader of a random partition.
+// The connection is nil if a partition in the session has changed leader.
 func (c *Consumer) sessionBroker(t *task.Task, op *chance.Stream,
 	fresh bool) (*client.Conn, []*Cursor) {
 	if fresh {

@@ -29,7 +29,8 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.
 	case kafka.ErrInvalidTimestamp, kafka.ErrOutOfOrderSequenceNumber:
 		return
 	case kafka.ErrMessageTooLarge:
-		// Only the batch's size after any recompression justifies this error.
+		// This error is justified if the batch exceeds the limit, or if the broker may have recompressed
+		// it to a larger size.
 		recompresses := slices.ContainsFunc(r.Shape.Settings,
 			func(e config.Entry) bool { return e.Name == config.CompressionType })
 		if len(b) > r.Shape.MessageBytesMax || recompresses || t.Overrides(config.CompressionType) {
@@ -44,8 +45,8 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.
 }
 
 // checkCommitted inspects the brokers to check that an acknowledged batch is below the high
-// watermark. A client could detect an early acknowledgement only if the broker crashed before the
-// commit. Runs in which a restart may lose records are skipped.
+// watermark. Without this inspection, a premature acknowledgement would be detected only if the
+// broker crashed before the commit. Runs in which a restart may lose records are skipped.
 func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset) {
 	if v := p.Run.Commits; v != nil {
 		v.CheckAcknowledged(s.topic.Partition(s.partition), base)

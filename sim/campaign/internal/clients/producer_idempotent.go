@@ -50,8 +50,9 @@ type partitionQueue struct {
 	topic     *history.Topic
 	partition int32
 	next      kafka.Sequence
-	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence,
-	// as Kafka does, so batches may be reordered. A reordered batch clears begun; see wasReordered.
+	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence
+	// number, as Kafka does, so batches may be appended out of order. begun is cleared again if an
+	// acknowledgement reveals such a reordering; see wasReordered.
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
@@ -72,7 +73,8 @@ type pendingBatch struct {
 	inFlight bool
 	// inDoubt is set if an earlier attempt may have succeeded.
 	inDoubt bool
-	// overtaker is the first later batch that was acknowledged, or nil.
+	// overtaker is the first batch that was acknowledged ahead of this one despite a higher sequence
+	// number, or nil.
 	overtaker *history.Produced
 	// timeoutOffset is the base offset that a REQUEST_TIMED_OUT response reported, and timeoutConn is
 	// that response's connection. timeoutConn is nil if no attempt has timed out.
@@ -281,9 +283,9 @@ func (p *idempotentProducer) receive(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. It may lack
-// the producer state (see MayLackState). As in Kafka, it also evicts a batch's metadata once it has
-// appended inFlightMax later batches.
+// mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. There are
+// two reasons: the leader may lack the producer state (see Recorder.MayLackState), or it may have
+// appended inFlightMax later batches, after which it evicts this batch's metadata, as Kafka does.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
 	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))
@@ -330,8 +332,8 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		// The batch was appended, and keeps its offset at least while this broker remains the leader.
 		one.timeoutOffset, one.timeoutConn, one.timeoutEpoch = response.BaseOffset, f.conn, one.sentIn
 	case code == kafka.ErrOutOfOrderSequenceNumber && first:
-		// A deposed leader that still acts as leader lacks the batches that the new leader has
-		// acknowledged, so it may return this error.
+		// The sequence number should have been accepted, but this error is legal from a deposed leader
+		// that still acts as leader: it lacks the batches that the new leader has acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
 		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
 			p.FailOnLoss("%s-%d: producer %d: sequence %d was rejected as out of order although all "+
@@ -340,7 +342,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		}
 		p.broken = true
 	case code == kafka.ErrOutOfOrderSequenceNumber:
-		// The earlier batches must be retried first.
+		// Expected: an earlier batch is still unacknowledged, and must be retried before this one.
 	case rpc.RejectsProduce(code):
 		checkRejection(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true

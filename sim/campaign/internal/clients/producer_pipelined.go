@@ -8,13 +8,13 @@ import (
 	"odradek/sim/client"
 )
 
-// Some client libraries pipeline requests without limit, while a broker bounds its read-ahead per
-// connection. Runs with consumer groups skip pipelining, because the groups would take too long to
-// read the data.
+// Some client libraries pipeline requests without limit, while a broker reads only a limited number
+// of requests ahead on each connection. This file tests that combination. Runs with consumer groups
+// skip the test, because the groups would take too long to read all the records that it writes.
 const (
 	// pipelinedRequests is the pipeline depth, which exceeds the broker's read-ahead.
 	pipelinedRequests = 1100
-	// A non-idempotent producer pipelines in one step in pipelinedOneIn.
+	// A non-idempotent producer pipelines in one out of pipelinedOneIn steps.
 	pipelinedOneIn = 300
 )
 

@@ -53,7 +53,7 @@ func (p *plainProducer) Step(t *task.Task, op *chance.Stream) {
 	}
 	acks := []int16{check.AcksAll, check.AcksAll, check.AcksLeader, check.AcksNone}[op.Below(4)]
 	if acks == check.AcksLeader && p.Run.Shape.Nodes > 1 {
-		acks = check.AcksAll // unreplicated records may be lost with the leader
+		acks = check.AcksAll // with acks=1, a leader crash could lose acknowledged records
 	}
 	var all []*plainBatch
 	for range 1 + op.Below(3) {

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// longBytes is the size of some highly compressible values. It exceeds the 4 MiB that a broker
-	// validates in one turn of its event loop.
+	// longBytes is the size of the "long" record values that some runs produce, which are highly
+	// compressible. It exceeds the 4 MiB that a broker validates in one turn of its event loop.
 	longBytes = 4<<20 + 64<<10
-	// longPause is the minimum interval between such values. Each costs the CPU time of hundreds of
-	// operations.
+	// longPause is the minimum interval between two long values, because each costs the CPU time of
+	// hundreds of operations.
 	longPause = time.Second
 )
 

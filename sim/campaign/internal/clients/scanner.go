@@ -28,7 +28,7 @@ type Scanner struct {
 	before, after ScanStep
 }
 
-// ScanStep is an additional part of a scan. It sends its requests through a.
+// ScanStep is an additional part of a scan. It sends its requests using the scanner's actor, a.
 type ScanStep func(t *task.Task, op *chance.Stream, a *harness.Actor)
 
 // NewScanner adds the scanner to a run. Each scan calls before, reads all topics and calls after.
@@ -179,13 +179,13 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 			scan.Batches = append(scan.Batches, batchHeaders(got.Batches, k.Offset, scan.End)...)
 		}
 		for len(some) > 0 && some[0].Offset < k.Offset {
-			some = some[1:] // batches are sent whole
+			some = some[1:] // the first batch may start before the fetch offset
 		}
 		all = append(all, some...)
 		k.Offset = got.Next(k.Offset)
 	}
 	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
-		all = all[:len(all)-1] // appended late, by an abandoned request
+		all = all[:len(all)-1] // appended during the scan, by an abandoned Produce request
 	}
 	scan.Records, scan.Outcome = history.Records(all), check.OK
 	scan.Return = check.Event(s.Run.Recorder.Stamp())

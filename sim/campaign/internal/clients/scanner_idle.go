@@ -16,7 +16,7 @@ import (
 // Some client state on a broker expires only after minutes of inactivity. So some runs end with 15
 // minutes in which only one client is present.
 
-// One single-node run in quietOneIn ends with the idle phase.
+// One out of quietOneIn single-node runs ends with the idle phase.
 const quietOneIn = 8
 
 const (

@@ -18,8 +18,8 @@ import (
 // An append must wake a waiting fetch, without help from another event or the fetch's timeout. Busy
 // clients would hide a missed wake-up, so this is checked last, on idle brokers.
 const (
-	// longPollWait is the fetch's maximum wait, and wokenWithin the delay allowed after the
-	// acknowledgement.
+	// longPollWait is the fetch's maximum wait. The Fetch response must arrive within wokenWithin of
+	// the Produce response.
 	longPollWait = 5 * time.Second
 	wokenWithin  = 10 * time.Millisecond
 	// waitsMax limits the attempts; the network may delay any single response.
@@ -92,8 +92,8 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, re
 	return t.Now().Since(written), part != nil && part.ErrorCode == 0
 }
 
-// writeOne writes a record and advances the cursor past it. The history omits it, because no scan
-// follows.
+// writeOne writes a record and advances the cursor past it. The write is not recorded in the
+// history, because no scan follows that would read it.
 func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
 	s.Count++
 	b, _ := s.Run.Builder.Build(client.Origin{Client: uint32(s.Process), Operation: s.Count},

@@ -27,7 +27,7 @@ func (w *Workload) Check(search check.Search) (check.Verdict, check.Searched) {
 	for i := range h.Settlements {
 		s := &h.Settlements[i]
 		if i < len(h.Settlements)/2 {
-			continue // more may have been written since
+			continue // skip those before the restart: the logs may have grown since
 		}
 		for _, g := range w.groups {
 			if g.shape.ID == s.Group {

@@ -17,7 +17,8 @@ type groupClient struct {
 	group    *group
 	instance groups.InstanceID
 	member   *member.Member
-	// refreshed is the last member that followPhase has reset to correct behaviour.
+	// refreshed is the last member that followPhase has reset to correct behaviour. followPhase uses
+	// it to reset each member only once.
 	refreshed *member.Member
 	// rejoins is set if the client rejoins after the final restart.
 	rejoins      bool
@@ -102,8 +103,8 @@ func (c *groupClient) followPhase(t *task.Task) {
 	c.poll(t, &op)
 }
 
-// next returns the random stream for a poll after the fault phase. These polls are not in the run's
-// plan, because omitting one during shrinking would itself cause a failure.
+// next returns the random stream for a poll after the fault phase. These polls are not among the
+// operations that shrinking may omit, because omitting one would itself cause a failure.
 func (c *groupClient) next() chance.Stream {
 	c.polls++
 	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
@@ -144,7 +145,7 @@ func (c *groupClient) resubscribe(op *chance.Stream) {
 	c.member.Subscribe(all[from:])
 }
 
-// A member commits in one poll of commitOneIn.
+// A member commits in one out of commitOneIn polls.
 const commitOneIn = 4
 
 // poll runs one iteration of the consumer loop: maintain membership, fetch, commit.
@@ -196,7 +197,9 @@ func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 	}
 	for _, one := range all {
 		if one.cursor.Offset != one.claim.Offset {
-			// A new leader may still have records that its predecessor deleted.
+			// Tell the member that the records it skipped were deleted, but only in runs where brokers
+			// cannot have stale metadata. In other runs, a new leader may still have records that its
+			// predecessor deleted.
 			skipped := one.cursor.BelowLogStart && !c.Run.Ledger.MayBeStale
 			c.member.Take(one.claim, one.cursor.Offset, skipped)
 		}
@@ -204,7 +207,7 @@ func (c *groupClient) readClaims(t *task.Task, op *chance.Stream) {
 }
 
 // consume is the client's loop. It keeps running after the other actors have stopped, because the
-// group must read everything that they have written.
+// group must read everything that those actors have written.
 func (c *groupClient) consume(t *task.Task) {
 	c.Operate(t)
 	for c.shared.phase != phaseOver {

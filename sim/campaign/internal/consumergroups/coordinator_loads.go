@@ -71,8 +71,8 @@ type activeLoad struct {
 }
 
 // coordinatorStarted records the start of a load. If this node was not yet the partition's
-// coordinator, the previous coordinators count as loading too, because they may not know that they
-// are deposed.
+// coordinator, the previous coordinators are recorded as loading too. They may not know that they
+// are deposed, so their responses are unreliable as well.
 func (h *coordinatorHost) coordinatorStarted(partition kafka.Partition) {
 	h.loadStarted(partition)
 	if slices.Contains(h.coordinates, partition) {
@@ -86,8 +86,9 @@ func (h *coordinatorHost) coordinatorStarted(partition kafka.Partition) {
 	h.coordinates = append(h.coordinates, partition)
 }
 
-// loadStarted records that a coordinator is loading, or that its successor is. During the load, the
-// Heartbeat responses and JoinGroup generations of both are unreliable.
+// loadStarted records that this node's coordinator is loading, or that its successor on another
+// node is. During the load, the checks cannot rely on either coordinator's Heartbeat responses or
+// JoinGroup generations.
 func (h *coordinatorHost) loadStarted(partition kafka.Partition) {
 	h.loadEnded(partition)
 	record, loads := h.shared.groupRecord, h.shared.loadsOf(partition)
@@ -95,7 +96,8 @@ func (h *coordinatorHost) loadStarted(partition kafka.Partition) {
 	loads.Loading = append(loads.Loading, groups.Loading{From: record.Event(), To: check.Never})
 }
 
-// loadEnded records the end of one partition's load, or of all loads when the process has exited.
+// loadEnded records the end of the given partitions' loads. Without arguments it ends all loads,
+// which is needed after the process has exited.
 func (h *coordinatorHost) loadEnded(partitions ...kafka.Partition) {
 	record := h.shared.groupRecord
 	h.loading = slices.DeleteFunc(h.loading, func(l activeLoad) bool {
@@ -119,7 +121,8 @@ func (w *Workload) loadsOf(partition kafka.Partition) *groups.Coordinator {
 func (w *Workload) coordinatorsByGroup() map[groups.Group]groups.Coordinator {
 	all := map[groups.Group]groups.Coordinator{}
 	for _, g := range w.groups {
-		// Every partition has had a coordinator, so this is the partition count.
+		// Every partition of __consumer_offsets has been loaded at least once, so len(w.loads) is the
+		// topic's partition count.
 		if count := int32(len(w.loads)); count > 0 {
 			all[g.shape.ID] = *w.loadsOf(kafka.Partition(rpc.GroupPartition(string(g.shape.ID), count)))
 		}

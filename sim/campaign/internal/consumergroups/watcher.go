@@ -14,8 +14,8 @@ import (
 	"odradek/sim/member"
 )
 
-// Every group must stabilize and consume all records twice: after the faults, and with fewer
-// members after the final restart. In between, its members leave or crash.
+// Every group must stabilize and consume all records at two points in a run: after the faults, and
+// again, with fewer members, after the final restart. In between, its members leave or crash.
 
 // watcher inspects the groups after the faults have ended.
 type watcher struct {

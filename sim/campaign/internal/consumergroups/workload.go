@@ -127,8 +127,8 @@ func (w *Workload) newGroupRecord() *member.Record {
 // retention is the minimum offsets.retention.minutes, used in runs whose offsets expire.
 const retention = time.Minute
 
-// agePeriodically repeatedly advances the brokers' clocks past the offset retention during the
-// fault phase, so only offsets in use survive.
+// agePeriodically repeatedly advances the brokers' clocks by more than the offset retention during
+// the fault phase. All committed offsets then expire, except those that a group still uses.
 func (w *Workload) agePeriodically() {
 	r := w.run
 	if !r.Shape.Groups.OffsetsExpire {

@@ -99,9 +99,9 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 	return liveBatches(all, l.LogStartOffset(), l.LogEndOffset())
 }
 
-// liveBatches returns the batches in [start, end). A flip may have raised the base offset of a
-// batch that was then deleted instead of repaired. Such a batch overlaps its successor and is
-// omitted.
+// liveBatches returns the batches in [start, end), omitting any batch whose offsets overlap those
+// of the next batch. Such an overlap arises if a bit flip raised a batch's base offset, and the
+// broker then deleted the batch's records instead of repairing it.
 func liveBatches(all []storedBatch, start, end kafka.Offset) []storedBatch {
 	for i, b := range slices.Backward(all) {
 		if b.BaseOffset() < start || b.NextOffset() > end {
@@ -129,8 +129,9 @@ func (f *flip) toggle() bool {
 	return f.node.DiskOf(path.Dir(f.file)).Corrupt(f.file, f.at, f.mask)
 }
 
-// flipBit flips a bit of a batch, in half of the cases in its header. Unless anywhere is set, it
-// spares the base offset and the leader epoch, which a consumer cannot check.
+// flipBit flips a bit of a batch. Half of the time it aims at the batch header. Unless anywhere is
+// set, it avoids the base offset and the leader epoch: the CRC does not cover them, so a consumer
+// could not detect the flip.
 func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch, anywhere bool,
 	draw *chance.Stream) bool {
 	const beforeCRC = 17
@@ -153,8 +154,9 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 	return true
 }
 
-// movesWithinGap reports whether the flip moves a batch within a gap that compaction has left.
-// Kafka's format cannot detect that.
+// movesWithinGap reports whether the flip changes the batch's base offset so that the batch lands
+// in an offset gap left by compaction and overlaps no other batch. Such a flip is undetectable in
+// Kafka's log format.
 func (f *flip) movesWithinGap() bool {
 	from, end := min(f.base, f.BaseOffset()), max(f.next, f.NextOffset())
 	if f.BaseOffset() == f.base || from < 0 || end > logOf(f.node, f.id).LogEndOffset() {
@@ -203,7 +205,8 @@ func (s *BitRot) rotOnce(draw *chance.Stream) {
 		return
 	}
 	b := all[draw.Below(uint64(len(all)))]
-	// With background flushes, all other replicas can lose a committed batch in a power loss.
+	// With background flushes, all other replicas can lose a committed batch in a power loss. In that
+	// case, flip a bit only if another ISR member has synced the batch.
 	if !r.Shape.Durability.BackgroundFlush || slices.ContainsFunc(p.ISR, func(m kafka.BrokerID) bool {
 		return m != n.ID && hasSynced(r.Cluster.Node(m), id, b)
 	}) {

@@ -34,7 +34,8 @@ import (
 const (
 	lastCopyTopic = "last-copy"
 	recordKey     = "precious"
-	// debuggingReplica is the replica ID of a fetch whose records the broker always verifies.
+	// debuggingReplica is a special replica ID. The broker always verifies the records that it returns
+	// for a Fetch with this ID.
 	debuggingReplica = -2
 	// compactionWait bounds the wait for a cleaner, which may be throttled.
 	compactionWait = 2 * time.Second
@@ -73,9 +74,10 @@ func (s *BitRot) runLastCopy() {
 	c.Close()
 }
 
-// fill creates the topic and replicates the record whose key is recordKey. The record may share its
-// batch with a record that compaction removes. If compaction also removes the next record, the
-// corrupt range will include the follower's log end offset.
+// fill creates the topic and replicates the record whose key is recordKey. That record may share
+// its batch with a record that compaction later removes. Sometimes compaction also removes the
+// record after that batch, which is the follower's last. The offset range that the leader later
+// finds corrupt then includes the follower's log end offset.
 func (c *lastCopy) fill() {
 	c.compacted = slices.ContainsFunc(c.Run.Shape.Settings,
 		func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs })
@@ -101,7 +103,8 @@ func (c *lastCopy) down() {
 
 func (c *lastCopy) offline() {
 	c.stopFollower(c.follower.Stop)
-	// Skip the truncation if the shutdown left a journal, because replaying it needs intact segments.
+	// Make the follower's log unopenable by cutting a byte off its last segment. Skip this if the
+	// shutdown left a journal, because replaying a journal needs intact segments.
 	if d := c.follower.DiskOf(c.dir); d.Names("journal") == nil {
 		for _, name := range slices.Backward(d.Names(c.dir)) {
 			content, _ := d.Contents(c.dir + "/" + name)
@@ -150,8 +153,8 @@ func (c *lastCopy) stopFollower(stop func()) {
 	c.flip()
 }
 
-// restartLeader restarts the leader, which syncs its files and clears its record of expired
-// tombstones.
+// restartLeader restarts the leader, so that it syncs its files and no longer remembers which
+// tombstones it has expired.
 func (c *lastCopy) restartLeader() {
 	n, before := c.leader, c.leader.Incarnations()
 	n.Stop()
@@ -173,8 +176,8 @@ func (c *lastCopy) batchesWithRecord(n *harness.Node) []storedBatch {
 		func(b storedBatch) bool { return !bytes.Contains(b.Batch, []byte(recordKey)) })
 }
 
-// expectRecord reads the partition until both replicas have the record. Without a scrub, only a
-// read finds the corruption.
+// expectRecord reads the partition until both replicas have the record. If the background scrub is
+// disabled, the leader detects the corruption only when the record is read.
 func (c *lastCopy) expectRecord() {
 	w := c.Run.World
 	for until := w.Now().Plus(harness.ConvergenceTimeout); w.Failure() == nil; {

@@ -16,8 +16,9 @@ import (
 )
 
 // AfterHeal flips bits in a healed cluster, and expects every replica to recover its original
-// bytes. If the background scrub is enabled, it corrupts a different batch in each replica of a
-// partition. Otherwise it corrupts the leader's log and makes a follower re-replicate all of it.
+// bytes. If the background scrub is enabled, AfterHeal corrupts a different batch in each replica
+// of a partition. Otherwise it corrupts the leader's log and makes a follower re-replicate all of
+// it.
 func (s *BitRot) AfterHeal() {
 	r := s.run
 	if r.Shape.ClusterRot() == shape.NoRot || r.Cluster.RefusesToStart() {
@@ -45,8 +46,9 @@ func (s *BitRot) AfterHeal() {
 	}
 }
 
-// checkpointNewLogs gives every log with records its first checkpoint. Without one, a follower may
-// restore a deleted directory from its journal, and never read the leader's corrupt batch.
+// checkpointNewLogs checkpoints every log that has records but no checkpoint yet. Otherwise, when
+// corruptLeader deletes a follower's log, the follower may restore it from its own journal and
+// never fetch the leader's corrupt batch.
 func checkpointNewLogs(r *harness.Run) {
 	for id := range r.Replicas(true) {
 		for _, n := range r.Cluster.All {
@@ -96,9 +98,9 @@ func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []store
 	return false
 }
 
-// corruptAll corrupts a different batch in each replica. Replicas that were compacted differently
-// can only be repaired from a fully intact replica, so one replica stays intact if the partition is
-// compacted.
+// corruptAll corrupts a different batch in each replica. For a compacted partition it leaves one
+// replica intact: replicas may have been compacted differently, and can then be repaired only from
+// a replica that has no corruption at all.
 func (s *BitRot) corruptAll(id kafka.TopicPartition, before []storedBatch, draw *chance.Stream) {
 	r := s.run
 	members, end := r.NewestImage().Partition(id).ISR, before[len(before)-1].NextOffset()
@@ -143,7 +145,8 @@ func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, dr
 	dir := logOf(leader, id).Dir()
 	follower.DiskOf(dir).RemoveAll(dir)
 	r.AwaitReplicas()
-	// If the leader changed for another reason, the corrupt batch is never read. Undo the flip.
+	// If the leader changed for an unrelated reason, no replica fetches the corrupt batch, so it is
+	// never detected. Undo the flip.
 	f, now := s.flips[0], r.NewestImage().Partition(id)
 	if l := logOf(leader, id); l != nil && now != nil && now.LeaderEpoch > p.LeaderEpoch &&
 		f.remains() && len(l.Corruptions()) == 0 {

@@ -17,12 +17,12 @@ import (
 )
 
 // A clean shutdown records each log's end offset. If another program then appends to a log,
-// recovery would truncate the new records as an incomplete write. So the broker must refuse to
-// start, and its error must name the stale log states file. Once that file is removed, the broker
-// must serve all records, including the new ones.
+// recovery would mistake the new records for an incomplete write and truncate them. So the broker
+// must refuse to start, and its error must name the stale log states file. Once that file is
+// removed, the broker must serve all records, including the new ones.
 
 const (
-	// One eligible run in externalAppendOneIn has this scenario.
+	// One out of externalAppendOneIn eligible runs has this scenario.
 	externalAppendOneIn = 6
 	// logStates is the file in which a clean shutdown records the state of the logs.
 	logStates = "odradek.log-states"

@@ -11,12 +11,12 @@ import (
 )
 
 // Files get edited by hand, restored from backups or written by newer versions. Some single-node
-// runs modify the directory in such a way after a clean shutdown. The broker must start without the
-// file or name it in the startup error. The files are then restored, except those that can be
-// rebuilt, and the final scan must find all data.
+// runs modify a file in such a way after a clean shutdown. The broker must either start regardless
+// or name the file in its startup error. The test then restores the files, unless the broker can
+// rebuild them, and the final scan must find all data.
 
 const (
-	// One run in corruptFilesOneIn corrupts files.
+	// One out of corruptFilesOneIn runs corrupts files.
 	corruptFilesOneIn = 6
 	// corruptionsPerRun is the number of corruptions in such a run.
 	corruptionsPerRun = 8
@@ -28,7 +28,8 @@ type fileFault struct {
 	do          func(n *harness.Node)
 	// errorText is the text that the startup error must contain.
 	errorText string
-	// mustFail is set if startup must fail, and recovers if it must succeed without a restore.
+	// mustFail is set if startup must fail. recovers is set if startup must succeed even though the
+	// file is not restored.
 	mustFail, recovers bool
 }
 

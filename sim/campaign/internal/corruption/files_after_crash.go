@@ -16,9 +16,9 @@ import (
 )
 
 // Crash recovery reads more files than a clean startup: the journals, the logs that they cover and
-// the log states file. So half of the corruptions follow a kill, and every kind of file is equally
-// likely to be chosen. The broker must start or report why it cannot, and must never lose records
-// silently.
+// the log states file. So CorruptFiles applies half of its corruptions after killing the broker,
+// and then chooses every kind of file with equal probability. The broker must start or report why
+// it cannot, and must never lose records silently.
 
 // anyFileFault chooses a corruption of a file of any kind.
 func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {

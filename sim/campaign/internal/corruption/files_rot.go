@@ -18,7 +18,7 @@ import (
 	"odradek/sim/trace"
 )
 
-// A node can rebuild every file of a partition except the segments without help from other
+// Apart from the segments, a node can rebuild every file of a partition without help from other
 // replicas. So this scenario corrupts those files on any replica at any time, tolerates no
 // additional client errors, and requires each file to be rebuilt. During the fault phase it flips
 // bits and deletes files. After healing it corrupts files of all replicas at once, on running,
@@ -28,7 +28,7 @@ const (
 	transactionIndex = ".txnindex"
 	leaderEpochs     = "leader-epoch-checkpoint"
 	topicID          = "partition.metadata"
-	// scrubbedWithin is enough for two passes of the fast scrub.
+	// scrubbedWithin is long enough for two passes of the background scrub, which these runs speed up.
 	scrubbedWithin = 4 * time.Second
 )
 
@@ -76,7 +76,8 @@ type corruptFile struct {
 	corrupt, batches []byte
 }
 
-// remains reports whether the file is still corrupt, and still belongs to the same records.
+// remains reports whether the file is still corrupt, and its segment still holds the batches that
+// it held when the file was corrupted.
 func (f *corruptFile) remains() bool {
 	l := logOf(f.node, f.id)
 	if l == nil || isDeleted(f.partitionFile, l) || !bytes.HasPrefix(f.segment(), f.batches) {
@@ -84,14 +85,15 @@ func (f *corruptFile) remains() bool {
 	}
 	if strings.HasSuffix(f.kind, "index") && f.kind != transactionIndex &&
 		hasCorruptBatchBelow(f.segment(), l.LogStartOffset()) {
-		return false // such a batch is never repaired, so its segment is not indexed again
+		return false // deleted batches are not repaired, so this index is never rebuilt
 	}
 	now, exists := f.contents()
 	if f.corrupt == nil {
 		if f.kind == leaderEpochs && l.LogEndOffset() == l.LogStartOffset() {
 			return false // an empty log has no epochs, and a recreated one starts without the file
 		}
-		return !exists && f.kind != transactionIndex && f.kind != ".snapshot" // these are optional
+		// .txnindex and .snapshot files need not be recreated
+		return !exists && f.kind != transactionIndex && f.kind != ".snapshot"
 	}
 	return len(f.corrupt) > 0 && bytes.Equal(now, f.corrupt)
 }
@@ -165,14 +167,14 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 		return
 	}
 	length := len(content)
-	if f.kind == leaderEpochs { // readers ignore the last epoch if it has no batch
+	if f.kind == leaderEpochs { // a flip in the last entry may be ignored, so avoid that entry
 		length = bytes.LastIndexByte(content[:length-1], '\n') + 1
 	}
 	one, at := corruptFile{partitionFile: f, batches: f.segment()},
 		s.draw.Below(uint64(max(length, 1)))
 	how := s.draw.Below(8)
 	if f.kind == topicID && s.run.Shape.Takeover != 0 {
-		how = 7 // a directory written by Kafka may have no other record of the topic ID
+		how = 7 // only flip a bit: a directory from Kafka may store its topic ID nowhere else
 	}
 	switch {
 	case how == 0:
@@ -181,7 +183,7 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 	case how == 1 && stopped:
 		one.how, one.corrupt = "emptied", []byte{}
 		disk.Put(f.path(), one.corrupt)
-	case how == 2 && stopped: // an index of odd length is always invalid
+	case how == 2 && stopped: // the new length is odd, which is invalid for any index
 		one.how, one.corrupt = "truncated", content[:len(content)/4*2+1]
 		disk.Put(f.path(), one.corrupt)
 	default:
@@ -261,8 +263,8 @@ func (s *FileRot) awaitRebuilds() {
 	}
 }
 
-// corruptJournals corrupts a journal file of each node, and kills the nodes after a scrub. They
-// have to start again, with all records.
+// corruptJournals corrupts a journal file of each node, waits for the background scrub to run, and
+// kills the nodes. The nodes must then restart without losing any record.
 func (s *FileRot) corruptJournals() {
 	r := s.run
 	r.World.RunFor(scrubbedWithin) // wait until the journal's base file has a copy

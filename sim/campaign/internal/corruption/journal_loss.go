@@ -14,7 +14,8 @@ import (
 // about the missing file.
 
 // removeJournalPart removes part of a crashed broker's journals, in half of the runs with journal
-// loss. It returns false if there are no journals, or if the run removes them all.
+// loss. It returns false in the other half, where the caller removes all journals, and if there are
+// no journals.
 func removeJournalPart(n *harness.Node) bool {
 	draw := chance.New(n.Run.Shape.Seed, "part of the journals")
 	names := n.Disk().Names("journal")

@@ -8,7 +8,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// The batch at offset 224 has been deleted, and a flip has changed its base offset to 226.
+// The second batch originally had offset 224, below the log start offset of 225. A bit flip has
+// changed its base offset to 226, but it must not count as live.
 func TestDeletedBatchWithFlippedOffsetIsNotLive(t *testing.T) {
 	var all []storedBatch
 	for position, base := range []kafka.Offset{223, 226, 225, 226} {

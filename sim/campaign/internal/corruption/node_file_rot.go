@@ -16,12 +16,13 @@ import (
 )
 
 // During the fault phase, bits flip in the small files of all nodes and in the metadata log of one
-// node, the victim. After healing, the victim's files are first corrupted while it is stopped, with
-// the other voters arranged so that a wrong vote would lose committed metadata. They are then
-// corrupted while it runs.
+// node, the victim. After healing, the victim's files are corrupted in two ways. First they are
+// corrupted while the victim is stopped, with the other voters arranged so that a wrong vote by the
+// victim would lose committed metadata. Then they are corrupted while the victim runs.
 
 const (
-	// Of the runs with a cluster or the Disks workload, one in nodeFileRotOneIn has this scenario.
+	// Among the runs with a cluster or the Disks workload, one out of nodeFileRotOneIn has this
+	// scenario.
 	nodeFileRotOneIn = 4
 	// voterOutage is long enough for two elections with the default timeouts.
 	voterOutage = 3 * time.Second
@@ -86,7 +87,8 @@ func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
 }
 
 // undoFatalFlip undoes the flip in the metadata log if too few voters remain to repair it, because
-// only an operator could recover that quorum. It returns false if the caller must retry.
+// only an operator could recover that quorum. It returns false if the bit cannot be flipped back
+// right now, so the caller must retry.
 func (s *NodeFileRot) undoFatalFlip() bool {
 	f, n := s.logFlip, s.victim
 	return !s.logFlipped || !n.Serves() || hasOtherVoters(n) ||
@@ -106,7 +108,7 @@ func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
 		return
 	}
 	r.Await("a fatal flip is undone", harness.StepTimeout, s.undoFatalFlip)
-	for _, f := range s.flips { // the following faults and checks assume intact files
+	for _, f := range s.flips { // undo the flips: the following faults and checks assume intact files
 		r.Await("an unread bit flips back", harness.StepTimeout, func() bool {
 			return !f.remains() || f.disk.Corrupt(f.name, f.at, f.mask)
 		})
@@ -143,7 +145,8 @@ func (s *NodeFileRot) awaitRecovered() {
 	})
 }
 
-// corruptStopped stops the victim, corrupts its files and starts it during an outage.
+// corruptStopped stops the victim, corrupts its files and restarts it. If leaveVotersBehind has
+// made some voters lag, the up-to-date voters are isolated during that restart.
 func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	r, n := s.run, s.victim
 	recoverable, strays := hasOtherVoters(n), strayPartitions(n)
@@ -182,9 +185,9 @@ func (s *NodeFileRot) corruptStopped(checker *invariants.Checker) {
 	}
 }
 
-// leaveVotersBehind, in half of the calls, isolates a minority of the voters until they lack
-// metadata that the victim has. It returns those voters as behind; with the victim they form a
-// majority. It returns the remaining voters as ahead.
+// leaveVotersBehind isolates a minority of the voters until they lack metadata that the victim has.
+// It returns those voters as behind, and the remaining voters as ahead. The victim and the voters
+// in behind together form a majority. In half of the calls it does nothing.
 func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 	r, own := s.run, s.victim.Quorum()
 	if own == nil || !own.Votes() || len(own.Voters()) < 3 || s.draw.OneIn(2) {
@@ -212,8 +215,8 @@ func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool) (
 	restored []flippedFile) {
 	n, draw := s.victim, &s.draw
-	// Keep the log states file intact if there is no clean shutdown marker, because nothing else can
-	// then validate Kafka's checkpoint files.
+	// Keep the log states file intact if there is no clean shutdown marker. Without the marker, that
+	// file is the broker's only means of validating Kafka's checkpoint files.
 	small := slices.DeleteFunc(nodeFiles(n, isNodeFile), func(f nodeFile) bool {
 		return f.name == logStates && len(nodeFile{f.disk, cleanShutdown}.contents()) == 0
 	})

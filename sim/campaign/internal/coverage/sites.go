@@ -1,7 +1,7 @@
 package coverage
 
-// The coverage sites that the clients of a campaign must reach. The names are identifiers on which
-// seeds depend.
+// The coverage sites that the clients of a campaign must reach. Do not reword the strings: the
+// outcome of a seed depends on them.
 const (
 	HeadersRead           = "campaign: a fetch gives records with headers"
 	TombstonesRead        = "campaign: a fetch gives records without a value"

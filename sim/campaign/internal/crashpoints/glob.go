@@ -2,10 +2,11 @@ package crashpoints
 
 import "strings"
 
-// glob is a path.Match pattern limited to literals, stars and at most one slash. It is evaluated
-// for every created or renamed file, for which path.Match is too slow.
+// glob is a path.Match pattern limited to literals, stars and at most one slash. Patterns are
+// matched against every created or renamed file, and path.Match is too slow for that.
 type glob struct {
-	// directory is empty for a path without a slash.
+	// directory and base are the pattern's parts before and after the slash, each split at its stars.
+	// directory is nil if the pattern has no slash.
 	directory, base []string
 }
 

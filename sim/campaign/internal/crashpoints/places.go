@@ -18,8 +18,8 @@ type fileKind struct {
 // MetadataSnapshot is the kind of metadata snapshot files. Scenarios use it to target crashes.
 const MetadataSnapshot = "metadata snapshot"
 
-// CompactedIndex is an index that a compaction is writing. It is truncated only after a failed
-// write.
+// CompactedIndex is the kind of the index files that a compaction is still writing. The broker
+// truncates such a file only after a failed write.
 const CompactedIndex = "compacted index"
 
 // otherFile is the kind of unclassified files.
@@ -119,8 +119,9 @@ func AtShutdown() []disk.Place {
 	})
 }
 
-// OfMoves returns the crash points of a move between log directories. The copy has the name of a
-// deleted partition until it is complete.
+// OfMoves returns the crash points of a move between log directories. They refer to deleted
+// partitions because the copy's directory is named like a deleted partition until the copy is
+// complete.
 func OfMoves() []disk.Place {
 	return []disk.Place{
 		{Verb: disk.Write, File: "file of a deleted partition"},

@@ -17,7 +17,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// The rules; see docs/simulation-rules.md.
+// The names of the rules that this workload checks; see docs/simulation-rules.md.
 const (
 	ruleOneCopy    = "D-OneCopy"
 	ruleAssignment = "D-Assignment"
@@ -133,7 +133,9 @@ func serves(n *harness.Node, r replica) bool {
 		r.Leader != kafka.NoBroker && open.Leads() == (r.Leader == n.ID)
 }
 
-// notIsolated describes a replica whose state is wrong for a node with one failed directory.
+// notIsolated checks a node with one failed log directory: its replicas in that directory must be
+// offline and have other leaders, and the rest must be served. It describes the first replica for
+// which that is not so.
 func notIsolated(n *harness.Node, failed sim.LogDir) harness.Blocker {
 	if len(n.Shards()) == 0 {
 		return harness.Blockerf(ruleIsolation, "%s does not serve: %v", n.Name(), n.LastWord())

@@ -16,7 +16,8 @@ import (
 const (
 	siteHangs  = "disks: a file system hangs"
 	siteStalls = "disks: one device of several stalls"
-	// After a hang is injected, fewer than 1<<sparedBitsMax further calls still return.
+	// A hang does not always take effect at once: up to 1<<sparedBitsMax further file system calls may
+	// still return.
 	sparedBitsMax = 7
 	// The typical time between two hangs during the faults, and their typical length.
 	hangInterval, hangTime = 150 * time.Millisecond, 200 * time.Millisecond
@@ -45,7 +46,8 @@ func (w *Workload) hangLater() {
 // not respond. The target must then recover without a restart of the node.
 func (s *scenario) hang() {
 	n, r, draw := s.node, s.run, &s.hangs
-	// A writeback error from the fault phase may be pending, and would fail the disk.
+	// Restart first: a writeback error left over from the fault phase could otherwise fail the disk
+	// during this scenario.
 	s.restartWith(func() {})
 	s.settle()
 	s.move(s.probe, oneOf(draw, s.others))

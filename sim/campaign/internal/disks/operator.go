@@ -57,7 +57,8 @@ func (o operator) Step(t *task.Task, op *chance.Stream) {
 // Finish implements harness.Role.
 func (operator) Finish(*task.Task) {}
 
-// after calls do after d, outside any node's turn, unless the faults have ended by then.
+// after schedules do to run after d, from the simulator instead of on a node. It skips do if the
+// faults have ended by then.
 func (o operator) after(d time.Duration, do func()) {
 	o.Run.World.RunAt(o.Run.World.Now().Plus(d), func() {
 		if !o.Run.Healed {

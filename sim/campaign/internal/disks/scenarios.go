@@ -122,8 +122,10 @@ func (s *scenario) fail() {
 	n := s.node
 	s.move(s.probe, s.target)
 	s.settle()
-	// A writeback error from the fault phase may be pending, and would fail another disk. The long
-	// timeout keeps a halt from masking a broker that never reports the failure to the controller.
+	// Restart first: a writeback error left over from the fault phase could otherwise fail a second
+	// disk. Also raise the log directory failure timeout. A broker halts if it has not reported a
+	// failed directory to the controller within that timeout, and the halt would hide a bug in which
+	// the report is never sent.
 	s.restartWith(func() { set(n, config.LogDirFailureTimeoutMs, "3600000") })
 	s.settle()
 	s.scripted = true

@@ -22,9 +22,9 @@ import (
 )
 
 // A node that boots without one of its data disks finds an empty mount point, formats it and may
-// re-replicate to it. Mounting the disk again hides the files in the mount point. They can hold the
-// last copy of new records, so the operator finally adds the hidden directory to log.dirs under
-// another path.
+// re-replicate to it. Mounting the disk again hides the files in the mount point. The hidden files
+// can hold the last copy of new records, so the operator finally adds the hidden directory to
+// log.dirs under another path.
 
 const (
 	// unmountInterval is the typical time between two reboots without a disk during the faults.
@@ -41,7 +41,8 @@ func (w *Workload) unmount(n *harness.Node, dir sim.LogDir) {
 	replace(n, empty)
 }
 
-// mount undoes unmount, and returns the directory that the disk hides.
+// mount undoes unmount. It returns the former mount point, whose files the disk now hides, as a log
+// directory with a new path.
 func (w *Workload) mount(n *harness.Node) (hidden sim.LogDir) {
 	dir := w.unmounted[n]
 	note(n, "disk is mounted", dir.Path)
@@ -64,7 +65,7 @@ func addDir(n *harness.Node, dir sim.LogDir) {
 }
 
 // Start, in half of the runs, repeatedly reboots random nodes without a data disk until the faults
-// end. The supervisor mounts the disks again.
+// end. Workload.supervise mounts the disks again.
 func (w *Workload) Start() {
 	r, draw := w.run, chance.New(w.run.Shape.Seed, "unmounted disks")
 	if r.Shape.Workload != shape.Disks || draw.OneIn(2) {
@@ -89,8 +90,9 @@ func (w *Workload) Start() {
 	later()
 }
 
-// remount kills a leader while its follower has an empty replica on a bare mount point. Once the
-// follower's disk is mounted again, an unclean election must lose no records.
+// remount restarts a follower without its disk, so that the follower recreates an empty replica in
+// the empty mount point, and then kills the leader. Once the follower's disk is mounted again, an
+// unclean election must lose no records.
 func (s *scenario) remount() {
 	r, follower := s.run, s.node
 	leader := oneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),

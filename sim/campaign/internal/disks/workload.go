@@ -35,8 +35,8 @@ const (
 type Workload struct {
 	harness.NopWorkload
 	run *harness.Run
-	// draw chooses layouts and scenarios. Restarts use a separate stream, so that those choices depend
-	// only on the seed.
+	// draw chooses disk layouts and scenarios. restarts is a separate stream for the supervisor, so
+	// that the number of restarts does not affect the choices made with draw.
 	draw, restarts chance.Stream
 	hangs          chance.Stream
 	// restartAt is when each node with a failed directory is restarted.

@@ -17,7 +17,9 @@ func (f *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
 		return problem
 	}
 	_, joins := sent.(*kmsg.JoinGroupRequest)
-	_, syncs := sent.(*kmsg.SyncGroupRequest) // members waiting in SyncGroup get the leader's error
+	// Exempt SyncGroup too: a follower's request fails if the group leader's request exceeded the
+	// limit.
+	_, syncs := sent.(*kmsg.SyncGroupRequest)
 	if joins || syncs || f.profile.heavy || len(sent.AppendTo(nil)) > f.Run.Shape.MessageBytesMax/8 {
 		return ""
 	}

@@ -22,7 +22,7 @@ import (
 // the fuzzer makes only the checks listed in the package comment.
 type fuzzer struct {
 	*harness.Actor
-	// name is the group ID, and left the number of remaining steps.
+	// name is the current group's ID. left is the number of steps until the fuzzer starts a new group.
 	name   string
 	left   uint64
 	groups int
@@ -41,7 +41,8 @@ type fuzzer struct {
 type groupMember struct {
 	id       string
 	instance *string
-	// consumer is set for the consumer protocol. Otherwise epoch is the generation.
+	// consumer is set if the member uses the consumer protocol. epoch is then its member epoch, and
+	// otherwise its classic generation.
 	consumer bool
 	epoch    int32
 	// protocol is the classic group's selected protocol.
@@ -53,14 +54,14 @@ type groupMember struct {
 type connSlot struct {
 	client *client.Client
 	conn   *client.Conn
-	// call is the in-flight request, or nil. The other fields are its sender and send time.
+	// call is the in-flight request, or nil. sender is the member that sent it, and since is when.
 	call   *client.Call
 	sender *groupMember
 	since  kafka.Instant
 }
 
 const (
-	// One run in fuzzerOneIn has a group fuzzer.
+	// One out of fuzzerOneIn runs has a group fuzzer.
 	fuzzerOneIn = 4
 	// joinedMax limits the size of the fuzzer's group.
 	joinedMax = 5
@@ -159,8 +160,8 @@ func (f *fuzzer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// hasInFlight reports whether a member has a request in flight. It may still use another
-// connection.
+// hasInFlight reports whether a member has a request in flight. Such a member can still send
+// another request on a different connection.
 func (f *fuzzer) hasInFlight(m *groupMember) bool {
 	return slices.ContainsFunc(f.slots,
 		func(s *connSlot) bool { return s.call != nil && s.sender == m })

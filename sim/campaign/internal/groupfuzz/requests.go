@@ -181,7 +181,7 @@ func (f *fuzzer) heartbeat(op *chance.Stream, m *groupMember) kmsg.Request {
 		q.MemberEpoch = -3 // an invalid epoch
 	}
 	if q.Topics = m.owned; kind == 4 || op.OneIn(8) {
-		q.Topics = nil // unchanged
+		q.Topics = nil // null means that the owned partitions are unchanged
 	} else if m.owned == nil {
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	}
@@ -243,7 +243,7 @@ func (f *fuzzer) leave(op *chance.Stream, m *groupMember) kmsg.Request {
 	}
 	q.Members = append(q.Members, leaving)
 	if len(f.members) > 1 && op.OneIn(2) {
-		other := f.members[op.Below(uint64(len(f.members)))] // it may have a request in flight
+		other := f.members[op.Below(uint64(len(f.members)))] // possibly one with a request in flight
 		leaving.MemberID, leaving.InstanceID = other.id, other.instance
 		q.Members = append(q.Members, leaving)
 	}

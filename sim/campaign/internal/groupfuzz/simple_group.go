@@ -40,12 +40,12 @@ type simpleOffset struct {
 const longGroupBytesMax = 30_000
 
 // longGroupsBytesMax bounds the total length of a run's long group IDs. Every record of a group
-// contains its ID, and every startup reads them all, so hundreds of such groups cost as much as a
-// hundred other runs.
+// contains the group ID, and every startup reads all those records. A run with hundreds of such
+// groups would therefore take as long as a hundred ordinary runs.
 const longGroupsBytesMax = 12 * longGroupBytesMax
 
-// longGroupName returns a group ID that takes 1/fit of the maximum batch size. Once the run has
-// used up longGroupsBytesMax, it returns the short ID.
+// longGroupName returns a group ID whose length is the maximum batch size divided by fit. Once the
+// run's long IDs total longGroupsBytesMax, it returns the ordinary ID, f.name.
 func (f *fuzzer) longGroupName(fit int) string {
 	bytes := min(f.Run.Shape.MessageBytesMax/fit, longGroupBytesMax)
 	if f.longBytes += bytes; f.longBytes > longGroupsBytesMax {
@@ -177,7 +177,8 @@ func (f *fuzzer) handleSimple(requested kmsg.Request, response kmsg.Response) {
 	}
 }
 
-// handleDelete records the outcome of a deletion. A nonexistent group has no offsets.
+// handleDelete records the outcome of DeleteGroups. GROUP_ID_NOT_FOUND means that the group had no
+// offsets, so it also checks that the expected state allows this.
 func (f *fuzzer) handleDelete(code kafka.ErrorCode) {
 	if code != kafka.None && code != kafka.ErrGroupIDNotFound {
 		f.simple.mayBeDeleted = true
@@ -247,8 +248,8 @@ func (f *fuzzer) checkOffsets(r *kmsg.OffsetFetchResponse) {
 	}
 }
 
-// checkOffset fails the run for an unexplained offset. Topic deletion, lost writes and disk loss
-// may all remove offsets.
+// checkOffset fails the run if a fetched offset matches no commit or deletion. It skips the check
+// where topic deletion, lost writes or disk loss may have removed offsets.
 func (f *fuzzer) checkOffset(p kafka.TopicPartition, code int16, reported int64) {
 	s := f.Run.Shape
 	t := f.Run.Ledger.ByID[p.Topic]

@@ -58,7 +58,7 @@ type Actor struct {
 func (r *Run) AddActor(name string, newRole func(a *Actor) Role) {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 1, ThinkTime: r.Shape.ThinkTime}
 	if len(r.auxiliaries) > 0 {
-		a.Process++ // skip the number of the first auxiliary client
+		a.Process++ // skip the process number that the first auxiliary client has taken
 	}
 	a.role = newRole(a)
 	r.actors = append(r.actors, a)
@@ -205,8 +205,8 @@ func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
 	return t, int32(op.Below(uint64(max(1, t.Partitions))))
 }
 
-// Do runs a function on the client and waits for it. The argument what names the task, so changing
-// it changes the trace hash.
+// Do runs a function on the client and waits for it to finish. The parameter "what" is the task's
+// name, which is part of the trace hash.
 func (a *Actor) Do(what string, do func(t *task.Task)) {
 	if a.Run.World.Failure() != nil {
 		return

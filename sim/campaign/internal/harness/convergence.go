@@ -48,7 +48,7 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !converged() })
 	if !converged() && r.World.Failure() == nil {
 		if r.QuorumLeader() == nil {
-			left = r.noQuorumLeader() // the root cause of any other blocker
+			left = r.noQuorumLeader() // report the missing quorum leader, which explains any other blocker
 		}
 		expected = fmt.Sprintf("Within %v after the faults end, %s.", ConvergenceTimeout, expected)
 		// Several rules may be violated at once, so report each kind of blocker.

@@ -67,13 +67,13 @@ func isCorruption(err error) bool {
 }
 
 // sealedAfter is how long a shard's journal must have been idle before a crash for its last frame
-// to be sealed, that is, marked as complete. The broker seals it after one idle second, but may be
-// stalled briefly.
+// to be sealed, that is, marked as complete. The broker seals the frame after one idle second; the
+// extra second allows for a brief stall.
 const sealedAfter = 2 * time.Second
 
-// detectUnsealedCorruption detects bit rot in the last, unsealed frame of a shard's journal. A
-// single node cannot distinguish that from a torn write, so acknowledged records may be lost
-// silently. Fetched data must still be correct.
+// detectUnsealedCorruption sets n.endCorrupt if a bit has flipped in the last, unsealed frame of a
+// shard's journal. A single node cannot distinguish such a flip from a torn write, so the run
+// allows it to lose acknowledged records silently. Fetched data must still be correct.
 func (n *Node) detectUnsealedCorruption() {
 	stored := n.Disk()
 	for _, bit := range stored.FlippedBits() {

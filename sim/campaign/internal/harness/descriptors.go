@@ -1,7 +1,8 @@
 package harness
 
 // segmentsBeyondBound is the number of segments that a shard may have open on one disk beyond its
-// limit. They belong to the metadata log, a compaction, a move, a scan and two new logs.
+// limit. This allows for the segments of the metadata log, a compaction, a move, a scan and two new
+// logs.
 const segmentsBeyondBound = 10
 
 // SegmentsBound returns how many segments a serving shard may have open on each disk.

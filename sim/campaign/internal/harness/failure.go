@@ -42,7 +42,7 @@ func (r *Run) FailureOf(verdict *check.Verdict) *sim.Failure {
 	return f
 }
 
-// operationPattern matches the other operations that a violation mentions.
+// operationPattern matches references to operations in a violation's text, such as "fetch 12".
 var operationPattern = regexp.MustCompile(`\b(?:operation|produce|fetch|scan|commit) (\d+)`)
 
 // clientOf returns a process's name, or "" if it never contacted a broker.

@@ -16,7 +16,8 @@ type HaltCauses struct {
 	errorsAtBoot int
 	// Unregistered is set once an admin has sent UnregisterBroker for the node.
 	Unregistered bool
-	// Misconfigured is set while a scenario starts the node in a way that it must reject.
+	// Misconfigured is set while a scenario starts the node with a configuration that the node must
+	// reject.
 	Misconfigured bool
 	// SecondHistory is set while nodes without their disks may run a second quorum.
 	SecondHistory bool
@@ -44,9 +45,9 @@ func (n *Node) hasHaltCause(reason error) bool {
 	case broker.IsUnregistered(reason):
 		return n.HaltCauses.Unregistered
 	case errors.Is(reason, env.ErrNoSpace):
-		return true // checkHalt checks halts on a full disk
+		return true // Node.checkHalt decides whether a full disk justifies the halt
 	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
-		return true // the disk must have failed, since the journal wraps any failure in ErrIO
+		return true // require a new disk error, as the journal wraps any failure in ErrIO
 	case harm.Edits > 0 && !n.Serves():
 		return true // the scenario that edited the directory checks the error
 	}

@@ -96,9 +96,9 @@ func (n *Node) Fail(format string, args ...any) {
 }
 
 // checkHalt fails the run if a broker exits without justification. A full disk should only make the
-// broker reject writes. It may fail a startup only if no space was reserved, or if the shard count
-// grew, because a new journal needs more than the reserved space. A lack of file descriptors may
-// fail any startup, which a real node retries.
+// broker reject writes. A full disk may make startup fail in just two cases: no space was reserved,
+// or the shard count grew, and a new journal needs more than the reserved space. A lack of file
+// descriptors may make any startup fail; a real node then retries.
 func (n *Node) checkHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
 		errors.Is(reason, env.ErrNoDescriptors) && !n.Serves()
@@ -109,7 +109,8 @@ func (n *Node) checkHalt(reason error) {
 		return // a dying process's calls have no effect and may fail in any way
 	}
 	n.checkHaltCause(reason)
-	// No fault removes or closes a file of a running process.
+	// These errors indicate a broker bug, because no fault removes or closes a running process's
+	// files.
 	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
 		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
 			n.Fail("the broker exited although its disk is healthy: %v", reason)

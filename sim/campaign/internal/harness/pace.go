@@ -25,18 +25,19 @@ const (
 	resumeAfter = 4
 	// suspendAfter is how long writes stall before faults are suspended. Until then faults overlap.
 	suspendAfter = 2 * paceInterval
-	// The harness ends an outage after shortOutage or, in one case in longOutageOneIn, after
-	// longOutage, which exceeds the default timeouts.
+	// The harness normally ends an outage after shortOutage. One out of longOutageOneIn outages lasts
+	// for longOutage, which exceeds the default timeouts.
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
-	// In one outage of overlapOneIn, the faults that follow state transitions continue. Elections,
-	// truncations and coordinator loads mostly happen during outages.
+	// During one out of overlapOneIn outages, faults that are triggered by state transitions are not
+	// suspended. This is because elections, truncations and coordinator loads mostly happen during
+	// outages.
 	overlapOneIn = 2
 	// setupFaultTime is how long faults may delay the initial topics.
 	setupFaultTime = 2 * time.Second
-	// extensionMax bounds the extension of the fault phase, and pacedTimeMax its length without the
-	// extension.
+	// extensionMax bounds the time added to the fault phase to make up for suspensions. pacedTimeMax
+	// bounds the phase's length before that addition.
 	extensionMax = 2 * time.Second
 	pacedTimeMax = 5 * time.Second
 	// Clients run at full speed for hurryBefore before a fault and for hurryAfter after a leader
@@ -45,9 +46,9 @@ const (
 	hurryAfter   = 15 * time.Millisecond
 	slowdown     = 10
 	slowPauseMax = 60 * time.Millisecond
-	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One connection in
-	// longTimeoutOneIn keeps the default timeout, client.Patience, and so receives the late responses
-	// of a deposed leader.
+	// shortRequestTimeout exceeds the longest wait of a consumer's fetch. One out of longTimeoutOneIn
+	// connections keeps the default timeout, client.Patience, and so receives the late responses of a
+	// deposed leader.
 	shortDialTimeout    = 50 * time.Millisecond
 	shortRequestTimeout = 350 * time.Millisecond
 	longTimeoutOneIn    = 6
@@ -75,14 +76,15 @@ type pace struct {
 	intervalsLeft int
 	// exempt holds the fault kinds that the current suspension does not cover.
 	exempt fault.Set
-	// stalled is the time since the last busy interval, and outage is the limit at which the harness
-	// ends the outage.
+	// stalled is the time since the last busy interval, and outage is how long the current outage may
+	// last. When stalled reaches that limit, the harness ends the outage.
 	stalled, outage time.Duration
 	draw            chance.Stream
 }
 
-// PaceSetup suspends the faults if they keep the first topics from being created. Otherwise the
-// world would have to heal, and the run would have no fault phase.
+// PaceSetup allows faults to delay the creation of the initial topics for up to setupFaultTime, and
+// then suspends the faults. Otherwise setup could time out and end all faults permanently, and the
+// run would have no fault phase.
 func (r *Run) PaceSetup() {
 	if r.Shape.IsPaced() {
 		r.Shape.FaultDuration = min(r.Shape.FaultDuration, pacedTimeMax)

@@ -10,14 +10,14 @@ import (
 )
 
 // AwaitQuorum waits until all nodes know the quorum leader, all metadata is committed and
-// replicated, and no ISR change is pending. Many steps call only AwaitReplicas, so that they
-// encounter lagging nodes.
+// replicated, and no ISR change is pending. Many scenarios deliberately call only AwaitReplicas, so
+// that they also run while some nodes have stale metadata.
 func (r *Run) AwaitQuorum() {
 	r.AwaitConvergence("all nodes have the same leader and the same metadata", r.QuorumBlocker)
 }
 
-// noQuorumLeader returns the blocker for a leaderless quorum. It identifies any node that does not
-// know that it is a voter.
+// noQuorumLeader returns the blocker for a leaderless quorum. If some node is a voter according to
+// another node, but does not know this itself, the blocker names that node.
 func (r *Run) noQuorumLeader() Blocker {
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q != nil && !q.Votes() && r.Cluster.Any(n.IsVoterFor) {
@@ -107,8 +107,9 @@ func (r *Run) staleVoterAddress() string {
 	return ""
 }
 
-// LostVoter returns a voter whose disk was replaced, or nil. The node with the new disk is not a
-// voter until the log adds it.
+// LostVoter returns an entry of the leader's voter set whose disk has been replaced, or nil. The
+// node now has a new directory ID, and is not a voter until a record in the metadata log adds it
+// again.
 func (r *Run) LostVoter() *record.VoterNode {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()
@@ -136,14 +137,14 @@ func (n *Node) IsVoterFor(other *Node) bool {
 		})
 }
 
-// StartsWithout reports whether the node can start while another is down. A broker that has joined
-// a static quorum needs its only --join address.
+// StartsWithout reports whether n can start while other is down. It cannot if it is a broker that
+// joined a static quorum and other is its only --join address.
 func (n *Node) StartsWithout(other *Node) bool {
 	s := n.Run.Shape
 	return !s.Roles.BrokersJoin || s.DynamicQuorum || n.IsController() || other.ID != s.Roles.Voters[0]
 }
 
-// QuorumCanSpare reports whether the other voters are a majority.
+// QuorumCanSpare reports whether the quorum still has a majority of its voters without n.
 func (n *Node) QuorumCanSpare() bool {
 	q := n.Quorum()
 	if q == nil {

@@ -9,8 +9,9 @@ import (
 )
 
 // Clients retry, so the history checks cannot detect a broker that responds late or with a
-// retriable error. In a steady period both fail the run. A period is steady if no fault is active
-// and the layout (the broker processes, leaders and ISRs) has not changed for a while.
+// retriable error. So the harness fails the run if either happens during a steady period. A period
+// is steady if no fault is active and the layout (the broker processes, leaders and ISRs) has not
+// changed for a while.
 const (
 	// LatencyMax is how long a response may take beyond the wait that its request specifies.
 	LatencyMax = 200 * time.Millisecond
@@ -22,9 +23,9 @@ const (
 	lingerPause = 200 * time.Millisecond
 	// layoutInterval is how often the layout is sampled.
 	layoutInterval = 50 * time.Millisecond
-	// In one cluster run of calmTrafficOneIn, clients continue for calmTrafficTime in a steady period.
-	// Some timeouts are so short that ISRs never settle, so the run waits at most calmWaitMax for that
-	// period.
+	// In one out of calmTrafficOneIn cluster runs, clients continue for calmTrafficTime in a steady
+	// period. Some runs have such short timeouts that the ISRs never settle, so a run waits at most
+	// calmWaitMax for that period to begin.
 	calmTrafficOneIn = 4
 	calmTrafficTime  = 700 * time.Millisecond
 	calmWaitMax      = 3 * time.Second
@@ -32,7 +33,7 @@ const (
 
 // steadyWatch tracks steady periods while no faults are injected.
 type steadyWatch struct {
-	// layout is the last sample, and since the time at which it last changed.
+	// layout is the last sample of Run.layout. since is the time at which the sample last changed.
 	layout uint64
 	since  kafka.Instant
 	// earliest is the earliest start of a steady period in a cluster; see faultLinger.
@@ -142,7 +143,8 @@ func (r *Run) RunHealed() {
 		return
 	}
 	r.steady.adminPaused, r.steady.earliest = true, r.World.Now().Plus(faultLinger)
-	// A half-open connection between two nodes would remain a fault until its timeout.
+	// Reset half-open connections between nodes, which would otherwise act as a fault until they time
+	// out.
 	r.World.ResetSilentConnections()
 	if r.awaitSteady() {
 		r.Sometimes("campaign: clients use a calm cluster", true)

@@ -7,9 +7,10 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// Tolerates reports whether a client of a cluster must tolerate an error. In a steady period it
-// must tolerate only the errors caused by its own stale metadata or by a topic with too few
-// replicas. invariants.WatchResponses verifies that cause.
+// Tolerates reports whether a client of a cluster must tolerate an error. In a steady period (see
+// steady_state.go), a client tolerates only the errors that its own stale metadata or a topic with
+// too few replicas can cause. invariants.WatchResponses verifies that such an error really has one
+// of those causes.
 func (r *Run) Tolerates(code kafka.ErrorCode) bool {
 	if r.Shape.Nodes < 2 || !rpc.IsTransientInCluster(code) {
 		return false

@@ -14,7 +14,7 @@ type Workload interface {
 	// AfterHeal is called when the faults have ended and the actors have finished.
 	AfterHeal()
 	// Verify is called on the scanner's task at the end of each scan, both before and after the
-	// restart of all nodes. It reads the workload's data back through a.
+	// restart of all nodes. It reads the workload's data back using the actor a.
 	Verify(t *task.Task, op *chance.Stream, a *Actor)
 	// AfterRestart is called when all nodes have been restarted.
 	AfterRestart()

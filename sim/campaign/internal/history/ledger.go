@@ -37,8 +37,8 @@ type Topic struct {
 	// AutoCreated topics are never deleted and their names never reused, because a delayed request
 	// could create them again.
 	AutoCreated bool
-	// requested is when creation was requested, and known when the topic certainly existed. Rejected
-	// is set if it certainly never did.
+	// requested is when the topic's creation was requested. known is when a response first proved that
+	// the topic exists. Rejected is set if the topic was certainly never created.
 	requested, known check.Event
 	Rejected         bool
 	// Created is when creation was acknowledged, after which every shard serves the topic. Other
@@ -225,8 +225,8 @@ func (l *Ledger) Permanent() *Topic {
 	return nil
 }
 
-// BeginChange records that the setting may be changed or deleted at any time. Call undo once the
-// outcome is known.
+// BeginChange records that a request in flight may set the setting to value, or delete it if value
+// is "", at any time. Call undo to withdraw that possibility once the outcome is known.
 func (s *Setting) BeginChange(value string) (undo func()) {
 	mayBeReset, possible := s.MayBeReset, len(s.Possible)
 	if value == "" {

@@ -8,10 +8,10 @@ import (
 )
 
 // A replica derives producer state from its log. If a producer's batches were deleted before the
-// replica became leader, the replica may not know the producer. It then appends a retry as a
-// duplicate or rejects it as out of order, as Apache Kafka does. Only batches sent to such a leader
-// are exempt from the idempotence checks. A leader that deletes batches during its own term must
-// remember their producers.
+// replica became leader, the replica may not know the producer. The replica then either appends a
+// retried batch a second time or rejects that batch as out of order, as Apache Kafka does. Only
+// batches sent to such a leader are exempt from the idempotence checks. A leader that deletes
+// batches during its own term must remember their producers.
 
 // leadership is the beginning of a node's term as the leader of a partition.
 type leadership struct {
@@ -29,8 +29,9 @@ type delivery struct {
 	call        *client.Call
 }
 
-// MayLackState reports whether a batch may have reached a leader whose log, when its term began,
-// started after the producer's previous acknowledged batch.
+// MayLackState reports whether p may have reached a leader that does not know its producer. That is
+// a leader that, when its term began, had already deleted the producer's previous acknowledged
+// batch.
 func (r *Recorder) MayLackState(p *Produced) bool {
 	return slices.ContainsFunc(r.terms[p.Partition], func(t leadership) bool {
 		return t.logStartOffset > p.Previous && slices.ContainsFunc(p.deliveries, t.mayHandle)

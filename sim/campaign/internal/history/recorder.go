@@ -19,8 +19,8 @@ type Recorder struct {
 	produces                 []*Produced
 	// terms are the leaderships of each partition in a cluster; see producer_state.go.
 	terms map[kafka.TopicPartition][]leadership
-	// Calls holds the operations by ID, and Stamp calls stamped. Both are nil unless the run is being
-	// recorded.
+	// Calls holds the operations by ID. stamped is a callback that Stamp invokes for each event. Both
+	// are nil unless the run is being recorded.
 	Calls   map[int]sim.Call
 	stamped func()
 }
@@ -29,8 +29,9 @@ type Recorder struct {
 type Produced struct {
 	check.Produce
 	topic *Topic
-	// Previous is the base offset of the idempotent producer's last acknowledged batch in the
-	// partition when it created this batch, or 0. deliveries are the attempts to send this batch.
+	// Previous is the base offset of the last batch that had been acknowledged to this idempotent
+	// producer in the partition when this batch was created, or 0. deliveries are the attempts to send
+	// this batch.
 	Previous   kafka.Offset
 	deliveries []delivery
 }
@@ -148,7 +149,8 @@ func (r *Recorder) Check(
 	return whole, searched
 }
 
-// KeepCalls makes the recorder store each operation in Calls, and makes Stamp call stamped.
+// KeepCalls makes the recorder store each operation in Calls, and invoke the callback stamped for
+// each new event number.
 func (r *Recorder) KeepCalls(stamped func()) { r.Calls, r.stamped = map[int]sim.Call{}, stamped }
 
 // Successor returns an empty recorder that continues the numbering of events and operations.

@@ -36,7 +36,8 @@ type Checker struct {
 	polls, checkedAfter uint64
 	// seen holds each node's metadata at the last check.
 	seen map[kafka.BrokerID]*image.Image
-	// led is the quorum leader of each epoch, and announced each node's published election state.
+	// led records the quorum leader of each epoch. announced records the election state that each node
+	// has shown to other nodes.
 	led       map[kafka.LeaderEpoch]kafka.BrokerID
 	announced map[kafka.BrokerID]raft.State
 	// logs holds the state of each node's metadata log, and metadata describes the committed metadata
@@ -70,8 +71,8 @@ type shardReplicas struct {
 	metadata *image.Image
 	moves    int
 	replicas []observedReplica
-	// turn is the shard's last turn at the previous check, and newest the image used to check its
-	// leaders.
+	// turn is the shard's last turn as of the previous check. newest is the metadata image against
+	// which the shard's leader replicas were last checked.
 	turn   kafka.Instant
 	newest *image.Image
 }
@@ -135,8 +136,9 @@ func (c *Checker) handleEvent(n *harness.Node, kind, _ string) {
 	case broker.SnapshotInstalled:
 		c.snapshotInstalled(n)
 	case broker.LogIsCut, broker.VotersChange, broker.ISRChanges:
-		// Check now. A follower would soon refetch records that it wrongly lacks, and followers would
-		// catch up with a premature commit.
+		// Check now, because the evidence would be gone by the next poll: a follower soon refetches
+		// records that it wrongly truncated, and followers soon replicate records that were committed too
+		// early.
 		c.Check()
 	}
 }
@@ -160,8 +162,9 @@ func (c *Checker) DiskLost(n *harness.Node) {
 	delete(c.logs, n.ID)
 }
 
-// QuorumStateLost records that a node has lost its election state. A controller must recover that
-// state, so the rules still apply to it.
+// QuorumStateLost records that a node has lost its election state. The Checker discards its record
+// of that state only for a node that is not a controller. A controller must recover the state, so
+// it is still checked against what it announced earlier.
 func (c *Checker) QuorumStateLost(n *harness.Node) {
 	if c != nil && !n.IsController() {
 		delete(c.announced, n.ID)
@@ -172,8 +175,8 @@ func (c *Checker) schedulePoll() {
 	c.run.World.RunAt(c.run.World.Now().Plus(pollInterval), c.nextPoll)
 }
 
-// poll runs a check if one is due. Nodes change only through events, and most intervals have
-// none.
+// poll runs a check if one is due. Nodes change only through simulator events, so it skips most
+// checks if there has been no event since the last one, which is common.
 func (c *Checker) poll() {
 	c.polls++
 	others := c.run.World.Trace().Events() - c.polls // each poll is itself an event
@@ -203,8 +206,8 @@ func (c *Checker) Check() {
 	c.checkAll(func(*broker.Shard) kafka.Instant { return unknownTurn })
 }
 
-// checkAll updates the expected state and checks each node against it. lastTurn identifies the
-// shards that have not run since the last check.
+// checkAll updates the expected state and checks each node against it. lastTurn returns the time of
+// a shard's last turn, which is used to skip shards that have not run since the last check.
 func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	c.replicas = c.replicas[:0]
 	shards := 0

@@ -78,7 +78,8 @@ func (c *Checker) compareStates(leader, other observedReplica) {
 	if !maps.EqualFunc(got.open, want.open, slices.Equal) {
 		differs("open transactions", got.open, want.open)
 	}
-	// A replica that caught up later does not know of transactions below the log start offset.
+	// Compare last stable offsets only if no records were deleted: a replica that caught up after a
+	// deletion does not know of transactions that began below the log start offset.
 	if a, b := other.LastStableOffset(), leader.LastStableOffset(); a != b && start == 0 {
 		differs("last stable offset", a, b)
 	}

@@ -37,8 +37,8 @@ func (c *Checker) cacheMayHoldLastCopy(n *harness.Node) bool {
 	return false
 }
 
-// mayRecover reports whether a partition's unclean recovery is justified. A crash with
-// flush.policy=durable does not justify it.
+// mayRecover reports whether a fault justifies an unclean recovery of a partition, because its last
+// known ELR member may have lost records. A crash alone loses none under flush.policy=durable.
 func (c *Checker) mayRecover(p *image.Partition) bool {
 	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
 		return false

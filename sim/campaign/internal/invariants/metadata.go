@@ -81,7 +81,8 @@ func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 				p.LeaderEpoch == was.LeaderEpoch && p.Leader != was.Leader {
 				c.violation("I-Epochs", rise, n, "%s-%d is %+v, and was %+v", topic.Name, i, *p, *was)
 			}
-			// A change that completes a reassignment may add a replica to the ISR and elect it.
+			// Skip the check while replicas are being removed: the change that completes a reassignment may
+			// both add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
 				topic.Name != UncleanTopic && !c.mayRecover(was) {
@@ -125,7 +126,8 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
-				// min.insync.replicas is 2, but may differ for the transaction log.
+				// The ELR must be empty once the ISR has min.insync.replicas members. The simulated clusters
+				// set it to 2, but the transaction log may use another value and is skipped.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
 					c.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
@@ -143,7 +145,7 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 func (c *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
 	s := c.run.Shape
 	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
-		return // the final cluster size is unknown, or a setting may ask for fewer replicas
+		return // skip: the final cluster size is unknown, or a setting may ask for fewer replicas
 	}
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {

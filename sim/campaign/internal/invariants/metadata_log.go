@@ -18,7 +18,7 @@ type observedLog struct {
 	// process is the node's quorum instance at the last check, and committed its high watermark.
 	process   *quorum.Quorum
 	committed kafka.Offset
-	// kept is the highest committed offset that the node has had on disk.
+	// kept is the highest offset up to which the node's log has been both committed and flushed.
 	kept kafka.Offset
 }
 
@@ -52,8 +52,8 @@ func (c *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 		c.checkCommit(n, q, committed)
 	}
 	was.committed, was.kept = committed, max(was.kept, min(committed, q.Log.FlushedEndOffset()))
-	// Check only the leader: a follower may have received the last voter set in a snapshot, and
-	// skipped earlier ones.
+	// Compare the last two voter sets only on the leader. On a follower they need not be consecutive:
+	// it may have received the last set in a snapshot, and skipped earlier ones.
 	if last := len(q.Sets) - 1; last > 0 && q.Leads() &&
 		q.Log.EpochAt(q.Sets[last].From) == q.Epoch() {
 		c.checkVoters(n, q.Sets[last-1].Nodes, q.Sets[last].Nodes)
@@ -65,7 +65,8 @@ func refetchesLog(n *harness.Node, q *quorum.Quorum) bool {
 	return q.Loss.Log.End > 0 && n.Disk().Harm().Flips+n.Disk().Harm().Edits > 0
 }
 
-// checkIdentity is called when a node is first seen with a disk.
+// checkIdentity checks that a directory ID is new. It is called when a node is first seen with a
+// disk.
 func (c *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
 	if slices.Contains(c.directories, self.Directory) {
 		c.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
@@ -74,7 +75,9 @@ func (c *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
 	c.directories = append(c.directories, self.Directory)
 }
 
-// checkCommit is called when a node's high watermark advances.
+// checkCommit checks that newly committed records match the other nodes' records and, on the
+// leader, that a majority of voters has flushed them. It is called when a node's high watermark
+// advances.
 func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
 	got, want := q.Log.EpochAt(committed-1), c.metadata.epochAt(committed-1)
 	if committed <= c.metadata.end && got != want && got >= 0 && want >= 0 {

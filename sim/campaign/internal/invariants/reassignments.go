@@ -20,7 +20,7 @@ func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 		for i, p := range topic.Partitions() {
 			was := old.Partition(kafka.Partition(i))
 			if was == nil || p.PartitionEpoch != was.PartitionEpoch+1 {
-				continue // not a single change
+				continue // check only partitions that changed exactly once
 			}
 			if fewer := len(p.Replicas) < len(was.Replicas)-len(was.AddingReplicas); fewer &&
 				len(p.ISR) == 1 && len(p.Replicas) > 1 && len(was.ISR) > 1 {

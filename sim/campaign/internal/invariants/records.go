@@ -7,8 +7,9 @@ import (
 	"odradek/core/kafka"
 )
 
-// The history checks reveal lost or prematurely exposed records only at the end of a run. The rules
-// in this file detect them immediately, even if the record is committed shortly afterwards.
+// The checks of the clients' recorded history reveal lost records, or records read before their
+// commit, only at the end of a run. The rules in this file detect both immediately, even if a
+// record that was read too early is committed shortly afterwards.
 
 // checkCommitted checks that a leader has the last committed record of earlier epochs. A deposed
 // leader need not have records that its successors commit.
@@ -63,9 +64,9 @@ func (c *Checker) CheckRead(consumer string, id kafka.TopicPartition, b batch.Ba
 	}
 }
 
-// lacking returns an electable replica that lacks an offset, or nil. Such a replica proves that the
-// offset is not committed. The observed high watermarks cannot prove that, because a leader may
-// commit and crash between two checks.
+// lacking returns a replica that could be elected leader but has not flushed the given offset, or
+// nil. Such a replica proves that the offset is not committed. The high watermarks that the checker
+// has seen cannot prove that, because a leader may commit and crash between two checks.
 func (c *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
 	known := c.committed[id]
 	if known == nil || offset < known.end ||

@@ -12,7 +12,8 @@ import (
 
 // committed tracks a partition's committed offset, epoch start offsets and leaders.
 type committed struct {
-	// start is the offset below which a leader has deleted records.
+	// start is the offset below which a leader has deleted records. end is the highest high watermark
+	// seen on any leader.
 	start, end kafka.Offset
 	// lastEpoch is the leader epoch in which end last advanced.
 	lastEpoch kafka.LeaderEpoch
@@ -20,7 +21,8 @@ type committed struct {
 	terms     []term
 }
 
-// term records a leader epoch's leader, and in begun the committed offset when the epoch began.
+// term records the leader of a leader epoch. begun is the committed offset at the start of the
+// epoch.
 type term struct {
 	epoch  kafka.LeaderEpoch
 	leader kafka.BrokerID
@@ -118,12 +120,12 @@ func (c *Checker) checkLeader(r observedReplica) {
 	}
 }
 
-// checkJoining checks that a leader adds no replica to the ISR that lacks records committed in
-// earlier epochs, even if the leader's high watermark is stale.
+// checkJoining checks that a leader adds a replica to the ISR only if the replica has all records
+// committed in earlier epochs, even if the leader's high watermark is stale.
 //
-// A delayed fetch can lower the leader's record of a follower's log end offset after the proposal,
-// so the follower's own log is checked too. A proposal with a stale broker epoch is skipped,
-// because the controller rejects it.
+// After the leader has proposed the new ISR, a delayed fetch can lower the log end offset that it
+// stores for the follower, so the follower's own log is checked too. A proposed member with a stale
+// broker epoch is skipped, because the controller rejects the proposal.
 func (c *Checker) checkJoining(r observedReplica) {
 	proposal := r.Proposed()
 	if proposal == nil {
@@ -207,7 +209,8 @@ func (c *Checker) checkProgress(r observedReplica) {
 		r.past.isr = r.ISR()
 	}
 	if c.run.Shape.Durability.BackgroundFlush && was.highWatermark == 0 {
-		// A leader may have deleted committed records between the last check and a power loss.
+		// Update the known log start offset from this replica: a leader may have deleted committed
+		// records after the last check and then lost power, so that no check saw the deletion.
 		r.known.start = max(r.known.start, min(r.Log.LogStartOffset(), r.known.end))
 	}
 	r.past.resets = r.Log.Resets()
@@ -215,7 +218,8 @@ func (c *Checker) checkProgress(r observedReplica) {
 	case was.resets != r.past.resets && c.electable(r) == nil:
 		// The replica is re-replicating its log, and cannot be elected meanwhile.
 	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
-		// The replica had no committed records left and may reset its log, so any end offset is legal.
+		// All records below the replica's old high watermark were deleted, so it may reset its log and
+		// any end offset is legal.
 	case end < was.highWatermark:
 		c.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
 			r.node,
@@ -239,7 +243,8 @@ func (c *Checker) checkProgress(r observedReplica) {
 }
 
 // checkHistory checks that a replica's committed records match those of the other replicas. It
-// compares only the leader epoch of the last one: if that matches, so do all earlier records.
+// compares only the leader epoch of the last committed record: if that epoch matches, so do all
+// earlier records.
 func (c *Checker) checkHistory(r observedReplica) {
 	last := r.HighWatermark() - 1
 	if last < r.Log.LogStartOffset() || last >= r.known.end {
@@ -261,9 +266,10 @@ func (c *Checker) checkHistory(r observedReplica) {
 }
 
 // CheckEpochs compares all of each replica's leader epoch boundaries with the committed ones, which
-// is too expensive for the periodic check. If a replica has a wrong boundary or lacks the start of
-// its first epoch, other replicas may keep divergent records. checkHistory compares only the last
-// record, so it misses a divergent record before an epoch boundary.
+// is too expensive for the periodic check. Boundaries matter because followers truncate by them: if
+// a replica has a wrong boundary or lacks the start of its first epoch, other replicas may keep
+// divergent records. checkHistory compares only the last record, so it misses a divergent record
+// before an epoch boundary.
 func (c *Checker) CheckEpochs() {
 	c.Check()
 	for _, r := range c.replicas {
@@ -291,8 +297,9 @@ const (
 	sameEpochs  = "All replicas agree on the start offsets of leader epochs."
 )
 
-// Committed returns the offset after a partition's last committed record, and its leader epoch in
-// the newest metadata. No leader of that or a later epoch may report a lower end offset.
+// Committed returns the offset after a partition's last committed record, and the partition's
+// leader epoch in the newest metadata. No leader of that or a later epoch may report a lower end
+// offset.
 func (c *Checker) Committed(id kafka.TopicPartition) (kafka.Offset, kafka.LeaderEpoch) {
 	known, p := c.committed[id], c.newest.Partition(id)
 	if known == nil || p == nil {

@@ -19,7 +19,8 @@ const replicationTimePerByte = 200 * time.Nanosecond
 // have to wait for a checkpoint of all logs.
 const tinyJournalBytes = 64 << 10
 
-// responseChecker checks the latency and the errors of responses in steady periods.
+// responseChecker checks the latency and the errors of responses in steady periods; see
+// harness.Run.SteadyFor.
 type responseChecker struct {
 	run      *harness.Run
 	produced []producedBytes
@@ -69,7 +70,8 @@ func (c *responseChecker) checkLatency(a *harness.Actor, call *client.Call, late
 	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
 		return // these requests wait for other members; the group checks bound that wait
 	}
-	// An older connection to a single node may still be retransmitting.
+	// On a single node, skip a connection that dates from before the faults ended, because it may
+	// still be retransmitting.
 	sound := call.Conn().Sound() || a.Run.Shape.Nodes > 1
 	if latency > due && sound && !a.ExpectsDelays && a.Run.SteadyFor(latency) {
 		a.Run.Violation("T-ResponseDue", "In a steady period responses arrive on time.", a.Name,
@@ -120,7 +122,7 @@ func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Respon
 				continue
 			}
 			if code == kafka.ErrNotEnoughReplicas && len(p.Replicas) == 1 {
-				continue // fewer replicas than min.insync.replicas
+				continue // expected: the partition has fewer replicas than min.insync.replicas
 			}
 			r.Violation("T-NoTransientErrors", "In a steady period a leader returns no transient errors.",
 				a.Name, "%s-%d: leader %d responds to %s with %v", topic.Name, index, p.Leader,
@@ -129,8 +131,9 @@ func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Respon
 	})
 }
 
-// eachPartitionError visits the error codes in a response of the data path. A topic has either a
-// name or an ID.
+// eachPartitionError calls visit with the topic name, topic ID, index and error code of each
+// partition in a Produce, Fetch, ListOffsets or DeleteRecords response. Either the name or the ID
+// is set.
 func eachPartitionError(response kmsg.Response, visit func(string, kafka.TopicID, int32, int16)) {
 	switch r := response.(type) {
 	case *kmsg.ProduceResponse:

@@ -36,7 +36,7 @@ func checkSources(n *harness.Node) {
 // In some runs the node's settings parser is given invalid and unusual settings. It must reject
 // each invalid setting with an error that names it, and parse the unusual ones correctly.
 
-// One run in wrongSettingsOneIn has such settings.
+// One out of wrongSettingsOneIn runs checks invalid and unusual settings.
 const wrongSettingsOneIn = 4
 
 // settingCase is a setting and its expected value; want is "" if it must be rejected.
@@ -173,7 +173,8 @@ func (o *settingCase) check() string {
 	case o.want == "" && err == nil:
 		return "the node started, want a startup error"
 	case o.want == "" && !strings.Contains(err.Error(), o.name) &&
-		!strings.Contains(err.Error(), "server.properties: line 1: "): // a syntax error
+		// a syntax error names the line instead
+		!strings.Contains(err.Error(), "server.properties: line 1: "):
 		return fmt.Sprintf("the startup error does not name the cause: %v", err)
 	case o.want == "", o.want == withoutEffect && err == nil:
 		return ""

@@ -50,8 +50,8 @@ func Read(n *harness.Node) (m Files) {
 			strings.HasSuffix(name, ".checkpoint") {
 			delta = image.Empty().Begin()
 			read(name, 0)
-			// Take the end offset and epoch from the snapshot's name. The log after it may be empty, and the
-			// offsets inside it are not log offsets.
+			// Take the end offset and epoch from the snapshot's name. The log after the snapshot may be
+			// empty, and the offsets of the snapshot's own batches are not log offsets.
 			_, _ = fmt.Sscanf(name, "%d-%d", (*int64)(&from), (*int32)(&m.Epoch))
 			m.Next = from
 		}

@@ -23,7 +23,8 @@ import (
 // burstMax limits the client's in-flight requests.
 const burstMax = 8
 
-// modelResetSite is the site reached when too many responses were lost to continue checking.
+// modelResetSite names the coverage site that is reached when so many responses were lost that the
+// model must start again with new topic and group names.
 const modelResetSite = "a model client resets"
 
 // modelClient sends requests of every version and checks each response against sim/model. It uses
@@ -36,13 +37,13 @@ type modelClient struct {
 	judge      *model.Judge
 	// prefixes counts the name prefixes used so far.
 	prefixes int
-	// conn is the last connection used, and incarnation identifies the broker process that it leads
-	// to.
+	// conn is the last connection used. incarnation identifies the broker process at its other end.
 	conn        *client.Conn
 	incarnation int
 	// coordinated is set once a group coordinator exists. Until then group requests have no effect.
 	coordinated bool
-	// wall is the last reading of the broker's clock, and aged its total advance.
+	// wall is the last reading of the broker's clock. aged is the sum of all the clock's forward
+	// movements.
 	wall kafka.Timestamp
 	aged int64
 	// jumps counts the clock jumps already reported to the model.
@@ -180,12 +181,12 @@ func (c *modelClient) observeClock(wall kafka.Timestamp) {
 	c.wall = wall
 }
 
-// loadTimeout is how long coordinators may take to load in a healed world. A restart caused by a
-// fault may complete after the faults have ended.
+// loadTimeout is how long coordinators may take to load once the faults have ended. The allowance
+// is needed because a restart caused by a fault may complete after that point.
 const loadTimeout = 250 * time.Millisecond
 
 // reportRestart notifies the model of a new broker process, after which requests to the old one can
-// no longer take effect. A reachable process has started serving.
+// no longer take effect. The caller has just connected, so the current process is already serving.
 func (c *modelClient) reportRestart(now kafka.Instant) {
 	if current := c.Run.Cluster.Brokers[0].Incarnations(); current != c.incarnation {
 		if c.incarnation != 0 {
@@ -246,7 +247,8 @@ func (c *modelClient) recordResponse(t *task.Task, x *model.Exchange, response k
 // checkResponse checks one response.
 func (c *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	if x.Seen != nil && rpc.HasCode(x.Seen, rpc.IsNoCoordinator) {
-		// find the coordinator again, or ListGroups would return an empty list without an error
+		// Find the coordinator again before the next request. Without a coordinator, ListGroups would
+		// return an empty list and no error.
 		c.coordinated = false
 	}
 	mayPass := !c.Run.Healed || c.Run.Cluster.Brokers[0].WasStopped(c.incarnation)
@@ -269,8 +271,9 @@ func (c *modelClient) report(err error) {
 // isTimedOut reports whether code is REQUEST_TIMED_OUT, which a slow disk can cause.
 func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
 
-// isLoading reports whether a response indicates a loading coordinator. Produce returns
-// NOT_ENOUGH_REPLICAS if it cannot verify its transaction.
+// isLoading reports whether a response indicates that a coordinator is still loading. For a
+// transactional Produce that error is NOT_ENOUGH_REPLICAS, which the broker returns if it cannot
+// verify the transaction.
 func isLoading(x *model.Exchange) bool {
 	loading := kafka.ErrCoordinatorLoadInProgress
 	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {

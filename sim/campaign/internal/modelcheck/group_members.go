@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// One step in membersEvery sends concurrent requests from several group members.
+	// One out of membersEvery steps sends concurrent requests from several group members.
 	membersEvery = 4
 )
 

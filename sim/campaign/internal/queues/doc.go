@@ -2,8 +2,8 @@
 // topic, and jepsen/check/queues checks what they observe.
 //
 // The topic's records are called jobs. Clients act only on responses. The nodes' internal state is
-// used only to label a request with the leader state that served it (terms.go), which the protocol
-// does not reveal.
+// used only to label each request with its term, which the protocol does not reveal. A term begins
+// whenever a leader loads a share partition's state (terms.go).
 //
 // Read workload.go first, then worker.go. See docs/simulation.md.
 package queues

@@ -49,8 +49,9 @@ func (o *operator) copyLog(t *task.Task, partition int32) bool {
 	})
 }
 
-// endTransaction applies a transaction marker. An abort may be due to a timeout, so only a commit
-// proves that the transaction was open until its producer ended it.
+// endTransaction applies a transaction marker. For a commit, it records that the transaction was
+// open until the producer sent EndTxn. That is not known for an abort, because the transaction may
+// have timed out earlier.
 func (w *workload) endTransaction(l *logCopy, marker batch.Batch) {
 	_, kind, _ := batch.ReadEnd(marker)
 	for _, at := range l.open[marker.ProducerID()] {

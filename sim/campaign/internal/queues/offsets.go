@@ -70,7 +70,8 @@ func (o *operator) reset(t *task.Task, op *chance.Stream, g *group) {
 		if response == nil {
 			next.MayReset = next.MayReset || n.Up() && n.Incarnations() == incarnation
 		} else if rpc.HasCode(response, func(code kafka.ErrorCode) bool {
-			return isPermanent(code) && code != kafka.ErrNonEmptyGroup // legal until crashed members expire
+			// NON_EMPTY_GROUP is legal until crashed members expire
+			return isPermanent(code) && code != kafka.ErrNonEmptyGroup
 		}) {
 			o.Fail("AlterShareGroupOffsets failed: %+v", response)
 		}

@@ -19,7 +19,8 @@ type operator struct {
 	*harness.Actor
 	shared      *workload
 	coordinator coordinator
-	// deletes and resets enable the operations that exempt records from some checks.
+	// deletes enables DeleteRecords, and resets enables offset resets. Both exempt records from some
+	// checks.
 	deletes, resets bool
 }
 
@@ -67,8 +68,8 @@ func (o *operator) create(t *task.Task, target *topic) bool {
 		clients.FindTopic(o.Actor, t, target.Name, &target.id)
 }
 
-// apply sends a request to any broker and reports whether it succeeded. The error code repeated
-// also counts as success, because it means that an earlier attempt succeeded.
+// apply sends a request to any broker and reports whether it succeeded. The parameter repeated is
+// the error that a retry gets if an earlier attempt succeeded, so it also counts as success.
 func (o *operator) apply(t *task.Task, q kmsg.Request, repeated kafka.ErrorCode) bool {
 	_, response := o.Call(t, q)
 	if response == nil {
@@ -112,7 +113,7 @@ func (o *operator) findShareCoordinator(t *task.Task, g *group) {
 		CoordinatorKeys: []string{g.id + ":" + o.shared.jobs.id.String() + ":0"}}, kafka.None)
 }
 
-// addPartition adds a partition, which the groups that already use the topic must read from 0.
+// addPartition adds a partition. Groups that already use the topic must read it from offset 0.
 func (o *operator) addPartition(t *task.Task) {
 	added := o.shared.jobs.Partitions
 	for _, g := range o.shared.groups {
@@ -127,7 +128,8 @@ func (o *operator) addPartition(t *task.Task) {
 	o.Run.Sometimes(coverage.QueuePartitionAdded, true)
 }
 
-// deleteRecords moves a log start offset close to the end, where records are in flight.
+// deleteRecords advances a partition's log start offset almost to the log end, so that it deletes
+// records that workers are still processing.
 func (o *operator) deleteRecords(t *task.Task, op *chance.Stream) {
 	partition := o.shared.drawPartition(op)
 	o.copyLog(t, partition)

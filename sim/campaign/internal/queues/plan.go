@@ -12,13 +12,14 @@ import (
 )
 
 const (
-	// One eligible run of the default mix in mixedOneIn has share groups.
+	// One out of mixedOneIn eligible runs of the Mixed workload has share groups.
 	mixedOneIn = 6
 	// lockMin is the shortest lock duration that a broker allows.
 	lockMin        = time.Second
 	sessionTimeout = 1200 * time.Millisecond
-	// deadLetterRetention is longer than any clock jump. It still expires a dead letter that was
-	// wrongly stamped with the monotonic clock.
+	// deadLetterRetention is longer than any clock jump, so dead letters with correct timestamps never
+	// expire. A dead letter wrongly stamped with the monotonic clock looks older than this retention
+	// and expires, which exposes the bug.
 	deadLetterRetention = 20 * 365 * 24 * time.Hour
 )
 
@@ -59,8 +60,9 @@ type groupPlan struct {
 	recordLocks   int
 	// fetchBytes is the byte limit of all fetches.
 	fetchBytes int32
-	// abandons lets workers drop requests in flight. Each such fetch may use up a delivery, which
-	// weakens the check for skipped records.
+	// abandons lets workers close a connection while a request is in flight. An abandoned fetch may
+	// increase a record's delivery count without any worker seeing the delivery, which weakens the
+	// check for skipped records.
 	abandons bool
 }
 

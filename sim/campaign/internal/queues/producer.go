@@ -17,9 +17,11 @@ import (
 )
 
 const (
-	// reusedKey is the only key that several records have, so compaction removes no other.
+	// reusedKey is the only key that several records share, so compaction removes only records with
+	// this key.
 	reusedKey = "reused"
-	// jobHeader is a header that the copy in a dead letter must keep.
+	// jobHeader is a record header that must be preserved when the record is copied to the dead-letter
+	// topic.
 	jobHeader = "job"
 )
 

@@ -13,7 +13,8 @@ import (
 
 type partitionResult = kmsg.ShareFetchResponseTopicPartition
 
-// partitionResults converts a response of either API to the form of ShareFetch.
+// partitionResults returns the top-level error code and the partitions of a ShareFetch or
+// ShareAcknowledge response, both in ShareFetch's format.
 func partitionResults(response kmsg.Response) (code kafka.ErrorCode, all []partitionResult) {
 	if reply, ok := response.(*kmsg.ShareFetchResponse); ok {
 		for _, topic := range reply.Topics {
@@ -36,8 +37,9 @@ func (m *member) unknown(x *exchange) queues.Request {
 		Member: m.id, Sent: x.sent}
 }
 
-// completed returns the history entry of a successful request, and the term that served it; see
-// terms.go. It returns the zero term if that is ambiguous.
+// completed returns the history entry of a successful request, and the term that served it. A term
+// begins whenever a leader loads the share partition; see terms.go. The term is zero if more than
+// one could have served the request.
 func (m *member) completed(s *session, x *exchange, partition int32) (queues.Request, term) {
 	served := m.shared.termOf(s.conn.Broker(), m.group, partition)
 	before := x.terms[partition]
@@ -136,7 +138,8 @@ func (m *member) recordAck(s *session, x *exchange, partition int32, code kafka.
 	period.Acks = append(period.Acks, a)
 }
 
-// recordFetch records the acquired ranges, adds them to the jobs and returns their size.
+// recordFetch records the acquired offsets, adds them to the member's jobs and returns their
+// number.
 func (m *member) recordFetch(s *session, x *exchange, r *partitionResult) int {
 	id := m.shared.jobs.partition(r.Partition)
 	read, err := m.Run.Reader.ReadAll(r.Records)

@@ -28,8 +28,8 @@ type ackBatch = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch
 // exchange describes a ShareFetch or ShareAcknowledge request.
 type exchange struct {
 	version int16
-	// fetches selects ShareFetch instead of ShareAcknowledge. A request that closes the session or
-	// renews locks acquires no records.
+	// fetches selects ShareFetch instead of ShareAcknowledge. closes is set if the request closes the
+	// session, and renews if it renews locks; in both cases it acquires no records.
 	fetches, closes, renews bool
 	recordsMax, batchSize   int32
 	// strict selects the acquire mode record_limit.
@@ -39,9 +39,10 @@ type exchange struct {
 	acks [partitionsMax][]queues.AckedOffset
 	// invalid, if not nil, is appended to the batches of each partition that has any.
 	invalid *ackBatch
-	// epochError is added to the session epoch.
+	// epochError is added to the session epoch, to send a wrong epoch on purpose.
 	epochError int32
-	// abandonAfter, if not 0, is when the member closes the connection unless it has a response.
+	// abandonAfter, if not 0, is how long the member waits for the response before it closes the
+	// connection.
 	abandonAfter time.Duration
 
 	// The remaining fields are set when the request is sent.
@@ -55,9 +56,9 @@ type exchange struct {
 
 func (x *exchange) acquires() bool { return x.fetches && !x.closes && !x.renews }
 
-// isTransient extends the function isTransient with UNKNOWN_SERVER_ERROR while a deposed share
-// coordinator is running. As in Kafka, such a coordinator causes that error if it has missed a
-// partition's initialization, and consumers then fetch again.
+// isTransient is like the package-level isTransient, but also accepts UNKNOWN_SERVER_ERROR while a
+// deposed share coordinator is running. As in Kafka, a fetch fails with that error if the deposed
+// coordinator has missed the partition's initialization. Consumers then fetch again.
 func (x *exchange) isTransient(code kafka.ErrorCode) bool {
 	return isTransient(code) || x.deposed && code == kafka.ErrUnknownServerError
 }
@@ -155,7 +156,8 @@ func (m *member) acknowledgeRequest(s *session, x *exchange) *kmsg.ShareAcknowle
 	return q
 }
 
-// ackBatches merges consecutive offsets. A batch whose offsets all have one type lists it once.
+// ackBatches merges consecutive offsets into batches. If all offsets of a batch have the same
+// acknowledgement type, the batch lists that type only once.
 func ackBatches(acks []queues.AckedOffset) (all []ackBatch) {
 	for i, one := range acks {
 		if i == 0 || one.Offset != acks[i-1].Offset+1 {

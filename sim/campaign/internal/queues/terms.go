@@ -17,7 +17,8 @@ const loadedEvent = "share partition loaded"
 type terms struct {
 	count   uint64
 	current map[termKey]term
-	// lost holds each broker's fetches with an unknown outcome, until its next startup.
+	// lost holds each broker's fetches with an unknown outcome. They are marked as ended when the
+	// broker next starts, because they can then no longer take effect.
 	lost map[kafka.BrokerID][]*queues.Fetch
 }
 
@@ -34,7 +35,8 @@ type term struct {
 	leaderEpoch      kafka.LeaderEpoch
 }
 
-// loadTrace passes a broker's loads to the workload.
+// loadTrace wraps a broker's trace, to notify the workload whenever the broker loads a share
+// partition.
 type loadTrace struct {
 	env.Trace
 	shared *workload

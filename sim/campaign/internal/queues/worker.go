@@ -13,7 +13,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// Workers always release every poisonEvery-th offset, so that it reaches the delivery limit.
+// One out of every poisonEvery records is never accepted: workers release it on each delivery, so
+// that it reaches the delivery limit.
 const poisonEvery = 23
 
 // worker is an unreliable member of a share group.
@@ -36,7 +37,7 @@ func (w *worker) Step(t *task.Task, op *chance.Stream) {
 		w.leave(t)
 	case 2: // a stall, which may outlast the locks and the membership
 		t.Sleep(op.Between(lockMin/2, sessionTimeout+lockMin/4))
-	case 3, 4: // the member will acknowledge its jobs in a new session
+	case 3, 4: // drop the connections; the jobs are acknowledged in a new session
 		w.Client.Close()
 	case 5, 6, 7:
 		w.replaceSession(t, op)
@@ -124,7 +125,8 @@ func (w *worker) drawAcks(op *chance.Stream, s *session, x *exchange) {
 		return queues.Accept, true
 	})
 	if x.epochError != 0 || x.invalid != nil {
-		// keep the jobs: a later acknowledgement shows that the invalid request had no effect
+		// Keep the jobs, so that acknowledging them again later shows that the invalid request had no
+		// effect.
 		w.jobs = all
 	}
 }
@@ -142,8 +144,9 @@ func drawInvalidBatch(op *chance.Stream) *ackBatch {
 		&ackBatch{FirstOffset: far, LastOffset: math.MaxInt64, AcknowledgeTypes: []int8{1, 2}})
 }
 
-// acknowledge adds to a request the jobs of the session's broker for which decide returns true. The
-// member keeps the other jobs and those that it renews.
+// acknowledge adds acknowledgements to x for the jobs whose partition the session's broker leads.
+// decide returns a job's acknowledgement type, or false to skip the job. The member keeps the jobs
+// that were skipped or renewed.
 func (m *member) acknowledge(s *session, x *exchange, decide func(*job) (queues.AckType, bool)) {
 	compare := func(a, b job) int {
 		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.offset, b.offset))

@@ -20,15 +20,16 @@ const (
 	// measured as the time that it would take at the quota's rate.
 	floodPerConnection = time.Second
 	// floodSlack is how far each connection may exceed the quota: two requests, plus the usage that
-	// its shard has not yet reported to the other shards, plus as much again for reports in flight.
+	// its shard has not yet reported to the other shards, plus the same amount for reports still in
+	// flight.
 	floodSlack = 2*floodCostMax + 2*quota.ReportCostMax
 	// floodLate is the extra time for which a healthy broker may throttle a client, beyond the time
 	// that the quota requires.
 	floodLate = 3 * time.Second
 )
 
-// limitedProducer names the producer that runs under a quota, so that the history covers muted
-// connections.
+// limitedProducer names the producer that runs under a quota, so that the history checks also cover
+// connections that the broker mutes. limitedClientID is its client ID.
 const (
 	limitedProducer = "idempotent-1"
 	limitedClientID = "flood-producer"
@@ -44,8 +45,8 @@ type flooder struct {
 	producerLimited bool
 }
 
-// Add adds the flooding client and puts one producer under a quota, in runs with that trait.
-// The producers must have been added.
+// Add adds the flooding client and puts one producer under a quota, if the run has the Throttles
+// trait. Call it after adding the producers.
 func Add(r *harness.Run) {
 	if !r.Shape.Traits.Throttles {
 		return
@@ -66,7 +67,8 @@ func Add(r *harness.Run) {
 	})
 }
 
-// Finish floods a healed broker, for which the bounds are tight.
+// Finish runs one more flood after the faults have ended, when the strict limits on throttling
+// apply.
 func (g *flooder) Finish(t *task.Task) {
 	op := chance.New(g.Run.Shape.Seed, "the last flood")
 	g.Step(t, &op)
@@ -109,7 +111,8 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 		f.conns = append(f.conns, conn)
 		options.ClientID, options.Unthrottled = id, false
 	}
-	// If the oldest connection still works, all connections lead to the same broker process.
+	// The oldest connection becomes the admin connection. As long as it works, the broker has not
+	// restarted, so all connections lead to the same broker process.
 	f.admin, f.conns = f.conns[0], f.conns[1:]
 	set := kmsg.AlterClientQuotasRequestEntryOp{Key: f.load.kind.String(), Value: f.load.value}
 	if f.alter(t, set) && f.exceed(t) && f.lift(t, op) && g.Run.Shape.Nodes == 1 {
@@ -117,8 +120,9 @@ func (g *flooder) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// limitProducer sets the quota of limitedProducer once. It allows one maximum batch per second, so
-// that no mute exceeds the request timeout.
+// limitProducer sets the quota of limitedProducer once. The quota allows one batch of the maximum
+// size per second, so that the broker never mutes the connection for longer than the request
+// timeout.
 func (g *flooder) limitProducer(t *task.Task) {
 	if g.producerLimited {
 		return
@@ -167,8 +171,8 @@ func (f *flood) exceed(t *task.Task) bool {
 	return true
 }
 
-// send pipelines requests of about a given cost on each connection, and checks the quota after each
-// response.
+// send pipelines requests whose total cost on each connection is about cost. After each response it
+// checks that the usage is within the quota.
 func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) bool {
 	var calls []*client.Call
 	for i := range len(conns) * int(cost/floodCost) {

@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	// floodTopic does not exist: rejected requests count toward a quota but stay out of the history.
+	// floodTopic names a topic that does not exist. Requests for it are rejected, so they count toward
+	// a quota but stay out of the history.
 	floodTopic = "flood"
-	// floodByte is the cost of a byte. A request costs between floodCost and floodCostMax.
+	// floodByte is the cost of a byte: the time that it takes at the quota's rate. A request costs
+	// between floodCost and floodCostMax.
 	floodByte               = 100 * time.Microsecond
 	floodCost, floodCostMax = 40 * time.Millisecond, 50 * time.Millisecond
 )
@@ -41,7 +43,7 @@ func floodLoads() []floodLoad {
 				return time.Duration(len(r.AppendTo(nil))) * floodByte
 			}},
 		// Handling a request takes no simulated time, so the broker charges only its fixed overhead of 5
-		// µs.
+		// µs. Under a quota of 0.0125%, that makes each request cost floodCost.
 		{quota.RequestTime, 0.0125, 10 * time.Second,
 			func(time.Duration) kmsg.Request { return &kmsg.ListOffsetsRequest{Version: 2, ReplicaID: -1} },
 			func(kmsg.Request, kmsg.Response) time.Duration { return floodCost }},
@@ -55,7 +57,7 @@ func floodProduce(cost time.Duration) kmsg.Request {
 }
 
 func floodFetch(cost time.Duration) kmsg.Request {
-	const partitionBytes = 37 // in the response
+	const partitionBytes = 37 // the size of one partition's entry in the Fetch response
 	q, topic := kmsg.NewPtrFetchRequest(), kmsg.FetchRequestTopic{Topic: floodTopic}
 	for i := range int32(cost/floodByte/partitionBytes) + 1 {
 		p := kmsg.NewFetchRequestTopicPartition()

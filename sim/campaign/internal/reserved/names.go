@@ -20,7 +20,7 @@ func IsQuotaClientID(id *string) bool { return id != nil && strings.HasPrefix(*i
 
 // IsGeneratedUser reports whether the authentication client or a model client added the user.
 func IsGeneratedUser(name string) bool {
-	const oddName = " " // model clients use this name without their prefix
+	const oddName = " " // the only user name of the model clients that lacks their prefix
 	return strings.HasPrefix(name, "login-") || IsModelName(name) || name == oddName
 }
 

@@ -60,7 +60,8 @@ func IsRetriableInTxn(code kafka.ErrorCode) bool {
 	return IsRetriableProduce(code)
 }
 
-// IsTransientInCluster reports whether a change of leader, ISR or metadata can cause an error.
+// IsTransientInCluster reports whether code is an error that a change of leader, ISR or metadata
+// can cause.
 func IsTransientInCluster(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrNotEnoughReplicas,
@@ -91,7 +92,8 @@ func IsNoCoordinator(code kafka.ErrorCode) bool {
 		code == kafka.ErrCoordinatorNotAvailable
 }
 
-// HasCode reports whether a response contains a wanted error code at any depth.
+// HasCode reports whether wanted returns true for any ErrorCode field of the response, at any
+// depth.
 func HasCode(response kmsg.Response, wanted func(kafka.ErrorCode) bool) bool {
 	return containsCode(reflect.ValueOf(response), wanted)
 }

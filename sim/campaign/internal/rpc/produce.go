@@ -54,7 +54,7 @@ func (p *Produce) Add(t *history.Topic, partition int32, b batch.Batch) {
 	p.Topics = append(p.Topics, group)
 }
 
-// Finish chooses the version.
+// Finish sets a random version that supports all the batches, and returns the request.
 func (p *Produce) Finish(op *chance.Stream) kmsg.Request {
 	p.SetVersion(DrawVersion(op, p.versionMin, ProduceWithID))
 	return &p.ProduceRequest

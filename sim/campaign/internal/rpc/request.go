@@ -69,7 +69,7 @@ func GroupPartition(id string, partitions int32) int32 {
 		hash = 31*hash + int32(unit)
 	}
 	if hash == -hash {
-		return 0 // also handles math.MinInt32
+		return 0 // hash is 0 or math.MinInt32, which Utils.abs maps to 0
 	}
 	return max(hash, -hash) % partitions
 }

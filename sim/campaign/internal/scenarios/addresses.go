@@ -7,7 +7,7 @@ import (
 	"odradek/sim/chance"
 )
 
-// Nodes may change their addresses when they restart, and DNS lags behind. Until it is updated, a
+// Nodes may change their addresses when they restart, and DNS lags behind. Until DNS is updated, a
 // node's name resolves to a different node, or to a machine with no listener.
 const (
 	staleNamesOneIn    = 8

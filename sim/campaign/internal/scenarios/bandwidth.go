@@ -18,8 +18,9 @@ import (
 	"odradek/sim/client"
 )
 
-// Some cluster runs limit the bandwidth between nodes during the fault phase. They have too little
-// data to saturate a link for long, so some runs also saturate one deliberately after healing.
+// Some cluster runs limit the bandwidth between nodes during the fault phase. The usual workloads
+// write too little to saturate a link for long, so some runs also saturate a link deliberately
+// after the faults have ended.
 const (
 	limitedLinksOneIn  = 6
 	saturatedLinkOneIn = 6
@@ -53,8 +54,8 @@ func LimitBandwidth(r *harness.Run) {
 type saturatedLink struct{ failover }
 
 // SaturateLink checks that a follower catches up over a slow link, and then stays in the ISR while
-// a producer writes faster than the link. It needs the default timeouts: with short timeouts,
-// followers leave the ISR even on a fast link.
+// a producer writes faster than the link. It runs only with the default timeouts: with short
+// timeouts, followers leave the ISR even on a fast link.
 func SaturateLink(r *harness.Run) {
 	draw, nodes := chance.New(r.Shape.Seed, "saturated link"), r.Cluster.Brokers
 	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.World.Failure() != nil ||

@@ -11,7 +11,7 @@ func controllerPorts() [2]uint16 { return [...]uint16{9093, 9094} }
 
 // maybeChangePort sometimes changes the last node's controller port at a restart. Voter addresses
 // are in the metadata log, so the node must notify the quorum leader (KIP-853). The first node
-// keeps its port, because the others' settings name it.
+// keeps its port, because that port appears in the other nodes' settings.
 func maybeChangePort(n *harness.Node) {
 	r := n.Run
 	if !r.Shape.Traits.MovesController || int(n.ID) != r.Shape.Nodes || !hasQuorumWithout(r, n) ||
@@ -26,8 +26,9 @@ func maybeChangePort(n *harness.Node) {
 	}
 }
 
-// hasQuorumWithout reports whether all other nodes know the full voter set. They can then elect a
-// leader without this node, which is necessary to record its new address.
+// hasQuorumWithout reports whether every node other than the given one knows the full voter set, so
+// that they can elect a leader without it. A leader is needed to record the given node's new
+// address.
 func hasQuorumWithout(r *harness.Run, one *harness.Node) bool {
 	return !r.Cluster.Any(func(n *harness.Node) bool {
 		q := n.Quorum()
@@ -35,7 +36,8 @@ func hasQuorumWithout(r *harness.Run, one *harness.Node) bool {
 	})
 }
 
-// MoveControllers lets a controller change its port at each restart, in runs with that trait.
+// MoveControllers lets a controller change its port at each restart, in runs with the
+// MovesController trait.
 func MoveControllers(r *harness.Run) {
 	r.OnBoot(func(n *harness.Node, w *env.World) {
 		if w.Shards.Self() == 0 {

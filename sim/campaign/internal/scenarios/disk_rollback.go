@@ -12,9 +12,10 @@ import (
 
 // This scenario copies a running node's disk and restores it later, like a backup or a VM snapshot.
 // The node keeps its identity but has stale records, votes and metadata, including data since
-// truncated or deleted. It must catch up from the other nodes, so the restore waits until they have
-// all data. The broker epoch on the disk reveals the rollback to the cluster, unless the broker
-// uses flush.policy=durable and has not restarted since the copy was made.
+// truncated or deleted. The node must catch up from the other nodes, so the restore waits until
+// they have all data. The cluster detects the rollback from the outdated broker epoch on the
+// restored disk. Detection fails only if the broker uses flush.policy=durable and has not restarted
+// since the copy was made.
 
 // One cluster run in oldDiskOneIn has this scenario.
 const oldDiskOneIn = 4

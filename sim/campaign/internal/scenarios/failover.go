@@ -114,8 +114,8 @@ func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 	f.readers--
 }
 
-// commit retries a write until it is committed. A follower may still be waiting on a connection
-// that was partitioned.
+// commit retries a write until it is committed. The first attempts may fail because a follower is
+// still waiting for a response on a connection that was partitioned.
 func (f *failover) commit() {
 	f.Do("a batch is committed", func(t *task.Task) {
 		for !f.WriteBatch(t, f.NextBatch(), check.AcksAll) {
@@ -136,8 +136,8 @@ func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	})
 }
 
-// elect tries to make a node the leader and reports success. The order of the other replicas is
-// random.
+// elect reassigns the partition with n as the preferred leader and the other replicas in random
+// order, and requests a preferred leader election. It reports whether n became the leader.
 func (f *failover) elect(n *harness.Node) bool {
 	others := slices.DeleteFunc([]*harness.Node{f.a, f.b, f.c}, func(other *harness.Node) bool {
 		return other == n

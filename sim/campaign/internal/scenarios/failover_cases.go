@@ -30,11 +30,14 @@ func (f *failover) leadInTurn() {
 	f.writeTo(nodes[at], f.draw.Below(3))
 }
 
-// respondLate elects b while it lacks some records, and stops b while its Fetch response with a
-// diverging epoch is in flight. By the time that response arrives, the other replicas have
-// committed the records. Source: KAFKA-13207, KAFKA-18991.
+// respondLate elects b while it lacks some records, so that b tells its followers to truncate them:
+// its Fetch response has a diverging epoch. b is stopped while that response is in flight. By the
+// time the response arrives, the other replicas have committed the records. Source: KAFKA-13207,
+// KAFKA-18991.
 func (f *failover) respondLate() {
-	const tripsToResponse = 7 // connect, ApiVersions and Fetch, plus one spare
+	// The one-way network trips until a follower has the response: two each for connecting,
+	// ApiVersions and Fetch, and one spare.
+	const tripsToResponse = 7
 	f.slow(f.a, f.b)
 	f.slow(f.c, f.b)
 	f.writeTo(f.a, 1+f.draw.Below(2))
@@ -64,8 +67,9 @@ func (f *failover) joinEarly() {
 	}
 }
 
-// readDivergent restarts node a with divergent records at committed offsets. Its consumer fetches
-// before the log is truncated. Source: KAFKA-14704.
+// readDivergent restarts node a with uncommitted records at offsets where the new leader has
+// committed other records. The consumer of node a fetches before that node truncates its log.
+// Source: KAFKA-14704.
 func (f *failover) readDivergent() {
 	f.cut(f.a, f.b)
 	f.cut(f.a, f.c)
@@ -77,8 +81,9 @@ func (f *failover) readDivergent() {
 	f.Run.World.RunFor(time.Second)
 }
 
-// reassignWhileDown removes a replica while c is down. The reassignment must complete if the target
-// excludes c, and wait otherwise. Source: KAFKA-15665, KAFKA-19975.
+// reassignWhileDown removes a replica while c is down. If the new replica set excludes c, the
+// reassignment must complete. If it includes c, the reassignment must wait for c. Source:
+// KAFKA-15665, KAFKA-19975.
 func (f *failover) reassignWhileDown() {
 	f.takeDown(f.c)
 	f.commit()

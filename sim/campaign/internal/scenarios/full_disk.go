@@ -15,14 +15,14 @@ import (
 )
 
 // On a full disk each metadata change must either fail atomically or take effect. Random faults
-// rarely fill the disk during such a change, so some single-node runs fill it after healing and
-// request every kind of change.
+// rarely fill the disk during such a change, so some single-node runs fill it after the faults have
+// ended and request every kind of change.
 const (
 	fullDiskOneIn    = 12
 	fullDiskRequests = 60
 	fullPrefix       = "full_"
 	// changeBytes bounds the size of a setting's value. It is close to the size limit of the smallest
-	// journal.
+	// journal that a run can have.
 	changeBytes = 6000
 )
 
@@ -119,7 +119,8 @@ func (a *topicAdmin) create(t *task.Task, name string) {
 	}
 }
 
-// collide requests a topic whose name collides with another in metric names.
+// collide tries to create a topic whose name differs from an existing one only in "." versus "_".
+// The broker must reject it, because the two names would collide in metric names.
 func (a *topicAdmin) collide(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
@@ -183,7 +184,7 @@ func (a *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 	}
 }
 
-// check compares the metadata with the responses.
+// check verifies that the metadata contains exactly the changes that the broker acknowledged.
 func (a *topicAdmin) check(now *image.Image) {
 	for i := range 4 {
 		name := fmt.Sprint(fullPrefix, i)

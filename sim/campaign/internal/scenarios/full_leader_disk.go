@@ -42,7 +42,7 @@ func FillLeaderDisk(r *harness.Run) {
 	}
 	r.AwaitConvergence("a node with a full disk leads nothing that another can lead",
 		func() harness.Blocker {
-			n.Disk().Squeeze(0) // retention may have freed some space
+			n.Disk().Squeeze(0) // fill the disk again on every poll: retention may free space
 			if left := keepsLeading(n, epoch); left != (harness.Blocker{}) {
 				return left
 			}

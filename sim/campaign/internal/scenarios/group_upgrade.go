@@ -25,8 +25,8 @@ import (
 //   - The broker restarts, and the first read of each group coordinator fails. The group must
 //     become available without another restart.
 const (
-	// One run with groups in lateGroupOneIn has this scenario, as does every run with the read error
-	// fault.
+	// The scenario runs in one of every lateGroupOneIn runs that have groups, and always if
+	// fault.DiskErrorAtPlace is enabled.
 	lateGroupOneIn = 8
 	// lateName is the name of the topic, the group, its member and the client.
 	lateName = "late-group"
@@ -113,8 +113,8 @@ func (m *upgradingMember) joinClassic(t *task.Task) {
 	callCoordinator(m, t, sync, func(a *kmsg.SyncGroupResponse) int16 { return a.ErrorCode })
 }
 
-// joinAsConsumer replaces the classic member. No revocation is needed, so the first response must
-// assign all partitions.
+// joinAsConsumer replaces the classic member with one that has the same instance ID and uses the
+// consumer protocol. No revocation is needed, so the first response must assign all partitions.
 func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.InstanceID = 1, lateName, lateName, kmsg.StringPtr(lateName)

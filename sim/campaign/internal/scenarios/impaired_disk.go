@@ -21,9 +21,10 @@ import (
 )
 
 // In some cluster runs one disk or shard stops making progress after the other faults have ended,
-// for as long as the scenario needs. Its roles (quorum leadership, partition leadership and ISR
-// membership) must move to other nodes and stay there, healthy disks must keep their roles, and the
-// node must recover without a restart.
+// for as long as the scenario needs. The roles that depend on that disk or shard (quorum
+// leadership, partition leadership and ISR membership) must move to other nodes and stay there.
+// Replicas on the node's healthy disks must keep their roles, and the node must recover without a
+// restart.
 const (
 	impairedOneIn, impairedOfDisksOneIn = 6, 2
 
@@ -31,7 +32,8 @@ const (
 	returnRule   = "IL-ImpairedReturns"
 	flapRule     = "IL-SlowDiskStable"
 
-	// staysAwayTime is long enough to include a preferred leader election.
+	// staysAwayTime is how long the scenario checks that the roles do not return. It is long enough to
+	// include a preferred leader election.
 	staysAwayTime = 11 * time.Second
 )
 
@@ -43,7 +45,7 @@ type impairment struct {
 	// dir is the affected directory. Its Path is empty for a metadata disk that is not in LogDirs. Its
 	// Disk is nil if a shard is affected.
 	dir sim.LogDir
-	// full is set if the disk is full and not stalled.
+	// full is set if the impairment is a full disk rather than a stall.
 	full bool
 	// owners are two clients with one partition each. The partitions have the same leader but may be
 	// on different disks.
@@ -112,7 +114,8 @@ func (m *impairment) prepare() bool {
 	if m.draw.OneIn(3) {
 		m.node = r.QuorumLeader()
 	}
-	// choose a node that the quorum can spare, or metadata could not change
+	// Choose a node without which the quorum keeps its majority. Otherwise the metadata changes that
+	// move its roles could not be committed.
 	for _, n := range r.Cluster.All {
 		if !othersAreMajority(m.node) {
 			m.node = n
@@ -140,7 +143,7 @@ func (m *impairment) begin(kind string) {
 func (m *impairment) stall() {
 	m.begin("disk stalls indefinitely")
 	m.dir.Disk.Stall()
-	if m.draw.OneIn(2) { // otherwise the disk is idle
+	if m.draw.OneIn(2) { // in the other half of the runs, the disk stalls while idle
 		m.write()
 	}
 	m.checkHandOver()
@@ -196,7 +199,8 @@ func (m *impairment) checkHandOver() {
 	const expected = "an impaired disk has no role that another can take, and others keep theirs"
 	r := m.run
 	r.AwaitConvergence(expected, m.keptRole)
-	// With short timeouts, healthy replicas may leave the ISR at any time.
+	// In a run with short timeouts, healthy replicas may leave the ISR at any time. In that case only
+	// wait, without checking that the roles stay where they are.
 	if slices.ContainsFunc(r.Shape.Settings,
 		func(e config.Entry) bool { return e.Name == config.QuorumFetchTimeout }) {
 		r.World.RunFor(2 * m.timeout)
@@ -221,8 +225,8 @@ func (m *impairment) write() {
 	}
 }
 
-// keptRole describes a role that the node should have handed over. Coordinators are the leaders of
-// the internal topics.
+// keptRole describes a role that the node should have handed over but still has. It needs no
+// separate check for coordinators, which are the leaders of the internal topics' partitions.
 func (m *impairment) keptRole() harness.Blocker {
 	n, newest := m.node, m.run.NewestImage()
 	whole := m.dir.Disk == nil || m.dir.Disk == n.Disk()
@@ -238,8 +242,8 @@ func (m *impairment) keptRole() harness.Blocker {
 	}, "keeps its role in")
 }
 
-// lostRole describes a replica on a healthy disk that is outside the ISR. It ignores a fenced
-// broker.
+// lostRole describes a replica of the node that is outside the ISR although its disk is healthy. It
+// reports nothing if the node is fenced.
 func (m *impairment) lostRole() harness.Blocker {
 	if b := m.run.NewestImage().Broker(m.node.ID); b == nil || b.Fenced {
 		return harness.Blocker{}

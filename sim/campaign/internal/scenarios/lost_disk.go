@@ -37,7 +37,9 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 		for _, name := range n.Disk().Names("") {
 			n.Disk().RemoveAll(name)
 		}
-		if !r.Cluster.KRaftUpgradeRequested { // otherwise the voter list may be outdated
+		// Clear the cluster ID only if no kraft.version upgrade was requested. After an upgrade, the
+		// configured voter list may be outdated.
+		if !r.Cluster.KRaftUpgradeRequested {
 			n.ClusterID = "" // the node must get the cluster ID from the other voters
 		}
 		what = "its disk"
@@ -65,9 +67,10 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 }
 
 // leaveVoterBehind prepares the worst case for replacing the disk of n, one of three voters with
-// kraft.version=1. It isolates a second voter, behind, until that voter lacks committed metadata.
-// The caller then isolates the third voter, ahead, and n must not help elect behind. Both results
-// are nil in other clusters.
+// kraft.version=1. It isolates a second voter until that voter lacks committed metadata, and
+// returns it as behind and the third voter as ahead. The caller then reconnects behind and isolates
+// ahead. n must not vote for behind, whose election would lose that metadata. Both results are nil
+// in any other kind of cluster.
 func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
 	own := n.Quorum()
 	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
@@ -100,13 +103,13 @@ func cannotFindCluster(n *harness.Node) bool {
 		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
 }
 
-// othersAreMajority reports whether the other voters are a majority. A node with a new disk counts
-// as a different voter.
+// othersAreMajority reports whether the voters other than n form a majority of the quorum. A node
+// with a new disk counts as a different voter.
 func othersAreMajority(n *harness.Node) bool { return n.QuorumCanSpare() }
 
-// isAheadOfStaticVoter reports whether n has metadata that another voter with a static voter set
-// lacks. That voter cannot distinguish n's new disk from the old one, so it could be elected with
-// n's vote (KIP-853).
+// isAheadOfStaticVoter reports whether another voter both uses a static voter set and lacks
+// metadata that n has. That voter cannot distinguish n's new disk from the old one, so it could be
+// elected with n's vote and lose that metadata (KIP-853).
 func isAheadOfStaticVoter(n *harness.Node) bool {
 	own := n.Quorum()
 	return n.IsController() && n.Run.Cluster.Any(func(other *harness.Node) bool {
@@ -125,7 +128,8 @@ func hasOnlyCopy(n *harness.Node) bool {
 	return isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID { return p.Replicas })
 }
 
-// isAloneAmong reports whether the node is the only entry in a given broker list of any partition.
+// isAloneAmong reports whether, for any partition p, the list brokers(p) contains only n. The list
+// may be the ISR, for example.
 func isAloneAmong(n *harness.Node, brokers func(*image.Partition) []kafka.BrokerID) bool {
 	for topic := range n.Run.NewestImage().Topics() {
 		for _, p := range topic.Partitions() {

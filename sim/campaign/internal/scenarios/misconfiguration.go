@@ -15,7 +15,7 @@ import (
 // One cluster run in misconfiguredOneIn restarts a node with wrong settings.
 const misconfiguredOneIn = 4
 
-// misconfiguration is a change of settings that a member must reject.
+// misconfiguration is a change of settings with which a cluster member must fail to start.
 type misconfiguration struct {
 	name string
 	edit func(*server.Config)
@@ -25,7 +25,8 @@ func misconfigurations(n *harness.Node) []misconfiguration {
 	all := []misconfiguration{{"no cluster settings", func(c *server.Config) {
 		c.Cluster, c.OnlyController = nil, false
 	}}}
-	// A log that contains the voter set overrides the settings.
+	// The remaining cases change the configured voter list. Skip them for a sole voter, and if the
+	// metadata log may contain the voter set, which overrides the settings.
 	if n.Run.Shape.DynamicQuorum || n.Run.Cluster.KRaftUpgradeRequested ||
 		len(n.Quorum().Voters()) < 2 {
 		return all
@@ -41,7 +42,8 @@ func misconfigurations(n *harness.Node) []misconfiguration {
 		}})
 }
 
-// StartMisconfigured restarts a member with each mistake, and then with its own settings.
+// StartMisconfigured restarts a node with each misconfiguration in turn, expecting startup to fail,
+// and then with its correct settings.
 func StartMisconfigured(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "mistakes")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||

@@ -13,9 +13,10 @@ import (
 const missingDisksOneIn = 4
 
 // BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks
-// one by one. A majority may bootstrap a second metadata history with the same cluster ID. The
-// other nodes then encounter it, either while running or on restart. The Checker keeps checking
-// every node that has its disk, and the final scan reads every acknowledged record.
+// one by one. If the empty nodes are a majority, they may bootstrap a second metadata log with the
+// same cluster ID. The nodes that kept their disks then encounter that log, either while running or
+// on restart. No committed data may be lost: the invariants are still checked on every node that
+// has its disk, and the final scan must find every acknowledged record.
 func BootWithoutDisks(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "missing disks")
 	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
@@ -61,7 +62,8 @@ func BootWithoutDisks(r *harness.Run) {
 		n.ClusterID = configured[n]
 	}
 	for _, n := range r.Cluster.All {
-		n.StartsAtHeal = n.Incarnations() // ignore the startups that failed because of the second history
+		// ignore startups that failed because of the second metadata log
+		n.StartsAtHeal = n.Incarnations()
 	}
 	r.AwaitReplicas()
 	r.AwaitQuorum()

@@ -28,7 +28,8 @@ const (
 	overloadDelayMax = 2500 * time.Millisecond
 	// overloadTaskTime is the CPU time of each task in a long run queue.
 	overloadTaskTime = 5 * time.Millisecond
-	// overloadSettleTime outlasts the timeouts that earlier scenarios have started.
+	// overloadSettleTime is the wait before the overload. It lets any timers that earlier scenarios
+	// started expire first.
 	overloadSettleTime = 3 * time.Second
 )
 
@@ -44,7 +45,8 @@ type overloadedCluster struct {
 }
 
 // Overload produces in bulk and creates topics while disks or CPUs are saturated. The active
-// controller must not change, and no broker may be fenced. It needs the default timeouts.
+// controller must not change, and no broker may be fenced. The scenario runs only with the default
+// timeouts.
 func Overload(r *harness.Run) {
 	o := &overloadedCluster{run: r, draw: chance.New(r.Shape.Seed, "overload")}
 	if len(r.Cluster.Brokers) < 3 || !o.draw.OneIn(overloadOneIn) || r.World.Failure() != nil ||
@@ -149,7 +151,8 @@ func (o *overloadedCluster) stallHost(delay time.Duration) {
 	o.check("a stall of all nodes", delay+time.Second)
 }
 
-// check runs the world for a period, and fails the run after an election or a fencing.
+// check runs the world for a period, and fails the run if the quorum's epoch changes or a broker is
+// fenced.
 func (o *overloadedCluster) check(cause string, period time.Duration) {
 	const name = "RL-StableUnderOverload"
 	const rule = "Overload causes no controller election and fences no broker."

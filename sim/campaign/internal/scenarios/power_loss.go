@@ -21,9 +21,9 @@ import (
 //	after    0 ................ logStart .......... end
 //	                               the same records    lost
 //
-// A log may lose only a suffix, and the remaining records must be unchanged. Its start offset must
-// not decrease, which would expose deleted records. Clients then resume writing, the process is
-// killed, and no newly acknowledged record may be missing.
+// A log may lose only a suffix, and the remaining records must be unchanged. The log start offset
+// must not decrease, because that would expose deleted records. Clients then resume writing, the
+// process is killed, and no newly acknowledged record may be missing.
 
 // ResumeAfterPowerLoss runs the part of a run that follows the power loss.
 func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *clients.Producers) {
@@ -49,7 +49,7 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 }
 
 // carryOver compares the scans before and after the power loss, and adds the surviving records to
-// the second history.
+// second, the history of the time after it.
 func carryOver(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
 	retention bool) {
 	last := map[kafka.TopicPartition]*check.Scan{}
@@ -60,7 +60,7 @@ func carryOver(r *harness.Run, first, second *check.History, origins map[check.H
 		after := &second.Scans[i]
 		before := last[after.Partition]
 		if before == nil {
-			continue // unreadable, which the first history reports
+			continue // the partition was unreadable before the power loss; another check reports that
 		}
 		if wrong := check.Remains(before, withoutLate(after, before, origins), retention); wrong != "" {
 			r.World.Fail("check", fmt.Sprintf("%s-%d after a power loss: %s",
@@ -88,8 +88,9 @@ func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origi
 	return &early
 }
 
-// seedHistory seeds a partition's new history with the surviving batches, as acknowledged writes,
-// and with one deleted placeholder for all earlier offsets.
+// seedHistory initialises a partition's history after the power loss. It records the surviving
+// batches as acknowledged writes. For the offsets before them, it records a placeholder batch that
+// was written and then deleted.
 func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 	origins map[check.Hash]history.Origin) {
 	acknowledged := func(records []check.Hash, base kafka.Offset) {
@@ -129,7 +130,7 @@ func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 		acknowledged(gone, 0)
 	}
 	if start == 0 {
-		return // retention deleted the earlier records after the power loss
+		return // no DeleteRecords to record: retention deleted the records after the power loss
 	}
 	o := r.Recorder.Operation(0, 3)
 	o.Return, o.Outcome = 4, check.OK

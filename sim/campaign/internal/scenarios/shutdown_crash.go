@@ -7,8 +7,8 @@ import (
 
 // A clean shutdown writes Kafka-compatible checkpoints and removes the journals. The fault phase
 // rarely interrupts those operations, because another crash usually comes first. So runs with the
-// fault node.crash-at-place shut down idle brokers several times, each time with a crash armed at
-// one of those operations. The final scan verifies the recovery.
+// fault node.crash-at-place shut down idle brokers several times, each time with a crash set to
+// occur at one of those operations. The final scan verifies the recovery.
 
 // shutdownCrashes is the number of shutdowns that may be interrupted.
 const shutdownCrashes = 6

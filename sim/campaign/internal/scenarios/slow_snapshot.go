@@ -26,8 +26,8 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 	committed := q.HighWatermark()
 	lacks := func() bool { return n.Quorum() == nil || n.Quorum().HighWatermark() < committed }
 	r.World.AddLatency(leader.Node.Node, n.Node.Node, snapshotDelay*r.World.Latency())
-	// A voter with an empty disk counts towards an existing leader's majority, but cannot elect a
-	// leader.
+	// Wait until n knows the leader before isolating the third voter. With its empty disk, n counts
+	// towards an existing leader's majority, but cannot help elect a new leader.
 	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout),
 		func() bool { return n.Quorum() == nil || !n.Quorum().HasLeader() })
 	if r.QuorumLeader() == leader {

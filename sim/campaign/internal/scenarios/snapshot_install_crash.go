@@ -22,8 +22,9 @@ import (
 // workload scripts this case.
 const (
 	uncommittedTopic = "vain"
-	// uncommittedPartitions is large enough to produce more records than the other nodes write before
-	// they take a snapshot.
+	// uncommittedPartitions is the partition count of the topic that the isolated leader tries to
+	// create. Creating the topic appends more uncommitted records than the other nodes write before
+	// they take a snapshot, so the isolated leader's log reaches the snapshot's end offset.
 	uncommittedPartitions = 100
 	// uncommittedTimeoutMillis makes the request time out long before the node is reconnected.
 	uncommittedTimeoutMillis = 100
@@ -51,7 +52,7 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	r.Await("another node leads the quorum", harness.StepTimeout, func() bool {
 		return other() || r.World.Now() > late && hasUnreplicatedVoters(n)
 	})
-	if !other() { // n may lead again and commit its records
+	if !other() { // no other leader has committed records, so n may lead again and create the topic
 		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
 	}
 	lacks := func() bool { return other() && r.QuorumLeader().Quorum().Log.LogStartOffset() > shared }
@@ -70,8 +71,8 @@ func CrashInSnapshotInstall(r *harness.Run) {
 }
 
 // hasUnreplicatedVoters reports whether no other node has the node's latest voter set. The others
-// may then be unable to elect a leader, for example if one of them has a new address and the
-// shorter log.
+// may then be unable to elect a leader, for example if one of them has moved to an address that the
+// other does not know, and also has the shorter log.
 func hasUnreplicatedVoters(n *harness.Node) bool {
 	own := n.Quorum()
 	return own != nil && !n.Run.Cluster.Any(func(other *harness.Node) bool {
@@ -106,8 +107,8 @@ func appendUncommitted(r *harness.Run, n *harness.Node) {
 	})
 }
 
-// losePowerAtReset cuts the power if the node's next process resets its log before joining the
-// quorum.
+// losePowerAtReset cuts the power if the node, after its restart, resets its log (creates a new
+// segment) before joining the quorum. before is the node's incarnation count before that restart.
 func losePowerAtReset(r *harness.Run, n *harness.Node, before int) {
 	cuts := false
 	n.Disk().AimAt(disk.Place{Verb: disk.Create, File: "segment"}, disk.After,

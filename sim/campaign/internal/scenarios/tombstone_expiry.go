@@ -70,9 +70,9 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 	e.Close()
 }
 
-// deleteDuring replicates a value and an open transaction, and calls leave. It then deletes the
-// key, ends the transaction and compacts the log until the tombstone and the marker could have
-// expired.
+// deleteDuring replicates a record and an open transaction, and then calls leave, which makes a
+// replica unavailable. It then writes a tombstone for the record's key, ends the transaction and
+// compacts the log until the tombstone and the transaction marker could have expired.
 func (e *expiry) deleteDuring(leave func()) {
 	deleted, transactional, commit := e.newKey(), e.newKey(), e.draw.OneIn(3)
 	e.write(deleted)
@@ -90,8 +90,8 @@ func (e *expiry) deleteDuring(leave func()) {
 	e.compact(expiryPasses)
 }
 
-// stayDown restarts c after the delete horizon, in some runs under a new leader. The other replicas
-// have retained the tombstones and markers that c needs, so c keeps its log.
+// stayDown restarts c after the delete horizon, in some runs after a leader change. The other
+// replicas have retained the tombstones and markers that c needs, so c keeps its log.
 func (e *expiry) stayDown() {
 	e.deleteDuring(func() { e.takeDown(e.c) })
 	if e.draw.OneIn(2) {
@@ -110,7 +110,8 @@ func (e *expiry) stayDown() {
 func (e *expiry) pauseAfterRefetch() {
 	e.loseLog(e.c)
 	resume, usual, options := func() {}, e.Client, e.Options()
-	// c may be the transaction coordinator. While it is paused, requests time out and are retried.
+	// c may be the transaction coordinator, so requests may time out while it is paused. Use a client
+	// that tolerates timeouts even though the faults have ended.
 	options.Healed = nil
 	e.Client = client.New(options, e.a.Address())
 	e.deleteDuring(func() { resume = e.c.Pause() })
@@ -121,7 +122,7 @@ func (e *expiry) pauseAfterRefetch() {
 
 // leaveAndReturn removes c from the assignment while c is down, so that the leader retains no
 // tombstones for it. It adds c again before c can delete its log. In some runs the leader restarts
-// in between, which clears its record of expired tombstones.
+// in between, and so no longer knows which tombstones it has removed.
 func (e *expiry) leaveAndReturn() {
 	e.deleteDuring(func() {
 		e.takeDown(e.c)
@@ -132,7 +133,7 @@ func (e *expiry) leaveAndReturn() {
 		e.a.ComeBack()
 		e.awaitInSync(e.a)
 	}
-	e.elect(e.a) // this assigns all three replicas
+	e.elect(e.a) // elect also adds c back to the assignment
 	e.c.ComeBack()
 }
 
@@ -154,9 +155,9 @@ func (e *expiry) changeLeaderDuringRefetch() {
 	e.Run.World.Slow(e.a.Node.Node, e.c.Node.Node, 0)
 }
 
-// startInGap leaves node a with uncommitted records at offsets that the new leader then writes and
-// compacts away. It moves the log start offset into the resulting gap. Node c then re-replicates
-// the log, and is the leader when node a returns.
+// startInGap leaves node a with uncommitted records. The new leader writes other records at the
+// same offsets, and compaction removes them, leaving a gap. DeleteRecords moves the log start
+// offset into that gap. Node c then re-replicates the log, and is the leader when node a returns.
 func (e *expiry) startInGap() {
 	const overwrites = 4
 	e.write(e.newKey())
@@ -171,7 +172,7 @@ func (e *expiry) startInGap() {
 	e.Run.World.Mend(e.a.Node.Node, e.b.Node.Node)
 	e.Run.World.Mend(e.a.Node.Node, e.c.Node.Node)
 	if isr := e.partition().ISR; len(isr) == 1 && isr[0] == e.a.ID {
-		e.a.ComeBack() // a very short lag limit has left no replica that could take over
+		e.a.ComeBack() // with a very short lag limit, b and c have left the ISR and cannot take over
 		return
 	}
 	for range overwrites {
@@ -191,7 +192,7 @@ func (e *expiry) startInGap() {
 func (e *expiry) awaitExpiry() {
 	r := e.Run
 	if r.Cluster.Any(func(n *harness.Node) bool { return len(n.Jumps()) > 0 }) {
-		return // a clock that was days ahead may have set a delete horizon
+		return // after a clock jump, a delete horizon may be days in the future
 	}
 	deadline := r.World.Now().Plus(harness.ConvergenceTimeout)
 	for _, n := range []*harness.Node{e.a, e.b, e.c} {

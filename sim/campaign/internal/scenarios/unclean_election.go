@@ -42,7 +42,7 @@ const (
 // uncleanElection is the scenario's client.
 type uncleanElection struct {
 	*clients.TopicOwner
-	// kept holds the batches that the log must contain. from is the offset of the first.
+	// kept holds the batches that the log must contain, and from is the offset of the first one.
 	kept []string
 	from kafka.Offset
 	// shared is the end offset of the replicas' common prefix.
@@ -56,7 +56,7 @@ func ElectUncleanly(r *harness.Run) {
 		!draw.OneIn(uncleanOneIn) {
 		return
 	}
-	r.AwaitQuorum() // otherwise one of the two nodes may be about to lead the quorum
+	r.AwaitQuorum() // without this wait, a chosen node may be about to lead the quorum
 	a, b := twoToSpare(r, &draw)
 	if a == nil {
 		return
@@ -112,8 +112,8 @@ func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batc
 }
 
 // awaitReturn waits until node a is back and the ISR is complete. It reports whether a second
-// unclean election occurred because b was fenced before node a caught up. That can happen because
-// heartbeats can be a second late after a network partition heals.
+// unclean election occurred because b was fenced before node a caught up. b can be fenced because
+// its heartbeats may be a second late after a network partition heals.
 func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	var cache harness.BlockerCache
 	back := false
@@ -162,7 +162,8 @@ func (u *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 	return records
 }
 
-// deleteRecords deletes the leader's committed records without the other replica's knowledge.
+// deleteRecords deletes the leader's committed records. The follower is partitioned from the
+// leader, so it does not learn of the deletion.
 func (u *uncleanElection) deleteRecords(t *task.Task) {
 	u.kept, u.from = nil, u.shared
 	request := kmsg.NewPtrDeleteRecordsRequest()
@@ -217,7 +218,7 @@ func (u *uncleanElection) read(t *task.Task) {
 		for rest := part.RecordBatches; len(rest) > 0; {
 			b, more, err := batch.Next(rest)
 			if err != nil {
-				break // truncated
+				break // the response ends with a partial batch
 			}
 			found, rest, k.Offset = append(found, sentPart(b)), more, b.NextOffset()
 		}

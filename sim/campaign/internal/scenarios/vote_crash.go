@@ -13,11 +13,12 @@ import (
 )
 
 // A vote is persisted by renaming a new file. A kill right after the rename leaves a vote that the
-// next process can read but a power loss would undo. The Replication workload scripts both faults.
+// next process can read but a power loss would undo. The Replication workload scripts such a kill,
+// followed by a power loss.
 const (
 	// voteCrashesMax limits the repetitions per run.
 	voteCrashesMax = 2
-	// electionTimeout is how long an election may take to begin, and a node to start again.
+	// electionTimeout limits the wait for an election to begin or a node to restart.
 	electionTimeout = 5 * time.Second
 )
 

@@ -18,8 +18,8 @@ import (
 	"odradek/sim/client"
 )
 
-// The usual workloads have few partitions. Some runs therefore add a topic whose partitions
-// outnumber both a shard's open file limit and a small inode reserve.
+// The usual workloads have few partitions. Some runs therefore add a topic that has more partitions
+// than a shard may have open files, and more than the disk has spare inodes.
 const (
 	wideTopicOneIn = 8
 	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
@@ -36,12 +36,13 @@ const (
 type wideTopic struct {
 	*clients.TopicOwner
 	leader *harness.Node
-	// written is the one batch of each partition.
+	// written holds the single batch written to each partition, indexed by partition.
 	written []batch.Batch
 }
 
 // UseWideTopic checks that all partitions are served despite paused consumers, while the harness
-// checks the number of open files. A single node then restarts without free inodes.
+// checks the number of open files. In a single-node run, the node then restarts without free
+// inodes.
 func UseWideTopic(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wide topic")
 	if r.Shape.SegmentsOpen == 0 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
@@ -87,7 +88,8 @@ func (w *wideTopic) all() (partitions []int32) {
 	return partitions
 }
 
-// untilAllDone sends requests to the partitions' leaders until call has reported each as done.
+// untilAllDone repeatedly invokes call with a leader's connection and the remaining partitions,
+// until call has reported every partition as done.
 func (w *wideTopic) untilAllDone(t *task.Task, call func(*client.Conn, []int32) (done []int32)) {
 	left := w.all()
 	for ; len(left) > 0 && w.Run.World.Failure() == nil; t.Sleep(harness.PollInterval) {
@@ -170,8 +172,8 @@ func (w *wideTopic) readAll(t *task.Task) {
 	})
 }
 
-// restartWithoutInodes leaves each disk only a small reserve. The harness fails the run if startup
-// halts for lack of inodes.
+// restartWithoutInodes restarts the node with no free inodes on its disks beyond a small reserve,
+// and reads every partition. The harness fails the run if startup halts for lack of inodes.
 func (w *wideTopic) restartWithoutInodes(draw *chance.Stream) {
 	for _, d := range w.leader.Disks() {
 		d.LimitInodes(0, wideReservedInodes, true)

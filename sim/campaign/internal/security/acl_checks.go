@@ -40,8 +40,8 @@ type aclEntry struct {
 	permission kmsg.ACLPermissionType
 }
 
-// permits reports whether the ACLs allow an operation on the guarded topic or group. It shares no
-// code with the broker's authorizer.
+// permits reports whether the ACLs allow an operation on the test topic or group, both of which are
+// named by the constant guarded. It shares no code with the broker's authorizer.
 func permits(acls []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLResourceType) bool {
 	allowed := false
 	for _, e := range acls {
@@ -62,9 +62,11 @@ func permits(acls []aclEntry, operation kmsg.ACLOperation, resource kmsg.ACLReso
 	return allowed
 }
 
-// aclHistory holds the versions of a user's ACLs and each node's confirmed progress.
+// aclHistory holds the successive versions of a user's ACLs, and which of them each node is known
+// to have applied.
 type aclHistory struct {
-	// versions are all committed, except that the last may be in flight.
+	// versions lists the user's ACLs after each change. All changes are committed, except that the
+	// last may be in flight.
 	versions [][]aclEntry
 	// applied is, for each node, the last version whose change that node has acknowledged.
 	applied map[*harness.Node]int
@@ -91,9 +93,9 @@ func (h *aclHistory) committed(nodes []*harness.Node) {
 	h.incarnations = append(h.incarnations, incarnations)
 }
 
-// possible returns the ACL versions that a node's process may be using. It omits the versions older
-// than the last one that the node acknowledged, and those older than the last one committed before
-// the process started.
+// possible returns the ACL versions that a node's process may be using. The process has at least
+// the last version that the node acknowledged, and at least the last version committed before the
+// process started, so older versions are omitted.
 func (h *aclHistory) possible(n *harness.Node, incarnation int) [][]aclEntry {
 	oldest := h.applied[n]
 	for oldest < len(h.incarnations) && h.incarnations[oldest][n] < incarnation {
@@ -102,7 +104,8 @@ func (h *aclHistory) possible(n *harness.Node, incarnation int) [][]aclEntry {
 	return h.versions[oldest:]
 }
 
-// check checks an authorization decision against the possible ACLs.
+// check fails the run unless at least one ACL version that the node may be using explains its
+// decision to allow or deny the operation.
 func (p *aclProbe) check(operation kmsg.ACLOperation, resource kmsg.ACLResourceType,
 	denied bool) {
 	allows := func(acls []aclEntry) bool { return permits(acls, operation, resource) }

@@ -24,8 +24,8 @@ const (
 	// guarded names the topic and the group that the ACLs protect.
 	guarded           = "guarded"
 	guardedPartitions = 3
-	// restrictedUsers is the number of users. The client switches user when the response to a change
-	// is lost, because the change may still take effect.
+	// restrictedUsers is the number of users. The client switches to a new user when the response to
+	// an ACL change is lost: the change may still take effect, so the old user's ACLs are unknown.
 	restrictedUsers = 32
 	// healedSteps is the number of operations that the client performs after the faults.
 	healedSteps = 16
@@ -77,7 +77,8 @@ func (c *aclClient) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Finish continues after healing, because a cluster commits few changes under faults.
+// Finish runs more steps after the faults have ended, because a cluster commits few ACL changes
+// under faults.
 func (c *aclClient) Finish(t *task.Task) {
 	op := chance.New(c.Run.Shape.Seed, "rights after the faults")
 	for range healedSteps {
@@ -118,7 +119,8 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 		return
 	}
 	c.history.committed(c.Run.Cluster.Brokers)
-	// A node that shuts down or times out responds without having applied the change.
+	// A node that shuts down or times out may respond without having applied the change, so its
+	// response counts only if neither happened.
 	if !through.WasStopped(incarnation) && t.Now().Since(sent) < 5*client.Patience {
 		c.history.appliedAt(through)
 	}
@@ -143,8 +145,8 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 	one := kmsg.CreateACLsRequestCreation{ResourceType: e.resource, ResourceName: e.name,
 		ResourcePatternType: e.pattern, Principal: "User:" + restrictedUser(c.user), Host: "*",
 		Operation: e.operation, PermissionType: e.permission}
-	// Add an entry that is always new, so that the response must wait for a commit. A deposed
-	// controller then cannot report success.
+	// Also create an ACL for a new principal, so that the request is never a no-op and the response
+	// must wait for a commit. A deposed controller then cannot report success.
 	other := one
 	other.Principal = fmt.Sprint("User:bystander-", c.Count)
 	return &kmsg.CreateACLsRequest{Version: rpc.DrawVersion(op, 1, 3),

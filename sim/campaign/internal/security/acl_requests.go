@@ -35,7 +35,8 @@ type aclProbe struct {
 	possible [][]aclEntry
 }
 
-// work sends the user's requests to any node, since authorization precedes the leader check.
+// work sends three random requests as the restricted user to the given node. The node need not be
+// the leader, because authorization precedes the leader check.
 func (c *aclClient) work(t *task.Task, op *chance.Stream, at *harness.Node) {
 	for range 3 {
 		c.serial++
@@ -56,7 +57,8 @@ func (p *aclProbe) call(t *task.Task, request kmsg.Request) kmsg.Response {
 	return response
 }
 
-// checkTopic checks the topic's error code. An unknown topic ID is inconclusive.
+// checkTopic checks the authorization decision that a topic's error code implies. It skips
+// UNKNOWN_TOPIC_ID, which does not reveal the decision.
 func (p *aclProbe) checkTopic(operation kmsg.ACLOperation, code int16) {
 	if code != topicUnknown {
 		p.check(operation, kmsg.ACLResourceTypeTopic, code == topicDenied)
@@ -83,7 +85,8 @@ func (c *aclClient) fetchRequest(version int16, from kafka.Offset) *kmsg.FetchRe
 	return request
 }
 
-// fetch fetches as a consumer, or as a follower, which is never permitted.
+// fetch usually fetches as a consumer. Sometimes it poses as a follower, which the user is never
+// permitted to do.
 func (p *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 	request := p.fetchRequest(rpc.DrawVersion(op, 4, 18), 0)
 	if op.OneIn(6) {
@@ -129,7 +132,7 @@ func (p *aclProbe) commit(t *task.Task, op *chance.Stream) {
 }
 
 // list requests the metadata of all topics. The guarded topic was created before any of its ACLs,
-// so a node must list it exactly if the user may describe it.
+// so a node must list it if and only if the user may describe it.
 func (p *aclProbe) list(t *task.Task, op *chance.Stream) {
 	request := &kmsg.MetadataRequest{Version: rpc.DrawVersion(op, 0, 13)}
 	if r, ok := p.call(t, request).(*kmsg.MetadataResponse); ok {
@@ -187,7 +190,8 @@ func (p *aclProbe) callAsNode(t *task.Task, op *chance.Stream) {
 }
 
 // describeAtController sends DescribeConfigs to the controller listener, which opens before the
-// ACLs are loaded. Until they are, the user has no permissions.
+// node has loaded the ACLs. Until then the user has no permissions, so the check also accepts a
+// decision based on an empty set of ACLs.
 func (p *aclProbe) describeAtController(t *task.Task, _ *chance.Stream) {
 	p.possible = append([][]aclEntry{nil}, p.possible...)
 	_, response := rpc.Call(t, p.connect(t, p.node.PeersAddress()), &kmsg.DescribeConfigsRequest{

@@ -32,8 +32,9 @@ const (
 )
 
 // authClient authenticates with valid, wrong, expired and concurrently deleted credentials. Each
-// operation uses unique names and a single broker, because a broker has applied every change that
-// it has acknowledged. A lost response ends the operation.
+// operation uses unique user names. It also uses a single broker, because a broker has applied
+// every change that it has acknowledged, whereas other brokers may lag. A lost response ends the
+// operation.
 type authClient struct {
 	*harness.Actor
 	node  *harness.Node
@@ -76,7 +77,8 @@ func (c *authClient) sendUnauthenticated(t *task.Task, op *chance.Stream) {
 	c.mustNotRespond(t, conn, q, ruleLoginFirst, "before authentication")
 }
 
-// sendAfterFailure pipelines a change after a wrong password.
+// sendAfterFailure sends a wrong password and, without waiting for the result, a request that adds
+// a user. The broker must not execute that request.
 func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 	conn, user := c.connect(t), c.freshUser()
 	if conn == nil {
@@ -176,7 +178,8 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	if conn == nil {
 		return
 	}
-	t.Sleep(kafka.Milliseconds(bearerSessionMs * 5 / 4)) // clocks run at different speeds
+	// wait a quarter longer, because the broker's clock may run more slowly
+	t.Sleep(kafka.Milliseconds(bearerSessionMs * 5 / 4))
 	if op.OneIn(2) {
 		c.mustNotRespond(t, conn, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of an ended session")
 		return

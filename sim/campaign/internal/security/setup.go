@@ -16,8 +16,9 @@ import (
 	"odradek/sim/server"
 )
 
-// Secured runs add a SASL listener to the unauthenticated one. In some, nodes also authenticate to
-// each other and re-authenticate every few seconds. passwordOf gives the PLAIN passwords.
+// Secured runs add a SASL listener to the unauthenticated one. In some of these runs, nodes also
+// authenticate to each other and re-authenticate every few seconds. passwordOf gives the PLAIN
+// passwords.
 
 const (
 	// nodeUser is the principal of nodes and of clients of the controller listener.
@@ -96,7 +97,8 @@ func security(s *shape.Shape) server.Security {
 		SigningKeys: func(_, _ string) *sasl.Keys { return keys }}
 }
 
-// loginAt implements client.Options.LoginAt for clients that connect to controllers.
+// loginAt implements client.Options.LoginAt. It returns the nodes' credentials if the address is a
+// controller listener that requires SASL, and nil otherwise.
 func loginAt(r *harness.Run, to env.Address) *config.Login {
 	forClients := func(n *harness.Node) bool { return to == n.Address() || to == n.SecureAddress() }
 	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {

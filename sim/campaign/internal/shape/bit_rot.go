@@ -26,8 +26,8 @@ func (s *Shape) ClusterRot() Rot {
 	return [8]Rot{RotScrubbed, RotScrubbed, RotUnscrubbed}[draw.Below(8)]
 }
 
-// scrubSettings returns the scrub settings. Some runs make the scrub fast, and most single-node
-// runs disable it.
+// scrubSettings returns the settings of the scrub, the background task that verifies stored data.
+// Some runs make it fast, and most single-node runs disable it.
 func (s *Shape) scrubSettings() []config.Entry {
 	draw := chance.New(s.Seed, "scrub")
 	switch {

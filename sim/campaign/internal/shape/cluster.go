@@ -10,7 +10,7 @@ import (
 )
 
 // SetNodes turns the run into a cluster run. It disables the single-node features: loss of
-// acknowledged records, bit rot in arbitrary files, journal loss and the model.
+// acknowledged records, bit rot in arbitrary files, journal loss and the comparison with sim/model.
 func (s *Shape) SetNodes(nodes int) {
 	if nodes < 2 {
 		return
@@ -25,7 +25,8 @@ func (s *Shape) SetNodes(nodes int) {
 	s.drawDurability()
 	s.Settings = append(s.Settings, drawClusterTimes(chance.New(s.Seed, "cluster"))...)
 	if short := chance.New(s.Seed, "stall timeout"); s.setting(config.QuorumFetchTimeout) != "" {
-		// Random disk and shard stalls then exceed the timeout, too.
+		// Only runs with short inter-node timeouts set the quorum fetch timeout. Shorten their stall
+		// timeout too, so that random disk and shard stalls exceed it.
 		s.Settings = append(s.Settings, config.Entry{Name: config.LogDirStallTimeoutMs,
 			Value: fmt.Sprint(200 + short.Below(800))})
 	}

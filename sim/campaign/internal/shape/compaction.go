@@ -16,8 +16,8 @@ const compactedOneIn = 3
 const Forever = "9223372036854775807"
 
 // drawCompaction chooses the compacted topics, with small segments and a frequent cleaner. Runs
-// that may lose records have none, because the loss check relies on offset gaps, which compaction
-// also creates.
+// that may lose records get no compacted topics, because the check for lost records looks for
+// offset gaps, which compaction also creates.
 func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 	if !draw.OneIn(compactedOneIn) || s.MayLoseRecords() {
 		return nil
@@ -31,7 +31,7 @@ func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 		add(config.CleanerIOBytesPerSecond, fmt.Sprint(50_000+draw.Below(500_000)))
 	}
 	if draw.OneIn(3) {
-		// Space for only a few keys, so a log takes several passes.
+		// The cleaner's offset map holds only a few keys, so compacting a log takes several passes.
 		add(config.CleanerDedupeBufferSize, "1048577")
 		add(config.CleanerLoadFactor, "0.0002")
 	}
@@ -77,8 +77,8 @@ func (s *Shape) drawCompacted(draw *chance.Stream, name string) Topic {
 	return t
 }
 
-// ExpiryBackoff is log.cleaner.backoff.ms in runs with the tombstone expiry scenario, and the time
-// between two segments.
+// ExpiryBackoff is log.cleaner.backoff.ms in runs with the tombstone expiry scenario. The scenario
+// also paces its segment rolls by it.
 const ExpiryBackoff = 50 * time.Millisecond
 
 // RacesExpiry reports whether the run has the tombstone expiry scenario.
@@ -87,7 +87,7 @@ func (s *Shape) RacesExpiry() bool {
 	return s.Workload == Failover && s.Nodes >= 3 && draw.OneIn(2)
 }
 
-// prepareExpiry gives the scenario a cleaner that runs often.
+// prepareExpiry makes the cleaner run often if the run has the tombstone expiry scenario.
 func (s *Shape) prepareExpiry() {
 	if !s.RacesExpiry() {
 		return

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// sources spreads the settings over a properties file, environment variables and flags. The source
-// must not affect the run.
+// sources spreads the settings over a properties file, environment variables and flags. The broker
+// must behave the same wherever a setting comes from.
 func (s *Shape) sources() config.Sources {
 	draw := chance.New(s.Seed, "sources")
 	given := config.Sources{FileName: "server.properties",

@@ -9,8 +9,8 @@ import (
 )
 
 // One run in defaultCoordinatorsOneIn may keep the default of 50 partitions for coordinator topics.
-// So many partitions dominate startup and shutdown time, and the few clients never share a
-// partition.
+// This is rare because 50 partitions dominate startup and shutdown time, and spread the few clients
+// so thinly that they never share a partition.
 const defaultCoordinatorsOneIn = 16
 
 // DrawCoordinatorTopics gives the coordinator topics few partitions, unless the run has already set

@@ -9,7 +9,8 @@ import (
 // With flush.policy=background a cluster loses no committed record as long as one member of each
 // partition's ISR or ELR keeps its log (KIP-966). The simulator tests exactly that limit: a power
 // loss drops a node's page cache unless the node is the last running ISR or ELR member of a
-// partition. The node cannot detect which case occurred, and all checks of the run still apply.
+// partition. The node cannot detect whether its page cache was dropped. No check is relaxed for
+// these runs.
 
 // Durability is how a cluster run protects its records.
 type Durability struct {
@@ -43,8 +44,8 @@ func (d Durability) String() (text string) {
 	return text
 }
 
-// faults removes the disk errors that discard dirty pages, which may hold the last copy of a
-// record.
+// faults returns the allowed faults that suit d. With BackgroundFlush it removes the disk errors
+// that discard dirty pages, because those pages may hold the last copy of a record.
 func (d Durability) faults(allowed fault.Set) fault.Set {
 	if !d.BackgroundFlush {
 		return allowed

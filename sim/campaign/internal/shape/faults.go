@@ -52,7 +52,7 @@ func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
 	return allowed
 }
 
-// In one cluster run of unpacedOneIn, faults accumulate regardless of progress.
+// One cluster run in unpacedOneIn keeps injecting faults even while writes stall. See IsPaced.
 const unpacedOneIn = 8
 
 // IsPaced reports whether faults are suspended while writes stall.
@@ -73,7 +73,8 @@ var filesOf = map[string][]string{
 func (s *Shape) CrashPoints() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(), func(p disk.Place) bool {
 		if p == (disk.Place{Verb: disk.Truncate, File: crashpoints.CompactedIndex}) {
-			return true // rarely reached, and recovery treats it like a crash during the write
+			// skip: rarely reached, and recovery is the same as after a crash while writing the index
+			return true
 		}
 		if files := filesOf[s.Workload]; files != nil {
 			return !slices.Contains(files, p.File)

@@ -41,7 +41,8 @@ type Groups struct {
 	// cleans makes coordinators check for expired offsets frequently instead of every 10 minutes. The
 	// check also deletes groups that have neither members nor offsets, regardless of retention.
 	cleans bool
-	// Session and heartbeat apply to the consumer protocol, in which the broker sets them.
+	// Session and heartbeat are the session timeout and heartbeat interval of the consumer protocol,
+	// in which they are broker settings.
 	Session, heartbeat time.Duration
 	settings           []config.Entry
 	// Suffix is appended to group IDs, member IDs and commit metadata. In some runs it is U+FFFD,
@@ -53,12 +54,13 @@ type Groups struct {
 const groupsOneIn = 3
 
 // drawGroups chooses the groups, from a separate random stream. Runs with record loss or bit rot
-// have none, because no group guarantee holds there.
+// get no groups, because the guarantees of groups do not hold once records are lost.
 func (s *Shape) drawGroups(draw chance.Stream) {
 	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(groupsOneIn) {
 		return
 	}
-	if long := draw.Fork("long names"); long.OneIn(4) { // topic names are part of the group's hash
+	// test long topic names, which are an input of the group's metadata hash
+	if long := draw.Fork("long names"); long.OneIn(4) {
 		s.Topics[0].Name += strings.Repeat("x", 50+int(long.Below(180)))
 	}
 	g := &Groups{OffsetsExpire: draw.OneIn(4)}
@@ -164,8 +166,9 @@ func (g *Groups) drawCompaction(draw *chance.Stream) {
 		config.Entry{Name: "log.cleaner.delete.retention.ms", Value: fmt.Sprint(draw.Below(3000))})
 }
 
-// MayBeDeleted reports whether a group may be deleted, losing its epoch. That happens if it has no
-// offsets, or is empty when a member of the other protocol joins.
+// MayBeDeleted reports whether the coordinator may delete a group, which resets its epoch. It
+// deletes an empty group if the periodic cleanup finds it without offsets, or if a member joins
+// with the other protocol (classic or consumer).
 func (g *Groups) MayBeDeleted() bool {
 	return g.cleans || slices.ContainsFunc(g.Groups, func(one Group) bool {
 		return one.Migrates

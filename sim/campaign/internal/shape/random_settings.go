@@ -33,7 +33,7 @@ func reservedSettings() []string {
 		"min.insync.", "unclean.", "log.retention.", "log.cleanup.", "log.message.timestamp.",
 		// Thousands of partitions take too long.
 		"num.partitions",
-		// Unused on a single node, and interdependent in a cluster.
+		// A single node does not use these settings, and in a cluster their values depend on each other.
 		"broker.heartbeat.", "broker.session.", "inter.broker.", "replica.", "default.replication.",
 	}
 }
@@ -48,8 +48,8 @@ func ReservedTopicSettings() []string {
 	}
 }
 
-// DrawRandomSettings chooses settings from a table, except those with a reserved prefix or already
-// set.
+// DrawRandomSettings chooses settings from table and gives them random values. It skips those whose
+// names start with a prefix in without, and those already in list.
 func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without []string,
 	list []config.Entry) (drawn []config.Entry) {
 	for range draw.Below(randomSettingsMax + 1) {
@@ -58,7 +58,8 @@ func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without 
 			func(e config.Entry) bool { return e.Name == d.Name }) {
 			continue
 		}
-		if value := ask.Value(draw, d); value != "" { // "" denotes a deleted setting
+		// skip an empty value, which would delete the setting
+		if value := ask.Value(draw, d); value != "" {
 			drawn = append(drawn, config.Entry{Name: d.Name, Value: value})
 		}
 	}

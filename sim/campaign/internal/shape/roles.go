@@ -19,7 +19,8 @@ const (
 type Roles struct {
 	// Voters are the controller nodes, in order. It is nil for a single node.
 	Voters []kafka.BrokerID
-	// BrokersJoin makes broker-only nodes discover the voters instead of having a list.
+	// BrokersJoin makes broker-only nodes discover the voters instead of being configured with a voter
+	// list.
 	BrokersJoin bool
 }
 
@@ -53,7 +54,8 @@ func (r *Roles) OnlyControllers() []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return id < FirstControllerID })
 }
 
-// describe describes the roles for a failure report, or returns "" if all nodes have both.
+// describe describes the roles for a failure report, or returns "" if every node is both broker and
+// controller.
 func (r *Roles) describe(brokers int) string {
 	if brokers < 2 || len(r.Voters) == brokers && len(r.OnlyControllers()) == 0 {
 		return ""

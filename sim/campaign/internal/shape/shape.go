@@ -34,12 +34,14 @@ type Shape struct {
 	BackgroundFlush bool
 	// BitRot enables bit flips on disk. Losses are then legal if the broker reports them.
 	BitRot bool
-	// BitRotAtRest selects a bit to flip while the broker is idle; 0 means none.
+	// BitRotAtRest is a random number that selects a bit to flip while the broker is idle; 0 means no
+	// flip.
 	BitRotAtRest uint64
 	// NoBitFlips is set if the run's configuration excludes fault.DiskBitRot.
 	NoBitFlips bool
-	// LosesJournal removes the journals before the final restart. A clean shutdown leaves no journals,
-	// so the run then simulates that Apache Kafka has used the directory; see takeover/round_trip.go.
+	// LosesJournal removes the journals before the final restart. After a clean shutdown there are no
+	// journals to remove, so the run instead modifies the directory as if Apache Kafka had run on it;
+	// see takeover/round_trip.go.
 	LosesJournal bool
 	// FaultDuration is the length of the fault phase.
 	FaultDuration time.Duration
@@ -54,7 +56,8 @@ type Shape struct {
 	ModelRecordsOnly bool
 	// LongValues enables large, highly compressible values.
 	LongValues bool
-	// KeepsTombstones is set if compaction drops only overwritten tombstones.
+	// KeepsTombstones is set if tombstones never expire, so that compaction drops one only if a later
+	// record has the same key.
 	KeepsTombstones bool
 	// CleanerSettings are the node settings for a run with compacted topics.
 	CleanerSettings []config.Entry
@@ -66,13 +69,15 @@ type Shape struct {
 	RandomSettings bool
 	// Groups is nil if there are none.
 	Groups *Groups
-	// Takeover seeds the generated Apache Kafka log directory; 0 means none.
+	// Takeover is the seed for generating an Apache Kafka log directory, from which the broker starts;
+	// 0 means no such directory.
 	Takeover uint64
 	Traits   Traits
 	Roles    Roles
 	// ClassicOnly disables the consumer protocol.
 	ClassicOnly bool
-	// HasFollower adds the standalone log of package truncation.
+	// HasFollower adds a standalone log that is appended to and truncated like a follower's; see
+	// package truncation.
 	HasFollower bool
 	// ShareGroups is the number of share groups. QueueNotes describes them for a failure report.
 	ShareGroups int
@@ -134,7 +139,7 @@ func Draw(seed uint64, workload string) *Shape {
 	long := draw.Fork("long values")
 	s.LongValues = long.OneIn(6)
 	// Journal files are small, so a run recycles them many times. They may be so small that the
-	// records of log state alone fill the journal.
+	// entries describing each log's state fill the journal even without any batches.
 	s.Journal.FileBytes = int64(32<<10) << draw.Below(6)
 	s.Journal.FilesMax = 3 + int(draw.Below(4))
 	if opens := draw.Fork("open segments"); opens.OneIn(2) {
@@ -232,7 +237,8 @@ func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
 		{Name: "log.segment.delete.delay.ms", Value: fmt.Sprint(draw.Below(1000))},
 	}
 	if !draw.OneIn(4) {
-		// After a backward clock jump, client timestamps appear to be far in the future.
+		// Accept any future timestamp: after the broker's clock jumps backward, client timestamps appear
+		// to be far in the future.
 		settings = append(settings, config.Entry{Name: "log.message.timestamp.after.max.ms",
 			Value: fmt.Sprint(int64(math.MaxInt64))})
 	}
@@ -296,7 +302,8 @@ func (s *Shape) MayLoseRecords() bool { return s.BackgroundFlush && s.Shutdown =
 // One run in followerOneIn has a standalone follower log.
 const followerOneIn = 20
 
-// OffsetsExpire reports whether the offset retention is shorter than the default.
+// OffsetsExpire reports whether committed offsets may expire. It conservatively returns true
+// whenever the run sets offsets.retention.minutes, whatever the value.
 func (s *Shape) OffsetsExpire() bool {
 	return slices.ContainsFunc(s.Settings, func(one config.Entry) bool {
 		return one.Name == config.OffsetsRetentionMinutes

@@ -11,7 +11,8 @@ import (
 
 // Streams is the streams group of a run.
 type Streams struct {
-	// Processes is the number of application instances, and Threads the members of each.
+	// Processes is the number of application instances, and Threads the number of stream threads
+	// (group members) in each.
 	Processes, Threads int
 	Standbys           int
 	// SourcePartitions and StorePartitions are the task counts of the two subtopologies.
@@ -48,7 +49,8 @@ func (s *Shape) DrawStreams() {
 	if s.Groups == nil && draw.OneIn(2) {
 		compaction.drawCompaction(&draw)
 	}
-	// Later entries win, so the settings of other clients stay in effect.
+	// Put the new settings first: later entries win, so values already chosen for other workloads stay
+	// in effect.
 	s.Streams, s.Settings = g, slices.Concat(settings, compaction.settings, s.Settings)
 }
 

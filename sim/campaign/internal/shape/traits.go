@@ -8,8 +8,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// Traits holds a run's optional features. Each has its own random stream, so adding one does not
-// change other runs.
+// Traits holds a run's optional features. Each has its own random stream, so adding a trait does
+// not change the other choices of a seed.
 type Traits struct {
 	// AutoCreatesTopics enables topic auto-creation.
 	AutoCreatesTopics bool
@@ -56,9 +56,11 @@ func (s *Shape) DrawTraits() {
 		Throttles:            s.IsMixed() && s.ModelClients == 0 && has("applies throttles", 16),
 		DeletionDisabled:     !several && s.Workload != Disks && has("keeps topics", 16),
 		AltersBrokerConfigs: !several && !s.MayLoseRecords() && s.ModelClients == 0 &&
-			// the admin's values would throttle log directory moves to a few bytes per second
+			// not in the Disks workload, whose log directory moves the admin's random values would throttle
+			// to a few bytes per second
 			s.Workload != Disks && has("defaults", 8)}
-	// The model does not cover security, and Kafka's directory has its own users.
+	// Runs with a model client are not secured, because sim/model does not cover security. Nor are
+	// runs that start from a Kafka log directory, because that directory has its own users.
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)
 	s.Traits.InterBrokerSASL = s.Traits.Secured && several && has("nodes log in", 2)

@@ -13,7 +13,7 @@ import (
 	"odradek/sim/client"
 )
 
-// settleMax is how long the group may take to reach a state in a healed world.
+// settleMax is how long the group may take to reach an expected state after the faults have ended.
 const settleMax = time.Minute
 
 type description = kmsg.StreamsGroupDescribeResponseGroup
@@ -68,7 +68,8 @@ func (c *caller) commit(t *task.Task, member string, epoch int32, copies []taskC
 		!rpc.HasCode(response, func(code kafka.ErrorCode) bool { return code != kafka.None })
 }
 
-// describe returns the group after checking it, or nil.
+// describe sends StreamsGroupDescribe, validates the description and returns it. It returns nil if
+// no coordinator responded.
 func (c *caller) describe(t *task.Task) *description {
 	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{groupID}}
 	response, ok := c.call(t, q).(*kmsg.StreamsGroupDescribeResponse)

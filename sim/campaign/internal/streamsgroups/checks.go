@@ -24,21 +24,23 @@ func (c *caller) violates(r rule, format string, arguments ...any) {
 	c.Run.Violation(r.name, r.expected, c.Name, format, arguments...)
 }
 
-// conflict records that two members ran copies of a task that exclude each other. At least one of
-// them must have been fenced by then.
+// conflict records that two members ran copies of a task that must not exist at the same time: both
+// active, or both in one process. At least one of the members must have been fenced by then.
 type conflict struct {
 	task taskCopy
 	// survivor is the member that has committed an offset since the conflict, or "".
 	survivor string
 }
 
-// checkNewTask is called before a thread starts a task.
+// checkNewTask checks a task that the thread is about to start. The task's topics must exist. If
+// another thread runs a conflicting copy, both threads record the conflict.
 func (m *thread) checkNewTask(c taskCopy, r *kmsg.StreamsGroupHeartbeatResponse) {
 	const missingSource, missingInternal = 1, 3
 	missing := slices.ContainsFunc(r.Status, func(s kmsg.StreamsGroupHeartbeatResponseStatus) bool {
 		return s.StatusCode == missingSource || s.StatusCode == missingInternal
 	})
-	// After a rejoin or a lost response, the task may have been assigned earlier.
+	// A task that arrives with a missing-topics status is legal after a rejoin or a lost response: it
+	// may have been assigned before the topic went missing.
 	if !m.shared.sourceRequested || missing && m.epoch > 0 && len(m.inDoubt) == 0 {
 		m.violates(topicsFirst, "%s gets %+v with status %v", m.id, c, r.Status)
 	}

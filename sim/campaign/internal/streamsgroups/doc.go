@@ -3,5 +3,6 @@
 //
 // The checks do not depend on time. Two members may hold the same task, provided that one of them
 // has been fenced. An acknowledged offset commit has been written to the coordinator's log, so it
-// proves that the member had not been fenced. Read workload.go first, then checks.go.
+// proves that the member had not been fenced. The run therefore fails if both members commit
+// afterwards. Read workload.go first, then checks.go.
 package streamsgroups

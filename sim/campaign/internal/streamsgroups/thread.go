@@ -16,7 +16,8 @@ type thread struct {
 	caller
 	process, id string
 	restarts    int
-	// inDoubt holds the heartbeats under this ID whose outcome is unknown. They may still arrive.
+	// inDoubt holds the heartbeats sent with the current member ID that got no response. They may
+	// still reach the coordinator.
 	inDoubt []*kmsg.StreamsGroupHeartbeatRequest
 	membership
 }
@@ -26,11 +27,12 @@ type membership struct {
 	epoch, endpointEpoch int32
 	// running holds the assigned tasks and the tasks that the thread has yet to revoke.
 	running, assigned []taskCopy
-	// busyUntil delays revocation.
+	// busyUntil is the time before which the thread does not revoke tasks.
 	busyUntil kafka.Instant
 	// reported is set while the coordinator knows the running tasks.
 	reported bool
-	// conflicts are the conflicts since the thread's last commit.
+	// conflicts lists the occasions since the thread's last commit on which it and another thread ran
+	// the same task; see checks.go.
 	conflicts []*conflict
 }
 
@@ -137,7 +139,7 @@ func (m *thread) accept(r *kmsg.StreamsGroupHeartbeatResponse) {
 	m.epoch, m.endpointEpoch = r.MemberEpoch, r.EndpointInformationEpoch
 }
 
-// commitRunning commits the active tasks and those in conflict.
+// commitRunning commits offsets for the thread's active tasks and for the tasks in its conflicts.
 func (m *thread) commitRunning(t *task.Task) {
 	copies, before := copiesOf(taskIDs(m.running, true), nil), len(m.conflicts)
 	for _, c := range m.conflicts {

@@ -79,7 +79,8 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 	if more := draw.Fork("groups"); keepsOffsets(n.Run.Shape) && !more.OneIn(4) {
 		k.groups = drawGroups(&more, n.Wall())
 		for _, g := range k.groups.all {
-			g.members.lastHeartbeat = n.Run.World.Now() // member sessions begin when the broker starts
+			// the broker is about to start, which begins the members' sessions
+			g.members.lastHeartbeat = n.Run.World.Now()
 		}
 	}
 	if more := draw.Fork("other brokers"); more.OneIn(lostBrokersOneIn) {
@@ -131,7 +132,7 @@ func (d *directory) markersMayBeLost() {
 	if d.groups != nil {
 		d.groups.markUnsure()
 	}
-	d.lost = nil // changes to the lost brokers' partitions may also have been dropped
+	d.lost = nil // stop checking the lost brokers' partitions: their changes may be lost too
 }
 
 // allLogs returns the logs that the broker serves.

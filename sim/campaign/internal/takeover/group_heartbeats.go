@@ -48,7 +48,8 @@ func (r *reader) heartbeatClassic(t *task.Task, op *chance.Stream, g *kafkaGroup
 		return false
 	}
 	code := kafka.ErrorCode(reply.ErrorCode)
-	g.members.unsettled = r.mayBeEmpty(t, g) // the coordinator may expire the members or rebalance
+	// once a session may have expired, the group may rebalance
+	g.members.unsettled = r.mayBeEmpty(t, g)
 	if code != kafka.None && !g.members.unsettled {
 		r.Fail("member %s of group %s predates the takeover but received %v", id, g.id,
 			code)
@@ -82,7 +83,7 @@ func (r *reader) heartbeatConsumer(t *task.Task, op *chance.Stream, g *kafkaGrou
 	_, response := r.Call(t, q)
 	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if !ok || r.unavailable(reply.ErrorCode) {
-		m.unsettled = true // the member's epoch may have risen more than once
+		m.unsettled = true // if responses are lost, the member may miss epoch changes and be fenced
 		return
 	}
 	switch code := kafka.ErrorCode(reply.ErrorCode); {
@@ -203,7 +204,8 @@ func (r *reader) joinOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// describeOther sends StreamsGroupDescribe for a group of another type.
+// describeOther sends StreamsGroupDescribe for a group that is not a streams group, and expects
+// GROUP_ID_NOT_FOUND.
 func (r *reader) describeOther(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	q := kmsg.NewPtrStreamsGroupDescribeRequest()
 	q.Groups = []string{g.id}

@@ -73,7 +73,8 @@ func (w *logWriter) appendClassic(g *kafkaGroup) {
 	value.ProtocolType, value.Generation = "consumer", g.members.epoch
 	value.Protocol, value.Leader = kmsg.StringPtr("range"), &g.members.ids[0]
 	value.CurrentStateTimestamp = int64(w.at)
-	g.members.unsettled = value.Version < 2 // the state timestamp is unknown
+	// versions 0 and 1 lack the state timestamp, so the group may expire
+	g.members.unsettled = value.Version < 2
 	subscription := kmsg.NewConsumerMemberMetadata()
 	subscription.Topics = []string{takenPrefix}
 	for _, id := range g.members.ids {
@@ -81,7 +82,7 @@ func (w *logWriter) appendClassic(g *kafkaGroup) {
 		m.MemberID, m.ClientID, m.ClientHost = id, "a client", "/somewhere"
 		m.SessionTimeoutMillis, m.RebalanceTimeoutMillis = takenSessionMillis, 1000
 		if w.draw.OneIn(4) {
-			m.RebalanceTimeoutMillis = -1 // not recorded
+			m.RebalanceTimeoutMillis = -1 // -1 means that the record has no rebalance timeout
 		}
 		m.Subscription = subscription.AppendTo(nil)
 		assignment := kmsg.NewConsumerMemberAssignment()
@@ -99,9 +100,9 @@ const (
 	takenRegex = takenPrefix + "-c.*"
 )
 
-// appendConsumers writes a consumer protocol group as Kafka 4.0 did. It has a member that
-// subscribes by name and by regular expression, and a tombstone that compaction has left from
-// another member.
+// appendConsumers writes a consumer protocol group as Kafka 4.0 did. The group has one member,
+// which subscribes by name and by regular expression. The records also include a tombstone for a
+// former member, whose other records compaction has removed.
 func (w *logWriter) appendConsumers(g *kafkaGroup) {
 	const epoch = 5
 	topic := kafka.TopicID{201}
@@ -112,7 +113,8 @@ func (w *logWriter) appendConsumers(g *kafkaGroup) {
 	id, regex := g.members.ids[0], takenRegex
 	state := int8(0)
 	if w.draw.OneIn(4) {
-		state, g.members.unsettled = 9, true // a state from a newer release
+		// an unknown member state, as a newer Kafka release might write
+		state, g.members.unsettled = 9, true
 	}
 	first := []kafka.Partition{0}
 	all := []record.Record{

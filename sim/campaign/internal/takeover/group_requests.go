@@ -39,7 +39,8 @@ func (r *reader) stepGroups(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// unavailable reports whether an error only means that the coordinator is unavailable.
+// unavailable reports whether code is a legal coordinator error: it means that the coordinator is
+// unavailable, and the faults have not yet ended.
 func (r *reader) unavailable(code int16) bool {
 	return rpc.IsNoCoordinator(kafka.ErrorCode(code)) && r.Run.HealthySince == 0
 }
@@ -78,7 +79,7 @@ func (r *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 	q.Group, q.RequireStable = g.id, op.OneIn(2)
 	one := kmsg.NewOffsetFetchRequestGroup()
 	one.Group = g.id
-	if !op.OneIn(3) { // otherwise all topics
+	if !op.OneIn(3) { // otherwise send no topic list, which requests all topics
 		for i, name := range names {
 			q.Topics = append(q.Topics, kmsg.OffsetFetchRequestTopic{Topic: name, Partitions: []int32{0}})
 			one.Topics = append(one.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: name, TopicID: ids[i],
@@ -257,8 +258,8 @@ func (r *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	}
 }
 
-// markDeleted records the group's deletion. It keeps unconfirmed and legacy commits, because they
-// may still appear.
+// markDeleted records the group's deletion. It keeps the commits that OffsetFetch may still return:
+// those that were never acknowledged, and legacy ones (see offsetCommit.legacy).
 func (g *kafkaGroup) markDeleted() {
 	g.commits = slices.DeleteFunc(g.commits, func(one *offsetCommit) bool {
 		return !one.unsure && !one.legacy

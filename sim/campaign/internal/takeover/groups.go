@@ -20,9 +20,9 @@ type kafkaGroups struct {
 	// logs are the partitions of __consumer_offsets.
 	logs []*kafkaLog
 	all  []*kafkaGroup
-	// deleted is a log whose topic a client deletes, along with its committed offsets. mayBeGone is
-	// set once the deletion is requested, and goneIn identifies the broker process that performed it,
-	// or is 0.
+	// deleted is the log of a topic that a client deletes during the run, which also deletes the
+	// offsets committed for it. mayBeGone is set once the deletion is requested. goneIn is the
+	// incarnation of the broker process that performed the deletion, or 0.
 	deleted   *kafkaLog
 	mayBeGone bool
 	goneIn    int
@@ -62,8 +62,9 @@ type offsetCommit struct {
 	// byClient is set if a client of the run made the commit. unsure is set if its response was lost
 	// or a power loss may have dropped it.
 	byClient, unsure bool
-	// legacy marks a commit with a pre-0.9 key. Its tombstone has a different key, so the commit
-	// reappears once compaction drops the tombstone, as in Kafka.
+	// legacy marks a commit whose record key has the pre-0.9 format. The tombstone that deletes the
+	// commit has a key in the current format, so compaction never removes the commit. As in Kafka, the
+	// commit reappears once compaction drops the tombstone.
 	legacy bool
 	// expired is set if the commit's own retention has elapsed.
 	expired bool
@@ -82,14 +83,14 @@ type committedOffset struct {
 	metadata    string
 }
 
-// epochAbsent is the leader epoch of responses without that field.
+// epochAbsent stands for the leader epoch in OffsetFetch versions that lack that field.
 const epochAbsent = -2
 
 // noCommit is the result for a partition without a commit.
 var noCommit = committedOffset{offset: -1, leaderEpoch: -1}
 
-// takenGroupIDs lists the group IDs. The Java hash of the second is math.MinInt32, which has no
-// absolute value.
+// takenGroupIDs lists the group IDs. The Java hash of the second ID is math.MinInt32, whose
+// absolute value overflows: an edge case for mapping a group to its partition.
 func takenGroupIDs() []kafkaGroup {
 	return []kafkaGroup{{id: "taken-simple"}, {id: "polygenelubricants"}, {id: "taken-\U0001F40C"},
 		{id: "taken-classic", kind: classicMembers}, {id: "taken-consumers", kind: consumerMembers},
@@ -136,7 +137,8 @@ func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {
 	return k
 }
 
-// hasLastingOffset reports whether the group has an offset that only DeleteGroups can remove.
+// hasLastingOffset reports whether the group has a committed offset that cannot expire or vanish
+// with its topic, so that only DeleteGroups can remove it.
 func (g *kafkaGroup) hasLastingOffset() (lasting bool) {
 	for _, c := range g.commits {
 		if c.at.topic == takenPrefix && c.txn == nil {
@@ -190,7 +192,7 @@ func (w *logWriter) appendCommit(p *kafkaProducer, g *kafkaGroup, c *offsetCommi
 	switch {
 	case value.Version == 0:
 		key.Version, c.legacy = 0, true
-	case value.Version == 1: // clients could set a retention per commit
+	case value.Version == 1: // only version 1 stores an expiry time for each commit
 		value.ExpireTimestamp = -1
 		if w.draw.OneIn(2) && p == nil {
 			value.ExpireTimestamp, c.expired = int64(now), true

@@ -23,7 +23,7 @@ type kafkaLog struct {
 	// transactions are ordered by first offset.
 	transactions []*transaction
 	start, end   kafka.Offset
-	// epochs holds the start offset of each leader epoch; leaderEpoch is the last.
+	// epochs holds the start offset of each leader epoch; leaderEpoch is the latest epoch.
 	epochs      []kafka.Offset
 	leaderEpoch kafka.LeaderEpoch
 }
@@ -147,7 +147,8 @@ type logWriter struct {
 	producers [takenProducers]kafkaProducer
 }
 
-// step appends a batch. The first producer has no transactions.
+// step appends a batch or a transaction marker for a random producer. The producer with the lowest
+// ID never uses transactions.
 func (w *logWriter) step() {
 	draw := w.draw
 	w.advance()
@@ -280,7 +281,8 @@ func (l *kafkaLog) compact() {
 	}
 }
 
-// dropFirst deletes the first segment as retention does, possibly with the start of a transaction.
+// dropFirst deletes the first segment, as retention does. That may remove the first records of a
+// transaction.
 func (l *kafkaLog) dropFirst() {
 	l.segments = l.segments[1:]
 	l.start = l.segments[0].base

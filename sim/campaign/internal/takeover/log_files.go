@@ -10,8 +10,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// abortedEntry is a .txnindex entry: a transaction, its marker and the last stable offset at that
-// time.
+// abortedEntry is a .txnindex entry: an aborted transaction, the offset of its abort marker, and
+// the last stable offset when the marker was written.
 type abortedEntry struct {
 	transaction        *transaction
 	marker, lastStable kafka.Offset

@@ -18,9 +18,10 @@ import (
 )
 
 // The directory may come from a Kafka cluster whose brokers all stopped at once, so the metadata
-// still lists the others as live leaders. A node that starts alone leads the partitions whose ISR
-// contains it. An operator recovers the rest by reassignment, election and unregistration. The run
-// does that after healing, when each outcome is predictable.
+// still lists the other brokers as live leaders, although they never return. The node starts alone,
+// and leads the partitions whose ISR contains it. An operator recovers the other partitions by
+// reassigning them, electing leaders and unregistering the lost brokers. The run takes these steps
+// after the faults have ended, when each outcome is predictable.
 
 // One takeover in lostBrokersOneIn has other brokers.
 const lostBrokersOneIn = 2
@@ -105,10 +106,12 @@ func (s *lostBrokers) write(n *harness.Node) {
 	}
 }
 
-// changesPerScan is how many changes recoverLostBrokers makes in each scan.
+// changesPerScan is how many changes recoverLostBrokers makes each time that the run reads back all
+// data.
 const changesPerScan = 4
 
-// recoverLostBrokers changes the lost brokers or their partitions and checks the result.
+// recoverLostBrokers performs random operator actions (unregistering a lost broker, electing a
+// leader, reassigning a partition) and compares each result with the model.
 func (r *reader) recoverLostBrokers(t *task.Task, op *chance.Stream) {
 	s := r.shared.taken.lost
 	if s == nil {
@@ -246,8 +249,9 @@ func (r *reader) electLeader(t *task.Task, op *chance.Stream, i int, unclean boo
 	return kafka.ErrUnknownServerError
 }
 
-// electAllPreferred requests preferred leaders for all partitions. The response must list the
-// failures.
+// electAllPreferred requests a preferred leader election for all partitions. The response must
+// report PREFERRED_LEADER_NOT_AVAILABLE for exactly the partitions whose leader is not the
+// preferred replica.
 func (r *reader) electAllPreferred(t *task.Task) {
 	var want, got []int32
 	for i, p := range r.shared.taken.lost.partitions {

@@ -40,7 +40,7 @@ func (d *directory) writeMetadata(n *harness.Node) {
 		&record.TopicRecord{Name: abortedTopic, TopicID: kafka.TopicID{204}}})
 	header := &record.SnapshotHeader{LastContainedLogTimestamp: 1}
 	n.Disk().Put(fmt.Sprintf("%s/%020d-%010d.checkpoint", metadatalog.Dir, m.Next, m.Epoch),
-		buildControls(header).Build()) // the rest of the snapshot is lost
+		buildControls(header).Build()) // a truncated snapshot: only its header was written
 }
 
 // topics returns the records that create the topics.

@@ -14,7 +14,8 @@ import (
 	"odradek/sim/disk"
 )
 
-// offlineTopic has a partition for each state that leaves a log's contents uncertain.
+// offlineTopic has one partition for each kind of log that the broker must keep offline because its
+// contents are uncertain.
 const offlineTopic = takenPrefix + "-refused"
 
 // offlineLog is a log that must stay offline and unmodified, so that an operator can repair it.

@@ -101,7 +101,8 @@ func (r *reader) readLog(t *task.Task, op *chance.Stream, l *kafkaLog,
 	return view.next
 }
 
-// hasError reports whether a response has an error, which is legal only during faults.
+// hasError reports whether code is an error. It fails the run unless the error is a storage or
+// leadership error and the faults have not yet ended.
 func (r *reader) hasError(l *kafkaLog, code kafka.ErrorCode, request kmsg.Request) bool {
 	switch code {
 	case kafka.None:
@@ -126,7 +127,7 @@ func (r *reader) readAllLogs(t *task.Task, op *chance.Stream) {
 		for offset := l.start; offset < l.end; {
 			next := r.readLog(t, op, l, offset)
 			if next == offset {
-				break // the last stable offset, or an already reported failure
+				break // no progress: the read is at the last stable offset, or has already failed the run
 			}
 			offset = next
 		}
@@ -144,8 +145,9 @@ func (r *reader) checkOpenWarning(l *kafkaLog) {
 	}
 }
 
-// endTransaction ends an open transaction with its planned outcome, and retries if the response is
-// lost. Half of the producers bump their epoch per transaction (KIP-890).
+// endTransaction ends an open transaction with its planned outcome, by sending WriteTxnMarkers. If
+// the response is lost, a later call sends the marker again. Half of the producers bump their epoch
+// per transaction (KIP-890).
 func (r *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	for _, x := range l.transactions {
 		if x.state == hasEnded || op.OneIn(3) {

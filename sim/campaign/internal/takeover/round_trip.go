@@ -97,7 +97,8 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 	a.Fail("DescribeClientQuotas omits the quota that Kafka wrote: %+v", reply.Entries)
 }
 
-// raiseLevel upgrades metadata.version to the newest level.
+// raiseLevel upgrades metadata.version to the newest level, and checks that the upgrade takes
+// effect.
 func raiseLevel(a *harness.Actor, t *task.Task) {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.SetVersion(1)
@@ -134,7 +135,7 @@ func appendShutdownRecords(n *harness.Node) {
 	for topic := range m.Image.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != n.ID {
-				continue // the broker is in the ISR only of the partitions that it leads
+				continue // no change: the broker is in the ISR only of the partitions that it leads
 			}
 			change := record.NewPartitionChange(topic.ID, kafka.Partition(i))
 			change.Leader, change.ISR = kafka.NoBroker, []kafka.BrokerID{}

@@ -16,7 +16,7 @@ import (
 // corrupted while the broker is down.
 
 // CorruptTransactionIndexes corrupts transaction indexes in half of the takeover runs, and then
-// scans again.
+// reads and checks all logs again.
 func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
 	r := w.run
 	if w.taken == nil || r.World.Failure() != nil {
@@ -48,7 +48,7 @@ func (w *Workload) CorruptTransactionIndexes(scan *clients.Scanner) {
 func corruptIndex(n *harness.Node, draw *chance.Stream, name string) {
 	bytes, _ := n.Disk().Contents(name)
 	n.Run.Sometimes(coverage.IndexCorrupted, true)
-	const entry = 34 // bytes
+	const entry = 34 // the size of a .txnindex entry in bytes
 	switch draw.Below(4) {
 	case 0:
 		n.Disk().RemoveAll(name)

@@ -34,7 +34,8 @@ func (w *Workload) Verify(t *task.Task, op *chance.Stream, a *harness.Actor) {
 	c.readAllLogs(t, op)
 }
 
-// VerifyMetadata checks the quota and upgrades the metadata.version that RoundTrip has written.
+// VerifyMetadata does nothing unless RoundTrip has run. It checks the quota that RoundTrip wrote,
+// and upgrades metadata.version from the old level that RoundTrip set.
 func (w *Workload) VerifyMetadata(t *task.Task, _ *chance.Stream, a *harness.Actor) {
 	if w.roundTripped {
 		checkQuotas(a, t)

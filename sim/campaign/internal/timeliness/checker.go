@@ -20,10 +20,11 @@ import (
 	"odradek/sim/client"
 )
 
-// Busy clients hide a missed wake-up or timer, because the next request does the work. A history
-// also cannot reveal a setting that has no effect or data that is never deleted. So some runs end
-// with a single client on idle brokers. It triggers one action at a time and checks the effect
-// against a deadline: see long_poll.go, idle_session.go, dynamic_configs.go and expiry.go.
+// Busy clients hide a missed wake-up or timer, because their next request triggers the overdue
+// work. Nor can the clients' recorded history reveal a setting that has no effect or data that is
+// never deleted. So some runs end with a single client on idle brokers. It triggers one action at a
+// time and checks the effect against a deadline: see long_poll.go, idle_session.go,
+// dynamic_configs.go and expiry.go.
 const (
 	// One run in timelyOneIn ends with timelyChecks random checks.
 	timelyOneIn  = 4
@@ -144,14 +145,14 @@ func (c *checker) mayRestart(t *task.Task, n *harness.Node) {
 	c.settle(t)
 }
 
-// settle waits for a steady period.
+// settle waits until leaders and ISRs have stopped changing.
 func (c *checker) settle(t *task.Task) {
 	c.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
 		func() bool { return c.Run.SteadyFor(0) })
 }
 
-// within fails the run unless a condition holds before a limit. A change of leader or ISR, such as
-// a preferred leader election, restarts the wait.
+// within fails the run unless holds returns true before limit has passed. A change of leader or
+// ISR, such as a preferred leader election, restarts the wait.
 func (c *checker) within(t *task.Task, rule string, limit time.Duration, what string,
 	holds func() bool) {
 	for began := t.Now(); !holds(); t.Sleep(timelyPoll) {

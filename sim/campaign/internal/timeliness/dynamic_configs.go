@@ -14,8 +14,8 @@ import (
 	"odradek/sim/campaign/internal/rpc"
 )
 
-// dynamicSetting is a dynamic topic setting, the name of its broker default, and a non-default
-// value.
+// dynamicSetting holds the name of a dynamic topic setting, the name of the broker setting that
+// provides its default, and a non-default value.
 type dynamicSetting struct {
 	topicName, brokerName, value string
 }
@@ -90,7 +90,8 @@ func (c *checker) checkSetting(t *task.Task) {
 	expect(false, "loses its effect when deleted for "+scope)
 }
 
-// apply sets a setting in a random scope. It returns the scope and a function that deletes it.
+// apply sets a setting for a randomly chosen scope: the topic, the cluster or each broker. It
+// returns a description of the scope and a function that deletes the setting.
 func (c *checker) apply(t *task.Task, s dynamicSetting) (scope string, undo func()) {
 	var brokers []string
 	switch c.draw.Below(3) {

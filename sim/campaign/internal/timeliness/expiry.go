@@ -26,8 +26,9 @@ func (c *checker) expires(t *task.Task, what string, gone func() bool) {
 	c.within(t, "T-Expires", expiresWithin, what, gone)
 }
 
-// expiresWhenIdle checks that new state survives half of idleExpiry and is gone after all of it.
-// The broker that holds it may restart in between.
+// expiresWhenIdle checks that newly created state still exists after half of idleExpiry, and is
+// gone after the whole of idleExpiry. holder, the broker that has the state, may be restarted in
+// between.
 func (c *checker) expiresWhenIdle(t *task.Task, what string, holder *harness.Node,
 	gone func() bool) {
 	c.advanceClocks(idleExpiry / 2)
@@ -63,7 +64,8 @@ func (c *checker) writeExpiring(t *task.Task, key []byte) (gone func() bool) {
 	return c.onAllReplicas(func(n *harness.Node) bool { return !c.stores(n, value) })
 }
 
-// checkRetention expires a record by time or by size. It must leave the disk of every replica.
+// checkRetention expires a record by time or by size. The record must then disappear from the disk
+// of every replica.
 func (c *checker) checkRetention(t *task.Task) {
 	gone := c.writeExpiring(t, nil)
 	if c.draw.OneIn(2) {
@@ -135,7 +137,8 @@ func (c *checker) checkTransactionExpiry(t *task.Task) {
 		c.onAllReplicas(func(n *harness.Node) bool {
 			return n.Replica(name, 0).LastStableOffset() > offset
 		}))
-	t.Sleep(housekeeping) // the coordinator records the end after the markers
+	// wait for the coordinator to record the completed abort, which follows the markers
+	t.Sleep(housekeeping)
 	describe := kmsg.NewPtrDescribeTransactionsRequest()
 	describe.TransactionalIDs = []string{name}
 	c.expiresWhenIdle(t, "a transactional ID", coordinator, func() bool {

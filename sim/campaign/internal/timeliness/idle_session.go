@@ -31,13 +31,14 @@ func (c *checker) checkIdleSessions(t *task.Task) {
 					"time (pipelined: %v)", n.Name(), end, pipelined)
 			}
 			next.SessionEpoch, next.MaxWaitMillis = -1, 0
-			conn.Call(t, next) // frees the cache slot
+			conn.Call(t, next) // close the session to free its slot in the fetch session cache
 		}
 		reader.Close()
 	}
 }
 
-// openIdleSession returns the next request of a new session, or nil if the broker has no slot.
+// openIdleSession opens a fetch session and fetches at the log end until the partition is idle. It
+// returns the session's next request, or nil if the broker created no session or did not respond.
 func (c *checker) openIdleSession(t *task.Task, conn *client.Conn,
 	end kafka.Offset) *kmsg.FetchRequest {
 	next := c.fetchRequest(end)
@@ -52,7 +53,8 @@ func (c *checker) openIdleSession(t *task.Task, conn *client.Conn,
 	return next
 }
 
-// missesRecord sends a fetch and a record, and reports whether the response is late or empty.
+// missesRecord sends the fetch and produces a record. It reports whether the Fetch response is late
+// or has no records.
 func (c *checker) missesRecord(t *task.Task, conn *client.Conn, fetch *kmsg.FetchRequest,
 	pipelined bool) bool {
 	var call *client.Call

@@ -59,7 +59,7 @@ func (c *checker) checkLongPoll(t *task.Task) {
 }
 
 func (c *checker) fetchRequest(from kafka.Offset) *kmsg.FetchRequest {
-	const fetchFromFollower = 11 // KIP-392
+	const fetchFromFollower = 11 // the first Fetch version that followers serve (KIP-392)
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(rpc.DrawVersion(&c.draw, fetchFromFollower, clients.FetchVersionMax))
 	request.MaxBytes, request.SessionEpoch = 1<<20, -1

@@ -11,13 +11,14 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// checkLog compares the recovered log with the appended batches, and drops the batches that a crash
-// legally lost from the expected state.
+// checkLog compares the recovered log with the appended batches. If a crash legally lost some
+// batches, it removes them from the expected state.
 func (f *Follower) checkLog(t *task.Task, l *log.Log) error {
 	end := l.LogEndOffset()
 	least := f.flushed
 	if f.truncatingTo != kafka.NoOffset && end < least {
-		// Either a truncation was partly applied before the disk failed, or the log has lost data.
+		// A truncation was in progress, so the log may legally end as early as its target. Lower the
+		// minimum end offset accordingly; a log that ends below the target has lost data.
 		f.dropFrom(max(f.truncatingTo, end))
 		least = f.end()
 	}

@@ -48,7 +48,7 @@ type Follower struct {
 	verified int
 }
 
-// Add adds the machine.
+// Add adds the follower's machine to the run.
 func Add(r *harness.Run) *Follower {
 	f := &Follower{run: r, draw: chance.New(r.Shape.Seed, "what leaders send"),
 		truncatingTo: kafka.NoOffset}
@@ -170,7 +170,8 @@ func (f *Follower) truncate(t *task.Task, l *log.Log) error {
 	return nil
 }
 
-// dropFrom drops the truncated batches, including one that contains the offset.
+// dropFrom removes from the expected state every batch at or after an offset, including a batch
+// that contains the offset.
 func (f *Follower) dropFrom(to kafka.Offset) {
 	f.sent = slices.DeleteFunc(f.sent, func(b batch.Batch) bool { return b.LastOffset() >= to })
 	f.flushed, f.truncatingTo = min(f.flushed, f.end()), kafka.NoOffset
@@ -189,7 +190,8 @@ func (f *Follower) fail(format string, args ...any) {
 	f.run.World.Fail(f.Node.Name(), "its log: "+fmt.Sprintf(format, args...))
 }
 
-// followerPlaces omits the files that the simulated follower never writes.
+// followerPlaces returns the crash points, except those on files that the simulated follower never
+// writes.
 func followerPlaces() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(),
 		func(p disk.Place) bool {

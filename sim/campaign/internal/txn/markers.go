@@ -35,8 +35,9 @@ func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition
 	}
 }
 
-// recordMarkers records the partitions that must have this transaction's marker before a KIP-890
-// client's next transaction can write to them.
+// recordMarkers records in p.marked which partitions the ended transaction wrote to. With the new
+// protocol (KIP-890), each of these partitions must have the transaction's marker before it accepts
+// the next transaction's records. The old protocol has no such guarantee, so p.marked is cleared.
 func (p *txnProducer) recordMarkers(one *attempt, old bool) {
 	for i := range p.marked {
 		p.marked[i] = !old && one.counts[i] > 0

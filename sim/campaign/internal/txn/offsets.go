@@ -13,7 +13,8 @@ import (
 	"odradek/sim/chance"
 )
 
-// commitOffset commits the transaction's number as the group's offset.
+// commitOffset commits a group offset within the transaction, using the transaction's number as the
+// offset. old selects the protocol before KIP-890.
 func (p *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt, old bool) bool {
 	if old {
 		q := kmsg.NewPtrAddOffsetsToTxnRequest()
@@ -40,7 +41,9 @@ func (p *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 	if p.commit(t, op, q, p.offsetPartition, int64(p.count)) != kafka.None {
 		return false
 	}
-	// Check stability only on a single node: in a cluster, a deposed coordinator may still respond.
+	// Sometimes ask whether the offset is stable. It must not be while this transaction is open, so
+	// txnProducer.end fails the run if the offset was reported stable and the transaction later
+	// commits. Ask only on a single node: in a cluster, a deposed coordinator may still respond.
 	if p.Run.Shape.Nodes == 1 && op.OneIn(4) {
 		if conn := p.Client.Coordinator(t, transactedGroup, rpc.DrawVersion(op, 0, 6)); conn != nil {
 			_, one.stable = stableOffset(t, conn, transactedGroup, p.offsetPartition)
@@ -66,7 +69,7 @@ func (a *attempt) recordOffset(group string, partition kafka.TopicPartition, off
 func (p *txnProducer) commitAsZombie(t *task.Task, op *chance.Stream,
 	q *kmsg.TxnOffsetCommitRequest) {
 	if q.MemberID, q.Generation = "gone", 1; p.count%2 == 0 {
-		q.Group = derivedGroup // this group may have members
+		q.Group = derivedGroup // also try the transformers' group, which may have members
 	}
 	response, ok := p.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
 	if ok && len(response.Topics) == 1 && response.Topics[0].Partitions[0].ErrorCode == 0 {

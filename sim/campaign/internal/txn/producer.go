@@ -45,15 +45,16 @@ type txnProducer struct {
 	sequences [transactedPartitions]kafka.Sequence
 	count     int
 	// abortedEarly is set if the last transaction was aborted with a batch in flight. The epoch must
-	// be bumped before the next.
+	// be bumped before the next transaction.
 	abortedEarly bool
 	// seenTo is the highest offset that the producer's read_committed fetches have reached in each
 	// partition.
 	seenTo [transactedPartitions]int64
-	// unsure is set if a non-transactional commit may still take effect.
+	// unsure is set if a non-transactional offset commit was not acknowledged, and so may still take
+	// effect.
 	unsure bool
-	// late is the last EndTxn request, which transact sometimes sends again. It is nil with the old
-	// protocol, in which a duplicate would end the next transaction.
+	// late is the last EndTxn request, which transact sometimes sends again as a delayed duplicate. It
+	// is nil with the protocol before KIP-890, in which a duplicate would end the next transaction.
 	late *kmsg.EndTxnRequest
 	// marked is true for the partitions that must have the last transaction's marker before they
 	// accept records of the next transaction; see recordMarkers.
@@ -66,7 +67,8 @@ type attempt struct {
 	// counts holds the number of records sent to each partition.
 	counts [transactedPartitions]int
 	// stable is set if OffsetFetch reported the group's offset as stable after this transaction had
-	// sent an offset commit. The transaction must have ended by then.
+	// sent an offset commit. That is legal only if the transaction had already ended, for example by
+	// timing out.
 	stable bool
 }
 
@@ -294,8 +296,8 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 		}
 	}
 	if code != kafka.None || old && again {
-		// An earlier request may still be in flight. With the old protocol it could end the next
-		// transaction.
+		// Request a new epoch before the next transaction. An earlier EndTxn may still be in flight, and
+		// with the old protocol it could otherwise end that transaction.
 		p.producer = kafka.NoProducerID
 		return
 	}

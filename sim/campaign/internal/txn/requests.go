@@ -33,8 +33,8 @@ func (p *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	return code
 }
 
-// isOpen reports whether the transaction must still be open: its ID is not shared, and it has not
-// timed out on any clock.
+// isOpen reports whether the transaction is certainly still open: no other producer shares its
+// transactional ID, its timeout has not passed, and the run has no clock jumps.
 func (p *txnProducer) isOpen() bool {
 	shared := slices.ContainsFunc(p.shared.transactors,
 		func(other *txnProducer) bool { return other != p && other.id == p.id })

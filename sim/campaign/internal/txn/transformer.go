@@ -115,7 +115,7 @@ func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bo
 	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
 	switch {
 	case !ok || epoch < 0:
-		return false // keep the old membership, and continue as a zombie
+		return false // after a lost response or a leave, keep the old epoch and assignment (a zombie)
 	case reply.ErrorCode != 0:
 		if code := kafka.ErrorCode(reply.ErrorCode); code == kafka.ErrUnknownMemberID ||
 			code == kafka.ErrFencedMemberEpoch {

@@ -20,7 +20,8 @@ import (
 	"odradek/sim/client"
 )
 
-// stableTimeout is how long an abandoned transaction may stay open: its timeout plus a startup.
+// stableTimeout is how long an abandoned transaction may stay open: the transaction timeout plus
+// the time for a broker to start.
 const stableTimeout = 30 * time.Second
 
 // verifier reads back the outcome of all transactions during a scan.
@@ -71,8 +72,8 @@ func (v *verifier) checkTransactions(t *task.Task) {
 	}
 }
 
-// awaitComplete waits until the coordinator has completed a prepared transaction. Consumers might
-// not notice a stuck one, but it blocks the producer.
+// awaitComplete waits until the coordinator has completed a prepared transaction. A transaction
+// that is stuck in a Prepare state blocks its producer, even if consumers notice nothing.
 func (v *verifier) awaitComplete(t *task.Task, id string) {
 	state := "unknown"
 	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {

@@ -47,7 +47,7 @@ func aimFaults(n *harness.Node, kind, subject string) {
 	switch kind {
 	case broker.Appends:
 		if n.Run.Shape.Nodes < 2 {
-			n.HasNews() // the harness does this for clusters
+			n.HasNews() // lets a fault follow the append; in cluster runs the harness does this
 		}
 		if subject == transacted || subject == derived {
 			n.HasWritten()

@@ -15,10 +15,10 @@ import (
 // seedsDefault applies unless ODRADEK_SEED selects a seed or a range.
 const seedsDefault = 20
 
-// coverageSeedsMin is the size from which a campaign must reach every event of the testbed.
+// A campaign of at least coverageSeedsMin seeds must reach every testbed event.
 const coverageSeedsMin = 200
 
-// TestCampaign gives the seeds to the operator families in turn.
+// TestCampaign assigns the seeds to the operator families round-robin.
 func TestCampaign(t *testing.T) {
 	first, last := 1, suite.Size(3, seedsDefault)
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {

@@ -10,7 +10,7 @@ import (
 	"odradek/streams/internal/store"
 )
 
-// noHorizon is the horizon of a store without a TTL.
+// noHorizon is the expiry horizon (the lowest unexpired timestamp) of a store without a TTL.
 const noHorizon = math.MinInt64
 
 // contents are the entries of a store, by key.
@@ -18,7 +18,7 @@ type contents map[string]gateway.Record
 
 func contentsOf(s store.Committed) contents {
 	c := contents{}
-	_ = s.Range(nil, nil, func(key, value []byte, timestamp int64) bool { // memory cannot fail
+	_ = s.Range(nil, nil, func(key, value []byte, timestamp int64) bool { // a memory store cannot fail
 		c[string(key)] = gateway.Record{Key: append([]byte{}, key...),
 			Value: append([]byte{}, value...), Timestamp: timestamp}
 		return true
@@ -41,8 +41,9 @@ func (c contents) apply(records []gateway.Record) contents {
 	return c
 }
 
-// compare returns the entries of the lowest key at which two stores differ, or nil. It ignores
-// entries older than horizon, since the time at which expired entries are deleted may vary.
+// compare returns the two stores' entries for the lowest key at which they differ, or nil if they
+// are equal. It ignores entries older than horizon, since the time at which expired entries are
+// deleted may vary.
 func (c contents) compare(want contents, horizon int64) *difference {
 	if maps.EqualFunc(c, want, testbed.Equal) {
 		return nil

@@ -16,7 +16,7 @@ import (
 type Failure struct {
 	Rule  string
 	Text  string // the first difference
-	Cause string // the likely one, with its remedy
+	Cause string // the likely cause and its remedy
 }
 
 // The rules. docs/simulation-rules.md describes them.
@@ -66,10 +66,10 @@ func (r *run) bedFailure(f *sim.Failure) *Failure {
 	return &Failure{f.Rule, strings.TrimSpace(f.Error() + "\n" + f.Detail), cause}
 }
 
-// difference has two sequences from the first position at which they differ.
+// difference holds the remainders of two record sequences, starting at their first mismatch.
 type difference struct{ got, want []gateway.Record }
 
-// compare returns nil if two sequences are equal.
+// compare returns the first difference between two sequences, or nil if they are equal.
 func compare(got, want []gateway.Record) *difference {
 	for len(got) > 0 && len(want) > 0 && testbed.Equal(got[0], want[0]) {
 		got, want = got[1:], want[1:]
@@ -80,12 +80,12 @@ func compare(got, want []gateway.Record) *difference {
 	return &difference{got, want}
 }
 
-// show formats the two records on labelled lines.
+// show formats the two mismatched records, one per line. The arguments are the labels of the lines.
 func (d *difference) show(got, want string) string {
 	return line(got, d.got...) + line(want, d.want...)
 }
 
-// line formats the first of some records.
+// line formats a labelled line with the first of records, or "nothing" if there are none.
 func line(label string, records ...gateway.Record) string {
 	text := fmt.Sprintf("\n  %-11s", label+":")
 	if len(records) == 0 {

@@ -11,7 +11,8 @@ import (
 	"odradek/streams/internal/graph"
 )
 
-// A late JoinGroup of an earlier process takes the instance ID. Few seeds have one.
+// A delayed JoinGroup from an earlier process takes over the instance ID and fences the running
+// instance. Few campaign seeds reach this case.
 func TestAnInstanceSurvivesBeingFencedOnce(t *testing.T) {
 	bed := testbed.New(testbed.Config{Brokers: 1})
 	bed.CreateTopics([]gateway.TopicSpec{

@@ -39,7 +39,8 @@ func (r *run) checkLogs(written testbed.Records) *Failure {
 	return nil
 }
 
-// compareLog expects the written records at their offsets, and the input in between.
+// compareLog checks that each record of written is in log at its offset, and that the remaining
+// records of log equal input.
 func compareLog(log, written, input []gateway.Record) *difference {
 	unclaimed := map[int64][]gateway.Record{}
 	for i, r := range log {
@@ -63,7 +64,7 @@ type localCopy struct {
 	process, store string
 	partition      int32
 	checkpoint     int64
-	following      bool // it reads the changelog instead of writing it
+	following      bool // the copy reads the changelog instead of writing it
 	contents       contents
 }
 
@@ -89,7 +90,8 @@ func (r *replay) checkCopies(copies []localCopy, written testbed.Records) *Failu
 			if record.Offset < c.checkpoint {
 				want.apply(records[i : i+1])
 			} else if c.following {
-				// Compaction may have removed the key's earlier records before the copy read them.
+				// This key was written again after the checkpoint, so compaction may have removed its earlier
+				// records before the copy read them. Exclude it from the comparison.
 				delete(want, string(record.Key))
 				delete(c.contents, string(record.Key))
 			}

@@ -17,15 +17,15 @@ import (
 
 const inventoryFile = "inventory"
 
-// process is an engine and its engine.Observer.
+// process is a simulated process. It runs an engine and implements engine.Observer for it.
 type process struct {
 	*testbed.Process
 	engine.NoObserver
 	graph   *graph.Graph
 	engine  *engine.Engine
-	err     error   // that ended the engine
+	err     error   // the error that Engine.Run returned
 	pending []event // not yet attached to a commit
-	// globals has, for each of graph.Globals, the updates that produce its current contents.
+	// globals[i] lists the updates that produce the current contents of the store graph.Globals[i].
 	globals [][]store.Record
 }
 
@@ -34,7 +34,7 @@ type event struct {
 	task    engine.TaskID
 	start   *start // nil for a step
 	step    task.Step
-	globals [][]store.Record // that the step saw
+	globals [][]store.Record // the global stores' updates that the step saw
 }
 
 // start is the state that a task restored.
@@ -76,7 +76,7 @@ func (p *process) loadInventory() (stores []engine.LocalStore) {
 
 func (p *process) saveInventory(stores []engine.LocalStore) {
 	write := func(w io.Writer) error { return json.NewEncoder(w).Encode(stores) }
-	_ = p.Files.Replace(inventoryFile, write) // it is only a hint
+	_ = p.Files.Replace(inventoryFile, write) // the inventory is only a hint
 }
 
 // Opened implements engine.Observer.

@@ -14,10 +14,11 @@ const drainRoundsMax = 50
 // offsets has one offset per partition.
 type offsets map[gateway.TopicPartition]int64
 
-// awaitProcessed waits until the input and the records that follow from it are committed.
+// awaitProcessed waits until the input and all records derived from it are processed and committed.
 func (r *run) awaitProcessed() *Failure {
 	for range drainRoundsMax {
-		// Offsets come first, so that the ends include the output of the work that they cover.
+		// Read the committed offsets first, so that the end offsets include the output of the committed
+		// work.
 		committed := r.committedOffsets()
 		r.bed.Sync()
 		ends := r.ends()
@@ -31,12 +32,12 @@ func (r *run) awaitProcessed() *Failure {
 	return nil
 }
 
-// await waits until obstacle returns "".
-func (r *run) await(obstacle func() string) *Failure {
-	if r.bed.Await(func() bool { return obstacle() == "" }) || r.bed.Failed() {
+// await waits until pending, which describes the unmet condition, returns "".
+func (r *run) await(pending func() string) *Failure {
+	if r.bed.Await(func() bool { return pending() == "" }) || r.bed.Failed() {
 		return nil
 	}
-	return stalled(obstacle())
+	return stalled(pending())
 }
 
 func (r *run) committedOffsets() offsets {
@@ -100,7 +101,7 @@ func (r *run) awaitReplicas() *Failure {
 	})
 }
 
-// lag describes how a store is behind its topic, or returns "".
+// lag describes how a store lags behind its topic, or returns "" if it has caught up.
 func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
 	p := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
 	if !s.Spec.Global {

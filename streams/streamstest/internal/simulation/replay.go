@@ -24,11 +24,12 @@ type replay struct {
 	unread testbed.Records
 	// unmatched has the records of the current commit that the replay has not produced yet.
 	unmatched testbed.Records
-	output    testbed.Records // of the current step
+	output    testbed.Records // the output of the current step
 }
 
-// checkReplay replays the run. After a difference, a second replay distinguishes state that the
-// topology owns from state that outlives it.
+// checkReplay replays the run. If the replay differs from the run, a second replay finds the likely
+// cause. If both replays agree, the topology keeps state in a local variable. Otherwise it is
+// nondeterministic or uses a package-level variable.
 func (r *run) checkReplay() (*replay, *Failure) {
 	first := &replay{run: r}
 	f := first.check()
@@ -149,7 +150,8 @@ func (r *replay) consume(e event) *Failure {
 		r.describe(e))
 }
 
-// checkOffsets checks that committed offsets separate the processed records from the others.
+// checkOffsets checks that each committed offset is after all processed records, and not after any
+// unprocessed record.
 func (r *replay) checkOffsets(committed []gateway.Offset) *Failure {
 	for _, o := range committed {
 		all, unread := r.bed.Records(o.TopicPartition), r.unread[o.TopicPartition]

@@ -17,10 +17,11 @@ type replayTask struct {
 	*task.Task
 	id     engine.TaskID
 	stores []replayStore
-	starts int // of the simulated task, so far
+	starts int // how often the simulated task has started so far
 }
 
-// replayStore is a store of the replay, and the committed changelog of its simulated counterpart.
+// replayStore pairs a store of the replay with the contents that the simulated task has committed
+// to that store's changelog.
 type replayStore struct {
 	*store.Store
 	spec   *graph.Store
@@ -83,7 +84,7 @@ func (t *replayTask) commit(written testbed.Records) *Failure {
 		if len(records) == 0 && !s.Dirty() {
 			continue
 		}
-		_ = s.Commit(state.Checkpoint{}) // memory cannot fail
+		_ = s.Commit(state.Checkpoint{}) // a memory store cannot fail
 		d := s.logged.apply(records).compare(contentsOf(s.Committed()), t.horizon(s.spec))
 		if d != nil {
 			return failf(ruleState, causeVariable, "store %q of task %v differs from a replay "+
@@ -94,8 +95,8 @@ func (t *replayTask) commit(written testbed.Records) *Failure {
 	return nil
 }
 
-// replayGlobal is a global store. Instances read its topic at their own pace, so the replay sets it
-// to what each step saw.
+// replayGlobal is a global store of the replay. Instances read the store's topic at their own pace,
+// so before each step the replay sets the store to the contents that the step saw.
 type replayGlobal struct {
 	*store.Store
 	applied []store.Record
@@ -104,8 +105,8 @@ type replayGlobal struct {
 func (g *replayGlobal) set(updates []store.Record) {
 	if n := len(g.applied); n > len(updates) || n > 0 && &g.applied[0] != &updates[0] {
 		g.applied = nil
-		_ = g.Clear() // memory cannot fail
+		_ = g.Clear() // a memory store cannot fail
 	}
-	_ = g.Restore(updates[len(g.applied):], state.Checkpoint{}) // memory cannot fail
+	_ = g.Restore(updates[len(g.applied):], state.Checkpoint{}) // a memory store cannot fail
 	g.applied = updates
 }

@@ -14,13 +14,14 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// Config describes a run. streamstest.Simulation documents the fields that it shares.
+// Config describes a run. Fields that also exist in streamstest.Simulation are documented there.
 type Config struct {
 	Seed uint64
-	// Build is called for each process and each replay. Graph is one of its results.
+	// Build builds a new graph for each process and each replay. Graph holds one such graph, for
+	// inspecting the topology.
 	Build      func() (*graph.Graph, error)
 	Graph      *graph.Graph
-	Partitions graph.Partitions // of all topics
+	Partitions graph.Partitions // the partition counts of all topics
 	Input      []testbed.Input
 	Policy     task.Policy
 
@@ -32,7 +33,7 @@ type Config struct {
 // Result is the outcome of a run.
 type Result struct {
 	Report  testbed.Report
-	Shape   string          // what the seed chose
+	Shape   string          // describes the configuration that the seed chose
 	Failure *Failure        // nil if all checks passed
 	Records testbed.Records // the committed records of all topics
 }

@@ -201,14 +201,15 @@ func batches(t *streams.Topology, in stream) stream {
 	})
 }
 
-// picky is a codec that cannot decode some values.
-type picky struct{ streams.Codec[int64] }
+// faultyCodec fails to decode values that contain the digit 7.
+type faultyCodec struct{ streams.Codec[int64] }
 
-func (p picky) Decode(data []byte) (int64, error) {
+func (p faultyCodec) Decode(data []byte) (int64, error) {
 	return p.Codec.Decode(bytes.ReplaceAll(data, []byte("7"), []byte("?")))
 }
 
-// failing fails in a codec, and downstream of records, timers, closed windows and flushes.
+// failing builds a topology that fails in a codec, and downstream of records, timers, closed
+// windows and flushes.
 func failing(t *streams.Topology) {
 	fail := func(v int64) (int64, error) {
 		if v%7 == 3 {
@@ -216,7 +217,7 @@ func failing(t *streams.Topology) {
 		}
 		return v / (v % 13), nil // panics for a multiple of 13
 	}
-	in := batches(t, streams.From(t, "a", streams.String, picky{streams.Decimal}))
+	in := batches(t, streams.From(t, "a", streams.String, faultyCodec{streams.Decimal}))
 	grouped := in.WithCodecs(streams.String, streams.Decimal).GroupByKey()
 	closed := streams.WindowedBy(grouped, streams.TumblingWindows(200*ms).EmitOnClose())
 	streams.TryMapValues(closed.Reduce("windows", sum).ToStream(), fail).

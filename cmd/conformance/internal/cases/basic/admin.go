@@ -69,8 +69,8 @@ func adminCases() []suite.Case {
 }
 
 const (
-	// connectionLimit is high enough for the commands that set the limit, and for connections that
-	// earlier cases are still closing.
+	// connectionLimit is the limit that connectionLimits sets. It leaves room for the admin commands
+	// that change the limit, and for connections that earlier cases are still closing.
 	connectionLimit    = 50
 	connectionAttempts = 100
 )

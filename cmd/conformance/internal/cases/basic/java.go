@@ -15,8 +15,8 @@ import (
 
 // javaStep is one invocation of a Kafka tool.
 type javaStep struct {
-	// line is the tool's name and arguments, separated by spaces. The --bootstrap-server flag replaces
-	// @, or is appended if there is no @.
+	// line is the tool's name and arguments, separated by spaces. An @ in line marks the place of the
+	// --bootstrap-server flag. Without an @, the flag is appended.
 	line string
 	// want is a regular expression that must match the tool's stdout. If fails is set, the tool must
 	// fail and want must match the error.

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// sessionPartitions is the size of the fetch session. Only one partition at a time receives a
-	// record, and the broker must not resend the others.
+	// sessionPartitions is the number of partitions in the fetch session. Only one of them at a time
+	// receives a record, and the broker must omit the others from its incremental Fetch response.
 	sessionPartitions = 40
 	sessionRecords    = 200
 )
@@ -39,8 +39,8 @@ func sessionCases() []suite.Case {
 	}
 }
 
-// produceAndTail writes one record at a time to a random partition. A consumer at the end of all
-// partitions must receive each record once, in order. before is called before each write.
+// produceAndTail writes one record at a time to a random partition. A consumer that tails all
+// partitions must receive each record once, in order. It calls before(i) ahead of writing record i.
 func produceAndTail(ctx context.Context, s *suite.Suite, before func(i int) error) error {
 	topic, err := s.CreateTopic(ctx, sessionPartitions)
 	if err != nil {
@@ -50,8 +50,9 @@ func produceAndTail(ctx context.Context, s *suite.Suite, before func(i int) erro
 	for p := range int32(sessionPartitions) {
 		starts[p] = kgo.NewOffset().At(0)
 	}
-	// With the defaults, the client waits several seconds to refresh its metadata after a broker
-	// restart, and as long again before it fetches the rediscovered partitions.
+	// Shorten the metadata and fetch waits. With the defaults, the client waits several seconds to
+	// refresh its metadata after a broker restart, and several more before it fetches the partitions
+	// again.
 	client, err := s.Franz().Open(kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.FetchMaxWait(200*time.Millisecond),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: starts}))

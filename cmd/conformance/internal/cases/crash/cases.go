@@ -18,8 +18,8 @@ import (
 const (
 	// killCount is the number of kills while the producer runs.
 	killCount = 5
-	// loadInterval is the delay before each repetition of the input lines. With it, the producer
-	// outlasts the kills but writes little enough to compare in memory.
+	// loadInterval is the delay before each repetition of the input lines. It throttles the producer,
+	// which runs through all the kills, so that its output is small enough to compare in memory.
 	loadInterval = 20 * time.Millisecond
 	// pollInterval is the delay between checks of the end offset.
 	pollInterval = 5 * time.Millisecond
@@ -53,7 +53,7 @@ type repeatingReader struct {
 	lines  []byte
 	stop   chan struct{}
 	rest   []byte // unread part of the current copy
-	copies int    // including the current one
+	copies int    // copies started so far, including the current one
 }
 
 // Read implements io.Reader.

@@ -40,9 +40,9 @@ consumer.heartbeat.interval.ms=500
 enable.metrics.push=false
 `
 
-// connectProperties configures the worker. The timeouts are short so that a restarted worker
-// resumes quickly. It must wait for the killed worker's session to expire, and it cannot read the
-// offsets topic to the end until the killed worker's open transaction times out.
+// connectProperties configures the Connect worker. The session and transaction timeouts are short
+// because a restarted worker must wait for both. The killed worker's session must expire, and its
+// open transaction must time out before the offsets topic can be read to the end.
 const connectProperties = `bootstrap.servers={bootstrap}
 group.id={name}-connect
 exactly.once.source.support={support}
@@ -100,8 +100,8 @@ func newApplication(
 		os.WriteFile(file, []byte(strings.ReplaceAll(properties, "{dir}", dir)), 0o600))
 }
 
-// start launches the program. The first process writes a class data sharing archive when it stops,
-// which makes later processes start faster.
+// start launches the program. The first process writes a JVM class data sharing archive (a cache of
+// loaded classes) when it stops, which makes later processes start faster.
 func (a *application) start() error {
 	archive := "-XX:SharedArchiveFile="
 	if a.started.IsZero() {

@@ -13,7 +13,7 @@ import (
 const (
 	// vocabularySize is the number of distinct words, each of two letters.
 	vocabularySize = 26 * 26
-	// wordsPerLine does not count the line number.
+	// wordsPerLine is the number of words in an input line, excluding the line number.
 	wordsPerLine = 5
 )
 
@@ -50,9 +50,9 @@ func (in *wordInput) addRandom() string {
 	return in.add(words...)
 }
 
-// addLast appends a line that contains every word used so far. In each output partition, the
-// records for this line follow any earlier duplicates, so a checker that has read them has also
-// seen the duplicates.
+// addLast appends a line that contains every word used so far. The counts that this line produces
+// therefore come last in every output partition, so a checker that has read them has also read any
+// earlier duplicates.
 func (in *wordInput) addLast() string {
 	return in.add(slices.Sorted(maps.Keys(in.occurrences))...)
 }
@@ -170,8 +170,8 @@ func (o *outcomes) marker(producer partitionProducer, producerEpoch int16, commi
 }
 
 // check verifies that the number of committed records equals recordsRead, the number that a
-// read_committed consumer received. It also requires at least one aborted record, without which the
-// run proves nothing.
+// read_committed consumer received. It also requires at least one aborted record, as evidence that
+// a kill interrupted a transaction.
 func (o *outcomes) check(recordsRead int) error {
 	switch {
 	case len(o.open) > 0:

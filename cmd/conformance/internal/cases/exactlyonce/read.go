@@ -24,7 +24,8 @@ func (r *killRun) newConsumer(isolation kgo.IsolationLevel) (*kgo.Client, error)
 
 // consume checks the records that r.consumer has fetched since the last call.
 func (r *killRun) consume() error {
-	var noWait context.Context // nil: PollFetches returns what is buffered
+	// with a nil context, PollFetches returns buffered records without waiting
+	var noWait context.Context
 	fetches := r.consumer.PollFetches(noWait)
 	for _, failed := range fetches.Errors() {
 		if _, lost := errors.AsType[*kgo.ErrDataLoss](failed.Err); lost {

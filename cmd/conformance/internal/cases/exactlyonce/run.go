@@ -32,8 +32,8 @@ const (
 	lineInterval = 50 * time.Millisecond
 	// killIntervalMin and killIntervalMax bound the time between kills.
 	killIntervalMin, killIntervalMax = 2 * time.Second, 4 * time.Second
-	// downtimeMax bounds the time until a killed node restarts. The node may restart before or after
-	// its partitions get new leaders.
+	// downtimeMax bounds the random time until a killed node restarts. It is chosen so that the node
+	// may restart either before or after its partitions get new leaders.
 	downtimeMax = 2 * time.Second
 	// taskCheckInterval is how long Connect may go without a commit before supervise checks the status
 	// of its task.
@@ -199,7 +199,8 @@ func (r *killRun) catchUp(ctx context.Context) (ends kadm.ListedOffsets, err err
 	if err := r.until(ctx, r.checker.missing); err != nil {
 		return nil, err
 	}
-	// A duplicate count may arrive in the transaction after the one that completes the output.
+	// Keep checking for a while. The output is complete, but a duplicate count could still arrive in
+	// the next transaction.
 	if err := r.pause(ctx, killIntervalMax); err != nil {
 		return nil, err
 	}

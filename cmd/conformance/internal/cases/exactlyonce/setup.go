@@ -80,8 +80,9 @@ func (r *killRun) prepare(ctx context.Context, atLeastOnce string) error {
 	return err
 }
 
-// startApplications runs both applications until they have committed, stops them cleanly so that
-// they write their class archives, and restarts them.
+// startApplications runs both applications until they have committed, and then stops and restarts
+// them. The clean stop makes each JVM write its class data sharing archive, which speeds up later
+// starts.
 func (r *killRun) startApplications(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*stallTimeout)
 	defer cancel()

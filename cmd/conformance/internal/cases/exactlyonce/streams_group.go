@@ -34,7 +34,7 @@ enable.metrics.push=false
 
 // streamsGroupRun is a word count by two Kafka Streams instances in a streams group.
 type streamsGroupRun struct {
-	// Suite is a copy that uses the run's own broker.
+	// Suite is a copy of the caller's suite, changed to use this run's own broker.
 	suite.Suite
 	kafka     *kgo.Client
 	instances []*application

@@ -134,8 +134,8 @@ func upgradedGroup(ctx context.Context, s *suite.Suite) error {
 // upgradeMembers is the number of different clients in upgradedGroup. Each one lengthens the case.
 const upgradeMembers = 3
 
-// replace starts members with the given protocol one at a time, and stops an old member for each,
-// until no old member remains.
+// replace replaces the group's members one at a time. For each program, it starts a member with the
+// given protocol and stops an old member. No old member remains at the end.
 func (r *groupRun) replace(
 	ctx context.Context, programs []*member.Program, protocol string,
 ) error {

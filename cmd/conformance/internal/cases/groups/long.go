@@ -43,7 +43,8 @@ const (
 // RunMany runs the long check groups-many, whose large groups consume a topic with the given number
 // of partitions.
 func RunMany(ctx context.Context, s *suite.Suite, partitions int) error {
-	// Both groups share the topic, because the open file limit may not allow two.
+	// The classic and the consumer group share one topic, because the open file limit may be too low
+	// for two topics of this size.
 	topic := &largeTopic{partitions: partitions}
 	s.Timeout = largeGroupTimeout * 2
 	return s.Run(ctx, []suite.Case{
@@ -97,7 +98,7 @@ func largeGroup(
 	connections := make([]*rawConnection, largeGroupSize)
 	var members sync.WaitGroup
 	defer func() {
-		if err != nil { // a member's failure explains any other error
+		if err != nil { // add any member's error, which is the likely cause
 			err = errors.Join(context.Cause(ctx), err)
 		}
 		cancel(nil)
@@ -260,7 +261,7 @@ func commitOffsets(ctx context.Context, admin *kadm.Client, topic string) error 
 	return failed.Get()
 }
 
-// errWrongOffset is not retriable.
+// errWrongOffset fails the check at once. Other errors of checkOffsets are retried.
 var errWrongOffset = errors.New("a committed offset was lost or changed")
 
 // checkOffsets verifies the offsets of up to groupsPerFetch groups, starting at group number from.

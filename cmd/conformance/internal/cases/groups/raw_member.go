@@ -19,7 +19,7 @@ import (
 const (
 	// rawFrameMax limits the size of a response. The leader's JoinGroup response lists all members.
 	rawFrameMax = 64 << 20
-	// rawHeartbeatInterval is also the delay before a retry.
+	// rawHeartbeatInterval is the delay between classic heartbeats, and before a retry.
 	rawHeartbeatInterval = time.Second
 	// rawTimeout is the session and rebalance timeout. It is long so that no member expires on a busy
 	// machine.
@@ -82,7 +82,7 @@ type rawGroup struct {
 
 // rawState is a member's view of its assignment.
 type rawState struct {
-	generation int32 // or the member epoch
+	generation int32 // the member epoch in the consumer protocol
 	owned      []int32
 }
 

@@ -25,8 +25,8 @@ import (
 const (
 	// groupPartitions is large enough to give every client a partition.
 	groupPartitions = 12
-	// loadInterval and loadRecords set a rate that the slowest client, which commits after each batch,
-	// can sustain.
+	// The producer writes loadRecords records every loadInterval. The slowest client, which commits
+	// after each batch, can sustain that rate.
 	loadInterval = 20 * time.Millisecond
 	loadRecords  = 6
 	// observeInterval is the delay between the observer's OffsetFetch requests.
@@ -72,7 +72,7 @@ func newGroupRun(ctx context.Context, s *suite.Suite) (*groupRun, error) {
 	client, err := s.Franz().Open(kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.RecordDeliveryTimeout(time.Minute),
-		kgo.UnknownTopicRetries(-1)) // the topic is new
+		kgo.UnknownTopicRetries(-1)) // retry until the new topic is known
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +181,7 @@ func (r *groupRun) awaitStable(ctx context.Context) error {
 	err := wait.For(ctx, suite.PollInterval, stableTimeout, func() error {
 		select {
 		case err := <-r.loadDone:
-			r.loadDone <- err // keep it for the next receiver
+			r.loadDone <- err // put it back, because finish also reads loadDone
 			return fmt.Errorf("the producer exited unexpectedly: %w", err)
 		default:
 		}
@@ -269,7 +269,8 @@ func (r *groupRun) finish(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
 	}
-	// After a timeout, the history check reports the missing commits.
+	// Wait until every partition is committed to its end. Ignore a timeout here, because the history
+	// check below reports the missing commits.
 	_ = wait.For(ctx, suite.PollInterval, commitTimeout, func() error {
 		o, err := r.fetchOffsets(ctx)
 		if err != nil {

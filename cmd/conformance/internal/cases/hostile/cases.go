@@ -22,7 +22,8 @@ const (
 	// Each non-reading connection requests a lot of data and reads no response.
 	nonReadingConnections = 50
 	nonReadingRequests    = 500
-	// Each partial connection announces a large frame and sends only its start.
+	// Each partial connection sends the length prefix of a large frame, but only the first bytes of
+	// the frame.
 	partialConnections = 200
 	partialFrameBytes  = 100 << 20
 	partialSentBytes   = 64 << 10
@@ -67,7 +68,8 @@ func sendRaw(ctx context.Context, s *suite.Suite, bytes []byte, wait time.Durati
 		return err
 	}
 	defer connection.Close()
-	_ = connection.SetDeadline(time.Now().Add(time.Second)) // the broker may have closed it
+	// fails if the broker has closed the connection
+	_ = connection.SetDeadline(time.Now().Add(time.Second))
 	_, _ = connection.Write(bytes)
 	_ = connection.SetReadDeadline(time.Now().Add(wait))
 	_, _ = connection.Read(make([]byte, 4096))
@@ -173,8 +175,8 @@ func unknownKeys(ctx context.Context, s *suite.Suite, b *bystander) error {
 	return b.check(ctx)
 }
 
-// withConnections opens count connections and calls use on each. It checks the bystander
-// periodically while they are open.
+// withConnections opens count connections and calls use on each. While they are open, it
+// periodically checks that the well-behaved client b is still served.
 func withConnections(ctx context.Context, s *suite.Suite, b *bystander, count int,
 	use func(net.Conn) error) error {
 	var open []net.Conn

@@ -49,7 +49,7 @@ func fuzzRequests(ctx context.Context, s *suite.Suite, b *bystander) error {
 				return fmt.Errorf("before request %d: %w", i, err)
 			}
 		}
-		_ = connection.SetDeadline(time.Now().Add(fuzzTimeout)) // the broker may have closed it
+		_ = connection.SetDeadline(time.Now().Add(fuzzTimeout)) // fails if the connection is closed
 		_, err := connection.Write(format.AppendRequest(nil, request, int32(i)))
 		if err == nil && !hasNoResponse(request) {
 			err = discardResponse(connection)
@@ -114,7 +114,7 @@ func (f *fuzzer) request() kmsg.Request {
 		for i := range r.Topics {
 			r.Topics[i].Count = min(r.Topics[i].Count, fuzzPartitionsMax)
 		}
-	case *kmsg.AlterConfigsRequest: // broker configs would affect other clients
+	case *kmsg.AlterConfigsRequest: // only topic configs: broker configs would affect other clients
 		for i := range r.Resources {
 			r.Resources[i].ResourceType = kmsg.ConfigResourceTypeTopic
 		}

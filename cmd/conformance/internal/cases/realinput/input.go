@@ -21,12 +21,12 @@ import (
 )
 
 const (
-	// lineBytesMin is the minimum line length, including the newline. Source code has many short
-	// lines, but real records are rarely shorter than log lines.
+	// lineBytesMin is the minimum line length, including the newline. Shorter lines, which are common
+	// in source code, are skipped, because real records are rarely that short.
 	lineBytesMin = 60
 	// lineBytesMax excludes lines that are data rather than text.
 	lineBytesMax = 100_000
-	// sourceBytesMax is the size of the largest source file that is used.
+	// sourceBytesMax limits the size of a source file. Larger files are skipped.
 	sourceBytesMax = 16 << 20
 )
 

@@ -26,13 +26,15 @@ const Name = "real-input"
 const (
 	// parallelism is the number of clients that run at a time.
 	parallelism = 2
-	// spaceFactor is the required free space, in multiples of the input size. It covers the input, the
-	// active topics and as many recently deleted ones.
+	// spaceFactor is the required free space, in multiples of the input size. It covers the input
+	// file, the topic of each running transfer, and an equal number of deleted topics whose files
+	// still exist.
 	spaceFactor = 2 + 2*parallelism
 	// killCount is the number of evenly spaced broker kills during one write.
 	killCount = 3
-	// timeoutMin and transferRateMin, in bytes per second, set the timeout that detects a hung client.
-	// The rate is far below that of the slowest client on a busy machine.
+	// A client counts as hung if it transfers the input more slowly than transferRateMin, in bytes per
+	// second, but it is always given at least timeoutMin. The rate is far below that of the slowest
+	// client on a busy machine.
 	timeoutMin      = 2 * time.Minute
 	transferRateMin = 1 << 20
 )
@@ -95,8 +97,9 @@ func participants(s *suite.Suite) []clients.Client {
 	return all
 }
 
-// transfers returns the selected transfers. plain has every writer with every codec. killed has the
-// writers that retry idempotently across a broker restart.
+// transfers returns the transfers that -run selects, in two lists. The list plain combines every
+// writer with every codec. The list killed holds the transfers during which the broker is killed,
+// one for each writer that retries idempotently across a restart.
 func transfers(s *suite.Suite) (plain, killed []*transfer) {
 	all := participants(s)
 	add := func(to *[]*transfer, writer clients.Client, codec string, kills int) {
@@ -206,7 +209,7 @@ func (r *runner) timeout() time.Duration {
 // runTransfer creates a topic, writes the input, reads it with each reader and deletes the topic.
 func (r *runner) runTransfer(ctx context.Context, t *transfer) error {
 	r.topicLock.Lock()
-	topic, err := r.suite.CreateTopic(ctx, 1, "file.delete.delay.ms=1000") // free space soon
+	topic, err := r.suite.CreateTopic(ctx, 1, "file.delete.delay.ms=1000") // reclaim space early
 	r.topicLock.Unlock()
 	if err != nil {
 		return err
@@ -235,8 +238,8 @@ func (r *runner) write(ctx context.Context, t *transfer, topic string) (time.Dur
 	go func() { done <- t.writer.Produce(ctx, topic, t.codec, r.file.path) }()
 	end := int64(0)
 	for i := range t.kills {
-		// Wait at least until the log has grown since the previous kill, which proves that the writer has
-		// resumed.
+		// Space the kills evenly over the input. The log must also have grown since the previous kill,
+		// which proves that the writer has resumed.
 		at := max(end, r.file.lines*int64(i+1)/int64(t.kills+1))
 		var err error
 		if end, err = crash.RestartAfter(ctx, r.suite, topic, at, done); err != nil {

@@ -55,13 +55,15 @@ type securedClient func(ctx context.Context, attempts []*attempt) error
 // securedLine is the value that each client writes. It spans several TLS records.
 var securedLine = []byte(strings.Repeat("secret ", 10_000) + "\n")
 
-// These match how clients report the TLS alert unknown_ca and SASL_AUTHENTICATION_FAILED.
+// These patterns match the errors with which clients report the TLS alert unknown_ca and
+// SASL_AUTHENTICATION_FAILED.
 var (
 	certificateError = regexp.MustCompile(`unknown certificate authority|unknown[ _]ca`)
 	saslError        = regexp.MustCompile(
 		`(?i)rejected the credentials|SASL.?authentication.?(failed|error|exception)`)
-	// The broker rejects a token with a challenge (RFC 7628). franz-go aborts the authentication at
-	// that point. kafkajs ignores the challenge, and is disconnected on its first request.
+	// tokenError matches the errors for an invalid bearer token. The broker reports such a token in a
+	// SASL challenge (RFC 7628). franz-go aborts the authentication at that point. kafkajs ignores the
+	// challenge, and is disconnected on its first request.
 	tokenError = regexp.MustCompile(
 		`invalid_token|unexpected data in oauth response|KafkaJS\w+: Closed connection`)
 )
@@ -85,7 +87,8 @@ func Cases() (all []suite.Case) {
 					return err
 				}
 				defer b.broker.Kill()
-				return b.tryAll(ctx, client, name != "kcat") // kcat cannot use a signed token
+				// kcat skips OAUTHBEARER: it cannot use a signed token
+				return b.tryAll(ctx, client, name != "kcat")
 			}})
 	}
 	return append(all, suite.Case{Name: "security/under-load", Run: securityUnderLoad})

@@ -71,8 +71,8 @@ func securityUnderLoad(ctx context.Context, s *suite.Suite) error {
 	return u.checkWriters(ctx)
 }
 
-// writeCertificates replaces the certificates of `security try`, because the case needs CAs that
-// can issue further certificates.
+// writeCertificates replaces the certificates that `odradek security try` created, because the case
+// needs CAs that can issue further certificates.
 func (u *underLoad) writeCertificates() (err error) {
 	expires := time.Now().Add(time.Hour)
 	if u.authority, err = certs.NewAuthority("authority", expires); err != nil {
@@ -108,7 +108,8 @@ func (u *underLoad) change(ctx context.Context) error {
 
 // startWriters gives each user one writer that keeps its connections and one that reconnects.
 func (u *underLoad) startWriters(ctx context.Context) error {
-	// With these ACLs, losing WRITE on a topic fails Produce itself rather than an earlier request.
+	// Allow every user DESCRIBE and IDEMPOTENT_WRITE. A user that loses WRITE on its topic then fails
+	// at Produce, and not already at Metadata or InitProducerId.
 	_, describeErr := u.admin(ctx, nil, "acls", "allow", "*", "describe", "*")
 	_, idErr := u.admin(ctx, nil, "acls", "allow", "*", "idempotent-write", "--cluster")
 	if err := cmp.Or(describeErr, idErr); err != nil {
@@ -185,7 +186,8 @@ func (u *underLoad) clientTLS(presented ...tls.Certificate) *tls.Config {
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
 	config.RootCAs.AppendCertsFromPEM([]byte(u.authority.Certificate))
 	for _, pair := range presented {
-		// With config.Certificates, Go would withhold a certificate whose CA the broker does not list.
+		// Always present the certificate. If it were in config.Certificates, Go would withhold it once
+		// the broker no longer lists its CA as acceptable.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return &pair, nil
 		}
@@ -221,7 +223,7 @@ func (u *underLoad) renewByConfig(ctx context.Context) error {
 }
 
 // renew writes a new certificate to keyStore, calls announce, and waits until both TLS listeners
-// present it.
+// present the new certificate.
 func (u *underLoad) renew(ctx context.Context, announce func() error) error {
 	u.serial.Store(nil)
 	pair, err := issue(u.authority, u.keyStore, "broker", "127.0.0.1")
@@ -234,7 +236,7 @@ func (u *underLoad) renew(ctx context.Context, announce func() error) error {
 	want := pair.Leaf.SerialNumber.String()
 	for _, protocol := range []string{"SSL", "SASL_SSL"} {
 		if err := u.await(ctx, "the new certificate at "+protocol, func() bool {
-			serial, _ := u.handshake(ctx, protocol, pair) // empty after an error
+			serial, _ := u.handshake(ctx, protocol, pair) // serial is empty if the handshake failed
 			return serial == want
 		}); err != nil {
 			return err
@@ -341,8 +343,9 @@ func (u *underLoad) checkWriters(ctx context.Context) error {
 	return nil
 }
 
-// handshake returns the serial number of a listener's certificate. It uses TLS 1.2, in which a
-// rejected client certificate fails the handshake itself.
+// handshake connects to a listener and returns the serial number of the broker's certificate. It
+// uses TLS 1.2, because in TLS 1.3 the client's handshake succeeds even if the broker rejects the
+// client certificate.
 func (u *underLoad) handshake(
 	ctx context.Context, protocol string, presented tls.Certificate,
 ) (string, error) {

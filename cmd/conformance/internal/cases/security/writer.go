@@ -23,7 +23,8 @@ const (
 	roundRecords = 10
 	// roundsPerClient is the number of rounds after which a reconnecting loadWriter reconnects.
 	roundsPerClient = 5
-	// roundPause and failurePause leave CPU time for the admin commands.
+	// A loadWriter sleeps for roundPause after a successful round and for failurePause after a failed
+	// one. This leaves CPU time for the admin commands.
 	roundPause   = 5 * time.Millisecond
 	failurePause = 100 * time.Millisecond
 )
@@ -159,7 +160,8 @@ func (w *loadWriter) check(values []string) error {
 	return w.failure.Get()
 }
 
-// failureHook reports a client's failed connections and requests, which its retries would hide.
+// failureHook is a franz-go hook that reports each failed connection or request. The client's
+// retries would otherwise hide them.
 type failureHook func(error)
 
 func (report failureHook) OnBrokerConnect(

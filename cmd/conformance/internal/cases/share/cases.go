@@ -21,7 +21,8 @@ import (
 //go:embed ShareWorker.java
 var workerSource []byte
 
-// shareCase is a case that runs on a new queue.
+// shareCase is a test case. It receives a new shareQueue: a share group and a topic filled with
+// jobs.
 type shareCase = func(context.Context, *shareQueue) error
 
 // Cases returns the share/* cases.

@@ -61,7 +61,8 @@ func (q *shareQueue) configure(ctx context.Context) error {
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 			{Name: "share.auto.offset.reset", Value: new("earliest")},
 			{Name: "share.delivery.count.limit", Value: new(fmt.Sprint(queueDeliveryLimit))},
-			{Name: "share.record.lock.duration.ms", Value: new("15000")}, // the default minimum
+			// 15 s is the shortest lock duration that a broker allows by default.
+			{Name: "share.record.lock.duration.ms", Value: new("15000")},
 		}}}
 	response, err := request.RequestWith(ctx, q.admin)
 	if err != nil {

@@ -20,8 +20,8 @@ const caseTimeout = 15 * time.Minute
 type scenario struct {
 	name  string
 	setup server.KafkaOptions
-	// odradekArgs, if not nil, replaces Kafka's properties file, for scenarios in which Odradek would
-	// reject that file.
+	// odradekArgs, if not nil, makes Odradek start with these extra arguments and without Kafka's
+	// properties file. It is for scenarios in which Odradek would reject that file.
 	odradekArgs []string
 	// killed stops Kafka with SIGKILL.
 	killed bool
@@ -33,8 +33,8 @@ type scenario struct {
 	checkOdradek func(ctx context.Context, s *suite.Suite, b *server.Broker) error
 	// resume runs on either broker after each migration, once its contents are verified.
 	resume func(ctx context.Context, address string) error
-	// describe returns state that is not part of a dump. Odradek must preserve it, so that Kafka
-	// reports the same afterwards.
+	// describe returns, as text, broker state that takeDump does not cover. Kafka must report the same
+	// text before and after Odradek has used the directory.
 	describe func(ctx context.Context, address string) (string, error)
 	// toOdradek and toKafka are the manual steps that an operator performs before each migration.
 	toOdradek, toKafka func(dir string) error
@@ -253,7 +253,8 @@ func upgrade(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	return err
 }
 
-// createStray restarts Kafka with the log of an unknown topic, which Kafka renames as a stray.
+// createStray adds the log of an unknown topic to the directory and restarts Kafka, which must
+// rename it to *-stray.
 func createStray(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	if err := k.StopJVM(); err != nil {
 		return err
@@ -276,8 +277,8 @@ func createStray(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	return err
 }
 
-// linkInto returns a function that links each partition of another directory into the first log
-// directory.
+// linkInto returns a function that creates a symbolic link in the first log directory for each
+// partition in the directory other.
 func linkInto(other string) func(dir string) error {
 	return func(dir string) error {
 		entries, err := filepath.Glob(filepath.Join(dir, other, "*-*"))

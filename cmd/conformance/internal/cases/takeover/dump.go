@@ -70,7 +70,8 @@ func newestOfEachKey(records []string) []string {
 	newest := map[string]string{}
 	offsetOf := func(line string) (offset int64) {
 		if fields := strings.Fields(line); len(fields) > 2 {
-			offset, _ = strconv.ParseInt(fields[2], 10, 64) // the CLI printed a number
+			// cannot fail: the CLI prints the offset as a number
+			offset, _ = strconv.ParseInt(fields[2], 10, 64)
 		}
 		return offset
 	}

@@ -25,7 +25,7 @@ const (
 	sharingGroup  = "sharing"
 	sharingTopic  = "shared-jobs"
 	sharingMember = "AAAAAAAAAAAAAAAAAAAABQ"
-	// sharingBatch is how many records each broker adds.
+	// sharingBatch is the number of records that each call of continueSharing produces.
 	sharingBatch = 10
 	// sharingTimeout limits the wait for coordinators to load.
 	sharingTimeout = time.Minute
@@ -52,9 +52,9 @@ func startSharing(ctx context.Context, _ *suite.Suite, k *server.Broker) error {
 	return continueSharing(ctx, k.Address)
 }
 
-// continueSharing produces records and consumes them in the share group. It releases the fourth,
-// rejects the sixth and accepts the others. The next broker must deliver only the released record
-// again, with delivery count 2.
+// continueSharing produces records and consumes them in the share group. It releases the fourth
+// record, rejects the sixth and accepts the others. The next broker must deliver only the released
+// record again, with delivery count 2.
 func continueSharing(ctx context.Context, address string) error {
 	const released, rejected = 3, 5
 	client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DisableClientMetrics(),
@@ -189,10 +189,11 @@ func describeShareGroup(ctx context.Context, address string) (output string, err
 	return output, err
 }
 
-// checkShareGroupIDReserved checks that consumers cannot create a group with the share group's ID.
-// If they did, Kafka would fail to load that partition of __consumer_offsets.
+// checkShareGroupIDReserved checks that Odradek does not let consumers create a group with the
+// share group's ID. If such a group existed, Kafka would later fail to load the group's partition
+// of __consumer_offsets.
 func checkShareGroupIDReserved(ctx context.Context, s *suite.Suite, b *server.Broker) error {
-	// The command's message for INCONSISTENT_GROUP_PROTOCOL and GROUP_ID_NOT_FOUND.
+	// want is how the odradek CLI reports INCONSISTENT_GROUP_PROTOCOL and GROUP_ID_NOT_FOUND here.
 	const want = "is a queue, not a consumer group"
 	for _, protocol := range []string{"classic", "consumer"} {
 		err := fillStep(ctx, s, b.Address, []string{"consume", "plain", "--group", sharingGroup,

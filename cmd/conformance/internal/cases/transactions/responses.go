@@ -106,9 +106,10 @@ func (c *collector) partition(ctx context.Context, topic string, partition int32
 	return c.producers(ctx, topic, partition)
 }
 
-// batch collects one batch and its aborted transactions, and returns the offset after the batch. It
-// ignores aborted transactions that start after the batch, because Kafka also lists those up to the
-// next offset index entry.
+// batch collects the batch at offset and the aborted transactions in the Fetch response, and
+// returns the offset after the batch. It ignores aborted transactions that start after the batch.
+// Kafka may list them, because it searches for aborted transactions up to the next entry of its
+// offset index.
 func (c *collector) batch(ctx context.Context, topic string, partition int32, offset int64,
 	isolation int8) (next int64, err error) {
 	q := kmsg.NewPtrFetchRequest()
@@ -145,7 +146,8 @@ func (c *collector) batch(ctx context.Context, topic string, partition int32, of
 	}
 	aborted := slices.DeleteFunc(found.AbortedTransactions,
 		func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
-			// A rebuilt index lacks the transactions whose records compaction has removed.
+			// In a compacted topic, compare only the transactions of this batch's producer. A rebuilt
+			// transaction index omits the transactions whose records compaction has removed.
 			removed := strings.Contains(topic, "compacted") && t.ProducerID != int64(producer)
 			return t.FirstOffset >= next || removed
 		})
@@ -164,7 +166,8 @@ type fetchV12 struct{ *kmsg.FetchRequest }
 // MaxVersion implements kmsg.Request.
 func (p fetchV12) MaxVersion() int16 { return 12 }
 
-// contents collects the records that a read_committed consumer receives.
+// contents collects the records that a read_committed consumer receives. bounds holds the start
+// offset and the exclusive end offset.
 func (c *collector) contents(ctx context.Context, topic string, partition int32,
 	bounds [2]int64) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.broker), kgo.DisableClientMetrics(),

@@ -85,8 +85,8 @@ func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, er
 	return w, w.kafka.StopJVM()
 }
 
-// serveTwice starts Odradek on the directory and checks its responses. It then ends the process by
-// calling end, restarts it and checks again.
+// serveTwice starts Odradek on the directory and checks its responses. It then calls end to stop or
+// kill Odradek, restarts Odradek and checks again.
 func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	end func(*server.Broker) error) error {
 	odradek, err := server.StartOdradek(ctx, s.Binary, w.dir)
@@ -106,8 +106,8 @@ func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 	return odradek.Stop()
 }
 
-// returnToKafka checks Kafka's responses on the directory. It first removes the journal, because
-// Kafka accepts only partition directories.
+// returnToKafka restarts Kafka on the directory and checks its responses. It first removes
+// Odradek's journal directory, because Kafka accepts only partition directories in a log directory.
 func returnToKafka(ctx context.Context, _ *suite.Suite, w *kafkaDirectory) error {
 	if err := os.RemoveAll(filepath.Join(w.dir, "data", "journal")); err != nil {
 		return err

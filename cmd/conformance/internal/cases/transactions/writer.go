@@ -150,7 +150,7 @@ func (w *transactionWriter) commitOffset(ctx context.Context, client *kgo.Client
 }
 
 // leaveOpen leaves the first producer's transaction open, with a record in each partition and a
-// group offset. The other producers each write and end another transaction after it.
+// group offset. Each of the other producers then writes one more transaction and ends it.
 func (w *transactionWriter) leaveOpen(ctx context.Context) error {
 	for i, client := range w.clients {
 		if w.open[i] {

@@ -22,7 +22,8 @@ type Type struct {
 	Array    bool
 }
 
-// logicalType is the column type for a schema name and, for integers, the ticks in a second.
+// logicalType is the column type for a schema name. For an integer time, perSecond is the number of
+// units in a second.
 type logicalType struct {
 	name      string
 	perSecond int64
@@ -74,7 +75,7 @@ func logicalTypeOf(s *data.Schema) logicalType {
 func TypeFor(v data.Value) Type {
 	t, s := Type{Modifier: -1}, v.Schema
 	if s == nil {
-		t.Name = "numeric" // the next number may have a fraction
+		t.Name = "numeric" // for a number, even an integer: later values may have a fraction
 		if physical := data.TypeOf(v.Data); physical >= data.TypeBoolean {
 			t.Name = physicalTypes[physical]
 		}
@@ -111,5 +112,6 @@ func (t Type) scale() (int, bool) {
 	if t.Name == "money" {
 		return 2, true
 	}
-	return ((t.Modifier-4)&0x7ff ^ 0x400) - 0x400, t.Modifier >= 4 // 11 bits with a sign
+	// the scale is a signed 11-bit field
+	return ((t.Modifier-4)&0x7ff ^ 0x400) - 0x400, t.Modifier >= 4
 }

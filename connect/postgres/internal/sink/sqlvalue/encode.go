@@ -15,17 +15,18 @@ import (
 	"odradek/connect/data"
 )
 
-// decimalBytesMax covers the 147,455 digits of PostgreSQL's numeric, and bounds the conversion.
+// decimalBytesMax bounds the size of an unscaled decimal, and so the cost of converting it. It is
+// enough for the 147,455 digits of PostgreSQL's numeric.
 const decimalBytesMax = 64 << 10
 
 // Encoder converts values to text.
 type Encoder struct {
 	// Base64Decimals reads a schemaless string for a numeric column as an unscaled integer in base64.
-	// This cannot be detected: "1234" is valid in both formats.
+	// It is a setting because the format cannot be detected: "1234" is valid in both formats.
 	Base64Decimals bool
 }
 
-// Append appends a value other than null as input for a column.
+// Append appends the non-null value v in the text input format of type t.
 func (e Encoder) Append(dst []byte, v data.Value, t Type) ([]byte, error) {
 	if n, ok := integer(v.Data); ok {
 		return appendInteger(dst, n, v.Schema, t), nil
@@ -110,7 +111,8 @@ func (e Encoder) appendString(dst []byte, v string, s *data.Schema, t Type) ([]b
 	return appendBytes(dst, decoded, nil, t)
 }
 
-// infiniteDecimals translates the spelling of decimal.handling.mode=string.
+// infiniteDecimals maps Debezium's spelling of infinity, with decimal.handling.mode=string, to
+// PostgreSQL's.
 var infiniteDecimals = map[string]string{
 	"POSITIVE_INFINITY": "Infinity", "NEGATIVE_INFINITY": "-Infinity"}
 

@@ -32,7 +32,7 @@ func NewPlaceholder(setting string) (p Placeholder, err error) {
 	p.strings = []string{string(p.bytes), hex.EncodeToString(p.bytes),
 		base64.StdEncoding.EncodeToString(p.bytes), base64.URLEncoding.EncodeToString(p.bytes),
 		fmt.Sprintf("{%q:%[1]q}", p.bytes)}
-	id := md5.Sum(p.bytes) // a version 3 UUID
+	id := md5.Sum(p.bytes) // in a UUID array, the marker is its version 3 UUID
 	id[6], id[8] = id[6]&0x0f|0x30, id[8]&0x3f|0x80
 	p.uuid = fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
 	return p, nil

@@ -10,7 +10,7 @@ import (
 	"odradek/connect/data"
 )
 
-// Debezium's values for infinity. Timestamps in any unit are at or beyond these.
+// Debezium's values for infinity. A timestamp at or beyond these is infinite, whatever its unit.
 const (
 	timestampInfinity, timestampMinusInfinity = 9223372036825200000, -9223372036832400000
 	dateInfinity, dateMinusInfinity           = 2146033979, -2147472691
@@ -37,7 +37,7 @@ func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
 		if n == dateInfinity || n == dateMinusInfinity {
 			return appendInfinity(dst, n == dateInfinity)
 		}
-		days := max(min(n, 1<<31), -1<<31) // still out of range for the server, but cannot overflow
+		days := max(min(n, 1<<31), -1<<31) // avoids overflow; the server still rejects it
 		return appendTime(dst, time.Unix(days*86400, 0), "-01-02")
 	case "timestamp", "timestamptz":
 		if n >= timestampInfinity || n <= timestampMinusInfinity {
@@ -60,7 +60,8 @@ func appendInfinity(dst []byte, positive bool) []byte {
 	return append(dst, "infinity"...)
 }
 
-// appendTime appends the year and then the rest of t in a layout. ISO year 0 is 1 BC.
+// appendTime appends the year of t, and then the rest of t formatted with layout. Years below 1 are
+// written with BC: ISO year 0 is 1 BC.
 func appendTime(dst []byte, t time.Time, layout string) []byte {
 	if t = t.UTC(); t.Year() > 0 {
 		return t.AppendFormat(t.AppendFormat(dst, "2006"), layout)

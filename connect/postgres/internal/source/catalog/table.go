@@ -11,7 +11,7 @@ import (
 // Name is the qualified name of a table.
 type Name struct{ Schema, Table string }
 
-// String returns the name as the connector's settings match it.
+// String returns schema.table, the form that the connector's filters match.
 func (n Name) String() string { return n.Schema + "." + n.Table }
 
 // SQL returns the quoted name.
@@ -21,7 +21,7 @@ func (n Name) SQL() string { return connection.Quote(n.Schema, n.Table) }
 type Table struct {
 	Name
 	OID         uint32
-	Root        Name // of its partition tree, or its own name
+	Root        Name // the root of its partition tree, or its own name
 	Partitioned bool
 	// HasIdentity reports that UPDATE and DELETE work while the table is published. A partitioned
 	// table needs a primary key, because new partitions inherit no other replica identity.
@@ -43,9 +43,10 @@ func (t Table) Target() string {
 	return "ONLY " + t.SQL()
 }
 
-// ReadTables returns all permanent user tables by name, and their roles in a publication.
+// ReadTables returns all permanent user tables, sorted by name. The fields from Listed onward refer
+// to the given publication.
 func ReadTables(ctx context.Context, conn *pgconn.PgConn, publication string) ([]Table, error) {
-	// to_jsonb tolerates the lack of attnames and rowfilter in PostgreSQL 14.
+	// Columns attnames and rowfilter are read through to_jsonb, because PostgreSQL 14 lacks them.
 	return Query[Table](ctx, conn, `
 		WITH published AS MATERIALIZED (SELECT * FROM pg_publication_tables WHERE pubname = $1)
 		SELECT n.nspname AS schema, c.relname AS table, c.oid::int8, c.relkind = 'p' AS partitioned,

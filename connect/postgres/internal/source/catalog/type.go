@@ -21,8 +21,8 @@ const (
 type Type struct {
 	Name, Kind string
 	Modifier   int32    // such as a precision, or -1
-	Labels     []string // of an enum
-	Element    *Type    // of an array
+	Labels     []string // the values, if the type is an enum
+	Element    *Type    // the element type, if the type is an array
 }
 
 type typeRow struct {

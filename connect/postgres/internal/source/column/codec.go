@@ -31,7 +31,8 @@ type Codec struct {
 	// Unavailable marks an unchanged TOAST value. It is nil if the type has no placeholder.
 	Unavailable any
 
-	// computed is the text of the default that Debezium reports for a function call.
+	// computed is the value, as text, that Debezium reports as the column's default if the real
+	// default is a function call such as now().
 	computed string
 }
 
@@ -110,7 +111,8 @@ func (m Modes) base(name string, modifier int) Codec {
 	return Codec{}
 }
 
-// newCodec returns a codec with an optional logical name. zero is valid input for decode.
+// newCodec returns a codec with an optional logical name. zero is the type's zero value in text
+// form, which decode must accept.
 func newCodec(t data.Type, name, zero string, decode func(string) (any, error)) Codec {
 	c := Codec{Schema: data.Schema{Type: t, Name: name}, Decode: decode, computed: zero}
 	if name != "" {
@@ -126,7 +128,8 @@ func (m Modes) text(name, computed string) Codec {
 	return c
 }
 
-// uuid's placeholder, which only arrays need, is the version 3 UUID of the configured one.
+// uuid returns the codec for UUIDs. Its placeholder, which only arrays need, is the version 3 UUID
+// of Modes.Placeholder.
 func (m Modes) uuid() Codec {
 	c := m.text("io.debezium.data.Uuid", "00000000-0000-0000-0000-000000000000")
 	u := md5.Sum([]byte(m.Placeholder))

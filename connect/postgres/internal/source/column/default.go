@@ -29,7 +29,7 @@ func (c Codec) Default(expression string) any {
 	}
 	value, err := c.Decode(text)
 	if err != nil {
-		return nil // the literal needs a cast
+		return nil // the literal is not in the type's text format, such as 1.5 for an integer
 	}
 	return value
 }

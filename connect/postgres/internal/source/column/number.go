@@ -40,7 +40,8 @@ func float[T float32 | float64](t data.Type, size int) Codec {
 }
 
 func (m Modes) numeric(modifier int) Codec {
-	// After a 4-byte header, the modifier packs the precision above a signed 11-bit scale.
+	// The modifier is 4 more than a packed value that has the precision in its upper 16 bits and a
+	// signed scale in its lower 11 bits.
 	precision, scale := (modifier-4)>>16, ((modifier-4)&0x7ff^0x400)-0x400
 	c := m.decimal(scale)
 	switch {
@@ -86,13 +87,14 @@ func decodeVariableDecimal(text string) (any, error) {
 	return checked(value, err)
 }
 
-// money takes the digits of -$1,234.56 as the stored integer, whose scale depends on the currency.
+// money returns the codec for money. It reads the digits of text such as -$1,234.56 as an unscaled
+// integer and applies MoneyScale, because the true scale depends on the currency.
 func (m Modes) money() Codec {
 	c := m.decimal(m.MoneyScale)
 	decode, digits := c.Decode, strings.NewReplacer("$", "", ",", "", ".", "")
 	c.Decode = func(text string) (any, error) {
 		if !strings.Contains(text, "$") {
-			return decode(text) // a default expression
+			return decode(text) // a plain number, from a column's default expression
 		}
 		unscaled, err := data.ParseDecimal(digits.Replace(text), 0)
 		if err != nil {

@@ -102,7 +102,8 @@ func zonedTimestamp(precision int) Codec {
 	c.Zero = "1970-01-01T00:00:00Z"
 	decode := c.Decode
 	c.Decode = func(text string) (any, error) {
-		// Nearly every value is in UTC with a four-digit year, and only needs other punctuation.
+		// Fast path: nearly every value is in UTC with a four-digit year, so only its punctuation
+		// changes.
 		const dateEnd = len(time.DateOnly)
 		local, utc := strings.CutSuffix(text, "+00")
 		present := len(local) - len(time.DateTime)
@@ -114,7 +115,8 @@ func zonedTimestamp(precision int) Codec {
 	return c
 }
 
-// formatter follows ISO 8601, which requires a sign for years of more than four digits.
+// formatter returns a function that formats times with layout. It adds a sign to years of more than
+// four digits, as ISO 8601 requires.
 func formatter(layout string) func(time.Time) string {
 	return func(t time.Time) string {
 		if t.Year() > 9999 {
@@ -156,7 +158,7 @@ func parseTimestamp(text string) (time.Time, error) {
 	return t, s.finish()
 }
 
-// parseClock returns a time of day as a time after the epoch.
+// parseClock parses a time of day, and returns it as that duration after the Unix epoch.
 func parseClock(text string) (time.Time, error) {
 	s := scanner{rest: text}
 	t := time.Unix(0, int64(s.zonedClock())).UTC()

@@ -28,8 +28,8 @@ type Options struct {
 	Logger           *slog.Logger
 }
 
-// Builder collects the records of one batch. Fields of type any hold values that many records
-// share, because each conversion to an interface allocates.
+// Builder collects the records of one batch. Values that many records share are kept in fields of
+// type any, so that they are converted to an interface, which allocates, only once.
 type Builder struct {
 	Options
 	// Records are valid until Reset.
@@ -47,8 +47,8 @@ type Builder struct {
 	previousCommit, lsn    replication.LSN
 	lsnValue, sequence     any
 
-	lsns        []replication.LSN // of Records
-	appearances []byte            // of the columns in the current change
+	lsns        []replication.LSN // lsns[i] is the LSN of Records[i]
+	appearances []byte            // per column of the current change: declared, nullable or omitted
 	values      arena[any]
 	structs     arena[data.Struct]
 }
@@ -93,7 +93,8 @@ func (b *Builder) Origin(name string, lsn replication.LSN) {
 	b.origin, b.originLSN = name, int64(lsn)
 }
 
-// Commit sets the first element of source.sequence, which orders events across transactions.
+// Commit records the end LSN of a committed transaction. It becomes the first element of
+// source.sequence in later events, which orders them across transactions.
 func (b *Builder) Commit(end replication.LSN) { b.previousCommit, b.sequence = end, nil }
 
 // start prepares for the events of one change.

@@ -97,7 +97,7 @@ func (b *Builder) changeKey(t *Table, before, after []any) {
 	withNew := b.keyHeaders("__debezium.newkey", b.key(t, after))
 	withOld := b.keyHeaders("__debezium.oldkey", b.key(t, before))
 	if b.RemovalsOnly {
-		withNew = b.headers // no create follows
+		withNew = b.headers // omit the new-key header, since no create event follows
 	}
 	if !b.Skipped.Delete {
 		b.delete(t, before, withNew)

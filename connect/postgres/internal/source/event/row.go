@@ -56,7 +56,9 @@ func fillUnchanged(m *replication.Message) {
 	}
 }
 
-// keyChanged compares both forms: NaN has only equal text, and 1.0 and 1.00 only equal values.
+// keyChanged reports whether an update changed the key. A key column counts as changed only if both
+// its text and its decoded value differ. Neither comparison suffices alone: a decoded NaN differs
+// from itself, and 1.0 differs from 1.00 as text.
 func (t *Table) keyChanged(m *replication.Message, before, after []any) bool {
 	for _, i := range t.key {
 		if t.Columns[i].Identity && m.Old[i] != m.New[i] && !reflect.DeepEqual(before[i], after[i]) {

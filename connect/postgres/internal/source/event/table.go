@@ -28,7 +28,7 @@ type Column struct {
 	column.Codec
 	Name     string
 	InValue  bool // false if excluded or needed only for the key
-	Identity bool // the old row of an update or delete has it
+	Identity bool // included in the old row of an update or delete
 
 	warned bool
 }
@@ -40,14 +40,14 @@ type Table struct {
 	Columns []Column
 
 	key           []int
-	schema, table any // Name, converted once
+	schema, table any // Name's parts, converted to any only once
 	layouts       map[string]*layout
 }
 
-// layout has the schemas for one combination of column appearances.
+// layout holds a table's schemas for one combination of declared, nullable and omitted columns.
 type layout struct {
 	key, row, envelope *data.Schema
-	columns            []int // of row's fields
+	columns            []int // the column index of each field of row
 }
 
 // NewTable returns a table whose record key consists of the columns with the given indexes.

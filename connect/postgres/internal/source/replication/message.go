@@ -44,27 +44,28 @@ type Cell struct {
 	Text string
 }
 
-// Message is a keepalive or a message of pgoutput's protocol version 1.
+// Message is a keepalive or a message of pgoutput's protocol version 1. Kind determines which
+// fields are set.
 type Message struct {
 	Kind byte
 	Size int
 	// LSN is the start of the commit record for Begin, and its end for Commit. For Keepalive it is
 	// how far the server has decoded, and for Origin the commit's position on the origin.
 	LSN  LSN
-	Time time.Time // of the commit for Begin, otherwise of sending
-	XID  uint32    // Begin
+	Time time.Time // the commit time for Begin, otherwise the send time
+	XID  uint32    // only for Begin
 
-	ReplyRequested bool // Keepalive
+	ReplyRequested bool // only for Keepalive
 
-	Tables   []uint32 // one, except for Truncate
-	Old, New []Cell   // empty if not sent
+	Tables   []uint32 // OIDs; only Truncate can have several
+	Old, New []Cell   // the row before and after; empty if not sent
 
-	Name     catalog.Name     // Relation
-	Identity byte             // Relation: as in pg_class.relreplident
-	Columns  []catalog.Column // Relation
+	Name     catalog.Name     // only for Relation
+	Identity byte             // only for Relation; as in pg_class.relreplident
+	Columns  []catalog.Column // only for Relation
 
 	Label   string // the name for Origin, the prefix for Logical
-	Content string // Logical
+	Content string // only for Logical
 }
 
 // parse replaces m, reusing its slices. Its strings share one copy of the payload.
@@ -122,7 +123,7 @@ func (m *Message) parseBody(r *reader) {
 	}
 }
 
-// reader returns zeros after the end of its input.
+// reader decodes a message. After the end of its input, it sets failed and returns zeros.
 type reader struct {
 	rest   string
 	failed bool

@@ -98,7 +98,7 @@ func await[T pgproto3.BackendMessage](frontend *pgproto3.Frontend) (none T, _ er
 
 // SetDeadline limits how long Receive reads from the network.
 func (s *Stream) SetDeadline(t time.Time) {
-	_ = s.conn.SetReadDeadline(t) // Receive reports a closed connection
+	_ = s.conn.SetReadDeadline(t) // fails only on a closed connection, which Receive reports
 }
 
 // Receive returns the next message, which is valid until the next call, or nil at the deadline.
@@ -133,13 +133,13 @@ func (s *Stream) report(ctx context.Context, interval time.Duration) {
 		case <-s.advanced:
 		}
 		status, lsn := []byte{pglogrepl.StandbyStatusUpdateByteID}, s.confirmed.Load()
-		for range 3 { // written, flushed, applied
+		for range 3 { // the written, flushed and applied positions
 			status = binary.BigEndian.AppendUint64(status, lsn)
 		}
 		status = binary.BigEndian.AppendUint64(status, uint64(time.Now().UnixMicro()-postgresEpoch))
 		frame, _ := (&pgproto3.CopyData{Data: append(status, 0)}).Encode(nil) // fails only if huge
 		if _, err := s.conn.Write(frame); err != nil {
-			return // Receive fails too, and may have the server's reason
+			return // Receive will fail too, and may report the server's reason
 		}
 	}
 }

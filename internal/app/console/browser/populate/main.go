@@ -40,7 +40,8 @@ func main() {
 	}
 }
 
-// populate uses a new client, because a producer refreshes the metadata of every topic it has used.
+// populate creates the topics, produces to them and commits an offset for each. Each call uses a
+// new client, because a producer refreshes the metadata of every topic it has used.
 func populate(address string, topics []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()

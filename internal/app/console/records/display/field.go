@@ -25,14 +25,14 @@ const (
 // matchContextBytes is the amount of data that a preview keeps before a search match.
 const matchContextBytes = 24
 
-// Span is a run of text. Class is empty or one of absent, escape, match, binary, name, string and
-// literal.
+// Span is a run of text with one style. Class is empty, "absent", "escape", "match", "binary",
+// "name", "string" or "literal".
 type Span struct{ Class, Text string }
 
 // Field is a decoded key, value or header.
 type Field struct {
 	Spans []Span
-	// Format is the decoder used. Note explains why it is not the requested one.
+	// Format is the decoder used. If it differs from the requested format, Note has the reason.
 	Format    Format
 	Note      string
 	Size      int64
@@ -40,7 +40,8 @@ type Field struct {
 	Truncated bool
 }
 
-// Preview returns one line for at most bytesMax bytes: the first, or those around a match.
+// Preview formats at most bytesMax bytes as one line. It shows the start of data, or the part
+// around a search match.
 func Preview(data []byte, format Format, bytesMax int, search *Search) Field {
 	from, to := search.find(data, format)
 	start := 0

@@ -9,13 +9,14 @@ import (
 	"unicode/utf8"
 )
 
-// Search finds a term in fields, ignoring case. In a field shown as hex it also finds the bytes
-// that the term spells, and in an integer field the number. A nil Search finds nothing. It is not
+// Search finds a term in fields, ignoring case. In a field shown as hex it also matches the term as
+// hexadecimal bytes, and in an integer field as a number. A nil Search finds nothing. It is not
 // safe for concurrent use.
 type Search struct {
 	term                  string
 	folded, raw, haystack []byte
-	// compact is folded without the spacing of formatted JSON, or nil if it has none.
+	// compact is the folded term without white space between JSON tokens, or nil if the term has no
+	// such white space.
 	compact []byte
 }
 
@@ -34,8 +35,9 @@ func NewSearch(term string) *Search {
 	return s
 }
 
-// compactJSON removes the white space between the tokens of a JSON fragment that includes the end
-// of a member's name. The fragment may start or end inside a string. Other text is unchanged.
+// compactJSON removes the white space between the tokens of a JSON fragment, which may start or end
+// inside a string. It uses the first `":` (the end of a member's name) to tell which parts are
+// inside strings, and returns a fragment without one unchanged.
 func compactJSON(fragment []byte) (compact []byte) {
 	before, _, found := bytes.Cut(fragment, []byte(`":`))
 	if !found {
@@ -91,7 +93,8 @@ func (s *Search) find(data []byte, format Format) (from, to int) {
 	return 0, 0
 }
 
-// fold overwrites buffer with data in lower case. Unlike bytes.ToLower it preserves every index.
+// fold overwrites buffer with data in lower case. Unlike bytes.ToLower, it never changes a
+// character's length, so an index into the result is also valid for data.
 func fold(buffer, data []byte) []byte {
 	buffer = slices.Grow(buffer[:0], len(data))[:len(data)]
 	var union byte

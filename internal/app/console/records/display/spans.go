@@ -39,7 +39,8 @@ func (s *spans) addText(class string, data []byte, multiline bool) (used int) {
 // Editable reports whether data is visible text that a textarea preserves.
 func Editable(data []byte) bool { return runLength(data, true, true) == len(data) }
 
-// runLength returns the length of the prefix whose characters are all visible, or all invisible.
+// runLength returns the length in bytes of the longest prefix of data whose characters are all
+// visible or, if visible is false, all invisible.
 func runLength(data []byte, visible, multiline bool) (n int) {
 	for n < len(data) {
 		r, size := utf8.DecodeRune(data[n:])

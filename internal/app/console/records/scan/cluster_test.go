@@ -25,7 +25,7 @@ const (
 type fakeLog struct {
 	start, end  int64
 	offline     bool
-	unconfirmed bool // ListOffsets has no end offset
+	unconfirmed bool // ListOffsets for the end offset fails with OFFSET_NOT_AVAILABLE.
 	batches     [][]byte
 	ends        []int64
 	aborted     [][2]int64 // first offset and marker offset
@@ -52,7 +52,8 @@ func (l *fakeLog) add(attributes int16, millis int64, count, step int, value []b
 	return offsets
 }
 
-// read truncates the last batch at the byte limit, as Apache Kafka does.
+// read returns the fetch result for the partition. It truncates the last batch at the byte limit,
+// as Apache Kafka does.
 func (l *fakeLog) read(
 	p kmsg.FetchRequestTopicPartition, first bool,
 ) kmsg.FetchResponseTopicPartition {

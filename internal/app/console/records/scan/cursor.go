@@ -15,7 +15,8 @@ const topicTagBytes = 3
 // ErrCursor means that a cursor is malformed or belongs to other partitions.
 var ErrCursor = errors.New("the position in this link is invalid, or the topic was recreated")
 
-// Cursor is a position between records: for each of Topic.Partitions, the first offset after it.
+// Cursor is a position between records. Element i is the first offset after that position in
+// Topic.Partitions[i].
 type Cursor []int64
 
 // Start returns the position before the first record.
@@ -39,7 +40,8 @@ func (t *Topic) cursor(offset func(*Partition) int64) Cursor {
 	return c
 }
 
-// Distance returns the number of offsets in [from, to), over the partitions known to both.
+// Distance returns the total number of offsets in [from, to). It skips partitions that are Unknown
+// in either cursor.
 func Distance(from, to Cursor) (offsets int64) {
 	for i := range from {
 		if from[i] != Unknown && to[i] != Unknown {

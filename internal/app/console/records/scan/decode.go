@@ -14,7 +14,8 @@ import (
 	"odradek/core/batch"
 )
 
-// A small compressed batch can expand to gigabytes, and a decoded record takes 200 bytes more.
+// Limits on a decoded batch. A small compressed batch can expand to gigabytes, and each decoded
+// record needs another 200 bytes.
 const (
 	batchBytesMax   = 64 << 20
 	batchRecordsMax = 250_000
@@ -93,7 +94,9 @@ func (d *decoder) decode(
 	switch {
 	case result.Err != nil:
 		b.err = fmt.Errorf("decode offsets %d to %d: %w", b.base, b.end-1, result.Err)
-		b.bytes = max(b.bytes, windowBytesMax) // the attempt may have been expensive
+		// Charge at least a full window to the scan's budget, because the failed decoding may have been
+		// expensive.
+		b.bytes = max(b.bytes, windowBytesMax)
 		b.records = []*kgo.Record{{Topic: options.Topic, Partition: options.Partition,
 			Offset: b.end - 1, Timestamp: time.UnixMilli(header.MaxTimestamp)}}
 	case len(result.Records) > 0 && aborted.visible(result.Records[0]):
@@ -125,8 +128,8 @@ func newAbortIndex(aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction)
 	return index
 }
 
-// visible takes the first record of each batch in log order, and reports whether the batch is
-// neither aborted nor a marker.
+// visible reports whether a batch is neither aborted nor a transaction marker. It must be called
+// with the first record of each batch, in log order.
 func (a abortIndex) visible(first *kgo.Record) bool {
 	offsets := a[first.ProducerID]
 	begun, _ := slices.BinarySearch(offsets, first.Offset+1)

@@ -12,8 +12,8 @@ import (
 // ErrDeleted means that a range starts below the log start offset.
 var ErrDeleted = errors.New("the records have been deleted")
 
-// Each visits every record in [from, to), one partition after another. Unlike Read, it fails if
-// any record is unreadable. The Record is reused after visit returns; its bytes are not.
+// Each visits every record in [from, to), one partition after another. Unlike Read, it fails if any
+// record is unreadable. The Record is reused after visit returns; its key and value remain valid.
 func (t *Topic) Each(ctx context.Context, from, to Cursor, visit func(*kgo.Record) error) error {
 	if err := t.Err(); err != nil {
 		return err
@@ -23,7 +23,7 @@ func (t *Topic) Each(ctx context.Context, from, to Cursor, visit func(*kgo.Recor
 		for next, end := from[i], min(to[i], p.End); next < end; {
 			f := &fetch{partition: p, offset: next, bytesMax: fetchBytesMax}
 			if end-next == 1 {
-				f.bytesMax = 1 // the leader returns one batch
+				f.bytesMax = 1 // the leader still returns one whole batch
 			}
 			var err error
 			if next, err = t.visitFetch(ctx, &d, f, end, visit); err != nil {

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// roundBytesMax bounds the responses in memory, apart from one oversized batch per leader.
+	// roundBytesMax bounds the response bytes of one round of fetches. Each leader may exceed it by
+	// one oversized batch.
 	roundBytesMax = 16 << 20
 	fetchBytesMin = 16 << 10
 	fetchBytesMax = 4 << 20
@@ -58,11 +59,11 @@ func (t *Topic) fetchFrom(
 	ctx context.Context, leader kmsg.Requestor, partitions []*Partition, byID map[int32]*fetch,
 ) error {
 	topic := kmsg.FetchRequestTopic{Topic: t.Name, TopicID: t.id}
-	asked := map[int32]*fetch{}
+	requested := map[int32]*fetch{}
 	for _, p := range partitions {
 		f, one := byID[p.ID], kmsg.NewFetchRequestTopicPartition()
 		one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.ID, f.offset, int32(f.bytesMax)
-		topic.Partitions, asked[p.ID] = append(topic.Partitions, one), f
+		topic.Partitions, requested[p.ID] = append(topic.Partitions, one), f
 	}
 	request := kmsg.NewPtrFetchRequest()
 	request.ReplicaID, request.SessionEpoch, request.IsolationLevel = -1, -1, t.isolation
@@ -77,10 +78,13 @@ func (t *Topic) fetchFrom(
 	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 		return err
 	}
-	stalled := response.ThrottleMillis == 0 // kgo delays the request after a throttled one
+	// The leader is stalled if it returns neither a batch nor an error for any partition, although
+	// they all have unread offsets. A throttled response does not count: it may be empty, and kgo
+	// delays the next request.
+	stalled := response.ThrottleMillis == 0
 	for _, topic := range response.Topics {
 		for _, result := range topic.Partitions {
-			f := asked[result.Partition]
+			f := requested[result.Partition]
 			if f == nil {
 				continue
 			}

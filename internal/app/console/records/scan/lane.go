@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// windowBytesMax is the decoded size after which a lane yields to the others.
+	// windowBytesMax is the number of bytes that a lane may decode before the other lanes get a turn.
 	windowBytesMax = 4 << 20
 	// growth is the factor by which windows and fetch sizes increase.
 	growth = 4
@@ -19,14 +19,15 @@ type entry[T any] struct {
 	item           T
 }
 
-// lane scans one partition. A log can only be read forwards, so a backward lane reads a window
-// below its frontier and keeps the last matches:
+// lane scans one partition. Its frontier is the offset that the scan has reached, and its bound is
+// the offset at which the scan ends. A log can only be read forwards, so a backward lane reads a
+// window of offsets below its frontier and keeps the last matches:
 //
 //	bound          window.base      window.next      frontier
 //	  |   unread        |      read      |    unread    |   in ready, or delivered
 //
-// Windows widen across compacted or non-matching ranges. A window that turns out to hold too much
-// data is abandoned, and the rest of it is bisected.
+// Windows widen across compacted or non-matching ranges. If a window holds too much data, the lane
+// abandons it and continues with the upper half of its unread part.
 type lane[T any] struct {
 	query     *Query[T]
 	index     int
@@ -40,7 +41,8 @@ type lane[T any] struct {
 
 	window *window[T]
 	width  int64 // of the next window, in offsets
-	// The last abandoned window had read [denseBase, denseEnd).
+	// [denseBase, denseEnd) is the range that the last abandoned window had read. nextFetch uses it to
+	// narrow later windows.
 	denseBase, denseEnd int64
 }
 
@@ -55,7 +57,8 @@ func newLane[T any](query *Query[T], index int, p *Partition) *lane[T] {
 	readyMax := min(query.Limit, max(2, lookaheadItems/lanes))
 	return &lane[T]{query: query, index: index, partition: p,
 		frontier: p.clamp(query.From[index]), bound: p.clamp(query.To[index]),
-		readyMax: readyMax, width: int64(readyMax) + 1, // the last offset may be a marker
+		// Add 1 to the width in case the last offset is a transaction marker.
+		readyMax: readyMax, width: int64(readyMax) + 1,
 		fetchBytes: max(fetchBytesMin, fetchBytesMax/growth/lanes)}
 }
 
@@ -70,7 +73,7 @@ func (l *lane[T]) position() int64 {
 	return l.ready[0].offset
 }
 
-func (l *lane[T]) starved() bool {
+func (l *lane[T]) needsFetch() bool {
 	switch {
 	case len(l.ready) > 0 || l.partition.Err != nil:
 		return false
@@ -114,7 +117,9 @@ func (l *lane[T]) consume(batches iter.Seq[decoded]) (bytes int) {
 	if more && bytes < windowBytesMax {
 		l.fetchBytes = min(l.fetchBytes*growth, fetchBytesMax)
 	}
-	if l.window == nil { // an open window keeps its turn, since its work is lost if the scan stops
+	// Lanes with fewer turns are fetched first. Do not count a turn while a window is open, so that
+	// the lane can finish it: a partly read window is lost if the scan stops.
+	if l.window == nil {
 		l.turns++
 	}
 	if len(l.ready) > 0 {
@@ -142,7 +147,9 @@ func (l *lane[T]) addForward(b decoded) bool {
 // addBackward processes a batch and reports whether the window needs the next one.
 func (l *lane[T]) addBackward(b decoded) bool {
 	w := l.window
-	if w.bytes == 0 { // use all of the first batch, so that it is not fetched again
+	// This is the window's first batch. Extend the window down to the batch's base offset, so that the
+	// next window need not fetch the batch again.
+	if w.bytes == 0 {
 		w.base = max(min(w.base, b.base), l.floor())
 		w.next = w.base
 	}
@@ -163,7 +170,7 @@ func (l *lane[T]) addBackward(b decoded) bool {
 		l.closeWindow()
 	case w.bytes >= windowBytesMax && l.frontier-w.next > w.next-w.base:
 		l.denseBase, l.denseEnd, l.window = w.base, w.next, nil
-		l.turns-- // no progress yet
+		l.turns-- // an abandoned window does not count as a turn
 	}
 	return l.window != nil
 }
@@ -171,10 +178,12 @@ func (l *lane[T]) addBackward(b decoded) bool {
 func (l *lane[T]) closeWindow() {
 	w := l.window
 	if w.bytes < windowBytesMax/growth {
-		l.width = max(l.width, l.width*growth) // the product may overflow
+		l.width = max(l.width, l.width*growth) // max guards against overflow
 	}
 	if l.frontier = w.base; len(w.entries) == l.readyMax {
-		l.frontier = w.entries[0].offset // earlier matches may have been dropped
+		// The window may have dropped earlier matches, so the next window must cover the offsets below
+		// the oldest match kept.
+		l.frontier = w.entries[0].offset
 	}
 	slices.Reverse(w.entries)
 	l.ready, l.window = w.entries, nil

@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// lookaheadItems is the number of items that all partitions together buffer at first.
+// lookaheadItems is the initial number of items to buffer ahead of the merge, divided among the
+// partitions.
 const lookaheadItems = 2000
 
 // Query describes a page of items of type T, each of which summarizes a record.
@@ -81,19 +82,19 @@ func Read[T any](ctx context.Context, t *Topic, query Query[T]) (Page[T], error)
 // fill fetches until every lane has an item or is exhausted, or the budget is spent.
 func (m *merge[T]) fill(ctx context.Context) {
 	for {
-		var starved []*lane[T]
+		var empty []*lane[T]
 		for _, l := range m.lanes {
-			if l.starved() {
-				starved = append(starved, l)
+			if l.needsFetch() {
+				empty = append(empty, l)
 			}
 		}
-		if len(starved) == 0 || m.stop(ctx) {
+		if len(empty) == 0 || m.stop(ctx) {
 			return
 		}
-		slices.SortStableFunc(starved, func(a, b *lane[T]) int { return cmp.Compare(a.turns, b.turns) })
+		slices.SortStableFunc(empty, func(a, b *lane[T]) int { return cmp.Compare(a.turns, b.turns) })
 		var fetches []*fetch
 		bytes := 0
-		for _, l := range starved {
+		for _, l := range empty {
 			if bytes += l.fetchBytes; bytes > roundBytesMax {
 				break
 			}
@@ -104,11 +105,12 @@ func (m *merge[T]) fill(ctx context.Context) {
 			if f.partition.Err != nil {
 				continue
 			}
-			// Cheap results are used even after the deadline, which one slow leader may have spent.
+			// Within the byte limits, decode the fetched results even after the deadline. Decoding them is
+			// cheap, and one slow leader may have used up all of the time.
 			if ctx.Err() != nil || m.page.Bytes > min(roundBytesMax, m.query.BytesMax) && m.stop(ctx) {
 				return
 			}
-			l := starved[i]
+			l := empty[i]
 			frontier := l.frontier
 			m.page.Bytes += int64(l.consume(m.decoder.batches(m.topic, f)))
 			m.progressed = m.progressed || l.frontier != frontier

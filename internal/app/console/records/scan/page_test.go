@@ -131,7 +131,7 @@ func TestUnreadableBatchesAreReported(t *testing.T) {
 	l.add(0, 0, 1, 1, nil)
 	l.add(snappy, 0, 1, 1, make([]byte, batchBytesMax))
 	l.add(0, 0, 3, 1, nil)
-	l.batches[2][17]++ // CRC
+	l.batches[2][17]++ // corrupt the CRC
 	topic := c.open()
 	got := read(topic, newest(topic, 9)).Items
 	if len(got) != 3 || got[0].err == nil || !errors.Is(got[1].err, errBatchTooLarge) ||

@@ -20,7 +20,8 @@ const (
 	// AllPartitions selects every partition in Open.
 	AllPartitions = -1
 
-	// A user is waiting, so retries cover a leader change but not an election timeout.
+	// A user is waiting, so the retries are brief. They last long enough for a leader change, but not
+	// for an election timeout.
 	attemptsMax  = 3
 	retryBackoff = 50 * time.Millisecond
 
@@ -36,7 +37,7 @@ var ErrNoPartition = errors.New("no such partition")
 type Cluster struct {
 	Any    kmsg.Requestor
 	Broker func(id int32) kmsg.Requestor
-	// Timeout is the time that a page has. Each request gets a fraction, so that a leader that hangs
+	// Timeout is the time limit for a page. Each request gets a fraction of it, so that a hung leader
 	// fails only its own partitions.
 	Timeout time.Duration
 }
@@ -101,7 +102,8 @@ func Open(
 	return t, ctx.Err()
 }
 
-// findUnconfirmedEnds takes the end from a fetch where the leader returned OFFSET_NOT_AVAILABLE.
+// findUnconfirmedEnds sets the end offset from a Fetch response for each partition whose
+// ListOffsets failed with OFFSET_NOT_AVAILABLE.
 func (t *Topic) findUnconfirmedEnds(ctx context.Context) {
 	var fetches []*fetch
 	for _, p := range t.Partitions {
@@ -142,7 +144,8 @@ func (t *Topic) Err() error {
 }
 
 func (t *Topic) findLeaders(ctx context.Context) error {
-	// The client rotates through the brokers, so the second request avoids one that hangs.
+	// Use a short timeout first. The client rotates through the brokers, so the retry avoids a hung
+	// broker.
 	brief, cancel := context.WithTimeout(ctx, t.cluster.Timeout/10)
 	defer cancel()
 	metadata, err := admin.ReadMetadata(brief, t.cluster.Any, t.Name)
@@ -165,7 +168,8 @@ func (t *Topic) findLeaders(ctx context.Context) error {
 	return nil
 }
 
-// listOffsets calls found, concurrently, for each partition that does not fail.
+// listOffsets sends ListOffsets for timestamp to the leaders, and calls found with the offset of
+// each partition that does not fail. The calls may be concurrent.
 func (t *Topic) listOffsets(ctx context.Context, timestamp int64, found func(*Partition, int64)) {
 	t.onLeaders(ctx, t.Partitions, func(leader kmsg.Requestor, partitions []*Partition) error {
 		topic := kmsg.ListOffsetsRequestTopic{Topic: t.Name}
@@ -180,7 +184,7 @@ func (t *Topic) listOffsets(ctx context.Context, timestamp int64, found func(*Pa
 		request.IsolationLevel, request.Topics = t.isolation, append(request.Topics, topic)
 		timeout := t.cluster.lookupTimeout()
 		if timestamp >= 0 {
-			timeout = t.cluster.fetchTimeout() // the broker reads the log
+			timeout = t.cluster.fetchTimeout() // a lookup by time reads the log
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()

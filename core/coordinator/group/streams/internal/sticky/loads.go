@@ -27,7 +27,8 @@ func (m *member) load() int { return len(m.active) + len(m.standby) }
 
 type process struct {
 	members, tasks int
-	// queue has one entry per member. An entry's load may be lower than the member's present load.
+	// queue orders the members by load. Entries are updated lazily, in leastLoaded, so an entry's load
+	// may be lower than its member's current load.
 	queue *order.Heap[queued]
 }
 
@@ -78,7 +79,8 @@ func (l *loads) give(id tasks.ID, m *member) {
 	m.process.tasks++
 }
 
-// processQueue orders the processes by load. A process must be popped before it gets a task.
+// processQueue returns a heap of the processes, ordered by load. Pop a process before giving it a
+// task, because that changes its load.
 func (l *loads) processQueue() *order.Heap[*process] {
 	queue := order.NewHeap((*process).compareLoad)
 	for _, p := range l.processes {

@@ -16,7 +16,8 @@ type Spec struct {
 	Tasks, Stateful tasks.Set
 	// Standbys is the desired number of standbys per stateful task.
 	Standbys int
-	// Former lists processes that may have a task's state on disk from an earlier membership.
+	// Former lists, for each task, the processes whose departed members owned it. They may still have
+	// its state on disk.
 	Former map[tasks.ID][]string
 }
 
@@ -65,7 +66,9 @@ func (a *assignor) assignActive() {
 	queue := a.processQueue()
 	for _, id := range tasks.NewSet(left) {
 		p := queue.Pop()
-		for !a.belowQuota(p.leastLoaded()) { // the quotas add up to the number of tasks
+		// Skip processes that are full. The queue cannot run empty: the quotas add up to the task count,
+		// so some member is below its quota.
+		for !a.belowQuota(p.leastLoaded()) {
 			p = queue.Pop()
 		}
 		a.give(id, p.leastLoaded())
@@ -73,8 +76,9 @@ func (a *assignor) assignActive() {
 	}
 }
 
-// assignStandbys visits the tasks in reverse, so that a member first gets standbys for the active
-// tasks that it has just lost.
+// assignStandbys gives each stateful task count standbys. It visits the tasks in the reverse of
+// assignActive's order, so that a member first gets standbys for the active tasks that it has just
+// lost.
 func (a *assignor) assignStandbys(count int) {
 	a.setQuota(len(a.Tasks) + count*len(a.Stateful))
 	for _, id := range slices.Backward(interleave(a.Stateful)) {
@@ -116,7 +120,7 @@ func (a *assignor) offer(id tasks.ID, candidates []*member) bool {
 	return best != nil
 }
 
-// returned lists one member of each current process that had the task in an earlier membership.
+// returned lists the least loaded member of each process in Former[id] that is in the group again.
 func (a *assignor) returned(id tasks.ID) (members []*member) {
 	for _, name := range a.Former[id] {
 		if p := a.byName[name]; p != nil {
@@ -126,8 +130,8 @@ func (a *assignor) returned(id tasks.ID) (members []*member) {
 	return members
 }
 
-// interleave orders tasks by partition, so that a member above its quota keeps a part of every
-// subtopology.
+// interleave orders tasks by partition first, which alternates the subtopologies. A member that
+// loses tasks because it is above its quota then keeps some tasks of every subtopology.
 func interleave(set tasks.Set) []tasks.ID {
 	ids := slices.Clone(set)
 	order.Sort(ids, func(x, y tasks.ID) int {

@@ -18,7 +18,8 @@ const (
 	IDBytesMax = 255
 	// entriesMax bounds the sum of topic references, topic configs and copartition entries.
 	entriesMax = 50_000
-	// inputPartitionsMax bounds the total input partitions, and thus the size of the routing table.
+	// inputPartitionsMax bounds the total input partitions, and thus the size of the table of
+	// partitions by endpoint in a heartbeat response.
 	inputPartitionsMax = 200_000
 )
 

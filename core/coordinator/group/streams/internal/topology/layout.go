@@ -86,7 +86,7 @@ type resolver struct {
 // t.Topics.
 func (t *Topology) Resolve(partitions map[string]int32) *Layout {
 	l := &Layout{Partitions: partitions}
-	// Kafka may have stored a larger one
+	// Check the topology again: a log written by Apache Kafka may hold one that exceeds our limits.
 	if problem := Check(t.StreamsGroupTopologyValue); problem != "" {
 		l.Problem = &Problem{Invalid, problem}
 		return l

@@ -8,8 +8,8 @@ import (
 )
 
 // sizeRepartitionTopics propagates partition counts from the source topics. A repartition topic
-// without a fixed count takes its count from the first subtopology that writes to it, namely the
-// largest known partition count among that subtopology's inputs.
+// without a fixed count gets the largest known partition count among the inputs of the first
+// subtopology that writes to it.
 func (r *resolver) sizeRepartitionTopics() *Problem {
 	widest := make([]int32, len(r.visit))
 	index := map[string]int{}
@@ -89,8 +89,8 @@ func (r *resolver) copartition() *Problem {
 }
 
 // align chooses the partition count of one copartition group. It uses the count of the source
-// topics or, if there are none, of the fixed repartition topics. With neither, it uses the largest
-// count in the group.
+// topics or, if there are none, of the repartition topics whose count the topology sets. With
+// neither, it uses the largest count in the group.
 func (r *resolver) align(topics []string) *Problem {
 	var sources, fixed, internal []string
 	var count int32
@@ -135,9 +135,9 @@ func (r *resolver) unequalCounts(topics []string) *Problem {
 		"Following topics do not have the same number of partitions: [{%s}]", strings.Join(counts, ", "))
 }
 
-// hashMapOrder returns the values in the iteration order of a java.util.HashMap. Derived partition
-// counts can depend on the order of the subtopologies, and must match the internal topics of an
-// application that has run on Kafka.
+// hashMapOrder returns the values in the iteration order of a java.util.HashMap, as Kafka visits
+// them. Derived partition counts can depend on the order of the subtopologies, and they must match
+// the existing internal topics of an application that has migrated from Kafka.
 func hashMapOrder[T any](values []T, key func(T) string) []T {
 	size := 16
 	for len(values) > size*3/4 {

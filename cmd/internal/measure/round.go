@@ -19,8 +19,8 @@ type Contender[Result fmt.Stringer] struct {
 // Last returns the result of the latest turn.
 func (c *Contender[Result]) Last() Result { return c.Results[len(c.Results)-1] }
 
-// Round gives the contenders one turn each, in order, and reports each result under the label.
-// Alternating in rounds exposes all of them to the same changes in the machine's speed.
+// Round calls Turn on each contender in order, and reports each result with the label. Alternating
+// between the contenders exposes all of them to the same fluctuations in the machine's speed.
 func Round[Result fmt.Stringer](
 	ctx context.Context, progress Progress, label string, contenders ...*Contender[Result],
 ) error {
@@ -38,7 +38,8 @@ func Round[Result fmt.Stringer](
 // Progress reports a step of a benchmark.
 type Progress func(format string, args ...any)
 
-// NewProgress prints each step on a line of its own, with the time since this call.
+// NewProgress returns a Progress that prints each step on its own line, with the time elapsed since
+// NewProgress was called.
 func NewProgress(out io.Writer) Progress {
 	began := time.Now()
 	return func(format string, args ...any) {
