@@ -22,8 +22,8 @@ import (
 // stalled connection is closed after connections.max.idle.ms.
 //
 // An offset within a batch removes the whole batch. An offset below the log start offset is raised
-// to it; use StartAt to go further back. ErrCorrupt means that a remaining batch is corrupt. The
-// log is then unchanged, unless it has failed.
+// to it; use StartAt to go further back. ErrCorrupt means that a batch that would be kept is
+// corrupt. The log is then either unchanged or offline (see Failed).
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
@@ -89,9 +89,9 @@ func (l *Log) isBeingSent(t *task.Task, offset kafka.Offset) bool {
 
 func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if l.config.FlushPolicy == Background || l.bypass.last > l.syncedSequence {
-		// Sync the files first, to advance the durable point. The journal alone is not enough for
-		// recovery here, because it lacks the batches that bypassed it. Under the Background flush policy
-		// it has no batches at all, so it cannot restore the producer state either.
+		// Sync the files first, to advance the durable point. Recovery cannot rely on the journal here:
+		// for a large batch that bypassed it, the journal has only the header. Under the Background flush
+		// policy no batches are journaled, so replay cannot restore the producer state either.
 		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			return err
 		}
@@ -215,8 +215,8 @@ func (l *Log) truncatedState(
 	if to.Offset >= s.Durable.Offset {
 		return s, nil
 	}
-	// The truncation is below the durable point, so it becomes the durable point, and the earlier
-	// journal entries are obsolete.
+	// The new log end is below the durable point, so move the durable point back to the new end.
+	// Recovery then skips all of this log's journal entries written so far.
 	offsetEntries, err := active.Offsets.CountBelow(t, to.Offset)
 	if err != nil {
 		return s, err

@@ -202,7 +202,7 @@ func (p *Process) Said() string { return process.Tail(p.logPath()) }
 
 // ping sends an ApiVersions request and waits for the response.
 //
-//	length 4 | api key 2 (18) | version 2 (0) | correlation id 4 | client id 2 (null)
+//	length int32 | API key int16 = 18 | version int16 = 0 | correlation ID int32 | null client ID
 func ping(address string) error {
 	c, err := net.DialTimeout("tcp", address, pingTimeout)
 	if err != nil {

@@ -99,8 +99,9 @@ func (r *Recording) Connect(dialler, listener uint64, from, to string) {
 	r.Connections = append(r.Connections, Connection{from, to})
 }
 
-// Send records data sent by the endpoint numbered end. length is the total size sent. It can exceed
-// len(bytes), because data sent directly from files is not in bytes.
+// Send records one send by an endpoint. end is the endpoint's number, and length is the total size
+// sent. The bytes argument holds only the first chunk, without file ranges or later buffers, so
+// length can exceed len(bytes).
 func (r *Recording) Send(at kafka.Instant, end uint64, bytes []byte, length int64) {
 	if r == nil {
 		return

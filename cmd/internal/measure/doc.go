@@ -2,8 +2,8 @@
 // It needs Linux.
 //
 // Every such benchmark uses Round to measure the compared programs alternately. For comparisons
-// with Java, the package also provides the common flags and report (Bench), a broker, processes
-// that are paused while another is measured, and the warm-up.
+// with Java, Bench provides the common flags, a broker, a warm-up phase and the report. A Process
+// is a measured program, which is paused while another program is measured.
 //
 // Read round.go first, then process.go. The methodology is described in docs/measurements.md.
 package measure

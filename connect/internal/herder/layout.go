@@ -22,7 +22,8 @@ type Layout struct {
 	Group                                 string
 	ConfigTopic, OffsetTopic, StatusTopic string
 	ReplicationFactor                     int16 // 0 selects one that suits the cluster
-	// Foreground marks the topics of herders with Config.Only, which other herders must not use.
+	// Foreground is set if the topics belong to herders with Config.Only. Other herders must not use
+	// those topics.
 	Foreground bool
 }
 

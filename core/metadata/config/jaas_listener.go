@@ -93,9 +93,9 @@ func (l Layers) jaasContext(listener, mechanism string) (c jaasContext, err erro
 	return section, nil
 }
 
-// ofClass returns the modules of one of Kafka's login module classes, given by its full name. A
-// module may omit the Java package. A module with the same class name in a different package
-// matches only if no module has the exact name.
+// ofClass returns the modules that match class, the fully qualified name of a Kafka login module.
+// That name and its simple name (without the Java package) always match. The same simple name in
+// another package matches only if no module uses the fully qualified name.
 func (c jaasContext) ofClass(class string) []jaasModule {
 	exact := slices.ContainsFunc(c.modules, func(m jaasModule) bool { return m.class == class })
 	return slices.DeleteFunc(slices.Clone(c.modules), func(m jaasModule) bool {

@@ -26,7 +26,8 @@ func (c contents) add(key, value []byte, time int64) bool {
 	return true
 }
 
-// machine compares a store, and a standby that replays its changelog, with maps.
+// machine is a rapid state machine that checks a store and its standby against a model made of
+// maps. The standby replays the store's changelog.
 type machine struct {
 	store, standby            *Store
 	current, saved, committed contents

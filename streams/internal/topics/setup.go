@@ -206,8 +206,9 @@ func (s Setup) create(specs []gateway.TopicSpec) error {
 		if err != nil {
 			return err
 		}
-		// A single live broker may be the first of a larger cluster. Use its default replication factor,
-		// so that the topics are not created until enough brokers are up.
+		// A single live broker may be the first of a larger cluster, so leave factor at 0, which selects
+		// the broker's default.replication.factor. If that is above 1, CreateTopics fails until enough
+		// brokers are up, instead of creating topics with one replica.
 		if brokers > 1 {
 			factor = int16(min(brokers, replicationFactorDefault))
 		}

@@ -38,8 +38,8 @@ func (c *cursor) observe(e entry, now time.Time) {
 	}
 }
 
-// advance moves the cursor to the end of text, which was read from start and includes the bytes
-// that the tail checksum covers.
+// advance moves the cursor to the end of text, which begins at file position start. The tail
+// checksum is computed from text alone, so text must include all the bytes that it covers.
 func (c *cursor) advance(start int64, text []byte) {
 	if c.position == 0 && len(text) > 0 {
 		c.setHead(text)

@@ -11,13 +11,14 @@ import (
 	"odradek/internal/base/script"
 )
 
-// TestScripts runs the scripts in testdata. Records are shown by key type, negative for tombstones.
+// TestScripts runs the scripts in testdata. The output shows each written record as the type number
+// in its key, with a minus sign for a tombstone, as in "records [10 -11]".
 //
 //	topic NAME PARTITIONS     create or grow a topic; 0 deletes it
 //	join MEMBER TOPIC...      heartbeat with epoch 0
 //	beat MEMBER [TOPIC...]    heartbeat with the last epoch received
 //	epoch MEMBER EPOCH        heartbeat with the given epoch; -1 leaves
-//	work [lost]               run the pending work; with lost, its result is not recorded
+//	work [lost]               initialize or delete pending share state; "lost" drops the result
 //	reset TOPIC OFFSET        reset partition 0
 //	delete TOPIC              mark the topic's state for deletion
 //	commit TOPIC              OffsetCommit

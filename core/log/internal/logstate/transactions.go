@@ -12,9 +12,10 @@ import (
 //	for each segment, the number of durable entries in its .txnindex
 //	a count, and for each aborted transaction: producer ID, first, last and last stable offset
 //
-// The last list starts with a record for each verified .txnindex: entries, base offset,
-// checksumMark, checksum. Odradek 0.2 and 0.3, which have no checksums, skip these records as
-// transactions that precede the first segment.
+// The last list starts with a checksum record for each non-empty, verified .txnindex. Such a record
+// reuses the four fields of an aborted transaction for the entry count, the segment's base offset,
+// checksumMark and the checksum. Odradek 0.2 and 0.3, which have no checksums, read it as a
+// transaction that ends before the first segment, and skip it.
 
 // checksumMark replaces the last offset in a checksum record.
 const checksumMark = -1

@@ -24,8 +24,8 @@ func Describe(ctx context.Context, client *kgo.Client, names ...string) []*admin
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	// Look up the coordinators first. This also identifies the groups that the caller may not
-	// describe, any one of which would fail a whole describe request.
+	// Look up the coordinators first. This also filters out the groups that the caller is not
+	// authorized to describe. One such group would make the whole describe request fail.
 	coordinators := kadm.NewClient(client).FindGroupCoordinators(ctx, names...)
 	groups, byCoordinator := make([]*admin.Group, len(names)), map[int32][]int{}
 	for i, name := range names {
@@ -44,8 +44,8 @@ func Describe(ctx context.Context, client *kgo.Client, names ...string) []*admin
 			}
 			described, err := admin.DescribeCommitted(ctx, client, batch)
 			for _, i := range indexes {
-				// Discard the results after a timeout: a group may be reported as not found only because the
-				// request for its group type was never sent.
+				// Discard the results after a timeout. DescribeCommitted tries each group type in turn, so if
+				// it timed out before reaching a group's type, it wrongly reports that group as not found.
 				if groups[i] = described[names[i]]; err != nil || ctx.Err() != nil {
 					groups[i] = &admin.Group{Name: names[i], Err: cmp.Or(err, ctx.Err())}
 				}

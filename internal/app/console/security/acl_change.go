@@ -115,8 +115,9 @@ func deleteACL(r *web.Request) error {
 	return r.Done(v.Cancel, "Deleted the ACL.%s", awaitACLs(r, v.Entries, false))
 }
 
-// origin returns the URL of the page from which the form was posted: a user's page, or else the
-// path given as list. The URL keeps that page's filters.
+// origin returns the URL of the page from which the form was posted, including its filters. That is
+// a user's page if the form has from-user. Otherwise the path is the list argument, such as
+// "/acls".
 func origin(r *web.Request, list string) string {
 	if user := r.PostForm.Get("from-user"); user != "" {
 		list = web.Path("users", user)

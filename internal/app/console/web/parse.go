@@ -56,8 +56,9 @@ func ParseTime(text string, now time.Time) (millis int64, err error) {
 	return millis, nil
 }
 
-// CleanJSON removes a byte-order mark. In a JSON object it also replaces the no-break and
-// zero-width spaces that text copied from a web page has between its tokens.
+// CleanJSON removes a byte-order mark. If text is a JSON object, it also replaces no-break and
+// zero-width spaces outside strings with plain spaces. Text copied from a web page often contains
+// them.
 func CleanJSON(text string) string {
 	text = strings.TrimPrefix(text, "\ufeff")
 	if !strings.HasPrefix(strings.TrimSpace(text), "{") {

@@ -10,8 +10,9 @@ import (
 // normal latency. A snapshot chunk still arrives well within the fetch timeout.
 const snapshotDelay = 4
 
-// needSnapshot makes the leader of three static voters depend on n, a voter with a new disk, for
-// its majority. It isolates the third voter while n fetches a snapshot over a slow link.
+// needSnapshot runs on a static quorum of three voters, in which n is a follower with a new disk.
+// It isolates the other follower while n fetches a snapshot over a slow link, so that the leader
+// needs n for a majority.
 func needSnapshot(r *harness.Run, n *harness.Node) {
 	leader := r.QuorumLeader()
 	if leader == nil || leader == n || r.World.Failure() != nil {
