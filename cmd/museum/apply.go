@@ -19,8 +19,14 @@ type hunk []string
 // alignment are ignored, so that editing a comment cannot break a planted bug. The code of each
 // hunk must occur exactly once in its file.
 func applyPatch(patch string, read func(name string) ([]byte, error)) (map[string][]byte, error) {
+	patch = "\n" + strings.ReplaceAll(patch, "\r\n", "\n")
+	for _, marker := range []string{"\n--- /dev/null", "\n+++ /dev/null", "\nrename from "} {
+		if strings.Contains(patch, marker) {
+			return nil, errors.New("a planted bug cannot create, delete or rename a file")
+		}
+	}
 	files := map[string][]byte{}
-	for _, section := range strings.Split("\n"+patch, "\n--- a/")[1:] {
+	for _, section := range strings.Split(patch, "\n--- a/")[1:] {
 		head, hunks := parseHunks(section)
 		name, _, _ := strings.Cut(head, "\t") // a timestamp may follow the name
 		source, err := read(name)
@@ -56,6 +62,9 @@ func parseHunks(section string) (head string, hunks []hunk) {
 
 // apply returns lines with the hunk applied.
 func (h hunk) apply(lines []string) ([]string, error) {
+	if !slices.ContainsFunc(h, func(l string) bool { return l[0] != ' ' && code(l[1:]) != "" }) {
+		return nil, errors.New("it changes no code; remove it")
+	}
 	at, err := h.locate(lines)
 	if err != nil {
 		return nil, err

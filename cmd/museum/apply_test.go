@@ -19,6 +19,9 @@ func TestApplyPatch(t *testing.T) {
 		{name: "changed code", hunks: "@@\n-b := 22\n", err: "hunk 1 of x.go: its code is not in"},
 		{name: "code that is not adjacent", hunks: "@@\n a := 1\n-c := 3\n", err: "is not in the file"},
 		{name: "ambiguous code", hunks: "@@\n-f()\n", err: "occurs 2 times"},
+		{name: "CRLF", hunks: "@@\r\n-c := 3\r\n+c := 4\r\n", want: strings.Replace(source, "3", "4", 1)},
+		{name: "only a comment", hunks: "@@\n+// New.\n c := 3\n", err: "changes no code"},
+		{name: "a new file", hunks: "--- /dev/null\n+++ b/y.go\n@@\n+f()\n", err: "cannot create"},
 		{name: "no context", hunks: "@@\n+f()\n", err: "add lines of context"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -31,6 +34,16 @@ func TestApplyPatch(t *testing.T) {
 				t.Errorf("got\n%swant\n%s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestNumberSelectsOneBug(t *testing.T) {
+	t.Chdir("../..")
+	if bugs, err := readBugs([]string{"10"}); err != nil || len(bugs) != 1 {
+		t.Errorf("got %d bugs and error %v, want bug 10 without 100 to 109", len(bugs), err)
+	}
+	if _, err := readBugs([]string{"10", ""}); err == nil {
+		t.Error("an empty item selected all bugs")
 	}
 }
 

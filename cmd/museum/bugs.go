@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -35,11 +36,18 @@ type bug struct {
 	problem error
 }
 
-// readBugs reads the bugs whose names start with one of the prefixes.
+// readBugs reads the bugs whose names start with one of the prefixes. A prefix that is a bug's
+// whole number selects only that bug.
 func readBugs(prefixes []string) (bugs []*bug, err error) {
 	var patches []string
 	for _, prefix := range prefixes {
-		found, err := filepath.Glob(breaksDir + "/" + prefix + "*.patch")
+		if prefix == "" && len(prefixes) > 1 {
+			return nil, errors.New("--only has an empty item")
+		}
+		found, err := filepath.Glob(breaksDir + "/" + prefix + "-*.patch")
+		if len(found) == 0 {
+			found, err = filepath.Glob(breaksDir + "/" + prefix + "*.patch")
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -4,7 +4,7 @@
 //	go run ./cmd/museum                    # try up to 1,000 seeds per bug
 //	go run ./cmd/museum --known            # try the seeds in docs/breaks/seeds.txt first
 //	go run ./cmd/museum --known --write    # also record newly found seeds there
-//	go run ./cmd/museum --only 03,17       # select bugs by name prefix
+//	go run ./cmd/museum --only 03,17       # select bugs by number or name prefix
 //	go run ./cmd/museum --only 03 --diff   # print a bug as a patch for git apply
 //
 // It prints the failing seed and the failure for each bug. The exit status is 1 if a bug survives,

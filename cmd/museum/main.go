@@ -14,7 +14,7 @@ func main() {
 	write := flag.Bool("write", false, "record newly found seeds in "+knownFile)
 	diff := flag.Bool("diff", false, "print the selected bugs as a patch for git apply, and exit")
 	only := flag.String("only", "",
-		"select bugs by name prefix, such as 03,17; with --made, select packages by prefix")
+		"select bugs by number or name prefix, such as 03,17; with --made, packages by prefix")
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}
@@ -26,6 +26,10 @@ func main() {
 	flag.BoolVar(&s.tests, "tests", false, "with --made: run Go tests on surviving mutations")
 	flag.StringVar(&s.out, "out", "", "with --made: results file, also used to resume")
 	flag.Parse()
+	if flag.NArg() > 0 {
+		fmt.Fprintf(os.Stderr, "museum: unexpected argument %q; select bugs with --only\n", flag.Arg(0))
+		os.Exit(2)
+	}
 	if s.count > 0 {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)
 		if err := s.run(); err != nil {

@@ -9,7 +9,10 @@ import (
 
 // Long reports whether the long suite is running. LONG_TESTS has no ODRADEK_ prefix, because
 // brokers that the tests start would reject it as an unknown setting.
-func Long() bool { return os.Getenv("LONG_TESTS") == "1" }
+func Long() bool {
+	value := os.Getenv("LONG_TESTS")
+	return value != "" && value != "0" && value != "false"
+}
 
 // LongOnly skips the test in the quick suite.
 func LongOnly(t testing.TB) {
