@@ -54,56 +54,66 @@ type player struct {
 // play executes a command that applies to the cluster or its network. It passes commands for a
 // single node to playOn.
 func (p *player) play(c *script.Command) {
+	if p.w == nil && c.Name != "cluster" {
+		c.Fatalf("the script must start with a cluster command")
+	}
 	switch w := p.w; c.Name {
 	case "cluster":
-		p.voters, p.shown = c.IntOption("voters", 3), ""
+		p.voters, p.shown = positive(c, "the option voters", c.IntOption("voters", 3)), ""
 		p.w = newWorld(p.voters, c.IntOption("observers", 0), 1)
 		p.w.transcript = &transcript{world: p.w, last: map[stream]string{}, printed: map[int]bool{}}
 	case "partition":
-		w.partition(nodeIDs(c))
+		w.partition(p.nodeIDs(c))
 	case "heal":
 		clear(w.cut)
 	case "advance":
-		w.settle(c.Duration(0))
+		w.settle(positive(c, "the duration", c.Duration(0)))
 	case "fetch-max-records":
-		w.fetchRecordsMax = c.Int(0)
+		w.fetchRecordsMax = positive(c, "the limit", c.Int(0))
 	case "messages":
-		w.transcript.hidden = !c.Has("on") && c.Has("off")
+		if c.NArg() != 1 || !c.Has("on") && !c.Has("off") {
+			c.Fatalf("want: messages on, or messages off")
+		}
+		w.transcript.hidden = c.Has("off")
 	default:
-		p.playOn(w.machine(kafka.BrokerID(c.Int(0))), c)
+		p.playOn(c)
 	}
 }
 
 // playOn executes a command whose first argument is a node.
-func (p *player) playOn(m *machine, c *script.Command) {
+func (p *player) playOn(c *script.Command) {
+	// Arguments are read only after the name has matched, so a misspelled name is reported as such.
+	node := func(i int) *machine { return p.node(c, c.Arg(i)) }
 	switch c.Name {
 	case "elect":
 		if !c.Has("with") {
 			c.Fatalf("want: elect ID with ID...")
 		}
-		p.w.elect(m, nodeIDs(c))
+		p.w.elect(node(0), p.nodeIDs(c))
 	case "append":
-		if !m.propose(c.Arg(1)) {
+		if !node(0).propose(c.Arg(1)) {
 			c.Fatalf("the node is not the leader")
 		}
 	case "resign":
-		m.step(Resign{})
+		node(0).step(Resign{})
 	case "add-voter":
-		m.step(&Change{Tag: -1, Add: Voter{ID: kafka.BrokerID(c.Int(1))}})
+		node(0).step(&Change{Tag: -1, Add: Voter{ID: node(1).self.ID}})
 	case "remove-voter":
-		m.step(&Change{Tag: -1, Remove: Voter{ID: kafka.BrokerID(c.Int(1))}})
+		// Any ID is allowed, so that scripts can show how a node rejects an unknown voter.
+		node(0).step(&Change{Tag: -1, Remove: Voter{ID: kafka.BrokerID(c.Int(1))}})
 	case "restart":
-		m.start(p.voters)
+		node(0).start(p.voters)
 	case "drop":
-		p.w.cut[[2]kafka.BrokerID{m.self.ID, kafka.BrokerID(c.Int(1))}] = true
+		p.w.cut[[2]kafka.BrokerID{node(0).self.ID, node(1).self.ID}] = true
 	case "snapshot":
-		m.takeSnapshot()
+		node(0).takeSnapshot()
 		return
 	case "crash":
-		m.crash()
+		node(0).crash()
 		return
 	case "advance-until":
-		for steps := 0; m.log.flushed < c.IntOption("log-end", 0); steps++ {
+		m, end := node(0), positive(c, "the option log-end", c.IntOption("log-end", 0))
+		for steps := 0; m.log.flushed < end; steps++ {
 			if steps == 10_000 {
 				c.Fatalf("the log does not reach that offset")
 			}
@@ -116,10 +126,27 @@ func (p *player) playOn(m *machine, c *script.Command) {
 	p.w.drain()
 }
 
+// node returns the machine with the given ID, and fails the test if the cluster has none.
+func (p *player) node(c *script.Command, word string) *machine {
+	id := c.ParseInt(word)
+	if id < 1 || id > len(p.w.machines) {
+		c.Fatalf("unknown node %d: the cluster has nodes 1 to %d", id, len(p.w.machines))
+	}
+	return p.w.machine(kafka.BrokerID(id))
+}
+
+// positive returns value, and fails the test unless it is greater than zero.
+func positive[T ~int | ~int64](c *script.Command, name string, value T) T {
+	if value <= 0 {
+		c.Fatalf("%s must be set to a positive value", name)
+	}
+	return value
+}
+
 // nodeIDs parses the remaining arguments.
-func nodeIDs(c *script.Command) (ids []kafka.BrokerID) {
+func (p *player) nodeIDs(c *script.Command) (ids []kafka.BrokerID) {
 	for _, word := range c.Rest() {
-		ids = append(ids, kafka.BrokerID(c.ParseInt(word)))
+		ids = append(ids, p.node(c, word).self.ID)
 	}
 	return ids
 }
