@@ -3,6 +3,8 @@ package pebblestore_test
 import (
 	"flag"
 	"os"
+	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
@@ -31,6 +33,10 @@ func TestKill(t *testing.T) {
 	}
 	if *killTime == 0 {
 		suite.LongOnly(t)
+	}
+	race := debug.BuildSetting{Key: "-race", Value: "true"}
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, race) {
+		t.Skip("-race also enables Pebble's invariant checks, which are too slow for this load")
 	}
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Setting("group.min.session.timeout.ms", "1000"))
