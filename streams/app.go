@@ -121,7 +121,7 @@ func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, proce
 		inventory = nil
 	}
 	e, err := engine.New(engine.Config{
-		Graph: a.graph, Gateway: cluster, Logger: logger, Lock: &t.lock,
+		Graph: a.graph, Context: ctx, Gateway: cluster, Logger: logger, Lock: &t.lock,
 		InstanceID: dir.InstanceID, Process: process, Address: c.Address,
 		Backend: c.Backend, Dir: dir.Path, Inventory: inventory,
 		SaveInventory: func(stores []engine.LocalStore) {

@@ -22,15 +22,6 @@ type ErrorPolicy struct {
 	DeadLetterTopic string
 }
 
-// The headers of a dead letter hold the fields of its [RecordError] as text. The message is
-// truncated to 1,024 bytes.
-const (
-	HeaderErrorTopic     = task.HeaderTopic     // __streams.errors.topic
-	HeaderErrorPartition = task.HeaderPartition // __streams.errors.partition
-	HeaderErrorOffset    = task.HeaderOffset    // __streams.errors.offset
-	HeaderErrorMessage   = task.HeaderMessage   // __streams.errors.message
-)
-
 // RecordError is the failure to process a record.
 type RecordError struct {
 	Topic     string

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"odradek/internal/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/table"
@@ -18,7 +19,8 @@ func FromGlobalTable[K, V any](
 	t *Topology, topic, name string, key Codec[K], value Codec[V],
 ) *GlobalTable[K, V] {
 	codecs := givenCodecs(t, "FromGlobalTable", key, value)
-	spec := t.builder.AddStore(graph.Store{Name: name, Changelog: topic, Global: true, Schema: codecs})
+	spec := t.builder.AddStore(graph.Store{Name: name, Changelog: topic, Global: true,
+		Schema: codecs, Format: codecs.Format(manifest.KeyValue)})
 	return &GlobalTable[K, V]{table.ReadOnly(table.Storage[K, V]{Store: spec, Codecs: codecs})}
 }
 

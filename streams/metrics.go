@@ -33,6 +33,8 @@ type Metrics struct {
 	DeadLettered int64 // failures written to the dead-letter topic
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
+	Expired      int64 // store writes that had already outlived the store's TTL
+	Retries      int64 // repetitions after transient errors
 	Restored     int64 // records applied to restoring tasks, standbys and global tables
 
 	Commits       int64         // successful commits
@@ -92,6 +94,8 @@ func (m *Metrics) add(v *engine.View) {
 	m.DeadLettered += v.DeadLettered
 	m.Late += v.Late
 	m.Dropped += v.Dropped
+	m.Expired += v.Expired
+	m.Retries += v.Retries
 	m.Restored += v.Restored
 	m.Commits += v.Commits
 	m.CommitTime += v.CommitTime

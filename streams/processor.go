@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
@@ -58,7 +59,8 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 	var timers *graph.Store
 	if p.OnTimer != nil {
 		requireCodec(s.topology, "Process", "key", s.codecs.Key)
-		timers = s.topology.builder.AddStore(graph.Store{Name: name + "-timers"})
+		format := manifest.Format{Kind: manifest.Timers, Key: flow.CodecName(s.codecs.Key, true)}
+		timers = s.topology.builder.AddStore(graph.Store{Name: name + "-timers", Format: format})
 		stores = append(stores, timers)
 	}
 	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {

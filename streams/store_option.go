@@ -3,6 +3,7 @@ package streams
 import (
 	"time"
 
+	"odradek/internal/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/table"
@@ -25,11 +26,12 @@ func addStorage[K, V any](
 	t *Topology, name string, key flow.Codec[K], value flow.Codec[V], options []StoreOption,
 ) table.Storage[K, V] {
 	codecs := flow.Codecs[K, V]{Key: key, Value: value}
-	spec := graph.Store{Name: name, Schema: codecs}
+	spec := graph.Store{Name: name, Schema: codecs, Format: codecs.Format(manifest.KeyValue)}
 	for _, o := range options {
 		if spec.TTLMillis = o.ttl.Milliseconds(); spec.TTLMillis <= 0 {
 			t.builder.Errorf("store %q: the TTL is %v; pass at least 1ms", name, o.ttl)
 		}
 	}
+	spec.Format.TTL = spec.TTLMillis
 	return table.Storage[K, V]{Store: t.builder.AddStore(spec), Codecs: codecs}
 }

@@ -2,7 +2,6 @@ package streams
 
 import (
 	"reflect"
-	"time"
 
 	"odradek/streams/internal/flow"
 )
@@ -15,40 +14,6 @@ type Stream[K, V any] struct {
 	port     *flow.Port[flow.Record[K, V]]
 	codecs   flow.Codecs[K, V]
 	rekeyed  bool // the key may have changed since the records were partitioned
-}
-
-// From returns the stream of a topic's records. A topology reads each topic at most once.
-func From[K, V any](
-	t *Topology, topic string, key Codec[K], value Codec[V], options ...SourceOption[K, V],
-) *Stream[K, V] {
-	var eventTime func(flow.Record[K, V]) int64
-	for _, o := range options {
-		t.requireFunc("EventTime", o.eventTime != nil)
-		eventTime = func(r flow.Record[K, V]) int64 {
-			if r.NullValue {
-				return r.Time
-			}
-			return o.eventTime(r.Key, r.Value).UnixMilli()
-		}
-	}
-	codecs := givenCodecs(t, "From", key, value)
-	port := flow.Source(t.builder, t.builder.Topic(topic), codecs, eventTime)
-	return &Stream[K, V]{topology: t, port: port, codecs: codecs}
-}
-
-// SourceOption is an option of [From].
-type SourceOption[K, V any] struct{ eventTime func(K, V) time.Time }
-
-// EventTime takes each record's time from its contents instead of its Kafka timestamp. A record
-// with a null value keeps its timestamp.
-func EventTime[K, V any](extract func(K, V) time.Time) SourceOption[K, V] {
-	return SourceOption[K, V]{extract}
-}
-
-// To writes the stream to a topic. Keys are partitioned as by Java's producer. A record with a
-// null key keeps the number of its input partition, modulo the topic's partition count.
-func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
-	flow.Sink(s.port, s.topology.builder.Topic(topic), givenCodecs(s.topology, "To", key, value))
 }
 
 // WithCodecs sets the codecs that later steps use for stores and repartition topics. It is needed

@@ -67,8 +67,9 @@ func joinStreams[K, L, R, V any](
 	spec.Reach[window.Left] = t.windowMillis(step, "After", w.After, w.After)
 	left = left.joinInput(step, name+"-left", outer[window.Left])
 	right = right.joinInput(step, name+"-right", outer[window.Right])
+	format := spec.Format(left.codecs.Key, left.codecs.Value, right.codecs.Value)
 	join := window.TypedJoin[K, L, R, V]{
-		Spec: spec, Store: t.builder.AddStore(graph.Store{Name: name}),
+		Spec: spec, Store: t.builder.AddStore(graph.Store{Name: name, Format: format}),
 		Left: left.codecs, Right: right.codecs.Value, Combine: combine,
 	}
 	return derive(left, flow.Join(left.port, right.port, step, join.Open, join.Store), false)

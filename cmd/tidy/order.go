@@ -56,6 +56,7 @@ const importOrder = `
 
 	# Libraries that are Kafka clients. Only their test packages link the broker.
 	core/batch, core/order < internal/gateway < sim, streams;
+	internal/gateway < internal/manifest < streams, internal/app/admin;
 	internal/base/editdistance, internal/base/units < streams < jepsen/live;
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units

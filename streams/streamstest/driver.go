@@ -92,6 +92,8 @@ type Counters struct {
 	DeadLettered int64 // failures that were written to the dead-letter topic
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
+	Expired      int64 // store writes that had already outlived the store's TTL
+	Retries      int64 // repetitions after transient errors
 }
 
 // Counters returns the current totals.

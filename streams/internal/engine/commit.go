@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"odradek/internal/gateway"
-	"odradek/streams/internal/replica"
 )
 
 const (
@@ -56,6 +55,9 @@ func (e *Engine) newProducer() error {
 	config := gateway.ProducerConfig{Timeout: e.txn.timeout}
 	if !e.config.AtLeastOnce {
 		config.TransactionalID = e.config.Graph.Application + "-" + e.config.InstanceID
+	}
+	if err := e.limitProducer(&config); err != nil {
+		return err
 	}
 	producer, err := e.gateway.NewProducer(config)
 	if errors.Is(err, gateway.ErrInvalid) {
@@ -155,11 +157,7 @@ func (e *Engine) commitOffsets(tasks []*assigned) error {
 	var offsets []gateway.Offset
 	for _, t := range tasks {
 		ids = append(ids, t.id)
-		suffix := replica.EncodeEnds(t.stores, ends)
-		for _, offset := range t.runner.Offsets() {
-			offset.Metadata += suffix
-			offsets = append(offsets, offset)
-		}
+		offsets = append(offsets, e.offsetsOf(t, ends)...)
 	}
 	e.config.Observer.Committing(ids)
 	result := e.txn.producer.Commit(e.group.generation, offsets)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"context" //tidy:allow banned-import it is only passed to callbacks
 	"log/slog"
 	"time"
 
@@ -46,6 +47,8 @@ type Config struct {
 	// topics.
 	MaintenanceInterval time.Duration
 
+	// Context is the context of callbacks.
+	Context  context.Context
 	Logger   *slog.Logger
 	Observer Observer
 	// Lock is held while the View or a store's committed state changes.

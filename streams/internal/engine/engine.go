@@ -7,7 +7,6 @@ import (
 	"odradek/internal/gateway"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
-	"odradek/streams/internal/topics"
 	"odradek/streams/state"
 )
 
@@ -29,6 +28,10 @@ type Engine struct {
 	globals    []*global
 	group      membership
 	txn        transaction
+	limits     limits
+	routes     routes
+	deployment deployment
+	health     health
 
 	layout   *layout // nil until the topics are ready
 	tasks    []*assigned
@@ -86,7 +89,7 @@ func (e *Engine) Step() error {
 	if e.txn.open() {
 		e.abort()
 	}
-	switch {
+	switch err = e.explainRejection(err); {
 	case isFailure(err):
 		return err
 	case errors.Is(err, state.ErrCorrupt):
@@ -166,22 +169,11 @@ func (e *Engine) betweenTransactions() error {
 	if err := e.maintain(); err != nil {
 		return err
 	}
-	e.promoteWarmups()
-	return e.commitBefore(e.advanceIdle())
-}
-
-func (e *Engine) setUp() error {
-	c := &e.config
-	set, err := topics.Setup{Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger,
-		DeadLetterTopic: c.Policy.DeadLetterTopic, ReplicationFactor: c.ReplicationFactor}.Run()
-	if err != nil {
+	if err := e.resolveRoutes(); err != nil {
 		return err
 	}
-	e.layout = newLayout(c.Graph, set, c.TakeoverLagMax)
-	e.upstream = make([]upstreamCheck, len(c.Graph.Subtopologies))
-	e.maintenanceAt = e.gateway.Now().Add(c.MaintenanceInterval)
-	e.group.rejoin = true
-	return nil
+	e.promoteWarmups()
+	return e.commitBefore(e.advanceIdle())
 }
 
 // retryMessage returns the log message for a retriable error in the current phase.
@@ -198,7 +190,7 @@ func (e *Engine) retryMessage() string {
 }
 
 func (e *Engine) connect() (err error) {
-	if e.input, err = e.gateway.NewReader(gateway.ReaderConfig{}); err != nil {
+	if e.input, err = e.newReader(); err != nil {
 		return err
 	}
 	if e.changelogs, err = e.newRestorer(); err != nil {

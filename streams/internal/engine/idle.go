@@ -98,7 +98,9 @@ func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
 	}
 	var partitions []gateway.TopicPartition
 	for _, topic := range e.config.Graph.Upstream(sub) {
-		partitions = append(partitions, e.layout.All(topic.Name)...)
+		for _, name := range e.layout.Partitions.Names(topic) {
+			partitions = append(partitions, e.layout.All(name)...)
+		}
 	}
 	if len(partitions) == 0 {
 		return backlogNone, nil

@@ -39,8 +39,8 @@ func newLayout(g *graph.Graph, set *topics.Set, lagMax int64) *layout {
 		var names []string
 		for _, t := range sub.Sources {
 			names = append(names, t.Name)
+			l.sources = append(l.sources, set.Partitions.Names(t)...)
 		}
-		l.sources = append(l.sources, names...)
 		for _, s := range sub.Stores {
 			names = append(names, s.Changelog)
 		}
@@ -63,11 +63,20 @@ func (l *layout) inputs(indexes ...int) (inputs []gateway.TopicPartition) {
 	for _, i := range indexes {
 		id := l.ids[i]
 		for _, t := range l.graph.Subtopologies[id.Subtopology].Sources {
-			if id.Partition < l.Partitions[t.Name] {
-				inputs = append(inputs, gateway.TopicPartition{Topic: t.Name, Partition: id.Partition})
+			for _, name := range l.Partitions.Names(t) {
+				if id.Partition < l.Partitions[name] {
+					inputs = append(inputs, gateway.TopicPartition{Topic: name, Partition: id.Partition})
+				}
 			}
 		}
 	}
 	slices.SortFunc(inputs, gateway.TopicPartition.Compare)
 	return inputs
+}
+
+// setLayout puts a new set of topics into effect, and makes the engine rejoin its group.
+func (e *Engine) setLayout(set *topics.Set) error {
+	e.layout = newLayout(e.config.Graph, set, e.config.TakeoverLagMax)
+	e.group.rejoin = true
+	return nil
 }

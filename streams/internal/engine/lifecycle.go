@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -36,7 +37,6 @@ type assigned struct {
 	prepared bool
 	runner   *task.Task       // nil unless running
 	offsets  []gateway.Offset // last committed offsets, if active and prepared
-	fresh    bool             // the group had no offsets for the task
 	counted  task.Counters    // the part of runner's counters that is in the totals
 	used     time.Duration    // processing time, minus that of the task that has run least
 
@@ -66,6 +66,9 @@ func (e *Engine) prepareTasks() error {
 				continue
 			}
 			err := e.prepare(t)
+			if errors.Is(err, errSuperseded) {
+				return e.release(t)
+			}
 			now := e.gateway.Now()
 			if gateway.Retriable(err) {
 				e.postponeAdmin(start)
@@ -120,47 +123,6 @@ func (e *Engine) prepare(t *assigned) error {
 	return nil
 }
 
-// fetchOffsets sets a task's start positions. An input without an offset starts at its beginning.
-func (e *Engine) fetchOffsets(t *assigned) (err error) {
-	inputs := e.layout.inputs(t.index)
-	if t.offsets, err = e.gateway.FetchOffsets(e.config.Graph.Application, inputs); err != nil {
-		return err
-	}
-	if err := replica.LoadEnds(t.stores, t.offsets); err != nil {
-		return err
-	}
-	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, inputs)
-	if err != nil {
-		return err
-	}
-	t.fresh = true
-	for i, committed := range t.offsets {
-		t.fresh = t.fresh && committed.Offset == gateway.NoOffset
-		if committed.Offset != gateway.NoOffset && committed.Offset < starts[i] {
-			e.logger.Warn("input was deleted before it was processed; raise the topic's retention",
-				"partition", inputs[i].String(), "from", committed.Offset, "to", starts[i])
-		}
-		t.offsets[i].Offset = max(committed.Offset, starts[i])
-	}
-	if t.rejected == nil {
-		return nil
-	}
-	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, inputs)
-	if err != nil {
-		return err
-	}
-	for i, committed := range t.offsets {
-		if committed.Offset > ends[i] && committed.Offset == t.rejected.Offset &&
-			inputs[i] == t.rejected.TopicPartition {
-			return fmt.Errorf("%w: %s ends at %d, before the committed offset %d; reset the offsets "+
-				"of group %q", gateway.ErrOffsetOutOfRange, inputs[i], ends[i], committed.Offset,
-				e.config.Graph.Application)
-		}
-	}
-	t.rejected = nil
-	return nil
-}
-
 // startRestored starts the active tasks whose stores have reached their targets.
 func (e *Engine) startRestored() error {
 	before := len(e.running)
@@ -189,10 +151,6 @@ func (e *Engine) startRestored() error {
 func (e *Engine) start(t *assigned) (err error) {
 	for _, s := range t.stores {
 		e.changelogs.Unfollow(s)
-		if t.fresh && !s.Empty() {
-			e.logger.warnLimited("a task has state but no committed offsets, so it adds all input to "+
-				"that state; to start from scratch, also delete the internal topics", "task", t.id.String())
-		}
 	}
 	t.runner, err = task.New(task.Config{
 		Graph: e.config.Graph, Subtopology: t.id.Subtopology, Partition: t.id.Partition,
@@ -204,11 +162,13 @@ func (e *Engine) start(t *assigned) (err error) {
 			}
 			return t.stores[slices.Index(t.sub.Stores, spec)].Store
 		},
-		OnFailure: e.logFailure,
+		OnFailure: e.logFailure, Warn: e.logger.warnLimited, Context: e.config.Context,
+		Limits: e.limitsOf(t), Routes: e.routesOf(t),
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
 	}
+	e.checkStamps(t)
 	for _, offset := range t.offsets {
 		e.inputs[offset.TopicPartition] = t
 		e.input.Assign(offset.TopicPartition, offset.Offset)

@@ -27,7 +27,7 @@ func (g *global) loading() bool { return g.store == nil || !g.store.Restored() }
 func (e *Engine) globalsReady() bool { return !slices.ContainsFunc(e.globals, (*global).loading) }
 
 func (e *Engine) newRestorer() (*replica.Restorer, error) {
-	reader, err := e.gateway.NewReader(gateway.ReaderConfig{})
+	reader, err := e.newReader()
 	if err != nil {
 		return nil, err
 	}
@@ -122,4 +122,8 @@ func (e *Engine) reportRestore(p *restoreProgress, remaining int64, kind string,
 		e.logger.Info("restoring state", kind, of.String(), "offsets", p.total, "remaining", remaining)
 	}
 	p.loggedAt, p.remaining = now, remaining
+}
+
+func (e *Engine) newReader() (gateway.Reader, error) {
+	return e.gateway.NewReader(gateway.ReaderConfig{})
 }

@@ -29,6 +29,7 @@ type View struct {
 // Totals count committed work since the engine was created. streams.Metrics documents them.
 type Totals struct {
 	Processed, Produced, Skipped, DeadLettered, Late, Dropped int64
+	Expired, Retries                                          int64
 	Restored, Commits, FailedCommits, Rebalances              int64
 	CommitTime                                                time.Duration
 }
@@ -128,5 +129,7 @@ func (s *Totals) count(t *assigned) {
 	s.DeadLettered += now.DeadLettered - before.DeadLettered
 	s.Late += now.Late - before.Late
 	s.Dropped += now.Dropped - before.Dropped
+	s.Expired += now.Expired - before.Expired
+	s.Retries += now.Retries - before.Retries
 	t.counted = now
 }

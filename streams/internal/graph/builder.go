@@ -3,9 +3,12 @@ package graph
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"runtime" //tidy:allow banned-import for the file and line in error messages
 	"slices"
 	"strings"
+
+	"odradek/internal/manifest"
 )
 
 // Builder is a topology under construction.
@@ -44,7 +47,23 @@ type Topic struct {
 	Name        string
 	Repartition bool  // the application creates the topic, and deletes consumed records
 	Partitions  int32 // for a repartition topic; if 0, Resolve derives the count
-	site        string
+	// Format describes the records of a repartition topic.
+	Format manifest.Format
+
+	label   string            // the name of a repartition topic in the user's code
+	matches func(string) bool // set if Name is a pattern
+	site    string
+}
+
+// IsPattern reports whether t stands for all topics that match the regular expression in Name.
+func (t *Topic) IsPattern() bool { return t.matches != nil }
+
+// Matches reports whether name is this topic, or matches this pattern.
+func (t *Topic) Matches(name string) bool {
+	if t.IsPattern() {
+		return t.matches(name)
+	}
+	return t.Name == name
 }
 
 // Store describes a state store.
@@ -60,6 +79,8 @@ type Store struct {
 	// Schema describes the store's layout for typed queries. It is a flow.Codecs for a key-value
 	// store, and nil for a store that cannot be queried.
 	Schema any
+	// Format describes the store's contents to later versions of the application.
+	Format manifest.Format
 	site   string
 }
 
@@ -102,7 +123,7 @@ func (b *Builder) AddStore(s Store) *Store {
 		b.checkName("topic name", s.Changelog, s.Changelog)
 		b.checkName("store name", s.Name, s.Name)
 	} else {
-		s.Changelog = b.application + "-" + s.Name + "-changelog"
+		s.Changelog = manifest.ChangelogTopic(b.application, s.Name)
 		b.checkName("store name", s.Name, s.Changelog)
 	}
 	if i := slices.IndexFunc(b.stores, func(o *Store) bool { return o.Name == s.Name }); i >= 0 {
@@ -126,10 +147,27 @@ func (b *Builder) Topic(name string) *Topic {
 	return t
 }
 
+// Pattern adds the topics whose whole name matches a regular expression, except for the
+// application's internal topics.
+func (b *Builder) Pattern(pattern string) *Topic {
+	expression, err := regexp.Compile(pattern)
+	if err != nil {
+		b.Errorf("invalid topic pattern: %w", err)
+	} else {
+		expression.Longest()
+	}
+	t := &Topic{Name: pattern, site: callSite(), matches: func(name string) bool {
+		return err == nil && name != "" && expression.FindString(name) == name &&
+			!manifest.IsInternal(b.application, name)
+	}}
+	b.topics = append(b.topics, t)
+	return t
+}
+
 // AddRepartition adds the topic <application>-<name>-repartition.
-func (b *Builder) AddRepartition(name string) *Topic {
-	t := &Topic{Name: b.application + "-" + name + "-repartition", Repartition: true}
-	t.site = callSite()
+func (b *Builder) AddRepartition(name string, format manifest.Format) *Topic {
+	t := &Topic{Name: manifest.RepartitionTopic(b.application, name), Repartition: true,
+		Format: format, label: name, site: callSite()}
 	b.checkName("repartition name", name, t.Name)
 	if other := b.findTopic(t.Name); other != nil {
 		b.Errorf("duplicate repartition name %q, first used at %s; choose another name",
@@ -140,7 +178,8 @@ func (b *Builder) AddRepartition(name string) *Topic {
 }
 
 func (b *Builder) findTopic(name string) *Topic {
-	if i := slices.IndexFunc(b.topics, func(t *Topic) bool { return t.Name == name }); i >= 0 {
+	named := func(t *Topic) bool { return t.Name == name && !t.IsPattern() }
+	if i := slices.IndexFunc(b.topics, named); i >= 0 {
 		return b.topics[i]
 	}
 	return nil

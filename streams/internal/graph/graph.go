@@ -68,6 +68,12 @@ func (b *Builder) validate() (errs []error) {
 				"%s: topic %q is already read at %s; reuse that stream or table",
 				readers[1].Site, t.Name, readers[0].Site))
 		}
+		for _, other := range filter(b.topics, (*Topic).IsPattern) {
+			if !t.IsPattern() && other.Matches(t.Name) {
+				errs = append(errs, fmt.Errorf("%s: pattern %q matches topic %q, which is used at %s; "+
+					"narrow the pattern", other.site, other.Name, t.Name, t.site))
+			}
+		}
 	}
 	for _, s := range filter(b.stores, func(s *Store) bool { return !s.Global }) {
 		if len(users(b.nodes, s)) == 0 {
@@ -101,7 +107,7 @@ func (g *Graph) Store(name string) (*Store, *Subtopology) {
 // Reader returns the subtopology that reads a topic, or nil.
 func (g *Graph) Reader(topic string) *Subtopology {
 	for _, sub := range g.Subtopologies {
-		if slices.ContainsFunc(sub.Sources, func(t *Topic) bool { return t.Name == topic }) {
+		if slices.ContainsFunc(sub.Sources, func(t *Topic) bool { return t.Matches(topic) }) {
 			return sub
 		}
 	}

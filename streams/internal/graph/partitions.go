@@ -3,6 +3,7 @@ package graph
 import (
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // Partitions maps topic names to partition counts.
@@ -13,9 +14,20 @@ func (p Partitions) Tasks(sub *Subtopology) int32 { return p.highest(sub.Sources
 
 func (p Partitions) highest(topics []*Topic) (count int32) {
 	for _, t := range topics {
-		count = max(count, p[t.Name])
+		for _, name := range p.Names(t) {
+			count = max(count, p[name])
+		}
 	}
 	return count
+}
+
+// Names returns the name of a topic, or the sorted names of the topics that match a pattern.
+func (p Partitions) Names(t *Topic) []string {
+	if !t.IsPattern() {
+		return []string{t.Name}
+	}
+	//tidy:allow map-keys the keys are sorted
+	return filter(slices.Sorted(maps.Keys(p)), t.Matches)
 }
 
 // Resolve returns a copy of known with the partition counts of the repartition and changelog topics
@@ -28,7 +40,9 @@ func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 	counts := Partitions{}
 	maps.Copy(counts, known)
 	for _, t := range g.Topics {
-		if t.Repartition {
+		if t.IsPattern() {
+			continue
+		} else if t.Repartition {
 			counts[t.Name] = t.Partitions
 		} else if counts[t.Name] <= 0 && g.Reader(t.Name) != nil {
 			return nil, fmt.Errorf("source topic %q does not exist; create it", t.Name)
@@ -36,6 +50,9 @@ func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 	}
 	var derived [][]*Topic
 	for _, group := range g.copartitioned() {
+		if group[0].IsPattern() {
+			continue // its stream is repartitioned before it meets a join or a store
+		}
 		fixed := filter(group, func(t *Topic) bool { return counts[t.Name] > 0 })
 		for _, t := range fixed {
 			if first := fixed[0].Name; counts[t.Name] != counts[first] {

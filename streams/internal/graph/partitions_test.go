@@ -4,6 +4,8 @@ import (
 	"maps"
 	"strings"
 	"testing"
+
+	"odradek/internal/manifest"
 )
 
 func read(b *Builder, topic *Topic) *Node {
@@ -14,7 +16,7 @@ func read(b *Builder, topic *Topic) *Node {
 
 func repartition(parent *Node, name string) *Node {
 	sink := parent.Builder.AddNode("To", parent)
-	sink.Writes = parent.Builder.AddRepartition(name)
+	sink.Writes = parent.Builder.AddRepartition(name, manifest.Format{})
 	return read(parent.Builder, sink.Writes)
 }
 

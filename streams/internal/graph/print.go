@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // String lists each subtopology's nodes with their parents, topics and stores.
@@ -17,7 +18,9 @@ func (g *Graph) String() string {
 		fmt.Fprintf(&b, "  subtopology %d\n", sub.ID)
 		for _, n := range sub.Nodes {
 			fmt.Fprintf(&b, "    %d %s <-", n.ID, n.Kind)
-			if n.Reads != nil {
+			if n.Reads != nil && n.Reads.IsPattern() {
+				fmt.Fprintf(&b, " topics matching %s", n.Reads.Name)
+			} else if n.Reads != nil {
 				fmt.Fprintf(&b, " topic %s", n.Reads.Name)
 			}
 			for _, parent := range n.Parents {
@@ -76,6 +79,15 @@ func (g *Graph) Mermaid() string {
 	return "flowchart TD\n" + shapes.String() + edges.String()
 }
 
-// label quotes a name and escapes underscores, the only Markdown markup that a valid name can
-// contain.
-func label(name string) string { return `"` + strings.ReplaceAll(name, "_", "#95;") + `"` }
+// label quotes a name or a pattern, and escapes every character that may be markup.
+func label(name string) string {
+	text := `"`
+	for _, r := range name {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '.' || r == '-' {
+			text += string(r)
+		} else {
+			text += fmt.Sprintf("#%d;", r)
+		}
+	}
+	return text + `"`
+}

@@ -2,6 +2,7 @@ package table
 
 import (
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/graph"
@@ -34,20 +35,24 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) Build() Table[K, Out] {
 	b, name := j.Left.Port.Node.Builder, j.Result.Store.Name
 	raw := flow.Codecs[[]byte, []byte]{Key: borrowedBytes{}, Value: borrowedBytes{}}
 
+	leftKey, rightKey := j.Left.Codecs.Format("").Key, j.Right.Codecs.Format("").Key
+	subscribed := manifest.Format{Kind: manifest.Subscriptions, Key: rightKey + " and " + leftKey}
+
 	subscribe := b.AddNode("Subscribe", j.Left.Port.Node)
 	subscribe.Use(j.Left.Stores...)
-	subscribe.Writes = b.AddRepartition(name + "-subscriptions")
+	subscribe.Writes = b.AddRepartition(name+"-subscriptions", subscribed)
 	j.Left.Port.Connect(subscribe, j.openSubscribe)
 
 	requests := flow.Source(b, subscribe.Writes, raw, nil)
-	subscriptions := b.AddStore(graph.Store{Name: name + "-subscriptions"})
+	subscriptions := b.AddStore(graph.Store{Name: name + "-subscriptions", Format: subscribed})
 	respond := flow.Join(requests, j.Right.Port, "Respond",
 		func(op *task.Operator, _ func(struct{})) (func(message), func(Change[F, R])) {
 			r := newResponder(op, j.Right, subscriptions)
 			return r.onRequest, r.onChange
 		}, subscriptions).Node
 	respond.Use(j.Right.Stores...)
-	respond.Writes = b.AddRepartition(name + "-responses")
+	respond.Writes = b.AddRepartition(name+"-responses", manifest.Format{
+		Kind: manifest.Responses, Key: leftKey, Value: j.Right.Codecs.Format("").Value})
 
 	out := stored(flow.Source(b, respond.Writes, raw, nil), j.Joiner.Kind, j.Result, j.openResolve)
 	out.Port.Node.Use(j.Left.Stores...)

@@ -93,3 +93,8 @@ func (c deltaCodec[V]) Decode(data []byte) (d Delta[V], err error) {
 	}
 	return d, nil
 }
+
+// CodecName implements flow.Named.
+func (c deltaCodec[V]) CodecName(key bool) string {
+	return "updates of " + flow.CodecName(c.values, key)
+}

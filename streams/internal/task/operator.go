@@ -140,3 +140,10 @@ func (o *Operator) Stop(err error) { o.task.fail(fatalFailure{o.task.stepFailure
 func (o *Operator) locate(err error) error {
 	return fmt.Errorf("%s at %s: %w", o.node.Kind, o.node.Site, err)
 }
+
+// Warn logs a warning. The message must be a constant.
+func (o *Operator) Warn(message string, args ...any) {
+	if warn := o.task.config.Warn; warn != nil {
+		warn(message, append(args, "step", o.node.Kind+" at "+o.node.Site)...)
+	}
+}

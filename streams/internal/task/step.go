@@ -1,10 +1,6 @@
 package task
 
-import (
-	"fmt"
-
-	"odradek/internal/gateway"
-)
+import "odradek/internal/gateway"
 
 // Step describes one unit of processing. Together with the task's state, it determines the result.
 type Step struct {
@@ -13,6 +9,7 @@ type Step struct {
 	Topic      string         // set for a RecordStep
 	Record     gateway.Record // set for a RecordStep
 	StreamTime int64          // the new stream time of an IdleStep
+	Rejected   Rejected
 }
 
 // StepKind is the cause of a step.
@@ -43,15 +40,6 @@ func (t *Task) Process(now int64) (*Step, error) {
 		in.pop()
 	}
 	return step, err
-}
-
-// Deadline returns the wall-clock time before which Tick does nothing, or Never.
-func (t *Task) Deadline() int64 {
-	deadline := int64(Never)
-	for _, next := range t.hooks.deadline {
-		deadline = min(deadline, next())
-	}
-	return deadline
 }
 
 // Tick fires a bounded number of due wall-clock timers. It returns the same results as Process.
@@ -120,62 +108,20 @@ func (t *Task) run(in *Input) (*Step, error) {
 	return &t.step, nil
 }
 
-func (t *Task) execute(in *Input) {
-	switch t.step.Kind {
-	case RecordStep:
-		if !in.decoded {
-			in.headTime = in.source.Decode(&t.step.Record)
-		}
-		in.decoded = false
-		t.checkTime(in.headTime)
-		t.setStreamTime(max(t.streamTime, in.headTime))
-		in.source.Emit()
-		t.runHooks(t.hooks.record)
-	case TickStep:
-		t.runHooks(t.hooks.tick)
-		t.runHooks(t.hooks.record)
-	case IdleStep:
-		t.setStreamTime(max(t.streamTime, t.step.StreamTime))
-		t.runHooks(t.hooks.advance)
-	case FlushStep:
-		t.runHooks(t.hooks.flush)
-	}
-}
-
-func (t *Task) runHooks(hooks []func()) {
-	for _, hook := range hooks {
-		hook()
-	}
-}
-
-func (t *Task) checkTime(timestamp int64) {
-	if timestamp < 0 || timestamp > TimeMax {
-		t.fail(fmt.Errorf("invalid timestamp %d ms; set a time between 1970 and 2262, "+
-			"for input with EventTime", timestamp))
-	}
-}
-
-func (t *Task) setStreamTime(streamTime int64) {
-	if streamTime != t.streamTime {
-		t.streamTime = streamTime
-		for _, s := range t.stores {
-			s.SetTime(streamTime)
-		}
-	}
-}
-
 // savepoint is a state within a step to which the task can return. Savepoints nest.
 type savepoint struct {
 	saved             int // start in Task.saved of the variables' values, followed by the store marks
 	outputs, failures int
 	streamTime        int64
 	late, dropped     int64
+	expired           int64
 }
 
 func (t *Task) save() savepoint {
 	p := savepoint{
 		saved: len(t.saved), outputs: len(t.output.records), failures: len(t.failures),
 		streamTime: t.streamTime, late: t.counters.Late, dropped: t.counters.Dropped,
+		expired: t.counters.Expired,
 	}
 	for _, v := range t.variables {
 		t.saved = append(t.saved, *v.value)
@@ -196,6 +142,6 @@ func (t *Task) rollback(p savepoint) {
 	}
 	t.setStreamTime(p.streamTime)
 	t.output.records, t.failures = t.output.records[:p.outputs], t.failures[:p.failures]
-	t.counters.Late, t.counters.Dropped = p.late, p.dropped
+	t.counters.Late, t.counters.Dropped, t.counters.Expired = p.late, p.dropped, p.expired
 	t.runHooks(t.hooks.rollback)
 }

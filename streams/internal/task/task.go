@@ -1,6 +1,7 @@
 package task
 
 import (
+	"context" //tidy:allow banned-import it is only passed to callbacks
 	"fmt"
 	"math"
 	"slices"
@@ -37,6 +38,12 @@ type Config struct {
 	Policy Policy
 	// OnFailure, if set, receives each failure that was skipped or dead-lettered.
 	OnFailure func(*Failure)
+	// Warn, if set, logs a warning. The message is a constant, and repetitions may be suppressed.
+	Warn func(message string, args ...any)
+	// Context is the context of callbacks. The default is context.Background.
+	Context context.Context
+	Limits  Limits
+	Routes  Routes
 }
 
 // Task is used by one goroutine. After an aborted transaction, create a new one.
@@ -48,6 +55,8 @@ type Task struct {
 	shared    map[any]any
 	hooks     hooks
 	idle      idleClock
+	timing    timing
+	retry     retry
 
 	streamTime int64
 	variables  []variable
@@ -69,6 +78,8 @@ type Counters struct {
 	DeadLettered int64 // failures written to the dead-letter topic
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
+	Expired      int64 // store writes that had already outlived the store's TTL
+	Retries      int64 // steps that were rolled back after a transient error, to be repeated
 }
 
 // Add adds other to c.
@@ -79,6 +90,8 @@ func (c *Counters) Add(other Counters) {
 	c.DeadLettered += other.DeadLettered
 	c.Late += other.Late
 	c.Dropped += other.Dropped
+	c.Expired += other.Expired
+	c.Retries += other.Retries
 }
 
 // New creates the task's operators and restores their variables.
@@ -109,10 +122,12 @@ func (t *Task) open() {
 		if op.node.Reads == nil {
 			continue
 		}
-		p := gateway.TopicPartition{Topic: op.node.Reads.Name, Partition: t.config.Partition}
-		if p.Partition < t.config.Partitions[p.Topic] {
-			source := op.node.Open.(OpenSource)(op)
-			t.inputs = append(t.inputs, &Input{TopicPartition: p, source: source, task: t})
+		for _, topic := range t.config.Partitions.Names(op.node.Reads) {
+			p := gateway.TopicPartition{Topic: topic, Partition: t.config.Partition}
+			if p.Partition < t.config.Partitions[topic] {
+				source := op.node.Open.(OpenSource)(op)
+				t.inputs = append(t.inputs, &Input{TopicPartition: p, source: source, task: t})
+			}
 		}
 	}
 	for _, op := range t.operators {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,10 +14,6 @@ import (
 )
 
 const (
-	// TombstoneRetention is the delete.retention.ms of changelogs, and Kafka's default.
-	TombstoneRetention = 24 * time.Hour
-	// segmentBytes is small, because brokers compact and delete only closed segments.
-	segmentBytes = 64 << 20
 	// replicationFactorDefault applies if the cluster has enough brokers.
 	replicationFactorDefault = 3
 	// A new topic takes a moment to appear in every broker's metadata, so Run polls for it.
@@ -42,6 +37,8 @@ type Setup struct {
 type Set struct {
 	Partitions graph.Partitions
 	IDs        map[string][16]byte
+	Version    Version
+	Configs    Configs
 	names      []string
 }
 
@@ -59,7 +56,7 @@ func (s Setup) Run() (*Set, error) {
 		return nil, err
 	}
 	if len(specs) == 0 {
-		return found, nil
+		return found, s.loadConfigs(found)
 	}
 	if err := s.create(specs); err != nil {
 		return nil, err
@@ -70,8 +67,10 @@ func (s Setup) Run() (*Set, error) {
 		}
 		// Check the partition counts again: another client may have created a topic first, with a
 		// different count.
-		if specs, err = s.plan(found); len(specs) == 0 {
-			return found, err
+		if specs, err = s.plan(found); err != nil {
+			return nil, err
+		} else if len(specs) == 0 {
+			return found, s.loadConfigs(found)
 		}
 		if err := s.Gateway.Sleep(visibilityInterval); err != nil {
 			return nil, err
@@ -174,29 +173,6 @@ func (s Setup) written(name string) bool {
 
 func restores(stores []*graph.Store, topic string) bool {
 	return slices.ContainsFunc(stores, func(s *graph.Store) bool { return s.Changelog == topic })
-}
-
-func (s Setup) configs(name string) []gateway.TopicConfig {
-	number := func(name string, value int64) gateway.TopicConfig {
-		return gateway.TopicConfig{Name: name, Value: strconv.FormatInt(value, 10)}
-	}
-	// Timestamps are event times, which the broker must neither replace nor reject.
-	internal := []gateway.TopicConfig{
-		{Name: "message.timestamp.type", Value: "CreateTime"},
-		number("message.timestamp.before.max.ms", math.MaxInt64),
-		number("message.timestamp.after.max.ms", math.MaxInt64),
-		number("segment.bytes", segmentBytes),
-	}
-	repartition := func(t *graph.Topic) bool { return t.Repartition && t.Name == name }
-	switch {
-	case slices.ContainsFunc(s.Graph.Topics, repartition):
-		return append(internal, gateway.TopicConfig{Name: "cleanup.policy", Value: "delete"},
-			number("retention.ms", -1), number("retention.bytes", -1))
-	case restores(s.Graph.Stores, name) && !restores(s.Graph.Globals, name):
-		return append(internal, gateway.TopicConfig{Name: "cleanup.policy", Value: "compact"},
-			number("delete.retention.ms", TombstoneRetention.Milliseconds()))
-	}
-	return nil
 }
 
 func (s Setup) create(specs []gateway.TopicSpec) error {

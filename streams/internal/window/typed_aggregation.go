@@ -34,7 +34,8 @@ type TypedAggregation[K, V, A, W any] struct {
 func (d *TypedAggregation[K, V, A, W]) Build(
 	in *flow.Port[flow.Record[K, V]], step, name string,
 ) table.Table[W, A] {
-	store := in.Node.Builder.AddStore(graph.Store{Name: name, Schema: d.Schema})
+	format := d.Spec.Format(d.Codecs.Key, d.Codecs.Value)
+	store := in.Node.Builder.AddStore(graph.Store{Name: name, Schema: d.Schema, Format: format})
 	var needs table.Needs
 	open := func(op *task.Operator, emit func(table.Change[W, A])) func(flow.Record[K, V]) {
 		a := d.newAccumulator(op)

@@ -1,0 +1,2 @@
+// Package manifest is what a streams application records about itself in its cluster.
+package manifest

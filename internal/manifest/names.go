@@ -1,0 +1,31 @@
+package manifest
+
+import "strings"
+
+// The suffixes of an application's internal topics.
+const (
+	changelogSuffix   = "-changelog"
+	repartitionSuffix = "-repartition"
+	logSuffix         = "-streams-manifest"
+)
+
+// ChangelogTopic returns the name of a store's changelog.
+func ChangelogTopic(application, store string) string {
+	return application + "-" + store + changelogSuffix
+}
+
+// RepartitionTopic returns the name of the repartition topic that the user's code calls name.
+func RepartitionTopic(application, name string) string {
+	return application + "-" + name + repartitionSuffix
+}
+
+// LogTopic returns the name of the topic that holds an application's manifest.
+func LogTopic(application string) string { return application + logSuffix }
+
+// IsInternal reports whether a topic is named like an internal topic of the application. It may
+// instead belong to an application whose ID starts with this one's.
+func IsInternal(application, topic string) bool {
+	rest, ok := strings.CutPrefix(topic, application)
+	return ok && strings.HasPrefix(rest, "-") && (strings.HasSuffix(rest, changelogSuffix) ||
+		strings.HasSuffix(rest, repartitionSuffix) || strings.HasSuffix(rest, logSuffix))
+}

@@ -1,0 +1,34 @@
+package streams
+
+import (
+	"reflect"
+
+	"odradek/streams/internal/flow"
+)
+
+// The built-in codecs implement flow.Named.
+
+func (bytesCodec) CodecName(bool) string   { return "bytes" }
+func (stringCodec) CodecName(bool) string  { return "bytes" }
+func (int64Codec) CodecName(bool) string   { return "Int64" }
+func (int32Codec) CodecName(bool) string   { return "Int32" }
+func (decimalCodec) CodecName(bool) string { return "Decimal" }
+
+// CodecName omits the fields of a value, which may change freely.
+func (jsonCodec[T]) CodecName(key bool) string {
+	if key {
+		return "JSON " + flow.JSONShape(reflect.TypeFor[T]())
+	}
+	return "JSON"
+}
+
+// CodecName is the name of the inner codec, which has the same encoding.
+func (c nullableCodec[T]) CodecName(key bool) string { return flow.CodecName(c.inner, key) }
+
+// CodecName includes the window size, without which a window's start is ambiguous.
+func (c windowedCodec[K]) CodecName(key bool) string {
+	if c.session {
+		return "SessionWindowed(" + flow.CodecName(c.inner, key) + ")"
+	}
+	return "TimeWindowed(" + flow.CodecName(c.inner, key) + ", " + c.size.String() + ")"
+}

@@ -1,0 +1,82 @@
+package flow
+
+import (
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"strings"
+
+	"odradek/internal/manifest"
+)
+
+// Named is a codec of this library. Its name is persisted, so it must not change. Codecs with the
+// same name read each other's data.
+type Named interface {
+	// CodecName names the encoding. The name of a key codec also covers whatever decides the bytes of
+	// a given key, because stores and partitioners compare keys by their bytes.
+	CodecName(key bool) string
+}
+
+// CodecName names any codec. A user's key codec is known only by its Go type. All of the users'
+// value codecs have the same name, since a new one may well read the previous encoding.
+func CodecName(codec any, key bool) string {
+	switch named, ok := codec.(Named); {
+	case ok:
+		return named.CodecName(key)
+	case codec == nil:
+		return ""
+	case key:
+		return strings.TrimLeft(reflect.TypeOf(codec).String(), "*")
+	}
+	return "custom"
+}
+
+// Format returns the format of state of the given kind that is written with these codecs.
+func (c Codecs[K, V]) Format(kind string) manifest.Format {
+	return manifest.Format{Kind: kind, Key: CodecName(c.Key, true), Value: CodecName(c.Value, false)}
+}
+
+// JSONShape describes the JSON encoding of a type: the names, order and kinds of its fields. It
+// omits Go type names, except for types that encode themselves.
+func JSONShape(t reflect.Type) string { return jsonShape(t, 0) }
+
+// shapeDepthMax ends the description of a recursive type.
+const shapeDepthMax = 5
+
+func jsonShape(t reflect.Type, depth int) string {
+	pointer := reflect.PointerTo(t)
+	switch kind := t.Kind(); {
+	case depth > shapeDepthMax:
+		return "..."
+	case kind == reflect.Pointer:
+		return jsonShape(t.Elem(), depth+1)
+	case pointer.Implements(reflect.TypeFor[json.Marshaler]()),
+		pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
+		return t.String()
+	case kind == reflect.Struct:
+		return "{" + strings.Join(fieldShapes(t, depth), " ") + "}"
+	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+		return "base64"
+	case kind == reflect.Slice || kind == reflect.Array:
+		return "[]" + jsonShape(t.Elem(), depth+1)
+	case kind == reflect.Map:
+		return "map:" + jsonShape(t.Elem(), depth+1)
+	case kind >= reflect.Int && kind <= reflect.Uintptr:
+		return "integer"
+	}
+	return t.Kind().String()
+}
+
+func fieldShapes(t reflect.Type, depth int) (fields []string) {
+	for f := range t.Fields() {
+		tag := f.Tag.Get("json")
+		if tag == "-" || !f.IsExported() && !f.Anonymous {
+			continue
+		}
+		if tag == "" || tag[0] == ',' {
+			tag = f.Name + tag
+		}
+		fields = append(fields, tag+":"+jsonShape(f.Type, depth+1))
+	}
+	return fields
+}

@@ -1,0 +1,48 @@
+package flow
+
+import (
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// Source adds a node that reads a topic. If eventTime is nil, records keep their timestamps.
+func Source[K, V any](
+	b *graph.Builder, topic *graph.Topic, codecs Codecs[K, V], eventTime func(Record[K, V]) int64,
+) *Port[Record[K, V]] {
+	out := NewPort[Record[K, V]](b.AddNode("From"))
+	out.Node.Reads = topic
+	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
+		s := &source[K, V]{eventTime: eventTime, emit: out.Open(op)}
+		s.keys, s.values = codecs.Coders(op)
+		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
+		return s
+	})
+	return out
+}
+
+type source[K, V any] struct {
+	keys      *Coder[K]
+	values    *Coder[V]
+	nullKey   Null[K]
+	nullValue Null[V]
+	eventTime func(Record[K, V]) int64
+	emit      func(Record[K, V])
+	decoded   Record[K, V]
+}
+
+// Decode implements task.Source.
+func (s *source[K, V]) Decode(raw *gateway.Record) int64 {
+	r := &s.decoded
+	r.Key, r.Value = s.keys.Decode(raw.Key), s.values.Decode(raw.Value)
+	r.NullKey = raw.Key == nil || s.nullKey.Is(r.Key)
+	r.NullValue = raw.Value == nil || s.nullValue.Is(r.Value)
+	r.Time, r.Headers = raw.Timestamp, raw.Headers
+	if s.eventTime != nil {
+		r.Time = s.eventTime(*r)
+	}
+	return r.Time
+}
+
+// Emit implements task.Source.
+func (s *source[K, V]) Emit() { s.emit(s.decoded) }

@@ -1,0 +1,59 @@
+package task
+
+import "fmt"
+
+// timing is the task's state for event time and wall-clock timers.
+type timing struct{}
+
+// timerDeadline returns the wall-clock time before which no timer fires, or Never.
+func (t *Task) timerDeadline() int64 {
+	deadline := int64(Never)
+	for _, next := range t.hooks.deadline {
+		deadline = min(deadline, next())
+	}
+	return deadline
+}
+
+func (t *Task) execute(in *Input) {
+	switch t.step.Kind {
+	case RecordStep:
+		if !in.decoded {
+			in.headTime = in.source.Decode(&t.step.Record)
+		}
+		in.decoded = false
+		t.checkTime(in.headTime)
+		t.setStreamTime(max(t.streamTime, in.headTime))
+		in.source.Emit()
+		t.runHooks(t.hooks.record)
+	case TickStep:
+		t.runHooks(t.hooks.tick)
+		t.runHooks(t.hooks.record)
+	case IdleStep:
+		t.setStreamTime(max(t.streamTime, t.step.StreamTime))
+		t.runHooks(t.hooks.advance)
+	case FlushStep:
+		t.runHooks(t.hooks.flush)
+	}
+}
+
+func (t *Task) runHooks(hooks []func()) {
+	for _, hook := range hooks {
+		hook()
+	}
+}
+
+func (t *Task) checkTime(timestamp int64) {
+	if timestamp < 0 || timestamp > TimeMax {
+		t.fail(fmt.Errorf("invalid timestamp %d ms; set a time between 1970 and 2262, "+
+			"for input with EventTime", timestamp))
+	}
+}
+
+func (t *Task) setStreamTime(streamTime int64) {
+	if streamTime != t.streamTime {
+		t.streamTime = streamTime
+		for _, s := range t.stores {
+			s.SetTime(streamTime)
+		}
+	}
+}

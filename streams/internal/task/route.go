@@ -1,0 +1,4 @@
+package task
+
+// Routes resolves the topics that sinks choose per record.
+type Routes struct{}
