@@ -1,5 +1,12 @@
 package gateway
 
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
 // Admin manages topics and looks up offsets. Results are in the order of the arguments. If any
 // element fails, the call fails; every call is safe to repeat.
 type Admin interface {
@@ -12,13 +19,27 @@ type Admin interface {
 	ListTopics() ([]Topic, error)
 	// CreateTopics creates the topics that do not exist, and leaves the others unchanged.
 	CreateTopics(topics []TopicSpec) error
+	// DeleteTopics deletes the topics with the given IDs, and ignores the IDs that no topic has.
+	DeleteTopics(ids [][16]byte) error
+	// CreatePartitions adds partitions to a topic, unless it has at least count already.
+	CreatePartitions(topic string, count int32) error
+	// DescribeConfigs returns each topic's effective configs, sorted by name. It fails with a
+	// retriable error if a topic is unknown.
+	DescribeConfigs(topics []string) ([][]TopicConfig, error)
 	// ListOffsets returns each partition's offset at the given boundary, such as the high watermark.
 	ListOffsets(boundary Boundary, partitions []TopicPartition) ([]int64, error)
+	// OffsetsAt returns each partition's first offset whose timestamp is at least timestampMillis,
+	// or its last stable offset if there is no such offset before it.
+	OffsetsAt(timestampMillis int64, partitions []TopicPartition) ([]int64, error)
 	// DeleteRecords deletes the records before each offset.
 	DeleteRecords(before []Offset) error
 	// FetchOffsets returns a group's committed offsets, or NoOffset. While an open transaction has
 	// an offset for one of the partitions, it fails with a retriable error (KIP-447).
 	FetchOffsets(group string, partitions []TopicPartition) ([]Offset, error)
+	// PeekOffsets is like FetchOffsets, but ignores open transactions.
+	PeekOffsets(group string, partitions []TopicPartition) ([]Offset, error)
+	// CountMembers returns the number of members in a group, or 0 if the group does not exist.
+	CountMembers(group string) (int, error)
 }
 
 // Topic describes a topic.
@@ -38,6 +59,17 @@ type TopicSpec struct {
 
 // TopicConfig is a topic setting, such as cleanup.policy.
 type TopicConfig struct{ Name, Value string }
+
+// ConfigsOf returns the configs of a described topic that have a value, sorted by name.
+func ConfigsOf(topic kmsg.DescribeConfigsResponseResource) (configs []TopicConfig) {
+	for _, c := range topic.Configs {
+		if c.Value != nil {
+			configs = append(configs, TopicConfig{c.Name, *c.Value})
+		}
+	}
+	slices.SortFunc(configs, func(a, b TopicConfig) int { return cmp.Compare(a.Name, b.Name) })
+	return configs
+}
 
 // Boundary selects the offset that ListOffsets returns.
 type Boundary int

@@ -11,8 +11,13 @@ import (
 	"odradek/internal/gateway"
 )
 
-// readCommitted is the isolation level in Fetch and ListOffsets.
-const readCommitted = 1
+// The protocol's isolation levels, and ListOffsets' special timestamps.
+const (
+	readUncommitted   = 0
+	readCommitted     = 1
+	latestTimestamp   = -1
+	earliestTimestamp = -2
+)
 
 // CountBrokers implements gateway.Admin.
 func (g *Gateway) CountBrokers() (int, error) {
@@ -85,17 +90,127 @@ func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
 	})
 }
 
+// DeleteTopics implements gateway.Admin.
+func (g *Gateway) DeleteTopics(ids [][16]byte) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	q := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: millis(requestTimeout)}
+	for _, id := range ids {
+		q.Topics = append(q.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: id})
+	}
+	return g.retry(func() error {
+		r, err := call[*kmsg.DeleteTopicsResponse](g.task, &g.router, g.router.anyBroker(), q)
+		if err != nil {
+			return err
+		}
+		for _, t := range r.Topics {
+			if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicID.Code {
+				return fmt.Errorf("delete topic %s: %w", orEmpty(t.Topic), gateway.CodeError(t.ErrorCode))
+			}
+		}
+		return nil
+	})
+}
+
+// CreatePartitions implements gateway.Admin. The simulation asks for no invalid count, so
+// INVALID_PARTITIONS means that the topic has the partitions.
+func (g *Gateway) CreatePartitions(topic string, count int32) error {
+	q := &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: millis(requestTimeout),
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: count}}}
+	return g.retry(func() error {
+		r, err := call[*kmsg.CreatePartitionsResponse](g.task, &g.router, g.router.anyBroker(), q)
+		if err != nil {
+			return err
+		}
+		if code := r.Topics[0].ErrorCode; code != 0 && code != kerr.InvalidPartitions.Code {
+			return fmt.Errorf("add partitions to topic %s: %w", topic, gateway.CodeError(code))
+		}
+		return nil
+	})
+}
+
+// DescribeConfigs implements gateway.Admin.
+func (g *Gateway) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	q := &kmsg.DescribeConfigsRequest{Version: 4}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
+	}
+	found := map[string][]gateway.TopicConfig{}
+	err := g.retry(func() error {
+		r, err := call[*kmsg.DescribeConfigsResponse](g.task, &g.router, g.router.anyBroker(), q)
+		if err != nil {
+			return err
+		}
+		for _, t := range r.Resources {
+			if err := gateway.CodeError(t.ErrorCode); err != nil {
+				return fmt.Errorf("describe the configs of topic %s: %w", t.ResourceName, err)
+			}
+			found[t.ResourceName] = gateway.ConfigsOf(t)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	configs := make([][]gateway.TopicConfig, len(topics))
+	for i, name := range topics {
+		configs[i] = found[name]
+	}
+	return configs, nil
+}
+
+// CountMembers implements gateway.Admin.
+func (g *Gateway) CountMembers(group string) (count int, err error) {
+	q := &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{group}}
+	err = g.retry(func() error {
+		r, err := callCoordinator(g.task, &g.router, groupKey(group), q,
+			func(r *kmsg.DescribeGroupsResponse) int16 { return r.Groups[0].ErrorCode })
+		if err == nil {
+			count = len(r.Groups[0].Members)
+		}
+		return err
+	})
+	return count, err
+}
+
 // ListOffsets implements gateway.Admin.
 func (g *Gateway) ListOffsets(boundary gateway.Boundary, partitions []gateway.TopicPartition) (
 	[]int64, error) {
-	const latest, earliest = -1, -2
-	q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1}
-	timestamp := int64(latest)
-	if boundary == gateway.LogStartOffset {
-		timestamp = earliest
-	} else if boundary == gateway.LastStableOffset {
-		q.IsolationLevel = readCommitted
+	switch boundary {
+	case gateway.LogStartOffset:
+		return g.listOffsets(earliestTimestamp, readUncommitted, partitions)
+	case gateway.LastStableOffset:
+		return g.listOffsets(latestTimestamp, readCommitted, partitions)
 	}
+	return g.listOffsets(latestTimestamp, readUncommitted, partitions)
+}
+
+// OffsetsAt implements gateway.Admin. It looks up the ends first, so that it skips no record that
+// is appended between the two requests.
+func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (
+	[]int64, error) {
+	ends, err := g.ListOffsets(gateway.LastStableOffset, partitions)
+	if err != nil {
+		return nil, err
+	}
+	offsets, err := g.listOffsets(max(timestampMillis, 0), readCommitted, partitions)
+	for i, offset := range offsets {
+		if offset < 0 {
+			offsets[i] = ends[i]
+		}
+	}
+	return offsets, err
+}
+
+func (g *Gateway) listOffsets(
+	timestamp int64, isolation int8, partitions []gateway.TopicPartition,
+) ([]int64, error) {
+	q := &kmsg.ListOffsetsRequest{Version: 7, ReplicaID: -1, IsolationLevel: isolation}
 	offsets := make([]int64, len(partitions))
 	for i, p := range partitions {
 		err := g.withLeader(p, func(l leader) error {
@@ -151,7 +266,18 @@ func (g *Gateway) withLeader(p gateway.TopicPartition, request func(leader) erro
 // FetchOffsets implements gateway.Admin.
 func (g *Gateway) FetchOffsets(group string, partitions []gateway.TopicPartition) (
 	[]gateway.Offset, error) {
-	q := &kmsg.OffsetFetchRequest{Version: 7, Group: group, RequireStable: true}
+	return g.fetchOffsets(group, partitions, true)
+}
+
+// PeekOffsets implements gateway.Admin.
+func (g *Gateway) PeekOffsets(group string, partitions []gateway.TopicPartition) (
+	[]gateway.Offset, error) {
+	return g.fetchOffsets(group, partitions, false)
+}
+
+func (g *Gateway) fetchOffsets(group string, partitions []gateway.TopicPartition, stable bool) (
+	[]gateway.Offset, error) {
+	q := &kmsg.OffsetFetchRequest{Version: 7, Group: group, RequireStable: stable}
 	var offsets []gateway.Offset
 	for _, p := range partitions {
 		q.Topics = append(q.Topics,

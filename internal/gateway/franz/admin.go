@@ -3,6 +3,7 @@ package franz
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,12 +13,17 @@ import (
 	"odradek/internal/gateway"
 )
 
-// The protocol's isolation level read_committed, and ListOffsets' special timestamps.
+// The protocol's isolation levels, and ListOffsets' special timestamps.
 const (
+	readUncommitted   = 0
 	readCommitted     = 1
 	latestTimestamp   = -1
 	earliestTimestamp = -2
 )
+
+// staleRejectionsMax is how often CreatePartitions retries INVALID_PARTITIONS, which also means
+// that the topic has the partitions and the metadata is stale. The retries take about 5 s.
+const staleRejectionsMax = 16
 
 // CountBrokers implements gateway.Admin.
 func (g *Gateway) CountBrokers() (count int, err error) {
@@ -98,22 +104,140 @@ func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
 	})
 }
 
+// DeleteTopics implements gateway.Admin.
+func (g *Gateway) DeleteTopics(ids [][16]byte) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	request := &kmsg.DeleteTopicsRequest{TimeoutMillis: int32(g.callTimeout.Milliseconds())}
+	for _, id := range ids {
+		request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: id})
+	}
+	return g.call("delete topics", func(ctx context.Context) error {
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicID.Code {
+				return fmt.Errorf("%s: %w %s",
+					text(t.Topic), gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+			}
+		}
+		return nil
+	})
+}
+
+// CreatePartitions implements gateway.Admin.
+func (g *Gateway) CreatePartitions(topic string, count int32) error {
+	request := &kmsg.CreatePartitionsRequest{TimeoutMillis: int32(g.callTimeout.Milliseconds()),
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: count}}}
+	rejections := 0
+	return g.call("add partitions to topic "+topic, func(ctx context.Context) error {
+		topics, err := g.DescribeTopics([]string{topic})
+		if err != nil || topics[0].Partitions >= count {
+			return err
+		}
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			if t.ErrorCode == kerr.InvalidPartitions.Code && rejections < staleRejectionsMax {
+				rejections++
+				return errors.New(text(t.ErrorMessage))
+			} else if t.ErrorCode != 0 {
+				return fmt.Errorf("%w %s", gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+			}
+		}
+		return nil
+	})
+}
+
+// DescribeConfigs implements gateway.Admin.
+func (g *Gateway) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
+	}
+	found := map[string][]gateway.TopicConfig{}
+	err := g.call("describe configs", func(ctx context.Context) error {
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, r := range response.Resources {
+			if err := gateway.CodeError(r.ErrorCode); err != nil {
+				return fmt.Errorf("%s: %w", r.ResourceName, err)
+			}
+			found[r.ResourceName] = gateway.ConfigsOf(r)
+		}
+		return nil
+	})
+	return inOrder(topics, found, err)
+}
+
+// CountMembers implements gateway.Admin.
+func (g *Gateway) CountMembers(group string) (count int, err error) {
+	err = g.call("describe group "+group, func(ctx context.Context) error {
+		request := &kmsg.DescribeGroupsRequest{Groups: []string{group}}
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return err
+		}
+		for _, described := range response.Groups {
+			if count = len(described.Members); described.ErrorCode != kerr.GroupIDNotFound.Code {
+				err = gateway.CodeError(described.ErrorCode)
+			}
+		}
+		return err
+	})
+	return count, err
+}
+
 // ListOffsets implements gateway.Admin.
 func (g *Gateway) ListOffsets(
 	boundary gateway.Boundary, partitions []gateway.TopicPartition,
+) ([]int64, error) {
+	switch boundary {
+	case gateway.LogStartOffset:
+		return g.listOffsets(earliestTimestamp, readUncommitted, partitions)
+	case gateway.LastStableOffset:
+		return g.listOffsets(latestTimestamp, readCommitted, partitions)
+	}
+	return g.listOffsets(latestTimestamp, readUncommitted, partitions)
+}
+
+// OffsetsAt implements gateway.Admin. It looks up the ends first, so that it skips no record that
+// is appended between the two requests.
+func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (
+	[]int64, error) {
+	ends, err := g.ListOffsets(gateway.LastStableOffset, partitions)
+	if err != nil {
+		return nil, err
+	}
+	offsets, err := g.listOffsets(max(timestampMillis, 0), readCommitted, partitions)
+	for i, offset := range offsets {
+		if offset < 0 {
+			offsets[i] = ends[i]
+		}
+	}
+	return offsets, err
+}
+
+func (g *Gateway) listOffsets(
+	timestamp int64, isolation int8, partitions []gateway.TopicPartition,
 ) ([]int64, error) {
 	if len(partitions) == 0 {
 		return nil, nil
 	}
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.TimeoutMillis = 1000 // only remote storage needs it; short, as kgo adds it to its timeout
-	timestamp := int64(latestTimestamp)
-	switch boundary {
-	case gateway.LogStartOffset:
-		timestamp = earliestTimestamp
-	case gateway.LastStableOffset:
-		request.IsolationLevel = readCommitted
-	}
+	request.IsolationLevel = isolation
 	for topic, indexes := range partitionsByTopic(partitions) {
 		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
 		for _, index := range indexes {
@@ -174,12 +298,23 @@ func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
 func (g *Gateway) FetchOffsets(
 	group string, partitions []gateway.TopicPartition,
 ) ([]gateway.Offset, error) {
+	return g.fetchOffsets(group, partitions, true)
+}
+
+// PeekOffsets implements gateway.Admin.
+func (g *Gateway) PeekOffsets(group string, partitions []gateway.TopicPartition) (
+	[]gateway.Offset, error) {
+	return g.fetchOffsets(group, partitions, false)
+}
+
+func (g *Gateway) fetchOffsets(group string, partitions []gateway.TopicPartition, stable bool) (
+	[]gateway.Offset, error) {
 	if len(partitions) == 0 {
 		return nil, nil
 	}
 	found := map[gateway.TopicPartition]gateway.Offset{}
 	err := g.call("fetch offsets of group "+group, func(ctx context.Context) error {
-		request := &kmsg.OffsetFetchRequest{Group: group, RequireStable: true}
+		request := &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}
 		for topic, indexes := range partitionsByTopic(partitions) {
 			request.Topics = append(request.Topics,
 				kmsg.OffsetFetchRequestTopic{Topic: topic, Partitions: indexes})
