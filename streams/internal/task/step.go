@@ -9,6 +9,7 @@ type Step struct {
 	Topic      string         // set for a RecordStep
 	Record     gateway.Record // set for a RecordStep
 	StreamTime int64          // the new stream time of an IdleStep
+	Lag        int64          // a TickStep fires only the timers that were due at Now minus Lag
 	Rejected   Rejected
 }
 
