@@ -10,8 +10,6 @@ import "odradek/streams/internal/task"
 // rolled back. The rollback covers one record of one topic, so a failure after a repartition topic
 // does not undo the steps before that topic. If a timer or a closed window fails, the policy
 // applies to that timer or window, not to the record that advanced the time.
-//
-// The policy does not cover output that the broker rejects, for example as too large.
 type ErrorPolicy struct {
 	// Skip counts the failure and continues.
 	Skip bool
@@ -20,6 +18,10 @@ type ErrorPolicy struct {
 	// [HeaderErrorTopic] and the related headers. For a timer, the dead letter has the timer's key,
 	// and the timer's name as its value. For a closed window, it has the encoded result.
 	DeadLetterTopic string
+	// RejectedOutput extends Skip and DeadLetterTopic to an input record whose output the broker
+	// rejects, for example as too large. Without it, such a record stops the application, because a
+	// misconfigured output topic may reject every record.
+	RejectedOutput bool
 }
 
 // RecordError is the failure to process a record.

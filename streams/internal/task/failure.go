@@ -52,7 +52,7 @@ func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run 
 		}
 		failure := t.taskFailure(fmt.Errorf("%s of %s at %s, key %.64q: %w",
 			what, o.node.Kind, o.node.Site, string(key), err))
-		if t.config.Policy.stops() {
+		if t.config.Policy.stops(err) {
 			t.fail(fatalFailure{failure})
 		}
 		t.rollback(start)

@@ -86,7 +86,7 @@ func (t *Task) run(in *Input) (*Step, error) {
 	if err := t.try(func() { t.execute(in) }); err != nil {
 		t.rollback(start)
 		_, stops := err.(fatalFailure)
-		if failure := t.stepFailure(err); stops || t.config.Policy.stops() {
+		if failure := t.stepFailure(err); stops || t.config.Policy.stops(err) {
 			stop = failure
 		} else {
 			t.tolerate(failure, t.step.Record)
