@@ -29,3 +29,12 @@ func IsInternal(application, topic string) bool {
 	return ok && strings.HasPrefix(rest, "-") && (strings.HasSuffix(rest, changelogSuffix) ||
 		strings.HasSuffix(rest, repartitionSuffix) || strings.HasSuffix(rest, logSuffix))
 }
+
+// originalName returns the name under which an internal topic was created.
+func originalName(application, topic string) string {
+	name := strings.TrimPrefix(topic, application+"-")
+	if name, ok := strings.CutSuffix(name, changelogSuffix); ok {
+		return name
+	}
+	return strings.TrimSuffix(name, repartitionSuffix)
+}

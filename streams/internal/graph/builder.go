@@ -21,6 +21,10 @@ type Builder struct {
 	topics      []*Topic
 	stores      []*Store
 	errs        []error
+
+	renames      []rename
+	declarations []manifest.Declaration
+	starts       []start
 }
 
 // Node is one step of a topology.
@@ -123,7 +127,7 @@ func (b *Builder) AddStore(s Store) *Store {
 		b.checkName("topic name", s.Changelog, s.Changelog)
 		b.checkName("store name", s.Name, s.Name)
 	} else {
-		s.Changelog = manifest.ChangelogTopic(b.application, s.Name)
+		s.Changelog = b.internalTopic(true, s.Name)
 		b.checkName("store name", s.Name, s.Changelog)
 	}
 	if i := slices.IndexFunc(b.stores, func(o *Store) bool { return o.Name == s.Name }); i >= 0 {
@@ -166,12 +170,13 @@ func (b *Builder) Pattern(pattern string) *Topic {
 
 // AddRepartition adds the topic <application>-<name>-repartition.
 func (b *Builder) AddRepartition(name string, format manifest.Format) *Topic {
-	t := &Topic{Name: manifest.RepartitionTopic(b.application, name), Repartition: true,
+	t := &Topic{Name: b.internalTopic(false, name), Repartition: true,
 		Format: format, label: name, site: callSite()}
 	b.checkName("repartition name", name, t.Name)
-	if other := b.findTopic(t.Name); other != nil {
+	same := func(o *Topic) bool { return o.label == name || !o.Repartition && o.Name == t.Name }
+	if i := slices.IndexFunc(b.topics, same); i >= 0 && name != "" {
 		b.Errorf("duplicate repartition name %q, first used at %s; choose another name",
-			name, other.site)
+			name, b.topics[i].site)
 	}
 	b.topics = append(b.topics, t)
 	return t

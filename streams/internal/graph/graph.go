@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"odradek/internal/manifest"
 )
 
 // Graph is a valid topology. It is read-only, and its slices are in order of creation.
@@ -14,7 +16,9 @@ type Graph struct {
 	Topics        []*Topic // the topics of sources and sinks
 	Stores        []*Store // including Globals
 	Globals       []*Store
+	Declarations  []manifest.Declaration
 	nodes         []*Node
+	starts        []start
 }
 
 // Subtopology is a set of nodes connected by edges or stores. One task runs it for each partition.
@@ -36,6 +40,7 @@ func (b *Builder) Build() (*Graph, error) {
 	g := &Graph{
 		Application: b.application, IdleMillis: b.IdleMillis,
 		Topics: b.topics, Stores: b.stores, nodes: b.nodes,
+		Declarations: b.declarations, starts: b.starts,
 	}
 	var connected [][]*Node
 	for _, n := range b.nodes {
@@ -86,7 +91,11 @@ func (b *Builder) validate() (errs []error) {
 				t.site, t.Name, s.Name))
 		}
 	}
-	return errs
+	if t := b.findTopic(manifest.LogTopic(b.application)); t != nil {
+		errs = append(errs, fmt.Errorf("%s: topic %q holds the application's manifest; choose another "+
+			"name", t.site, t.Name))
+	}
+	return slices.Concat(errs, b.validateRenames(), b.validateStarts())
 }
 
 // Store returns the named store, or nil if there is none, and its subtopology. The subtopology is
@@ -141,8 +150,10 @@ func (g *Graph) CheckDeadLetterTopic(name string) error {
 }
 
 // feeders returns the source topics from which records flow into t.
-func (g *Graph) feeders(t *Topic) []*Topic {
-	return sources(filter(g.nodes, func(n *Node) bool { return n.Writes == t }))
+func (g *Graph) feeders(t *Topic) []*Topic { return sources(g.writers(t)) }
+
+func (g *Graph) writers(t *Topic) []*Node {
+	return filter(g.nodes, func(n *Node) bool { return n.Writes == t })
 }
 
 // sources returns the topics that the nodes and their ancestors read.

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,8 +35,9 @@ func (p Partitions) Names(t *Topic) []string {
 // added. The map known must include the user's source topics. Resolve fails if co-partitioned
 // topics have different counts.
 //
-// A repartition topic takes the count of the topics that it is co-partitioned with, or else the
-// highest count among the topics that feed it.
+// A repartition topic takes the count of the topics that it is co-partitioned with. Otherwise it
+// keeps its count in known, so that added input partitions do not move keys, or takes the highest
+// count among the topics that feed it.
 func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 	counts := Partitions{}
 	maps.Copy(counts, known)
@@ -61,8 +63,8 @@ func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 					first, t.Name, counts[first], counts[t.Name])
 			}
 		}
-		counts.raise(group, counts.highest(fixed))
-		if len(fixed) == 0 {
+		count := cmp.Or(counts.highest(fixed), known.highest(group))
+		if counts.raise(group, count); count == 0 {
 			derived = append(derived, group)
 		}
 	}

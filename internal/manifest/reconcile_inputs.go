@@ -1,0 +1,105 @@
+package manifest
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/internal/gateway"
+)
+
+// bindInputs checks the instance's inputs against their bindings, and binds the new ones. A binding
+// outlives its input, as the offsets do, in case a later topology reads the topic again.
+func (r *reconciler) bindInputs() {
+	for _, topic := range r.Topology.Inputs {
+		r.bindInput(topic, topic)
+	}
+	for _, pattern := range r.Topology.Patterns {
+		// Topics that appear later need no binding: they start at their beginning, and the stamps of
+		// their offsets show when they are recreated.
+		first := r.Deploys && !slices.Contains(r.last.Topology.Patterns, pattern)
+		for _, topic := range r.Matched[pattern] {
+			b, bound := r.Next.Binding(topic)
+			if bound && b.Matched && b.ID != r.Topics[topic].ID {
+				continue
+			} else if bound || first {
+				r.bindInput(pattern, topic)
+			}
+		}
+	}
+}
+
+// bindInput handles a topic that source, its name or a pattern, selects.
+func (r *reconciler) bindInput(source, topic string) {
+	t, subject := r.Topics[topic], fmt.Sprintf("input %q", topic)
+	b, bound := r.Next.Binding(topic)
+	var difference string
+	switch {
+	case !bound:
+		b = Binding{Topic: topic, ID: t.ID}.grown(t.Partitions)
+		if !r.hasOffsets(topic) {
+			offsets := r.StartOffsets(source, topic)
+			for p := range min(len(offsets), len(b.Starts)) {
+				b.Starts[p].Offset = offsets[p]
+			}
+		}
+	case b.ID != t.ID:
+		difference = fmt.Sprintf("it was deleted and created again (topic ID %s -> %s)", b.ID, ID(t.ID))
+	case t.Partitions < b.Partitions:
+		r.Stale = topic
+	}
+	b.Matched = source != topic
+	if difference == "" {
+		difference = r.settle(b.grown(t.Partitions))
+	}
+	if difference == "" {
+		return
+	} else if r.declared(DiscardOffsets, topic) {
+		r.warn("%s is read from its beginning, as the topology declares: %s", subject, difference)
+		r.Next.Rewind(t)
+		return
+	}
+	r.conflict(subject, difference,
+		fmt.Sprintf("to keep the state and read it from its beginning: stop all instances and run: "+
+			"odradek streams reset %s --input %s", r.Application, topic),
+		r.choice("to do the same from the code", DiscardOffsets, topic))
+}
+
+// settle binds a topic that tasks read, without the start positions that committed offsets have
+// replaced. If a partition has neither, settle describes the loss.
+func (r *reconciler) settle(b Binding) (lost string) {
+	starts := b.Starts
+	b.Starts = nil
+	for p := range b.Partitions {
+		partition := gateway.TopicPartition{Topic: b.Topic, Partition: p}
+		pending := len(starts) > 0 && starts[0].Partition == p
+		switch {
+		case r.Committed[partition]:
+		case pending:
+			b.Starts = append(b.Starts, starts[0])
+		case lost == "":
+			lost = fmt.Sprintf("the committed offset of %s has expired or was deleted, so records would "+
+				"be processed twice; if you know the position, set it with odradek groups reset", partition)
+		}
+		if pending {
+			starts = starts[1:]
+		}
+	}
+	r.Next.bind(b)
+	return lost
+}
+
+func (r *reconciler) hasOffsets(topic string) bool {
+	for p := range r.Topics[topic].Partitions {
+		if r.Committed[gateway.TopicPartition{Topic: topic, Partition: p}] {
+			return true
+		}
+	}
+	return false
+}
+
+// topic describes a topic that need not exist.
+func (r *reconciler) topic(name string) gateway.Topic {
+	t := r.Topics[name]
+	t.Name = name
+	return t
+}

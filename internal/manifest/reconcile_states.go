@@ -1,0 +1,149 @@
+package manifest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// compareState handles state that both topologies have.
+func (r *reconciler) compareState(last, next State) {
+	texts, worst := last.differences(next)
+	if worst == harmless || worst == doubtful && r.declared(Keep, next.Name) {
+		return
+	}
+	var choices []string
+	if worst == doubtful {
+		choices = append(choices, r.choice("if its data is still valid", Keep, next.Name))
+	}
+	r.invalidate(next, strings.Join(texts, ", "), choices...)
+}
+
+// removeState handles state that the new topology lacks.
+func (r *reconciler) removeState(s State) {
+	if r.declared(s.discardAction(), s.Name) {
+		r.discard(s) // instances of the last topology may use it until they have all stopped
+	} else {
+		r.invalidate(s, "the topology no longer has it", r.renameChoices(s)...)
+	}
+	r.Next.unbind(s.Topic)
+}
+
+// renameChoices suggests the new state that most likely continues s.
+func (r *reconciler) renameChoices(s State) (choices []string) {
+	var candidates []State
+	for _, next := range r.Topology.States {
+		if _, known := r.last.Topology.State(next.Topic); !known && next.IsStore() == s.IsStore() {
+			candidates = append(candidates, next)
+		}
+	}
+	differs := func(next State) bool { _, worst := s.differences(next); return worst != harmless }
+	if similar := slices.DeleteFunc(slices.Clone(candidates), differs); len(similar) > 0 {
+		candidates = similar
+	}
+	method := "RenameRepartition"
+	if s.IsStore() {
+		method = "RenameStore"
+	}
+	for _, next := range candidates {
+		choices = append(choices, fmt.Sprintf("if %q is its new name: add %s(%q, %q) to the topology",
+			next.Name, method, originalName(r.Application, s.Topic), next.Name))
+	}
+	return choices
+}
+
+// addState handles state that the last topology lacks.
+func (r *reconciler) addState(s State) {
+	switch {
+	case r.adopting && len(r.Committed) > 0:
+	case r.hasData(s):
+		if !r.declared(Keep, s.Name) {
+			r.invalidate(s, fmt.Sprintf("it is new, but topic %q already has data, to which no committed "+
+				"offsets belong", s.Topic), r.choice("to add to that data", Keep, s.Name))
+		}
+	case s.IsStore() && slices.ContainsFunc(s.Origins, r.hasOffsets):
+		r.warn("%s is new, so it lacks the input that was processed before this deployment", s)
+	}
+}
+
+// bindState checks the topic of the instance's state against its binding, or binds it.
+func (r *reconciler) bindState(s State) {
+	t, exists := r.Topics[s.Topic]
+	b, _ := r.Next.Binding(s.Topic)
+	need := r.Needs[s.Topic]
+	if _, known := r.Next.Topology.State(s.Topic); !known {
+		if !exists {
+			r.Err = fmt.Errorf("%w: a later deployment has discarded %s; stop this instance",
+				ErrIncompatible, s)
+		}
+		return
+	}
+	switch discarded := r.Next.IsDiscarded(t.ID); {
+	case !exists:
+		// Once the caller has created the topic, its ID shows whether it had been deleted.
+	case discarded && b.ID != ID{}:
+		r.Stale = s.Topic
+	case discarded:
+	case (b.ID == ID{} || b.ID == t.ID && !s.IsStore()) && t.Partitions != need.Partitions:
+		r.invalidate(s, fmt.Sprintf("topic %q has %d partitions, but the topology needs %d",
+			s.Topic, t.Partitions, need.Partitions))
+	case b.ID == ID{}:
+		if b = (Binding{Topic: s.Topic, ID: t.ID}).grown(need.Keyed); s.IsStore() {
+			b.Starts = nil
+		}
+		r.Next.bind(b)
+	case b.ID != t.ID:
+		r.lose(s, fmt.Sprintf("topic %q was deleted, so its data is lost", s.Topic))
+	case b.Partitions != need.Keyed:
+		r.invalidate(s, fmt.Sprintf("its keys are spread over %d partitions, but would now be spread "+
+			"over %d", b.Partitions, need.Keyed))
+	}
+	if b, _ := r.Next.Binding(s.Topic); exists && b.ID == t.ID && !s.IsStore() {
+		if lost := r.settle(b); lost != "" {
+			r.lose(s, lost)
+		}
+	}
+}
+
+// invalidate handles a difference that makes the data of s unusable. Without data, it is no
+// conflict, provided that no instance is about to write some.
+func (r *reconciler) invalidate(s State, difference string, choices ...string) {
+	if !r.Deploys || r.declared(s.discardAction(), s.Name) || r.hasData(s) {
+		if !s.IsStore() {
+			choices = append(choices, "to keep its unprocessed records: run the previous version "+
+				"without new input until they are processed")
+		}
+		r.lose(s, difference, choices...)
+		return
+	}
+	r.Exclusive = fmt.Sprintf("%s: %s", s, difference)
+	r.Next.Discard(r.topic(s.Topic))
+}
+
+// lose handles a difference that requires the user's consent to continue without the data of s.
+func (r *reconciler) lose(s State, difference string, choices ...string) {
+	if !r.declared(s.discardAction(), s.Name) {
+		r.conflict(s.String(), difference,
+			append(choices, r.choice("to continue without its data", s.discardAction(), s.Name))...)
+		return
+	}
+	r.Exclusive = fmt.Sprintf("%s is discarded", s)
+	r.discard(s)
+}
+
+func (r *reconciler) discard(s State) {
+	r.warn("discarding the data of %s, as the topology declares", s)
+	r.Next.Discard(r.topic(s.Topic))
+}
+
+func (r *reconciler) hasData(s State) bool {
+	t, exists := r.Topics[s.Topic]
+	return exists && !r.Next.IsDiscarded(t.ID) && r.HasData(s.Topic)
+}
+
+func (s State) discardAction() Action {
+	if s.IsStore() {
+		return DiscardStore
+	}
+	return DiscardRepartition
+}

@@ -1,0 +1,96 @@
+package manifest
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
+	"strings"
+)
+
+// A stamp follows the task's own metadata, as stampSeparator and the base64 of big-endian entries:
+//
+//	| CRC-32 of a name: 32 | CRC-32 of a topic ID: 32 | value: 64 |
+//
+// Readers ignore entries with names that they do not know. There are three kinds:
+//
+//	a changelog's name   its ID       its end offset
+//	inputEntry           the input's  0
+//	revisionEntry        the Log's    revision: 32 | CRC-32 of the subtopology's hash: 32
+const (
+	stampSeparator = ";changelogs:"
+	entryBytes     = 16
+	inputEntry     = "(input)" // not a valid topic name
+	revisionEntry  = "(revision)"
+)
+
+// Stamp is the part of a committed offset's metadata that identifies the topics and the topology
+// that the offset belongs to. Offsets that a tool has set have an empty stamp.
+type Stamp []byte
+
+// CutStamp splits the metadata of a committed offset.
+func CutStamp(metadata string) (rest string, s Stamp) {
+	rest, text, _ := strings.Cut(metadata, stampSeparator)
+	s, err := base64.RawStdEncoding.DecodeString(text)
+	if err != nil {
+		return rest, nil
+	}
+	return rest, s
+}
+
+// String returns the suffix for the metadata.
+func (s Stamp) String() string { return stampSeparator + base64.RawStdEncoding.EncodeToString(s) }
+
+// WithEnd adds the end offset of a changelog. The high watermark is not a safe restore target,
+// because a deposed leader can report a stale one.
+func (s Stamp) WithEnd(changelog string, id ID, end int64) Stamp {
+	return s.with(changelog, id, uint64(end))
+}
+
+// End returns the end offset of a changelog, or 0 if the stamp has none. It returns false if the
+// offset belongs to a topic with another ID.
+func (s Stamp) End(changelog string, id ID) (end int64, sameID bool) {
+	value, found, sameID := s.entry(changelog, id)
+	return int64(value), sameID || !found
+}
+
+// WithInput adds the ID of the offset's own topic.
+func (s Stamp) WithInput(id ID) Stamp { return s.with(inputEntry, id, 0) }
+
+// Input reports whether the stamp names its topic, and whether that has another ID than id.
+func (s Stamp) Input(id ID) (found, recreated bool) {
+	_, found, sameID := s.entry(inputEntry, id)
+	return found, found && !sameID
+}
+
+// WithRevision adds the revision that the committing instance knew, and its subtopology's hash.
+func (s Stamp) WithRevision(log ID, revision int64, hash string) Stamp {
+	return s.with(revisionEntry, log, uint64(revision)<<32|uint64(checksum([]byte(hash))))
+}
+
+// Revision returns the revision, or -1 if the stamp has none from that log, and whether a
+// subtopology with another hash wrote the stamp.
+func (s Stamp) Revision(log ID, hash string) (revision int64, otherHash bool) {
+	value, _, sameID := s.entry(revisionEntry, log)
+	if !sameID {
+		return -1, false
+	}
+	return int64(value >> 32), uint32(value) != checksum([]byte(hash))
+}
+
+func (s Stamp) with(name string, id ID, value uint64) Stamp {
+	s = binary.BigEndian.AppendUint32(slices.Clip(s), checksum([]byte(name)))
+	s = binary.BigEndian.AppendUint32(s, checksum(id[:]))
+	return binary.BigEndian.AppendUint64(s, value)
+}
+
+func (s Stamp) entry(name string, id ID) (value uint64, found, sameID bool) {
+	for want := checksum([]byte(name)); len(s) >= entryBytes; s = s[entryBytes:] {
+		if binary.BigEndian.Uint32(s) == want {
+			return binary.BigEndian.Uint64(s[8:]), true, binary.BigEndian.Uint32(s[4:]) == checksum(id[:])
+		}
+	}
+	return 0, false, false
+}
+
+func checksum(data []byte) uint32 { return crc32.ChecksumIEEE(data) }
