@@ -1,6 +1,10 @@
 package streams
 
-import "odradek/streams/internal/task"
+import (
+	"time"
+
+	"odradek/streams/internal/task"
+)
 
 // ErrorPolicy decides what happens when a record fails to decode or encode, has a timestamp outside
 // 1970 to 2262, or makes a callback return an error or panic. The zero value stops the application
@@ -22,6 +26,10 @@ type ErrorPolicy struct {
 	// rejects, for example as too large. Without it, such a record stops the application, because a
 	// misconfigured output topic may reject every record.
 	RejectedOutput bool
+	// RetryFor limits how long a record, timer, closed window or update is retried after errors that
+	// are marked as [Transient]. The rest of the policy then applies to it. The time restarts when the
+	// task does, for example after a crash. Zero retries forever, and a negative value never retries.
+	RetryFor time.Duration
 }
 
 // RecordError is the failure to process a record.

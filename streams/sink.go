@@ -7,3 +7,36 @@ import "odradek/streams/internal/flow"
 func (s *Stream[K, V]) To(topic string, key Codec[K], value Codec[V]) {
 	flow.Sink(s.port, s.topology.builder.Topic(topic), givenCodecs(s.topology, "To", key, value))
 }
+
+// Destination selects the topic and the partition of each record for [Stream.ToWith]. Set either
+// Topic or TopicFor. All tasks share the functions, which must be deterministic.
+type Destination[K, V any] struct {
+	// Topic is the topic of all records.
+	Topic string
+	// TopicFor returns the topic of a record. The topic need not be known in advance: if it is
+	// missing, it is created like other output topics. The first record for a topic is rolled back and
+	// processed again once the topic is ready. Added partitions are used within about 30 s.
+	//
+	// An invalid name, or that of an internal topic, follows the [ErrorPolicy]. A topic that the
+	// principal may not use stops the application under every policy.
+	TopicFor func(Record[K, V]) string
+	// Partition, if set, returns a record's partition, from 0 to partitions-1. Any other result
+	// follows the [ErrorPolicy]. A null key or value is passed as the zero value. The default is to
+	// partition as [Stream.To] does, which joins require of their inputs.
+	Partition func(key K, value V, partitions int32) int32
+}
+
+// ToWith is [Stream.To] with a custom partitioner, a topic chosen per record, or both.
+func (s *Stream[K, V]) ToWith(to Destination[K, V], key Codec[K], value Codec[V]) {
+	target := flow.Target[K, V]{Partition: to.Partition}
+	switch {
+	case (to.Topic == "") == (to.TopicFor == nil):
+		s.topology.builder.Errorf("ToWith: set exactly one of Destination.Topic and TopicFor")
+		return
+	case to.TopicFor != nil:
+		target.TopicFor = func(r flow.Record[K, V]) string { return to.TopicFor(publicRecord(r)) }
+	default:
+		target.Topic = s.topology.builder.Topic(to.Topic)
+	}
+	flow.SinkTo(s.port, target, givenCodecs(s.topology, "ToWith", key, value))
+}

@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"context"
 	"slices"
 
 	"odradek/streams/internal/flow"
@@ -89,17 +90,32 @@ func MapValues[K, V, W any](s *Stream[K, V], f func(V) W) *Stream[K, W] {
 // For other steps that return errors, see [Process].
 func TryMapValues[K, V, W any](s *Stream[K, V], f func(V) (W, error)) *Stream[K, W] {
 	s.topology.requireFunc("TryMapValues", f != nil)
+	return tryMapValues(s, "TryMapValues", func(_ context.Context, v V) (W, error) { return f(v) })
+}
+
+// TryMapValuesContext is [TryMapValues] for a function that blocks, for example on a request. The
+// context is that of [Context.Context]. To have an error retried, mark it as [Transient].
+func TryMapValuesContext[K, V, W any](
+	s *Stream[K, V], f func(context.Context, V) (W, error),
+) *Stream[K, W] {
+	s.topology.requireFunc("TryMapValuesContext", f != nil)
+	return tryMapValues(s, "TryMapValuesContext", f)
+}
+
+func tryMapValues[K, V, W any](
+	s *Stream[K, V], kind string, f func(context.Context, V) (W, error),
+) *Stream[K, W] {
 	null := flow.NullOf[W]()
 	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			value, err := f(r.Value)
+			value, err := f(op.Context(), r.Value)
 			if err != nil {
 				op.Fail(err)
 			}
 			emit(flow.WithValue(r, value, null.Is(value)))
 		}
 	}
-	return derive(s, flow.Then(s.port, "TryMapValues", open), false)
+	return derive(s, flow.Then(s.port, kind, open), false)
 }
 
 // FlatMapValues emits one record for each value that f returns, with the input record's key.

@@ -80,7 +80,7 @@ func (e *Engine) waitTime() time.Duration {
 			if t.role == active && t.remaining() == 0 {
 				return 0
 			}
-		case t.runner.Ready():
+		case t.runner.Runnable():
 			return 0
 		default:
 			millis := min(max(t.runner.Deadline(), now.UnixMilli())-now.UnixMilli(), turnMax.Milliseconds())
@@ -143,11 +143,12 @@ func (e *Engine) process() error {
 }
 
 func (t *assigned) hasWork(now time.Time) bool {
-	return t.runner.Ready() || now.UnixMilli() >= t.runner.Deadline()
+	return t.runner.Runnable() || now.UnixMilli() >= t.runner.Deadline()
 }
 
 func (e *Engine) runTask(t *assigned, now, deadline time.Time) error {
 	e.txn.begin(now)
+	defer e.countRetries(t)
 	othersBytes := e.txn.bufferedBytes - t.bufferedBytes()
 	step, err := t.runner.Tick(now.UnixMilli())
 	if err := e.observe(t, step, err); err != nil {
@@ -177,7 +178,20 @@ func (e *Engine) observe(t *assigned, step *task.Step, err error) error {
 	if step != nil {
 		e.config.Observer.Step(t.id, step)
 	}
+	e.countRetries(t)
+	if _, ok := err.(*task.UnflushedError); ok {
+		e.routes.unflushed = append(e.routes.unflushed, t.id)
+		return err
+	}
 	return stepError(err)
+}
+
+// countRetries adds a task's retries to the totals at once, because a task that keeps retrying
+// never commits.
+func (e *Engine) countRetries(t *assigned) {
+	retries := t.runner.Counters().Retries
+	e.totals.Retries += retries - t.counted.Retries
+	t.counted.Retries = retries
 }
 
 // stepError returns a callback's failure unchanged, and treats any other error as a disk error.

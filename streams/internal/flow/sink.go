@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"fmt"
+
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
 	"odradek/streams/internal/graph"
@@ -10,6 +12,50 @@ import (
 // Sink adds a node that writes to a topic.
 func Sink[K, V any](in *Port[Record[K, V]], topic *graph.Topic, codecs Codecs[K, V]) {
 	sink(in, topic, codecs, false)
+}
+
+// Target is a streams.Destination. Exactly one of Topic and TopicFor is set.
+type Target[K, V any] struct {
+	Topic     *graph.Topic
+	TopicFor  func(Record[K, V]) string
+	Partition func(key K, value V, partitions int32) int32
+}
+
+// SinkTo adds a node that writes to a target.
+func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, V]) {
+	kind := "ToWith"
+	if to.Topic == nil {
+		kind = task.RoutedKind
+	}
+	node := in.Node.Builder.AddNode(kind, in.Node)
+	node.Writes = to.Topic
+	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
+		keys, values := codecs.Coders(op)
+		var out *task.Sink
+		if to.Topic != nil {
+			out = op.Sink()
+		}
+		return func(r Record[K, V]) {
+			// Encode first, so that a record that fails here creates no topic.
+			record := gateway.Record{
+				Key:   keys.EncodeNullable(r.Key, r.NullKey),
+				Value: values.EncodeNullable(r.Value, r.NullValue), Headers: r.Headers, Timestamp: r.Time,
+			}
+			if to.Topic == nil {
+				out = op.Route(to.TopicFor(r))
+			}
+			if to.Partition == nil {
+				out.Send(PartitionKey(codecs.Key, record.Key), record)
+				return
+			}
+			partition := to.Partition(r.Key, r.Value, out.Partitions())
+			if partition < 0 || partition >= out.Partitions() {
+				op.Fail(fmt.Errorf("the partitioner returned %d for topic %q; return 0 to %d",
+					partition, out.Topic(), out.Partitions()-1))
+			}
+			out.SendTo(partition, record)
+		}
+	})
 }
 
 func sink[K, V any](

@@ -37,7 +37,7 @@ type fatalFailure struct{ *Failure }
 // Isolate runs work that is triggered by the current step but fails independently of it: a timer, a
 // closed window or a flushed update. If run fails and the policy is to continue, only its effects
 // are rolled back, and its dead letter has the given key, value and timestamp. The argument what
-// names the work, such as "timer".
+// names the work, such as "timer". After a transient error, run may be called again.
 //
 // Remove the work from its queue outside of run, or it would fail again with every later record.
 func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run func()) {
@@ -46,8 +46,8 @@ func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run 
 		t.fail(t.raised)
 	}
 	start := t.save()
-	if err := t.try(run); err != nil {
-		if _, stops := err.(fatalFailure); stops {
+	if err := t.attempt(&work{o.node.ID, what, key, value, timestamp}, start, run); err != nil {
+		if endsStep(err) {
 			t.fail(err)
 		}
 		failure := t.taskFailure(fmt.Errorf("%s of %s at %s, key %.64q: %w",
@@ -55,14 +55,18 @@ func (o *Operator) Isolate(what string, key, value []byte, timestamp int64, run 
 		if t.config.Policy.stops(err) {
 			t.fail(fatalFailure{failure})
 		}
-		t.rollback(start)
 		t.tolerate(failure, gateway.Record{Key: key, Value: value, Timestamp: timestamp})
 	}
 	t.saved = t.saved[:start.saved]
+	t.isolated++
 }
 
 func (t *Task) fail(err error) {
-	t.raised = err
+	// A callback may recover the panic and return an error of its own. That must not turn a retry into
+	// a failure that the policy skips.
+	if _, suspends := t.raised.(suspension); !suspends && !isTransient(t.raised) {
+		t.raised = err
+	}
 	panic(err)
 }
 
@@ -72,7 +76,7 @@ func (t *Task) try(run func()) (err error) {
 	returned := false
 	defer func() {
 		if t.raised != nil {
-			err, t.raised = t.raised, nil
+			err, t.caught, t.raised = t.raised, t.raised, nil
 		}
 		if returned {
 			return
@@ -83,6 +87,7 @@ func (t *Task) try(run func()) (err error) {
 		}
 		if err == nil {
 			err = panicError(cause)
+			t.caught = err
 		}
 	}()
 	run()

@@ -1,10 +1,13 @@
 package task
 
+import "time"
+
 // Policy mirrors streams.ErrorPolicy, which documents the fields.
 type Policy struct {
 	Skip            bool
 	DeadLetterTopic string
 	RejectedOutput  bool
+	RetryFor        time.Duration
 }
 
 // rejectedError is the failure of a step whose output the broker rejects.

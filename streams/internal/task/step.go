@@ -1,6 +1,10 @@
 package task
 
-import "odradek/internal/gateway"
+import (
+	"slices"
+
+	"odradek/internal/gateway"
+)
 
 // Step describes one unit of processing. Together with the task's state, it determines the result.
 type Step struct {
@@ -11,6 +15,11 @@ type Step struct {
 	StreamTime int64          // the new stream time of an IdleStep
 	Lag        int64          // a TickStep fires only the timers that were due at Now minus Lag
 	Rejected   Rejected
+	Abandoned  []Abandoned
+	Routes     []Route // sorted by topic; the step adds the missing ones
+	// Eager means that operators hold nothing back until the flush, so that a transient error occurs
+	// in this step, which can be repeated.
+	Eager bool
 }
 
 // StepKind is the cause of a step.
@@ -24,28 +33,53 @@ const (
 	FlushStep
 )
 
-// Process processes the earliest queued record, if Ready. It returns the completed step, which is
-// valid until the next step, or nil if no record was ready or the step failed.
+// Process processes the earliest queued record, if Runnable. It returns the completed step, which
+// is valid until the next step. It returns nil if no record was ready, if the step failed, or if
+// the step was rolled back to be repeated later.
 //
 // After a *Failure the step has been rolled back, and earlier steps can still be committed. Any
 // other error comes from a store, and the transaction must be aborted.
 func (t *Task) Process(now int64) (*Step, error) {
-	if !t.Ready() {
+	if t.retry.endWait(now); !t.Runnable() {
 		return nil, nil
 	}
 	t.ResetIdle()
-	in := t.earliestInput()
+	in, undecodable := t.nextInput()
 	t.step = Step{Kind: RecordStep, Now: now, Topic: in.Topic, Record: in.records[in.head]}
-	step, err := t.run(in)
-	if err == nil {
+	step, err := t.runWith(in, func() {
+		if undecodable != nil {
+			t.fail(undecodable)
+		}
+		t.execute(in)
+	})
+	in.decoded = false // an abandoned record has not been executed
+	if step != nil {
 		in.pop()
 	}
 	return step, err
 }
 
+// nextInput returns the input whose head record is processed next, and the error if that record
+// failed to decode. The step must fail with this error: a second attempt to decode might succeed,
+// and the record would then overtake earlier ones of the other inputs.
+func (t *Task) nextInput() (*Input, error) {
+	if len(t.inputs) > 1 && !t.synchronous() {
+		t.caught = nil
+		for _, in := range t.inputs {
+			if in.Buffered() == 0 {
+				continue
+			}
+			if in.peekTime(); t.caught != nil {
+				return in, t.caught
+			}
+		}
+	}
+	return t.earliestInput(), nil
+}
+
 // Tick fires a bounded number of due wall-clock timers. It returns the same results as Process.
 func (t *Task) Tick(now int64) (*Step, error) {
-	if now < t.Deadline() {
+	if t.retry.endWait(now); now < t.Deadline() {
 		return nil, nil
 	}
 	t.step = Step{Kind: TickStep, Now: now}
@@ -53,18 +87,21 @@ func (t *Task) Tick(now int64) (*Step, error) {
 }
 
 // Flush emits the output that operators hold back until a commit. It returns the same results as
-// Process, but the task must not be committed after any error.
+// Process or an *UnflushedError, but the task must not be committed after any error.
 func (t *Task) Flush(now int64) (*Step, error) {
 	if !t.dirty || len(t.hooks.flush) == 0 {
 		return nil, nil
 	}
 	t.step = Step{Kind: FlushStep, Now: now}
+	t.extendContext()
+	defer t.restoreContext()
 	return t.run(nil)
 }
 
-// Apply runs a given step, bypassing the input queues, which must be empty.
+// Apply runs a given step, bypassing the input queues, which must be empty. The task must be
+// synchronous; see Routes.
 func (t *Task) Apply(step Step) error {
-	t.step = step
+	t.step, t.step.Routes = step, slices.Clone(step.Routes)
 	in := t.Input(step.Topic)
 	_, err := t.run(in)
 	if err == nil && in != nil {
@@ -75,30 +112,35 @@ func (t *Task) Apply(step Step) error {
 }
 
 // run executes t.step atomically.
-func (t *Task) run(in *Input) (*Step, error) {
+func (t *Task) run(in *Input) (*Step, error) { return t.runWith(in, func() { t.execute(in) }) }
+
+func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
+	if r := &t.retry; (r.stalled || r.eager) && !r.admit(&t.step) {
+		return nil, nil
+	}
 	for _, s := range t.stores {
 		s.Savepoint()
 	}
 	t.runHooks(t.hooks.begin)
-	t.saved = t.saved[:0]
-	start := t.save()
-	var stop *Failure
-	if err := t.try(func() { t.execute(in) }); err != nil {
-		t.rollback(start)
-		_, stops := err.(fatalFailure)
-		if failure := t.stepFailure(err); stops || t.config.Policy.stops(err) {
-			stop = failure
-		} else {
-			t.tolerate(failure, t.step.Record)
-		}
+	t.saved, t.isolated = t.saved[:0], 0
+	whole := work{node: -1, what: t.step.Topic, position: t.step.Record.Offset}
+	failed := t.attempt(&whole, t.save(), execute)
+	if failed != nil && !endsStep(failed) && !t.config.Policy.stops(failed) {
+		t.tolerate(t.stepFailure(failed), t.step.Record)
+		failed = nil
 	}
 	for _, s := range t.stores {
 		if err := s.Err(); err != nil {
 			return nil, err
 		}
 	}
-	if stop != nil {
-		return nil, stop
+	if s, ok := failed.(suspension); ok {
+		return nil, t.suspend(s)
+	} else if failed != nil {
+		return nil, t.stepFailure(failed)
+	}
+	if t.retry.stalled {
+		t.retry.complete(&t.step)
 	}
 	if in != nil {
 		t.counters.Processed++

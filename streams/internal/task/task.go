@@ -57,6 +57,8 @@ type Task struct {
 	idle      idleClock
 	timing    timing
 	retry     retry
+	context   context.Context    // config.Context, except after extendContext
+	cancel    context.CancelFunc // set by extendContext
 
 	streamTime int64
 	variables  []variable
@@ -67,7 +69,10 @@ type Task struct {
 	output   output
 	saved    []int64    // a stack of variables and store marks; see savepoint
 	raised   error      // the error from Operator.Fail, kept in case a callback recovers the panic
+	caught   error      // the latest error that try returned
 	failures []*Failure // skipped or dead-lettered in this step
+	isolated int        // the calls of Isolate that have returned in this step
+	routed   Sink       // the result of Operator.Route
 }
 
 // Counters count events since the task was created.
@@ -79,7 +84,7 @@ type Counters struct {
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
-	Retries      int64 // steps that were rolled back after a transient error, to be repeated
+	Retries      int64 // rollbacks after a transient error, to repeat the work
 }
 
 // Add adds other to c.
@@ -99,7 +104,11 @@ func New(config Config) (*Task, error) {
 	if err := config.Graph.CheckDeadLetterTopic(config.Policy.DeadLetterTopic); err != nil {
 		return nil, err
 	}
-	t := &Task{config: config, shared: map[any]any{}, streamTime: NoTime}
+	if config.Context == nil {
+		config.Context = context.Background()
+	}
+	t := &Task{config: config, shared: map[any]any{}, streamTime: NoTime, context: config.Context}
+	t.retry.eager = config.Routes.Eager
 	sub := config.Graph.Subtopologies[config.Subtopology]
 	for _, n := range sub.Nodes {
 		t.operators = append(t.operators, &Operator{task: t, node: n})

@@ -1,0 +1,25 @@
+package streams
+
+import "odradek/streams/internal/task"
+
+// Transient marks an error as one that may go away, such as a timeout of a remote service. It
+// returns nil if err is nil. The mark survives wrapping with %w, and counts for every error of a
+// callback or codec.
+//
+// Instead of applying the [ErrorPolicy], the task rolls the record back and processes it again
+// after a delay that doubles from 50 ms to 10 s. The task's later records and timers wait, so their
+// order is preserved. Other tasks, commits and rebalances continue. [ErrorPolicy].RetryFor limits
+// the retries, and [Metrics] counts them.
+//
+// Timers and closed windows that become due together are rolled back and repeated together, so
+// their side effects may repeat. To make that rare, each but the first is attempted three times
+// before the delay. If a coalesced update keeps failing, the transaction is aborted, and the task
+// emits its updates without coalescing until it has had no transient error for 10 s.
+//
+// The test driver retries at once, without moving its clock, and fails after 100 attempts.
+func Transient(err error) error {
+	if err == nil {
+		return nil
+	}
+	return task.Transient{Err: err}
+}
