@@ -1,6 +1,10 @@
 package gateway
 
-import "time"
+import (
+	"time"
+
+	"odradek/core/batch"
+)
 
 // Reader reads explicit partitions with the isolation level read_committed. Only Poll blocks.
 type Reader interface {
@@ -33,6 +37,9 @@ type ReaderConfig struct {
 	// FetchBytesMax and PartitionBytesMax bound a fetch response and one partition's share of it,
 	// except that one record batch always fits. A reader prefetches one response per broker.
 	FetchBytesMax, PartitionBytesMax int32
+	// TopicID, if set, is called by Assign. Unless it returns zero, the partition is read only from
+	// the topic with that ID, and fails with ErrUnknownTopic as soon as no live broker knows the ID.
+	TopicID func(name string) [16]byte
 }
 
 // Batch is the progress of one partition.
@@ -43,7 +50,25 @@ type Batch struct {
 	// Next is the position after this batch. It advances past transaction markers, aborted records and
 	// compacted offsets, so it eventually reaches the last stable offset.
 	Next int64
+	// GapEnd is 0 if the log still had every offset that this batch has passed. Otherwise compaction
+	// has removed some of them, all below GapEnd.
+	GapEnd int64
+	// LastStableOffset is the partition's last stable offset at a time not before RequestedAt.
+	LastStableOffset int64
+	RequestedAt      time.Time
 	// Err is a permanent error of this partition, such as ErrOffsetOutOfRange or ErrUnknownTopic.
 	// The batch then has no records, and the partition has been unassigned.
 	Err error
+}
+
+// GapEnd returns Batch.GapEnd for one record batch, which is the first at or after position.
+func GapEnd(b batch.Batch, position int64) int64 {
+	base, next := int64(b.BaseOffset()), int64(b.NextOffset())
+	switch {
+	case int64(b.RecordCount()) < next-base:
+		return next
+	case base > position:
+		return base
+	}
+	return 0
 }

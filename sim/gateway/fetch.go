@@ -3,10 +3,12 @@ package gateway
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
@@ -27,13 +29,13 @@ func (r *reader) startFetches() {
 		if !needsFetch(first) {
 			continue
 		}
-		to := r.router.leaders[first.TopicPartition].address
+		to := r.leaderOf(first)
 		if r.busy[to] {
 			continue
 		}
 		var cursors []*cursor
 		for _, c := range r.cursors {
-			if needsFetch(c) && r.router.leaders[c.TopicPartition].address == to {
+			if needsFetch(c) && r.leaderOf(c) == to {
 				c.fetching = true
 				cursors = append(cursors, c)
 			}
@@ -54,15 +56,49 @@ func (r *reader) startFetches() {
 	}
 }
 
+// leaderOf returns the address of the cached leader, or "" if there is none for the cursor's topic.
+func (r *reader) leaderOf(c *cursor) env.Address {
+	if l := r.router.leaders[c.TopicPartition]; !c.pinned() || l.topicID == c.topicID {
+		return l.address
+	}
+	return ""
+}
+
+func (c *cursor) pinned() bool { return c.topicID != [16]byte{} }
+
 // findLeaders refreshes the metadata once, after a backoff.
 func (r *reader) findLeaders(t *task.Task, cursors []*cursor) {
 	t.Sleep(backoffMax / 2)
 	for _, c := range cursors {
-		if _, err := r.router.leader(t, c.TopicPartition); err != nil {
+		l, err := r.router.leader(t, c.TopicPartition)
+		if err == nil && c.pinned() && l.topicID != c.topicID {
+			err = kerr.UnknownTopicOrPartition
+		}
+		if c.pinned() && errors.Is(err, kerr.UnknownTopicOrPartition) && r.deleted(t, c) {
+			err = gateway.ErrUnknownTopic
+		}
+		if err != nil {
 			r.fail(c, err)
 			return
 		}
 	}
+}
+
+// deleted reports whether no live broker knows the cursor's topic ID. One broker's metadata may be
+// stale.
+func (r *reader) deleted(t *task.Task, c *cursor) bool {
+	live, err := r.router.metadata(t)
+	if err != nil {
+		return false
+	}
+	for _, b := range live.Brokers {
+		m, err := call[*kmsg.MetadataResponse](t, &r.router, address(b.Host, b.Port),
+			&kmsg.MetadataRequest{Version: 12})
+		if err != nil || describe(m, c.Topic).ID == c.topicID {
+			return false
+		}
+	}
+	return len(live.Brokers) > 0
 }
 
 // fail invalidates a partition's leader, and queues the error for Poll if it is permanent.
@@ -73,7 +109,8 @@ func (r *reader) fail(c *cursor, err error) {
 }
 
 func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
-	response, err := call[*kmsg.FetchResponse](t, &r.router, to, r.request(cursors))
+	q, requestedAt := r.request(cursors), r.Now()
+	response, err := call[*kmsg.FetchResponse](t, &r.router, to, q)
 	if err == nil {
 		err = gateway.CodeError(response.ErrorCode)
 	}
@@ -84,13 +121,18 @@ func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
 		return
 	}
 	for _, topic := range response.Topics {
+		for _, requested := range q.Topics {
+			if topic.Topic == "" && topic.TopicID == requested.TopicID {
+				topic.Topic = requested.Topic
+			}
+		}
 		for i := range topic.Partitions {
 			part := &topic.Partitions[i]
 			at, _ := slices.BinarySearchFunc(cursors,
 				gateway.TopicPartition{Topic: topic.Topic, Partition: part.Partition}, (*cursor).Compare)
 			if c := cursors[at]; part.ErrorCode != 0 {
 				r.fail(c, gateway.CodeError(part.ErrorCode))
-			} else if err := c.decode(part); err != nil {
+			} else if err := c.decode(part, requestedAt); err != nil {
 				r.options.Violation(fmt.Sprintf("decode the records of %v: %v", c.TopicPartition, err))
 			}
 		}
@@ -100,13 +142,17 @@ func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
 func (r *reader) request(cursors []*cursor) *kmsg.FetchRequest {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.IsolationLevel, q.SessionEpoch = 12, readCommitted, -1
+	if slices.ContainsFunc(cursors, (*cursor).pinned) {
+		q.Version = 13 // identifies topics by ID
+	}
 	q.MinBytes, q.MaxBytes, q.MaxWaitMillis = 1, r.config.FetchBytesMax, millis(fetchWait)
 	for _, c := range cursors {
 		if c.lastStableOffset < 0 {
 			q.MaxWaitMillis = 0
 		}
 		if len(q.Topics) == 0 || q.Topics[len(q.Topics)-1].Topic != c.Topic {
-			q.Topics = append(q.Topics, kmsg.FetchRequestTopic{Topic: c.Topic})
+			q.Topics = append(q.Topics, kmsg.FetchRequestTopic{Topic: c.Topic,
+				TopicID: cmp.Or(c.topicID, r.router.leaders[c.TopicPartition].topicID)})
 		}
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.FetchOffset = c.Partition, c.position
@@ -119,7 +165,7 @@ func (r *reader) request(cursors []*cursor) *kmsg.FetchRequest {
 }
 
 // decode keeps the committed records of a response for Poll.
-func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition) (err error) {
+func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition, requestedAt time.Time) (err error) {
 	c.lastStableOffset = part.LastStableOffset
 	upcoming := part.AbortedTransactions
 	order.SortStable(upcoming, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
@@ -136,8 +182,10 @@ func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition) (err error) {
 			upcoming = upcoming[1:]
 		}
 		if c.fetched == nil {
-			c.fetched = &gateway.Batch{TopicPartition: c.TopicPartition}
+			c.fetched = &gateway.Batch{TopicPartition: c.TopicPartition, Next: c.position,
+				LastStableOffset: part.LastStableOffset, RequestedAt: requestedAt}
 		}
+		c.fetched.GapEnd = max(c.fetched.GapEnd, gateway.GapEnd(b, c.fetched.Next))
 		c.fetched.Next = int64(b.NextOffset())
 		if b.IsControl() {
 			if _, kind, ok := batch.ReadEnd(b); ok && kind == batch.Abort {

@@ -28,6 +28,7 @@ type reader struct {
 // any fetch in flight is discarded.
 type cursor struct {
 	gateway.TopicPartition
+	topicID          [16]byte // from ReaderConfig.TopicID, or zero
 	position         int64
 	lastStableOffset int64 // -1 until known
 	paused, fetching bool
@@ -49,8 +50,11 @@ func (r *reader) find(p gateway.TopicPartition) (int, bool) {
 func (r *reader) Assign(p gateway.TopicPartition, offset int64) {
 	r.Unassign(p)
 	i, _ := r.find(p)
-	r.cursors = slices.Insert(r.cursors, i,
-		&cursor{TopicPartition: p, position: offset, lastStableOffset: -1})
+	c := &cursor{TopicPartition: p, position: offset, lastStableOffset: -1}
+	if r.config.TopicID != nil {
+		c.topicID = r.config.TopicID(p.Topic)
+	}
+	r.cursors = slices.Insert(r.cursors, i, c)
 }
 
 // Unassign implements gateway.Reader.
@@ -114,6 +118,9 @@ func (r *reader) take() (batches []gateway.Batch) {
 			b.Records, b.Next = b.Records[:n:n], b.Records[n-1].Offset+1
 		} else {
 			c.fetched = nil
+		}
+		if b.GapEnd = min(b.GapEnd, b.Next); b.GapEnd <= c.position {
+			b.GapEnd = 0
 		}
 		c.position = b.Next
 		batches = append(batches, b)

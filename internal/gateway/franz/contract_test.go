@@ -24,7 +24,7 @@ func TestContract(t *testing.T) {
 	t.Parallel()
 	seeds := strings.Split(*bootstrap, ",")
 	if *bootstrap == "" {
-		seeds = nodetest.StartCluster(t).Addrs()
+		seeds = nodetest.StartCluster(t, nodetest.Setting("log.cleaner.backoff.ms", "100")).Addrs()
 	}
 	var cases sync.WaitGroup // the cases mostly wait, so avoid t.Parallel's GOMAXPROCS limit
 	for _, c := range gatewaytest.Cases() {

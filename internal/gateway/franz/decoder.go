@@ -46,6 +46,9 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 	options := kgo.ProcessFetchPartitionOpts{
 		KeepControlRecords: true, IsolationLevel: kgo.ReadCommitted(), Pools: []kgo.Pool{d}}
 	for c.buffered() && len(d.records)-start < pollRecordsMax && bytes < pollBytesMax {
+		if c.partial == nil {
+			c.noteGap()
+		}
 		if d.decodePlain(c, start+pollRecordsMax) {
 			continue
 		}
@@ -111,6 +114,16 @@ func (d *decoder) decodePlain(c *cursor, limit int) bool {
 	c.position = max(c.position, int64(b.NextOffset()))
 	c.popBatch()
 	return true
+}
+
+// noteGap records whether offsets are missing before or within the first buffered record batch.
+func (c *cursor) noteGap() {
+	b, _, err := batch.Next(c.fetched.RecordBatches)
+	if err != nil || b.Magic() != batch.MagicV2 {
+		c.gapEnd = c.lastStableOffset // the older formats have no record count
+	} else {
+		c.gapEnd = max(c.gapEnd, gateway.GapEnd(b, c.position))
+	}
 }
 
 // popBatch removes and returns the first buffered record batch.

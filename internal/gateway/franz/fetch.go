@@ -45,12 +45,50 @@ func (r *reader) lookUpLeaders() {
 		if r.lookingUp = false; response == nil {
 			return
 		}
-		for _, topic := range response.(*kmsg.MetadataResponse).Topics {
+		metadata, suspect := response.(*kmsg.MetadataResponse), false
+		for _, topic := range metadata.Topics {
 			for _, c := range cursors[text(topic.Topic)] {
 				c.applyMetadata(&topic, r.gateway.deletedAfter)
+				suspect = suspect || c.deniedBy(&topic)
 			}
 		}
+		if suspect && r.confirming == 0 {
+			r.confirmDeleted(metadata.Brokers, names, cursors)
+		}
 	})
+}
+
+// confirmDeleted fails the cursors whose pinned topic ID no broker knows. One broker's metadata may
+// be stale, but the broker that reported the ID forgets it only when the topic is deleted. While a
+// broker is unreachable, applyMetadata's timeout applies instead.
+func (r *reader) confirmDeleted(
+	brokers []kmsg.MetadataResponseBroker, names []string, cursors map[string][]*cursor,
+) {
+	denials := map[*cursor]int{}
+	r.confirming = len(brokers)
+	for _, b := range brokers {
+		r.send(r.client.Broker(int(b.NodeID)), metadataRequest(names), func(response kmsg.Response) {
+			if r.confirming--; response == nil {
+				return
+			}
+			for _, topic := range response.(*kmsg.MetadataResponse).Topics {
+				for _, c := range cursors[text(topic.Topic)] {
+					if !c.deniedBy(&topic) {
+						c.applyMetadata(&topic, r.gateway.deletedAfter)
+					} else if denials[c]++; denials[c] == len(brokers) {
+						c.fail(gateway.ErrUnknownTopic)
+					}
+				}
+			}
+		})
+	}
+}
+
+// deniedBy reports whether a broker knows the cursor's topic by another ID than the pinned one, or
+// not at all.
+func (c *cursor) deniedBy(topic *kmsg.MetadataResponseTopic) bool {
+	return c.pinned && (topic.ErrorCode == kerr.UnknownTopicOrPartition.Code ||
+		topic.ErrorCode == 0 && topic.TopicID != c.topicID)
 }
 
 func (c *cursor) applyMetadata(topic *kmsg.MetadataResponseTopic, deletedAfter time.Duration) {
@@ -61,7 +99,7 @@ func (c *cursor) applyMetadata(topic *kmsg.MetadataResponseTopic, deletedAfter t
 	}
 	i := slices.IndexFunc(topic.Partitions,
 		func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition == c.Partition })
-	recreated := topic.TopicID != c.topicID && (c.lastStableOffset >= 0 || c.fetching)
+	recreated := topic.TopicID != c.topicID && (c.pinned || c.lastStableOffset >= 0 || c.fetching)
 	switch {
 	case i >= 0 && !recreated:
 		c.topicID, c.missingSince = topic.TopicID, time.Time{}
@@ -113,10 +151,11 @@ func (r *reader) fetchFrom(leader int32) {
 	slices.SortStableFunc(cursors,
 		func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
 	r.fetching[leader] = true
+	requestedAt := time.Now()
 	r.send(r.client.Broker(int(leader)), r.fetchRequest(cursors, wait), func(response kmsg.Response) {
 		delete(r.fetching, leader)
 		fetched, _ := response.(*kmsg.FetchResponse)
-		r.applyFetch(cursors, cmp.Or(fetched, &kmsg.FetchResponse{}))
+		r.applyFetch(cursors, cmp.Or(fetched, &kmsg.FetchResponse{}), requestedAt)
 	})
 }
 
@@ -138,7 +177,7 @@ func (r *reader) fetchRequest(cursors []*cursor, wait time.Duration) *kmsg.Fetch
 	return request
 }
 
-func (r *reader) applyFetch(cursors []*cursor, response *kmsg.FetchResponse) {
+func (r *reader) applyFetch(cursors []*cursor, response *kmsg.FetchResponse, requestedAt time.Time) {
 	type key struct { // a response has topic names or topic IDs, depending on its version
 		topic     string
 		topicID   [16]byte
@@ -166,7 +205,7 @@ func (r *reader) applyFetch(cursors []*cursor, response *kmsg.FetchResponse) {
 		default:
 			c.lastStableOffset = max(c.lastStableOffset, result.LastStableOffset, 0)
 			if batchSize(result.RecordBatches) > 0 {
-				c.fetched, c.servedAt = *result, r.fetches
+				c.fetched, c.servedAt, c.requestedAt = *result, r.fetches, requestedAt
 			}
 		}
 	}
@@ -176,7 +215,8 @@ func (r *reader) applyFetch(cursors []*cursor, response *kmsg.FetchResponse) {
 func routine(code int16) bool {
 	switch kerr.TypedErrorForCode(code) {
 	case kerr.NotLeaderForPartition, kerr.FencedLeaderEpoch, kerr.UnknownLeaderEpoch,
-		kerr.OffsetNotAvailable, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID:
+		kerr.OffsetNotAvailable, kerr.UnknownTopicOrPartition, kerr.UnknownTopicID,
+		kerr.InconsistentTopicID:
 		return true
 	}
 	return false

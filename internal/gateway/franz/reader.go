@@ -41,6 +41,7 @@ type reader struct {
 	fetches  int64          // counts the fetch responses
 
 	lookingUp   bool
+	confirming  int // the number of confirmDeleted's requests in flight
 	lastLookup  time.Time
 	lastWarning time.Time
 	err         error // a permanent error, which Poll returns
@@ -59,6 +60,7 @@ type cursor struct {
 	err              error // a permanent error, which Poll returns in Batch.Err
 
 	topicID             [16]byte
+	pinned              bool // topicID is from ReaderConfig.TopicID
 	leader, leaderEpoch int32
 	missingSince        time.Time
 
@@ -67,6 +69,9 @@ type cursor struct {
 	servedAt int64
 	fetched  kmsg.FetchResponseTopicPartition // the data that Poll has not returned yet
 	partial  *batch.Records                   // iterates over a partly decoded first batch, or is nil
+	// requestedAt is when fetched was requested, and gapEnd is Batch.GapEnd of the current Poll.
+	requestedAt time.Time
+	gapEnd      int64
 }
 
 // NewReader implements gateway.Gateway.
@@ -88,6 +93,10 @@ func (g *Gateway) NewReader(config gateway.ReaderConfig) (gateway.Reader, error)
 func (r *reader) Assign(p gateway.TopicPartition, offset int64) {
 	r.Unassign(p)
 	c := &cursor{TopicPartition: p, position: offset, lastStableOffset: -1, leader: noLeader}
+	if r.config.TopicID != nil {
+		c.topicID = r.config.TopicID(p.Topic)
+		c.pinned = c.topicID != [16]byte{}
+	}
 	r.cursors[p], r.ordered = c, append(r.ordered, c)
 	r.lastLookup = time.Time{}
 }
@@ -159,7 +168,8 @@ func (r *reader) advance() {
 		} else {
 			batch.Records = r.decoder.decode(c)
 		}
-		batch.Next = c.position
+		batch.Next, batch.GapEnd, c.gapEnd = c.position, c.gapEnd, 0
+		batch.LastStableOffset, batch.RequestedAt = c.lastStableOffset, c.requestedAt
 		r.batches = append(r.batches, batch)
 	}
 	for _, batch := range r.batches {

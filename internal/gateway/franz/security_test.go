@@ -75,6 +75,8 @@ func TestMissingPermissionsArePermanent(t *testing.T) {
 	denied(g.ListOffsets(gateway.HighWatermark, []gateway.TopicPartition{events}))
 	denied(nil, g.DeleteRecords([]gateway.Offset{{TopicPartition: events}}))
 	denied(g.FetchOffsets("group", []gateway.TopicPartition{events}))
+	denied(g.DescribeConfigs([]string{events.Topic}))
+	denied(g.CountMembers("group"))
 	denied(g.NewProducer(gateway.ProducerConfig{TransactionalID: "id", Timeout: time.Minute}))
 	denied(g.NewProducer(gateway.ProducerConfig{Timeout: time.Minute}))
 	denied(next(newReader(t, g)))

@@ -22,6 +22,11 @@ func Cases() []Case {
 	return []Case{
 		newCase("topics", topics),
 		newCase("deleted-records", deletedRecords),
+		newCase("changed-topic", changedTopic),
+		newCase("offsets-by-time", offsetsByTime),
+		newCase("recreated-topic", recreatedTopic),
+		newCase("contiguous-offsets", contiguousOffsets),
+		newCase("compacted-offsets", compactedOffsets),
 		newCase("round-trip", roundTrip),
 		newCase("read-committed", readCommitted),
 		newCase("pause-and-seek", pauseAndSeek),

@@ -124,6 +124,13 @@ func (e *Engine) reportRestore(p *restoreProgress, remaining int64, kind string,
 	p.loggedAt, p.remaining = now, remaining
 }
 
+// newReader returns a reader that reads only the topics of the layout, and not their successors of
+// the same name.
 func (e *Engine) newReader() (gateway.Reader, error) {
-	return e.gateway.NewReader(gateway.ReaderConfig{})
+	return e.gateway.NewReader(gateway.ReaderConfig{TopicID: func(name string) (id [16]byte) {
+		if e.layout != nil {
+			id = e.layout.IDs[name]
+		}
+		return id
+	}})
 }
