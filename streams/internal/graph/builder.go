@@ -15,6 +15,9 @@ import (
 type Builder struct {
 	// IdleMillis, if positive, is how long a task is idle before its stream time advances.
 	IdleMillis int64
+	// AheadMillis, if positive, is how far a record may be ahead of both the wall clock and stream
+	// time and still advance stream time.
+	AheadMillis int64
 
 	application string
 	nodes       []*Node

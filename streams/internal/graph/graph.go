@@ -12,6 +12,7 @@ import (
 type Graph struct {
 	Application   string
 	IdleMillis    int64 // see Builder
+	AheadMillis   int64 // see Builder
 	Subtopologies []*Subtopology
 	Topics        []*Topic // the topics of sources and sinks
 	Stores        []*Store // including Globals
@@ -38,7 +39,7 @@ func (b *Builder) Build() (*Graph, error) {
 		return nil, fmt.Errorf("invalid topology %q: %w", b.application, err)
 	}
 	g := &Graph{
-		Application: b.application, IdleMillis: b.IdleMillis,
+		Application: b.application, IdleMillis: b.IdleMillis, AheadMillis: b.AheadMillis,
 		Topics: b.topics, Stores: b.stores, nodes: b.nodes,
 		Declarations: b.declarations, starts: b.starts,
 	}
