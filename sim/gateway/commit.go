@@ -59,7 +59,9 @@ func (p *producer) commit(g gateway.Generation, offsets []gateway.Offset,
 			return p.conclude(deadline, func() error { return p.offsetCommit(g, offsets) })
 		}
 		p.inTransaction = true
-		err := retry(p.task, deadline, func() error { return p.txnOffsetCommit(g, offsets) })
+		err := g.Commit(func(g gateway.Generation) error {
+			return retry(p.task, deadline, func() error { return p.txnOffsetCommit(g, offsets) })
+		})
 		if err != nil {
 			return gateway.Failed(err)
 		}

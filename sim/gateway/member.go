@@ -3,10 +3,12 @@ package gateway
 import (
 	"cmp"
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
 	"odradek/internal/gateway"
@@ -18,8 +20,26 @@ type member struct {
 	config gateway.MemberConfig
 	id     string
 	status gateway.MemberStatus
-	// term counts the calls of Join and Leave. A heartbeat task exits when term changes.
-	term int
+	// term counts the joins and the calls of Leave. A background task exits when term changes.
+	term       int
+	generation gateway.Generation
+	leader     string
+	started    *joining // the latest call of StartJoin
+}
+
+// joining is one call of Join or StartJoin.
+type joining struct {
+	*member
+	task     *task.Task // sends the requests
+	ownTerm  int
+	metadata []byte
+
+	// point is where a background join waits for AwaitJoin, because faults are injected only in the
+	// gateway's task.
+	point      Point
+	done       bool
+	assignment gateway.Assignment
+	err        error
 }
 
 // NewMember implements gateway.Gateway.
@@ -30,20 +50,78 @@ func (g *Gateway) NewMember(c gateway.MemberConfig) (gateway.Member, error) {
 // Status implements gateway.Member.
 func (m *member) Status() gateway.MemberStatus { return m.status }
 
+// Generation implements gateway.Member.
+func (m *member) Generation() (gateway.Generation, string) { return m.generation, m.leader }
+
 // Join implements gateway.Member.
 func (m *member) Join(metadata []byte) (gateway.Assignment, error) {
 	m.term++
 	m.status = gateway.Lost
+	return (&joining{member: m, task: m.task, ownTerm: m.term, metadata: metadata}).run()
+}
+
+// StartJoin implements gateway.Member.
+func (m *member) StartJoin(metadata []byte) {
+	if m.term++; m.status == gateway.Stable {
+		m.status = gateway.Rebalancing
+	}
+	j := &joining{member: m, ownTerm: m.term, metadata: metadata}
+	m.started = j
+	m.task.Loop().Spawn("join", func(t *task.Task) {
+		j.task = t
+		j.assignment, j.err = j.run()
+		j.done = true
+		m.wake.Broadcast()
+	})
+}
+
+// AwaitJoin implements gateway.Member.
+func (m *member) AwaitJoin(timeout time.Duration) (gateway.Assignment, bool, error) {
+	j, deadline := m.started, m.task.Now().Plus(timeout)
+	for !j.done {
+		if j.point != "" {
+			j.err, j.point = m.reach(j.point), ""
+			m.wake.Broadcast()
+		}
+		if m.stopped {
+			return gateway.Assignment{}, true, gateway.ErrStopped
+		}
+		if timeout <= 0 || m.wake.Wait(m.task, deadline, "the rebalance") != nil {
+			break
+		}
+	}
+	if !j.done {
+		return gateway.Assignment{}, false, nil
+	}
+	return j.assignment, true, j.err
+}
+
+// pass is reach for the task of a join.
+func (j *joining) pass(p Point) error {
+	if j.task == j.member.task {
+		return j.reach(p)
+	}
+	j.point = p
+	for j.wake.Broadcast(); j.point != "" && j.term == j.ownTerm; {
+		_ = j.wake.Wait(j.task, kafka.Never, "AwaitJoin") // there is no deadline to miss
+	}
+	if j.term != j.ownTerm {
+		return gateway.ErrStopped
+	}
+	return j.err
+}
+
+func (j *joining) run() (gateway.Assignment, error) {
 	for {
-		a, err := m.rebalance(metadata)
+		a, err := j.rebalance()
 		switch {
 		case err == nil:
-			m.status = gateway.Stable
-			term := m.term
-			m.task.Loop().Spawn("heartbeat", func(t *task.Task) { m.heartbeat(t, term, a.Generation) })
+			j.status = gateway.Stable
+			j.task.Loop().Spawn("heartbeat",
+				func(t *task.Task) { j.heartbeat(t, j.ownTerm, a.Generation) })
 			return a, nil
-		case errors.Is(err, kerr.UnknownMemberID) && m.id != "":
-			m.id = ""
+		case errors.Is(err, kerr.UnknownMemberID) && j.id != "":
+			j.id, j.status = "", gateway.Lost
 		case !errors.Is(err, kerr.MemberIDRequired) && !errors.Is(err, kerr.RebalanceInProgress):
 			return gateway.Assignment{}, err
 		}
@@ -51,15 +129,19 @@ func (m *member) Join(metadata []byte) (gateway.Assignment, error) {
 }
 
 // rebalance sends JoinGroup and SyncGroup.
-func (m *member) rebalance(metadata []byte) (a gateway.Assignment, err error) {
-	c := &m.config
-	joined, err := m.joinGroup(metadata)
+func (j *joining) rebalance() (a gateway.Assignment, err error) {
+	m, c := j.member, &j.config
+	joined, err := j.joinGroup()
 	if err != nil {
 		return a, err
 	}
 	a.Leader = joined.LeaderID == m.id
 	a.Generation = gateway.Generation{Group: c.Group, MemberID: m.id, InstanceID: c.InstanceID,
 		ID: joined.Generation}
+	m.generation, m.leader = a.Generation, joined.LeaderID
+	if err := j.pass(AfterJoin); err != nil {
+		return a, err
+	}
 	q := &kmsg.SyncGroupRequest{Version: 5, Group: c.Group, Generation: joined.Generation,
 		MemberID: m.id, InstanceID: optional(c.InstanceID), ProtocolType: &c.ProtocolType,
 		Protocol: &c.Protocol}
@@ -68,34 +150,35 @@ func (m *member) rebalance(metadata []byte) (a gateway.Assignment, err error) {
 			return a, err
 		}
 	}
-	synced, err := callCoordinator(m.task, &m.router, groupKey(c.Group), q,
+	synced, err := callCoordinator(j.task, &m.router, groupKey(c.Group), q,
 		func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })
 	if err != nil {
 		return a, err
 	}
 	a.Data = synced.MemberAssignment
-	return a, m.reach(AfterSync)
+	return a, j.pass(AfterSync)
 }
 
-func (m *member) joinGroup(metadata []byte) (r *kmsg.JoinGroupResponse, err error) {
-	c := &m.config
+func (j *joining) joinGroup() (r *kmsg.JoinGroupResponse, err error) {
+	m, c := j.member, &j.config
 	q := &kmsg.JoinGroupRequest{Version: 9, Group: c.Group, MemberID: m.id,
 		InstanceID: optional(c.InstanceID), ProtocolType: c.ProtocolType,
 		SessionTimeoutMillis:   millis(c.SessionTimeout),
 		RebalanceTimeoutMillis: millis(c.RebalanceTimeout),
-		Protocols:              []kmsg.JoinGroupRequestProtocol{{Name: c.Protocol, Metadata: metadata}}}
-	err = m.retry(func() error {
-		r, err = callCoordinator(m.task, &m.router, groupKey(c.Group), q,
+		Protocols: []kmsg.JoinGroupRequestProtocol{
+			{Name: c.Protocol, Metadata: j.metadata}}}
+	err = retry(j.task, j.task.Now().Plus(callTimeout), func() error {
+		if m.stopped || m.term != j.ownTerm {
+			return gateway.ErrStopped
+		}
+		r, err = callCoordinator(j.task, &m.router, groupKey(c.Group), q,
 			func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
 		return err
 	})
 	if err == nil || errors.Is(err, kerr.MemberIDRequired) {
 		m.id = r.MemberID
 	}
-	if err != nil {
-		return nil, err
-	}
-	return r, m.reach(AfterJoin)
+	return r, err
 }
 
 func (m *member) assign(joined []kmsg.JoinGroupResponseMember) (
@@ -137,6 +220,7 @@ func (m *member) heartbeat(t *task.Task, term int, g gateway.Generation) {
 func (m *member) Leave() {
 	m.term++
 	m.status = gateway.Lost
+	m.wake.Broadcast()
 	c := &m.config
 	if m.id == "" {
 		return

@@ -26,10 +26,23 @@ type member struct {
 	id      string
 	joined  bool // Join was called, so the coordinator may know this member
 
-	cancelHeartbeats context.CancelFunc
-	heartbeats       sync.WaitGroup
-	status           atomic.Int32 // a gateway.MemberStatus
-	polled           atomic.Bool  // Status was called since the last heartbeat
+	// At most one goroutine runs in the background. It joins, sends heartbeats, or does both in turn.
+	cancel     context.CancelFunc
+	background sync.WaitGroup
+	result     chan joinResult // receives the result of StartJoin
+	entered    atomic.Pointer[enteredGeneration]
+	status     atomic.Int32 // a gateway.MemberStatus
+	polled     atomic.Bool  // Status was called since the last heartbeat
+}
+
+type joinResult struct {
+	assignment gateway.Assignment
+	err        error
+}
+
+type enteredGeneration struct {
+	generation gateway.Generation
+	leader     string
 }
 
 // NewMember implements gateway.Gateway.
@@ -38,26 +51,86 @@ func (g *Gateway) NewMember(config gateway.MemberConfig) (gateway.Member, error)
 	if err != nil {
 		return nil, err
 	}
-	return &member{gateway: g, config: config, client: client, cancelHeartbeats: func() {}}, nil
+	return &member{gateway: g, config: config, client: client, cancel: func() {}}, nil
 }
 
 func (m *member) Join(metadata []byte) (gateway.Assignment, error) {
-	m.stopHeartbeats()
+	ctx := m.restart()
+	m.status.Store(int32(gateway.Lost))
+	assignment, err := m.join(ctx, metadata)
+	if err == nil {
+		m.background.Go(func() { m.keepAlive(ctx, assignment.Generation) })
+	}
+	return assignment, err
+}
+
+func (m *member) StartJoin(metadata []byte) {
+	ctx := m.restart()
+	m.status.CompareAndSwap(int32(gateway.Stable), int32(gateway.Rebalancing))
+	result := make(chan joinResult, 1)
+	m.result = result
+	m.background.Go(func() {
+		assignment, err := m.join(ctx, metadata)
+		if result <- (joinResult{assignment, err}); err == nil {
+			m.keepAlive(ctx, assignment.Generation)
+		}
+	})
+}
+
+func (m *member) AwaitJoin(timeout time.Duration) (gateway.Assignment, bool, error) {
+	var expired <-chan time.Time
+	if len(m.result) == 0 {
+		if timeout <= 0 {
+			return gateway.Assignment{}, false, nil
+		}
+		expired = time.After(timeout)
+	}
+	select {
+	case r := <-m.result:
+		return r.assignment, true, r.err
+	case <-expired:
+		return gateway.Assignment{}, false, nil
+	}
+}
+
+func (m *member) Generation() (gateway.Generation, string) {
+	if e := m.entered.Load(); e != nil {
+		return e.generation, e.leader
+	}
+	return gateway.Generation{}, ""
+}
+
+// restart stops the background goroutine, and returns the context of the next join and its
+// heartbeats.
+func (m *member) restart() (ctx context.Context) {
+	m.stop()
 	m.joined = true
+	ctx, m.cancel = context.WithCancel(context.Background())
+	return ctx
+}
+
+func (m *member) stop() {
+	m.cancel()
+	m.background.Wait()
+}
+
+func (m *member) join(ctx context.Context, metadata []byte) (gateway.Assignment, error) {
 	g := m.gateway
 	// Time out shortly after the session timeout, because waiting for RebalanceTimeout would hide an
 	// unresponsive coordinator for minutes. A rebalance takes longer only if a live member is slow.
 	// The caller then joins again, which is harmless.
-	ctx, cancel := context.WithTimeout(g.ctx, m.config.SessionTimeout+g.callTimeout/2)
+	limited, cancel := context.WithTimeout(g.ctx, m.config.SessionTimeout+g.callTimeout/2)
 	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
 	for {
-		assignment, err := m.rebalance(ctx, metadata)
+		assignment, err := m.rebalance(limited, metadata)
 		switch {
 		case err == nil:
-			m.startHeartbeats(assignment.Generation)
+			m.status.Store(int32(gateway.Stable))
 			return assignment, nil
 		case errors.Is(err, kerr.UnknownMemberID):
 			m.id = ""
+			m.status.Store(int32(gateway.Lost))
 		case errors.Is(err, kerr.MemberIDRequired), errors.Is(err, kerr.RebalanceInProgress),
 			errors.Is(err, kerr.IllegalGeneration):
 		default:
@@ -88,6 +161,7 @@ func (m *member) rebalance(ctx context.Context, metadata []byte) (a gateway.Assi
 	a.Leader = joined.LeaderID == m.id
 	a.Generation = gateway.Generation{
 		Group: c.Group, MemberID: m.id, InstanceID: c.InstanceID, ID: joined.Generation}
+	m.entered.Store(&enteredGeneration{a.Generation, joined.LeaderID})
 	request := &kmsg.SyncGroupRequest{
 		Group: c.Group, MemberID: m.id, InstanceID: nullable(c.InstanceID),
 		Generation: joined.Generation, ProtocolType: &c.ProtocolType, Protocol: &c.Protocol,
@@ -132,7 +206,8 @@ func (m *member) Status() gateway.MemberStatus {
 }
 
 func (m *member) Leave() {
-	m.stopHeartbeats()
+	m.stop()
+	m.status.Store(int32(gateway.Lost))
 	defer m.client.Close()
 	if !m.joined {
 		return
@@ -146,19 +221,11 @@ func (m *member) Leave() {
 	m.joined = false
 }
 
-func (m *member) startHeartbeats(generation gateway.Generation) {
-	ctx, cancel := context.WithCancel(context.Background())
-	m.cancelHeartbeats = cancel
-	m.status.Store(int32(gateway.Stable))
-	m.heartbeats.Go(func() {
-		m.sendHeartbeats(ctx, generation)
+// keepAlive sends heartbeats. If they end before ctx does, the member is lost.
+func (m *member) keepAlive(ctx context.Context, generation gateway.Generation) {
+	if m.sendHeartbeats(ctx, generation); ctx.Err() == nil {
 		m.status.Store(int32(gateway.Lost))
-	})
-}
-
-func (m *member) stopHeartbeats() {
-	m.cancelHeartbeats()
-	m.heartbeats.Wait()
+	}
 }
 
 // sendHeartbeats sends heartbeats until ctx is done, the coordinator rejects the member, or Status

@@ -45,6 +45,13 @@ func (t *transaction) addOffsets(
 			return err
 		}
 	}
+	return generation.Commit(
+		func(g gateway.Generation) error { return t.sendOffsets(ctx, g, offsets) })
+}
+
+func (t *transaction) sendOffsets(
+	ctx context.Context, generation gateway.Generation, offsets []gateway.Offset,
+) error {
 	request := &kmsg.TxnOffsetCommitRequest{
 		TransactionalID: t.id, ProducerID: t.producerID, ProducerEpoch: t.epoch,
 		Group: generation.Group, Generation: generation.ID,

@@ -22,7 +22,13 @@ type Member struct {
 	// standbys for each other.
 	Process  string    `json:"process"`
 	Replicas []Replica `json:"replicas,omitempty"`
+
+	// barred marks, by task, the tasks that the member may keep if it runs them, but may not receive.
+	// It is nil if there are none.
+	barred []bool
 }
+
+func (m *Member) eligible(task int) bool { return m.barred == nil || !m.barred[task] }
 
 // Replica is a task that a member runs or has state for.
 type Replica struct {
@@ -42,7 +48,7 @@ type Share struct {
 }
 
 // Assign returns each member's share, with up to standbys standby replicas per stateful task. There
-// must be at least one member.
+// must be at least one member. A task that no member may run is in no share.
 func Assign(tasks []Task, members []Member, standbys int) []Share {
 	p := newPlan(tasks, members)
 	p.place()
@@ -56,6 +62,9 @@ func Assign(tasks []Task, members []Member, standbys int) []Share {
 	shares := make([]Share, len(members))
 	copies := make([][]int, len(tasks))
 	for t, m := range p.owner {
+		if m == none {
+			continue
+		}
 		if m != holders[t] && !p.ready(t, m) {
 			shares[m].Warmup = append(shares[m].Warmup, t)
 			copies[t] = append(copies[t], m)
@@ -68,13 +77,16 @@ func Assign(tasks []Task, members []Member, standbys int) []Share {
 	return shares
 }
 
+// none is the index of a member, task or subtopology that does not exist.
+const none = -1
+
 // plan is an assignment of active tasks under construction.
 type plan struct {
 	tasks    []Task
 	members  []Member
 	replicas [][]Replica // indexed by task, then by member
 	furthest []int64     // by task: the highest position reported
-	owner    []int       // by task: the index of the member that runs it
+	owner    []int       // by task: the index of the member that runs it, or none
 	counts   [][]int     // number of active tasks, by subtopology and member
 	total    []int       // number of active tasks, by member
 }
@@ -106,56 +118,71 @@ func (p *plan) ready(t, m int) bool {
 		p.furthest[t]-r.Position <= cmp.Or(p.tasks[t].LagMax, LagMax)
 }
 
+// mayRun reports whether member m may be the owner of task t.
+func (p *plan) mayRun(t, m int) bool { return p.members[m].eligible(t) || p.replicas[t][m].Active }
+
 // cost ranks member m as the owner of task t. Lower is better.
 func (p *plan) cost(t, m int) int {
 	r, ready := p.replicas[t][m], p.ready(t, m)
 	switch {
 	case ready && r.Active:
 		return 0
-	case ready && (r.CaughtUp || r.Position > 0):
+	case r.CaughtUp:
 		return 1
-	case ready:
+	case ready && r.Position > 0:
 		return 2
-	case r.Position > 0:
+	case ready:
 		return 3
+	case r.Position > 0:
+		return 4
 	}
-	return 4
+	return 5
 }
 
-// place gives each task to a member of the lowest cost, regardless of balance.
+// place gives each task to a member of the lowest cost, regardless of balance. Tasks that have an
+// owner come first, so that the others fill the gaps.
 func (p *plan) place() {
-	for t, task := range p.tasks {
-		var best choice
-		for m := range p.members {
-			best.offer(t, m, rank{p.cost(t, m), p.counts[task.Subtopology][m], p.total[m]})
-		}
-		p.owner[t] = best.member
-		p.count(t, 1)
-	}
-}
-
-// moveOne makes the cheapest allowed move from a member with the highest load to one with the
-// lowest. It returns false if the load is balanced.
-func (p *plan) moveOne(load []int, allowed func(t, to int) bool) bool {
-	highest, lowest := slices.Max(load), slices.Min(load)
-	if highest-lowest <= 1 {
-		return false
-	}
-	var best choice
-	for t, from := range p.owner {
-		if load[from] != highest {
-			continue
-		}
-		for to := range p.members {
-			if load[to] == lowest && allowed(t, to) {
-				best.offer(t, to, rank{p.cost(t, to), -p.cost(t, from), p.total[to] - p.total[from]})
+	for _, owned := range []bool{true, false} {
+		for t, task := range p.tasks {
+			if slices.ContainsFunc(p.replicas[t], func(r Replica) bool { return r.Active }) != owned {
+				continue
+			}
+			best := choice{member: none}
+			for m := range p.members {
+				if p.mayRun(t, m) {
+					best.offer(t, m, rank{p.cost(t, m), p.counts[task.Subtopology][m], p.total[m]})
+				}
+			}
+			if p.owner[t] = best.member; best.found {
+				p.count(t, 1)
 			}
 		}
 	}
-	p.count(best.task, -1)
-	p.owner[best.task] = best.member
-	p.count(best.task, 1)
-	return true
+}
+
+// moveOne makes the cheapest of the allowed moves that bridge the largest difference in load. It
+// returns false if no allowed move improves the balance.
+func (p *plan) moveOne(load []int, allowed func(t, to int) bool) bool {
+	lowest, gapMin := slices.Min(load), 2
+	var best choice
+	for t, from := range p.owner {
+		if from == none || load[from]-lowest < gapMin {
+			continue
+		}
+		for to := range p.members {
+			if gap := load[from] - load[to]; gap >= gapMin && allowed(t, to) && p.mayRun(t, to) {
+				gapMin = gap
+				best.offer(t, to,
+					rank{-gap, p.cost(t, to), -p.cost(t, from), p.total[to] - p.total[from]})
+			}
+		}
+	}
+	if best.found {
+		p.count(best.task, -1)
+		p.owner[best.task] = best.member
+		p.count(best.task, 1)
+	}
+	return best.found
 }
 
 func (p *plan) keepsSubtopologyBalanced(t, to int) bool {
@@ -185,7 +212,8 @@ func (p *plan) addStandbys(shares []Share, copies [][]int, standbys int) {
 			var best choice
 			for m, member := range p.members {
 				together := func(other int) bool { return p.members[other].Process == member.Process }
-				if held := len(shares[m].Standby); !slices.ContainsFunc(copies[t], together) {
+				if member.eligible(t) && !slices.ContainsFunc(copies[t], together) {
+					held := len(shares[m].Standby)
 					best.offer(t, m, rank{max(held+1-quota, 0), p.cost(t, m), held})
 				}
 			}
@@ -198,7 +226,7 @@ func (p *plan) addStandbys(shares []Share, copies [][]int, standbys int) {
 }
 
 // rank is compared lexicographically.
-type rank [3]int
+type rank [4]int
 
 // choice keeps the best candidate offered so far: the one with the lowest rank, or the first in a
 // tie.

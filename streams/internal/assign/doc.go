@@ -1,8 +1,16 @@
 // Package assign distributes tasks among the members of a group, and encodes the messages of a
-// rebalance. The assignment is a pure function of the members' subscriptions. Read assign.go first.
+// rebalance. The assignment is a pure function of the members' subscriptions. Read assign.go first,
+// then distribute.go.
 //
-// Every task is active on exactly one member. Assignments converge to a balance in which the
-// members' task counts differ by at most 1, per subtopology and in total. A task never moves from a
-// member that has its state to a member that does not: the destination first restores a warm-up
-// replica, and then requests another rebalance (KIP-441).
+// A task is active on at most one member. Among members of one version, assignments converge to a
+// balance in which the task counts differ by at most 1, per subtopology and in total. A task never
+// moves from a member that has its state to a member that does not: the destination first restores
+// a warm-up replica, and then requests another rebalance (KIP-441).
+//
+// Members may run different versions of a topology. Tasks are then matched by the topics that they
+// use, and move only to members that have the latest version of their subtopology.
+//
+// Members keep running their tasks during a rebalance, so a task moves in two rebalances (KIP-429).
+// While a member reports that it runs a task, no other member receives a task that shares a source
+// or changelog partition with it. Members rely on this to commit before they know their assignment.
 package assign

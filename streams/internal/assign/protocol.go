@@ -17,18 +17,23 @@ const (
 	Protocol     = "odradek-streams-v1"
 )
 
-// Layout is a fingerprint of the task list that task indexes refer to. Members can share work only
-// if their layouts are equal.
+// Layout is a fingerprint of a member's task list. A legacy member, one whose library predates
+// Version, sends nothing else about its topology, and shares work only with equal layouts.
 type Layout struct {
 	Topology   string `json:"topology"`   // a hash of each subtopology's inputs and stores
 	Partitions string `json:"partitions"` // a hash of the task counts
 }
 
-// Subscription is the metadata that a member sends to the group leader in JoinGroup.
+// Subscription is the metadata that a member sends to the group leader in JoinGroup. Task indexes
+// in a subscription and in its assignment refer to the member's own task list.
 type Subscription struct {
 	Member
-	Layout  Layout `json:"layout"`
-	Address string `json:"address,omitempty"`
+	Layout  Layout   `json:"layout"`
+	Version *Version `json:"version,omitempty"` // nil for a legacy member
+	Address string   `json:"address,omitempty"`
+	// Continues is the member ID under which the member keeps running its active tasks during the
+	// rebalance. It is empty if the member has stopped them, as a legacy member always has.
+	Continues string `json:"continues,omitempty"`
 	// Incumbent is set if the member has received an assignment before, and therefore runs the group's
 	// topology.
 	Incumbent bool `json:"incumbent,omitempty"`
@@ -39,15 +44,32 @@ type Subscription struct {
 // Assignment is the data that the group leader sends to a member in SyncGroup.
 type Assignment struct {
 	Share
-	// Layout is the group's layout. A member with a different layout receives no tasks.
+	// Layout echoes the subscription, unless the member is deferred. It is then the layout that the
+	// member would need.
 	Layout Layout `json:"layout"`
-	// Deferred means that the member was left out of the assignment, because layouts differ.
+	// Deferred means that the member was left out of the assignment, because its layout differs from
+	// that of a legacy member, or because it is a legacy member with an unknown layout.
 	Deferred bool `json:"deferred,omitempty"`
 	// Nonce and Address echo the subscription. They let a restarted static member detect that the
 	// coordinator returned the assignment from before the restart.
 	Nonce   string  `json:"nonce"`
 	Address string  `json:"address,omitempty"`
 	Owners  []Owner `json:"owners,omitempty"`
+
+	// A legacy leader sets none of the following fields.
+
+	// Digest echoes Version.Digest of the subscription.
+	Digest string `json:"digest,omitempty"`
+	// AnyCurrent and AllCurrent tell how many members run the latest revision that any has read.
+	AnyCurrent bool `json:"anyCurrent,omitempty"`
+	AllCurrent bool `json:"allCurrent,omitempty"`
+	// Legacy means that the group has a legacy member.
+	Legacy bool `json:"legacy,omitempty"`
+	// Moving means that some tasks are active nowhere until their owners have released them. Every
+	// member rejoins to complete the move.
+	Moving bool `json:"moving,omitempty"`
+	// Unassigned names the tasks that no member may run.
+	Unassigned []string `json:"unassigned,omitempty"`
 }
 
 // Owner lists the tasks of a member that advertises an address.

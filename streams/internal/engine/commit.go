@@ -80,6 +80,26 @@ func (e *Engine) commitDue(now time.Time) bool {
 		(e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty))
 }
 
+// commitOrPostpone is the periodic commit. Without a transaction, the coordinator accepts no offsets
+// between the start of a generation and its assignment, which takes a session timeout if the leader
+// has crashed. The tasks keep running meanwhile, and a later commit includes their work.
+func (e *Engine) commitOrPostpone() error {
+	j := e.group.join
+	if !e.config.AtLeastOnce || j == nil || e.txn.full() {
+		return e.commit()
+	}
+	e.txn.dueAt = e.gateway.Now().Add(e.config.CommitInterval)
+	if j.entered && !j.done {
+		return nil
+	}
+	err := e.tryCommit()
+	if gateway.RejectedByRebalance(err) {
+		e.txn.closeProducer()
+		err = e.newProducer()
+	}
+	return e.abortIfFailed(err)
+}
+
 // commitBefore returns err. If err is a callback failure, it first commits the work that preceded
 // the failure. If that commit fails, it returns the commit error instead; the work is then repeated
 // and the failure recurs.
@@ -94,7 +114,17 @@ func (e *Engine) commitBefore(err error) error {
 
 // commit commits the work of all running tasks. On failure it aborts the work and returns the
 // error.
-func (e *Engine) commit() error {
+func (e *Engine) commit() error { return e.abortIfFailed(e.tryCommit()) }
+
+func (e *Engine) abortIfFailed(err error) error {
+	if err != nil {
+		e.totals.FailedCommits++
+		e.abort()
+	}
+	return err
+}
+
+func (e *Engine) tryCommit() error {
 	dirty := slices.DeleteFunc(slices.Clone(e.running), func(t *assigned) bool { return !t.dirty() })
 	if len(dirty) == 0 {
 		e.txn.end()
@@ -109,8 +139,6 @@ func (e *Engine) commit() error {
 	}
 	e.adaptTimeout(worked, err)
 	if err != nil {
-		e.totals.FailedCommits++
-		e.abort()
 		return err
 	}
 	now := e.gateway.Now()
@@ -160,10 +188,14 @@ func (e *Engine) commitOffsets(tasks []*assigned) error {
 		offsets = append(offsets, e.offsetsOf(t, ends)...)
 	}
 	e.config.Observer.Committing(ids)
-	result := e.txn.producer.Commit(e.group.generation, offsets)
+	generation := e.group.generation
+	generation.Renewer = renewer{e}
+	result := e.txn.producer.Commit(generation, offsets)
 	e.config.Observer.Committed(result.Outcome)
 	if result.Outcome != gateway.Committed {
-		e.group.rejoin = e.group.rejoin || result.Outcome == gateway.Fenced
+		if result.Outcome == gateway.Fenced && e.group.join == nil {
+			e.group.rejoin, e.group.valid = true, false
+		}
 		return fmt.Errorf("commit (outcome %s): %w", result.Outcome, result.Err)
 	}
 	return e.applyCommitted(tasks, result.Ends)

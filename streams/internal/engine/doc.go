@@ -5,11 +5,16 @@
 // Exactly-once processing rests on four invariants:
 //
 //  1. A transaction holds the output, changelog records and input offsets of every task that
-//     ran in it. The offsets carry the group's generation, which fences a task's former owner.
+//     ran in it. The offsets carry a generation in which no other member can have received any of
+//     those tasks, which fences a task's former owner.
 //  2. Local stores receive only committed writes.
 //  3. A task starts by fetching stable offsets, and only then reads the changelog end offsets to
 //     restore to. No former owner can commit after that fetch.
 //  4. After a failed commit or a missed generation, every task restarts from its committed state.
+//     The exception is a commit without a transaction that a rebalance rejects: it is repeated.
 //
-// Read engine.go first, then commit.go and lifecycle.go.
+// Tasks keep running during a rebalance, and a transaction may commit in a later generation than
+// the one in which it began. Engine.followGeneration decides when that preserves invariant 1.
+//
+// Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go.
 package engine

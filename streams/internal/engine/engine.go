@@ -56,6 +56,7 @@ func New(config Config) (*Engine, error) {
 	e := &Engine{config: config, gateway: config.Gateway,
 		logger: newLimitedLogger(config.Logger, config.Gateway),
 		inputs: map[gateway.TopicPartition]*assigned{}}
+	e.group.rejoin = true
 	e.txn.timeout = config.TransactionTimeout
 	for _, s := range config.Inventory {
 		e.dormant = append(e.dormant, dormantStore{s, e.gateway.Now()})
@@ -134,12 +135,15 @@ func (e *Engine) turn() error {
 		return e.newProducer()
 	case !e.globalsReady():
 		return e.loadGlobals()
-	case e.group.rejoin || e.group.member.Status() != gateway.Stable:
+	case !e.group.valid:
 		return e.rebalance()
+	}
+	if err := e.advanceGroup(0); err != nil || !e.canRun() {
+		return err
 	}
 	// Admin calls and opening stores can block, so they wait until no transaction is open.
 	if !e.txn.open() {
-		if err := e.betweenTransactions(); err != nil {
+		if err := e.betweenTransactions(); err != nil || !e.canRun() {
 			return err
 		}
 	}
@@ -154,7 +158,7 @@ func (e *Engine) turn() error {
 	}
 	now := e.gateway.Now()
 	if e.commitDue(now) {
-		return e.commit()
+		return e.commitOrPostpone()
 	}
 	if !now.Before(e.publishAt) {
 		e.publish()
@@ -162,17 +166,22 @@ func (e *Engine) turn() error {
 	return nil
 }
 
+// canRun reports whether tasks may run. An abort, a new layout or a rebalance can end that in the
+// middle of a turn.
+func (e *Engine) canRun() bool { return e.txn.producer != nil && e.group.valid }
+
 func (e *Engine) betweenTransactions() error {
 	if err := e.prepareTasks(); err != nil {
 		return err
 	}
-	if err := e.maintain(); err != nil {
+	if err := e.maintain(); err != nil || !e.canRun() {
 		return err
 	}
 	if err := e.resolveRoutes(); err != nil {
 		return err
 	}
 	e.promoteWarmups()
+	e.warnUnassigned()
 	return e.commitBefore(e.advanceIdle())
 }
 

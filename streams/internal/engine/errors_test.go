@@ -21,7 +21,6 @@ func TestErrors(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){
 		"missing broker and topic": waitsForBrokerAndTopic,
 		"partition counts":         mismatchedPartitions,
-		"another topology":         anotherTopology,
 		"bad record":               badRecord,
 		"future timestamp":         futureTimestamp,
 		"deleted changelog":        deletedChangelog,
@@ -65,13 +64,6 @@ func mismatchedPartitions(f *fixture) {
 	if topics, err := f.admin.ListTopics(f.Context()); len(topics) != 3 {
 		f.Errorf("topics after the failed starts: %v, %v", topics.Names(), err)
 	}
-}
-
-func anotherTopology(f *fixture) {
-	f.start(wordCount(), streams.Config{}).awaitTasks(4, 0)
-	f.start(copyTopic("lines"), streams.Config{}).expectError("use another application ID")
-	f.write(5)
-	f.expectCounts()
 }
 
 func badRecord(f *fixture) {

@@ -13,28 +13,63 @@ import (
 const (
 	// heartbeatIntervalMax bounds how long a rebalance waits for a healthy member to notice it.
 	heartbeatIntervalMax = 500 * time.Millisecond
-	// promotionIntervalMin is the minimum time from an assignment until the member requests a
-	// rebalance to promote its warm-up replicas.
-	promotionIntervalMin = time.Second
+	// renewalPollInterval is how often a commit that waits for the next generation checks for it.
+	renewalPollInterval = 2 * time.Millisecond
 	// A fenced instance rejoins up to reclaimsMax times in a row. The count restarts after
 	// reclaimSessions session timeouts without fencing.
 	reclaimsMax, reclaimSessions = 2, 3
 )
 
-// ErrTopologyConflict stops an instance whose inputs or stores differ from its group's.
-const ErrTopologyConflict gateway.PermanentError = "the group runs a topology with different " +
-	"source topics or stores; stop all its instances first, or use another application ID"
+// ErrTopologyConflict stops an instance whose topology differs from that of a legacy member.
+const ErrTopologyConflict gateway.PermanentError = "instances with an older version of the " +
+	"streams library run a topology with different source topics or stores, or with another order " +
+	"of them; upgrade the library on all instances before you change the topology, or stop all " +
+	"instances first"
 
 // membership is the engine's state in its group.
 type membership struct {
-	member     gateway.Member
-	generation gateway.Generation // generation of the current assignment
-	owners     []assign.Owner
+	member gateway.Member
+	// valid means that no other member is known to have received the active tasks, which commit in
+	// generation. Otherwise no task runs until the next assignment.
+	valid      bool
+	generation gateway.Generation
+	leader     string // the member ID of the generation's leader
+
+	rejoin bool      // set from the request for a rebalance until its assignment is applied
+	joinAt time.Time // the earliest time of the next join, while tasks are running
+	join   *join     // the join in progress, if any
+	joins  int
+	retry  backoff
+
+	// These fields describe the last assignment.
 	assignedAt time.Time
-	joins      int
-	reclaims   int
-	fencedAt   time.Time
-	rejoin     bool // the engine must rejoin; no task runs until the next assignment
+	owners     []assign.Owner
+	legacy     bool // the group has a legacy member
+	moving     bool // tasks are between two owners
+	unassigned []string
+
+	reclaims int
+	fencedAt time.Time
+}
+
+// join is a join that runs in the background.
+type join struct {
+	sent    assign.Subscription
+	layout  *layout // the layout that the task indexes of sent and assignment refer to
+	stale   bool    // sent is out of date, so another join must follow
+	entered bool    // the coordinator has started the next generation
+
+	done       bool
+	assignment assign.Assignment
+	err        error
+}
+
+// usable reports whether the join has ended with an assignment that fits the subscription. A
+// restarted static member can receive the assignment of its predecessor.
+func (j *join) usable() bool {
+	a, s := &j.assignment, &j.sent
+	return j.done && j.err == nil && !a.Deferred && a.Layout == s.Layout && a.Address == s.Address &&
+		(a.Nonce == s.Nonce || a.Digest == s.Version.Digest())
 }
 
 func (e *Engine) newMember() error {
@@ -44,7 +79,8 @@ func (e *Engine) newMember() error {
 		ProtocolType: assign.ProtocolType, Protocol: assign.Protocol,
 		SessionTimeout: c.SessionTimeout, RebalanceTimeout: c.ProcessingTimeout,
 		HeartbeatInterval: min(c.SessionTimeout/3, heartbeatIntervalMax),
-		Assign:            e.computeAssignments,
+
+		Assign: assign.Leader{Standbys: c.Standbys, LagMax: c.TakeoverLagMax}.Distribute,
 	})
 	if err == nil {
 		e.group.member = member
@@ -52,40 +88,150 @@ func (e *Engine) newMember() error {
 	return err
 }
 
-// rebalance commits and rejoins the group. All members commit before any of them receives its new
-// assignment, so a task can move in a single rebalance.
-func (e *Engine) rebalance() error {
+// settled reports whether the member knows which tasks it owns, and where the others are.
+func (g *membership) settled() bool { return g.valid && !g.moving }
+
+// requestRejoin makes the engine send a new subscription, after the join in progress if any.
+func (e *Engine) requestRejoin() {
+	if e.group.rejoin = true; e.group.join != nil {
+		e.group.join.stale = true
+	}
+}
+
+// rebalance is the turn of an engine that cannot run tasks. It waits for the group.
+func (e *Engine) rebalance() error { return e.advanceGroup(turnMax) }
+
+// advanceGroup starts a join if one is needed, waits up to timeout for it, and applies its result.
+// Tasks keep running between the calls.
+func (e *Engine) advanceGroup(timeout time.Duration) error {
 	g := &e.group
-	g.rejoin = true
-	if g.member.Status() == gateway.Lost && len(e.running) > 0 {
-		e.logger.Warn("lost group membership; tasks restart from their last commit. If a handler " +
-			"was slow, raise Config.ProcessingTimeout")
-		e.abort()
+	status := g.member.Status()
+	if status == gateway.Lost && g.valid {
+		if len(e.running) > 0 {
+			e.logger.Warn("lost group membership; tasks restart from their last commit. If a " +
+				"handler was slow, raise Config.ProcessingTimeout")
+		}
+		g.valid = false
+	}
+	if g.rejoin = g.rejoin || !g.valid || status != gateway.Stable; !g.rejoin {
 		return nil
 	}
-	if err := e.commit(); err != nil {
-		return err
+	if g.join == nil {
+		if timeout == 0 && e.gateway.Now().Before(g.joinAt) {
+			return nil
+		}
+		g.join = &join{sent: e.subscription(), layout: e.layout}
+		g.member.StartJoin(g.join.sent.Encode(e.layout.sources))
+		e.publish()
 	}
-	e.publish()
-	sent := e.subscription()
-	joined, err := g.member.Join(sent.Encode(e.layout.sources))
-	if err != nil {
-		return joinError(err)
+	e.stopIfInvalid()
+	e.pollJoin(timeout)
+	e.stopIfInvalid()
+	if !g.join.done {
+		return nil
 	}
-	a, err := assign.DecodeAssignment(joined.Data)
-	usable := !a.Deferred && a.Layout == sent.Layout && a.Address == sent.Address
+	return e.finishJoin()
+}
+
+// stopIfInvalid discards the work of the active tasks if another member may have run them.
+func (e *Engine) stopIfInvalid() {
+	started := func(t *assigned) bool { return t.role == active && t.prepared }
 	switch {
-	case err != nil:
-		return err
-	case usable:
-		return e.applyAssignment(joined.Generation, a)
-	case a.Nonce != sent.Nonce:
-		return nil // a stale assignment from before this instance restarted; join again
-	case a.Layout.Topology != sent.Layout.Topology:
-		return fmt.Errorf("join group %s: %w", joined.Generation.Group, ErrTopologyConflict)
+	case e.group.valid:
+	case e.txn.open():
+		e.abort()
+	case slices.ContainsFunc(e.tasks, started):
+		e.suspendAll()
 	}
-	// Either this member's partition counts are stale, or another member has a different layout and is
-	// about to refresh it or stop.
+}
+
+// pollJoin waits up to timeout for the result of the join in progress. It changes no task, so it
+// can run inside a commit.
+func (e *Engine) pollJoin(timeout time.Duration) {
+	if j := e.group.join; !j.done {
+		var joined gateway.Assignment
+		if joined, j.done, j.err = e.group.member.AwaitJoin(timeout); j.done && j.err == nil {
+			j.assignment, j.err = assign.DecodeAssignment(joined.Data)
+		}
+	}
+	e.followGeneration()
+}
+
+// followGeneration carries the active tasks into the generation that the member has entered, as
+// soon as it is certain that no other member receives one of them there. If another may, the
+// membership becomes invalid.
+func (e *Engine) followGeneration() {
+	g, j := &e.group, e.group.join
+	next, leader := g.member.Generation()
+	if !g.valid || next == g.generation && leader == g.leader {
+		return
+	}
+	j.entered = true
+	switch {
+	case next.MemberID != g.generation.MemberID || next.ID != g.generation.ID+1:
+		g.valid = false
+	case leader == g.leader && !g.legacy:
+		// This leader gives no other member a task that the subscription lists as running. Not waiting
+		// for the assignment matters if the leader has crashed. A new coordinator can repeat a
+		// generation that had no assignment yet, so no member that might lead it may be a legacy one.
+		g.generation = next
+	case j.usable() && (j.assignment.Digest != "" || e.retainsAll(j)):
+		g.generation, g.leader = next, leader
+	case j.done:
+		g.valid = false
+	}
+}
+
+// retainsAll reports whether a join's assignment includes all active tasks. A legacy leader moves a
+// task in a single rebalance.
+func (e *Engine) retainsAll(j *join) bool {
+	return !slices.ContainsFunc(e.tasks, func(t *assigned) bool {
+		index := slices.Index(j.layout.ids, t.id)
+		return t.role == active && !slices.Contains(j.assignment.Active, index)
+	})
+}
+
+// renewer implements gateway.Renewer.
+type renewer struct{ *Engine }
+
+// Renew waits until the join in progress shows whether the open transaction can still commit.
+func (r renewer) Renew(ended int32) int32 {
+	g, start := &r.group, r.gateway.Now()
+	for g.valid && g.generation.ID == ended && g.join != nil && !g.join.done &&
+		r.gateway.Now().Sub(start) < r.txn.timeout {
+		r.pollJoin(renewalPollInterval)
+	}
+	if g.generation.ID == ended {
+		g.valid = false
+	}
+	return g.generation.ID
+}
+
+// finishJoin acts on the result of a join.
+func (e *Engine) finishJoin() error {
+	g, j := &e.group, e.group.join
+	g.join = nil
+	switch {
+	case j.usable():
+		return e.applyAssignment(j)
+	case g.valid && gateway.Retriable(j.err):
+		// The group may be waiting for a slow member. Returning the error would abort the transaction.
+		e.logger.warnLimited("the rebalance has not completed; tasks keep running", "error", j.err)
+		g.joinAt = e.gateway.Now().Add(g.retry.next())
+		return nil
+	case j.err != nil:
+		return joinError(j.err)
+	}
+	g.valid = false
+	e.stopIfInvalid()
+	switch a := j.assignment; {
+	case a.Nonce != j.sent.Nonce:
+		return nil // a stale assignment from before this instance restarted; join again
+	case a.Layout.Topology != j.sent.Layout.Topology:
+		return fmt.Errorf("join group %s: %w", e.config.Graph.Application, ErrTopologyConflict)
+	}
+	// A legacy leader defers the whole group while the members' partition counts differ, or while a
+	// member with another topology is about to stop.
 	if err := e.checkTopics(); err != nil {
 		return err
 	}
@@ -112,140 +258,11 @@ func (e *Engine) reclaimInstanceID(cause error) error {
 	if g.reclaims == reclaimsMax {
 		return fmt.Errorf("%w; if the state directory is a copy, delete its file instance-id", cause)
 	}
-	g.reclaims, g.fencedAt, g.rejoin = g.reclaims+1, now, true
+	g.reclaims, g.fencedAt = g.reclaims+1, now
+	g.rejoin, g.valid, g.join = true, false, nil
 	e.logger.Warn("the coordinator has another member with this instance ID; rejoining",
 		"instance", e.config.InstanceID)
 	e.abort()
 	g.member.Leave()
 	return e.newMember()
 }
-
-func (e *Engine) subscription() assign.Subscription {
-	e.group.joins++
-	s := assign.Subscription{
-		Member: assign.Member{Process: e.config.Process},
-		Layout: e.layout.hashes, Address: e.config.Address, Incumbent: e.totals.Rebalances > 0,
-		Nonce: fmt.Sprintf("%d-%d", e.gateway.Now().UnixNano(), e.group.joins),
-	}
-	positions := e.positions()
-	for i, id := range e.layout.ids {
-		r := assign.Replica{Task: i, Position: positions[id]}
-		if t := e.find(i); t != nil {
-			r.Active, r.CaughtUp = t.role == active, e.caughtUp(t)
-		}
-		if r != (assign.Replica{Task: i}) {
-			s.Replicas = append(s.Replicas, r)
-		}
-	}
-	return s
-}
-
-// computeAssignments runs on the group leader. It takes the group's topology from a member that is
-// already running, so a misconfigured new member stops without affecting the others.
-func (e *Engine) computeAssignments(members []gateway.MemberMetadata) ([][]byte, error) {
-	common := assign.Assignment{Layout: e.layout.hashes}
-	subscriptions := make([]assign.Subscription, len(members))
-	for i, m := range members {
-		// Unreadable metadata has no layout, so its member gets no tasks.
-		subscriptions[i], _ = assign.DecodeSubscription(m.Metadata)
-		if subscriptions[i].Incumbent && e.totals.Rebalances == 0 {
-			common.Layout.Topology = subscriptions[i].Layout.Topology
-		}
-	}
-	var indexes []int
-	var eligible []assign.Member
-	for i, s := range subscriptions {
-		if s.Layout.Topology == common.Layout.Topology {
-			indexes, eligible = append(indexes, i), append(eligible, s.Member)
-			common.Deferred = common.Deferred || s.Layout != e.layout.hashes
-		}
-	}
-	shares := make([]assign.Share, len(members))
-	if !common.Deferred && len(eligible) > 0 {
-		for j, share := range assign.Assign(e.layout.tasks, eligible, e.config.Standbys) {
-			shares[indexes[j]] = share
-			if address := subscriptions[indexes[j]].Address; address != "" {
-				common.Owners = append(common.Owners, assign.Owner{Address: address, Active: share.Active})
-			}
-		}
-	}
-	encoded := make([][]byte, len(members))
-	for i, s := range subscriptions {
-		a := common
-		a.Share, a.Nonce, a.Address = shares[i], s.Nonce, s.Address
-		a.Deferred = a.Deferred || s.Layout != a.Layout
-		encoded[i] = a.Encode(e.layout.inputs(a.Active...))
-	}
-	return encoded, nil
-}
-
-// applyAssignment puts an assignment into effect. Retained tasks keep running, unless this member
-// missed a generation. In that case they restart, because another member may have owned them
-// meanwhile.
-func (e *Engine) applyAssignment(generation gateway.Generation, a assign.Assignment) error {
-	g := &e.group
-	if generation.MemberID != g.generation.MemberID || generation.ID != g.generation.ID+1 {
-		e.suspendAll()
-	}
-	g.generation, g.owners, g.assignedAt, g.rejoin = generation, a.Owners, e.gateway.Now(), false
-	e.totals.Rebalances++
-	var kept, revoked []*assigned
-	var byRole [roles][]TaskID
-	for i, id := range e.layout.ids {
-		t, role := e.find(i), roleIn(a.Share, i)
-		if t == nil && role == unassigned {
-			continue
-		} else if t == nil {
-			t = &assigned{index: i, id: id, sub: e.config.Graph.Subtopologies[id.Subtopology]}
-		}
-		if role != t.role {
-			e.suspend(t)
-		}
-		t.role, byRole[role] = role, append(byRole[role], id)
-		if role == unassigned {
-			revoked = append(revoked, t)
-		} else {
-			kept = append(kept, t)
-		}
-	}
-	e.tasks = kept
-	e.logger.Info("assigned tasks", "generation", generation.ID, "active", fmt.Sprint(byRole[active]),
-		"standby", fmt.Sprint(byRole[standby]), "warmup", fmt.Sprint(byRole[warmup]))
-	e.publish()
-	return e.closeTasks(revoked)
-}
-
-func roleIn(share assign.Share, index int) role {
-	switch {
-	case slices.Contains(share.Active, index):
-		return active
-	case slices.Contains(share.Standby, index):
-		return standby
-	case slices.Contains(share.Warmup, index):
-		return warmup
-	}
-	return unassigned
-}
-
-// promoteWarmups requests a rebalance once all warm-up replicas can take over their tasks.
-func (e *Engine) promoteWarmups() {
-	found := false
-	for _, t := range e.tasks {
-		if t.role == warmup {
-			if found = true; !e.caughtUp(t) {
-				return
-			}
-		}
-	}
-	if found && e.gateway.Now().Sub(e.group.assignedAt) >= promotionIntervalMin {
-		e.group.rejoin = true
-	}
-}
-
-func (e *Engine) caughtUp(t *assigned) bool {
-	return t.runner != nil || t.prepared && e.restoreLag(t) <= e.config.TakeoverLagMax
-}
-
-// release gives up an active task that this member may no longer run, because a later version of
-// its subtopology has committed. The task is suspended.
-func (e *Engine) release(*assigned) error { return nil }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -24,59 +25,122 @@ func (id TaskID) String() string { return fmt.Sprintf("%d_%d", id.Subtopology, i
 type layout struct {
 	*topics.Set
 	graph   *graph.Graph
-	ids     []TaskID // the group protocol identifies a task by its index here
-	tasks   []assign.Task
+	ids     []TaskID // this member's group messages identify a task by its index here
 	sources []string
+	version *assign.Version
 	hashes  assign.Layout
 }
 
-// newLayout lists the tasks of g and computes the hashes. The hashes omit stateless steps and
-// sinks, so that a rolling upgrade can change them.
-func newLayout(g *graph.Graph, set *topics.Set, lagMax int64) *layout {
-	l := &layout{Set: set, graph: g}
+// newLayout lists the tasks of g, and describes them for the group leader.
+func newLayout(g *graph.Graph, set *topics.Set) *layout {
+	l := &layout{Set: set, graph: g, hashes: legacyHashes(g, set.Partitions),
+		version: &assign.Version{Revision: set.Version.Revision, Current: set.Version.Current}}
+	for _, sub := range g.Subtopologies {
+		identity := set.Version.Subtopologies[sub.ID]
+		s := assign.Subtopology{
+			Resources: identity.Resources, Hash: identity.Hash, Outdated: identity.Outdated,
+			Stateful: len(sub.Stores) > 0, Tasks: set.Partitions.Tasks(sub)}
+		for _, t := range sub.Sources {
+			for _, name := range set.Partitions.Names(t) {
+				l.sources = append(l.sources, name)
+				s.Inputs = append(s.Inputs, assign.Input{Topic: name, Partitions: set.Partitions[name]})
+			}
+		}
+		for p := range s.Tasks {
+			l.ids = append(l.ids, TaskID{sub.ID, p})
+		}
+		l.version.Subtopologies = append(l.version.Subtopologies, s)
+	}
+	return l
+}
+
+// legacyHashes returns the hashes by which legacy members compare layouts. They must never change.
+func legacyHashes(g *graph.Graph, counts graph.Partitions) assign.Layout {
 	topology, partitions := fnv.New64a(), fnv.New64a()
 	for _, sub := range g.Subtopologies {
 		var names []string
 		for _, t := range sub.Sources {
 			names = append(names, t.Name)
-			l.sources = append(l.sources, set.Partitions.Names(t)...)
 		}
 		for _, s := range sub.Stores {
 			names = append(names, s.Changelog)
 		}
 		slices.Sort(names)
 		fmt.Fprintln(topology, names)
-		fmt.Fprintln(partitions, set.Partitions.Tasks(sub))
-		for p := range set.Partitions.Tasks(sub) {
-			l.ids = append(l.ids, TaskID{sub.ID, p})
-			l.tasks = append(l.tasks,
-				assign.Task{Subtopology: sub.ID, Stateful: len(sub.Stores) > 0, LagMax: lagMax})
-		}
+		fmt.Fprintln(partitions, counts.Tasks(sub))
 	}
-	l.hashes.Topology = fmt.Sprintf("%x", topology.Sum64())
-	l.hashes.Partitions = fmt.Sprintf("%x", partitions.Sum64())
-	return l
+	return assign.Layout{Topology: fmt.Sprintf("%x", topology.Sum64()),
+		Partitions: fmt.Sprintf("%x", partitions.Sum64())}
 }
 
-// inputs returns the sorted partitions that tasks read.
-func (l *layout) inputs(indexes ...int) (inputs []gateway.TopicPartition) {
+// inputs returns the sorted partitions that a task reads.
+func (l *layout) inputs(index int) []gateway.TopicPartition { return l.version.Inputs(index) }
+
+// reindex translates task indexes of another layout, and omits the tasks that l lacks.
+func (l *layout) reindex(from *layout, indexes []int) (translated []int) {
 	for _, i := range indexes {
-		id := l.ids[i]
-		for _, t := range l.graph.Subtopologies[id.Subtopology].Sources {
-			for _, name := range l.Partitions.Names(t) {
-				if id.Partition < l.Partitions[name] {
-					inputs = append(inputs, gateway.TopicPartition{Topic: name, Partition: id.Partition})
-				}
+		if i >= 0 && i < len(from.ids) {
+			if i = slices.Index(l.ids, from.ids[i]); i >= 0 {
+				translated = append(translated, i)
 			}
 		}
 	}
-	slices.SortFunc(inputs, gateway.TopicPartition.Compare)
-	return inputs
+	return translated
 }
 
-// setLayout puts a new set of topics into effect, and makes the engine rejoin its group.
-func (e *Engine) setLayout(set *topics.Set) error {
-	e.layout = newLayout(e.config.Graph, set, e.config.TakeoverLagMax)
-	e.group.rejoin = true
-	return nil
+func (l *layout) reindexOwners(from *layout, owners []assign.Owner) (translated []assign.Owner) {
+	for _, o := range owners {
+		o.Active = l.reindex(from, o.Active)
+		translated = append(translated, o)
+	}
+	return translated
+}
+
+// setLayout puts a new set of topics into effect, and makes the engine rejoin its group. It may be
+// called whenever no transaction is open. Only tasks whose topics have changed restart, and their
+// stores stay open. It may close the producer. The set is in effect even after an error.
+func (e *Engine) setLayout(set *topics.Set) (err error) {
+	old, next := e.layout, newLayout(e.config.Graph, set)
+	e.requestRejoin()
+	if old == nil {
+		e.layout = next
+		return nil
+	}
+	outputsDiffer := func(sub *graph.Subtopology) bool { return e.outputsDiffer(sub, old, next) }
+	var kept, removed, affected []*assigned
+	for _, t := range e.tasks {
+		index := slices.Index(next.ids, t.id)
+		if index < 0 || outputsDiffer(t.sub) || !slices.Equal(old.inputs(t.index), next.inputs(index)) {
+			affected = append(affected, t)
+		}
+	}
+	rewired := slices.ContainsFunc(e.config.Graph.Subtopologies, outputsDiffer)
+	if len(affected) > 0 || rewired {
+		err = e.commit()
+	}
+	for _, t := range affected {
+		e.suspend(t)
+	}
+	if rewired {
+		e.txn.closeProducer() // it may have cached the topics' former IDs and partition counts
+	}
+	for _, t := range e.tasks {
+		if t.index = slices.Index(next.ids, t.id); t.index < 0 {
+			removed = append(removed, t)
+		} else {
+			kept = append(kept, t)
+		}
+	}
+	e.layout, e.tasks, e.group.owners = next, kept, next.reindexOwners(old, e.group.owners)
+	e.publish()
+	return errors.Join(err, e.closeTasks(removed))
+}
+
+// outputsDiffer reports whether a topic that sub writes has another partition count or ID.
+func (e *Engine) outputsDiffer(sub *graph.Subtopology, a, b *layout) bool {
+	differs := func(name string) bool {
+		return a.Partitions[name] != b.Partitions[name] || a.IDs[name] != b.IDs[name]
+	}
+	return differs(e.config.Policy.DeadLetterTopic) || slices.ContainsFunc(sub.Nodes,
+		func(n *graph.Node) bool { return n.Writes != nil && differs(n.Writes.Name) })
 }

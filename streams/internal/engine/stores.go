@@ -54,7 +54,7 @@ func (e *Engine) closeTasks(tasks []*assigned) (err error) {
 // closeState closes all stores after an abort. The next Step starts by checking the topics.
 func (e *Engine) closeState() error {
 	tasks := e.tasks
-	e.tasks, e.layout, e.group.owners = nil, nil, nil
+	e.tasks, e.layout, e.group.owners, e.group.valid = nil, nil, nil, false
 	e.publish()
 	err := e.closeTasks(tasks)
 	for _, g := range e.globals {
