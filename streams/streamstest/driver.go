@@ -1,6 +1,7 @@
 package streamstest
 
 import (
+	"errors"
 	"reflect"
 	"time"
 
@@ -19,7 +20,9 @@ type T interface {
 
 // DriverConfig configures a [Driver]. The zero value is ready to use.
 type DriverConfig struct {
-	// Partitions sets the partition counts of input and output topics. The default is 1.
+	// Partitions sets the partition counts of input and output topics. The default is 1. A topic that
+	// matches a pattern exists from the start if it is listed here, and otherwise from its first
+	// record, which restarts the tasks as [Driver.Restart] does.
 	Partitions map[string]int32
 	// OnError is the error policy. A record that would stop the application fails the test, unless
 	// it was written with [InputTopic.TryPipe].
@@ -37,7 +40,6 @@ type DriverConfig struct {
 // each task has its own stream time, as in production.
 type Driver struct {
 	t      T
-	graph  *graph.Graph
 	driver *driver.Driver
 }
 
@@ -46,11 +48,10 @@ type Driver struct {
 func NewDriver(t T, topology *streams.Topology, config DriverConfig) *Driver {
 	t.Helper()
 	d := &Driver{t: t}
-	var err error
-	d.graph, err = graph.Of(topology).Build()
+	g, err := graph.Of(topology).Build()
 	d.check(err)
 	d.driver, err = driver.New(driver.Config{
-		Graph: d.graph, Partitions: config.Partitions, Policy: task.Policy(config.OnError),
+		Graph: g, Partitions: config.Partitions, Policy: task.Policy(config.OnError),
 		Now: max(config.Start.UnixMilli(), 0), ManualCommit: config.ManualCommit,
 	})
 	d.check(err)
@@ -84,6 +85,35 @@ func (d *Driver) Restart() {
 	d.check(d.driver.Restart())
 }
 
+// Upgrade deploys another version of the topology, and fails the test if an application would
+// refuse it. It is [Driver.Restart] with the new version: stores, timers, stream time and offsets
+// carry over as in production, and so do the results of [Input] and [Output]. The new version then
+// reads the records that its new inputs already have, according to their start positions.
+//
+// Upgrade is like stopping the only instance after it has processed all records. To test a rolling
+// restart, or a change to a repartition topic with unprocessed records, use [Simulation].Upgrade.
+func (d *Driver) Upgrade(topology *streams.Topology) {
+	d.t.Helper()
+	d.check(d.TryUpgrade(topology))
+}
+
+// TryUpgrade is Upgrade, but returns the error. If it wraps [streams.ErrIncompatible], the driver
+// has committed, and continues with the previous topology.
+func (d *Driver) TryUpgrade(topology *streams.Topology) error {
+	g, err := graph.Of(topology).Build()
+	if err != nil {
+		return err
+	}
+	return publicError(d.driver.Upgrade(g))
+}
+
+// CreateTopic creates a topic for a later [Driver.Upgrade], which would otherwise create it empty
+// and with one partition. [Input] can write to it at once.
+func (d *Driver) CreateTopic(topic string, partitions int32) {
+	d.t.Helper()
+	d.check(d.driver.CreateTopic(topic, partitions))
+}
+
 // Counters are totals over all tasks and restarts of a [Driver].
 type Counters struct {
 	Processed    int64 // records read, including failed ones and those of repartition topics
@@ -111,9 +141,9 @@ func (d *Driver) Failures() (failures []*streams.RecordError) {
 // the byte order of the encoded keys.
 func ReadStore[K, V any](d *Driver, name string) (entries []streams.Record[K, V]) {
 	d.t.Helper()
-	spec, _ := d.graph.Store(name)
+	spec, _ := d.driver.Graph().Store(name)
 	if spec == nil {
-		d.t.Fatalf("streamstest: there is no store %q in %v", name, d.graph)
+		d.t.Fatalf("streamstest: there is no store %q in %v", name, d.driver.Graph())
 		return nil
 	}
 	codecs, ok := spec.Schema.(flow.Codecs[K, V])
@@ -127,6 +157,14 @@ func ReadStore[K, V any](d *Driver, name string) (entries []streams.Record[K, V]
 		entries = append(entries, entry)
 	}
 	return entries
+}
+
+// publicError converts the failure of a record to the exported type.
+func publicError(err error) error {
+	if failure, ok := errors.AsType[*task.Failure](err); ok {
+		return (*streams.RecordError)(failure)
+	}
+	return err
 }
 
 func (d *Driver) check(err error) {

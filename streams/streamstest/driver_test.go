@@ -56,6 +56,8 @@ func TestDriverReportsMisuse(t *testing.T) {
 		{"not an input", func() { streamstest.Input(d, "out", text, text) }},
 		{"no topic", func() { streamstest.Output(d, "typo", text, text) }},
 		{"no partition 1", func() { streamstest.Output(d, "out", text, text).ReadPartition(1) }},
+		{"already exists", func() { d.CreateTopic("in", 1) }},
+		{"keep the application ID", func() { d.Upgrade(shop(copying)) }},
 		{"no store", func() { streamstest.ReadStore[string, string](d, "typo") }},
 		{"negative", func() { d.AdvanceWallClock(-1) }},
 		{"offset 0", func() { streamstest.Input(d, "in", text, text).Pipe("k", "x") }},

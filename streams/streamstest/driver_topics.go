@@ -10,8 +10,6 @@ import (
 	"odradek/internal/gateway"
 	"odradek/streams"
 	"odradek/streams/internal/flow"
-	"odradek/streams/internal/graph"
-	"odradek/streams/internal/task"
 )
 
 // InputTopic writes to a topic that the topology reads. Keys are partitioned as by Java's
@@ -27,9 +25,8 @@ func Input[K, V any](
 	d *Driver, topic string, key streams.Codec[K], value streams.Codec[V],
 ) *InputTopic[K, V] {
 	d.t.Helper()
-	loads := func(s *graph.Store) bool { return s.Changelog == topic }
-	if d.graph.Reader(topic) == nil && !slices.ContainsFunc(d.graph.Globals, loads) {
-		d.t.Fatalf("streamstest: topic %q is not an input of %v", topic, d.graph)
+	if !d.driver.IsInput(topic) {
+		d.t.Fatalf("streamstest: topic %q is not an input of %v", topic, d.driver.Graph())
 	}
 	return &InputTopic[K, V]{d, topic, flow.Codecs[K, V]{Key: key, Value: value}}
 }
@@ -64,13 +61,9 @@ func (in *InputTopic[K, V]) TryPipe(r streams.Record[K, V]) error {
 	}
 	to := gateway.TopicPartition{Topic: in.topic}
 	if key := flow.PartitionKey(in.codecs.Key, raw.Key); key != nil {
-		to.Partition = gateway.Partition(key, in.d.driver.Partitions(in.topic))
+		to.Partition = gateway.Partition(key, max(in.d.driver.Topic(in.topic).Partitions, 1))
 	}
-	err = in.d.driver.Pipe(to, raw)
-	if failure, ok := errors.AsType[*task.Failure](err); ok {
-		return (*streams.RecordError)(failure)
-	}
-	return err
+	return publicError(in.d.driver.Pipe(to, raw))
 }
 
 // OutputTopic reads a topic from its beginning. Each reader returns each record once.
@@ -78,25 +71,35 @@ type OutputTopic[K, V any] struct {
 	d      *Driver
 	topic  string
 	codecs flow.Codecs[K, V]
-	next   []int // by partition: the index in the topic's log at which to continue
+	id     [16]byte // of the topic that next refers to
+	next   []int    // by partition: the index in the topic's log at which to continue
 }
 
-// Output returns a reader of an output, dead-letter, repartition or changelog topic.
+// Output returns a reader of an output, dead-letter, repartition or changelog topic. If the
+// topology chooses topics per record, the topic need not exist yet.
 func Output[K, V any](
 	d *Driver, topic string, key streams.Codec[K], value streams.Codec[V],
 ) *OutputTopic[K, V] {
 	d.t.Helper()
-	next := make([]int, d.driver.Partitions(topic))
-	if len(next) == 0 {
-		d.t.Fatalf("streamstest: there is no topic %q in %v", topic, d.graph)
+	if d.driver.Topic(topic).Partitions == 0 {
+		d.t.Fatalf("streamstest: there is no topic %q in %v", topic, d.driver.Graph())
 	}
-	return &OutputTopic[K, V]{d, topic, flow.Codecs[K, V]{Key: key, Value: value}, next}
+	return &OutputTopic[K, V]{d: d, topic: topic, codecs: flow.Codecs[K, V]{Key: key, Value: value}}
+}
+
+// partitions returns the topic's partition count. If an upgrade has replaced the topic, the reader
+// returns to its beginning.
+func (out *OutputTopic[K, V]) partitions() int32 {
+	if t := out.d.driver.Topic(out.topic); out.next == nil || t.ID != out.id {
+		out.id, out.next = t.ID, make([]int, max(t.Partitions, 1))
+	}
+	return int32(len(out.next))
 }
 
 // Read returns the unread records of all partitions, in the order in which they were written.
 func (out *OutputTopic[K, V]) Read() []streams.Record[K, V] {
 	out.d.t.Helper()
-	return out.read(0, int32(len(out.next)))
+	return out.read(0, out.partitions())
 }
 
 // ReadValues is Read for the values alone.
@@ -111,7 +114,7 @@ func (out *OutputTopic[K, V]) ReadValues() (values []V) {
 // ReadPartition returns the unread records of one partition.
 func (out *OutputTopic[K, V]) ReadPartition(partition int32) []streams.Record[K, V] {
 	out.d.t.Helper()
-	if partition < 0 || int(partition) >= len(out.next) {
+	if partition < 0 || partition >= out.partitions() {
 		out.d.t.Fatalf("streamstest: topic %q has no partition %d; set DriverConfig.Partitions",
 			out.topic, partition)
 	}

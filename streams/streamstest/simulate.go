@@ -154,8 +154,10 @@ func (s *Simulation) configure(run *Run) (err error) {
 			return err
 		}
 	}
-	c.Partitions, err = driver.Resolve(driver.Config{Graph: c.Graph, Partitions: s.Partitions,
-		Policy: c.Policy}, 1+int32(run.Seed%3))
+	c.Partitions, err = driver.UserTopics(s.Partitions, 1+int32(run.Seed%3), c.Policy, c.Graph)
+	if err == nil {
+		c.Partitions, err = c.Graph.Resolve(c.Partitions)
+	}
 	return cmp.Or(c.Graph.CheckDeadLetterTopic(c.Policy.DeadLetterTopic), err)
 }
 

@@ -2,11 +2,10 @@ package driver
 
 import (
 	"bytes"
-	"fmt"
-	"maps"
 	"slices"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
@@ -24,7 +23,8 @@ type Config struct {
 
 // Driver holds the topics, tasks and stores of one application.
 type Driver struct {
-	config     Config // Partitions covers all topics; Now is the current time
+	catalog
+	config     Config // Graph and Now are the current ones
 	logs       map[string][]Entry
 	partitions map[gateway.TopicPartition]*partition
 	ready      readyHeap
@@ -32,7 +32,9 @@ type Driver struct {
 	stores     map[storeID]*store.Store
 	retired    task.Counters // totals of the tasks discarded by restarts
 	failures   []*task.Failure
-	hops       int // number of topics that the current record has passed through
+	hops       int      // number of topics that the current record has passed through
+	extra      []string // the topics of CreateTopic
+	outdated   bool     // a topic that matches a pattern has appeared since the tasks started
 }
 
 // Entry is a record of a topic.
@@ -41,12 +43,11 @@ type Entry struct {
 	Partition int32
 }
 
-// runner is a task with its committed offsets.
+// runner is a task with its place in the graph.
 type runner struct {
 	*task.Task
 	sub       *graph.Subtopology
 	partition int32
-	offsets   []gateway.Offset
 }
 
 type storeID struct {
@@ -56,88 +57,78 @@ type storeID struct {
 
 // New starts all tasks.
 func New(config Config) (*Driver, error) {
-	var err error
-	if config.Partitions, err = Resolve(config, 1); err != nil {
+	counts, err := UserTopics(config.Partitions, 1, config.Policy, config.Graph)
+	if err != nil {
 		return nil, err
 	}
 	d := &Driver{
 		config: config, logs: map[string][]Entry{},
 		partitions: map[gateway.TopicPartition]*partition{},
+		catalog: catalog{
+			counts: graph.Partitions{}, ids: map[string]manifest.ID{}, manifest: &manifest.Manifest{}},
 	}
-	for _, sub := range config.Graph.Subtopologies {
-		for p := range config.Partitions.Tasks(sub) {
-			r := &runner{sub: sub, partition: p}
-			d.tasks = append(d.tasks, r)
-			for _, topic := range sub.Sources {
-				d.partition(gateway.TopicPartition{Topic: topic.Name, Partition: p}).reader = r
-			}
-		}
+	for _, topic := range sortedKeys(counts) {
+		d.create(topic, counts[topic])
 	}
-	return d, d.start()
+	return d, d.Restart()
 }
 
-// partitionsMax bounds a topic, since each partition costs a task.
-const partitionsMax = 10_000
-
-// Resolve returns the partition counts of all topics. An input or output that config.Partitions
-// omits has defaultCount.
-func Resolve(config Config, defaultCount int32) (graph.Partitions, error) {
-	counts := graph.Partitions{}
-	for _, topic := range config.Graph.Topics {
-		if !topic.Repartition {
-			counts[topic.Name] = defaultCount
+// start replaces the tasks and stores, and queues the records that no task has taken yet.
+func (d *Driver) start() error {
+	for _, r := range d.tasks {
+		for _, in := range r.Inputs() {
+			d.partition(in.TopicPartition).reader = nil
 		}
 	}
-	for _, s := range config.Graph.Globals {
-		counts[s.Changelog] = defaultCount
-	}
-	if topic := config.Policy.DeadLetterTopic; topic != "" {
-		counts[topic] = defaultCount
-	}
-	//tidy:allow map-keys the keys are sorted
-	for _, topic := range slices.Sorted(maps.Keys(config.Partitions)) {
-		if counts[topic] == 0 {
-			return nil, fmt.Errorf("topic %q has a partition count, but is no input or output", topic)
-		}
-		if counts[topic] = config.Partitions[topic]; counts[topic] < 1 || counts[topic] > partitionsMax {
-			return nil, fmt.Errorf("topic %q has %d partitions; set 1 to %d",
-				topic, counts[topic], partitionsMax)
-		}
-	}
-	return config.Graph.Resolve(counts)
-}
-
-// Restart commits, discards all tasks and stores, and rebuilds them from changelogs and offsets.
-func (d *Driver) Restart() error {
-	if err := d.Commit(); err != nil {
-		return err
-	}
-	d.retired = d.Counters()
-	return d.start()
-}
-
-func (d *Driver) start() (err error) {
-	d.stores = map[storeID]*store.Store{}
+	d.retired, d.tasks, d.stores, d.hops = d.Counters(), nil, map[storeID]*store.Store{}, 0
 	for _, spec := range d.config.Graph.Stores {
 		for _, e := range d.logs[spec.Changelog] {
 			d.restore(spec, e)
 		}
 	}
-	for _, r := range d.tasks {
-		r.Task, err = task.New(task.Config{
-			Graph: d.config.Graph, Subtopology: r.sub.ID, Partition: r.partition,
-			Partitions: d.config.Partitions, Offsets: r.offsets, Policy: d.config.Policy,
-			Store:     func(spec *graph.Store) *store.Store { return d.store(spec, r.partition) },
-			Send:      d.append,
-			OnFailure: func(f *task.Failure) { d.failures = append(d.failures, f) },
-		})
-		if err != nil {
-			return err
-		}
-		for _, in := range r.Inputs() {
-			in.SetLag(0, true)
+	for _, sub := range d.config.Graph.Subtopologies {
+		for p := range d.counts.Tasks(sub) {
+			if err := d.startTask(sub, p); err != nil {
+				return err
+			}
 		}
 	}
+	for _, topic := range sortedKeys(d.counts) {
+		for _, e := range d.logs[topic] {
+			d.enqueue(d.partition(gateway.TopicPartition{Topic: topic, Partition: e.Partition}), e)
+		}
+	}
+	return nil
+}
+
+func (d *Driver) startTask(sub *graph.Subtopology, partition int32) (err error) {
+	var offsets []gateway.Offset
+	for _, source := range sub.Sources {
+		for _, topic := range d.counts.Names(source) {
+			p := d.partitions[gateway.TopicPartition{Topic: topic, Partition: partition}]
+			if p != nil && p.committed != nil {
+				offsets = append(offsets, *p.committed)
+			}
+		}
+	}
+	r := &runner{sub: sub, partition: partition}
+	r.Task, err = task.New(task.Config{
+		Graph: d.config.Graph, Subtopology: sub.ID, Partition: partition,
+		Partitions: d.counts, Offsets: offsets, Policy: d.config.Policy,
+		Store:     func(spec *graph.Store) *store.Store { return d.store(spec, partition) },
+		Send:      d.append,
+		OnFailure: func(f *task.Failure) { d.failures = append(d.failures, f) },
+	})
+	if err != nil {
+		return err
+	}
+	for _, in := range r.Inputs() {
+		in.SetLag(0, true)
+		start, _ := d.manifest.Start(in.TopicPartition, d.ids[in.Topic])
+		p := d.partition(in.TopicPartition)
+		p.reader, p.next = r, max(p.next, start)
+	}
+	d.tasks = append(d.tasks, r)
 	return nil
 }
 
@@ -162,8 +153,8 @@ func (d *Driver) restore(spec *graph.Store, e Entry) {
 // Now returns the wall-clock time.
 func (d *Driver) Now() int64 { return d.config.Now }
 
-// Partitions returns a topic's partition count, or 0 if the application has no such topic.
-func (d *Driver) Partitions(topic string) int32 { return d.config.Partitions[topic] }
+// Graph returns the graph that runs.
+func (d *Driver) Graph() *graph.Graph { return d.config.Graph }
 
 // Log returns the records of all partitions of a topic, in the order in which they were written.
 func (d *Driver) Log(topic string) []Entry { return d.logs[topic] }
@@ -173,7 +164,7 @@ func (d *Driver) Failures() []*task.Failure { return d.failures }
 
 // Contents returns a copy of the entries of all partitions of a store, sorted by key.
 func (d *Driver) Contents(spec *graph.Store) (records []gateway.Record) {
-	for p := range d.Partitions(spec.Changelog) {
+	for p := range d.counts[spec.Changelog] {
 		if s := d.stores[storeID{spec, p}]; s != nil {
 			s.Range(nil, nil, func(key, value []byte, timestamp int64) bool {
 				records = append(records, clone(gateway.Record{Key: key, Value: value, Timestamp: timestamp}))

@@ -17,10 +17,12 @@ const hopsMax, pendingMax = 10_000, 1 << 20
 
 // partition holds the records that its reader has yet to process.
 type partition struct {
-	topic   string
-	end     int64
-	reader  *runner // nil for an output
-	pending []pendingRecord
+	topic     string
+	end       int64
+	reader    *runner // nil for an output
+	pending   []pendingRecord
+	next      int64 // the first offset that has been neither queued nor skipped
+	committed *gateway.Offset
 }
 
 type pendingRecord struct {
@@ -33,7 +35,7 @@ type pendingRecord struct {
 func (d *Driver) Pipe(to gateway.TopicPartition, r gateway.Record) error {
 	d.hops = 0
 	d.append(to, r)
-	return d.drain()
+	return d.follow(d.drain())
 }
 
 // Advance moves the wall clock, then fires wall-clock timers and advances idle tasks.
@@ -42,17 +44,19 @@ func (d *Driver) Advance(millis int64) error {
 		r.Idle(d.Now()) // starts the idle period
 	}
 	d.config.Now += millis
-	return d.untilQuiet(func(r *runner) (bool, error) {
+	return d.follow(d.untilQuiet(func(r *runner) (bool, error) {
 		step, err := r.Tick(d.Now())
 		if step == nil && err == nil {
 			step, err = r.Advance(d.Now())
 		}
 		return step != nil, cmp.Or(err, d.autoCommit(r))
-	})
+	}))
 }
 
 // Commit commits all tasks, and also processes and commits the records that they flush.
-func (d *Driver) Commit() error {
+func (d *Driver) Commit() error { return d.follow(d.commitAll()) }
+
+func (d *Driver) commitAll() error {
 	return d.untilQuiet(func(r *runner) (bool, error) { return r.Dirty(), d.commit(r) })
 }
 
@@ -114,12 +118,18 @@ func (d *Driver) commit(r *runner) error {
 			return err
 		}
 	}
-	r.offsets = r.Offsets()
+	for _, offset := range r.Offsets() {
+		d.partition(offset.TopicPartition).committed = &offset
+	}
 	r.Committed()
 	return nil
 }
 
 func (d *Driver) append(to gateway.TopicPartition, r gateway.Record) {
+	if d.counts[to.Topic] == 0 {
+		d.create(to.Topic, 1)
+		d.outdated = d.outdated || d.config.Graph.Reader(to.Topic) != nil
+	}
 	p, e := d.partition(to), Entry{clone(r), to.Partition}
 	e.Offset = p.end
 	p.end++
@@ -129,7 +139,12 @@ func (d *Driver) append(to gateway.TopicPartition, r gateway.Record) {
 			d.restore(spec, e)
 		}
 	}
-	if p.reader != nil {
+	d.enqueue(p, e)
+}
+
+func (d *Driver) enqueue(p *partition, e Entry) {
+	if p.reader != nil && e.Offset >= p.next {
+		p.next = e.Offset + 1
 		if p.pending = append(p.pending, pendingRecord{e.Record, d.hops + 1}); len(p.pending) == 1 {
 			heap.Push(&d.ready, p)
 		}
