@@ -32,6 +32,10 @@ type ProducerConfig struct {
 	Timeout time.Duration
 	// BufferBytes, if not zero, lowers the bound on the memory of unacknowledged records.
 	BufferBytes int
+	// Batching, if set, returns the batch limits of a topic. Send calls it for a topic's first record,
+	// and for each record of a strict topic. It also makes Commit report rejected records with an
+	// error that wraps a *Rejection.
+	Batching func(topic string) Batching
 }
 
 // CommitResult is the result of Producer.Commit.

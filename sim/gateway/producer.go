@@ -41,6 +41,9 @@ type output struct {
 	gateway.TopicPartition
 	open     *batch.Builder // nil without unsent records
 	inFlight batch.Batch
+	// The first records of open and inFlight, if ProducerConfig.Batching is set.
+	openFirst, inFlightFirst gateway.Record
+
 	sequence kafka.Sequence // the sequence number of the next record
 	offsets  []int64        // the offsets of the records acknowledged since the last commit
 }
@@ -78,7 +81,7 @@ func (p *producer) transactional() bool { return p.config.TransactionalID != "" 
 
 // Send implements gateway.Producer.
 func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
-	if p.bufferedBytes+len(r.Key)+len(r.Value) > bufferBytesMax {
+	if p.bufferedBytes+len(r.Key)+len(r.Value) > bufferBytesMax || p.endsBatch(to, &r) {
 		p.drain()
 	}
 	if p.err != nil {
@@ -87,7 +90,9 @@ func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
 	p.inTransaction = p.transactional()
 	o := p.output(to)
 	if o.open == nil {
-		o.open = batch.NewBuilder()
+		if o.open = batch.NewBuilder(); p.config.Batching != nil {
+			o.openFirst = r.Clone()
+		}
 		o.open.Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), o.sequence)
 		if p.transactional() {
 			o.open.Transactional()
@@ -105,6 +110,16 @@ func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
 		p.sending = true
 		p.task.Loop().Spawn("sender", p.sendAll)
 	}
+}
+
+// endsBatch reports whether r does not fit in its partition's open batch. Every topic is strict.
+func (p *producer) endsBatch(to gateway.TopicPartition, r *gateway.Record) bool {
+	if p.config.Batching == nil {
+		return false
+	}
+	bytesMax := p.config.Batching(to.Topic).BytesMax
+	open := p.output(to).open
+	return bytesMax > 0 && open != nil && gateway.AppendedBytes(open.Size(), r) > bytesMax
 }
 
 func (p *producer) output(to gateway.TopicPartition) *output {
@@ -132,7 +147,7 @@ func (p *producer) sendAll(t *task.Task) {
 		var round []*output
 		for _, o := range p.outputs {
 			if o.open != nil {
-				o.inFlight, o.open = o.open.Build(), nil
+				o.inFlight, o.inFlightFirst, o.open = o.open.Build(), o.openFirst, nil
 				round = append(round, o)
 			}
 		}
@@ -197,9 +212,19 @@ func (p *producer) acknowledge(r *kmsg.ProduceResponse) (err error) {
 			case kerr.ConcurrentTransactions.Code:
 				err = cmp.Or(err, gateway.CodeError(part.ErrorCode))
 			default:
-				err = cmp.Or(err, p.router.check(o.TopicPartition, gateway.CodeError(part.ErrorCode)))
+				err = cmp.Or(err, p.batchError(o, gateway.CodeError(part.ErrorCode)))
 			}
 		}
 	}
 	return err
+}
+
+// batchError describes the failure of a partition's batch.
+func (p *producer) batchError(o *output, err error) error {
+	cause := gateway.CauseOf(err)
+	if cause == gateway.NotRejected || p.config.Batching == nil {
+		return p.router.check(o.TopicPartition, err)
+	}
+	return &gateway.Rejection{TopicPartition: o.TopicPartition, Cause: cause, Err: err,
+		First: o.inFlightFirst, Records: int(o.inFlight.RecordCount()), Bytes: len(o.inFlight)}
 }

@@ -39,12 +39,18 @@ func (g *Gateway) NewProducer(config gateway.ProducerConfig) (gateway.Producer, 
 	if err != nil {
 		return nil, err
 	}
-	client, err := g.newClient(producerOptions(config, version2)...)
+	options := producerOptions(config, version2)
+	var batcher *batcher
+	if config.Batching != nil {
+		batcher = g.newBatcher(config.Batching)
+		options = append(options, batcher.option())
+	}
+	client, err := g.newClient(options...)
 	if err != nil {
 		return nil, err
 	}
 	p := &producer{gateway: g, config: config, client: client,
-		buffer: newSendBuffer(client, config)}
+		buffer: newSendBuffer(client, config, batcher)}
 	if id := config.TransactionalID; id != "" {
 		p.withRecords = &transaction{client: client, id: id, version2: version2}
 		p.offsetsOnly = &transaction{client: client, id: id + offsetsSuffix, version2: version2}

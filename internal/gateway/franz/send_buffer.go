@@ -29,6 +29,7 @@ const (
 // allocate. After the first failure it drops all records.
 type sendBuffer struct {
 	client   *kgo.Client
+	batcher  *batcher // nil without ProducerConfig.Batching
 	timeout  time.Duration
 	bytesMax int
 	failure  atomic.Pointer[error]
@@ -37,8 +38,9 @@ type sendBuffer struct {
 	sealedBytes  int         // size of the full chunks not yet received from the acknowledged channel
 	acknowledged chan *chunk // has capacity for every chunk
 
-	// Only kgo's callbacks, which run one at a time, may access ranges until a flush succeeds.
-	ranges []gateway.Range // at most one per record batch
+	// Only kgo's callbacks, which run one at a time, may access these until kgo has been flushed.
+	ranges    []gateway.Range    // at most one per record batch
+	rejection *gateway.Rejection // the first failure, if it is a rejection
 }
 
 // chunk holds consecutive records until all are acknowledged.
@@ -53,8 +55,8 @@ type chunk struct {
 	pending atomic.Int32
 }
 
-func newSendBuffer(client *kgo.Client, config gateway.ProducerConfig) *sendBuffer {
-	b := &sendBuffer{client: client, timeout: config.Timeout,
+func newSendBuffer(client *kgo.Client, config gateway.ProducerConfig, batcher *batcher) *sendBuffer {
+	b := &sendBuffer{client: client, batcher: batcher, timeout: config.Timeout,
 		bytesMax:     min(cmp.Or(config.BufferBytes, sendBytesMax), sendBytesMax),
 		acknowledged: make(chan *chunk, sendBytesMax/chunkBytes+1)}
 	b.current = b.newChunk()
@@ -62,6 +64,11 @@ func newSendBuffer(client *kgo.Client, config gateway.ProducerConfig) *sendBuffe
 }
 
 func (b *sendBuffer) send(p gateway.TopicPartition, r *gateway.Record) {
+	if b.batcher != nil && b.batcher.add(p, r) {
+		ctx, cancel := context.WithTimeout(context.Background(), b.timeout)
+		b.await(ctx)
+		cancel()
+	}
 	if b.failure.Load() != nil {
 		return
 	}
@@ -85,8 +92,8 @@ func (b *sendBuffer) send(p gateway.TopicPartition, r *gateway.Record) {
 // flush waits for all records to be acknowledged, and returns the end offsets of the partitions
 // written since the last takeRanges.
 func (b *sendBuffer) flush(ctx context.Context) ([]gateway.Offset, error) {
-	if b.failure.Load() == nil && b.client.Flush(ctx) != nil {
-		b.failTimeout()
+	if b.await(ctx); b.batcher != nil {
+		b.batcher.flushed()
 	}
 	if err := b.failure.Load(); err != nil {
 		return nil, *err
@@ -102,6 +109,25 @@ func (b *sendBuffer) flush(ctx context.Context) ([]gateway.Offset, error) {
 		func(a, b gateway.Offset) bool { return a.TopicPartition == b.TopicPartition }), nil
 }
 
+// await waits for the results of all records. After a failure it waits only if that is a rejection,
+// which is incomplete until then.
+func (b *sendBuffer) await(ctx context.Context) {
+	if b.mayComplete() && b.client.Flush(ctx) != nil {
+		if b.fail(b.timeoutError()); b.mayComplete() {
+			b.failure.Store(new(b.timeoutError())) // replaces the incomplete rejection
+		}
+	}
+}
+
+func (b *sendBuffer) mayComplete() bool {
+	failure := b.failure.Load()
+	if failure == nil {
+		return true
+	}
+	_, rejected := (*failure).(*gateway.Rejection)
+	return rejected
+}
+
 // takeRanges returns and clears the ranges written so far. It may only be called after a successful
 // flush.
 func (b *sendBuffer) takeRanges() (ranges []gateway.Range) {
@@ -111,8 +137,8 @@ func (b *sendBuffer) takeRanges() (ranges []gateway.Range) {
 
 func (b *sendBuffer) fail(err error) { b.failure.CompareAndSwap(nil, &err) }
 
-func (b *sendBuffer) failTimeout() {
-	b.fail(errors.New("records were not acknowledged within " + b.timeout.String()))
+func (b *sendBuffer) timeoutError() error {
+	return errors.New("records were not acknowledged within " + b.timeout.String())
 }
 
 // nextChunk returns an empty chunk, waiting while the buffer is full. It returns nil on a timeout.
@@ -126,7 +152,7 @@ func (b *sendBuffer) nextChunk() *chunk {
 				return c
 			}
 		case <-time.After(b.timeout):
-			b.failTimeout()
+			b.fail(b.timeoutError())
 			return nil
 		}
 	}
@@ -136,18 +162,28 @@ func (b *sendBuffer) nextChunk() *chunk {
 func (b *sendBuffer) newChunk() *chunk {
 	c := &chunk{records: make([]kgo.Record, 0, chunkBytes/recordOverhead), data: []byte{}}
 	c.callback = func(r *kgo.Record, err error) {
-		b.recordResult(at(r.Topic, r.Partition), r.Offset, err)
+		if err == nil {
+			b.ranges = gateway.AppendOffset(b.ranges, at(r.Topic, r.Partition), r.Offset)
+		} else {
+			b.recordFailure(r, err)
+		}
 		b.addPending(c, -1)
 	}
 	return c
 }
 
-func (b *sendBuffer) recordResult(p gateway.TopicPartition, offset int64, err error) {
-	if err != nil {
-		b.fail(partitionError{p, classify(err)})
+func (b *sendBuffer) recordFailure(r *kgo.Record, err error) {
+	if b.rejection != nil {
+		extend(b.rejection, r)
 		return
 	}
-	b.ranges = gateway.AppendOffset(b.ranges, p, offset)
+	if b.batcher != nil && b.failure.Load() == nil {
+		if b.rejection = b.batcher.reject(r, err); b.rejection != nil {
+			b.fail(b.rejection)
+			return
+		}
+	}
+	b.fail(partitionError{at(r.Topic, r.Partition), classify(err)})
 }
 
 func (b *sendBuffer) addPending(c *chunk, delta int32) {
