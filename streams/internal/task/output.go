@@ -42,13 +42,17 @@ func (t *Task) newSink(topic string) *Sink {
 // Send copies a record's key and value, and writes it to the partition of partitionKey. A nil
 // partitionKey selects the task's own partition number, modulo the partition count.
 func (s *Sink) Send(partitionKey []byte, r gateway.Record) {
-	var partition int32
-	if partitionKey == nil {
-		partition = s.task.config.Partition % s.partitions
-	} else if s.partitions > 1 {
-		partition = gateway.Partition(partitionKey, s.partitions)
+	s.SendTo(s.partitionOf(partitionKey), r)
+}
+
+func (s *Sink) partitionOf(partitionKey []byte) int32 {
+	switch {
+	case partitionKey == nil:
+		return s.task.config.Partition % s.partitions
+	case s.partitions > 1:
+		return gateway.Partition(partitionKey, s.partitions)
 	}
-	s.SendTo(partition, r)
+	return 0
 }
 
 // SendTo is Send to a given partition.
@@ -57,6 +61,13 @@ func (s *Sink) SendTo(partition int32, r gateway.Record) {
 	if partition >= s.partitions {
 		s.task.fail(fmt.Errorf("topic %q has no partition %d", s.topic, partition))
 	}
+	if s.task.mayReject(s.topic) {
+		s.task.checkOutput(s.topic, r)
+	}
+	s.append(partition, &r)
+}
+
+func (s *Sink) append(partition int32, r *gateway.Record) {
 	o := &s.task.output
 	o.records = append(o.records, outputRecord{})
 	out := &o.records[len(o.records)-1] // filled in place, which saves two copies
