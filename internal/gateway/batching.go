@@ -103,6 +103,23 @@ func CauseOf(err error) RejectionCause {
 	return NotRejected
 }
 
+// Explain returns an error with the given explanation. It wraps the Kafka error for the cause, and
+// its PermanentError.
+func (c RejectionCause) Explain(explanation string) error {
+	code := [...]*kerr.Error{TooLarge: kerr.MessageTooLarge,
+		InvalidTimestamp: kerr.InvalidTimestamp, InvalidRecord: kerr.InvalidRecord}[c]
+	return explainedError{code.Message + ": " + explanation, Classify(code)}
+}
+
+// explainedError replaces the general text of an error.
+type explainedError struct {
+	text  string
+	cause error
+}
+
+func (e explainedError) Error() string { return e.text }
+func (e explainedError) Unwrap() error { return e.cause }
+
 // Clone returns a copy of r that shares no memory with it.
 func (r Record) Clone() Record {
 	r.Key, r.Value, r.Headers = slices.Clone(r.Key), slices.Clone(r.Value), slices.Clone(r.Headers)

@@ -55,7 +55,9 @@ type chunk struct {
 	pending atomic.Int32
 }
 
-func newSendBuffer(client *kgo.Client, config gateway.ProducerConfig, batcher *batcher) *sendBuffer {
+func newSendBuffer(
+	client *kgo.Client, config gateway.ProducerConfig, batcher *batcher,
+) *sendBuffer {
 	b := &sendBuffer{client: client, batcher: batcher, timeout: config.Timeout,
 		bytesMax:     min(cmp.Or(config.BufferBytes, sendBytesMax), sendBytesMax),
 		acknowledged: make(chan *chunk, sendBytesMax/chunkBytes+1)}

@@ -198,27 +198,25 @@ func (k *knowledge) exceedsClient(r *gateway.Record) bool {
 
 // verdict explains the rejection of r.
 func (k *knowledge) verdict(cause gateway.RejectionCause, r *gateway.Record) *task.Verdict {
-	v := &task.Verdict{Cause: cause}
+	var bytesMax int
+	var text string
 	switch {
 	case cause == gateway.TooLarge:
-		v.BytesMax, v.Err = k.explainSize(r)
+		bytesMax, text = k.explainSize(r)
 	case cause == gateway.InvalidTimestamp:
-		v.Err = fmt.Errorf("%w: the timestamp %s is too far from the broker's time; correct it, or "+
-			"raise the topic's message.timestamp.after.max.ms (for the future) or "+
-			"message.timestamp.before.max.ms (for the past)",
-			gateway.ErrInvalid, time.UnixMilli(r.Timestamp).UTC().Format(time.RFC3339))
+		text = "the timestamp " + time.UnixMilli(r.Timestamp).UTC().Format(time.RFC3339) +
+			" is too far from the broker's time; correct it, or raise the topic's " +
+			"message.timestamp.after.max.ms (for the future) or message.timestamp.before.max.ms"
 	case r.Key == nil && (k.compacted || !k.known()):
-		v.Err = fmt.Errorf("%w: a compacted topic requires a key; set one, or set the topic's "+
-			"cleanup.policy to delete", gateway.ErrInvalid)
+		text = "a compacted topic requires a key; set one, or set the topic's cleanup.policy to delete"
 	default:
-		v.Err = fmt.Errorf("%w: the record fails the broker's validation (INVALID_RECORD); correct "+
-			"the record, or the topic's validation rules", gateway.ErrInvalid)
+		text = "the record fails the broker's validation; correct it, or the topic's validation rules"
 	}
-	return v
+	return &task.Verdict{Cause: cause, BytesMax: bytesMax, Err: cause.Explain(text)}
 }
 
-// explainSize returns a size that may fit in place of r, and the error for r.
-func (k *knowledge) explainSize(r *gateway.Record) (int, error) {
+// explainSize returns a size that may fit in place of r, and the explanation for r.
+func (k *knowledge) explainSize(r *gateway.Record) (int, string) {
 	size := gateway.BatchBytes(r)
 	fits := size
 	var remedies []string
@@ -234,6 +232,6 @@ func (k *knowledge) explainSize(r *gateway.Record) (int, error) {
 	if fits == size {
 		fits, remedies = size/2, []string{"the topic's max.message.bytes"}
 	}
-	return fits, fmt.Errorf("%w: it takes %d bytes; make it smaller, or raise %s",
-		gateway.ErrRecordTooLarge, size, strings.Join(remedies, " and "))
+	return fits, fmt.Sprintf("record too large (%d bytes); make it smaller, or raise %s",
+		size, strings.Join(remedies, " and "))
 }
