@@ -56,7 +56,7 @@ func (e *ConflictError) Error() string {
 		}
 	}
 	fmt.Fprintf(&b, "\nAlternatively, to delete all state and reprocess the input, stop all instances "+
-		"and run: odradek streams reset %s", e.Application)
+		"and run: odradek streams reset %s --execute", e.Application)
 	return b.String()
 }
 

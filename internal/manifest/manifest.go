@@ -20,6 +20,8 @@ type Manifest struct {
 	Revision int64    `json:"revision"`
 	Time     int64    `json:"timeMs"`
 	Topology Topology `json:"topology"`
+	// Deployment counts the changes of Topology.
+	Deployment int64 `json:"deployment"`
 	// Previous lists the hashes of earlier topologies whose instances may still run, newest last.
 	Previous []string `json:"previous,omitempty"`
 	// Topics binds the inputs, changelogs and repartition topics. It is sorted by name.
@@ -90,6 +92,15 @@ func (m *Manifest) Start(p gateway.TopicPartition, id ID) (offset int64, ok bool
 		return 0, false
 	}
 	return b.Starts[i].Offset, true
+}
+
+// Settled reports whether every bound partition has had a committed offset.
+func (m *Manifest) Settled() bool {
+	return !slices.ContainsFunc(m.Topics, func(b Binding) bool {
+		read := slices.Contains(m.Topology.Inputs, b.Topic) || b.Matched
+		_, internal := m.Topology.State(b.Topic)
+		return len(b.Starts) > 0 && (read || internal)
+	})
 }
 
 // IsDiscarded reports whether the topic with this ID has been discarded.

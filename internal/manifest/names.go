@@ -38,3 +38,6 @@ func originalName(application, topic string) string {
 	}
 	return strings.TrimSuffix(name, repartitionSuffix)
 }
+
+// IsRepartition reports whether an internal topic is a repartition topic.
+func IsRepartition(topic string) bool { return strings.HasSuffix(topic, repartitionSuffix) }

@@ -76,7 +76,8 @@ func Reconcile(last *Manifest, instance Instance, cluster Cluster) Plan {
 	r := &reconciler{Instance: instance, Cluster: cluster, last: last}
 	r.adopting = last.FormatVersion == 0
 	if r.wasResetManually() {
-		r.last, r.adopting = &Manifest{Applied: last.Applied, Discarded: last.Discarded}, true
+		r.last = &Manifest{Deployment: last.Deployment, Applied: last.Applied, Discarded: last.Discarded}
+		r.adopting = true
 	}
 	r.Next = r.last.Clone()
 	r.Next.FormatVersion = formatVersion
@@ -135,7 +136,10 @@ func (r *reconciler) wasResetManually() bool {
 // deploy records the instance's topology, and compares its state with that of the last one.
 func (r *reconciler) deploy() {
 	last, next := &r.last.Topology, &r.Topology
-	if hash := next.Hash(); !r.adopting && hash != last.Hash() {
+	if hash := next.Hash(); r.adopting {
+		r.Next.Deployment++
+	} else if hash != last.Hash() {
+		r.Next.Deployment++
 		previous := slices.DeleteFunc(r.Next.Previous, func(h string) bool { return h == hash })
 		previous = append(previous, last.Hash())
 		r.Next.Previous = previous[max(len(previous)-previousMax, 0):]

@@ -20,7 +20,7 @@ func (r *reconciler) bindInputs() {
 		for _, topic := range r.Matched[pattern] {
 			b, bound := r.Next.Binding(topic)
 			if bound && b.Matched && b.ID != r.Topics[topic].ID {
-				continue
+				r.Next.unbind(topic)
 			} else if bound || first {
 				r.bindInput(pattern, topic)
 			}
@@ -60,7 +60,7 @@ func (r *reconciler) bindInput(source, topic string) {
 	}
 	r.conflict(subject, difference,
 		fmt.Sprintf("to keep the state and read it from its beginning: stop all instances and run: "+
-			"odradek streams reset %s --input %s", r.Application, topic),
+			"odradek streams reset %s --input %s --execute", r.Application, topic),
 		r.choice("to do the same from the code", DiscardOffsets, topic))
 }
 
@@ -78,7 +78,8 @@ func (r *reconciler) settle(b Binding) (lost string) {
 			b.Starts = append(b.Starts, starts[0])
 		case lost == "":
 			lost = fmt.Sprintf("the committed offset of %s has expired or was deleted, so records would "+
-				"be processed twice; if you know the position, set it with odradek groups reset", partition)
+				"be processed twice; if you know the position, set it with odradek groups reset-offsets",
+				partition)
 		}
 		if pending {
 			starts = starts[1:]

@@ -24,7 +24,7 @@ func (r *reconciler) removeState(s State) {
 	if r.declared(s.discardAction(), s.Name) {
 		r.discard(s) // instances of the last topology may use it until they have all stopped
 	} else {
-		r.invalidate(s, "the topology no longer has it", r.renameChoices(s)...)
+		r.replace(s, "the topology no longer has it", r.renameChoices(s)...)
 	}
 	r.Next.unbind(s.Topic)
 }
@@ -84,8 +84,8 @@ func (r *reconciler) bindState(s State) {
 	case discarded && b.ID != ID{}:
 		r.Stale = s.Topic
 	case discarded:
-	case (b.ID == ID{} || b.ID == t.ID && !s.IsStore()) && t.Partitions != need.Partitions:
-		r.invalidate(s, fmt.Sprintf("topic %q has %d partitions, but the topology needs %d",
+	case b.ID == ID{} && t.Partitions != need.Partitions:
+		r.lose(s, fmt.Sprintf("topic %q has %d partitions, but the topology needs %d",
 			s.Topic, t.Partitions, need.Partitions))
 	case b.ID == ID{}:
 		if b = (Binding{Topic: s.Topic, ID: t.ID}).grown(need.Keyed); s.IsStore() {
@@ -95,8 +95,11 @@ func (r *reconciler) bindState(s State) {
 	case b.ID != t.ID:
 		r.lose(s, fmt.Sprintf("topic %q was deleted, so its data is lost", s.Topic))
 	case b.Partitions != need.Keyed:
-		r.invalidate(s, fmt.Sprintf("its keys are spread over %d partitions, but would now be spread "+
+		r.replace(s, fmt.Sprintf("its keys are spread over %d partitions, but would now be spread "+
 			"over %d", b.Partitions, need.Keyed))
+	case !s.IsStore() && t.Partitions != b.Partitions:
+		r.replace(s, fmt.Sprintf("topic %q now has %d partitions, but the topology needs %d",
+			s.Topic, t.Partitions, b.Partitions))
 	}
 	if b, _ := r.Next.Binding(s.Topic); exists && b.ID == t.ID && !s.IsStore() {
 		if lost := r.settle(b); lost != "" {
@@ -105,19 +108,26 @@ func (r *reconciler) bindState(s State) {
 	}
 }
 
-// invalidate handles a difference that makes the data of s unusable. Without data, it is no
-// conflict, provided that no instance is about to write some.
-func (r *reconciler) invalidate(s State, difference string, choices ...string) {
-	if !r.Deploys || r.declared(s.discardAction(), s.Name) || r.hasData(s) {
-		if !s.IsStore() {
-			choices = append(choices, "to keep its unprocessed records: run the previous version "+
-				"without new input until they are processed")
-		}
-		r.lose(s, difference, choices...)
-		return
+// invalidate handles a difference that makes the data of s unusable, and reports whether s is
+// empty. Then there is no conflict, provided that no instance is about to write to it.
+func (r *reconciler) invalidate(s State, difference string, choices ...string) (empty bool) {
+	if r.Deploys && !r.hasData(s) {
+		r.Exclusive = fmt.Sprintf("%s: %s", s, difference)
+		return true
 	}
-	r.Exclusive = fmt.Sprintf("%s: %s", s, difference)
-	r.Next.Discard(r.topic(s.Topic))
+	if !s.IsStore() {
+		choices = append(choices, "to process its records first: run the previous version without "+
+			"new input until it has no lag, and stop it")
+	}
+	r.lose(s, difference, choices...)
+	return false
+}
+
+// replace is invalidate for a difference that also makes the topic itself unusable.
+func (r *reconciler) replace(s State, difference string, choices ...string) {
+	if r.invalidate(s, difference, choices...) {
+		r.Next.Discard(r.topic(s.Topic))
+	}
 }
 
 // lose handles a difference that requires the user's consent to continue without the data of s.

@@ -16,12 +16,12 @@ import (
 //
 //	a changelog's name   its ID       its end offset
 //	inputEntry           the input's  0
-//	revisionEntry        the Log's    revision: 32 | CRC-32 of the subtopology's hash: 32
+//	deploymentEntry      the Log's    deployment: 32 | CRC-32 of the subtopology's hash: 32
 const (
-	stampSeparator = ";changelogs:"
-	entryBytes     = 16
-	inputEntry     = "(input)" // not a valid topic name
-	revisionEntry  = "(revision)"
+	stampSeparator  = ";changelogs:"
+	entryBytes      = 16
+	inputEntry      = "(input)" // not a valid topic name
+	deploymentEntry = "(deployment)"
 )
 
 // Stamp is the part of a committed offset's metadata that identifies the topics and the topology
@@ -63,15 +63,15 @@ func (s Stamp) Input(id ID) (found, recreated bool) {
 	return found, found && !sameID
 }
 
-// WithRevision adds the revision that the committing instance knew, and its subtopology's hash.
-func (s Stamp) WithRevision(log ID, revision int64, hash string) Stamp {
-	return s.with(revisionEntry, log, uint64(revision)<<32|uint64(checksum([]byte(hash))))
+// WithDeployment adds the latest deployment that the instance knew, and its subtopology's hash.
+func (s Stamp) WithDeployment(log ID, deployment int64, hash string) Stamp {
+	return s.with(deploymentEntry, log, uint64(deployment)<<32|uint64(checksum([]byte(hash))))
 }
 
-// Revision returns the revision, or -1 if the stamp has none from that log, and whether a
+// Deployment returns the deployment, or -1 if the stamp has none from that log, and whether a
 // subtopology with another hash wrote the stamp.
-func (s Stamp) Revision(log ID, hash string) (revision int64, otherHash bool) {
-	value, _, sameID := s.entry(revisionEntry, log)
+func (s Stamp) Deployment(log ID, hash string) (deployment int64, otherHash bool) {
+	value, _, sameID := s.entry(deploymentEntry, log)
 	if !sameID {
 		return -1, false
 	}

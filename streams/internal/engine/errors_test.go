@@ -21,6 +21,7 @@ func TestErrors(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){
 		"missing broker and topic": waitsForBrokerAndTopic,
 		"partition counts":         mismatchedPartitions,
+		"another topology":         anotherTopology,
 		"bad record":               badRecord,
 		"future timestamp":         futureTimestamp,
 		"deleted changelog":        deletedChangelog,
@@ -64,6 +65,14 @@ func mismatchedPartitions(f *fixture) {
 	if topics, err := f.admin.ListTopics(f.Context()); len(topics) != 3 {
 		f.Errorf("topics after the failed starts: %v, %v", topics.Names(), err)
 	}
+}
+
+func anotherTopology(f *fixture) {
+	f.start(wordCount(), streams.Config{}).awaitTasks(4, 0)
+	f.start(copyTopic("lines"), streams.Config{SessionTimeout: 100 * time.Millisecond}).
+		expectError("stop all running instances first")
+	f.write(5)
+	f.expectCounts()
 }
 
 func badRecord(f *fixture) {
@@ -116,7 +125,7 @@ func deletedChangelog(f *fixture) {
 	f.expectCounts()
 	in.stop()
 	f.succeed(f.admin.DeleteTopic(f.Context(), changelog))
-	f.start(wordCount(), config).expectError("was deleted after the last commit")
+	f.start(wordCount(), config).expectError("was deleted, so its data is lost")
 
 	f.succeed(f.admin.DeleteGroup(f.Context(), "app"))
 	f.succeed(f.admin.DeleteTopics(f.Context(), changelog, repartition, "counts"))

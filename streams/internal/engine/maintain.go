@@ -2,32 +2,23 @@ package engine
 
 import (
 	"errors"
-	"fmt"
 
 	"odradek/internal/gateway"
 )
 
 // maintain does the periodic work. Failed operations are retried in the next interval.
 func (e *Engine) maintain() error {
-	if e.gateway.Now().Before(e.maintenanceAt) {
-		return nil
+	if !e.gateway.Now().Before(e.maintenanceAt) {
+		e.trimRepartitionTopics()
+		e.deleteDormant()
+		e.saveInventory()
+		e.deployment.unchecked = true
+		e.maintenanceAt = e.gateway.Now().Add(e.config.MaintenanceInterval)
 	}
-	e.trimRepartitionTopics()
-	e.deleteDormant()
-	e.saveInventory()
-	err := e.checkTopics()
-	e.maintenanceAt = e.gateway.Now().Add(e.config.MaintenanceInterval)
+	err := e.followManifest()
 	if gateway.Retriable(err) {
-		e.logger.warnLimited("cannot reach the cluster; check the brokers", "error", err)
+		e.logger.warnLimited("cannot check the application's topics; retrying", "error", err)
 		return nil
-	}
-	return err
-}
-
-func (e *Engine) checkTopics() error {
-	name, err := e.layout.Changed(e.gateway)
-	if name != "" {
-		return fmt.Errorf("%w: %q has new partitions or was recreated", errTopicsChanged, name)
 	}
 	return err
 }

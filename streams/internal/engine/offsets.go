@@ -1,19 +1,44 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/replica"
 )
 
-// fetchOffsets sets a task's start positions. An input without an offset starts at its beginning.
+// errSuperseded means that a later version of a task's subtopology has run the task.
+const errSuperseded gateway.PermanentError = "a later version of the topology has run the task"
+
+// fetchOffsets sets a task's start positions, after checking that they belong to this topology and
+// these topics.
 func (e *Engine) fetchOffsets(t *assigned) (err error) {
+	d := &e.deployment
+	if d.unchecked {
+		if err := e.probe(); err != nil {
+			return err
+		}
+	}
+	if d.stale {
+		return e.awaitManifest()
+	}
 	inputs := e.layout.inputs(t.index)
 	if t.offsets, err = e.gateway.FetchOffsets(e.config.Graph.Application, inputs); err != nil {
 		return err
 	}
-	if err := replica.LoadEnds(t.stores, t.offsets); err != nil {
+	stamps := make([]manifest.Stamp, len(inputs))
+	delete(d.unstamped, t.id)
+	for i := range t.offsets {
+		t.offsets[i].Metadata, stamps[i] = manifest.CutStamp(t.offsets[i].Metadata)
+		if err := e.checkStamp(t, &t.offsets[i], stamps[i]); err != nil {
+			return err
+		}
+	}
+	if err := replica.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {
 		return err
 	}
 	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, inputs)
@@ -21,24 +46,68 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 		return err
 	}
 	for i, committed := range t.offsets {
-		if committed.Offset != gateway.NoOffset && committed.Offset < starts[i] {
+		if committed.Offset == gateway.NoOffset {
+			offset, ok := d.manifest.Start(inputs[i], e.layout.IDs[committed.Topic])
+			if !ok {
+				return e.awaitManifest() // the comparison reports the lost offset
+			}
+			committed.Offset = offset
+		} else if committed.Offset < starts[i] {
 			e.logger.Warn("input was deleted before it was processed; raise the topic's retention",
 				"partition", inputs[i].String(), "from", committed.Offset, "to", starts[i])
 		}
 		t.offsets[i].Offset = max(committed.Offset, starts[i])
 	}
+	return e.checkRejected(t)
+}
+
+// checkStamp checks one committed offset of a task. It removes an offset in a topic that has been
+// recreated since: the manifest has accepted the new topic, or a pattern reads it.
+func (e *Engine) checkStamp(t *assigned, offset *gateway.Offset, stamp manifest.Stamp) error {
+	sub, id := e.layout.Version.Subtopologies[t.sub.ID], e.layout.IDs[offset.Topic]
+	deployment, otherHash := stamp.Deployment(e.deployment.log.ID, sub.Hash)
+	if deployment > e.layout.Version.Revision {
+		return e.awaitManifest()
+	} else if otherHash && sub.Outdated {
+		return errSuperseded
+	}
+	found, recreated := stamp.Input(id)
+	if !found || recreated || otherHash || deployment < 0 {
+		e.deployment.unstamped[t.id] = true
+	}
+	if recreated {
+		// Make sure that it is the offset that is outdated, and not the layout.
+		if err := e.probe(); err != nil {
+			return err
+		} else if e.deployment.stale {
+			return e.awaitManifest()
+		}
+		offset.Offset = gateway.NoOffset
+	}
+	return nil
+}
+
+// awaitManifest makes the engine compare the manifest again, and returns a retriable error.
+func (e *Engine) awaitManifest() error {
+	e.deployment.stale, e.deployment.checkAt = true, time.Time{}
+	return errors.New("the application's manifest or topics have changed")
+}
+
+// checkRejected fails if a broker has rejected a task's position, and that is past the end of the
+// partition.
+func (e *Engine) checkRejected(t *assigned) error {
 	if t.rejected == nil {
 		return nil
 	}
-	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, inputs)
-	if err != nil {
-		return err
-	}
-	for i, committed := range t.offsets {
-		if committed.Offset > ends[i] && committed.Offset == t.rejected.Offset &&
-			inputs[i] == t.rejected.TopicPartition {
+	partition := t.rejected.TopicPartition
+	i := slices.IndexFunc(t.offsets, func(o gateway.Offset) bool { return o.TopicPartition == partition })
+	if i >= 0 && t.offsets[i].Offset == t.rejected.Offset {
+		ends, err := e.gateway.ListOffsets(gateway.HighWatermark, []gateway.TopicPartition{partition})
+		if err != nil {
+			return err
+		} else if t.rejected.Offset > ends[0] {
 			return fmt.Errorf("%w: %s ends at %d, before the committed offset %d; reset the offsets "+
-				"of group %q", gateway.ErrOffsetOutOfRange, inputs[i], ends[i], committed.Offset,
+				"of group %q", gateway.ErrOffsetOutOfRange, partition, ends[0], t.rejected.Offset,
 				e.config.Graph.Application)
 		}
 	}
@@ -46,18 +115,29 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	return nil
 }
 
+// checkStamps is called when a task starts. Unless its offsets exist and name the current topics
+// and subtopology, it makes the task commit even if no input arrives.
+func (e *Engine) checkStamps(t *assigned) {
+	if e.deployment.unstamped[t.id] {
+		t.runner.Touch()
+	}
+	ours := func(o gateway.Offset) bool { return o.Metadata != "" }
+	hasState := func(s *replica.Store) bool { return !s.Empty() }
+	if !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.stores, hasState) {
+		e.logger.warnLimited("a task's offsets were reset but its state was not, so it adds the input "+
+			"to that state; to start from scratch, run odradek streams reset", "task", t.id.String())
+	}
+}
+
 // offsetsOf returns the offsets to commit for a task. The argument ends is the result of
 // Producer.Flush.
 func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset {
-	offsets, suffix := t.runner.Offsets(), replica.EncodeEnds(t.stores, ends)
+	version := &e.layout.Version
+	stamp := replica.StampEnds(t.stores, ends).
+		WithDeployment(e.deployment.log.ID, version.Revision, version.Subtopologies[t.sub.ID].Hash)
+	offsets := t.runner.Offsets()
 	for i := range offsets {
-		offsets[i].Metadata += suffix
+		offsets[i].Metadata += stamp.WithInput(e.layout.IDs[offsets[i].Topic]).String()
 	}
 	return offsets
 }
-
-// checkStamps is called when a task starts.
-func (e *Engine) checkStamps(*assigned) {}
-
-// errSuperseded means that a later version of a task's subtopology has run the task.
-const errSuperseded gateway.PermanentError = "a later version of the topology has run the task"

@@ -13,7 +13,6 @@ import (
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
-	"odradek/streams/internal/topics"
 )
 
 // steppedEngine is an engine whose Step the test calls directly. It wraps the gateway to control
@@ -105,8 +104,13 @@ func slowHandler(f *fixture) {
 }
 
 func unknownOutcome(f *fixture) {
-	s := steppedEngine{loseResponses: true}
+	var s steppedEngine
 	s.start(f, wordCount())
+	s.until("the initial offsets", func(*engine.View) bool {
+		offsets, err := f.admin.FetchOffsets(f.Context(), "app")
+		return err == nil && len(offsets.Sorted()) == 4
+	})
+	s.loseResponses = true
 	f.write(1)
 	s.until("both subtopologies", func(v *engine.View) bool { return v.FailedCommits == 2 })
 	s.loseResponses = false
@@ -124,10 +128,5 @@ func maintenance(f *fixture) {
 		s.skew += time.Minute
 		starts, err := f.admin.ListStartOffsets(f.Context(), repartition)
 		return err == nil && starts[repartition][0].Offset+starts[repartition][1].Offset >= 10
-	})
-	f.succeed(f.admin.CreatePartitions(f.Context(), 1, "lines"))
-	s.skew += time.Minute
-	f.await("the error about the new partition", func() bool {
-		return errors.Is(s.engine.Step(), topics.ErrPartitions)
 	})
 }

@@ -1,78 +1,47 @@
 package replica
 
 import (
-	"encoding/base64"
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"slices"
-	"strings"
 
 	"odradek/internal/gateway"
-)
-
-// A task commits its changelogs' end offsets with its input offsets. The high watermark is not a
-// safe restore target, because a deposed leader can report a stale one. The offset metadata ends
-// with endsSeparator and the base64 of one big-endian entry per store:
-//
-//	| CRC-32 of the topic name: 32 | CRC-32 of the topic ID: 32 | end offset: 64 |
-const (
-	endsSeparator = ";changelogs:"
-	endBytes      = 16
+	"odradek/internal/manifest"
 )
 
 // ErrChangelogLost means that committed offsets refer to state that no longer exists.
-const ErrChangelogLost gateway.PermanentError = "delete the application's group and internal " +
-	"topics to reprocess the input, or reset the group's offsets to continue without that state"
+const ErrChangelogLost gateway.PermanentError = "run odradek streams reset to reprocess the input, " +
+	"or reset the group's offsets to continue without that state"
 
-// EncodeEnds encodes the stores' changelog end offsets as a suffix for the task's offset metadata.
-// The argument ends is the result of Producer.Flush.
-func EncodeEnds(stores []*Store, ends []gateway.Offset) string {
-	var data []byte
+// StampEnds returns a stamp with the end offsets of the stores' changelogs, which a task commits
+// with its input offsets. The argument ends is the result of Producer.Flush.
+func StampEnds(stores []*Store, ends []gateway.Offset) (stamp manifest.Stamp) {
 	for _, s := range stores {
-		l := s.logs[0]
-		if end := l.end(ends); end > 0 {
-			data = binary.BigEndian.AppendUint32(data, crc32.ChecksumIEEE([]byte(l.Topic)))
-			data = binary.BigEndian.AppendUint32(data, crc32.ChecksumIEEE(l.topicID[:]))
-			data = binary.BigEndian.AppendUint64(data, uint64(end))
+		if l := s.logs[0]; l.end(ends) > 0 {
+			stamp = stamp.WithEnd(l.Topic, l.topicID, l.end(ends))
 		}
 	}
-	if data == nil {
-		return ""
-	}
-	return endsSeparator + base64.RawStdEncoding.EncodeToString(data)
+	return stamp
 }
 
-// LoadEnds removes the suffix from the metadata of a task's committed offsets. The end offsets in
-// the suffix become the minimum targets of the stores' next restore.
-func LoadEnds(stores []*Store, offsets []gateway.Offset) error {
+// LoadEnds makes the end offsets in the stamps of a task's committed offsets the minimum targets of
+// the stores' next restore. It ignores those of the discarded topics.
+func LoadEnds(stores []*Store, stamps []manifest.Stamp, discarded []manifest.Binding) error {
 	for _, s := range stores {
-		s.logs[0].committedEnd = 0
-	}
-	for i := range offsets {
-		var suffix string
-		offsets[i].Metadata, suffix, _ = strings.Cut(offsets[i].Metadata, endsSeparator)
-		data, err := base64.RawStdEncoding.DecodeString(suffix)
-		for ; err == nil && len(data) >= endBytes; data = data[endBytes:] {
-			for _, s := range stores {
-				if err := s.logs[0].loadEnd(data); err != nil {
-					return err
-				}
+		l := s.logs[0]
+		l.committedEnd = 0
+		for _, stamp := range stamps {
+			names := func(b manifest.Binding) bool {
+				_, sameID := stamp.End(l.Topic, b.ID)
+				return sameID
+			}
+			if end, sameID := stamp.End(l.Topic, l.topicID); sameID {
+				l.committedEnd = max(l.committedEnd, end)
+			} else if !slices.ContainsFunc(discarded, names) {
+				return fmt.Errorf("changelog %q was deleted after the last commit; %w",
+					l.Topic, ErrChangelogLost)
 			}
 		}
 	}
-	return nil
-}
-
-func (l *changelog) loadEnd(entry []byte) error {
-	if binary.BigEndian.Uint32(entry) != crc32.ChecksumIEEE([]byte(l.Topic)) {
-		return nil
-	}
-	if binary.BigEndian.Uint32(entry[4:]) != crc32.ChecksumIEEE(l.topicID[:]) {
-		return fmt.Errorf("changelog %q was deleted after the last commit; %w",
-			l.Topic, ErrChangelogLost)
-	}
-	l.committedEnd = max(l.committedEnd, int64(binary.BigEndian.Uint64(entry[8:])))
 	return nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
 	"odradek/streams/state"
 )
 
@@ -33,24 +32,4 @@ func TestUnusableState(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
-}
-
-func FuzzEnds(f *testing.F) {
-	f.Add("task", int64(7))
-	f.Add("task"+endsSeparator+"AAAA", int64(0))
-	f.Fuzz(func(t *testing.T, metadata string, end int64) {
-		l := &changelog{TopicPartition: gateway.TopicPartition{Topic: "changelog"}}
-		stores := []*Store{{logs: []*changelog{l}}}
-		offsets := []gateway.Offset{{Metadata: metadata}}
-		if LoadEnds(stores, offsets) != nil {
-			return
-		}
-		own := offsets[0].Metadata
-		ends := []gateway.Offset{{TopicPartition: l.TopicPartition, Offset: end}}
-		offsets[0].Metadata += EncodeEnds(stores, ends)
-		err := LoadEnds(stores, offsets)
-		if err != nil || offsets[0].Metadata != own || l.committedEnd != max(end, 0) {
-			t.Errorf("loaded %q and %d, %v", offsets[0].Metadata, l.committedEnd, err)
-		}
-	})
 }

@@ -1,28 +1,38 @@
 package topics
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/graph"
 )
 
 const (
-	// replicationFactorDefault applies if the cluster has enough brokers.
-	replicationFactorDefault = 3
-	// A new topic takes a moment to appear in every broker's metadata, so Run polls for it.
+	// A change takes a moment to appear in every broker's metadata, so Run polls for it.
 	visibilityChecksMax = 40
 	visibilityInterval  = 25 * time.Millisecond
+	// A conflict must be seen conflictChecks times, recheckInterval apart. The manifest, the topics and
+	// the offsets come from different brokers, so another instance's change can look like one.
+	conflictChecks  = 3
+	recheckInterval = 250 * time.Millisecond
 )
 
-// ErrPartitions is wrapped by errors about mismatched partition counts.
-const ErrPartitions gateway.PermanentError = "mismatched partition counts"
+// Mode says whether an instance may record its topology in the manifest.
+type Mode int
+
+const (
+	// Start deploys the topology, unless that would undo the work of instances that are running.
+	Start Mode = iota
+	// Deploy always deploys the topology.
+	Deploy
+	// Follow only checks that the instance may continue.
+	Follow
+)
 
 // Setup prepares the topics of a topology.
 type Setup struct {
@@ -31,172 +41,134 @@ type Setup struct {
 	DeadLetterTopic   string
 	ReplicationFactor int16 // 0 derives the factor from the number of brokers
 	Logger            *slog.Logger
+
+	// Log is kept between runs. After a successful run, Log.Latest describes the returned set.
+	Log  *manifest.Log
+	Mode Mode
+	// EmptyWait is how long an exclusive change waits for the group's members to leave or expire.
+	EmptyWait time.Duration
 }
 
-// Set describes all topics of a topology. It is read-only.
-type Set struct {
-	Partitions graph.Partitions
-	IDs        map[string][16]byte
-	Version    Version
-	Configs    Configs
-	names      []string
+// run is the state of one call of Setup.Run.
+type run struct {
+	Setup
+	rounds, conflicts int
+	exclusiveSince    time.Time // zero until a change needs an empty group
+	waiting           bool      // the wait for that has been logged
+	empty             bool      // the group was empty at the start of this round
 }
 
-// Run creates the missing topics, and returns the set once all of them exist. A missing source
-// topic is a retriable error. Run creates nothing until the sources exist and all partition counts
-// match.
+// Run brings the cluster and the manifest in line with the topology, and returns its topics. A
+// missing source topic is a retriable error, and a change that would give wrong results wraps
+// manifest.ErrIncompatible. In both cases, Run has recorded and deleted nothing.
 func (s Setup) Run() (*Set, error) {
-	names := s.names()
-	found, err := describe(s.Gateway, names)
-	if err != nil {
-		return nil, err
-	}
-	specs, err := s.plan(found)
-	if err != nil {
-		return nil, err
-	}
-	if len(specs) == 0 {
-		return found, s.loadConfigs(found)
-	}
-	if err := s.create(specs); err != nil {
-		return nil, err
-	}
-	for range visibilityChecksMax {
-		if found, err = describe(s.Gateway, names); err != nil {
+	r := &run{Setup: s}
+	for ; r.rounds < visibilityChecksMax; r.rounds++ {
+		if set, err := r.round(); err != nil {
 			return nil, err
+		} else if set != nil {
+			return set, s.loadConfigs(set)
 		}
-		// Check the partition counts again: another client may have created a topic first, with a
-		// different count.
-		if specs, err = s.plan(found); err != nil {
-			return nil, err
-		} else if len(specs) == 0 {
-			return found, s.loadConfigs(found)
-		}
-		if err := s.Gateway.Sleep(visibilityInterval); err != nil {
+	}
+	return nil, errors.New("changes of the application's topics have not reached all brokers yet")
+}
+
+// round observes the cluster and takes at most one action. It returns the set if none is needed.
+func (r *run) round() (*Set, error) {
+	if !r.exclusiveSince.IsZero() {
+		members, err := r.Gateway.CountMembers(r.Graph.Application)
+		if r.empty = members == 0; err != nil {
 			return nil, err
 		}
 	}
-	return nil, fmt.Errorf("topic %q has not reached all brokers yet", specs[0].Name)
-}
-
-// Changed returns the name of a topic that has grown or has been recreated, or "".
-func (s *Set) Changed(admin gateway.Admin) (string, error) {
-	current, err := admin.DescribeTopics(s.names)
-	for _, t := range current {
-		if t.Partitions > s.Partitions[t.Name] || t.Partitions > 0 && t.ID != s.IDs[t.Name] {
-			return t.Name, nil
-		}
-	}
-	return "", err
-}
-
-// All returns the partitions of a topic.
-func (s *Set) All(topic string) (all []gateway.TopicPartition) {
-	for p := range s.Partitions[topic] {
-		all = append(all, gateway.TopicPartition{Topic: topic, Partition: p})
-	}
-	return all
-}
-
-func (s Setup) names() (names []string) {
-	for _, t := range s.Graph.Topics {
-		names = append(names, t.Name)
-	}
-	for _, store := range s.Graph.Stores {
-		names = append(names, store.Changelog)
-	}
-	if s.DeadLetterTopic != "" {
-		names = append(names, s.DeadLetterTopic)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-func describe(admin gateway.Admin, names []string) (*Set, error) {
-	described, err := admin.DescribeTopics(names)
+	o, err := r.observe()
 	if err != nil {
-		return nil, fmt.Errorf("%w; check that a broker is running at the bootstrap address", err)
+		return nil, err
 	}
-	set := &Set{Partitions: graph.Partitions{}, IDs: map[string][16]byte{}, names: names}
-	for _, t := range described {
-		set.Partitions[t.Name], set.IDs[t.Name] = t.Partitions, t.ID
+	plan := manifest.Reconcile(o.last, o.instance, o.Cluster)
+	switch {
+	case o.err != nil:
+		return nil, o.err
+	case plan.Stale != "":
+		return nil, r.Gateway.Sleep(visibilityInterval)
+	case plan.Err != nil:
+		if r.conflicts++; r.conflicts == conflictChecks {
+			return nil, plan.Err
+		}
+		return nil, r.Gateway.Sleep(recheckInterval)
+	case plan.Exclusive != "" && !r.empty:
+		return nil, r.awaitEmpty(plan.Exclusive)
 	}
-	return set, nil
+	r.conflicts = 0
+	if done, err := r.carryOut(o, plan); !done || err != nil {
+		return nil, err
+	}
+	o.set.Version = versionOf(r.Graph, &o.instance.Topology, o.last)
+	return o.set, nil
 }
 
-// plan returns the topics to create. An output topic gets the highest partition count among the
-// source topics.
-func (s Setup) plan(found *Set) (specs []gateway.TopicSpec, err error) {
-	var missing []string
-	highest := int32(1)
-	for _, name := range found.names {
-		if s.written(name) {
+// carryOut takes the plan's next action, and reports whether there was none.
+func (r *run) carryOut(o *observation, plan manifest.Plan) (done bool, err error) {
+	if acted, err := r.provide(o.set, o.required); acted {
+		return false, r.awaitVisible(err)
+	}
+	if plan.Changed {
+		won, err := r.Log.Append(plan.Next)
+		if won {
+			r.report(o.last, plan)
+		}
+		return false, err
+	}
+	// The manifest now lists the discarded topics, so an earlier version that joins after this round
+	// found the group empty stops before it uses their replacements.
+	for _, s := range o.instance.Topology.States {
+		id := o.set.IDs[s.Topic]
+		if _, used := o.last.Topology.State(s.Topic); !used || !o.last.IsDiscarded(id) {
 			continue
+		} else if !r.empty {
+			return false, r.awaitEmpty(fmt.Sprintf("%s is discarded", s))
 		}
-		if found.Partitions[name] == 0 {
-			missing = append(missing, strconv.Quote(name))
-		} else if s.Graph.Reader(name) != nil {
-			highest = max(highest, found.Partitions[name])
-		}
+		r.Logger.Info("deleting a discarded topic", "topic", s.Topic)
+		return false, r.awaitVisible(r.Gateway.DeleteTopics([][16]byte{id}))
 	}
-	if len(missing) > 0 {
-		return nil, fmt.Errorf("missing source topic %s; create it", strings.Join(missing, " and "))
+	if acted, err := r.growChangelogs(o.set, o.required); acted {
+		return false, r.awaitVisible(err)
 	}
-	required := graph.Partitions{}
-	for _, name := range found.names {
-		required[name] = cmp.Or(found.Partitions[name], highest)
-	}
-	if required, err = s.Graph.Resolve(required); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrPartitions, err)
-	}
-	for _, name := range found.names {
-		if has, needs := found.Partitions[name], required[name]; has == 0 {
-			specs = append(specs,
-				gateway.TopicSpec{Name: name, Partitions: needs, Configs: s.configs(name)})
-		} else if has != needs {
-			return nil, fmt.Errorf("%w: internal topic %q has %d partitions, but the topology needs "+
-				"%d; to reprocess the input, use a new application ID, or delete the group %q and "+
-				"its internal topics", ErrPartitions, name, has, needs, s.Graph.Application)
-		}
-	}
-	return specs, nil
+	return true, nil
 }
 
-// written reports whether the application writes to a topic.
-func (s Setup) written(name string) bool {
-	sink := func(n *graph.Node) bool { return n.Writes != nil && n.Writes.Name == name }
-	return name == s.DeadLetterTopic ||
-		slices.ContainsFunc(s.Graph.Subtopologies, func(sub *graph.Subtopology) bool {
-			return slices.ContainsFunc(sub.Nodes, sink) || restores(sub.Stores, name)
-		})
+// awaitVisible gives the brokers time to learn of a change of topics, unless that has failed.
+func (r *run) awaitVisible(err error) error {
+	if err != nil {
+		return err
+	}
+	return r.Gateway.Sleep(visibilityInterval)
 }
 
-func restores(stores []*graph.Store, topic string) bool {
-	return slices.ContainsFunc(stores, func(s *graph.Store) bool { return s.Changelog == topic })
+// awaitEmpty is called in each round in which an exclusive change cannot proceed.
+func (r *run) awaitEmpty(reason string) error {
+	now := r.Gateway.Now()
+	switch waited := now.Sub(r.exclusiveSince); {
+	case r.exclusiveSince.IsZero():
+		r.exclusiveSince = now
+		return nil // the next round counts the members
+	case waited > r.EmptyWait:
+		return fmt.Errorf("%w of application %q: %s; this cannot be deployed by rolling restart, so "+
+			"stop all running instances first", manifest.ErrIncompatible, r.Graph.Application, reason)
+	case !r.waiting:
+		r.waiting = true
+		r.Logger.Info("waiting for the group's members to stop", "reason", reason, "timeout", r.EmptyWait)
+	}
+	r.rounds--
+	return r.Gateway.Sleep(recheckInterval)
 }
 
-func (s Setup) create(specs []gateway.TopicSpec) error {
-	factor := s.ReplicationFactor
-	if factor == 0 {
-		brokers, err := s.Gateway.CountBrokers()
-		if err != nil {
-			return err
-		}
-		// A single live broker may be the first of a larger cluster, so leave factor at 0, which selects
-		// the broker's default.replication.factor. If that is above 1, CreateTopics fails until enough
-		// brokers are up, instead of creating topics with one replica.
-		if brokers > 1 {
-			factor = int16(min(brokers, replicationFactorDefault))
-		}
+// report logs a revision that this instance has recorded.
+func (r *run) report(last *manifest.Manifest, plan manifest.Plan) {
+	if plan.Next.Deployment != last.Deployment {
+		r.Logger.Info("recorded the topology", "deployment", plan.Next.Deployment)
 	}
-	for i := range specs {
-		specs[i].ReplicationFactor = factor
+	for _, warning := range slices.Compact(plan.Warnings) {
+		r.Logger.Warn("the deployment affects existing state", "effect", warning)
 	}
-	if err := s.Gateway.CreateTopics(specs); err != nil {
-		return fmt.Errorf("%w; check Config.ReplicationFactor, or create the topic yourself", err)
-	}
-	for _, spec := range specs {
-		s.Logger.Info("created topic", "topic", spec.Name, "partitions", spec.Partitions)
-	}
-	return nil
 }

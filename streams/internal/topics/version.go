@@ -1,9 +1,14 @@
 package topics
 
+import (
+	"odradek/internal/manifest"
+	"odradek/streams/internal/graph"
+)
+
 // Version relates this instance's topology to the latest revision of the application's manifest
 // that the instance has read.
 type Version struct {
-	Revision int64
+	Revision int64 // the manifest's Deployment, which changes only with the topology
 	// Current means that the revision describes this instance's topology. Otherwise a later
 	// deployment has superseded the instance.
 	Current       bool
@@ -20,4 +25,16 @@ type Subtopology struct {
 	// Outdated means that the revision has no subtopology with this hash. The instance may keep the
 	// tasks that it runs, but must not receive a task that a later version may have run.
 	Outdated bool
+}
+
+// versionOf relates a graph, whose description is t, to a manifest.
+func versionOf(g *graph.Graph, t *manifest.Topology, m *manifest.Manifest) Version {
+	v := Version{Revision: m.Deployment, Current: t.Hash() == m.Topology.Hash()}
+	for _, sub := range g.Subtopologies {
+		s := Subtopology{Resources: sub.Resources()}
+		s.Hash = t.HashOf(s.Resources)
+		s.Outdated = !m.Topology.Has(s.Hash)
+		v.Subtopologies = append(v.Subtopologies, s)
+	}
+	return v
 }

@@ -1,0 +1,86 @@
+package topics
+
+import (
+	"maps"
+	"slices"
+
+	"odradek/internal/gateway"
+	"odradek/internal/manifest"
+	"odradek/streams/internal/graph"
+)
+
+// Set describes all topics of a topology. It is read-only.
+type Set struct {
+	Partitions graph.Partitions
+	IDs        map[string][16]byte
+	Version    Version
+	Configs    Configs
+	names      []string // sorted
+}
+
+// All returns the partitions of a topic.
+func (s *Set) All(topic string) (all []gateway.TopicPartition) {
+	for p := range s.Partitions[topic] {
+		all = append(all, gateway.TopicPartition{Topic: topic, Partition: p})
+	}
+	return all
+}
+
+// Recreated returns a topic of s that has another ID in next, or "".
+func (s *Set) Recreated(next *Set) string {
+	for _, name := range s.names {
+		if next.Partitions[name] > 0 && next.IDs[name] != s.IDs[name] {
+			return name
+		}
+	}
+	return ""
+}
+
+// Changed reports whether a topic has grown, has been recreated or newly matches a pattern, or the
+// manifest's topic is missing.
+func (s Setup) Changed(set *Set) (bool, error) {
+	current, err := s.describe()
+	if err != nil {
+		return false, err
+	}
+	grown := func(name string) bool { return current.Partitions[name] > set.Partitions[name] }
+	return slices.ContainsFunc(current.names, grown) || set.Recreated(current) != "" ||
+		current.Partitions[s.logTopic()] == 0, nil
+}
+
+// describe returns the topics of the topology as they are. A missing one has 0 partitions.
+func (s Setup) describe() (*Set, error) {
+	names := []string{s.logTopic()}
+	for _, t := range s.Graph.Topics {
+		if !t.IsPattern() {
+			names = append(names, t.Name)
+		}
+	}
+	for _, store := range s.Graph.Stores {
+		names = append(names, store.Changelog)
+	}
+	if s.DeadLetterTopic != "" {
+		names = append(names, s.DeadLetterTopic)
+	}
+	slices.Sort(names)
+	found, err := s.Gateway.DescribeTopics(slices.Compact(names))
+	if err == nil && slices.ContainsFunc(s.Graph.Topics, (*graph.Topic).IsPattern) {
+		var all []gateway.Topic
+		all, err = s.Gateway.ListTopics()
+		found = append(found, slices.DeleteFunc(all, func(t gateway.Topic) bool {
+			return t.Partitions == 0 || s.Graph.Reader(t.Name) == nil
+		})...)
+	}
+	if err != nil {
+		return nil, err
+	}
+	set := &Set{Partitions: graph.Partitions{}, IDs: map[string][16]byte{}}
+	for _, t := range found {
+		set.Partitions[t.Name], set.IDs[t.Name] = t.Partitions, t.ID
+	}
+	//tidy:allow map-keys the keys are sorted
+	set.names = slices.Sorted(maps.Keys(set.Partitions))
+	return set, nil
+}
+
+func (s Setup) logTopic() string { return manifest.LogTopic(s.Graph.Application) }
