@@ -54,7 +54,7 @@ func (l Layout) transactionalID(connector string, index int) string {
 func (l Layout) createTopics(admin gateway.Admin) error {
 	topics, err := admin.DescribeTopics(l.Topics())
 	if err != nil {
-		return fmt.Errorf("%w; check that a broker is running at the bootstrap address", err)
+		return err
 	}
 	brokers, err := admin.CountBrokers()
 	if err != nil {

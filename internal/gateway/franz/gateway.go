@@ -2,6 +2,7 @@ package franz
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -35,6 +36,7 @@ type Gateway struct {
 
 	callTimeout  time.Duration // bounds an admin call, and allows for one silent broker
 	deletedAfter time.Duration // how long a topic must be missing to count as deleted
+	usesTLS      bool          // the options include kgo.DialTLSConfig
 	connected    bool          // a broker has accepted the TLS and SASL options
 }
 
@@ -67,6 +69,7 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 	}
 	g.callTimeout = 2 * parsed.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
 	g.deletedAfter = parsed.OptValue(kgo.ConsiderMissingTopicDeletedAfter).(time.Duration)
+	g.usesTLS = parsed.OptValue(kgo.DialTLSConfig).(*tls.Config) != nil
 	g.quarantine = newQuarantine(g.options, parsed.OptValue(kgo.Dialer).(dialFunc))
 	g.options = slices.Concat(g.options, g.quarantine.clientOptions())
 	if g.admin, err = g.newClient(); err != nil {

@@ -15,11 +15,6 @@ import (
 	"odradek/internal/gateway"
 )
 
-// rejectionsMax is how many times in a row connect's request must fail before connect blames the
-// TLS or SASL options. One failure is not enough, because a crashing broker also drops a request. A
-// crashed broker refuses the next connection, which connect reports as an ordinary error.
-const rejectionsMax = 5
-
 // call retries an admin operation for up to callTimeout.
 func (g *Gateway) call(operation string, attempt func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(g.ctx, g.callTimeout)
@@ -27,6 +22,9 @@ func (g *Gateway) call(operation string, attempt func(context.Context) error) er
 	err := g.connect(ctx)
 	if err == nil {
 		err = g.retry(ctx, attempt)
+	}
+	if gateway.Retriable(err) && unreachable(err) {
+		err = fmt.Errorf("%w; %s", err, brokerRemedy)
 	}
 	return g.wrap(operation, err)
 }
@@ -38,23 +36,6 @@ func (g *Gateway) wrap(operation string, err error) error {
 		return gateway.ErrStopped
 	case err != nil:
 		return fmt.Errorf("%s: %w", operation, err)
-	}
-	return nil
-}
-
-// connect checks once that a broker accepts the connection options. A broker that expects another
-// security protocol sends no error code: it closes the connection or responds with garbage.
-func (g *Gateway) connect(ctx context.Context) error {
-	for rejections := 1; !g.connected; rejections++ {
-		_, err := metadataRequest(nil).RequestWith(ctx, g.admin)
-		switch err = classify(err); {
-		case err == nil:
-			g.connected = true
-		case !gateway.Retriable(err) || unreachable(err) || !wait.Sleep(ctx, backoff(rejections)):
-			return err
-		case rejections == rejectionsMax:
-			return fmt.Errorf("%w: %w", gateway.ErrAuthentication, err)
-		}
 	}
 	return nil
 }
@@ -87,8 +68,12 @@ func transient(err error, failures int) bool {
 func classify(err error) error {
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	_, plaintext := errors.AsType[tls.RecordHeaderError](err)
-	if gateway.Retriable(err) && (untrusted || plaintext) {
-		return fmt.Errorf("%w: %w", gateway.ErrAuthentication, err)
+	switch {
+	case gateway.Retriable(err) && untrusted:
+		return rejected(err, "trust the broker's certificate authority in the TLS options, and "+
+			"connect to a name that its certificate lists")
+	case gateway.Retriable(err) && plaintext:
+		return rejected(err, removeTLSRemedy)
 	}
 	return gateway.Classify(err)
 }

@@ -44,19 +44,24 @@ func TestConnectionMistakesArePermanent(t *testing.T) {
 	wrongPassword := kgo.SASL(plain.Auth{User: "guest", Pass: "typo"}.AsMechanism())
 	wrongMechanism := kgo.SASL(scram.Auth{User: "guest", Pass: "secret"}.AsSha256Mechanism())
 	var calls sync.WaitGroup
-	for name, g := range map[string]*Gateway{
-		"no TLS":                open(t.Context(), t, secure, guest),
-		"untrusted certificate": open(t.Context(), t, secure, guest, kgo.DialTLS()),
-		"no SASL":               open(t.Context(), t, secure, trust),
-		"wrong password":        open(t.Context(), t, secure, trust, wrongPassword),
-		"wrong mechanism":       open(t.Context(), t, secure, trust, wrongMechanism),
-		"unexpected TLS":        open(t.Context(), t, plaintext, trust),
-		"unexpected SASL":       open(t.Context(), t, plaintext, guest),
+	for name, c := range map[string]struct {
+		seeds   []string
+		options []kgo.Opt
+		remedy  string
+	}{
+		"no TLS":                {secure, []kgo.Opt{guest}, "add the TLS option"},
+		"untrusted certificate": {secure, []kgo.Opt{guest, kgo.DialTLS()}, "trust the broker's"},
+		"no SASL":               {secure, []kgo.Opt{trust}, "add a SASL option for one of [PLAIN]"},
+		"wrong password":        {secure, []kgo.Opt{trust, wrongPassword}, "correct the SASL"},
+		"wrong mechanism":       {secure, []kgo.Opt{trust, wrongMechanism}, "use a SASL mechanism"},
+		"unexpected TLS":        {plaintext, []kgo.Opt{trust}, "remove the TLS option"},
+		"unexpected SASL":       {plaintext, []kgo.Opt{guest}, "remove the SASL option"},
 	} {
+		g := open(t.Context(), t, c.seeds, c.options...)
 		calls.Go(func() {
 			_, err := g.CountBrokers()
-			t.Logf("%s: %v", name, err)
 			wantError(t, name, err, gateway.ErrAuthentication)
+			wantText(t, name, err, c.remedy)
 		})
 	}
 	calls.Wait()
@@ -69,6 +74,7 @@ func TestMissingPermissionsArePermanent(t *testing.T) {
 	denied := func(_ any, err error) {
 		t.Helper()
 		wantError(t, "call", err, gateway.ErrAuthorization)
+		wantText(t, "call", err, "grant the principal")
 	}
 	denied(g.DescribeTopics([]string{"events"}))
 	denied(nil, g.CreateTopics([]gateway.TopicSpec{{Name: "new", Partitions: 1}}))
