@@ -5,14 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/gateway"
 	"odradek/internal/gateway/franz"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
+	"odradek/streams/internal/replica"
 	"odradek/streams/internal/statedir"
 	"odradek/streams/internal/task"
 )
@@ -22,10 +27,11 @@ const inventoryFile = "inventory.json"
 
 // App is one instance of an application. Its methods are safe for concurrent use.
 type App struct {
-	graph            *graph.Graph
-	config           Config
-	threads          []thread
-	started, stopped atomic.Bool
+	graph   *graph.Graph
+	config  Config
+	threads []thread
+	monitor *monitor
+	started atomic.Bool
 }
 
 // thread is one member of the group.
@@ -56,7 +62,8 @@ func NewApp(t *Topology, config Config) (*App, error) {
 	if config, err = config.resolve(); err != nil {
 		return nil, err
 	}
-	a := &App{graph: g, config: config, threads: make([]thread, config.Threads)}
+	a := &App{graph: g, config: config, threads: make([]thread, config.Threads),
+		monitor: newMonitor(config)}
 	for i := range a.threads {
 		a.threads[i].view = &engine.View{}
 	}
@@ -66,49 +73,78 @@ func NewApp(t *Topology, config Config) (*App, error) {
 // Run processes records until ctx is done. It then commits, leaves the group, saves the stores and
 // returns nil. It can be called once.
 //
-// Run waits for unreachable brokers and missing source topics, and logs why. It creates the missing
-// internal, output and dead-letter topics; the latter two get as many partitions as the largest
-// source topic. A new application reads its input from the beginning.
+// Run waits for missing source topics and for brokers that are not up yet, also behind a proxy, and
+// logs why. It creates the missing internal, output and dead-letter topics; the latter two get as
+// many partitions as the largest source topic.
 //
-// Run returns an error only if a retry cannot help: for example mismatched partition counts, a
-// deleted changelog, missing permissions, or running instances whose source topics or stores differ
-// from this one's. After a [*RecordError], the records before the failed one have been committed,
-// unless the failure occurred in a coalesced update.
+// Run returns an error only if a retry cannot help: for example rejected credentials, missing
+// permissions, mismatched partition counts, a deleted changelog, or a change that conflicts with
+// the application's stored state ([ErrIncompatible]). After a [*RecordError], the records before
+// the failed one have been committed, unless the failure occurred in a coalesced update.
 func (a *App) Run(ctx context.Context) error {
 	if a.started.Swap(true) {
 		return errors.New("the App has already been run; create another with NewApp")
 	}
-	defer a.stopped.Store(true)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	logger := a.config.Logger.With("application", a.graph.Application)
+	defer a.monitor.start(ctx, logger, a.config.OnStateChange)()
 	var dirs []*statedir.Dir
 	for range a.threads {
 		dir, err := statedir.Lock(a.config.StateDir, a.graph.Application)
 		if err != nil {
-			return fmt.Errorf("lock a state directory: %w; set Config.StateDir to a writable one", err)
+			return a.explainDisk(fmt.Errorf("lock a state directory: %w", err))
 		}
 		defer dir.Unlock()
 		dirs = append(dirs, dir)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	errs := make([]error, len(dirs))
 	var running sync.WaitGroup
 	for i, dir := range dirs {
 		running.Go(func() {
 			defer cancel()
-			errs[i] = a.runThread(ctx, &a.threads[i], dir, dirs[0].InstanceID)
+			errs[i] = a.runThread(ctx, i, dir, dirs[0].InstanceID)
 		})
 	}
 	running.Wait()
-	err := cmp.Or(errs...)
+	return a.explain(cmp.Or(errs...))
+}
+
+// explain converts an engine's error to its exported form, and adds a remedy where one is known.
+func (a *App) explain(err error) error {
 	if failure, ok := errors.AsType[*task.Failure](err); ok {
+		policy := a.config.OnError
+		if policy.Skip || policy.DeadLetterTopic != "" || !failure.Skippable() {
+			return (*RecordError)(failure)
+		}
 		return fmt.Errorf("%w; fix the cause, or set Config.OnError to skip such records",
 			(*RecordError)(failure))
+	}
+	if errors.Is(err, replica.ErrDisk) {
+		return a.explainDisk(err)
 	}
 	return err
 }
 
-func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, process string) error {
-	c := &a.config
+// explainDisk adds the remedy for an error of the state directory, if its cause determines one.
+func (a *App) explainDisk(err error) error {
+	switch dir := a.config.StateDir; {
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		return fmt.Errorf("%w; check the free space in %s", err, dir)
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS),
+		errors.Is(err, syscall.ENOTDIR):
+		return fmt.Errorf("%w; set Config.StateDir to a writable directory", err)
+	case errors.Is(err, syscall.EMFILE):
+		return fmt.Errorf("%w; raise the limit on open files (ulimit -n)", err)
+	case errors.Is(err, syscall.EIO):
+		return fmt.Errorf("%w; check the disk, or delete %s to restore from the changelogs",
+			err, filepath.Join(dir, a.graph.Application))
+	}
+	return err
+}
+
+func (a *App) runThread(ctx context.Context, index int, dir *statedir.Dir, process string) error {
+	c, t := &a.config, &a.threads[index]
 	logger := c.Logger.With("application", a.graph.Application, "instance", dir.InstanceID)
 	options := []kgo.Opt{kgo.SeedBrokers(c.Bootstrap...), kgo.ClientID(a.graph.Application)}
 	cluster, err := franz.New(ctx, logger, append(options, c.ClientOptions...)...)
@@ -116,6 +152,11 @@ func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, proce
 		return err
 	}
 	defer cluster.Close()
+	probe, err := cluster.NewProbe()
+	if err != nil {
+		return err
+	}
+	defer probe.Close()
 	var inventory []engine.LocalStore
 	if !dir.Load(inventoryFile, &inventory) {
 		inventory = nil
@@ -126,10 +167,11 @@ func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, proce
 		Backend: c.Backend, Dir: dir.Path, Inventory: inventory,
 		SaveInventory: func(stores []engine.LocalStore) {
 			if err := dir.Save(inventoryFile, stores); err != nil {
-				logger.Warn("cannot write to the state directory; check its free space", "error", err)
+				logger.Warn("cannot write to the state directory", "error", a.explainDisk(err))
 			}
 		},
-		Policy: task.Policy(c.OnError), AtLeastOnce: c.AtLeastOnce,
+		Published: func(v *engine.View) { a.monitor.published(index, v) },
+		Policy:    task.Policy(c.OnError), AtLeastOnce: c.AtLeastOnce,
 		Standbys: c.Standbys, ReplicationFactor: int16(c.ReplicationFactor),
 		CommitInterval: c.CommitInterval,
 		SessionTimeout: c.SessionTimeout, ProcessingTimeout: c.ProcessingTimeout,
@@ -142,7 +184,19 @@ func (a *App) runThread(ctx context.Context, t *thread, dir *statedir.Dir, proce
 	t.lock.Unlock()
 	logger.Info("starting", "bootstrap", c.Bootstrap, "dir", dir.Path)
 	defer logger.Info("stopped")
-	return e.Run()
+	var probing sync.WaitGroup
+	defer probing.Wait()
+	probeCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	probing.Go(func() { a.probe(probeCtx, index, probe) })
+	for err == nil {
+		err = e.Step()
+	}
+	a.monitor.beginStop()
+	if errors.Is(err, gateway.ErrStopped) {
+		return e.Close()
+	}
+	return errors.Join(err, e.Close())
 }
 
 // views is an iterator over the threads' views. It holds a thread's read lock while it yields that

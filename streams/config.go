@@ -75,6 +75,11 @@ type Config struct {
 	Address string
 	// Logger receives assignments, restore progress and warnings. The default is [slog.Default].
 	Logger *slog.Logger
+	// OnStateChange is called for every change of the instance's [State], in order: first from
+	// StateStarting, and last to StateStopped. The calls run one at a time on a separate goroutine, so
+	// they do not delay processing, and may use the App, whose state may have changed again. Run
+	// returns after the last call has returned.
+	OnStateChange func(from, to State)
 }
 
 // resolve validates c and fills in the defaults, except those that the engine applies itself.

@@ -12,20 +12,34 @@ import (
 // State is the phase of an instance or of a task.
 type State string
 
-// The states. A task is restoring, running or a standby.
+// The states. A task is restoring, running, a standby or disconnected.
 const (
 	StateStarting    State = "starting"    // waiting for brokers, topics or the first assignment
 	StateRebalancing State = "rebalancing" // waiting for a later assignment
 	StateRestoring   State = "restoring"   // an active task is restoring; other tasks keep running
 	StateRunning     State = "running"     // processing or waiting for input
 	StateStandby     State = "standby"     // following the changelogs of another member's task
-	StateStopped     State = "stopped"     // Run has returned
+	StateStopped     State = "stopped"     // Run has finished its work
+
+	// StateDisconnected means that the group's coordinator, or the leader of a partition that the
+	// instance reads, has been unreachable for 10 seconds. A task is disconnected if it reads such a
+	// partition. Before its first assignment, an instance remains in StateStarting instead.
+	StateDisconnected State = "disconnected"
+	// StateStalled means that a thread has made no progress for 15 seconds: a callback is blocked or
+	// keeps returning a [Transient] error, or commits keep failing. It is also the state once a
+	// rebalance has outlasted Config.ProcessingTimeout. It ends when its cause does.
+	StateStalled State = "stalled"
 )
 
 // Metrics is a snapshot of one instance. Counters start at 0 with the App, and count a record when
 // it has been committed.
 type Metrics struct {
 	State State
+	// NotReadyReason is empty if the instance is ready; see [App.ReadinessHandler].
+	NotReadyReason string
+	// Unreachable is how long the group's coordinator, or the leader of a partition that the instance
+	// reads, has been unreachable. It is 0 if all of them respond.
+	Unreachable time.Duration
 
 	Processed    int64 // records read from source and repartition topics, including failed ones
 	Produced     int64 // records written to output, repartition and dead-letter topics
@@ -34,7 +48,7 @@ type Metrics struct {
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
-	Retries      int64 // repetitions after transient errors
+	Retries      int64 // repetitions after transient errors, counted before any commit
 	Restored     int64 // records applied to restoring tasks, standbys and global tables
 
 	Commits       int64         // successful commits
@@ -54,7 +68,8 @@ type TaskMetrics struct {
 	Partition   int32
 	State       State
 	// Lag is the number of input offsets that a running task has yet to process. For any other task,
-	// it is the number of changelog offsets that remain to be restored.
+	// it is the number of changelog offsets that remain to be restored. For a disconnected task, it is
+	// only the last known value.
 	Lag int64
 	// StreamTime is zero unless the task is running and has seen a record.
 	StreamTime time.Time
@@ -62,32 +77,29 @@ type TaskMetrics struct {
 
 // Metrics returns the current metrics.
 func (a *App) Metrics() Metrics {
-	var m Metrics
-	var starting, rebalancing bool
-	for v := range a.views {
-		m.add(v)
-		starting = starting || v.Rebalances == 0 || v.Partitions() == nil
-		rebalancing = rebalancing || !v.Assigned
+	h := a.monitor.review()
+	m := Metrics{State: StateRunning, NotReadyReason: h.notReady, Unreachable: h.unreachable}
+	for i := range a.threads {
+		a.threads[i].read(func(v *engine.View) bool {
+			m.add(v)
+			for _, s := range v.Tasks {
+				m.Tasks = append(m.Tasks, taskMetrics(s, a.monitor.cutOff(i, v, s)))
+			}
+			return true
+		})
 	}
 	slices.SortFunc(m.Tasks, func(a, b TaskMetrics) int {
 		return cmp.Or(a.Subtopology-b.Subtopology, int(a.Partition-b.Partition))
 	})
-	switch {
-	case a.stopped.Load():
-		m.State = StateStopped
-	case starting:
-		m.State = StateStarting
-	case rebalancing:
-		m.State = StateRebalancing
-	case slices.ContainsFunc(m.Tasks, func(t TaskMetrics) bool { return t.State == StateRestoring }):
-		m.State = StateRestoring
-	default:
-		m.State = StateRunning
+	// The other states come from the same views as the tasks, so that the two agree.
+	if h.state.faulty() || h.stopping {
+		m.State = h.state
 	}
 	return m
 }
 
 func (m *Metrics) add(v *engine.View) {
+	m.State = earlierPhase(m.State, phaseOf(v))
 	m.Processed += v.Processed
 	m.Produced += v.Produced
 	m.Skipped += v.Skipped
@@ -102,17 +114,21 @@ func (m *Metrics) add(v *engine.View) {
 	m.FailedCommits += v.FailedCommits
 	m.Rebalances += v.Rebalances
 	m.GlobalLag = max(m.GlobalLag, v.GlobalLag)
-	for _, s := range v.Tasks {
-		t := TaskMetrics{
-			Subtopology: s.ID.Subtopology, Partition: s.ID.Partition, State: StateStandby, Lag: s.Lag}
-		if s.Running {
-			t.State = StateRunning
-		} else if s.Active {
-			t.State = StateRestoring
-		}
-		if s.StreamTime != task.NoTime {
-			t.StreamTime = time.UnixMilli(s.StreamTime)
-		}
-		m.Tasks = append(m.Tasks, t)
+}
+
+func taskMetrics(s engine.TaskStatus, cutOff bool) TaskMetrics {
+	t := TaskMetrics{
+		Subtopology: s.ID.Subtopology, Partition: s.ID.Partition, State: StateStandby, Lag: s.Lag}
+	switch {
+	case cutOff:
+		t.State = StateDisconnected
+	case s.Running:
+		t.State = StateRunning
+	case s.Active:
+		t.State = StateRestoring
 	}
+	if s.StreamTime != task.NoTime {
+		t.StreamTime = time.UnixMilli(s.StreamTime)
+	}
+	return t
 }

@@ -38,6 +38,14 @@ func (e *exposition) write(m Metrics) {
 
 	e.family("state", "gauge", "1 for the current state of the instance.")
 	e.sample(fmt.Sprintf(",state=%q", m.State), 1)
+	ready := 0
+	if m.NotReadyReason == "" {
+		ready = 1
+	}
+	e.family("ready", "gauge", "1 if the instance is ready, and otherwise 0.")
+	e.sample("", ready)
+	e.family("unreachable_seconds", "gauge", "How long a needed broker has been unreachable.")
+	e.sample("", m.Unreachable.Seconds())
 	e.family("global_lag", "gauge", "Offsets that global tables have yet to apply.")
 	e.sample("", m.GlobalLag)
 	e.family("task_lag", "gauge", "Input offsets to process, or changelog offsets to restore.")

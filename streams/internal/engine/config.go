@@ -53,6 +53,8 @@ type Config struct {
 	Observer Observer
 	// Lock is held while the View or a store's committed state changes.
 	Lock replica.Locker
+	// Published is called after each change of the View, on the engine's goroutine and without Lock.
+	Published func(*View)
 }
 
 func (c Config) withDefaults() Config {
@@ -72,6 +74,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Lock == nil {
 		c.Lock = noLock{}
+	}
+	if c.Published == nil {
+		c.Published = func(*View) {}
 	}
 	return c
 }

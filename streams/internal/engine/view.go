@@ -21,6 +21,7 @@ type View struct {
 	GlobalLag int64
 	// Stores lists the stores of running tasks and the loaded global stores.
 	Stores []ReadableStore
+	Stall  Stall
 
 	layout *layout
 	owners []assign.Owner
@@ -38,9 +39,12 @@ type Totals struct {
 type TaskStatus struct {
 	ID              TaskID
 	Active, Running bool
+	Warmup          bool // a replica that is restored in order to take the task over
 	// Lag counts input offsets if the task is running, and otherwise changelog offsets.
 	Lag        int64
 	StreamTime int64
+
+	index int // in layout.ids
 }
 
 // ReadableStore is an up-to-date partition of a store.
@@ -77,17 +81,27 @@ func (v *View) Owner(id TaskID) string {
 // publish updates the View. A store must be removed from the View before it is closed, cleared or
 // restored.
 func (e *Engine) publish() {
-	e.publishAt = e.gateway.Now().Add(turnMax)
+	now := e.gateway.Now()
+	e.publishAt = now.Add(turnMax)
+	for _, t := range e.running {
+		e.totals.countRetries(t)
+	}
+	e.updateView(now)
+	e.config.Published(&e.view)
+}
+
+func (e *Engine) updateView(now time.Time) {
 	e.config.Lock.Lock()
 	defer e.config.Lock.Unlock()
 	v := &e.view
 	clear(v.Stores)
 	*v = View{Totals: e.totals, Tasks: v.Tasks[:0], Stores: v.Stores[:0],
 		layout: e.layout, owners: e.group.owners}
+	v.Assigned = e.layout != nil && !e.group.rejoin
+	v.Stall = e.predictStall(now, v.Assigned)
 	if e.layout == nil {
 		return
 	}
-	v.Assigned = !e.group.rejoin
 	for _, t := range e.tasks {
 		v.Tasks = append(v.Tasks, e.status(t))
 	}
@@ -107,7 +121,8 @@ func (e *Engine) publish() {
 }
 
 func (e *Engine) status(t *assigned) TaskStatus {
-	s := TaskStatus{ID: t.id, Active: t.role == active, StreamTime: task.NoTime}
+	s := TaskStatus{ID: t.id, Active: t.role == active, Warmup: t.role == warmup,
+		StreamTime: task.NoTime, index: t.index}
 	if t.runner == nil {
 		s.Lag = e.restoreLag(t)
 		return s
@@ -132,4 +147,12 @@ func (s *Totals) count(t *assigned) {
 	s.Expired += now.Expired - before.Expired
 	s.Retries += now.Retries - before.Retries
 	t.counted = now
+}
+
+// countRetries adds a task's retries before they are committed, since a task that keeps retrying
+// commits nothing.
+func (s *Totals) countRetries(t *assigned) {
+	retries := t.runner.Counters().Retries
+	s.Retries += retries - t.counted.Retries
+	t.counted.Retries = retries
 }
