@@ -58,6 +58,9 @@ type Metrics struct {
 
 	// GlobalLag is the number of offsets that the global tables have yet to apply.
 	GlobalLag int64
+	// UnassignedTasks is the number of the application's tasks that no instance can run, because none
+	// has the version of the topology that they need.
+	UnassignedTasks int
 	// Tasks is sorted by subtopology and partition.
 	Tasks []TaskMetrics
 }
@@ -113,6 +116,7 @@ func (m *Metrics) add(v *engine.View) {
 	m.CommitTime += v.CommitTime
 	m.FailedCommits += v.FailedCommits
 	m.Rebalances += v.Rebalances
+	m.UnassignedTasks = max(m.UnassignedTasks, v.UnassignedTasks)
 	m.GlobalLag = max(m.GlobalLag, v.GlobalLag)
 }
 

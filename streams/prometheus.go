@@ -46,6 +46,8 @@ func (e *exposition) write(m Metrics) {
 	e.sample("", ready)
 	e.family("unreachable_seconds", "gauge", "How long a needed broker has been unreachable.")
 	e.sample("", m.Unreachable.Seconds())
+	e.family("unassigned_tasks", "gauge", "Tasks of the application that no instance can run.")
+	e.sample("", m.UnassignedTasks)
 	e.family("global_lag", "gauge", "Offsets that global tables have yet to apply.")
 	e.sample("", m.GlobalLag)
 	e.family("task_lag", "gauge", "Input offsets to process, or changelog offsets to restore.")

@@ -19,6 +19,8 @@ type View struct {
 	Tasks    []TaskStatus
 	// GlobalLag is the number of offsets that global stores have yet to apply.
 	GlobalLag int64
+	// UnassignedTasks is the number of the group's tasks that no member can run.
+	UnassignedTasks int
 	// Stores lists the stores of running tasks and the loaded global stores.
 	Stores []ReadableStore
 	Stall  Stall
@@ -102,6 +104,7 @@ func (e *Engine) updateView(now time.Time) {
 	if e.layout == nil {
 		return
 	}
+	v.UnassignedTasks = e.unassignedTasks()
 	for _, t := range e.tasks {
 		v.Tasks = append(v.Tasks, e.status(t))
 	}
