@@ -1,0 +1,247 @@
+package engine_test
+
+import (
+	"errors"
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/gateway"
+	"odradek/internal/gateway/franz"
+	"odradek/streams"
+	"odradek/streams/internal/assign"
+	"odradek/streams/internal/engine"
+)
+
+func TestRebalances(t *testing.T) {
+	atLeastOnce := streams.Config{AtLeastOnce: true}
+	scenarios(t, map[string]func(*fixture){
+		"a slow member":                  func(f *fixture) { slowMember(f, streams.Config{}) },
+		"a slow member, at least once":   func(f *fixture) { slowMember(f, atLeastOnce) },
+		"a hung leader":                  func(f *fixture) { hungLeader(f, streams.Config{}) },
+		"a hung leader, at least once":   func(f *fixture) { hungLeader(f, atLeastOnce) },
+		"reordered pipelines":            reorderedPipelines,
+		"a legacy leader revokes a task": legacyLeaderRevokes,
+		"a legacy topology conflicts":    legacyTopologyConflicts,
+	})
+}
+
+// peer is a member of the group "app" that the test controls. It has no tasks.
+type peer struct {
+	gateway.Member
+	f            *fixture
+	subscription assign.Subscription
+}
+
+// newLeader returns a peer that has joined first, and therefore leads the group.
+func (f *fixture) newLeader(
+	s assign.Subscription, distribute func([]gateway.MemberMetadata) ([][]byte, error),
+) *peer {
+	g, err := franz.New(
+		f.Context(), slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.cluster.Addrs()...))
+	f.check(err)
+	f.Cleanup(g.Close)
+	member, err := g.NewMember(gateway.MemberConfig{
+		Group: "app", ProtocolType: assign.ProtocolType, Protocol: assign.Protocol, Assign: distribute,
+		SessionTimeout: 2 * waitMax, RebalanceTimeout: 2 * waitMax, HeartbeatInterval: waitMax / 1000})
+	f.check(err)
+	f.Cleanup(member.Leave)
+	p := &peer{member, f, s}
+	f.await("the first join", func() bool { _, err := p.Join(s.Encode(nil)); return err == nil })
+	return p
+}
+
+func (p *peer) startJoin() {
+	p.subscription.Nonce += "+"
+	p.StartJoin(p.subscription.Encode(nil))
+}
+
+func (p *peer) finishJoin() {
+	p.f.Helper()
+	if _, done, err := p.AwaitJoin(waitMax); !done || err != nil {
+		p.f.Fatalf("the join has not succeeded: %v", err)
+	}
+}
+
+func (p *peer) awaitRebalance() {
+	p.f.Helper()
+	p.f.await("a rebalance", func() bool { return p.Status() == gateway.Rebalancing })
+}
+
+// admit completes the rebalance that a new member starts.
+func (p *peer) admit() {
+	p.f.Helper()
+	p.awaitRebalance()
+	p.startJoin()
+	p.finishJoin()
+}
+
+// bystander returns the subscription of a member whose version is older than any other.
+func bystander() assign.Subscription {
+	return assign.Subscription{Version: &assign.Version{Revision: -1}}
+}
+
+func slowMember(f *fixture, config streams.Config) {
+	slow := f.newLeader(bystander(), assign.Leader{}.Distribute)
+	a := f.start(wordCount(), config)
+	slow.admit()
+	a.awaitTasks(4, 0)
+	b := f.start(wordCount(), config)
+	f.await("the join", func() bool { return a.Metrics().State == streams.StateRebalancing })
+	f.write(10)
+	f.expectCounts()
+	f.await("the commit", func() bool { return a.Metrics().Processed == 11 })
+	if n, _, err := a.counts().Get("0"); n != 1 {
+		f.Errorf("Get during the rebalance = %d, %v", n, err)
+	}
+
+	slow.Leave()
+	for n := 1; b.Metrics().Processed == 0; n++ {
+		f.write(n)
+		f.expectCounts()
+	}
+	a.awaitTasks(2, 0)
+	b.awaitTasks(2, 0)
+	f.write(10)
+	if f.expectCounts(); a.Metrics().FailedCommits > 0 {
+		f.Errorf("%d commits failed", a.Metrics().FailedCommits)
+	}
+}
+
+// hungLeader withholds the assignment of a generation that the coordinator has started.
+func hungLeader(f *fixture, config streams.Config) {
+	var hang, hung atomic.Bool
+	resume := make(chan bool, 1)
+	defer close(resume)
+	leader := f.newLeader(bystander(), func(members []gateway.MemberMetadata) ([][]byte, error) {
+		if hang.Load() {
+			hung.Store(true)
+			<-resume
+		}
+		return assign.Leader{}.Distribute(members)
+	})
+	in := f.start(wordCount(), config)
+	leader.admit()
+	in.awaitTasks(4, 0)
+	hang.Store(true)
+	leader.startJoin()
+	f.await("the next generation", hung.Load)
+	f.write(10)
+	f.expectCounts()
+	resume <- true
+	leader.finishJoin()
+	f.await("the commit", func() bool { return in.Metrics().Processed == 11 })
+	f.write(10)
+	if f.expectCounts(); in.Metrics().FailedCommits > 0 {
+		f.Errorf("%d commits failed", in.Metrics().FailedCommits)
+	}
+}
+
+func reorderedPipelines(f *fixture) {
+	f.cluster.CreateTopic("other", 4)
+	topology := func(topics ...string) *streams.Topology {
+		t := streams.NewTopology("app")
+		for _, topic := range topics {
+			from(t, topic).GroupByKey().Count(topic).ToStream().
+				To("counts", streams.String, streams.Decimal)
+		}
+		return t
+	}
+	write := func() {
+		for i := range 20 {
+			topic := []string{"lines", "other"}[i%2]
+			f.produce(topic, strconv.Itoa(i), "")
+			f.counts[strconv.Itoa(i)]++
+		}
+		f.expectCounts()
+	}
+	a := f.start(topology("lines", "other"), streams.Config{Address: "a"})
+	write()
+	b := f.start(topology("other", "lines"), streams.Config{Address: "b"})
+	a.awaitTasks(3, 0)
+	b.awaitTasks(3, 0)
+	write()
+	for i := range 20 {
+		var addresses []string
+		for _, in := range []*instance{a, b} {
+			view, err := streams.QueryStore[string, int64](in.App, "other")
+			f.check(err)
+			owner, err := view.Owner(strconv.Itoa(i))
+			f.check(err)
+			addresses = append(addresses, owner.Address)
+		}
+		if addresses[0] != addresses[1] {
+			f.Errorf("the instances locate key %d on %v", i, addresses)
+		}
+	}
+	a.stop()
+	write()
+}
+
+// legacyLeader returns an assignor that gives every member the same assignment, as far as a legacy
+// leader knows its fields.
+func legacyLeader(
+	next func() assign.Assignment,
+) func([]gateway.MemberMetadata) ([][]byte, error) {
+	return func(members []gateway.MemberMetadata) (encoded [][]byte, _ error) {
+		for _, m := range members {
+			s, _ := assign.DecodeSubscription(m.Metadata)
+			a := next()
+			a.Nonce, a.Deferred = s.Nonce, s.Layout != a.Layout
+			encoded = append(encoded, a.Encode(nil))
+		}
+		return encoded, nil
+	}
+}
+
+// legacyLeaderRevokes takes the tasks that read "lines" while they have uncommitted work.
+func legacyLeaderRevokes(f *fixture) {
+	var revoke, entered atomic.Bool
+	processed := make(chan bool, 2) // the task runs again after the leader has left
+	leader := f.newLeader(assign.Subscription{}, legacyLeader(func() assign.Assignment {
+		share := assign.Share{Active: []int{0, 1, 2, 3}}
+		if revoke.Load() {
+			if share.Active = share.Active[2:]; !entered.Swap(true) {
+				select {
+				case <-processed:
+				case <-f.Context().Done():
+				}
+			}
+		}
+		// These are the hashes that the first release computes for wordCount.
+		return assign.Assignment{Share: share,
+			Layout: assign.Layout{Topology: "731cf78fe7cc996", Partitions: "e3df420b17c54045"}}
+	}))
+	in := f.start(wordCountWith(func(line string) []string {
+		processed <- true
+		return strings.Fields(line)
+	}), streams.Config{})
+	leader.admit()
+	in.awaitTasks(4, 0)
+	revoke.Store(true)
+	leader.startJoin()
+	f.await("the next generation", entered.Load)
+	f.write(10)
+	leader.finishJoin()
+	in.awaitTasks(2, 0)
+	if n := in.Metrics().Processed; n != 0 {
+		f.Fatalf("the former owner committed %d records", n)
+	}
+	leader.Leave()
+	f.expectCounts()
+}
+
+func legacyTopologyConflicts(f *fixture) {
+	legacy := assign.Subscription{Layout: assign.Layout{Topology: "another"}, Incumbent: true}
+	leader := f.newLeader(legacy,
+		legacyLeader(func() assign.Assignment { return assign.Assignment{Layout: legacy.Layout} }))
+	in := f.start(wordCount(), streams.Config{})
+	leader.admit()
+	if err := in.wait(); !errors.Is(err, engine.ErrTopologyConflict) {
+		f.Errorf("Run returned %v", err)
+	}
+}
