@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -60,10 +59,7 @@ func (e *Engine) newProducer() error {
 		return err
 	}
 	producer, err := e.gateway.NewProducer(config)
-	if errors.Is(err, gateway.ErrInvalid) {
-		return fmt.Errorf("%w; check that the brokers' transaction.max.timeout.ms is at least %d",
-			err, config.Timeout.Milliseconds())
-	} else if err == nil {
+	if err == nil {
 		e.txn.producer = producer
 	}
 	return err

@@ -115,7 +115,7 @@ func (e *Engine) Step() error {
 // Close commits, leaves the group and saves the stores. A commit that fails for a transient reason
 // is only logged, since the next owner repeats the work.
 func (e *Engine) Close() error {
-	err := e.commit()
+	err := e.explainRejection(e.commit())
 	if (gateway.Retriable(err) || errors.Is(err, gateway.ErrInstanceFenced)) && !isFailure(err) {
 		e.logger.Warn("the last commit failed, so its input will be processed again", "error", err)
 		err = nil

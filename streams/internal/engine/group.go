@@ -220,7 +220,7 @@ func (e *Engine) finishJoin() error {
 		g.joinAt = e.gateway.Now().Add(g.retry.next())
 		return nil
 	case j.err != nil:
-		return joinError(j.err)
+		return j.err
 	}
 	g.valid = false
 	e.stopIfInvalid()
@@ -236,14 +236,6 @@ func (e *Engine) finishJoin() error {
 		return err
 	}
 	return errors.New("the instances disagree about the topology or its partition counts")
-}
-
-func joinError(err error) error {
-	if errors.Is(err, gateway.ErrInvalid) {
-		return fmt.Errorf("%w; check that no other kind of consumer uses the application ID as its "+
-			"group, and that the brokers allow Config.SessionTimeout", err)
-	}
-	return err
 }
 
 // reclaimInstanceID rejoins as a new member after FENCED_INSTANCE_ID. That error does not prove
