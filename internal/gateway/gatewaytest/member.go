@@ -2,6 +2,7 @@ package gatewaytest
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"odradek/internal/gateway"
@@ -39,6 +40,65 @@ func rebalance(s *script) {
 		awaitCommit(2)
 		member.Leave()
 	})
+}
+
+// backgroundJoin checks that a member commits while its join waits for another member, and that a
+// transaction outlasts its generation only if it is renewed.
+func backgroundJoin(s *script) {
+	p := s.topic(1)[0]
+	at := func(offset int64) []gateway.Offset {
+		return []gateway.Offset{{TopicPartition: p, Offset: offset}}
+	}
+	first, second, producer := s.member(""), s.member(""), s.producer(s.name)
+	s.join(first, "a")
+	second.StartJoin([]byte("b"))
+	equal("status during the first join", second.Status(), gateway.Lost)
+	s.awaitStatus(first, gateway.Rebalancing)
+	first.StartJoin([]byte("a"))
+	old := s.awaitJoins(first, second)[1].Generation
+
+	second.StartJoin([]byte("c"))
+	s.awaitStatus(first, gateway.Rebalancing)
+	_, done, _ := second.AwaitJoin(pollInterval)
+	equal("the join ends without the other member", done, false)
+	equal("status during a later join", second.Status(), gateway.Rebalancing)
+	outcome(producer.Commit(old, at(1)), gateway.Committed)
+
+	s.send(producer, p, "renewed")
+	first.StartJoin([]byte("a"))
+	joined := s.awaitJoins(first, second)
+	equal("assignment", string(joined[1].Data), "c of 2")
+	entered, leader := second.Generation()
+	equal("entered generation", entered, joined[1].Generation)
+	equal("the second member leads", leader == entered.MemberID, joined[1].Leader)
+	old.Renewer = renewTo(entered.ID)
+	outcome(producer.Commit(old, at(2)), gateway.Committed)
+	equal("records of the renewed transaction", values(s.read(s.reader(p), p, 2)), "renewed")
+	equal("offset of the renewed transaction", s.committed(p), at(2))
+	old.Renewer = renewTo(old.ID)
+	outcome(producer.Commit(old, at(3)), gateway.Fenced)
+}
+
+// renewTo is a gateway.Renewer with a fixed result.
+type renewTo int32
+
+// Renew implements gateway.Renewer.
+func (id renewTo) Renew(int32) int32 { return int32(id) }
+
+// awaitJoins returns the results of the members' background joins.
+func (s *script) awaitJoins(members ...gateway.Member) []gateway.Assignment {
+	results, done := make([]gateway.Assignment, len(members)), make([]bool, len(members))
+	s.until("the joins end", func() bool {
+		for i, m := range members {
+			if !done[i] {
+				var err error
+				results[i], done[i], err = m.AwaitJoin(0)
+				check(err)
+			}
+		}
+		return !slices.Contains(done, false)
+	})
+	return results
 }
 
 func staticMember(s *script) {
