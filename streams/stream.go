@@ -36,6 +36,11 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 //
 // Stateful steps repartition a stream whose key may have changed. Call Repartition to share one
 // topic among them, to change the parallelism, or if the producer used another partitioner.
+//
+// Joins, and processors that share a store, need co-partitioned inputs: equal partition counts, and
+// equal keys in equal partitions. They stop the application under every [ErrorPolicy] when the keys
+// show that the inputs have different partitioners or key encodings, and log a warning if the keys
+// allow no conclusion.
 func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] {
 	if partitions < 0 {
 		s.topology.builder.Errorf("Repartition: %d partitions; pass a positive count or 0", partitions)

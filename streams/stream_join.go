@@ -72,7 +72,9 @@ func joinStreams[K, L, R, V any](
 		Spec: spec, Store: t.builder.AddStore(graph.Store{Name: name, Format: format}),
 		Left: left.codecs, Right: right.codecs.Value, Combine: combine,
 	}
-	return derive(left, flow.Join(left.port, right.port, step, join.Open, join.Store), false)
+	lefts, rights := flow.Copartitioned(
+		flow.KeyedRecords(left.port, left.codecs.Key), flow.KeyedRecords(right.port, right.codecs.Key))
+	return derive(left, flow.Join(lefts, rights, step, join.Open, join.Store), false)
 }
 
 // joinInput returns the stream partitioned by key, and checks that it can be stored.

@@ -1,9 +1,6 @@
 package streams
 
-import (
-	"odradek/streams/internal/flow"
-	"odradek/streams/internal/table"
-)
+import "odradek/streams/internal/table"
 
 // JoinTable joins each record with the current row of its key. The result has the record's
 // timestamp; updates of the table emit nothing. Records with a null key, a null value or no row are
@@ -29,8 +26,11 @@ func joinTable[K, L, R, Out any](
 ) *Stream[K, Out] {
 	s.topology.requireFunc(j.Kind, j.Valid)
 	in := s.WithCodecs(t.rows.Codecs.Key, nil).partitioned(j.Kind, name, j.IsInner())
-	keyOf := func(r flow.Record[K, L]) (K, bool) { return r.Key, r.NullKey }
-	return derive(in, table.JoinStream(in.port, t.rows, keyOf, j), false)
+	placedWith := s.codecs.Key
+	if s.rekeyed {
+		placedWith = in.codecs.Key
+	}
+	return derive(in, table.JoinByKey(in.port, placedWith, t.rows, j), false)
 }
 
 // JoinTables returns a view with a row for each key that both tables have. An update of either side
@@ -72,8 +72,8 @@ func joinTables[K, L, R, Out any](
 //
 // The join adds the store <name>-subscriptions and the repartition topics <name>-subscriptions and
 // <name>-responses. Results pass through both topics, and are skipped if the left row changes
-// meanwhile. For the join to detect such a change, left's value codec must encode equal values as
-// equal bytes.
+// meanwhile. The right table must be partitioned as by [Stream.Repartition], or the application
+// stops.
 func JoinForeignKey[K, L, F, R, Out any](
 	left *Table[K, L], right *Table[F, R], name string,
 	foreignKey func(K, L) (F, bool), join func(L, R) Out, codec Codec[Out],

@@ -30,6 +30,8 @@ func WithKey[K, V, L any](r Record[K, V], key L, null bool) Record[L, V] {
 type Port[T any] struct {
 	Node      *graph.Node
 	consumers []func(*task.Operator) func(T)
+	// redirect, if set, receives the consumers instead. See intercept.
+	redirect func(*graph.Node, func(*task.Operator) func(T))
 }
 
 // NewPort returns an output of node without consumers.
@@ -40,7 +42,19 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 	if node.Builder != p.Node.Builder {
 		return // AddNode has reported the error
 	}
+	if p.redirect != nil {
+		p.redirect(node, open)
+		return
+	}
 	p.consumers = append(p.consumers, func(op *task.Operator) func(T) { return open(op.For(node)) })
+}
+
+// intercept returns a port that stands for p, but wraps each of its consumers. It adds no node, and
+// wrap receives the consumer's operator.
+func (p *Port[T]) intercept(wrap func(op *task.Operator, consume func(T)) func(T)) *Port[T] {
+	return &Port[T]{Node: p.Node, redirect: func(node *graph.Node, open func(*task.Operator) func(T)) {
+		p.Connect(node, func(op *task.Operator) func(T) { return wrap(op, open(op)) })
+	}}
 }
 
 // Open returns the function that calls the port's consumers in op's task, in order of connection.

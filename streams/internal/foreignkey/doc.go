@@ -8,8 +8,16 @@
 //	left task <--- Response, keyed by the primary key --- right task
 //
 // Responses from different right tasks arrive in any order. Each response therefore carries the
-// [Hash] of the left value that caused it, and the left task discards the response if the row has
-// changed since. That is safe because every change of a left row gets a response of its own.
+// [Hash] of the left value that caused it, and applies if the row still has that hash.
+//
+// Another hash does not prove that the row has changed: its type, its codec or the function of a
+// view may have. The left task then requests a confirmation from the row's current foreign key. The
+// confirmation's hash identifies only that key, and its response applies while the row references
+// the key. The results converge, because all responses for one foreign key come from one task, in
+// order, and because every change of a left row gets a response of its own.
+//
+// Right tasks return hashes without interpreting them, so those of release 0.1 serve confirmations
+// too. Subscriptions keep the hash of the value, which is the only one that its left tasks accept.
 //
 // Start with requests.go.
 package foreignkey

@@ -133,6 +133,8 @@ func (c *coalescer[K, V]) add(change Change[K, V]) {
 		c.undo = append(c.undo, overwritten[V]{i, c.held[i].New, c.held[i].Headers})
 		*c.undoLength++
 		c.held[i].New, c.held[i].Headers = change.New, cloneHeaders(change.Headers)
+	case c.op.Step().Eager:
+		c.release(bytes.Clone(key), &change)
 	case len(c.held) < coalescedKeysMax:
 		change.Headers = cloneHeaders(change.Headers)
 		h := heldChange[K, V]{change, string(key)}
@@ -167,25 +169,20 @@ func (c *coalescer[K, V]) flush() {
 			continue
 		}
 		key = append(key[:0], h.encodedKey...)
-		var value []byte
-		if h.New.Present && c.values != nil && c.op.WritesDeadLetters() {
-			value = tryEncode(c.values, h.New.Value)
-		}
-		c.op.Isolate("update", key, value, h.New.Time, func() { c.emit(h.Change) })
+		c.release(key, &h.Change)
 		c.op.SendFlushed()
 	}
 	clear(c.index)
 	c.held, *c.heldLength, c.compactAt, c.flushed = truncate(c.held, 0), 0, 0, 0
 }
 
-// tryEncode encodes value. It returns nil if the codec fails or panics, so that one value cannot
-// fail the whole flush.
-func tryEncode[V any](codec flow.Codec[V], value V) []byte {
-	defer func() { _ = recover() }() // the step that encodes the value reports the failure
-	if data, err := codec.Append([]byte{}, value); err == nil {
-		return data
+// release emits a change, which fails independently of the step.
+func (c *coalescer[K, V]) release(key []byte, change *Change[K, V]) {
+	var value []byte
+	if change.New.Present && c.values != nil && c.op.WritesDeadLetters() {
+		value = flow.TryEncode(c.values, nil, change.New.Value)
 	}
-	return nil
+	c.op.Isolate("update", key, value, change.New.Time, func() { c.emit(*change) })
 }
 
 // cloneHeaders keeps a held change from retaining the fetch response that it came from.

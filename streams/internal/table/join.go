@@ -87,7 +87,8 @@ func Join[K, L, R, Out any](
 	if j.leftOptional {
 		right.Need(OldRows)
 	}
-	out.Port = flow.Join(left.Port, right.Port, j.Kind,
+	lefts, rights := flow.Copartitioned(left.keyed(), right.keyed())
+	out.Port = flow.Join(lefts, rights, j.Kind,
 		func(op *task.Operator, emit func(Change[K, Out])) (func(Change[K, L]), func(Change[K, R])) {
 			return joinChanges(j, right.OpenLookup(op), needs, emit),
 				joinChanges(mirrored(j), left.OpenLookup(op), needs, emit)
@@ -109,6 +110,15 @@ func joinChanges[K, L, R, Out any](
 			emit(out)
 		}
 	}
+}
+
+// JoinByKey joins each record with the current row of its own key. The codec is the one with which
+// the stream was partitioned.
+func JoinByKey[K, L, R, Out any](
+	in *flow.Port[flow.Record[K, L]], codec flow.Codec[K], right Table[K, R], j *Joiner[L, R, Out],
+) *flow.Port[flow.Record[K, Out]] {
+	records := flow.KeyedRecords(in, codec)
+	return JoinStream(flow.LookingUp(records, right.keyed()), right, records.Key, j)
 }
 
 // JoinStream joins each record with the current row of the key that selectKey returns.

@@ -65,6 +65,14 @@ type Table[K, V any] struct {
 	Stores     []*graph.Store
 }
 
+// keyed returns the table as an input of a join by key.
+func (t Table[K, V]) keyed() flow.Keyed[K, Change[K, V]] {
+	return flow.Keyed[K, Change[K, V]]{
+		Port: t.Port, Codec: t.Codecs.Key, Stores: t.Stores,
+		Key: func(c Change[K, V]) (K, bool) { return c.Key, false },
+	}
+}
+
 // ToStream emits the new row of each change, with a null value for a deletion.
 func ToStream[K, V any](in Table[K, V]) *flow.Port[flow.Record[K, V]] {
 	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(Change[K, V]) {

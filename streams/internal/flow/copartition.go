@@ -1,0 +1,132 @@
+package flow
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/internal/manifest"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
+)
+
+// Keyed is an input of a step that needs equal keys of all its inputs in the same task.
+type Keyed[K, T any] struct {
+	Port *Port[T]
+	// Codec is the codec with which the keys are expected to have been partitioned.
+	Codec Codec[K]
+	// Key returns an item's key. It is nil for the requests of a foreign-key join, which the library
+	// has partitioned with Codec.
+	Key func(T) (key K, null bool)
+	// Stores lists the stores that hold the input's earlier keys.
+	Stores []*graph.Store
+}
+
+// KeyedRecords returns a stream as a Keyed.
+func KeyedRecords[K, V any](in *Port[Record[K, V]], codec Codec[K]) Keyed[K, Record[K, V]] {
+	key := func(r Record[K, V]) (K, bool) { return r.Key, r.NullKey }
+	return Keyed[K, Record[K, V]]{Port: in, Codec: codec, Key: key}
+}
+
+// Copartitioned returns the ports to which a join connects, so that its keys are checked. The type
+// placement describes the check.
+func Copartitioned[K, L, R any](left Keyed[K, L], right Keyed[K, R]) (*Port[L], *Port[R]) {
+	join := new(int)
+	return left.checked(join, "left"), right.checked(join, "right")
+}
+
+// LookingUp is Copartitioned for a join that reads its right input only through lookups.
+func LookingUp[K, L, R any](left Keyed[K, L], right Keyed[K, R]) *Port[L] {
+	lefts, rights := Copartitioned(left, right)
+	connect := func(join *graph.Node, open func(*task.Operator) func(L)) {
+		lefts.Connect(join, open)
+		rights.Connect(join, func(*task.Operator) func(R) { return func(R) {} })
+	}
+	return &Port[L]{Node: lefts.Node, redirect: connect}
+}
+
+// Sharing returns the port to which a processor connects, so that its keys are checked against
+// those of the other topics that feed its stores. Keys of different Go types are not compared.
+func Sharing[K, V any](
+	in *Port[Record[K, V]], codec Codec[K], stores []*graph.Store,
+) *Port[Record[K, V]] {
+	for _, s := range stores {
+		keyed, b := KeyedRecords(in, codec), in.Node.Builder
+		in = in.intercept(func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
+			if len(b.Feeders(s)) < 2 {
+				return consume
+			}
+			return keyed.open(op, s, processorRole, consume)
+		})
+	}
+	return in
+}
+
+func (k Keyed[K, T]) checked(group any, role string) *Port[T] {
+	return k.Port.intercept(func(op *task.Operator, consume func(T)) func(T) {
+		return k.open(op, group, role, consume)
+	})
+}
+
+// processorRole is the role of a processor's input. Those of a join are "left" and "right".
+const processorRole = "processor"
+
+// placementKey identifies a placement among the values that a task's operators share.
+type placementKey[K any] struct{ group any }
+
+// open adds the input's origins to the placement of its group, and returns consume with the check.
+func (k Keyed[K, T]) open(op *task.Operator, group any, role string, consume func(T)) func(T) {
+	origins := k.Port.Node.Origins()
+	count := op.PartitionCount(origins[0].Topic.Name)
+	if count < 2 || k.Codec == nil {
+		return consume
+	}
+	p := task.Shared(op, placementKey[K]{group}, func() *placement[K] {
+		return newPlacement[K](op, count, role == processorRole)
+	})
+	var inputs []*placedInput[K]
+	for _, origin := range origins {
+		in := &placedInput[K]{Origin: origin, codec: k.Codec, codecName: CodecName(k.Codec, true)}
+		if in.certain = k.Key == nil || repartitionedWith(origin, in.codecName); !in.certain {
+			// The name omits the step, so that a chain of joins needs few variables.
+			in.evidence = (*evidence)(op.Durable(fmt.Sprint("placement/", role, "/", origin.Topic.Name,
+				"/", count, "/", origin.Processed, "/", in.codecName), 0))
+		}
+		inputs = append(inputs, in)
+	}
+	// Stored keys have no origin. They are attributed to one that can have misplaced them.
+	uncertain := slices.IndexFunc(inputs, func(in *placedInput[K]) bool { return !in.certain })
+	inputs[max(uncertain, 0)].openStores(op, k.Stores)
+	p.inputs = append(p.inputs, inputs...)
+	return func(item T) {
+		if *p.started == 0 {
+			p.start()
+		}
+		in := currentInput(op, inputs)
+		if in != nil && k.Key != nil && !p.trusted && !p.settled(in) {
+			if key, null := k.Key(item); !null {
+				p.observe(in, key)
+			}
+		}
+		if *p.unverified != 0 {
+			p.verify()
+		}
+		consume(item)
+	}
+}
+
+// repartitionedWith reports whether the library has placed all keys, with the named codec.
+func repartitionedWith(origin graph.Origin, codecName string) bool {
+	return !origin.Processed && !slices.ContainsFunc(origin.Placed, func(t *graph.Topic) bool {
+		return t.Format.Kind != manifest.Records || t.Format.Key != codecName
+	})
+}
+
+// currentInput returns the input from which the current item comes, or nil if that is unknown.
+func currentInput[K any](op *task.Operator, inputs []*placedInput[K]) *placedInput[K] {
+	for _, in := range inputs {
+		if len(inputs) == 1 || in.Topic.Name == op.Step().Topic {
+			return in
+		}
+	}
+	return nil
+}

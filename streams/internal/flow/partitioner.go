@@ -1,0 +1,106 @@
+package flow
+
+import (
+	"hash/crc32"
+	"hash/fnv"
+	"math/bits"
+	"strings"
+
+	"odradek/internal/gateway"
+)
+
+// partitioners is a set of the default partitioners of common Kafka clients.
+type partitioners uint8
+
+const (
+	murmur2 partitioners = 1 << iota
+	crc
+	fnv1a
+
+	allPartitioners = murmur2 | crc | fnv1a
+)
+
+// partition returns the partition that the first partitioner of the set selects.
+func (set partitioners) partition(key []byte, count int32) int32 {
+	switch {
+	case set&murmur2 != 0:
+		return gateway.Partition(key, count)
+	case set&crc != 0:
+		return int32(crc32.ChecksumIEEE(key) % uint32(count))
+	}
+	h := fnv.New32a()
+	h.Write(key)
+	partition := int32(h.Sum32()) % count
+	return max(partition, -partition)
+}
+
+// placing returns the partitioners of the set that can place key in partition. A nil key, which
+// stands for one that could not be encoded, has none. librdkafka places an empty key at random.
+func (set partitioners) placing(key []byte, partition, count int32) (placing partitioners) {
+	for p := murmur2; p <= set && key != nil; p <<= 1 {
+		if set&p != 0 && (p.partition(key, count) == partition || p == crc && len(key) == 0) {
+			placing |= p
+		}
+	}
+	return placing
+}
+
+// String names the partitioners.
+func (set partitioners) String() string {
+	if set == 0 {
+		return "an unknown partitioner"
+	}
+	var names []string
+	for i, name := range [...]string{"Java's murmur2", "librdkafka's CRC-32", "Sarama's FNV-1a"} {
+		if set&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, " or ")
+}
+
+// evidence summarizes the keys that one input of a task has had. It is persisted:
+//
+//	| unused: 1 | bitmap of key hashes: 59 | stores sampled: 1 | partitioners ruled out: 3 |
+type evidence int64
+
+const (
+	sampledFlag evidence = 1 << 3
+	bitmapShift          = 4
+	bitmapBits           = 59
+)
+
+// coincidenceOdds sets when a partitioner counts as established: the odds must be at least this
+// high against an unrelated partitioner having placed all the keys in the same way.
+const coincidenceOdds = 1 << 16
+
+// keysToEstablish returns the number of distinct keys that establish a partitioner. The partition
+// count is at least 2.
+func keysToEstablish(count int32) (keys int) {
+	for odds := int64(1); odds < coincidenceOdds; odds *= int64(count) {
+		keys++
+	}
+	return keys
+}
+
+// candidates returns the partitioners that can have placed all the keys.
+func (e evidence) candidates() partitioners { return allPartitioners &^ partitioners(e) }
+
+// keys returns a lower bound of the number of distinct keys.
+func (e evidence) keys() int { return bits.OnesCount64(uint64(e) >> bitmapShift) }
+
+// with adds a key that the given partitioners can have placed. It counts up to keysMax keys.
+func (e evidence) with(key []byte, placing partitioners, keysMax int) evidence {
+	if e.keys() < keysMax {
+		h := fnv.New64a()
+		h.Write(key)
+		e |= 1 << (bitmapShift + h.Sum64()%bitmapBits)
+	}
+	return e | evidence(allPartitioners&^placing)
+}
+
+// established reports whether the candidates are more than a coincidence. FNV-1a alone never is:
+// its low bits follow those of the key, so it long agrees with partitioners such as an ID modulo 4.
+func (e evidence) established(keysMin int) bool {
+	return e.keys() >= keysMin && e.candidates()&^fnv1a != 0
+}

@@ -1,0 +1,38 @@
+package flow
+
+// NormalizeKey returns the codec's own encoding of an encoded key. It returns a key that the codec
+// rejects unchanged.
+func (c Codecs[K, V]) NormalizeKey(encoded []byte) []byte {
+	if named, ok := c.Key.(Named); encoded == nil || ok && named.CodecName(false) == "bytes" {
+		return encoded
+	}
+	if key, ok := tryDecode(c.Key, encoded); ok {
+		if normalized := TryEncode(c.Key, nil, key); normalized != nil {
+			return normalized
+		}
+	}
+	return encoded
+}
+
+// keyCodec gives access to the key codec of a store's Schema, whose value type is unknown.
+func (c Codecs[K, V]) keyCodec() Codec[K] { return c.Key }
+
+// TryEncode encodes value, reusing buffer, which may be nil. It returns nil if the codec fails or
+// panics.
+func TryEncode[T any](codec Codec[T], buffer []byte, value T) []byte {
+	defer func() { _ = recover() }() // a step that needs the encoding reports the failure
+	if buffer == nil {
+		buffer = []byte{}
+	}
+	if encoded, err := codec.Append(buffer[:0], value); err == nil {
+		return encoded
+	}
+	return nil
+}
+
+// tryDecode reports false if the codec fails or panics, or if the key is null.
+func tryDecode[K any](codec Codec[K], encoded []byte) (key K, ok bool) {
+	defer func() { _ = recover() }() // a step that needs the key reports the failure
+	key, err := codec.Decode(encoded)
+	return key, err == nil && !NullOf[K]().Is(key)
+}

@@ -1,0 +1,53 @@
+package graph
+
+import (
+	"slices"
+
+	"odradek/internal/manifest"
+)
+
+// Origin is a topic from which records reach a node within its task.
+type Origin struct {
+	Topic *Topic
+	// Placed lists the topics whose producers chose the records' partitions. It differs from Topic
+	// for the responses of a foreign-key join, which return to the partitions of its left table.
+	Placed []*Topic
+	// Processed is set if records pass through a processor, which may have changed their keys.
+	Processed bool
+}
+
+// Origins returns the origins of the node's output.
+func (n *Node) Origins() (origins []Origin) {
+	for _, t := range sources([]*Node{n}) {
+		o := Origin{Topic: t, Placed: []*Topic{t}}
+		if t.Format.Kind == manifest.Responses {
+			o.Placed = nil
+			requests := n.Builder.writer(t).Parents[0].Reads
+			for _, left := range n.Builder.writer(requests).Origins() {
+				o.Placed, o.Processed = append(o.Placed, left.Placed...), o.Processed || left.Processed
+			}
+		}
+		o.Processed = o.Processed || slices.ContainsFunc(n.Builder.nodes, func(p *Node) bool {
+			return p.Kind == "Process" && slices.Contains(sources([]*Node{p}), t) && n.follows(p)
+		})
+		origins = append(origins, o)
+	}
+	return origins
+}
+
+// follows reports whether other is n or one of its ancestors.
+func (n *Node) follows(other *Node) bool {
+	reached := map[*Node]bool{other: true}
+	for _, m := range n.Builder.nodes[other.ID+1:] {
+		reached[m] = slices.ContainsFunc(m.Parents, func(p *Node) bool { return reached[p] })
+	}
+	return reached[n]
+}
+
+// writer returns the node that writes a repartition topic.
+func (b *Builder) writer(t *Topic) *Node {
+	return b.nodes[slices.IndexFunc(b.nodes, func(n *Node) bool { return n.Writes == t })]
+}
+
+// Feeders returns the topics whose records reach the nodes that use a store.
+func (b *Builder) Feeders(s *Store) []*Topic { return sources(users(b.nodes, s)) }
