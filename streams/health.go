@@ -32,7 +32,7 @@ const (
 // An instance becomes ready once it is running and has restored the tasks that it is about to take
 // over, so a rolling restart waits for that. It stays ready through later rebalances and restores,
 // because its other tasks keep running. It is not ready while it is starting, disconnected, stalled
-// or stopping. Do not use the handler as a liveness probe: a restart does not end a broker's outage.
+// or stopping. Do not use the handler as a liveness probe: a restart does not end an outage.
 func (a *App) ReadinessHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -152,6 +152,9 @@ func (m *monitor) notify(listener func(from, to State)) {
 func (m *monitor) published(index int, v *engine.View) {
 	m.update(func() {
 		t := &m.threads[index]
+		if !t.joined && v.Rebalances > 0 {
+			*t = threadHealth{} // the outage that delayed the start is over, whatever the last probe found
+		}
 		t.phase, t.joined, t.stall = phaseOf(v), v.Rebalances > 0, v.Stall
 		t.warmingUp = slices.ContainsFunc(v.Tasks, func(s engine.TaskStatus) bool { return s.Warmup })
 	})

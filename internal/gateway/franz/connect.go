@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
@@ -57,7 +57,7 @@ func (g *Gateway) diagnose(ctx context.Context, cause error) string {
 	if tlsAlert(cause) {
 		return "check the client certificate, the server name and the versions in the TLS options"
 	}
-	if mechanisms, _ := g.admin.OptValue(kgo.SASL).([]sasl.Mechanism); len(mechanisms) == 0 {
+	if mechanisms := reflect.ValueOf(g.admin.OptValue(kgo.SASL)); mechanisms.Len() == 0 {
 		for _, seed := range g.admin.SeedBrokers() {
 			r, err := kmsg.NewPtrSASLHandshakeRequest().RequestWith(ctx, seed)
 			if err == nil && r.ErrorCode == kerr.UnsupportedSaslMechanism.Code {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/node/nodetest"
 )
@@ -86,10 +87,15 @@ func TestProxyWithoutBrokerIsRetriable(t *testing.T) {
 			calls.Go(func() {
 				_, err := g.CountBrokers()
 				wantText(t, name, err, c.remedy)
-				for up.Store(true); gateway.Retriable(err); time.Sleep(metadataInterval) {
-					_, err = g.CountBrokers()
+				if !gateway.Retriable(err) {
+					t.Errorf("%s: got %v, want a retriable error", name, err)
 				}
-				wantError(t, name, err, nil)
+				up.Store(true)
+				wantError(t, name, wait.Retry(t.Context(), metadataInterval, time.Minute, gateway.Retriable,
+					func() error {
+						_, err := g.CountBrokers()
+						return err
+					}), nil)
 			})
 		}
 	}

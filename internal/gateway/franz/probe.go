@@ -33,8 +33,8 @@ func (g *Gateway) NewProbe() (*Probe, error) {
 func (p *Probe) Close() { p.client.Close() }
 
 // Check contacts the group's coordinator and the partitions' leaders. It returns the partitions
-// that no leader serves, with the causes, and an error if no coordinator serves the group. It blocks
-// for a little more than one request timeout at most.
+// that no leader serves, with the causes, and an error if no coordinator serves the group. It
+// blocks for a little more than one request timeout at most.
 func (p *Probe) Check(
 	ctx context.Context, group string, partitions []gateway.TopicPartition,
 ) (failed map[gateway.TopicPartition]error, err error) {

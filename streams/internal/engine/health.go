@@ -122,8 +122,8 @@ func (e *Engine) mayCommit(t *assigned) bool {
 // Reads returns the partitions that a task of the view needs in its current state: its inputs if it
 // is active, and its changelogs unless it is running.
 func (v *View) Reads(t TaskStatus) (partitions []gateway.TopicPartition) {
-	if t.Active {
-		partitions = v.layout.inputs(t.index)
+	if index := slices.Index(v.layout.ids, t.ID); t.Active && index >= 0 {
+		partitions = slices.Clone(v.layout.inputs(index))
 	}
 	if !t.Running {
 		for _, s := range v.layout.graph.Subtopologies[t.ID.Subtopology].Stores {

@@ -45,8 +45,6 @@ type TaskStatus struct {
 	// Lag counts input offsets if the task is running, and otherwise changelog offsets.
 	Lag        int64
 	StreamTime int64
-
-	index int // in layout.ids
 }
 
 // ReadableStore is an up-to-date partition of a store.
@@ -125,7 +123,7 @@ func (e *Engine) updateView(now time.Time) {
 
 func (e *Engine) status(t *assigned) TaskStatus {
 	s := TaskStatus{ID: t.id, Active: t.role == active, Warmup: t.role == warmup,
-		StreamTime: task.NoTime, index: t.index}
+		StreamTime: task.NoTime}
 	if t.runner == nil {
 		s.Lag = e.restoreLag(t)
 		return s
