@@ -83,7 +83,7 @@ func (q queryTarget) read(partition int32, visit func(store.Committed) error) er
 				return visit(s.Committed)
 			}
 		}
-		if !v.Assigned || slices.Contains(q.owned(v), partition) {
+		if !v.Settled || slices.Contains(q.owned(v), partition) {
 			err = ErrUnavailable
 		}
 	}
@@ -93,7 +93,7 @@ func (q queryTarget) read(partition int32, visit func(store.Committed) error) er
 // localPartitions returns the partitions that the instance owns, in ascending order.
 func (q queryTarget) localPartitions() (partitions []int32, err error) {
 	for v := range q.app.views {
-		if !v.Assigned && !q.spec.Global {
+		if !v.Settled && !q.spec.Global {
 			return nil, ErrUnavailable
 		}
 		partitions = append(partitions, q.owned(v)...)
@@ -132,7 +132,7 @@ func ownerOf[K any](q queryTarget, codec flow.Codec[K], key K) (owner Owner, err
 		switch {
 		case slices.Contains(q.owned(v), partition):
 			return Owner{Address: q.app.config.Address, Local: true}, nil
-		case v.Assigned:
+		case v.Settled:
 			owner.Address = v.Owner(engine.TaskID{Subtopology: q.sub.ID, Partition: partition})
 		default:
 			err = ErrUnavailable

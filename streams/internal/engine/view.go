@@ -17,6 +17,9 @@ type View struct {
 	// Assigned means that the engine has an assignment and is not rebalancing.
 	Assigned bool
 	Tasks    []TaskStatus
+	// Settled means that queries can rely on Tasks and Owner. It stays set during a rebalance, except
+	// while tasks are between two owners.
+	Settled bool
 	// GlobalLag is the number of offsets that global stores have yet to apply.
 	GlobalLag int64
 	// UnassignedTasks is the number of the group's tasks that no member can run.
@@ -102,7 +105,7 @@ func (e *Engine) updateView(now time.Time) {
 	if e.layout == nil {
 		return
 	}
-	v.UnassignedTasks = e.unassignedTasks()
+	v.Settled, v.UnassignedTasks = e.group.settled(), e.unassignedTasks()
 	for _, t := range e.tasks {
 		v.Tasks = append(v.Tasks, e.status(t))
 	}
