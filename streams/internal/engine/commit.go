@@ -76,9 +76,9 @@ func (e *Engine) commitDue(now time.Time) bool {
 		(e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty))
 }
 
-// commitOrPostpone is the periodic commit. Without a transaction, the coordinator accepts no offsets
-// between the start of a generation and its assignment, which takes a session timeout if the leader
-// has crashed. The tasks keep running meanwhile, and a later commit includes their work.
+// commitOrPostpone is the periodic commit. Without a transaction, the coordinator accepts no
+// offsets between the start of a generation and its assignment, which takes a session timeout if
+// the leader has crashed. The tasks keep running meanwhile, and a later commit includes their work.
 func (e *Engine) commitOrPostpone() error {
 	j := e.group.join
 	if !e.config.AtLeastOnce || j == nil || e.txn.full() {

@@ -21,9 +21,9 @@ func TestRebalances(t *testing.T) {
 	atLeastOnce := streams.Config{AtLeastOnce: true}
 	scenarios(t, map[string]func(*fixture){
 		"a slow member":                  func(f *fixture) { slowMember(f, streams.Config{}) },
-		"a slow member, at least once":   func(f *fixture) { slowMember(f, atLeastOnce) },
+		"a slow member at least once":    func(f *fixture) { slowMember(f, atLeastOnce) },
 		"a hung leader":                  func(f *fixture) { hungLeader(f, streams.Config{}) },
-		"a hung leader, at least once":   func(f *fixture) { hungLeader(f, atLeastOnce) },
+		"a hung leader at least once":    func(f *fixture) { hungLeader(f, atLeastOnce) },
 		"reordered pipelines":            reorderedPipelines,
 		"a legacy leader revokes a task": legacyLeaderRevokes,
 		"a legacy topology conflicts":    legacyTopologyConflicts,
