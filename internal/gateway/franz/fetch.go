@@ -177,7 +177,9 @@ func (r *reader) fetchRequest(cursors []*cursor, wait time.Duration) *kmsg.Fetch
 	return request
 }
 
-func (r *reader) applyFetch(cursors []*cursor, response *kmsg.FetchResponse, requestedAt time.Time) {
+func (r *reader) applyFetch(
+	cursors []*cursor, response *kmsg.FetchResponse, requestedAt time.Time,
+) {
 	type key struct { // a response has topic names or topic IDs, depending on its version
 		topic     string
 		topicID   [16]byte

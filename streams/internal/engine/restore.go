@@ -10,6 +10,7 @@ import (
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
+	"odradek/streams/internal/topics"
 )
 
 // global is a global store. Each has its own restorer, since two may read the same topic.
@@ -34,6 +35,12 @@ func (e *Engine) newRestorer() (*replica.Restorer, error) {
 	c := &e.config
 	return &replica.Restorer{
 		Gateway: e.gateway, Reader: reader, Logger: c.Logger, Lock: c.Lock,
+		Application: c.Graph.Application,
+		Topics:      func() *topics.Set { return e.layout.Set },
+		Active: func(s *replica.Store) bool {
+			return slices.ContainsFunc(e.tasks,
+				func(t *assigned) bool { return t.role == active && slices.Contains(t.stores, s) })
+		},
 		Applied: func(s *replica.Store, records []store.Record) {
 			e.totals.Restored += int64(len(records))
 			if s.Spec.Global {
@@ -77,6 +84,7 @@ func (e *Engine) loadGlobals() (err error) {
 
 // pollChangelogs advances restoring tasks, standbys and global stores.
 func (e *Engine) pollChangelogs(timeout time.Duration) (err error) {
+	e.warnOfConfigs()
 	if e.restoreBusy, err = e.changelogs.Poll(timeout); err != nil {
 		return err
 	}
@@ -88,6 +96,15 @@ func (e *Engine) pollChangelogs(timeout time.Duration) (err error) {
 		e.restoreBusy = e.restoreBusy || progress
 	}
 	return nil
+}
+
+// warnOfConfigs logs each warning about topic configs once, however often the layout is replaced.
+func (e *Engine) warnOfConfigs() {
+	for _, warning := range e.layout.Configs.Warnings {
+		if e.logger.last[warning].IsZero() {
+			e.logger.warnLimited(warning)
+		}
+	}
 }
 
 func (e *Engine) restoreLag(t *assigned) (offsets int64) {
@@ -116,8 +133,8 @@ func (e *Engine) reportRestore(p *restoreProgress, remaining int64, kind string,
 	case now.Sub(p.loggedAt) < logInterval, p.total <= assign.LagMax && elapsed < time.Second:
 		return
 	case remaining == p.remaining:
-		e.logger.Warn("restore is stalled; check the changelog for an offline partition, an open "+
-			"transaction or lost records", kind, of.String(), "remaining", remaining)
+		e.logger.Warn("restore is stalled; check the changelog for an offline partition or an open "+
+			"transaction", kind, of.String(), "remaining", remaining)
 	default:
 		e.logger.Info("restoring state", kind, of.String(), "offsets", p.total, "remaining", remaining)
 	}

@@ -1,20 +1,17 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
 	"odradek/internal/gateway"
-	"odradek/streams/internal/assign"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"
 	"odradek/streams/state"
 )
-
-// checkpointAgeMax is the maximum age of a checkpoint from which a lagging store may catch up. It
-// leaves half of the tombstone retention as a margin for the restore and for clock skew.
-const checkpointAgeMax = topics.TombstoneRetention / 2
 
 // Locker has the methods of sync.Locker.
 type Locker interface {
@@ -31,65 +28,91 @@ type Restorer struct {
 	// Applied is called after records have been applied, and Cleared before a store is emptied.
 	Applied func(*Store, []store.Record)
 	Cleared func(*Store)
+	// Application is the application ID, for error messages.
+	Application string
+	// Topics returns the current topics, and Active whether a store's task is active here.
+	Topics func() *topics.Set
+	Active func(*Store) bool
 
-	logs    map[gateway.TopicPartition]*changelog
-	records []store.Record
+	suspects []*changelog // the followed changelogs that may end before their committed end
+	logs     map[gateway.TopicPartition]*changelog
+	records  []store.Record
 }
 
 // Follow starts to read a store's changelog. It first discards local state that the changelog
 // cannot bring up to date. The restore target is at least the current high watermark, so the
-// restore waits for open transactions to end.
+// restore waits for open transactions to end. Follow fails with ErrRecordsMissing if the changelog
+// lacks records that a task's store needs.
 func (r *Restorer) Follow(s *Store) error {
-	var partitions []gateway.TopicPartition
-	for _, l := range s.logs {
-		partitions = append(partitions, l.TopicPartition)
-	}
-	starts, err := r.Gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	starts, ends, err := r.boundaries(s)
 	if err != nil {
+		s.logs[0].shortfall.checks = 0 // a former leader may be the only reachable broker
 		return err
 	}
-	ends, err := r.Gateway.ListOffsets(gateway.HighWatermark, partitions)
-	if err != nil {
-		return err
-	}
-	now := r.Gateway.Now()
+	now, reason := r.Gateway.Now(), ""
 	for i, l := range s.logs {
 		l.target = max(ends[i], l.committedEnd)
-		if reason := l.unusable(starts[i], now); reason != "" {
-			if err := r.Discard(s, reason); err != nil {
-				return err
-			}
+		if err := r.checkEnd(l, ends[i], now); err != nil {
+			return err
 		}
+		if err := r.checkStart(l, starts[i]); err != nil {
+			return err
+		}
+		reason = cmp.Or(reason, l.unusable(starts[i]))
+	}
+	if reason != "" {
+		if err := r.Discard(s, reason); err != nil {
+			return err
+		}
+	}
+	if s.following {
+		return nil
 	}
 	if r.logs == nil {
 		r.logs = map[gateway.TopicPartition]*changelog{}
 	}
+	s.following, s.fresh = true, true
 	for i, l := range s.logs {
 		if l.checkpoint.Offset == 0 {
 			l.checkpoint = state.Checkpoint{Offset: starts[i], TopicID: l.topicID, Time: now.UnixMilli()}
+		} else {
+			s.fresh = false
 		}
-		if !s.following {
-			r.logs[l.TopicPartition] = l
-			r.Reader.Assign(l.TopicPartition, l.checkpoint.Offset)
-		}
+		l.tombstones = tombstones{previous: l.tombstones.previous}
+		r.logs[l.TopicPartition] = l
+		r.Reader.Assign(l.TopicPartition, l.checkpoint.Offset)
 	}
-	s.following = true
 	return nil
 }
 
+// boundaries returns the log start offsets and high watermarks of a store's changelogs.
+func (r *Restorer) boundaries(s *Store) (starts, ends []int64, err error) {
+	var partitions []gateway.TopicPartition
+	for _, l := range s.logs {
+		if r.Topics().IDs[l.Topic] != l.topicID {
+			return nil, nil, fmt.Errorf("restore store %q from %s: %w",
+				s.Spec.Name, l.Topic, gateway.ErrUnknownTopic)
+		}
+		partitions = append(partitions, l.TopicPartition)
+	}
+	if starts, err = r.Gateway.ListOffsets(gateway.LogStartOffset, partitions); err != nil {
+		return nil, nil, err
+	}
+	ends, err = r.Gateway.ListOffsets(gateway.HighWatermark, partitions)
+	return starts, ends, err
+}
+
 // unusable returns why the changelog cannot bring the local state up to date, or "".
-func (l *changelog) unusable(logStartOffset int64, now time.Time) string {
-	c := l.checkpoint
-	switch {
+func (l *changelog) unusable(logStartOffset int64) string {
+	switch c := l.checkpoint; {
 	case c.Offset == 0:
 	case c.TopicID != l.topicID:
 		return "it belongs to another cluster or to a deleted topic"
-	case c.Offset < logStartOffset || c.Offset > l.target:
+	case c.Offset < logStartOffset || c.Offset > l.target && !l.shortfall.suspected:
 		return "its checkpoint is outside the changelog"
-	case c.Offset == l.target || c.Offset == l.committedEnd && c.Offset+1 == l.target:
-		// The store lacks at most a transaction marker, so it is usable however old its checkpoint is.
-	case now.Sub(time.UnixMilli(c.Time)) > checkpointAgeMax:
-		return "compaction may have removed tombstones that it lacks"
+	case c.Time == unverified || l.tombstones.doubtEnd > 0:
+		return "compaction may have removed tombstones that it lacks; if this recurs, raise the " +
+			"delete.retention.ms of " + l.Topic
 	}
 	return ""
 }
@@ -127,7 +150,8 @@ func (r *Restorer) Lag(s *Store) (offsets int64) {
 }
 
 // Poll applies the changelog records that arrive within timeout, and reports whether any arrived.
-// It unfollows a store whose position is out of range; the caller must then call Follow again.
+// It unfollows a store that needs Follow's checks again, such as one whose position is out of
+// range; the caller must then call Follow.
 func (r *Restorer) Poll(timeout time.Duration) (progress bool, err error) {
 	if len(r.logs) == 0 {
 		return false, nil
@@ -146,11 +170,15 @@ func (r *Restorer) Poll(timeout time.Duration) (progress bool, err error) {
 			}
 		}
 	}
+	r.reviewSuspects()
 	return len(batches) > 0, err
 }
 
 func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	s := l.store
+	if r.doubt(l, batch) && !s.fresh && r.repeat(s) {
+		return nil
+	}
 	r.records = r.records[:0]
 	for _, record := range batch.Records {
 		if record.Key != nil {
@@ -159,18 +187,27 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 		}
 	}
 	defer clear(r.records)
-	l.checkpoint.Offset = batch.Next
-	if lag, _ := r.Reader.Lag(l.TopicPartition); batch.Next >= l.target && lag <= assign.LagMax {
-		l.checkpoint.Time = r.Gateway.Now().UnixMilli()
+	l.advance(batch)
+	if batch.LastStableOffset >= l.committedEnd {
+		l.shortfall = shortfall{}
+	}
+	if err := r.write(l, r.records); err != nil {
+		return err
+	}
+	r.Applied(s, r.records)
+	return r.verify(s)
+}
+
+// write applies records and the changelog's checkpoint to its store.
+func (r *Restorer) write(l *changelog, records []store.Record) error {
+	s, checkpoint := l.store, l.checkpoint
+	if l.tombstones.doubtEnd > 0 {
+		checkpoint.Time = unverified
 	}
 	if s.global != nil {
 		s.global.partition = l.Partition
 	}
 	r.Lock.Lock()
-	err := s.Restore(r.records, l.checkpoint)
-	r.Lock.Unlock()
-	if err == nil {
-		r.Applied(s, r.records)
-	}
-	return DiskError(err)
+	defer r.Lock.Unlock()
+	return DiskError(s.Restore(records, checkpoint))
 }

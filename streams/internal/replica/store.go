@@ -24,6 +24,8 @@ type Store struct {
 	logs      []*changelog
 	global    *globalBackend // nil unless Spec.Global
 	following bool
+	fresh     bool // the current restore began with an empty store and has not reached its target
+	repeats   int  // restores that were repeated for lost tombstones since the store last caught up
 }
 
 // changelog is one partition from which a store is restored.
@@ -36,6 +38,10 @@ type changelog struct {
 	committedEnd int64
 	// target is the offset that the current restore must reach.
 	target int64
+	// logStartOffset is the highest one that a warning has reported.
+	logStartOffset int64
+	shortfall      shortfall
+	tombstones     tombstones
 }
 
 // Open opens the store that spec describes. For a global store, at.Partition is 0.
@@ -83,6 +89,9 @@ func (s *Store) Following() bool { return s.following }
 func (s *Store) Remaining() (offsets int64) {
 	for _, l := range s.logs {
 		offsets += max(l.target-l.checkpoint.Offset, 0)
+		if l.shortfall.suspected {
+			offsets = max(offsets, 1)
+		}
 	}
 	return offsets
 }
