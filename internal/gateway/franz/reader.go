@@ -205,8 +205,11 @@ func (r *reader) requestFailed(err error) {
 		r.err = err
 	} else if time.Since(r.lastWarning) > warningInterval && r.ctx.Err() == nil {
 		r.lastWarning = time.Now()
-		r.gateway.logger.Warn("fetch failed and will be retried; check the brokers, and on a slow "+
-			"network raise kgo.RequestTimeoutOverhead", "error", err)
+		message := "fetch failed and will be retried"
+		if timedOut(err) {
+			message += "; if the network is slow, raise kgo.RequestTimeoutOverhead"
+		}
+		r.gateway.logger.Warn(message, "error", err)
 	}
 }
 

@@ -37,9 +37,12 @@ func Cases() []Case {
 		newCase("fenced-producer", fencedProducer),
 		newCase("interleaved-producers", interleavedProducers),
 		newCase("record-too-large", recordTooLarge),
+		newCase("batch-limits", batchLimits),
+		newCase("rejected-records", rejectedRecords),
 		newCase("rebalance", rebalance),
 		newCase("static-member", staticMember),
 		newCase("failed-join", failedJoin),
+		newCase("background-join", backgroundJoin),
 	}
 }
 

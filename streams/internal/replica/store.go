@@ -13,8 +13,7 @@ import (
 )
 
 // ErrDisk is wrapped around every backend failure.
-const ErrDisk gateway.PermanentError = "check the free space and permissions of the state " +
-	"directory, or delete it to restore from the changelogs"
+const ErrDisk gateway.PermanentError = "the state backend failed"
 
 // Store is one partition of a task's store, or a whole global store.
 type Store struct {
@@ -79,7 +78,7 @@ func DiskError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w; %w", err, ErrDisk)
+	return fmt.Errorf("%w: %w", ErrDisk, err)
 }
 
 // Following reports whether a Restorer is reading the store's changelog.
