@@ -56,6 +56,17 @@ func TestDestinationFailures(t *testing.T) {
 	}
 }
 
+func TestRouteIntoOwnPatternStops(t *testing.T) {
+	topology, text := streams.NewTopology("app"), streams.String
+	to := textDestination{TopicFor: topicInValue}
+	streams.From(topology, "in", text, text).ToWith(to, text, text)
+	streams.FromPattern(topology, "logs-.*", text, text).To("out", text, text)
+	s := newSteppedTask(t, topology, withEngine(streams.ErrorPolicy{Skip: true}))
+	s.add("in", "logs-eu", 1)
+	_, err := s.Process(0)
+	expectMatch(t, err, `matches output topic "logs-eu"`)
+}
+
 func TestRoutesAreReplayed(t *testing.T) {
 	topology := writingTo(textDestination{
 		TopicFor: topicInValue, Partition: func(_, _ string, n int32) int32 { return n - 1 },

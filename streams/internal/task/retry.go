@@ -18,7 +18,7 @@ const (
 	immediateAttemptsMax = 3
 	// synchronousAttemptsMax ends the retries of a synchronous task, which has no clock.
 	synchronousAttemptsMax = 100
-	// eagerMillis is how long a task that started eager stays so after its last transient error.
+	// eagerMillis is how long an eager task stays so after its last transient error.
 	eagerMillis = 10_000
 )
 
@@ -142,6 +142,8 @@ func (t *Task) suspend(s suspension) error {
 	}
 	r := &t.retry
 	r.stalled, r.kind, r.waiting, r.until = true, t.step.Kind, true, s.until
+	// A service that limits its rate might never accept all of a tick's timers in a row.
+	r.eager = r.eager || r.kind == TickStep && t.isolated > 0
 	return nil
 }
 

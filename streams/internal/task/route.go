@@ -73,6 +73,12 @@ func (o *Operator) lookUp(topic string) Route {
 	if err := checkRoute(t.config.Graph.Application, topic); err != nil {
 		o.Fail(err)
 	}
+	for _, source := range t.config.Graph.Topics {
+		if source.IsPattern() && source.Matches(topic) {
+			o.Stop(fmt.Errorf("the source pattern %q matches output topic %q, so the application would "+
+				"read its own output; narrow the pattern", source.Name, topic))
+		}
+	}
 	r := Route{Topic: topic, Partitions: t.config.Partitions[topic]}
 	if r.Partitions > 0 || t.synchronous() {
 		r.Partitions = max(r.Partitions, 1)

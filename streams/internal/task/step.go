@@ -17,8 +17,8 @@ type Step struct {
 	Rejected   Rejected
 	Abandoned  []Abandoned
 	Routes     []Route // sorted by topic; the step adds the missing ones
-	// Eager means that operators hold nothing back until the flush, so that a transient error occurs
-	// in this step, which can be repeated.
+	// Eager limits what a transient error can undo: operators hold nothing back until the flush, which
+	// cannot be repeated, and a TickStep fires one timer of each processor.
 	Eager bool
 }
 
