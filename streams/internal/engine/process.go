@@ -67,6 +67,9 @@ func (e *Engine) waitTime() time.Duration {
 		return 0
 	}
 	now, wait := e.gateway.Now(), turnMax
+	if e.group.rejoin {
+		wait = backoffMin // the assignment can arrive at any time
+	}
 	for _, g := range e.globals {
 		if g.restorer.Lag(g.store) > 0 {
 			wait = restoreWaitMax

@@ -8,7 +8,6 @@ import (
 
 	"odradek/internal/gateway"
 	"odradek/streams/internal/task"
-	"odradek/streams/internal/topics"
 )
 
 // routesMax bounds the known topics, for each of which the producer also holds metadata.
@@ -94,14 +93,11 @@ func (e *Engine) resolveRoutes() error {
 // resolveRoute creates a topic if it is missing, and makes it known. An error that concerns only
 // this topic is stored for the tasks, which report it with their record.
 func (e *Engine) resolveRoute(name string) error {
-	r, c := &e.routes, &e.config
+	r := &e.routes
 	if _, ok := r.known[name]; ok {
 		return nil
 	}
-	setup := topics.Setup{
-		Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger, ReplicationFactor: c.ReplicationFactor,
-	}
-	partitions, err := setup.CreateOutput(name, e.layout.Set)
+	partitions, err := e.setup().CreateOutput(name, e.layout.Set)
 	var described []gateway.Topic
 	if err == nil {
 		described, err = e.gateway.DescribeTopics([]string{name}) // for the topic ID

@@ -44,6 +44,7 @@ func (t *Task) Process(now int64) (*Step, error) {
 		return nil, nil
 	}
 	t.ResetIdle()
+	t.step.Now = now // for Input.peekTime
 	in, undecodable := t.nextInput()
 	t.step = Step{Kind: RecordStep, Now: now, Topic: in.Topic, Record: in.records[in.head]}
 	step, err := t.runWith(in, func() {
