@@ -11,10 +11,13 @@ import "odradek/streams/internal/task"
 // order is preserved. Other tasks, commits and rebalances continue. [ErrorPolicy].RetryFor limits
 // the retries, and [Metrics] counts them.
 //
-// Timers and closed windows that become due together are rolled back and repeated together, so
-// their side effects may repeat. To make that rare, each but the first is attempted three times
-// before the delay. If a coalesced update keeps failing, the transaction is aborted, and the task
-// emits its updates without coalescing until it has had no transient error for 10 s.
+// Timers and closed windows that become due together are rolled back together, so their side
+// effects may repeat. To make that rare, each but the first is attempted three times before the
+// delay. Wall-clock timers are then retried one by one. Event-time timers and windows must all
+// succeed in a row, so a callback of theirs should wait for a rate limit instead of failing.
+//
+// If a coalesced update fails three times, the transaction is aborted, and the task emits its
+// updates without coalescing until it has had no transient error for 10 s.
 //
 // The test driver retries at once, without moving its clock, and fails after 100 attempts.
 func Transient(err error) error {

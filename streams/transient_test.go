@@ -60,15 +60,16 @@ func coalesced(s textStream) textStream {
 
 // recovering turns the panic with which a later step fails into an error of its own.
 func recovering(s textStream) textStream {
-	return streams.Process(s, "p", textProcessor{OnRecord: func(c textContext, r textRecord) (e error) {
+	forward := func(c textContext, r textRecord) (err error) {
 		defer func() {
 			if recover() != nil {
-				e = errors.New("recovered")
+				err = errors.New("recovered")
 			}
 		}()
 		c.Emit(r.Key, r.Value)
 		return nil
-	}})
+	}
+	return streams.Process(s, "p", textProcessor{OnRecord: forward})
 }
 
 func TestDriverRetries(t *testing.T) {

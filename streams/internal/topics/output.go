@@ -7,8 +7,8 @@ import (
 )
 
 // CreateOutput returns the partition count of an output topic that the topology does not declare.
-// If the topic is missing, it creates it like a declared one: with the highest partition count among
-// the source topics in set.
+// If the topic is missing, it creates it like a declared one: with the highest partition count
+// among the source topics in set.
 func (s Setup) CreateOutput(name string, set *Set) (partitions int32, err error) {
 	for check := range visibilityChecksMax {
 		found, err := s.Gateway.DescribeTopics([]string{name})
