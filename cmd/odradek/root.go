@@ -26,6 +26,7 @@ import (
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
 	"odradek/cmd/odradek/internal/sim"
+	"odradek/cmd/odradek/internal/streams"
 	"odradek/cmd/odradek/internal/tokens"
 	"odradek/cmd/odradek/internal/topics"
 	"odradek/cmd/odradek/internal/transactions"
@@ -83,6 +84,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupRecords, offsets.Command(c)),
 		inGroup(groupRecords, groups.Command(c)),
 		inGroup(groupRecords, queues.Command(c)),
+		inGroup(groupRecords, streams.Command(c)),
 		inGroup(groupRecords, connect.Command(c)),
 		inGroup(groupRecords, transactions.Command(c)),
 		inGroup(groupRecords, configs.Command(c)),

@@ -56,7 +56,8 @@ const importOrder = `
 
 	# Libraries that are Kafka clients. Only their test packages link the broker.
 	core/batch, core/order < internal/gateway < sim, streams;
-	internal/gateway < internal/manifest < streams, internal/app/admin;
+	internal/gateway < internal/manifest < streams, internal/app/admin/streamsapp;
+	internal/app/admin/streamsapp < cmd;
 	internal/base/editdistance, internal/base/units < streams < jepsen/live;
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units
@@ -114,6 +115,7 @@ const moduleOrder = `
 		internal/app/console, internal/base/rawconn, tests;
 	github.com/twmb/franz-go/pkg/sasl
 		< core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
+		internal/gateway/franz,
 		internal/base/rawconn, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;

@@ -1,6 +1,9 @@
 package manifest
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // The suffixes of an application's internal topics.
 const (
@@ -41,3 +44,16 @@ func originalName(application, topic string) string {
 
 // IsRepartition reports whether an internal topic is a repartition topic.
 func IsRepartition(topic string) bool { return strings.HasSuffix(topic, repartitionSuffix) }
+
+// CompilePattern returns a function that reports whether an application's pattern selects a topic.
+// The regular expression must match the whole name, and never selects an internal topic.
+func CompilePattern(application, pattern string) (func(topic string) bool, error) {
+	expression, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, err
+	}
+	expression.Longest()
+	return func(topic string) bool {
+		return topic != "" && expression.FindString(topic) == topic && !IsInternal(application, topic)
+	}, nil
+}

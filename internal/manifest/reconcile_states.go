@@ -133,8 +133,12 @@ func (r *reconciler) replace(s State, difference string, choices ...string) {
 // lose handles a difference that requires the user's consent to continue without the data of s.
 func (r *reconciler) lose(s State, difference string, choices ...string) {
 	if !r.declared(s.discardAction(), s.Name) {
-		r.conflict(s.String(), difference,
-			append(choices, r.choice("to continue without its data", s.discardAction(), s.Name))...)
+		choices = append(choices, r.choice("to continue without its data", s.discardAction(), s.Name))
+		if last, recorded := r.last.Topology.State(s.Topic); recorded && s.IsStore() && !r.adopting {
+			choices = append(choices, fmt.Sprintf("to do the same without a change of code: stop all "+
+				"instances and run: odradek streams reset %s --store %s --execute", r.Application, last.Name))
+		}
+		r.conflict(s.String(), difference, choices...)
 		return
 	}
 	r.Exclusive = fmt.Sprintf("%s is discarded", s)

@@ -3,7 +3,6 @@ package graph
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"runtime" //tidy:allow banned-import for the file and line in error messages
 	"slices"
 	"strings"
@@ -157,16 +156,12 @@ func (b *Builder) Topic(name string) *Topic {
 // Pattern adds the topics whose whole name matches a regular expression, except for the
 // application's internal topics.
 func (b *Builder) Pattern(pattern string) *Topic {
-	expression, err := regexp.Compile(pattern)
+	matches, err := manifest.CompilePattern(b.application, pattern)
 	if err != nil {
 		b.Errorf("invalid topic pattern: %w", err)
-	} else {
-		expression.Longest()
+		matches = func(string) bool { return false }
 	}
-	t := &Topic{Name: pattern, site: callSite(), matches: func(name string) bool {
-		return err == nil && name != "" && expression.FindString(name) == name &&
-			!manifest.IsInternal(b.application, name)
-	}}
+	t := &Topic{Name: pattern, site: callSite(), matches: matches}
 	b.topics = append(b.topics, t)
 	return t
 }

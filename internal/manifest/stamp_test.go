@@ -1,0 +1,33 @@
+package manifest
+
+import "testing"
+
+func FuzzStamp(f *testing.F) {
+	f.Add("task", int64(7), uint32(3))
+	f.Add("task"+stampSeparator+"AAAA", int64(0), uint32(0))
+	f.Fuzz(func(t *testing.T, metadata string, end int64, deployment uint32) {
+		own, foreign := CutStamp(metadata)
+		foreign.End("changelog", ID{1}) // must not panic
+		stamp := Stamp{}.WithEnd("changelog", ID{1}, end).WithInput(ID{2}).
+			WithDeployment(ID{3}, int64(deployment), "hash")
+		rest, got := CutStamp(own + stamp.String())
+		if rest != own {
+			t.Errorf("the task's metadata %q became %q", own, rest)
+		}
+		if gotEnd, sameID := got.End("changelog", ID{1}); gotEnd != end || !sameID {
+			t.Errorf("the end is %d, same ID %v", gotEnd, sameID)
+		}
+		if _, sameID := got.End("changelog", ID{9}); sameID {
+			t.Error("a recreated changelog has the same ID")
+		}
+		if found, recreated := got.Input(ID{9}); !found || !recreated {
+			t.Errorf("a recreated input: found %v, recreated %v", found, recreated)
+		}
+		if n, other := got.Deployment(ID{3}, "hash"); n != int64(deployment) || other {
+			t.Errorf("the deployment is %d, other hash %v", n, other)
+		}
+		if n, _ := got.Deployment(ID{9}, "hash"); n != -1 {
+			t.Errorf("the deployment in another log is %d", n)
+		}
+	})
+}
