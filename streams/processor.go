@@ -37,7 +37,8 @@ type Timer[K any] struct {
 	Name string
 	Time time.Time
 	// WallClock makes Time refer to [Context.Now] instead of stream time. Such a timer fires even
-	// without input. If it becomes due while the application is down, it fires after the restart.
+	// without input, but only once the task has read the input that existed at Time. So it is late
+	// after downtime, while the task or an upstream one lags, and while the brokers are unreachable.
 	WallClock bool
 }
 

@@ -14,7 +14,10 @@ type StoreOption struct{ ttl time.Duration }
 
 // TTL expires an entry once the task's stream time reaches the entry's timestamp plus ttl. Lookups
 // and queries then find nothing, an aggregate restarts, and the entry is eventually deleted from
-// the store and its changelog.
+// the store and its changelog. An expired entry stays expired if the TTL is raised or removed.
+//
+// A write is never lost: if its timestamp has already expired, the entry receives stream time as
+// its timestamp, and [Metrics].Expired counts the write. The emitted update keeps its own time.
 //
 // Expiry emits no update, so later stores keep what they derived from the entry: a regrouped
 // aggregate does not subtract it, and a foreign-key join keeps its result and its subscription.

@@ -41,7 +41,7 @@ func SessionWindows(gap time.Duration) Windows { return Windows{kind: window.Ses
 
 // Grace returns windows that stay open longer, for out-of-order records. The default is 0.
 // Repartitioning reorders the records of different partitions, so it usually requires a grace
-// period.
+// period. A window that has closed stays closed if a later deployment raises the grace.
 func (w Windows) Grace(grace time.Duration) Windows {
 	w.grace = grace
 	return w

@@ -26,9 +26,15 @@ const (
 	backlogPresent
 )
 
-// upstreamCheck is the last comparison of the end offsets of a subtopology's upstream topics with
-// the group's committed offsets.
+// upstreamCheck compares the end offsets of a subtopology's upstream topics with the group's
+// committed offsets.
 type upstreamCheck struct {
+	idle   idleCheck
+	timers timerCheck
+}
+
+// idleCheck is the last comparison for advanceIdle.
+type idleCheck struct {
 	at     time.Time
 	ends   []int64
 	result backlog
@@ -36,10 +42,11 @@ type upstreamCheck struct {
 
 // advanceIdle advances the stream time of idle tasks. An outage or a stalled upstream task also
 // leaves a task without input, and advancing then would make the delayed records late. So the
-// brokers must confirm that there is no backlog.
+// brokers must confirm that there is no backlog. Wall-clock timers need such a confirmation too, so
+// it first calls releaseTimers.
 func (e *Engine) advanceIdle() error {
-	if e.config.Graph.IdleMillis <= 0 {
-		return nil
+	if err := e.releaseTimers(); err != nil || e.config.Graph.IdleMillis <= 0 {
+		return err
 	}
 	now := e.gateway.Now()
 	var idle []*assigned
@@ -91,11 +98,31 @@ func (e *Engine) checkBacklog(t *assigned) (backlog, error) {
 // checkUpstream returns backlogNone if the tasks that feed sub have committed all their input, or
 // at least all input that existed at the previous check.
 func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
-	last, now := &e.upstream[sub.ID], e.gateway.Now()
+	last, now := &e.upstream[sub.ID].idle, e.gateway.Now()
 	interval := upstreamCheckInterval + e.config.CommitInterval
 	if now.Sub(last.at) < interval {
 		return last.result, nil
 	}
+	positions, ends, err := e.sampleUpstream(sub)
+	if err != nil {
+		return backlogUnknown, err
+	}
+	result := backlogPresent
+	switch {
+	case reached(positions, ends):
+		result = backlogNone
+	case now.Sub(last.at) > upstreamSampleAgeMax*interval:
+		result = backlogUnknown
+	case reached(positions, last.ends):
+		result = backlogNone
+	}
+	*last = idleCheck{now, ends, result}
+	return result, nil
+}
+
+// sampleUpstream returns the committed positions and the end offsets of the partitions that feed
+// sub through other topics.
+func (e *Engine) sampleUpstream(sub *graph.Subtopology) (positions, ends []int64, err error) {
 	var partitions []gateway.TopicPartition
 	for _, topic := range e.config.Graph.Upstream(sub) {
 		for _, name := range e.layout.Partitions.Names(topic) {
@@ -103,30 +130,19 @@ func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
 		}
 	}
 	if len(partitions) == 0 {
-		return backlogNone, nil
+		return nil, nil, nil
 	}
 	// Fetch the committed offsets first, so that the end offsets include the output of the committed
 	// work.
-	positions, err := e.committedPositions(partitions)
-	if err != nil {
-		return backlogUnknown, err
+	if positions, err = e.committedPositions(partitions); err != nil {
+		return nil, nil, err
 	}
-	ends, err := e.gateway.ListOffsets(gateway.HighWatermark, partitions)
-	if err != nil {
-		return backlogUnknown, err
-	}
-	reached := func(position, end int64) bool { return position >= end }
-	result := backlogPresent
-	switch {
-	case slices.EqualFunc(positions, ends, reached):
-		result = backlogNone
-	case now.Sub(last.at) > upstreamSampleAgeMax*interval:
-		result = backlogUnknown
-	case slices.EqualFunc(positions, last.ends, reached):
-		result = backlogNone
-	}
-	*last = upstreamCheck{now, ends, result}
-	return result, nil
+	ends, err = e.gateway.ListOffsets(gateway.HighWatermark, partitions)
+	return positions, ends, err
+}
+
+func reached(positions, ends []int64) bool {
+	return slices.EqualFunc(positions, ends, func(position, end int64) bool { return position >= end })
 }
 
 // committedPositions returns where the group would resume each partition.

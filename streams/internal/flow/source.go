@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"fmt"
+
 	"odradek/internal/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
@@ -8,12 +10,13 @@ import (
 
 // Source adds a node that reads a topic. If eventTime is nil, records keep their timestamps.
 func Source[K, V any](
-	b *graph.Builder, topic *graph.Topic, codecs Codecs[K, V], eventTime func(Record[K, V]) int64,
+	b *graph.Builder, topic *graph.Topic, codecs Codecs[K, V],
+	eventTime func(Record[K, V]) (int64, error),
 ) *Port[Record[K, V]] {
 	out := NewPort[Record[K, V]](b.AddNode("From"))
 	out.Node.Reads = topic
 	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
-		s := &source[K, V]{eventTime: eventTime, emit: out.Open(op)}
+		s := &source[K, V]{op: op, eventTime: eventTime, emit: out.Open(op)}
 		s.keys, s.values = codecs.Coders(op)
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
 		return s
@@ -22,11 +25,12 @@ func Source[K, V any](
 }
 
 type source[K, V any] struct {
+	op        *task.Operator
 	keys      *Coder[K]
 	values    *Coder[V]
 	nullKey   Null[K]
 	nullValue Null[V]
-	eventTime func(Record[K, V]) int64
+	eventTime func(Record[K, V]) (int64, error)
 	emit      func(Record[K, V])
 	decoded   Record[K, V]
 }
@@ -39,7 +43,10 @@ func (s *source[K, V]) Decode(raw *gateway.Record) int64 {
 	r.NullValue = raw.Value == nil || s.nullValue.Is(r.Value)
 	r.Time, r.Headers = raw.Timestamp, raw.Headers
 	if s.eventTime != nil {
-		r.Time = s.eventTime(*r)
+		var err error
+		if r.Time, err = s.eventTime(*r); err != nil {
+			s.op.Fail(fmt.Errorf("extract the event time: %w", err))
+		}
 	}
 	return r.Time
 }

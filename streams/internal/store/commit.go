@@ -1,10 +1,6 @@
 package store
 
-import (
-	"math"
-
-	"odradek/streams/state"
-)
+import "odradek/streams/state"
 
 // Record is a changelog record. A nil Value is a tombstone.
 type Record struct {
@@ -119,7 +115,7 @@ func (s *Store) Checkpoint() state.Checkpoint { return s.backend.Checkpoint() }
 
 // Clear deletes all local state, committed or not, and resets Err.
 func (s *Store) Clear() error {
-	s.err, s.committedHorizon = nil, math.MinInt64
+	s.err, s.committedHorizon = nil, NoHorizon
 	s.Abort()
 	s.fail(s.backend.Clear())
 	return s.err

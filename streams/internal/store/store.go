@@ -3,7 +3,6 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 
 	"odradek/streams/state"
 )
@@ -36,6 +35,9 @@ type Store struct {
 	scans      []*scan // finished scans, kept for reuse
 
 	ttlMillis        int64
+	streamTime       int64
+	horizonMin       int64 // see Resume
+	onExpiredWrite   func()
 	horizon          int64 // entries with an earlier timestamp have expired
 	committedHorizon int64
 	sweep            sweep
@@ -53,7 +55,8 @@ type undo struct {
 func New(backend state.Store, options Options) *Store {
 	return &Store{
 		backend: backend, cache: newCache(), index: newIndex(),
-		ttlMillis: options.TTLMillis, horizon: math.MinInt64, committedHorizon: math.MinInt64,
+		ttlMillis: options.TTLMillis, onExpiredWrite: func() {},
+		horizonMin: NoHorizon, horizon: NoHorizon, committedHorizon: NoHorizon,
 	}
 }
 
@@ -90,8 +93,13 @@ func (s *Store) load(e *entry) {
 	s.cache.addedBytes += len(stamped)
 }
 
-// Put sets the value of key. A nil value is stored as an empty one.
+// Put sets the value of key. A nil value is stored as an empty one. If the timestamp has already
+// expired, the entry receives stream time instead, so that a write can always be read back.
 func (s *Store) Put(key, value []byte, timestamp int64) {
+	if timestamp < s.horizon {
+		timestamp = max(s.streamTime, s.horizon)
+		s.onExpiredWrite()
+	}
 	e := s.write(key, value, timestamp)
 	e.present, e.wasPut = true, true
 }

@@ -2,6 +2,9 @@ package store
 
 import "math"
 
+// NoHorizon is the horizon of a store in which nothing has expired.
+const NoHorizon = math.MinInt64
+
 // Expire checks sweepEntriesMin entries plus two for each written key, so that it scans faster than
 // the store grows.
 const sweepEntriesMin = 256
@@ -15,9 +18,20 @@ type sweep struct {
 
 // SetTime sets the stream time by which entries expire.
 func (s *Store) SetTime(streamTime int64) {
+	s.streamTime, s.horizon = streamTime, s.horizonMin
 	if s.ttlMillis > 0 {
-		s.horizon = max(streamTime, math.MinInt64+s.ttlMillis) - s.ttlMillis + 1
+		s.horizon = max(s.horizon, streamTime-s.ttlMillis+1)
 	}
+}
+
+// Horizon returns the lowest timestamp that has not expired.
+func (s *Store) Horizon() int64 { return s.horizon }
+
+// Resume prepares the store for a task. Entries before horizon, the last committed result of
+// Horizon, stay expired even if the TTL has been raised or removed since. Put calls onExpiredWrite
+// when it replaces a timestamp. Call SetCommittedTime afterwards.
+func (s *Store) Resume(horizon int64, onExpiredWrite func()) {
+	s.horizonMin, s.onExpiredWrite = horizon, onExpiredWrite
 }
 
 // SetCommittedTime is SetTime for a stream time that is already committed, so it
@@ -29,7 +43,7 @@ func (s *Store) SetCommittedTime(streamTime int64) {
 
 // Expire deletes some of the expired entries. Call it before Changes.
 func (s *Store) Expire() {
-	if s.ttlMillis <= 0 {
+	if s.horizon == NoHorizon {
 		return
 	}
 	from := s.sweep.next
@@ -47,7 +61,7 @@ func (s *Store) Expire() {
 			return false
 		}
 		if _, timestamp := unstamp(stamped); timestamp < s.horizon && !s.cache.entry(key).dirty {
-			s.Delete(key, timestamp+s.ttlMillis)
+			s.Delete(key, min(timestamp+s.ttlMillis, s.streamTime))
 		}
 		return true
 	}))

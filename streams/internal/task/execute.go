@@ -3,18 +3,14 @@ package task
 import "fmt"
 
 // timing is the task's state for event time and wall-clock timers.
-type timing struct{}
-
-// timerDeadline returns the wall-clock time before which no timer fires, or Never.
-func (t *Task) timerDeadline() int64 {
-	deadline := int64(Never)
-	for _, next := range t.hooks.deadline {
-		deadline = min(deadline, next())
-	}
-	return deadline
+type timing struct {
+	lead    lead
+	backlog backlog
 }
 
 func (t *Task) execute(in *Input) {
+	lead := &t.timing.lead
+	lead.standIn, lead.found = max(t.streamTime, 0), false
 	switch t.step.Kind {
 	case RecordStep:
 		if !in.decoded {
@@ -22,10 +18,13 @@ func (t *Task) execute(in *Input) {
 		}
 		in.decoded = false
 		t.checkTime(in.headTime)
-		t.setStreamTime(max(t.streamTime, in.headTime))
+		t.observe(in.headTime)
 		in.source.Emit()
 		t.runHooks(t.hooks.record)
 	case TickStep:
+		if !t.synchronous() {
+			t.step.Lag = max(t.step.Now-t.timersUntil(), 0)
+		}
 		t.runHooks(t.hooks.tick)
 		t.runHooks(t.hooks.record)
 	case IdleStep:
@@ -33,6 +32,9 @@ func (t *Task) execute(in *Input) {
 		t.runHooks(t.hooks.advance)
 	case FlushStep:
 		t.runHooks(t.hooks.flush)
+	}
+	if lead.found {
+		t.reportAhead()
 	}
 }
 

@@ -26,11 +26,9 @@ func (t *Task) Idle(now int64) bool {
 	if wait <= 0 || t.streamTime == NoTime || !t.usesStreamTime() {
 		return false
 	}
-	for _, in := range t.inputs {
-		if in.Buffered() > 0 || !in.caughtUp {
-			t.ResetIdle()
-			return false
-		}
+	if !t.drained() {
+		t.ResetIdle()
+		return false
 	}
 	if !t.idle.running {
 		t.idle = idleClock{running: true, from: now + wait}

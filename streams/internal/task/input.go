@@ -77,12 +77,16 @@ func (in *Input) pop() {
 }
 
 // peekTime returns the event time of the head record. For a record that fails to decode it returns
-// the lowest time, so that the record is processed next and fails under the error policy.
+// the lowest time, so that the record is processed next and fails under the error policy. It does
+// the same for a record that is too far ahead, which would otherwise block the records behind it.
 func (in *Input) peekTime() int64 {
 	if !in.decoded {
 		in.headTime = math.MinInt64
 		decode := func() { in.headTime = in.source.Decode(&in.records[in.head]) }
 		in.decoded = in.task.try(decode) == nil
+	}
+	if in.task.ahead(in.headTime, in.task.step.Now) {
+		return math.MinInt64
 	}
 	return in.headTime
 }
@@ -106,6 +110,16 @@ func (t *Task) Ready() (ready bool) {
 		}
 	}
 	return ready
+}
+
+// drained reports whether all inputs are empty and have no known lag.
+func (t *Task) drained() bool {
+	for _, in := range t.inputs {
+		if in.Buffered() > 0 || !in.caughtUp {
+			return false
+		}
+	}
+	return true
 }
 
 // earliestInput returns the input whose head record has the lowest event time.

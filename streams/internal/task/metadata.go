@@ -1,22 +1,37 @@
 package task
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
 	"strings"
+
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
 )
 
 // Every committed offset of a task carries metadataPrefix and the base64 of big-endian fields:
 //
 //	| stream time: 64 | name hash: 64 | value: 64 | name hash: 64 | value: 64 | ...
 //
-// Variables are identified by name, so that they survive edits of the topology.
+// Variables are identified by name, so that they survive edits of the topology. The task's own
+// values, lead.earliest and the horizons of stores, follow those of operators if they are positive.
 const metadataPrefix = "odradek1:"
 
 // durableVariablesMax keeps the metadata within a broker's default limit of 4,096 bytes.
 const durableVariablesMax = 190
+
+// ownValuesMargin is the room, in values, that the task's own values leave for the engine's other
+// suffixes. Those that do not fit are omitted, since a commit must not fail because of them.
+const ownValuesMargin = 16
+
+// aheadName names the value of lead.earliest.
+const aheadName = "earliest time ahead"
+
+// horizonName names the horizon of a store. A renamed store keeps its changelog.
+func horizonName(s *graph.Store) string { return "horizon of " + s.Changelog }
 
 // variable is operator state that a rollback restores.
 type variable struct {
@@ -33,10 +48,23 @@ func variableID(name string) uint64 {
 
 func (t *Task) encodeMetadata() string {
 	data := binary.BigEndian.AppendUint64(nil, uint64(t.streamTime))
+	stores := t.config.Graph.Subtopologies[t.config.Subtopology].Stores
+	room := durableVariablesMax - len(stores) // the engine appends a value for each store
+	add := func(id uint64, value int64) {
+		data = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(data, id), uint64(value))
+		room--
+	}
 	for _, v := range t.variables {
 		if v.durable {
-			data = binary.BigEndian.AppendUint64(data, v.id)
-			data = binary.BigEndian.AppendUint64(data, uint64(*v.value))
+			add(v.id, *v.value)
+		}
+	}
+	if earliest := t.timing.lead.earliest; earliest > 0 && room > ownValuesMargin {
+		add(variableID(aheadName), earliest)
+	}
+	for _, s := range stores {
+		if horizon := t.config.Store(s).Horizon(); horizon > 0 && room > ownValuesMargin {
+			add(variableID(horizonName(s)), horizon)
 		}
 	}
 	return metadataPrefix + base64.RawStdEncoding.EncodeToString(data)
@@ -54,6 +82,12 @@ func (t *Task) restoreMetadata() error {
 		if streamTime, v := decodeMetadata(offset.Metadata); v != nil && streamTime >= t.streamTime {
 			t.streamTime, values = streamTime, v
 		}
+	}
+	t.timing.lead.earliest = values[variableID(aheadName)]
+	t.variables = append(t.variables, variable{value: &t.timing.lead.earliest})
+	for _, s := range t.config.Graph.Subtopologies[t.config.Subtopology].Stores {
+		horizon := cmp.Or(values[variableID(horizonName(s))], store.NoHorizon)
+		t.config.Store(s).Resume(horizon, func() { t.counters.Expired++ })
 	}
 	durable := 0
 	for _, v := range t.variables {

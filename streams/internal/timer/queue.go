@@ -53,7 +53,7 @@ func NewQueue(op *task.Operator, s *store.Store, callback func(Timer)) *Queue {
 	}
 	op.OnStreamTime(q.FireUntil)
 	op.OnTick(func() int64 { return *q.earliest[Wall] },
-		func() { q.fire(Wall, q.now(Wall), timersPerTickMax) })
+		func() { q.fire(Wall, q.now(Wall)-op.Step().Lag, timersPerTickMax) })
 	return q
 }
 

@@ -37,6 +37,7 @@ type Aggregation struct {
 	accumulator Accumulator
 	view        view
 
+	open       int64    // the lowest index time of an open window
 	late       bool     // one of the current record's windows had closed
 	neighbors  []Result // stored windows near the current record
 	valueArena []byte   // backs the values of neighbors
@@ -53,7 +54,7 @@ func NewAggregation(spec Spec, s *store.Store, accumulator Accumulator) *Aggrega
 // Process adds the accumulator's current record to its open windows, and then closes and expires
 // windows. It reports whether the record was late, that is, one of its windows had already closed.
 func (a *Aggregation) Process(key []byte, time int64) (late bool, err error) {
-	if err := a.begin(a.spec.Kind, time); err != nil {
+	if err := a.beginAggregation(time); err != nil {
 		return false, err
 	}
 	a.late, a.neighbors, a.valueArena = false, a.neighbors[:0], a.valueArena[:0]
@@ -71,7 +72,7 @@ func (a *Aggregation) Process(key []byte, time int64) (late bool, err error) {
 
 // Advance closes and expires windows as a record at time would.
 func (a *Aggregation) Advance(time int64) error {
-	if err := a.begin(a.spec.Kind, time); err != nil {
+	if err := a.beginAggregation(time); err != nil {
 		return err
 	}
 	a.finish()
@@ -80,8 +81,8 @@ func (a *Aggregation) Advance(time int64) error {
 
 func (a *Aggregation) addHopping(key []byte, time int64) {
 	first := a.spec.alignUp(time - a.spec.Size + 1)
-	if open := a.spec.openFrom(a.observed); first < open {
-		first, a.late = a.spec.alignUp(open), true
+	if first < a.open {
+		first, a.late = a.spec.alignUp(a.open), true
 	}
 	for start := first; start <= time; start += a.spec.Advance {
 		old, oldTime, _ := a.store.Get(a.key.byTime(spaceByTime, start, key))
@@ -120,10 +121,10 @@ func (a *Aggregation) addNeighbor(r Result) {
 // finish ends a step. It emits closed windows before it deletes expired ones, so that a jump in
 // time cannot lose a final result.
 func (a *Aggregation) finish() {
-	if open := a.spec.openFrom(a.observed); !a.spec.EmitOnClose {
-		a.due = open
-	} else if a.due < open {
-		a.emitClosed(open)
+	if !a.spec.EmitOnClose {
+		a.due = a.open
+	} else if a.due < a.open {
+		a.emitClosed()
 	}
 	if horizon := a.spec.expiryHorizon(a.observed); horizon > a.expired[0] {
 		limit := expiriesPerStepMax
@@ -132,17 +133,18 @@ func (a *Aggregation) finish() {
 		}
 		a.expire(spaceByTime, &a.expired[0], horizon, limit, a.remove)
 	}
+	a.keepClosed()
 	a.save()
 }
 
 // emitClosed emits the windows whose index time (a session's end, or another window's start) is in
-// [a.due, open).
-func (a *Aggregation) emitClosed(open int64) {
+// [a.due, a.open).
+func (a *Aggregation) emitClosed() {
 	from := a.due
 	a.due = never
 	a.scanFrom(spaceByTime, from, func(indexKey, value []byte, time int64) bool {
 		indexTime, _ := parseByTime(indexKey)
-		if indexTime >= open {
+		if indexTime >= a.open {
 			a.due = indexTime
 			return false
 		}

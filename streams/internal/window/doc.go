@@ -10,6 +10,7 @@
 // The first byte of a store key selects a key space:
 //
 //	m                          progress
+//	g                          join: its grace, and what earlier graces have closed
 //	c space                    the key at which expiry of a space resumes
 //	t start key                hopping: aggregate; sliding: index entry
 //	t end start key            session: index entry

@@ -34,6 +34,10 @@ type JoinSpec struct {
 
 func (s *JoinSpec) size() int64 { return s.Reach[Left] + s.Reach[Right] }
 
+// retention returns how long a side's records are kept, apart from the grace. Kafka Streams retains
+// records for size-1, which is too short if the other side's reach is 0 or less.
+func (s *JoinSpec) retention(side Side) int64 { return max(s.size()-1, s.Reach[side]) }
+
 // Joiner is the part of a join that knows the Go types of keys and values. It holds the current
 // record.
 type Joiner interface {
@@ -51,6 +55,7 @@ type Joiner interface {
 type Join struct {
 	operator
 	spec    JoinSpec
+	limits  joinLimits
 	joiner  Joiner
 	records []record
 }
@@ -63,7 +68,8 @@ func NewJoin(spec JoinSpec, s *store.Store, joiner Joiner) *Join {
 // Process joins and stores the joiner's current record, whose key or value is nil if
 // it is null. It reports whether the record was too late to be stored.
 func (j *Join) Process(side Side, key, value []byte, time int64) (late bool, err error) {
-	if err := j.beginJoin(time); err != nil {
+	observed, err := j.beginJoin(time)
+	if err != nil {
 		return false, err
 	}
 	if key == nil || value == nil {
@@ -73,22 +79,29 @@ func (j *Join) Process(side Side, key, value []byte, time int64) (late bool, err
 		}
 		return false, nil
 	}
-	if time == j.observed && j.closed(side, j.trigger) {
+	if observed == j.observed && j.closed(side, j.trigger) {
 		j.emitUnmatched()
 	}
 	j.match(side, key, record{time, value})
-	j.advanceSide(side, time)
+	j.advanceSide(side, observed)
 	if late = time < j.retainedFrom(side); !late {
 		j.appendToList(j.key.byTime(side.space(), time/j.segmentMillis, key), record{time, value})
 	}
+	if time > max(j.stored[side], j.limits.ahead) {
+		j.limits.ahead = time
+		j.saveLimits()
+	}
 	j.save()
-	return late, nil
+	// The record is also late if only an earlier grace has closed its partners' windows.
+	other := side.other()
+	missed := max(time-j.spec.Reach[other], j.keptFrom(other)) < j.limits.closed[other]
+	return late || missed, nil
 }
 
 // Advance emits the unmatched records whose windows have closed by time, and expires
 // both sides.
 func (j *Join) Advance(time int64) error {
-	if err := j.beginJoin(time); err != nil {
+	if _, err := j.beginJoin(time); err != nil {
 		return err
 	}
 	if j.closed(Left, j.due) || j.spec.Outer[Right] && j.closed(Right, j.due) {
@@ -100,17 +113,18 @@ func (j *Join) Advance(time int64) error {
 	return nil
 }
 
-func (j *Join) beginJoin(time int64) error {
-	if err := j.begin(joined, time); err != nil {
-		return err
+func (j *Join) beginJoin(time int64) (observed int64, err error) {
+	if observed, err = j.begin(joined, time); err != nil {
+		return 0, err
 	}
 	if j.segmentMillis == 0 {
 		j.segmentMillis = j.spec.size()/2 + 1
 	}
 	if j.spec.size() > j.segmentMillis*segmentsPerLookupMax {
-		return ErrLayout
+		return 0, ErrLayout
 	}
-	return nil
+	j.loadLimits()
+	return observed, nil
 }
 
 // closed reports whether the window of a record with the given side and time has closed, so that
@@ -119,18 +133,18 @@ func (j *Join) closed(side Side, time int64) bool {
 	return time+j.spec.Reach[side]+j.spec.Grace < j.observed
 }
 
-// retainedFrom returns the lowest time of a side's records that can still match. Expiry follows the
-// highest record time of that side alone, so a lagging input keeps its records.
-func (j *Join) retainedFrom(side Side) int64 {
-	// Kafka Streams retains records for size-1, which is too short if the other side's reach is 0 or
-	// less.
-	retention := max(j.spec.size()-1, j.spec.Reach[side]) + j.spec.Grace
-	return max(j.stored[side]-retention, 0)
+// keptFrom returns the lowest time of a side's records that the current grace retains. Expiry
+// follows the highest record time of that side alone, so a lagging input keeps its records.
+func (j *Join) keptFrom(side Side) int64 {
+	return max(j.stored[side]-j.spec.retention(side)-j.spec.Grace, 0)
 }
+
+// retainedFrom returns the lowest time of a side's records that can still match.
+func (j *Join) retainedFrom(side Side) int64 { return max(j.keptFrom(side), j.limits.closed[side]) }
 
 func (j *Join) advanceSide(side Side, time int64) {
 	j.stored[side] = max(j.stored[side], time)
-	if horizon := j.retainedFrom(side) / j.segmentMillis; horizon > j.expired[side] {
+	if horizon := j.keptFrom(side) / j.segmentMillis; horizon > j.expired[side] {
 		j.expire(side.space(), &j.expired[side], horizon, expiriesPerStepMax, j.deleteList)
 	}
 }
@@ -162,7 +176,8 @@ func (j *Join) match(side Side, key []byte, r record) {
 
 // find returns a key's records in the closed interval, by time and then arrival.
 func (j *Join) find(side Side, key []byte, interval Window) []record {
-	interval = Window{max(interval.Start, j.retainedFrom(side)), min(interval.End, j.stored[side])}
+	newest := max(j.stored[side], j.limits.ahead)
+	interval = Window{max(interval.Start, j.retainedFrom(side)), min(interval.End, newest)}
 	j.records = j.records[:0]
 	last := interval.End / j.segmentMillis
 	for segment := interval.Start / j.segmentMillis; segment <= last; segment++ {

@@ -107,6 +107,6 @@ func TestJoinMatchesModel(t *testing.T) {
 		must(t, j.Advance(farFuture))
 		equal(t, "unmatched", m.unmatched(farFuture), sorted(p.unmatched))
 		d.restore(t)
-		equal(t, "entries after expiry", 1, d.entries())
+		equal(t, "entries after expiry", 2, d.entries())
 	})
 }

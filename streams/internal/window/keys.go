@@ -5,6 +5,7 @@ import "encoding/binary"
 // Key spaces. The package comment has their layouts.
 const (
 	spaceProgress = 'm'
+	spaceLimits   = 'g'
 	spaceCursor   = 'c'
 	spaceByTime   = 't'
 	spaceByKey    = 'k'

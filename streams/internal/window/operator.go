@@ -29,7 +29,7 @@ type progress struct {
 	due      int64    // no entry with an earlier time awaits emission
 	expired  [2]int64 // entries before this time have been deleted; joins index it by Side
 
-	// Joins only.
+	// These fields belong to joins. Aggregations keep their closing state in them; see closing.go.
 	stored        [2]int64 // the highest record time of each Side
 	trigger       int64    // see Join.emitUnmatched
 	segmentMillis int64
@@ -67,20 +67,26 @@ type operator struct {
 	progress
 	previous progress // at the start of the step
 	store    *store.Store
+	// limit, if set, is task.Operator.Observed.
+	limit func(time, observed int64) int64
 
 	key, bound keyBuffer
 	value      []byte
 }
 
-// begin starts a step that observes time.
-func (o *operator) begin(kind Kind, time int64) error {
+// begin starts a step at time. It returns the time that the step observes, which is lower if time
+// is too far ahead.
+func (o *operator) begin(kind Kind, time int64) (int64, error) {
 	if time < 0 || time > timeMax {
-		return fmt.Errorf("timestamp %d is out of range for windows; use Unix milliseconds", time)
+		return 0, fmt.Errorf("timestamp %d is out of range for windows; use Unix milliseconds", time)
 	}
 	err := o.load(o.store, &o.key, kind)
 	o.previous = o.progress
+	if o.limit != nil {
+		time = o.limit(time, o.observed)
+	}
 	o.observed = max(o.observed, time)
-	return err
+	return time, err
 }
 
 // save ends a successful step.

@@ -43,7 +43,7 @@ func (a *Aggregation) putNewest(key []byte, n *newest) {
 // addSession merges the record with the sessions that lie within the inactivity gap before or after
 // it.
 func (a *Aggregation) addSession(key []byte, time int64) {
-	endMin := max(time-a.spec.Size, a.spec.openFrom(a.observed), 0)
+	endMin := max(time-a.spec.Size, a.open, 0)
 	startMax := time + a.spec.Size
 	n := a.view.newest(key)
 	if n.olderEnd >= endMin {
@@ -58,7 +58,7 @@ func (a *Aggregation) addSession(key []byte, time int64) {
 	for _, s := range a.neighbors {
 		merged = Window{min(merged.Start, s.Start), max(merged.End, s.End)}
 	}
-	if a.late = merged.End < a.spec.openFrom(a.observed); a.late {
+	if a.late = merged.End < a.open; a.late {
 		return
 	}
 	value := a.mergeNeighbors()
@@ -119,7 +119,8 @@ func (a *Aggregation) putSession(key []byte, n *newest, w Window, value []byte) 
 		n.End, n.value = w.End, value
 	default:
 		a.moveIndex(key, n, w)
-		if n.value != nil && n.End >= a.spec.storedFrom(a.previous.observed) {
+		// If the grace has been lowered, an expired session may still await emission.
+		if n.value != nil && n.End >= min(a.spec.storedFrom(a.previous.observed), a.previous.due) {
 			a.putOlder(key, n, n.Window, n.value)
 		}
 		n.Window, n.value = w, value

@@ -6,7 +6,7 @@ import "slices"
 // at t, and a right window, which starts at t+1 and exists once it holds a record.
 // Records are not stored: a new window starts from the aggregate of a neighbor.
 func (a *Aggregation) addSliding(key []byte, time int64) {
-	if time < a.spec.openFrom(a.observed) {
+	if time < a.open {
 		a.late = true
 		return
 	}
@@ -145,7 +145,7 @@ func (s *slide) createRight() {
 // accepts reports whether to update a window, and marks the record late if the
 // window has closed.
 func (s *slide) accepts(start int64) bool {
-	closed := start < s.spec.openFrom(s.observed)
+	closed := start < s.open
 	s.late = s.late || closed
 	return !closed
 }

@@ -41,6 +41,7 @@ func (d *TypedAggregation[K, V, A, W]) Build(
 		a := d.newAccumulator(op)
 		a.emit, a.oldRows = emit, needs&table.OldRows != 0
 		a.aggregation = NewAggregation(d.Spec, op.Store(store), a)
+		a.aggregation.limit = op.Observed
 		op.OnIdle(a.advance)
 		return a.process
 	}

@@ -27,6 +27,7 @@ func (d TypedJoin[K, L, R, V]) Open(
 	j.keys, j.lefts = d.Left.Coders(op)
 	j.rights = flow.NewCoder(op, "value", d.Right)
 	j.join = NewJoin(d.Spec, op.Store(d.Store), j)
+	j.join.limit = op.Observed
 	op.OnIdle(func(time int64) {
 		j.headers = nil
 		report(op, false, j.join.Advance(time))

@@ -1,0 +1,81 @@
+package task
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
+)
+
+func TestRecordAheadDoesNotBlockItsInput(t *testing.T) {
+	task, a, b := start(t, Config{})
+	task.config.Graph.AheadMillis = 100
+	add(a, 1, 5000, 3)
+	add(b, 2, 4)
+	expectSteps(t, task, 1, 5000, 2, 3, 4)
+}
+
+func TestTimerWaitsForMark(t *testing.T) {
+	task, a, b := start(t, Config{})
+	task.config.Routes.Lookup = func(string, bool) (int32, error) { return 1, nil }
+	due := int64(1000)
+	task.hooks.deadline = append(task.hooks.deadline, func() int64 { return due })
+	expect := func(now int64, needsMark bool, deadline int64) {
+		t.Helper()
+		if task.NeedsMark(now) != needsMark || task.Deadline() != deadline {
+			t.Fatalf("at %d: NeedsMark is %v and Deadline %d", now, task.NeedsMark(now), task.Deadline())
+		}
+	}
+	add(a)
+	add(b)
+	expect(500, false, Never)
+	expect(900, true, Never)
+	task.Mark(900, []int64{0, 0})
+	expect(950, false, 1000) // punctual without a backlog
+
+	due = 2000
+	expect(3000, true, Never) // a lag of 0 may be stale
+	task.Mark(3000, []int64{2, 0})
+	add(a, 1)
+	expectSteps(t, task, 1)
+	expect(3001, false, Never)
+	expect(4000, true, Never)
+	task.Mark(4000, []int64{9, 0})
+	add(a, 2)
+	expectSteps(t, task, 2)
+	expect(4001, false, 2000) // although the task still lags
+	if step, err := task.Tick(4001); err != nil || step.Now-step.Lag != 3000 {
+		t.Errorf("Tick returned %+v and %v", step, err)
+	}
+}
+
+func TestExpiredEntriesStayExpired(t *testing.T) {
+	first, _, _ := start(t, Config{})
+	config, s := first.config, store.NewMemory(store.Options{})
+	spec := &graph.Store{Changelog: "changelog"}
+	config.Graph.Subtopologies[0].Stores = []*graph.Store{spec}
+	config.Store = func(*graph.Store) *store.Store { return s }
+	for _, ttl := range []int64{10, 1000, 0} {
+		s = store.NewMemory(store.Options{TTLMillis: ttl})
+		s.Put([]byte("expired"), nil, 90)
+		s.Put([]byte("live"), nil, 91)
+		task, err := New(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		task.operators[0].Store(spec)
+		if err := task.Apply(Step{Topic: "a", Record: gateway.Record{Timestamp: 100}}); err != nil {
+			t.Fatal(err)
+		}
+		var keys []string
+		s.Range(nil, nil, func(key, _ []byte, _ int64) bool {
+			keys = append(keys, string(key))
+			return true
+		})
+		if config.Offsets = task.Offsets(); !slices.Equal(keys, []string{"live"}) {
+			t.Errorf("with a TTL of %d, the store has %q", ttl, keys)
+		}
+	}
+}
