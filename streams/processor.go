@@ -74,7 +74,8 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 		}
 		return func(r flow.Record[K, V]) { p.process(c, r) }
 	}
-	return derive(s, flow.Then(s.port, "Process", open, stores...), !p.KeepsKey)
+	in := flow.Sharing(s.port, s.codecs.Key, stores)
+	return derive(s, flow.Then(in, "Process", open, stores...), !p.KeepsKey)
 }
 
 func (p *Processor[K, V, L, W]) process(c *Context[K, L, W], r flow.Record[K, V]) {

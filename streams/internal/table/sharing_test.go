@@ -1,0 +1,43 @@
+package table_test
+
+import (
+	"testing"
+
+	"odradek/streams"
+)
+
+// sharing returns a topology that joins "l" and "r" through a store that two processors share.
+func sharing() *streams.Topology {
+	t := streams.NewTopology("app")
+	type context = streams.Context[string, string, string]
+	s := streams.NewStore(t, "shared", streams.String, streams.String)
+	p := streams.Processor[string, string, string, string]{
+		Stores: []streams.AnyStore{s},
+		OnRecord: func(c *context, r streams.Record[string, string]) error {
+			if _, found := s.Get(c, r.Key); found && !r.NullKey {
+				c.Emit(r.Key, r.Value)
+			}
+			s.Put(c, r.Key, r.Value)
+			return nil
+		},
+	}
+	for _, topic := range []string{"l", "r"} {
+		streams.Process(textStream(t, topic), topic, p).To("out", streams.String, streams.String)
+	}
+	return t
+}
+
+func TestProcessorsThatShareAStoreNeedOnePartitioner(t *testing.T) {
+	n := newNetwork(t, sharing(), placedPartitions)
+	expectStop(t, n.produceBoth(java("%d"), librdkafka()), "CRC-32")
+	n = newNetwork(t, sharing(), placedPartitions)
+	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
+}
+
+func TestProcessorsAcceptKeysThatAreSentToEveryPartition(t *testing.T) {
+	n := newNetwork(t, sharing(), placedPartitions)
+	for partition := range int32(placedPartitions) {
+		n.check(n.produce("r", hashing("%d", func([]byte) int32 { return partition })))
+	}
+	n.expectJoined(n.produce("l", java("%d")), true)
+}
