@@ -182,11 +182,16 @@ func (e *Engine) observe(t *assigned, step *task.Step, err error) error {
 		e.config.Observer.Step(t.id, step)
 	}
 	e.countRetries(t)
-	if _, ok := err.(*task.UnflushedError); ok {
+	if isUnflushed(err) {
 		e.routes.unflushed = append(e.routes.unflushed, t.id)
 		return err
 	}
 	return stepError(err)
+}
+
+func isUnflushed(err error) bool {
+	_, ok := errors.AsType[*task.UnflushedError](err)
+	return ok
 }
 
 // countRetries adds a task's retries to the totals at once, because a task that keeps retrying

@@ -139,6 +139,9 @@ func (e *Engine) refreshRoutes(now time.Time) error {
 	}
 	if r.known = known; stale {
 		e.logger.Info("restarting all tasks to reload the output topics that are chosen per record")
+		for _, name := range r.names {
+			delete(e.limits.topics, name)
+		}
 		r.forget()
 		e.abort()
 	}
