@@ -142,6 +142,9 @@ func (e *Engine) probe() (err error) {
 		d.stale, err = e.setup().Changed(e.layout.Set)
 	}
 	if err == nil && !d.stale && d.unchecked {
+		d.stale, err = e.setup().CheckConfigs(e.layout.Set)
+	}
+	if err == nil && !d.stale && d.unchecked {
 		err = d.log.Refresh(d.log.ID)
 		d.stale = d.log.Latest != d.manifest
 	}

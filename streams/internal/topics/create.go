@@ -42,13 +42,7 @@ func (s Setup) checkSources(found *Set) error {
 // required returns the partition count that each topic has or needs. An output topic needs the
 // highest count among the source topics.
 func (s Setup) required(found *Set, m *manifest.Manifest) (graph.Partitions, error) {
-	highest := int32(1)
-	for _, name := range found.names {
-		if !s.written(name) && s.Graph.Reader(name) != nil {
-			highest = max(highest, found.Partitions[name])
-		}
-	}
-	known := graph.Partitions{}
+	known, highest := graph.Partitions{}, s.outputPartitions(found)
 	for _, name := range found.names {
 		known[name] = cmp.Or(found.Partitions[name], highest)
 	}
