@@ -182,8 +182,9 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	r.records = r.records[:0]
 	for _, record := range batch.Records {
 		if record.Key != nil {
+			key := l.store.Spec.StoredKey(record.Key)
 			r.records = append(r.records,
-				store.Record{Key: record.Key, Value: record.Value, Time: record.Timestamp})
+				store.Record{Key: key, Value: record.Value, Time: record.Timestamp})
 		}
 	}
 	defer clear(r.records)
