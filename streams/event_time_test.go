@@ -49,6 +49,9 @@ func TestRecordAheadLeavesStreamTimeAlone(t *testing.T) {
 	a.pipe("a", "put:1 timer:500", 10, "")
 	a.pipe("a", "get clocks", yearMillis, "a=1@"+future+" a=10/0@"+future)
 	a.pipe("a", "clocks", 1010, "a=fired@500 a=1010/0@1010")
+	if ahead := a.Counters().Ahead; ahead != 4 {
+		t.Errorf("%d records were ahead, want 2 in each of the 2 tasks", ahead)
+	}
 
 	// If all input is ahead, stream time follows the wall clock once that has reached the input.
 	a.pipe("a", "clocks", 5000, "a=1010/0@5000")

@@ -48,6 +48,7 @@ type Metrics struct {
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
+	Ahead        int64 // records whose time was too far ahead to advance stream time
 	Retries      int64 // repetitions after transient errors, counted before any commit
 	Restored     int64 // records applied to restoring tasks, standbys and global tables
 
@@ -110,6 +111,7 @@ func (m *Metrics) add(v *engine.View) {
 	m.Late += v.Late
 	m.Dropped += v.Dropped
 	m.Expired += v.Expired
+	m.Ahead += v.Ahead
 	m.Retries += v.Retries
 	m.Restored += v.Restored
 	m.Commits += v.Commits

@@ -29,6 +29,7 @@ func (e *exposition) write(m Metrics) {
 	e.counter("late_records", "Records dropped because their window had closed.", m.Late)
 	e.counter("dropped_records", "Records dropped because of a null key or value.", m.Dropped)
 	e.counter("expired_records", "Store writes that had already outlived their TTL.", m.Expired)
+	e.counter("ahead_records", "Records too far in the future to advance stream time.", m.Ahead)
 	e.counter("retries", "Repetitions after transient errors.", m.Retries)
 	e.counter("restored_records", "Changelog and global table records applied.", m.Restored)
 	e.counter("commits", "Successful commits.", m.Commits)

@@ -123,6 +123,7 @@ type Counters struct {
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
+	Ahead        int64 // records whose time was too far ahead to advance stream time
 	Retries      int64 // repetitions after transient errors
 }
 

@@ -35,7 +35,7 @@ type View struct {
 // Totals count committed work since the engine was created. streams.Metrics documents them.
 type Totals struct {
 	Processed, Produced, Skipped, DeadLettered, Late, Dropped int64
-	Expired, Retries                                          int64
+	Expired, Ahead, Retries                                   int64
 	Restored, Commits, FailedCommits, Rebalances              int64
 	CommitTime                                                time.Duration
 }
@@ -149,6 +149,7 @@ func (s *Totals) count(t *assigned) {
 	s.Late += now.Late - before.Late
 	s.Dropped += now.Dropped - before.Dropped
 	s.Expired += now.Expired - before.Expired
+	s.Ahead += now.Ahead - before.Ahead
 	s.Retries += now.Retries - before.Retries
 	t.counted = now
 }

@@ -54,6 +54,7 @@ func (o *Operator) Observed(timestamp, clock int64) int64 {
 }
 
 func (t *Task) reportAhead() {
+	t.counters.Ahead++
 	if t.config.Warn == nil {
 		return
 	}

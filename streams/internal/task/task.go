@@ -84,6 +84,7 @@ type Counters struct {
 	Late         int64 // records dropped because their window had closed
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
+	Ahead        int64 // records whose time was too far ahead to advance stream time
 	Retries      int64 // rollbacks after a transient error, to repeat the work
 }
 
@@ -96,6 +97,7 @@ func (c *Counters) Add(other Counters) {
 	c.Late += other.Late
 	c.Dropped += other.Dropped
 	c.Expired += other.Expired
+	c.Ahead += other.Ahead
 	c.Retries += other.Retries
 }
 
