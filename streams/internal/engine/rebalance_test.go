@@ -7,9 +7,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/internal/gateway/franz"
 	"odradek/streams"
@@ -112,9 +114,10 @@ func slowMember(f *fixture, config streams.Config) {
 	}
 }
 
-// hungLeader withholds the assignment of a generation that the coordinator has started.
+// hungLeader withholds the assignment of a generation. That generation starts while a handler runs,
+// so the coordinator rejects the first attempt to commit.
 func hungLeader(f *fixture, config streams.Config) {
-	var hang, hung atomic.Bool
+	var hang, hung, handling atomic.Bool
 	resume := make(chan bool, 1)
 	defer close(resume)
 	leader := f.newLeader(bystander(), func(members []gateway.MemberMetadata) ([][]byte, error) {
@@ -124,16 +127,23 @@ func hungLeader(f *fixture, config streams.Config) {
 		}
 		return assign.Leader{}.Distribute(members)
 	})
-	in := f.start(wordCount(), config)
+	in := f.start(wordCountWith(func(line string) []string {
+		handling.Store(true)
+		wait.Until(f.Context(), time.Millisecond, hung.Load)
+		return strings.Fields(line)
+	}), config)
 	leader.admit()
 	in.awaitTasks(4, 0)
 	hang.Store(true)
-	leader.startJoin()
-	f.await("the next generation", hung.Load)
+	f.start(wordCount(), config)
+	f.await("the join", func() bool { return in.Metrics().State == streams.StateRebalancing })
 	f.write(10)
+	f.await("the handler", handling.Load)
+	leader.startJoin()
 	f.expectCounts()
 	resume <- true
 	leader.finishJoin()
+	leader.Leave()
 	f.await("the commit", func() bool { return in.Metrics().Processed == 11 })
 	f.write(10)
 	if f.expectCounts(); in.Metrics().FailedCommits > 0 {
