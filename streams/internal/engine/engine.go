@@ -101,6 +101,10 @@ func (e *Engine) Step() error {
 		err = e.closeState()
 	case errors.Is(err, gateway.ErrInstanceFenced):
 		err = e.reclaimInstanceID(err)
+	case isUnflushed(err):
+		e.logger.warnLimited("a coalesced update must be retried; tasks restart from their last commit",
+			"error", err)
+		err = nil
 	case gateway.Retriable(err):
 		e.logger.warnLimited(e.retryMessage(), "error", err)
 		err = nil
