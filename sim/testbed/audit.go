@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -13,7 +14,8 @@ const compacted = "log.compacted"
 
 // audit is a copy of the committed records of some partitions.
 type audit struct {
-	logs []*partitionLog
+	logs    []*partitionLog
+	deleted [][16]byte // the IDs of deleted topics, whose logs are kept but no longer read
 	// syncedCommits is the number of leading entries of Bed.commits whose outcome was final at the
 	// last Sync.
 	syncedCommits int
@@ -21,6 +23,7 @@ type audit struct {
 
 type partitionLog struct {
 	gateway.TopicPartition
+	id      [16]byte // zero if the partition is followed by name
 	records []gateway.Record
 	next    int64
 }
@@ -41,28 +44,105 @@ func (b *Bed) Records(p gateway.TopicPartition) []gateway.Record {
 	return nil
 }
 
+// RecordsOf is Records for the topic with a given ID, which may have been deleted. If the program
+// has deleted it, its last records may be missing.
+func (b *Bed) RecordsOf(p gateway.TopicPartition, id [16]byte) []gateway.Record {
+	for _, l := range b.audit.logs {
+		if l.TopicPartition == p && l.id == id {
+			return l.records
+		}
+	}
+	return nil
+}
+
+// Topics returns the existing topics that Config.FollowAll has found, sorted by name. The list is
+// complete after Sync.
+func (b *Bed) Topics() (topics []gateway.Topic) {
+	var names []string
+	for _, l := range b.audit.logs {
+		names = append(names, l.Topic)
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if t := b.Topic(name); t.Partitions > 0 {
+			topics = append(topics, t)
+		}
+	}
+	return topics
+}
+
+// Topic returns an element of Topics, or a topic without partitions.
+func (b *Bed) Topic(name string) gateway.Topic {
+	t := gateway.Topic{Name: name}
+	for _, l := range b.audit.logs {
+		if l.Topic == name && l.id != [16]byte{} && !slices.Contains(b.audit.deleted, l.id) {
+			t.ID, t.Partitions = l.id, t.Partitions+1
+		}
+	}
+	return t
+}
+
+// discover lists the topics for Config.FollowAll.
+func (b *Bed) discover() {
+	if b.config.FollowAll {
+		b.Do("list the topics", func(g gateway.Gateway) error {
+			topics, err := g.ListTopics()
+			b.learn(topics)
+			return err
+		})
+	}
+}
+
+// learn follows the new partitions among the topics, if Config.FollowAll is set.
+func (b *Bed) learn(topics []gateway.Topic) {
+	for _, t := range topics {
+		if !b.config.FollowAll || slices.Contains(b.audit.deleted, t.ID) {
+			continue
+		}
+		for i := range t.Partitions {
+			if p := (gateway.TopicPartition{Topic: t.Name, Partition: i}); b.audit.find(p) == nil {
+				b.audit.logs = append(b.audit.logs, &partitionLog{TopicPartition: p, id: t.ID})
+			}
+		}
+	}
+}
+
 // Sync waits until the open transactions have ended, and the auditor has read their committed
 // records.
 func (b *Bed) Sync() {
-	var partitions []gateway.TopicPartition
-	for _, l := range b.audit.logs {
-		partitions = append(partitions, l.TopicPartition)
-	}
 	commits := slices.IndexFunc(b.commits, func(c *Commit) bool {
 		return !c.returned && c.Process.Alive()
 	})
 	if commits < 0 {
 		commits = len(b.commits)
 	}
+	b.discover()
+	b.awaitAudited(func(*partitionLog) bool { return true })
+	b.audit.syncedCommits = commits
+}
+
+// awaitAudited waits until the selected logs have reached their present ends, or are deleted.
+func (b *Bed) awaitAudited(selected func(*partitionLog) bool) {
+	deleted := func(l *partitionLog) bool { return slices.Contains(b.audit.deleted, l.id) }
+	var logs []*partitionLog
 	var ends []int64
 	b.Do("list the end offsets", func(g gateway.Gateway) (err error) {
+		logs = slices.DeleteFunc(slices.Clone(b.audit.logs),
+			func(l *partitionLog) bool { return !selected(l) || deleted(l) })
+		var partitions []gateway.TopicPartition
+		for _, l := range logs {
+			partitions = append(partitions, l.TopicPartition)
+		}
 		ends, err = g.ListOffsets(gateway.HighWatermark, partitions)
+		if err != nil && slices.ContainsFunc(logs, deleted) {
+			return errors.New("a topic was deleted meanwhile")
+		}
 		return err
 	})
 	for i, end := range ends {
-		b.require("read "+partitions[i].String(), func() bool { return b.audit.logs[i].next >= end })
+		l := logs[i]
+		b.require("read "+l.String(), func() bool { return l.next >= end || deleted(l) })
 	}
-	b.audit.syncedCommits = commits
 }
 
 // Reread returns the records that a new consumer reads from a partition now, after compaction and
@@ -85,7 +165,7 @@ func (b *Bed) Reread(p gateway.TopicPartition) []gateway.Record {
 
 func (a *audit) find(p gateway.TopicPartition) *partitionLog {
 	for _, l := range a.logs {
-		if l.TopicPartition == p {
+		if l.TopicPartition == p && !slices.Contains(a.deleted, l.id) {
 			return l
 		}
 	}
@@ -100,23 +180,41 @@ func (a *audit) tail(g gateway.Gateway) error {
 // read appends newly committed records to the logs until done returns true. It sleeps for interval
 // between polls.
 func (a *audit) read(g gateway.Gateway, interval time.Duration, done func() bool) error {
-	r, err := g.NewReader(gateway.ReaderConfig{})
+	topicID := func(name string) (id [16]byte) {
+		if l := a.find(gateway.TopicPartition{Topic: name}); l != nil {
+			id = l.id
+		}
+		return id
+	}
+	r, err := g.NewReader(gateway.ReaderConfig{TopicID: topicID})
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	for _, l := range a.logs {
-		r.Assign(l.TopicPartition, l.next)
-	}
+	assigned := map[gateway.TopicPartition]*partitionLog{}
 	for !done() && g.Sleep(interval) == nil {
+		for _, l := range a.logs {
+			switch deleted := slices.Contains(a.deleted, l.id); {
+			case deleted && assigned[l.TopicPartition] == l:
+				r.Unassign(l.TopicPartition)
+				delete(assigned, l.TopicPartition)
+			case !deleted && assigned[l.TopicPartition] != l:
+				r.Assign(l.TopicPartition, l.next)
+				assigned[l.TopicPartition] = l
+			}
+		}
 		batches, err := r.Poll(time.Second)
 		if err != nil {
 			return err
 		}
 		for _, batch := range batches {
-			l := a.find(batch.TopicPartition)
+			l := assigned[batch.TopicPartition]
 			l.records, l.next = append(l.records, batch.Records...), batch.Next
 			if batch.Err == nil {
+				continue
+			}
+			if delete(assigned, l.TopicPartition); l.id != [16]byte{} &&
+				errors.Is(batch.Err, gateway.ErrUnknownTopic) {
 				continue
 			}
 			// The topic does not exist yet, or retention has deleted records.
@@ -125,7 +223,6 @@ func (a *audit) read(g gateway.Gateway, interval time.Duration, done func() bool
 			if err == nil {
 				l.next = max(l.next, start[0])
 			}
-			r.Assign(l.TopicPartition, l.next)
 		}
 	}
 	return nil

@@ -39,6 +39,8 @@ type Config struct {
 	// Stretch, if set, multiplies the length of the fault phase and divides the rate of instance
 	// faults. Use it for a program that commits often or recovers in many steps.
 	Stretch int
+	// FollowAll makes the auditor read every topic, identified by its ID; see Bed.Follow.
+	FollowAll bool
 	// Log adds the logs of brokers and instances to the report's story. It changes nothing else.
 	Log bool
 }
@@ -53,14 +55,23 @@ const (
 // Bed is one run. Its methods are called from outside the simulation. Once the run has failed, the
 // methods that would advance it return at once.
 type Bed struct {
-	World     *sim.World
+	World *sim.World
+	// Operation, if its Run is set before Bed.Run, happens during the faults.
+	Operation Operation
+	// TombstoneRetention, if set, is the delete.retention.ms of the compacted topics that are created
+	// from then on. They are compacted eagerly.
+	TombstoneRetention time.Duration
+
 	config    Config
 	brokers   []*server.Node
 	tester    *sim.Node // runs the testbed's own clients
 	instances []*instance
 	faults    faults
+	operator  chance.Stream
 	audit     audit
-	commits   []*Commit // all commit attempts, indexed by the number in their receipt record
+	input     []Input
+	fed       func() bool // reports whether the released input is acknowledged
+	commits   []*Commit   // all commit attempts, indexed by the number in their receipt record
 	// lastCommit is when a process last saw a commit succeed.
 	lastCommit kafka.Instant
 	reached    map[string]int
@@ -76,6 +87,7 @@ func New(c Config) *Bed {
 	b := &Bed{config: c, reached: map[string]int{}, World: sim.New(sim.Config{Seed: c.Seed,
 		Faults: kinds, Swarm: true, Nodes: c.Brokers, Log: c.Log})}
 	b.faults = faults{Bed: b, random: chance.New(c.Seed, "instance faults")}
+	b.operator = chance.New(c.Seed, "operator")
 	b.World.Plan().Suspend(kinds)
 	b.tester = b.World.AddClient("tester", func(*env.World) {})
 	b.startBrokers()
@@ -96,21 +108,28 @@ func (b *Bed) Run(input []Input) {
 	if b.Failed() {
 		return
 	}
+	b.discover()
 	b.Spawn("auditor", b.audit.tail)
-	fed := b.Spawn("input", func(g gateway.Gateway) error { return b.feed(g, input) })
+	b.input = input
+	b.startFeed(len(input) - b.Operation.Held)
 	for i := range b.config.Instances + 1 {
 		b.addInstance(i < b.config.Instances)
 	}
 	b.faults.inject()
-	b.require("produce the input", fed)
+	b.require("produce the input", b.fed)
 }
 
-// feed produces the input at a steady pace over the fault phase. Each transaction also commits the
-// position in the input, so that a rerun of feed resumes there. An idempotent producer would not
-// suffice, because brokers expire producer state by record timestamps, and test input often has old
-// timestamps.
-func (b *Bed) feed(g gateway.Gateway, input []Input) error {
+func (b *Bed) startFeed(end int) {
+	b.fed = b.Spawn("input", func(g gateway.Gateway) error { return b.feed(g, end) })
+}
+
+// feed produces the input before end, at a steady pace over the fault phase. Each transaction also
+// commits the position in the input, so that a rerun of feed resumes there. An idempotent producer
+// would not suffice, because brokers expire producer state by record timestamps, and test input
+// often has old timestamps.
+func (b *Bed) feed(g gateway.Gateway, end int) error {
 	const id = "testbed.input"
+	input := b.input
 	p, err := g.NewProducer(gateway.ProducerConfig{TransactionalID: id, Timeout: TransactionTimeout})
 	if err != nil {
 		return err
@@ -120,9 +139,9 @@ func (b *Bed) feed(g gateway.Gateway, input []Input) error {
 	if err != nil {
 		return err
 	}
-	for next := max(int(position[0].Offset), 0); next < len(input) && err == nil; {
-		due := min(len(input), 1+len(input)*b.faults.progress/(progressEnd*b.config.Stretch))
-		if err = g.Sleep(tick); err != nil || due == next {
+	for next := max(int(position[0].Offset), 0); next < end && err == nil; {
+		due := min(end, 1+len(input)*b.faults.progress/b.faults.end())
+		if err = g.Sleep(tick); err != nil || due <= next {
 			continue
 		}
 		for ; next < due; next++ {
@@ -137,7 +156,7 @@ func (b *Bed) feed(g gateway.Gateway, input []Input) error {
 // CreateTopics creates topics and waits for their leaders.
 func (b *Bed) CreateTopics(topics []gateway.TopicSpec) {
 	b.Do("create topics", func(g gateway.Gateway) error {
-		err := g.CreateTopics(topics)
+		err := g.CreateTopics(b.withRetention(topics))
 		for i := 0; i < len(topics) && err == nil; i++ {
 			_, err = g.ListOffsets(gateway.HighWatermark,
 				[]gateway.TopicPartition{{Topic: topics[i].Name}})
@@ -186,7 +205,11 @@ func (b *Bed) Await(done func() bool) bool {
 		if b.World.Now() > deadline {
 			return false
 		}
-		b.World.RunFor(tick / 2)
+		if b.faults.active {
+			b.faults.step()
+		} else {
+			b.World.RunFor(tick / 2)
+		}
 	}
 	return !b.Failed()
 }
@@ -210,6 +233,9 @@ func (b *Bed) note(who, event string) {
 	b.reached[event]++
 	b.World.Trace().Alarm(trace.Note{At: b.World.Now(), Who: who, Kind: event})
 }
+
+// Reach counts an event of the test in Report.Reached.
+func (b *Bed) Reach(event string) { b.note("tester", event) }
 
 // Report is the result of a run.
 type Report struct {

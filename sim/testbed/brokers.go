@@ -85,17 +85,35 @@ func brokerSettings(brokers int) (entries []config.Entry) {
 	return entries
 }
 
+// withRetention applies Bed.TombstoneRetention to the compacted topics.
+func (b *Bed) withRetention(topics []gateway.TopicSpec) []gateway.TopicSpec {
+	if b.TombstoneRetention == 0 {
+		return topics
+	}
+	topics, millis := slices.Clone(topics), fmt.Sprint(b.TombstoneRetention.Milliseconds())
+	for i, t := range topics {
+		topics[i] = overrideIfCompacted(CompactEagerly(t),
+			gateway.TopicConfig{Name: config.SegmentIndexBytes, Value: "36"},
+			gateway.TopicConfig{Name: config.DeleteRetentionMs, Value: millis})
+	}
+	return topics
+}
+
 // CompactEagerly changes a compacted topic's config so that its segments roll every few batches and
 // are compacted promptly.
 func CompactEagerly(t gateway.TopicSpec) gateway.TopicSpec {
+	return overrideIfCompacted(t, gateway.TopicConfig{Name: "index.interval.bytes", Value: "0"},
+		gateway.TopicConfig{Name: config.SegmentIndexBytes, Value: "96"},
+		gateway.TopicConfig{Name: config.MinCleanableDirtyRatio, Value: "0.1"})
+}
+
+func overrideIfCompacted(t gateway.TopicSpec, configs ...gateway.TopicConfig) gateway.TopicSpec {
 	if !slices.ContainsFunc(t.Configs, func(c gateway.TopicConfig) bool {
 		return c.Name == config.CleanupPolicy && strings.Contains(c.Value, config.CleanupCompact)
 	}) {
 		return t
 	}
-	for _, c := range []gateway.TopicConfig{{Name: "index.interval.bytes", Value: "0"},
-		{Name: config.SegmentIndexBytes, Value: "96"},
-		{Name: config.MinCleanableDirtyRatio, Value: "0.1"}} {
+	for _, c := range configs {
 		t.Configs = append(slices.DeleteFunc(slices.Clone(t.Configs),
 			func(old gateway.TopicConfig) bool { return old.Name == c.Name }), c)
 	}

@@ -75,7 +75,21 @@ func (g auditedGateway) CreateTopics(topics []gateway.TopicSpec) error {
 			topics[i] = CompactEagerly(topics[i])
 		}
 	}
-	return g.Gateway.CreateTopics(topics)
+	return g.Gateway.CreateTopics(g.process.bed.withRetention(topics))
+}
+
+// DescribeTopics implements gateway.Admin. It shows the auditor the topics that the program uses.
+func (g auditedGateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
+	topics, err := g.Gateway.DescribeTopics(names)
+	g.process.bed.learn(topics)
+	return topics, err
+}
+
+// DeleteTopics implements gateway.Admin. The topics count as deleted even if the request fails.
+func (g auditedGateway) DeleteTopics(ids [][16]byte) error {
+	a := &g.process.bed.audit
+	a.deleted = append(a.deleted, ids...)
+	return g.Gateway.DeleteTopics(ids)
 }
 
 // DeleteRecords implements gateway.Admin. It lowers the requested offsets so as not to delete

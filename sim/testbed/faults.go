@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -52,10 +53,12 @@ const (
 // faults injects the instance faults, and limits the rate of cluster faults.
 type faults struct {
 	*Bed
-	random   chance.Stream
-	active   bool
-	progress int
-	resumes  []func() // functions that end the pauses
+	random      chance.Stream
+	active      bool
+	progress    int
+	progressMax int
+	operating   bool
+	resumes     []func() // functions that end the pauses
 }
 
 // inject runs the fault phase, and then ends all faults.
@@ -66,12 +69,11 @@ func (f *faults) inject() {
 		targets = append(targets, n.Node)
 	}
 	w.Unleash(targets...)
-	f.active = true
-	for f.progress < progressEnd*f.config.Stretch && w.RunFor(tick) {
-		for range f.pace() {
-			f.progress++
-			w.RunAt(w.Now().Plus(f.random.Between(0, tick)), f.harmInstance)
-		}
+	f.active, f.progressMax = true, math.MaxInt
+	if f.Operation.Run != nil {
+		f.operate()
+	}
+	for f.progress < f.end() && f.step() {
 	}
 	f.active = false
 	for _, resume := range f.resumes {
@@ -79,6 +81,40 @@ func (f *faults) inject() {
 	}
 	w.Calm()
 	w.ResetSilentConnections()
+}
+
+// end returns the progress at which the fault phase ends.
+func (f *faults) end() int { return progressEnd * f.config.Stretch }
+
+// step runs one tick of the fault phase, and reports whether the run continues.
+func (f *faults) step() bool {
+	w := f.World
+	if !w.RunFor(tick) {
+		return false
+	}
+	for unit := range f.pace() {
+		if !f.operating || unit%2 == 0 {
+			f.progress = min(f.progress+1, f.progressMax)
+		}
+		w.RunAt(w.Now().Plus(f.random.Between(0, tick)), f.harmInstance)
+	}
+	return true
+}
+
+// operate runs Bed.Operation. Progress is slower meanwhile, and its last quarter is reserved for the
+// time afterwards.
+func (f *faults) operate() {
+	start := f.end()/5 + int(f.operator.Below(uint64(f.end()/5)))
+	due := func() bool { return f.progress >= start }
+	if f.Operation.Held > 0 {
+		due = f.fed
+	}
+	f.progressMax = f.end() * 3 / 4
+	if f.require("produce the input", due); !f.Failed() {
+		f.operating = true
+		f.Operation.Run()
+	}
+	f.operating, f.progressMax = false, math.MaxInt
 }
 
 // pace adapts the cluster faults to the program's progress. While commits are stalled, it suspends

@@ -17,6 +17,8 @@ import (
 type instance struct {
 	node    *sim.Node
 	wanted  bool     // whether the supervisor should keep the program running
+	held    bool     // whether the operator keeps it stopped nevertheless
+	version int      // see Process.Version
 	process *Process // the most recent process, or nil before the first start
 	disk    disk
 }
@@ -27,7 +29,9 @@ type Process struct {
 	Name string
 	// ID simulates a persistent identity stored in the instance's files. It changes when the files are
 	// lost.
-	ID      string
+	ID string
+	// Version is the version of the program to run. It is 0 until Bed.Roll or Bed.StartAll changes it.
+	Version int
 	Gateway gateway.Gateway
 	Files   Files
 	Logger  *slog.Logger
@@ -49,7 +53,7 @@ func (b *Bed) addInstance(wanted bool) {
 	b.instances = append(b.instances, in)
 	in.node = b.World.AddClient(fmt.Sprint("instance-", len(b.instances)), func(w *env.World) {
 		w.Loop.Spawn("main", func(t *task.Task) {
-			if in.wanted {
+			if in.wanted && !in.held {
 				p := b.newProcess(in, t, w)
 				if err := b.config.Main(p); err != nil {
 					b.fail(RuleExit, p.Name, "%v", err)
@@ -67,7 +71,7 @@ func (b *Bed) newProcess(in *instance, t *task.Task, w *env.World) *Process {
 	}
 	p := &Process{Name: fmt.Sprintf("%s (process %d)", name, in.node.Incarnations()),
 		ID: fmt.Sprintf("%s.%d", name, in.disk.losses), Logger: slog.New(slog.DiscardHandler),
-		bed: b, instance: in, task: t}
+		Version: in.version, bed: b, instance: in, task: t}
 	if h := in.node.Logger(); h != nil {
 		p.Logger = slog.New(h)
 	}
@@ -90,7 +94,7 @@ func (b *Bed) exit(in *instance, powerLoss bool) {
 	in.node.Doom(powerLoss)
 	delay := min(time.Millisecond+b.faults.random.Tail(SessionTimeout/4), 2*SessionTimeout)
 	b.World.RunAt(b.World.Now().Plus(delay), func() {
-		if in.wanted {
+		if in.wanted && !in.held {
 			in.node.Start()
 		}
 	})

@@ -1,0 +1,126 @@
+package testbed
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+// Operation is what an operator does to the program or its topics in the middle of the faults.
+type Operation struct {
+	// Run is called once, from outside the simulation. Faults and input continue while it waits, and
+	// for some time afterwards.
+	Run func()
+	// Held is the number of records at the end of the input that wait for Bed.ReleaseInput. If it is
+	// positive, Run starts when the others are acknowledged. Otherwise the seed chooses when.
+	Held int
+}
+
+// ReleaseInput lets the records of Operation.Held follow.
+func (b *Bed) ReleaseInput() { b.startFeed(len(b.input)) }
+
+// Wait advances the run by d.
+func (b *Bed) Wait(d time.Duration) {
+	end := b.World.Now().Plus(d)
+	b.Await(func() bool { return b.World.Now() >= end })
+}
+
+// StopAll stops all instances until StartAll.
+func (b *Bed) StopAll() { b.hold(b.instances...) }
+
+// StartAll ends StopAll. All later processes run the given version.
+func (b *Bed) StartAll(version int) {
+	for _, in := range b.instances {
+		in.version = version
+		in.release()
+	}
+}
+
+// Roll replaces the instances with another version, one at a time. Until its turn, an instance
+// restarts with its old version. Roll ends early if abort, which may be nil, returns true.
+func (b *Bed) Roll(version int, abort func() bool) {
+	for i, in := range b.instances {
+		if abort != nil && abort() {
+			return
+		} else if in.version == version {
+			continue
+		}
+		b.hold(in)
+		in.version = version
+		if in.release(); !in.wanted {
+			continue
+		}
+		b.Wait(b.operator.Between(0, 2*SessionTimeout))
+		if rest := b.instances[i+1:]; len(rest) > 0 && b.operator.OneIn(3) {
+			if old := rest[b.operator.Below(uint64(len(rest)))]; old.node.Up() {
+				b.note(old.node.Name(), crash)
+				b.exit(old, false)
+			}
+		}
+		b.Wait(b.operator.Between(0, 2*SessionTimeout))
+	}
+}
+
+// Withdraw stops a process's instance, or cuts it off from the brokers, until restore is called.
+func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
+	in := p.instance
+	if !cutOff {
+		b.hold(in)
+		return in.release
+	}
+	for _, n := range b.brokers {
+		b.World.Cut(in.node, n.Node)
+	}
+	return func() {
+		for _, n := range b.brokers {
+			b.World.Mend(in.node, n.Node)
+		}
+	}
+}
+
+// hold stops instances, and keeps their supervisors from restarting them.
+func (b *Bed) hold(instances ...*instance) {
+	for _, in := range instances {
+		in.held = true
+		in.terminate()
+	}
+	isUp := func(in *instance) bool { return in.node.Up() }
+	if !b.Await(func() bool { return !slices.ContainsFunc(instances, isUp) }) {
+		b.fail(RuleExit, "tester", "an instance has not exited after a request to stop")
+	}
+}
+
+func (in *instance) release() {
+	if in.held = false; in.wanted {
+		in.node.Start()
+	}
+}
+
+// DeleteTopic deletes a topic once the auditor has read it. It requires Config.FollowAll.
+func (b *Bed) DeleteTopic(name string) {
+	t := b.Topic(name)
+	b.awaitAudited(func(l *partitionLog) bool { return l.Topic == name })
+	b.audit.deleted = append(b.audit.deleted, t.ID)
+	b.Do("delete "+name, func(g gateway.Gateway) error { return g.DeleteTopics([][16]byte{t.ID}) })
+}
+
+// ProvideTopic creates a topic or adds partitions to it, and waits until Topic shows the result. It
+// requires Config.FollowAll.
+func (b *Bed) ProvideTopic(spec gateway.TopicSpec) {
+	exists := b.Topic(spec.Name).Partitions > 0
+	b.Do("provide "+spec.Name, func(g gateway.Gateway) error {
+		if exists {
+			return g.CreatePartitions(spec.Name, spec.Partitions)
+		}
+		return g.CreateTopics([]gateway.TopicSpec{spec})
+	})
+	b.Do("describe "+spec.Name, func(g gateway.Gateway) error {
+		topics, err := g.DescribeTopics([]string{spec.Name})
+		if b.learn(topics); err == nil && b.Topic(spec.Name).Partitions < spec.Partitions {
+			return errors.New("the broker's metadata is stale")
+		}
+		return err
+	})
+}
