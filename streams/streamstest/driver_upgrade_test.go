@@ -165,10 +165,8 @@ func TestDriverFollowsPatternsAndRoutes(t *testing.T) {
 		expectValues(t, other)
 		streamstest.Input(d, "site-a", streams.String, streams.String).Pipe("ann", "/")
 		streamstest.Input(d, "site-b", streams.String, streams.String).Pipe("ann", "/")
-		clicks := streamstest.Input(d, "clicks", streams.String, streams.String)
-		clicks.Pipe("ann", "site-c")
-		clicks.Pipe("ann", "other")
-		expectValues(t, streamstest.Output(d, "counts", streams.String, streams.Decimal), 1, 2, 3)
+		streamstest.Input(d, "clicks", streams.String, streams.String).Pipe("ann", "other")
+		expectValues(t, streamstest.Output(d, "counts", streams.String, streams.Decimal), 1, 2)
 		expectValues(t, other, "other")
 	}
 }

@@ -33,6 +33,11 @@ type Simulation struct {
 	// Topology builds the application. It is called for each start of a simulated process, so its
 	// local variables are lost in a crash. It must return a new, equal topology each time.
 	Topology func() *streams.Topology
+	// Upgrade, if set, builds another version of the application, under the same rules. It is deployed
+	// at a time that the seed chooses, during the faults: by rolling restart if the change allows that,
+	// and otherwise after all instances have stopped. If it refuses the state of Topology, the test
+	// fails with the conflict.
+	Upgrade func() *streams.Topology
 	// Input is called before each run, and calls [Produce]. A few hundred records suffice.
 	Input func(*Run)
 	// Check, if set, is called after each run that passed the built-in checks. It reads topics with
@@ -43,7 +48,8 @@ type Simulation struct {
 	// Seeds is the number of runs, with the seeds 1 to Seeds. The default is 10.
 	Seeds int
 	// Partitions sets the partition counts of input and output topics. For the others, each seed
-	// chooses one count from 1 to 3.
+	// chooses one count from 1 to 3. A pattern matches the topics that are listed here or passed to
+	// [Produce], all of which exist from the start.
 	Partitions map[string]int32
 	// Brokers is 1 or 3. By default, each seed chooses.
 	Brokers int
@@ -64,6 +70,10 @@ type Report struct {
 	// Events counts the faults that took effect and the outcomes of commits. The names, such as
 	// "instance.crash", are informational and may change.
 	Events map[string]int
+
+	// The remaining fields count only committed work, and mean the same as in [Counters]. They differ
+	// between seeds, because faults change the order in which partitions are processed.
+	Processed, Late, Expired, Dropped, Skipped, DeadLettered int64
 }
 
 // Simulate runs a topology on several instances against Odradek's broker code, with
@@ -75,7 +85,8 @@ type Report struct {
 //   - it processed each input record exactly once;
 //   - its committed output and state equal those of a replay without faults, in which each task
 //     gets the same records, clock readings and global tables in the same order;
-//   - each store and standby equals its changelog.
+//   - each store and standby equals its changelog;
+//   - no task returned from a changed part of [Simulation].Upgrade to the former one.
 //
 // The first failure ends the test with the difference, its likely cause and a replay command.
 // The environment variable ODRADEK_SEED overrides the seeds, as in "7" or "1-1000", and
@@ -112,6 +123,7 @@ func (s *Simulation) validate() error {
 func (s *Simulation) simulate(t testing.TB, seed uint64) Report {
 	t.Helper()
 	run := &Run{Seed: seed, Rand: rand.New(rand.NewPCG(seed, 0)), t: t}
+	run.handle = run.config.Handle()
 	if err := s.configure(run); err != nil {
 		t.Fatalf("streamstest: %v", err)
 	}
@@ -124,6 +136,9 @@ func (s *Simulation) simulate(t testing.TB, seed uint64) Report {
 	})
 	if s.Input(run); len(run.config.Input) == 0 {
 		t.Fatalf("streamstest: seed %d has no input; call Produce in Simulation.Input", seed)
+	}
+	if err := plan(&run.config); err != nil {
+		t.Fatalf("streamstest: %v", err)
 	}
 	result := simulation.Run(run.config)
 	if run.config.Log {
@@ -141,37 +156,71 @@ func (s *Simulation) simulate(t testing.TB, seed uint64) Report {
 		}
 	}
 	passed = t.Failed() == failedBefore
-	return Report{Seed: seed, Hash: result.Report.Hash, Events: result.Report.Reached}
+	c := result.Counters
+	return Report{Seed: seed, Hash: result.Report.Hash, Events: result.Report.Reached,
+		Processed: c.Processed, Late: c.Late, Expired: c.Expired, Dropped: c.Dropped,
+		Skipped: c.Skipped, DeadLettered: c.DeadLettered}
 }
 
 func (s *Simulation) configure(run *Run) (err error) {
 	explain, _ := strconv.ParseBool(os.Getenv(explainVariable))
-	run.config = simulation.Config{Seed: run.Seed, Build: s.builder(), Policy: task.Policy(s.OnError),
+	run.config = simulation.Config{Seed: run.Seed, Policy: task.Policy(s.OnError),
 		Brokers: s.Brokers, Instances: s.Instances, Idle: s.Idle, Log: explain}
 	c := &run.config
-	for range 2 { // build twice to detect a reused or changing topology early
-		if c.Graph, err = c.Build(); err != nil {
+	c.Versions = []simulation.Version{{Build: builder("Topology", s.Topology)}}
+	if s.Upgrade != nil {
+		c.Versions = append(c.Versions, simulation.Version{Build: builder("Upgrade", s.Upgrade)})
+	}
+	for i := range c.Versions {
+		v := &c.Versions[i]
+		for range 2 { // build twice to detect a reused or changing topology early
+			if v.Graph, err = v.Build(); err != nil {
+				return err
+			}
+		}
+		if err := v.Graph.CheckDeadLetterTopic(c.Policy.DeadLetterTopic); err != nil {
 			return err
 		}
 	}
-	c.Partitions, err = driver.UserTopics(s.Partitions, 1+int32(run.Seed%3), c.Policy, c.Graph)
-	if err == nil {
-		c.Partitions, err = c.Graph.Resolve(c.Partitions)
-	}
-	return cmp.Or(c.Graph.CheckDeadLetterTopic(c.Policy.DeadLetterTopic), err)
+	c.Partitions, err = driver.UserTopics(s.Partitions, run.partitions(), c.Policy, c.Graphs()...)
+	return err
 }
 
-// builder returns a function that calls s.Topology and compares the result with the previous one.
-func (s *Simulation) builder() func() (*graph.Graph, error) {
+// plan checks the topics of a run against its topologies, and decides how the upgrade is deployed.
+// It asks a driver without records, so a conflict that depends on data shows only in the run.
+func plan(c *simulation.Config) error {
+	graphs := c.Graphs()
+	for _, g := range graphs {
+		for _, t := range g.Topics {
+			if t.IsPattern() && len(c.Partitions.Names(t)) == 0 {
+				return fmt.Errorf("no topic matches the pattern %q; call Produce for one, or list one in "+
+					"Simulation.Partitions", t.Name)
+			}
+		}
+		if _, err := g.Resolve(c.Partitions); err != nil {
+			return err
+		}
+	}
+	if len(graphs) == 1 {
+		return nil
+	}
+	var err error
+	c.Exclusive, err = driver.Exclusive(graphs[0], graphs[1], c.Partitions)
+	return err
+}
+
+// builder returns a function that calls a field of Simulation, and compares the result with the
+// previous one.
+func builder(field string, build func() *streams.Topology) func() (*graph.Graph, error) {
 	var previous *streams.Topology
 	return func() (*graph.Graph, error) {
-		topology := s.Topology()
+		topology := build()
 		if topology == nil || topology == previous {
-			return nil, errors.New("return a new topology from each call of Simulation.Topology")
+			return nil, fmt.Errorf("return a new topology from each call of Simulation.%s", field)
 		}
 		if previous != nil && previous.String() != topology.String() {
-			return nil, fmt.Errorf("two calls of Simulation.Topology differ; add the same steps in "+
-				"the same order:\n%v\n%v", previous, topology)
+			return nil, fmt.Errorf("two calls of Simulation.%s differ; add the same steps in "+
+				"the same order:\n%v\n%v", field, previous, topology)
 		}
 		previous = topology
 		return graph.Of(topology).Build()

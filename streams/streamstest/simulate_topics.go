@@ -1,6 +1,7 @@
 package streamstest
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"odradek/internal/gateway"
 	"odradek/sim/testbed"
 	"odradek/streams"
+	"odradek/streams/internal/driver"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/streamstest/internal/simulation"
@@ -19,10 +21,17 @@ type Run struct {
 	// Rand is determined by the seed. Use it to generate input.
 	Rand *rand.Rand
 
+	handle
 	t         T
 	config    simulation.Config
 	committed testbed.Records // nil before Check
 }
+
+// handle is embedded under an unexported name, so that it is not part of the API.
+type handle = simulation.Handle
+
+// partitions returns the partition count of the topics that Simulation.Partitions omits.
+func (run *Run) partitions() int32 { return 1 + int32(run.Seed%3) }
 
 // Produce adds records to a run's input. The records are written in call order, spread over the
 // period in which faults occur. Keys are partitioned as by Java's producer, and null keys at
@@ -39,10 +48,13 @@ func Produce[K, V any](
 	if run.committed != nil {
 		run.t.Fatalf("streamstest: the run has ended; call Produce in Simulation.Input")
 	}
-	loads := func(s *graph.Store) bool { return s.Changelog == topic }
-	if c.Graph.Reader(topic) == nil && !slices.ContainsFunc(c.Graph.Globals, loads) {
-		run.t.Fatalf("streamstest: topic %q is not an input of %v", topic, c.Graph)
+	reads := func(g *graph.Graph) bool {
+		return driver.Reads(g, topic) && (c.Partitions[topic] > 0 || driver.MayUse(g, topic))
 	}
+	if !slices.ContainsFunc(c.Graphs(), reads) {
+		run.t.Fatalf("streamstest: topic %q is not an input of %v", topic, c.Versions[0].Graph)
+	}
+	c.Partitions[topic] = cmp.Or(c.Partitions[topic], run.partitions())
 	for _, r := range records {
 		if r.Time.IsZero() {
 			if r.Time = time.UnixMilli(0); len(c.Input) > 0 {
@@ -64,7 +76,8 @@ func Produce[K, V any](
 }
 
 // Consume returns the committed records of an input, output, dead-letter or internal topic,
-// partition by partition and in offset order. A changelog may have been compacted.
+// partition by partition and in offset order. A changelog may have been compacted. If the topology
+// chooses topics per record, the topic need not exist.
 func Consume[K, V any](
 	run *Run, topic string, key streams.Codec[K], value streams.Codec[V],
 ) (records []streams.Record[K, V]) {
@@ -72,11 +85,13 @@ func Consume[K, V any](
 	if run.committed == nil {
 		run.t.Fatalf("streamstest: the run has not started; call Consume in Simulation.Check")
 	}
-	if run.config.Partitions[topic] == 0 {
-		run.t.Fatalf("streamstest: there is no topic %q in %v", topic, run.config.Graph)
+	p, graphs := gateway.TopicPartition{Topic: topic}, run.config.Graphs()
+	exists := func() bool { _, found := run.committed[p]; return found }
+	mayUse := func(g *graph.Graph) bool { return driver.MayUse(g, topic) }
+	if !exists() && !slices.ContainsFunc(graphs, mayUse) {
+		run.t.Fatalf("streamstest: there is no topic %q in %v", topic, graphs[len(graphs)-1])
 	}
-	for partition := range run.config.Partitions[topic] {
-		p := gateway.TopicPartition{Topic: topic, Partition: partition}
+	for ; exists(); p.Partition++ {
 		for _, raw := range run.committed[p] {
 			r, err := decodeRecord(flow.Codecs[K, V]{Key: key, Value: value}, raw)
 			if err != nil {

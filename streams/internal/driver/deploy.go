@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,7 +15,7 @@ func (d *Driver) Restart() error { return d.Upgrade(d.config.Graph) }
 // Upgrade is Restart with another graph, which then processes the records that it has yet to read.
 // If the graph conflicts with the manifest or the topics, Upgrade only commits.
 func (d *Driver) Upgrade(g *graph.Graph) error {
-	if err := d.commitAll(); err != nil {
+	if err := d.Commit(); err != nil {
 		return err
 	}
 	next, _, err := d.plan(g)
@@ -31,25 +30,20 @@ func (d *Driver) Upgrade(g *graph.Graph) error {
 			}
 		}
 	}
-	d.catalog, d.config.Graph, d.outdated = next, g, false
+	d.catalog, d.config.Graph = next, g
 	if err := d.start(); err != nil {
 		return err
 	}
-	return d.follow(d.drain())
+	return d.drain()
 }
 
-// follow restarts the tasks if a topic that matches a pattern has appeared. It returns the first
-// error, starting with err.
-func (d *Driver) follow(err error) error {
-	if d.outdated {
-		return cmp.Or(err, d.Restart())
+// Exclusive reports whether all instances of a graph must stop before the next one can start, given
+// the partition counts of the user's topics. It assumes that the first graph has stored nothing.
+func Exclusive(first, next *graph.Graph, counts graph.Partitions) (exclusive bool, err error) {
+	d := newDriver(Config{Graph: first}, counts)
+	if d.catalog, _, err = d.plan(first); err == nil {
+		_, exclusive, err = d.plan(next)
 	}
-	return err
-}
-
-// Exclusive reports whether all instances of the current graph must stop before g can start.
-func (d *Driver) Exclusive(g *graph.Graph) (bool, error) {
-	_, exclusive, err := d.plan(g)
 	return exclusive, err
 }
 

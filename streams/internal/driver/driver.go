@@ -34,7 +34,6 @@ type Driver struct {
 	failures   []*task.Failure
 	hops       int      // number of topics that the current record has passed through
 	extra      []string // the topics of CreateTopic
-	outdated   bool     // a topic that matches a pattern has appeared since the tasks started
 }
 
 // Entry is a record of a topic.
@@ -61,6 +60,12 @@ func New(config Config) (*Driver, error) {
 	if err != nil {
 		return nil, err
 	}
+	d := newDriver(config, counts)
+	return d, d.Restart()
+}
+
+// newDriver returns a driver that has the given topics, and no tasks.
+func newDriver(config Config, counts graph.Partitions) *Driver {
 	d := &Driver{
 		config: config, logs: map[string][]Entry{},
 		partitions: map[gateway.TopicPartition]*partition{},
@@ -70,7 +75,7 @@ func New(config Config) (*Driver, error) {
 	for _, topic := range sortedKeys(counts) {
 		d.create(topic, counts[topic])
 	}
-	return d, d.Restart()
+	return d
 }
 
 // start replaces the tasks and stores, and queues the records that no task has taken yet.
@@ -145,7 +150,7 @@ func (d *Driver) store(spec *graph.Store, partition int32) *store.Store {
 
 func (d *Driver) restore(spec *graph.Store, e Entry) {
 	if e.Key != nil {
-		records := []store.Record{{Key: e.Key, Value: e.Value, Time: e.Timestamp}}
+		records := []store.Record{{Key: spec.StoredKey(e.Key), Value: e.Value, Time: e.Timestamp}}
 		_ = d.store(spec, e.Partition).Restore(records, state.Checkpoint{}) // in-memory: no errors
 	}
 }

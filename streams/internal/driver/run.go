@@ -34,8 +34,11 @@ type pendingRecord struct {
 // Pipe discards each record that fails and returns the first failure.
 func (d *Driver) Pipe(to gateway.TopicPartition, r gateway.Record) error {
 	d.hops = 0
-	d.append(to, r)
-	return d.follow(d.drain())
+	newMatch := d.counts[to.Topic] == 0 && d.config.Graph.Reader(to.Topic) != nil
+	if d.append(to, r); newMatch {
+		return d.Restart()
+	}
+	return d.drain()
 }
 
 // Advance moves the wall clock, then fires wall-clock timers and advances idle tasks.
@@ -44,19 +47,17 @@ func (d *Driver) Advance(millis int64) error {
 		r.Idle(d.Now()) // starts the idle period
 	}
 	d.config.Now += millis
-	return d.follow(d.untilQuiet(func(r *runner) (bool, error) {
+	return d.untilQuiet(func(r *runner) (bool, error) {
 		step, err := r.Tick(d.Now())
 		if step == nil && err == nil {
 			step, err = r.Advance(d.Now())
 		}
 		return step != nil, cmp.Or(err, d.autoCommit(r))
-	}))
+	})
 }
 
 // Commit commits all tasks, and also processes and commits the records that they flush.
-func (d *Driver) Commit() error { return d.follow(d.commitAll()) }
-
-func (d *Driver) commitAll() error {
+func (d *Driver) Commit() error {
 	return d.untilQuiet(func(r *runner) (bool, error) { return r.Dirty(), d.commit(r) })
 }
 
@@ -126,10 +127,7 @@ func (d *Driver) commit(r *runner) error {
 }
 
 func (d *Driver) append(to gateway.TopicPartition, r gateway.Record) {
-	if d.counts[to.Topic] == 0 {
-		d.create(to.Topic, 1)
-		d.outdated = d.outdated || d.config.Graph.Reader(to.Topic) != nil
-	}
+	d.create(to.Topic, 1)
 	p, e := d.partition(to), Entry{clone(r), to.Partition}
 	e.Offset = p.end
 	p.end++

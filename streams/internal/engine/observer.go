@@ -5,6 +5,7 @@ import (
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
+	"odradek/streams/internal/topics"
 )
 
 // Observer receives everything needed to replay an engine's work. Arguments are valid only during
@@ -25,6 +26,15 @@ type Observer interface {
 	GlobalUpdated(spec *graph.Store, records []store.Record)
 	// GlobalCleared reports that a global store is emptied.
 	GlobalCleared(spec *graph.Store)
+}
+
+// Topics returns the topics and the version that the engine runs with, or nil while it has none. It
+// is for an Observer.
+func (e *Engine) Topics() *topics.Set {
+	if e.layout == nil {
+		return nil
+	}
+	return e.layout.Set
 }
 
 // NoObserver ignores all events.

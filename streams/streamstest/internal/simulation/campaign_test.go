@@ -12,19 +12,18 @@ import (
 	"odradek/streams/streamstest"
 )
 
-// seedsDefault applies unless ODRADEK_SEED selects a seed or a range.
-const seedsDefault = 20
-
-// A campaign of at least coverageSeedsMin seeds must reach every testbed event.
+// A campaign of at least coverageSeedsMin seeds must reach every testbed event, and the events that
+// each family lists.
 const coverageSeedsMin = 200
 
-// TestCampaign assigns the seeds to the operator families round-robin.
+// TestCampaign assigns the seeds to the families round-robin. Unless ODRADEK_SEED selects a seed or
+// a range, the long suite runs each family once.
 func TestCampaign(t *testing.T) {
-	first, last := 1, suite.Size(3, seedsDefault)
+	all, events := families(), map[string]int{}
+	first, last := 1, suite.Size(3, len(all))
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {
 		last = first
 	}
-	all, events := families(), map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		f := all[seed%len(all)]
 		t.Run(fmt.Sprint(f.name, "-", seed), func(t *testing.T) {
@@ -33,6 +32,9 @@ func TestCampaign(t *testing.T) {
 			t.Log("hash", report.Hash)
 			for name, count := range report.Events {
 				events[name] += count
+				if slices.Contains(f.reaches, name) {
+					events[f.name+": "+name] += count
+				}
 			}
 		})
 	}
@@ -42,7 +44,13 @@ func TestCampaign(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		t.Logf("%8d %s", events[name], name)
 	}
-	for _, name := range testbed.Events() {
+	wanted := append(testbed.Events(), "deploy.mixed-commits", "deploy.old-restarted")
+	for _, f := range all {
+		for _, name := range f.reaches {
+			wanted = append(wanted, f.name+": "+name)
+		}
+	}
+	for _, name := range wanted {
 		if events[name] == 0 {
 			t.Errorf("no run reached %s", name)
 		}

@@ -3,6 +3,7 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,6 +29,7 @@ const (
 	ruleReplica     = "S-Replica"
 	ruleLog         = "S-Log"
 	ruleProgress    = "S-Progress"
+	ruleChange      = "S-Change"
 )
 
 const (
@@ -38,15 +40,23 @@ const (
 	causeNondeterminism = "two replays of the same steps also differ, so a callback or codec " +
 		"depends on a package-level variable, time.Now, random numbers or map order. Use only its " +
 		"arguments, its stores and Context.Now."
-	causeHandler = "a callback or codec failed. Fix it, or set Simulation.OnError."
-	causeRecord  = "the brokers rejected a record or a topic; see the error."
+	causeHandler  = "a callback or codec failed. Fix it, or set Simulation.OnError."
+	causeConflict = "the upgrade cannot use the state of the first topology. Follow one of the " +
+		"choices in the error."
+	causeRecord = "the brokers rejected a record or a topic; see the error."
 )
 
 func failf(rule, cause, format string, args ...any) *Failure {
 	return &Failure{rule, fmt.Sprintf(format, args...), cause}
 }
 
-func stalled(what string) *Failure {
+func (r *run) stalled(what string) *Failure {
+	for _, p := range slices.Backward(r.processes) {
+		if p.err != nil {
+			what += fmt.Sprintf("\n%s was the last to fail: %v", p.Name, p.err)
+			break
+		}
+	}
 	return failf(ruleProgress, causeLibrary, "after %v without faults, %s",
 		testbed.RecoveryTimeout, what)
 }
@@ -61,6 +71,8 @@ func (r *run) bedFailure(f *sim.Failure) *Failure {
 	for _, p := range r.processes {
 		if _, ok := errors.AsType[*task.Failure](p.err); ok {
 			cause = causeHandler
+		} else if p.Name == f.Who && r.isRefusal(p) {
+			return &Failure{ruleChange, fmt.Sprintf("%s stopped: %v", p.Name, p.err), causeConflict}
 		}
 	}
 	return &Failure{f.Rule, strings.TrimSpace(f.Error() + "\n" + f.Detail), cause}

@@ -2,38 +2,77 @@ package simulation
 
 import (
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/sim/testbed"
-	"odradek/streams/internal/engine"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/topics"
 )
 
+// logID identifies a partition even if its topic is recreated.
+type logID struct {
+	gateway.TopicPartition
+	id [16]byte
+}
+
+// logOf returns the log that an engine with this set of topics means by p. The set lacks the topics
+// that sinks choose per record, which are never recreated.
+func (r *run) logOf(set *topics.Set, p gateway.TopicPartition) logID {
+	if id, known := set.IDs[p.Topic]; known {
+		return logID{p, id}
+	}
+	return logID{p, r.bed.Topic(p.Topic).ID}
+}
+
+// logs returns the sorted partitions of the existing topics, except for the manifest's.
+func (r *run) logs() (logs []logID) {
+	for _, t := range r.bed.Topics() {
+		for i := range t.Partitions {
+			if t.Name != manifest.LogTopic(r.graph().Application) {
+				logs = append(logs, logID{gateway.TopicPartition{Topic: t.Name, Partition: i}, t.ID})
+			}
+		}
+	}
+	return logs
+}
+
 // written returns the records of the committed transactions, in commit order.
-func (r *run) written() testbed.Records {
-	all := testbed.Records{}
+func (r *run) written() map[logID][]gateway.Record {
+	all := map[logID][]gateway.Record{}
 	for _, c := range r.bed.Committed() {
 		for p, records := range c.Records {
-			all[p] = append(all[p], records...)
+			l := r.logOf(c.Note.(*transaction).topics, p)
+			all[l] = append(all[l], records...)
 		}
 	}
 	return all
 }
 
+// input returns the input records of the existing topics.
+func (r *run) input() testbed.Records {
+	input := testbed.Records{}
+	for i, in := range r.Input {
+		if !r.incident.Recreate || in.To.Topic != r.incident.Topic || i >= r.incident.position {
+			input[in.To] = append(input[in.To], in.Record)
+		}
+	}
+	return input
+}
+
 // checkLogs checks that consumers see the input, the committed transactions and nothing else. The
 // other checks can then rely on testbed.Commit.Records.
-func (r *run) checkLogs(written testbed.Records) *Failure {
-	input := testbed.Records{}
-	for _, in := range r.Input {
-		input[in.To] = append(input[in.To], in.Record)
-	}
-	for _, p := range r.partitions {
+func (r *run) checkLogs(written map[logID][]gateway.Record) *Failure {
+	input := r.input()
+	for _, l := range r.logs() {
 		var d *difference
-		if r.isChangelog(p.Topic) {
-			d = contents{}.apply(r.bed.Reread(p)).compare(contents{}.apply(written[p]), noHorizon)
+		if p := l.TopicPartition; r.isChangelog(p.Topic) || r.isCompactedInput(p.Topic) {
+			want := contents{}.apply(input[p]).apply(written[l])
+			d = contents{}.apply(r.bed.Reread(p)).compare(want, noHorizon)
 		} else {
-			d = compareLog(r.bed.Records(p), written[p], input[p])
+			d = compareLog(r.bed.Records(p), written[l], input[p])
 		}
 		if d != nil {
 			return failf(ruleLog, causeLibrary, "%v differs from what was committed to it%s",
-				p, d.show("log", "committed"))
+				l.TopicPartition, d.show("log", "committed"))
 		}
 	}
 	return nil
@@ -61,18 +100,20 @@ func compareLog(log, written, input []gateway.Record) *difference {
 
 // localCopy is one instance's active or standby copy of a store.
 type localCopy struct {
-	process, store string
-	partition      int32
-	checkpoint     int64
-	following      bool // the copy reads the changelog instead of writing it
-	contents       contents
+	process    string
+	store      *graph.Store
+	changelog  logID
+	checkpoint int64
+	following  bool // the copy reads the changelog instead of writing it
+	contents   contents
 }
 
 func (r *run) localCopies() (copies []localCopy) {
 	for p := range r.alive {
 		for s, partition := range p.engine.Stores {
 			if !s.Spec.Global {
-				copies = append(copies, localCopy{p.Name, s.Spec.Name, partition,
+				changelog := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
+				copies = append(copies, localCopy{p.Name, s.Spec, r.logOf(p.engine.Topics(), changelog),
 					s.Checkpoint().Offset, s.Following(), contentsOf(s.Committed())})
 			}
 		}
@@ -81,11 +122,12 @@ func (r *run) localCopies() (copies []localCopy) {
 }
 
 // checkCopies checks that each copy equals its changelog up to its checkpoint.
-func (r *replay) checkCopies(copies []localCopy, written testbed.Records) *Failure {
+func (r *replay) checkCopies(copies []localCopy) *Failure {
 	for _, c := range copies {
-		spec, sub := r.graph.Store(c.store)
-		t := r.tasks[engine.TaskID{Subtopology: sub.ID, Partition: c.partition}]
-		records, want := written[t.changelog(spec)], contents{}
+		records, want, horizon := r.written[c.changelog], contents{}, int64(noHorizon)
+		if t := r.owners[c.changelog.TopicPartition]; t != nil {
+			horizon = t.horizon(c.store)
+		}
 		for i, record := range records {
 			if record.Offset < c.checkpoint {
 				want.apply(records[i : i+1])
@@ -96,9 +138,10 @@ func (r *replay) checkCopies(copies []localCopy, written testbed.Records) *Failu
 				delete(c.contents, string(record.Key))
 			}
 		}
-		if d := c.contents.compare(want, t.horizon(spec)); d != nil {
+		if d := c.contents.compare(want, horizon); d != nil {
 			return failf(ruleReplica, causeLibrary, "store %q on %s differs from %v at offset %d%s",
-				c.store, c.process, t.changelog(spec), c.checkpoint, d.show("store", "changelog"))
+				c.store.Name, c.process, c.changelog.TopicPartition, c.checkpoint,
+				d.show("store", "changelog"))
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
+	"odradek/streams/internal/topics"
 	"odradek/streams/state"
 )
 
@@ -21,12 +22,21 @@ const inventoryFile = "inventory"
 type process struct {
 	*testbed.Process
 	engine.NoObserver
+	run     *run
 	graph   *graph.Graph
 	engine  *engine.Engine
 	err     error   // the error that Engine.Run returned
+	opened  bool    // whether a task has started
 	pending []event // not yet attached to a commit
 	// globals[i] lists the updates that produce the current contents of the store graph.Globals[i].
 	globals [][]store.Record
+}
+
+// transaction is what a process attaches to a commit.
+type transaction struct {
+	topics *topics.Set
+	tasks  []engine.TaskID
+	events []event
 }
 
 // event is a task's start or one of its steps.
@@ -41,15 +51,16 @@ type event struct {
 type start struct {
 	offsets []gateway.Offset
 	stores  map[string]contents
+	topics  *topics.Set
 }
 
 // main is the program of each simulated process.
 func (r *run) main(host *testbed.Process) error {
-	g, err := r.Build()
+	g, err := r.Versions[host.Version].Build()
 	if err != nil {
 		return err
 	}
-	p := &process{Process: host, graph: g, globals: make([][]store.Record, len(g.Globals))}
+	p := &process{Process: host, run: r, graph: g, globals: make([][]store.Record, len(g.Globals))}
 	p.engine, err = engine.New(engine.Config{
 		Graph: g, Gateway: host.Gateway, InstanceID: host.ID, Logger: host.Logger, Observer: p,
 		Backend:   state.Memory{Files: host.Files, SnapshotBytes: r.snapshotBytes},
@@ -63,7 +74,10 @@ func (r *run) main(host *testbed.Process) error {
 		return err
 	}
 	r.processes = append(r.processes, p)
-	p.err = p.engine.Run()
+	r.onStart(p)
+	if p.err = p.engine.Run(); r.mayStop(p) {
+		return nil
+	}
 	return p.err
 }
 
@@ -81,7 +95,16 @@ func (p *process) saveInventory(stores []engine.LocalStore) {
 
 // Opened implements engine.Observer.
 func (p *process) Opened(id engine.TaskID, offsets []gateway.Offset) {
-	s := &start{offsets: slices.Clone(offsets), stores: map[string]contents{}}
+	s := &start{offsets: slices.Clone(offsets), stores: map[string]contents{},
+		topics: p.engine.Topics()}
+	p.opened = true
+	p.run.onOpened(p, id)
+	for _, o := range offsets {
+		l := p.run.logOf(s.topics, o.TopicPartition)
+		if first, known := p.run.firstOffsets[l]; !known || o.Offset < first {
+			p.run.firstOffsets[l] = o.Offset
+		}
+	}
 	specs := p.graph.Subtopologies[id.Subtopology].Stores
 	for local, partition := range p.engine.Stores {
 		if partition == id.Partition && slices.Contains(specs, local.Spec) {
@@ -107,7 +130,7 @@ func (p *process) Committing(ids []engine.TaskID) {
 			rest = append(rest, e)
 		}
 	}
-	p.Note, p.pending = included, rest
+	p.Note, p.pending = &transaction{p.engine.Topics(), slices.Clone(ids), included}, rest
 }
 
 // GlobalOpened implements engine.Observer.

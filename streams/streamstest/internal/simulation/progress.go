@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/internal/gateway"
+	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 )
 
@@ -12,7 +13,7 @@ import (
 const drainRoundsMax = 50
 
 // offsets has one offset per partition.
-type offsets map[gateway.TopicPartition]int64
+type offsets map[logID]int64
 
 // awaitProcessed waits until the input and all records derived from it are processed and committed.
 func (r *run) awaitProcessed() *Failure {
@@ -37,14 +38,14 @@ func (r *run) await(pending func() string) *Failure {
 	if r.bed.Await(func() bool { return pending() == "" }) || r.bed.Failed() {
 		return nil
 	}
-	return stalled(pending())
+	return r.stalled(pending())
 }
 
 func (r *run) committedOffsets() offsets {
 	committed := offsets{}
 	for _, c := range r.bed.Committed() {
 		for _, o := range c.Offsets {
-			committed[o.TopicPartition] = o.Offset
+			committed[r.logOf(c.Note.(*transaction).topics, o.TopicPartition)] = o.Offset
 		}
 	}
 	return committed
@@ -53,18 +54,19 @@ func (r *run) committedOffsets() offsets {
 // ends returns the offsets after the last committed records.
 func (r *run) ends() offsets {
 	ends := offsets{}
-	for _, p := range r.partitions {
-		if records := r.bed.Records(p); len(records) > 0 {
-			ends[p] = records[len(records)-1].Offset + 1
+	for _, l := range r.logs() {
+		if records := r.bed.Records(l.TopicPartition); len(records) > 0 {
+			ends[l] = records[len(records)-1].Offset + 1
 		}
 	}
 	return ends
 }
 
 func (r *run) backlog(committed, ends offsets) string {
-	for _, p := range r.partitions {
-		if committed[p] < ends[p] && r.Graph.Reader(p.Topic) != nil {
-			return fmt.Sprintf("%v is processed up to offset %d of %d", p, committed[p], ends[p])
+	for _, l := range r.logs() {
+		if committed[l] < ends[l] && r.graph().Reader(l.Topic) != nil {
+			return fmt.Sprintf("%v is processed up to offset %d of %d",
+				l.TopicPartition, committed[l], ends[l])
 		}
 	}
 	return ""
@@ -72,12 +74,9 @@ func (r *run) backlog(committed, ends offsets) string {
 
 // awaitReplicas waits until each task runs on one instance, and all stores have caught up.
 func (r *run) awaitReplicas() *Failure {
-	ends, tasks := r.ends(), 0
-	for _, sub := range r.Graph.Subtopologies {
-		tasks += int(r.Partitions.Tasks(sub))
-	}
+	ends := r.ends()
 	return r.await(func() string {
-		running := 0
+		running, tasks := 0, r.countTasks()
 		for p := range r.alive {
 			view := p.engine.View()
 			if !view.Assigned {
@@ -101,18 +100,38 @@ func (r *run) awaitReplicas() *Failure {
 	})
 }
 
+func (r *run) countTasks() (tasks int) {
+	counts := graph.Partitions{}
+	for _, t := range r.bed.Topics() {
+		counts[t.Name] = t.Partitions
+	}
+	for _, sub := range r.graph().Subtopologies {
+		tasks += int(counts.Tasks(sub))
+	}
+	return tasks
+}
+
 // lag describes how a store lags behind its topic, or returns "" if it has caught up.
 func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
 	p := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
 	if !s.Spec.Global {
-		if at := s.Checkpoint().Offset; at < ends[p] {
-			return fmt.Sprintf("has applied %v up to offset %d of %d", p, at, ends[p])
+		if at, end := s.Checkpoint().Offset, ends[logID{p, r.bed.Topic(p.Topic).ID}]; at < end {
+			return fmt.Sprintf("has applied %v up to offset %d of %d", p, at, end)
 		}
 		return ""
 	}
 	want := contents{}
 	for p.Partition = range r.Partitions[p.Topic] {
-		want.apply(r.bed.Records(p))
+		records := r.bed.Records(p)
+		if r.isCompactedInput(p.Topic) {
+			records = r.input()[p] // the auditor may have missed tombstones
+		}
+		for _, record := range records {
+			if record.Key != nil {
+				record.Key = s.Spec.StoredKey(record.Key)
+				want.apply([]gateway.Record{record})
+			}
+		}
 	}
 	if d := contentsOf(s.Committed()).compare(want, noHorizon); d != nil {
 		return "differs from its topic" + d.show("store", "topic")

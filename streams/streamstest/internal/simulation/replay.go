@@ -1,12 +1,14 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
@@ -14,27 +16,46 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// replay executes the committed steps sequentially, on a new topology.
+// replay executes the committed steps sequentially, each on a new topology of its version.
 type replay struct {
 	*run
-	graph   *graph.Graph
-	tasks   map[engine.TaskID]*replayTask
-	globals []replayGlobal
-	// unread has the records of each partition that no committed step has processed yet.
-	unread testbed.Records
+	written  map[logID][]gateway.Record
+	versions []*replayVersion
+	all      []*replayTask
+	// owners has the latest task of each input and changelog partition.
+	owners map[gateway.TopicPartition]*replayTask
+	// logged has the contents that have been committed to each changelog, and metadata the offset
+	// metadata that the replay would have committed for each input.
+	logged   map[logID]contents
+	metadata map[logID]string
+	inputs   map[logID]*replayInput
 	// unmatched has the records of the current commit that the replay has not produced yet.
 	unmatched testbed.Records
 	output    testbed.Records // the output of the current step
 }
 
+// replayVersion is the part of a replay that belongs to one version of the topology.
+type replayVersion struct {
+	number  int
+	graph   *graph.Graph
+	tasks   map[engine.TaskID]*replayTask
+	globals []replayGlobal
+}
+
+// replayInput holds the records that the application must process from one partition.
+type replayInput struct {
+	records   []gateway.Record
+	processed int
+}
+
 // checkReplay replays the run. If the replay differs from the run, a second replay finds the likely
 // cause. If both replays agree, the topology keeps state in a local variable. Otherwise it is
 // nondeterministic or uses a package-level variable.
-func (r *run) checkReplay() (*replay, *Failure) {
-	first := &replay{run: r}
+func (r *run) checkReplay(written map[logID][]gateway.Record) (*replay, *Failure) {
+	first := &replay{run: r, written: written}
 	f := first.check()
 	if f != nil && f.Cause == causeVariable {
-		if again := (&replay{run: r}).check(); again == nil || *again != *f {
+		if again := (&replay{run: r, written: written}).check(); again == nil || *again != *f {
 			f.Cause = causeNondeterminism
 		}
 	}
@@ -45,123 +66,167 @@ func (r *replay) check() *Failure {
 	if err := r.open(); err != nil {
 		return failf(ruleOutput, causeNondeterminism, "start the replay: %v", err)
 	}
+	newest := 0
 	for _, c := range r.bed.Committed() {
 		if f := r.commit(c); f != nil {
 			f.Text += fmt.Sprintf("\n  commit:    by %s at %v", c.Process.Name,
 				c.At.Round(time.Millisecond))
 			return f
 		}
+		if newest = max(newest, c.Process.Version); c.Process.Version < newest {
+			r.bed.Reach(eventMixed)
+		}
 	}
 	return nil
 }
 
-func (r *replay) open() (err error) {
-	if r.graph, err = r.Build(); err != nil {
-		return err
-	}
-	r.tasks, r.unread, r.output = map[engine.TaskID]*replayTask{}, testbed.Records{}, testbed.Records{}
-	for _, p := range r.partitions {
-		r.unread[p] = r.bed.Records(p)
-	}
-	for range r.graph.Globals {
-		r.globals = append(r.globals, replayGlobal{Store: store.NewMemory(store.Options{})})
-	}
-	for _, sub := range r.graph.Subtopologies {
-		for partition := range r.Partitions.Tasks(sub) {
-			if err := r.addTask(sub, partition); err != nil {
-				return err
-			}
+func (r *replay) open() error {
+	r.owners, r.output = map[gateway.TopicPartition]*replayTask{}, testbed.Records{}
+	r.logged, r.metadata = map[logID]contents{}, map[logID]string{}
+	r.inputs = map[logID]*replayInput{}
+	for number, version := range r.Versions {
+		g, err := version.Build()
+		if err != nil {
+			return err
 		}
+		v := &replayVersion{number: number, graph: g, tasks: map[engine.TaskID]*replayTask{}}
+		for range g.Globals {
+			v.globals = append(v.globals, replayGlobal{Store: store.NewMemory(store.Options{})})
+		}
+		r.versions = append(r.versions, v)
 	}
 	return nil
+}
+
+func (r *replay) counters() (sum task.Counters) {
+	for _, t := range r.all {
+		sum.Add(t.Counters())
+	}
+	return sum
 }
 
 // commit replays and checks one transaction.
 func (r *replay) commit(c *testbed.Commit) (f *Failure) {
 	r.unmatched = maps.Clone(c.Records)
-	events, _ := c.Note.([]event)
-	for _, e := range events {
+	v, txn := r.versions[c.Process.Version], c.Note.(*transaction)
+	for _, e := range txn.events {
 		if e.start != nil {
-			f = r.tasks[e.task].checkStart(e.start)
+			f = r.start(v, e.task, e.start)
 		} else {
-			f = r.step(e)
+			f = r.step(v, e)
 		}
 		if f != nil {
 			return f
 		}
 	}
-	for _, p := range r.partitions {
-		if extra := r.unmatched[p]; len(extra) > 0 && !r.isChangelog(p.Topic) {
+	for _, id := range txn.tasks {
+		t := v.tasks[id]
+		if t.replaced {
+			return failf(ruleChange, causeLibrary, "task %v committed after another version of the "+
+				"topology had taken it over", id)
+		}
+		t.revision = txn.topics.Version.Revision
+		if f := r.commitTask(t); f != nil {
+			return f
+		}
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(r.unmatched), gateway.TopicPartition.Compare) {
+		if extra := r.unmatched[p]; len(extra) > 0 {
 			return outputFailure(p, &difference{got: extra}, "")
 		}
 	}
-	for _, sub := range r.graph.Subtopologies {
-		for partition := range r.Partitions.Tasks(sub) {
-			t := r.tasks[engine.TaskID{Subtopology: sub.ID, Partition: partition}]
-			if f := t.commit(c.Records); f != nil {
-				return f
-			}
-		}
-	}
-	return r.checkOffsets(c.Offsets)
+	return r.checkOffsets(txn, c.Offsets)
 }
 
-func (r *replay) step(e event) *Failure {
-	if f := r.consume(e); f != nil {
+func (r *replay) step(v *replayVersion, e event) *Failure {
+	t := v.tasks[e.task]
+	if f := r.consume(t, e.step); f != nil {
 		return f
 	}
 	for i, updates := range e.globals {
-		r.globals[i].set(updates)
+		v.globals[i].set(updates)
 	}
 	clear(r.output)
-	if err := r.tasks[e.task].Apply(e.step); err != nil {
+	if err := t.Apply(e.step); err != nil {
 		return failf(ruleOutput, causeVariable, "a committed step fails in a replay without "+
-			"faults: %v%s", err, r.describe(e))
+			"faults: %v%s", err, t.describe(e.step))
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(r.output), gateway.TopicPartition.Compare) {
 		n := min(len(r.output[p]), len(r.unmatched[p]))
 		if d := compare(r.unmatched[p][:n], r.output[p]); d != nil {
-			return outputFailure(p, d, r.describe(e))
+			return outputFailure(p, d, t.describe(e.step))
 		}
 		r.unmatched[p] = r.unmatched[p][n:]
 	}
 	return nil
 }
 
+// input returns the progress of the replay in a partition.
+func (r *replay) input(l logID) *replayInput {
+	if r.inputs[l] == nil {
+		records := r.bed.RecordsOf(l.TopicPartition, l.id)
+		if manifest.IsInternal(r.graph().Application, l.Topic) && r.bed.Topic(l.Topic).ID != l.id {
+			// The application has discarded the topic, possibly before the auditor had read it.
+			records = slices.SortedFunc(slices.Values(r.written[l]),
+				func(a, b gateway.Record) int { return cmp.Compare(a.Offset, b.Offset) })
+		}
+		for len(records) > 0 && records[0].Offset < r.firstOffsets[l] && r.maySkip(l.Topic, records[0]) {
+			records = records[1:]
+		}
+		r.inputs[l] = &replayInput{records: records}
+	}
+	return r.inputs[l]
+}
+
+// maySkip reports whether a record may precede the start position of its topic.
+func (r *run) maySkip(topic string, record gateway.Record) bool {
+	for _, g := range r.Graphs() {
+		for _, t := range g.Topics {
+			if t.Repartition || !t.Matches(topic) {
+				continue
+			}
+			start := g.StartPosition(t.Name)
+			if start == graph.Latest || start != graph.Earliest && record.Timestamp < start {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // consume checks that a record step takes the next committed record of its partition.
-func (r *replay) consume(e event) *Failure {
-	if e.step.Kind != task.RecordStep {
+func (r *replay) consume(t *replayTask, step task.Step) *Failure {
+	if step.Kind != task.RecordStep {
 		return nil
 	}
-	p := gateway.TopicPartition{Topic: e.step.Topic, Partition: e.task.Partition}
-	got, unread := e.step.Record, r.unread[p]
+	p := gateway.TopicPartition{Topic: step.Topic, Partition: t.id.Partition}
+	got, in := step.Record, r.input(r.logOf(t.topics, p))
 	isGot := func(r gateway.Record) bool { return r.Offset == got.Offset && testbed.Equal(r, got) }
-	problem := "was processed twice"
+	problem, unread := "was processed twice", in.records[in.processed:]
 	switch i := slices.IndexFunc(unread, isGot); {
 	case i == 0:
-		r.unread[p] = unread[1:]
+		in.processed++
 		return nil
 	case i > 0:
 		problem = fmt.Sprintf("was processed, but offset %d was skipped", unread[0].Offset)
-	case !slices.ContainsFunc(r.bed.Records(p), isGot):
-		problem = "was processed, but is not a committed record"
+	case !slices.ContainsFunc(in.records, isGot):
+		problem = "was processed, but is not a committed record of the topic that the task started with"
 	}
 	return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v %s%s", got.Offset, p, problem,
-		r.describe(e))
+		t.describe(step))
 }
 
 // checkOffsets checks that each committed offset is after all processed records, and not after any
 // unprocessed record.
-func (r *replay) checkOffsets(committed []gateway.Offset) *Failure {
+func (r *replay) checkOffsets(txn *transaction, committed []gateway.Offset) *Failure {
 	for _, o := range committed {
-		all, unread := r.bed.Records(o.TopicPartition), r.unread[o.TopicPartition]
-		if len(unread) > 0 && unread[0].Offset < o.Offset {
+		in := r.input(r.logOf(txn.topics, o.TopicPartition))
+		if n := in.processed; n < len(in.records) && in.records[n].Offset < o.Offset {
 			return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
-				"%d was not processed", o.Offset, o.TopicPartition, unread[0].Offset)
-		}
-		if n := len(all) - len(unread); n > 0 && all[n-1].Offset >= o.Offset {
+				"%d was not processed", o.Offset, o.TopicPartition, in.records[n].Offset)
+		} else if n > 0 && in.records[n-1].Offset >= o.Offset {
 			return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
-				"%d was already processed", o.Offset, o.TopicPartition, all[n-1].Offset)
+				"%d was already processed", o.Offset, o.TopicPartition, in.records[n-1].Offset)
 		}
 	}
 	return nil
@@ -174,19 +239,4 @@ func outputFailure(p gateway.TopicPartition, d *difference, step string) *Failur
 	}
 	return failf(ruleOutput, causeVariable, "%s differs from a replay without faults%s%s",
 		where, d.show("committed", "replay"), step)
-}
-
-// describe formats a step for a failure.
-func (r *replay) describe(e event) string {
-	text := fmt.Sprintf("\n  step:      task %v (restarts: %d), ", e.task, r.tasks[e.task].starts-1)
-	switch e.step.Kind {
-	case task.RecordStep:
-		return text + fmt.Sprintf("offset %d of %s-%d", e.step.Record.Offset, e.step.Topic,
-			e.task.Partition) + line("input", e.step.Record)
-	case task.TickStep:
-		return text + "wall-clock timers"
-	case task.IdleStep:
-		return text + "idle advance of stream time"
-	}
-	return text + "flush of coalesced updates"
 }

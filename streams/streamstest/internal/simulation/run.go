@@ -17,17 +17,35 @@ import (
 // Config describes a run. Fields that also exist in streamstest.Simulation are documented there.
 type Config struct {
 	Seed uint64
-	// Build builds a new graph for each process and each replay. Graph holds one such graph, for
-	// inspecting the topology.
-	Build      func() (*graph.Graph, error)
-	Graph      *graph.Graph
-	Partitions graph.Partitions // the partition counts of all topics
+	// Versions holds the topology, followed by its upgrade if there is one.
+	Versions []Version
+	// Exclusive is set if the upgrade requires all instances to stop first.
+	Exclusive  bool
+	Partitions graph.Partitions // the partition counts of the user's topics
 	Input      []testbed.Input
 	Policy     task.Policy
 
 	Brokers, Instances int
 	Idle               time.Duration
 	Log                bool
+
+	incident Incident
+}
+
+// Version is a version of the topology.
+type Version struct {
+	// Build builds a new graph for each process and each replay. Graph holds one such graph, for
+	// inspecting the topology.
+	Build func() (*graph.Graph, error)
+	Graph *graph.Graph
+}
+
+// Graphs returns the graph of each version.
+func (c *Config) Graphs() (graphs []*graph.Graph) {
+	for _, v := range c.Versions {
+		graphs = append(graphs, v.Graph)
+	}
+	return graphs
 }
 
 // Result is the outcome of a run.
@@ -35,18 +53,23 @@ type Result struct {
 	Report  testbed.Report
 	Shape   string          // describes the configuration that the seed chose
 	Failure *Failure        // nil if all checks passed
-	Records testbed.Records // the committed records of all topics
+	Records testbed.Records // the committed records of all topics, with an entry for each partition
+	// Counters cover the committed steps.
+	Counters task.Counters
 }
 
 type run struct {
 	Config
+	operation
 	bed            *testbed.Bed
 	standbys       int
 	commitInterval time.Duration
 	snapshotBytes  int64
 	takeoverLagMax int64
-	partitions     []gateway.TopicPartition // of all topics, sorted
 	processes      []*process
+	// firstOffsets has the lowest offset at which any process has started each input.
+	firstOffsets map[logID]int64
+	counters     task.Counters
 }
 
 // Run simulates and checks one seed.
@@ -55,18 +78,24 @@ func Run(c Config) Result {
 	c.Brokers = cmp.Or(c.Brokers, 1+2*int(random.Below(2)))
 	c.Instances = cmp.Or(c.Instances, 2+int(random.Below(2)))
 	r := &run{Config: c, standbys: int(random.Below(2)), snapshotBytes: 1 << random.Below(10),
-		commitInterval: 50 * time.Millisecond << random.Below(3), takeoverLagMax: 4 << random.Below(6)}
+		commitInterval: 50 * time.Millisecond << random.Below(3), takeoverLagMax: 4 << random.Below(6),
+		firstOffsets: map[logID]int64{}}
+	stretch := 1
+	if len(c.Versions) > 1 || c.incident != (Incident{}) {
+		stretch = 2 // an operation interrupts the application several times
+	}
 	r.bed = testbed.New(testbed.Config{Seed: c.Seed, Brokers: c.Brokers, Instances: c.Instances,
-		Main: r.main, Log: c.Log})
+		Main: r.main, Stretch: stretch, FollowAll: true, Log: c.Log})
+	r.planOperation()
 	r.createTopics()
 	r.bed.Run(c.Input)
 	result := Result{Failure: r.finish(), Records: testbed.Records{},
 		Shape: fmt.Sprintf("brokers: %d, instances: %d, standbys: %d, commit interval: %v",
 			c.Brokers, c.Instances, r.standbys, r.commitInterval)}
-	for _, p := range r.partitions {
-		result.Records[p] = r.bed.Records(p)
+	for _, l := range r.logs() {
+		result.Records[l.TopicPartition] = r.bed.Records(l.TopicPartition)
 	}
-	if result.Report = r.bed.Close(); result.Report.Failure != nil {
+	if result.Report, result.Counters = r.bed.Close(), r.counters; result.Report.Failure != nil {
 		result.Failure = r.bedFailure(result.Report.Failure)
 	}
 	return result
@@ -76,28 +105,36 @@ func Run(c Config) Result {
 func (r *run) createTopics() {
 	var specs []gateway.TopicSpec
 	for _, name := range slices.Sorted(maps.Keys(r.Partitions)) {
-		repartition := func(t *graph.Topic) bool { return t.Repartition && t.Name == name }
-		if !r.isChangelog(name) && !slices.ContainsFunc(r.Graph.Topics, repartition) {
-			specs = append(specs, gateway.TopicSpec{Name: name, Partitions: r.Partitions[name]})
+		spec := gateway.TopicSpec{Name: name, Partitions: r.Partitions[name]}
+		if name == r.incident.Topic {
+			spec.Partitions = r.incident.formerPartitions
 		}
-		for i := range r.Partitions[name] {
-			p := gateway.TopicPartition{Topic: name, Partition: i}
-			r.partitions = append(r.partitions, p)
-			r.bed.Follow(p)
+		if r.isCompactedInput(name) {
+			spec.Configs = []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}
+		}
+		if spec.Partitions > 0 {
+			specs = append(specs, spec)
 		}
 	}
 	r.bed.CreateTopics(specs)
 }
 
+// graph returns the graph of the version that was deployed last.
+func (r *run) graph() *graph.Graph { return r.Versions[r.deployed].Graph }
+
 func (r *run) isChangelog(topic string) bool {
-	return slices.ContainsFunc(r.Graph.Stores,
-		func(s *graph.Store) bool { return !s.Global && s.Changelog == topic })
+	logs := func(s *graph.Store) bool { return !s.Global && s.Changelog == topic }
+	return slices.ContainsFunc(r.Versions,
+		func(v Version) bool { return slices.ContainsFunc(v.Graph.Stores, logs) })
 }
 
 // finish lets the application catch up, stops it and runs the checks. A stall is reported last,
 // because an incorrect result may be its cause.
 func (r *run) finish() *Failure {
-	stall := r.awaitProcessed()
+	stall := r.failure
+	if stall == nil {
+		stall = r.awaitProcessed()
+	}
 	if stall == nil && r.Idle > 0 {
 		r.bed.World.RunFor(r.Idle)
 		stall = r.awaitProcessed()
@@ -107,7 +144,7 @@ func (r *run) finish() *Failure {
 	}
 	copies := r.localCopies()
 	if !r.bed.Stop() {
-		return cmp.Or(stall, stalled("an instance has not exited after a request to stop"))
+		return cmp.Or(stall, r.stalled("an instance has not exited after a request to stop"))
 	}
 	if r.bed.Sync(); r.bed.Failed() {
 		return nil
@@ -116,9 +153,10 @@ func (r *run) finish() *Failure {
 	if f := r.checkLogs(written); f != nil {
 		return f
 	}
-	replay, f := r.checkReplay()
+	replay, f := r.checkReplay(written)
 	if f != nil {
 		return f
 	}
-	return cmp.Or(replay.checkCopies(copies, written), stall)
+	r.counters = replay.counters()
+	return cmp.Or(replay.checkCopies(copies), r.failure, stall)
 }

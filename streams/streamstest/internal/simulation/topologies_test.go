@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,11 +27,12 @@ const ms = time.Millisecond
 type family struct {
 	name string
 	streamstest.Simulation
+	reaches []string // the events that a long campaign must reach in this family
 }
 
 func families() []family {
 	all := []family{
-		{"wordcount", streamstest.Simulation{Topology: wordCount, Input: lines, Check: checkCounts}},
+		{"wordcount", streamstest.Simulation{Topology: wordCount, Input: lines, Check: checkCounts}, nil},
 		newFamily("tables", tables, "a", "b"),
 		newFamily("foreign-key", foreignKey, "a", "b"),
 		newFamily("lookups", lookups, "a", "b", "c"),
@@ -41,7 +43,12 @@ func families() []family {
 	}
 	skip, deadLetters := newFamily("skip", failing, "a"), newFamily("dead-letter", failing, "a")
 	skip.OnError.Skip, deadLetters.OnError.DeadLetterTopic = true, "dead"
-	return append(all, skip, deadLetters)
+	retries, routes := newFamily("retries", flaky, "a"), newFamily("routes", routing, "a")
+	retries.OnError = streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: 100 * ms}
+	routes.Check = checkRoutes
+	starts := newFamily("start-positions", startPositions, "a", "b")
+	return slices.Concat(all, []family{skip, deadLetters, retries, routes, starts},
+		upgrades(), incidents())
 }
 
 func newFamily(name string, build func(*streams.Topology), topics ...string) family {
@@ -53,21 +60,25 @@ func newFamily(name string, build func(*streams.Topology), topics ...string) fam
 		},
 		Input: func(run *streamstest.Run) { numbers(run, topics) },
 		Idle:  500 * ms,
-	}}
+	}, nil}
 }
 
-// numbers generates input with null keys, tombstones, headers, and out-of-order and late records.
 func numbers(run *streamstest.Run, topics []string) {
-	random := run.Rand
 	for i := range int64(200) {
-		r := record{Key: bucket(random.Int64N(8), 8), Value: random.Int64N(100),
-			NullKey: random.IntN(30) == 0, NullValue: random.IntN(8) == 0,
-			Time: time.UnixMilli(2000 + 20*i - random.Int64N(30<<random.IntN(6)))}
-		if i%10 == 0 {
-			r.Headers = []streams.Header{{Key: "index", Value: fmt.Append(nil, i)}}
-		}
-		streamstest.Produce(run, topics[random.IntN(len(topics))], streams.String, streams.Decimal, r)
+		number(run, i, topics[run.Rand.IntN(len(topics))])
 	}
+}
+
+// number generates input with null keys, tombstones, headers, and out-of-order and late records.
+func number(run *streamstest.Run, i int64, topic string) {
+	random := run.Rand
+	r := record{Key: bucket(random.Int64N(8), 8), Value: random.Int64N(100),
+		NullKey: random.IntN(30) == 0, NullValue: random.IntN(8) == 0,
+		Time: time.UnixMilli(2000 + 20*i - random.Int64N(30<<random.IntN(6)))}
+	if i%10 == 0 {
+		r.Headers = []streams.Header{{Key: "index", Value: fmt.Append(nil, i)}}
+	}
+	streamstest.Produce(run, topic, streams.String, streams.Decimal, r)
 }
 
 func bucket(n, buckets int64) string { return fmt.Sprint("k", n%buckets) }
@@ -91,19 +102,33 @@ func fromTable(t *streams.Topology, topic string, options ...streams.StoreOption
 
 func wordCount() *streams.Topology {
 	t := streams.NewTopology("wordcount")
-	lines := streams.From(t, "lines", streams.String, streams.String)
-	byWord := streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
-		func(_, word string) string { return word }, streams.String, streams.String)
-	to(byWord.Count("counts").ToStream(), "counts")
+	counting(fromLines, "counts")(t)
 	return t
+}
+
+func fromLines(t *streams.Topology) lineStream {
+	return streams.From(t, "lines", streams.String, streams.String)
+}
+
+func groupWords(lines lineStream) *streams.Grouped[string, string] {
+	return streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
+		func(_, word string) string { return word }, streams.String, streams.String)
+}
+
+func counting(source func(*streams.Topology) lineStream, store string) part {
+	return func(t *streams.Topology) { to(groupWords(source(t)).Count(store).ToStream(), "counts") }
 }
 
 func lines(run *streamstest.Run) {
 	for range 200 {
-		line := bucket(run.Rand.Int64(), 5) + " " + bucket(run.Rand.Int64(), 50)
-		streamstest.Produce(run, "lines", streams.String, streams.String,
-			streams.Record[string, string]{NullKey: true, Value: line})
+		line(run)
 	}
+}
+
+func line(run *streamstest.Run) {
+	text := bucket(run.Rand.Int64(), 5) + " " + bucket(run.Rand.Int64(), 50)
+	streamstest.Produce(run, "lines", streams.String, streams.String,
+		streams.Record[string, string]{NullKey: true, Value: text})
 }
 
 func checkCounts(run *streamstest.Run) error {
@@ -224,4 +249,51 @@ func failing(t *streams.Topology) {
 		To("out", streams.SessionWindowed(streams.String), streams.Decimal)
 	to(streams.TryMapValues(grouped.Reduce("sums", sum).Coalesce().ToStream(), fail), "out")
 	to(streams.TryMapValues(in, fail), "out")
+}
+
+// flaky has transient errors downstream of records, timers and flushes. Most pass with the second
+// attempt, and the others are abandoned.
+func flaky(t *streams.Topology) {
+	attempts := map[int64]int{}
+	call := func(v int64) (int64, error) {
+		if attempts[v]++; v%41 == 7 || v%19 == 3 && attempts[v]%2 == 1 {
+			return 0, streams.Transient(errors.New("unavailable"))
+		}
+		return v, nil
+	}
+	in := batches(t, streams.TryMapValues(from(t, "a"), call))
+	grouped := streams.TryMapValues(in, call).WithCodecs(streams.String, streams.Decimal).GroupByKey()
+	to(streams.TryMapValues(grouped.Reduce("sums", sum).Coalesce().ToStream(), call), "out")
+}
+
+func routeOf(v int64) string { return fmt.Sprint("route-", v%3) }
+
+// routing writes to topics that the instances create, and chooses the partitions itself.
+func routing(t *streams.Topology) {
+	from(t, "a").ToWith(streams.Destination[string, int64]{
+		TopicFor:  func(r record) string { return routeOf(r.Value) },
+		Partition: func(_ string, v int64, partitions int32) int32 { return int32(v) % partitions },
+	}, streams.String, streams.Decimal)
+}
+
+func checkRoutes(run *streamstest.Run) error {
+	missing := len(streamstest.Consume(run, "a", streams.String, streams.Decimal))
+	for v := range int64(4) {
+		topic := fmt.Sprint("route-", v) // the last one is never chosen
+		for _, r := range streamstest.Consume(run, topic, streams.String, streams.Decimal) {
+			if missing--; routeOf(r.Value) != topic {
+				return fmt.Errorf("%d is in topic %s", r.Value, topic)
+			}
+		}
+	}
+	if missing != 0 {
+		return fmt.Errorf("%d records are missing", missing)
+	}
+	return nil
+}
+
+func startPositions(t *streams.Topology) {
+	t.StartAtLatest("a")
+	t.StartAtTime(time.UnixMilli(2100), "b")
+	to(from(t, "a").Merge(from(t, "b")), "out")
 }
