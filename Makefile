@@ -232,9 +232,11 @@ console-bench: binary
 	$(NPM) run bench
 
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
+# A stream application is upgraded and downgraded first.
 upgrade: binary
 	@tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive $(RELEASED) | tar -xC "$$tree" && \
-		$(GO) build -C "$$tree" -trimpath -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek
+		$(GO) build -C "$$tree" -trimpath -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek && \
+		RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
 
