@@ -101,8 +101,7 @@ func (k Keyed[K, T]) open(op *task.Operator, group any, role string, consume fun
 		if *p.started == 0 {
 			p.start()
 		}
-		in := currentInput(op, inputs)
-		if in != nil && k.Key != nil && !p.trusted && !p.settled(in) {
+		if in := currentInput(op, inputs); in != nil && k.Key != nil && !p.settled(in) {
 			if key, null := k.Key(item); !null {
 				p.observe(in, key)
 			}

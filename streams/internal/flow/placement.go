@@ -2,7 +2,6 @@ package flow
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -36,8 +35,9 @@ type placement[K any] struct {
 
 	// These flags are task variables, so that a failed step does not skip the work.
 	started, unverified *int64
-	trusted             bool // the library has placed all inputs, with the same codec
-	warned              bool
+
+	oneCodec, allCertain bool // set by start
+	warned               bool
 }
 
 // placedInput is one origin of one input.
@@ -67,10 +67,10 @@ func newPlacement[K any](op *task.Operator, count int32, processors bool) *place
 // start learns from the rows that were stored before there was evidence, as by release 0.1.
 func (p *placement[K]) start() {
 	*p.started = 1
-	p.trusted = !slices.ContainsFunc(p.inputs, func(in *placedInput[K]) bool {
-		return !in.certain || in.codecName != p.inputs[0].codecName
-	})
+	p.oneCodec, p.allCertain = true, true
 	for _, in := range p.inputs {
+		p.oneCodec = p.oneCodec && in.codecName == p.inputs[0].codecName
+		p.allCertain = p.allCertain && in.certain
 		if in.certain || len(in.stores) == 0 || *in.evidence&sampledFlag != 0 {
 			continue
 		}
@@ -82,10 +82,14 @@ func (p *placement[K]) start() {
 	}
 }
 
-// settled reports whether the key of the current input record, as its producer wrote it, is where
-// all inputs expect it. That saves encoding the key. Keys with spaces, and those of some offsets,
-// never count as settled, so that a producer with another spelling is still found.
+// settled reports whether the current item needs no check: the library has placed all inputs alike,
+// or the key of the input record, as its producer wrote it, is where all inputs expect it. That
+// saves encoding the key. Keys with spaces, and those of some offsets, do not qualify, so that a
+// producer with another spelling is still found.
 func (p *placement[K]) settled(in *placedInput[K]) bool {
+	if !p.oneCodec || p.allCertain {
+		return p.oneCodec
+	}
 	step := p.op.Step()
 	if in.Processed || !p.established(in) || step.Topic != in.Topic.Name ||
 		step.Record.Offset%encodingInterval == 0 || bytes.IndexByte(step.Record.Key, ' ') >= 0 {
@@ -93,7 +97,7 @@ func (p *placement[K]) settled(in *placedInput[K]) bool {
 	}
 	own := in.candidates()
 	for _, other := range p.inputs {
-		if p.hasKeys(other) && (other.codecName != in.codecName || other.candidates()&own == 0) {
+		if other.candidates()&own == 0 {
 			return false
 		}
 	}

@@ -49,6 +49,7 @@ func (n *network) deploy(topology *streams.Topology, partitions int32, offsets [
 	for _, topic := range g.Topics {
 		counts[topic.Name] = partitions
 	}
+	counts["out"] = 1
 	counts, err = g.Resolve(counts)
 	n.check(err)
 	n.tasks = nil
