@@ -53,7 +53,10 @@ func TestUpgrade(t *testing.T) {
 	// The member that stays is the group's leader.
 	t.Run("rolling", func(t *testing.T) {
 		u, dirs := newUpgrade(t), []string{t.TempDir(), t.TempDir()}
-		members := []*process.Process{u.start(released, dirs[0], false), u.start(released, dirs[1], false)}
+		var members []*process.Process
+		for _, dir := range dirs {
+			members = append(members, u.start(released, dir, false))
+		}
 		for i, program := range []string{current, current, released, released} {
 			u.stop(members[i%2], false)
 			members[i%2] = u.start(program, dirs[i%2], false)
@@ -146,7 +149,7 @@ func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
 func (u *upgrade) stop(p *process.Process, kill bool) {
 	u.running = slices.DeleteFunc(u.running, func(other *process.Process) bool { return other == p })
 	if kill {
-		time.Sleep(50 * time.Millisecond) // makes an open transaction likely
+		u.poll() // after the first output, repartitioned records are still in flight
 		p.Kill()
 	} else {
 		u.check(p.Stop(syscall.SIGTERM, upgradeTimeout))
@@ -231,12 +234,17 @@ func (u *upgrade) await(withWallTimers bool) {
 			default:
 			}
 		}
-		ctx, cancel := context.WithTimeout(u.t.Context(), time.Second)
-		u.client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-			u.got[string(r.Key)] = append(u.got[string(r.Key)], string(r.Value))
-		})
-		cancel()
+		u.poll()
 	}
+}
+
+// poll reads committed output, and waits up to a second for it.
+func (u *upgrade) poll() {
+	ctx, cancel := context.WithTimeout(u.t.Context(), time.Second)
+	defer cancel()
+	u.client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+		u.got[string(r.Key)] = append(u.got[string(r.Key)], string(r.Value))
+	})
 }
 
 func (u *upgrade) check(err error) {
