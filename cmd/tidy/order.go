@@ -94,7 +94,7 @@ const testOrder = `
 	diskio, netio/certs, internal/base/procfs < netio;
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
-	jepsen/live < streams;
+	internal/base/process, jepsen/live < streams;
 	node < internal/base/truncation, internal/app/console;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `
