@@ -231,7 +231,7 @@ func TestEachTimerHasItsOwnVerdict(t *testing.T) {
 		})
 	}
 	config := withEngine(streams.ErrorPolicy{Skip: true, RetryFor: time.Second})
-	s := newSteppedTask(t, topology(outages{"b": 1000, "c": 7}), config)
+	s := newSteppedTask(t, topology(outages{"b": 1000, "c": 4}), config)
 	s.add("in", "a b c", 1)
 	s.run()
 	s.expect("out-0:a out-0:c")

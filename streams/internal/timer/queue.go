@@ -52,9 +52,16 @@ func NewQueue(op *task.Operator, s *store.Store, callback func(Timer)) *Queue {
 		q.fire(clock, 0, 0) // fires nothing; only initializes q.earliest
 	}
 	op.OnStreamTime(q.FireUntil)
-	op.OnTick(func() int64 { return *q.earliest[Wall] },
-		func() { q.fire(Wall, q.now(Wall)-op.Step().Lag, timersPerTickMax) })
+	op.OnTick(func() int64 { return *q.earliest[Wall] }, q.tick)
 	return q
+}
+
+func (q *Queue) tick() {
+	step, limit := q.op.Step(), timersPerTickMax
+	if step.Eager {
+		limit = 1
+	}
+	q.fire(Wall, step.Now-step.Lag, limit)
 }
 
 // Set adds or replaces a timer. A timer set from within a timer callback is not due until its clock
