@@ -13,8 +13,8 @@
 // at random times and at each step of a commit. They are added and removed, and restart with lost,
 // stale or corrupt files. Compacted topics are cleaned within the run.
 //
-// An [Operation] adds what an operator does meanwhile: deploying another version, changing topics or
-// keeping an instance away.
+// An [Operation] adds what an operator does meanwhile: deploying another version, changing topics
+// or keeping an instance away.
 //
 // The testbed does not rely on the outcomes that the program observes. It adds a receipt record to
 // each transaction, so the brokers' log shows which transactions committed, and in which order.

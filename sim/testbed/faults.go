@@ -101,8 +101,8 @@ func (f *faults) step() bool {
 	return true
 }
 
-// operate runs Bed.Operation. Progress is slower meanwhile, and its last quarter is reserved for the
-// time afterwards.
+// operate runs Bed.Operation. Progress is slower meanwhile, and its last quarter is reserved for
+// the time afterwards.
 func (f *faults) operate() {
 	start := f.end()/5 + int(f.operator.Below(uint64(f.end()/5)))
 	due := func() bool { return f.progress >= start }

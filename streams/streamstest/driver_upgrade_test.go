@@ -119,7 +119,8 @@ func TestUpgradeKeepsStreamTimeAndTimers(t *testing.T) {
 		}).To("counts", streams.String, streams.Decimal)
 	}
 	d := streamstest.NewDriver(t, shop(reminding), streamstest.DriverConfig{})
-	streamstest.Input(d, "clicks", streams.String, streams.String).PipeAt("ann", "/", time.UnixMilli(7))
+	in := streamstest.Input(d, "clicks", streams.String, streams.String)
+	in.PipeAt("ann", "/", time.UnixMilli(7))
 	d.Upgrade(shop(copying, reminding))
 	d.AdvanceWallClock(time.Hour)
 	expectValues(t, streamstest.Output(d, "counts", streams.String, streams.Decimal), 7)

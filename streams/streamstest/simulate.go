@@ -34,9 +34,9 @@ type Simulation struct {
 	// local variables are lost in a crash. It must return a new, equal topology each time.
 	Topology func() *streams.Topology
 	// Upgrade, if set, builds another version of the application, under the same rules. It is deployed
-	// at a time that the seed chooses, during the faults: by rolling restart if the change allows that,
-	// and otherwise after all instances have stopped. If it refuses the state of Topology, the test
-	// fails with the conflict.
+	// at a time that the seed chooses, during the faults: by rolling restart if the change allows
+	// that, and otherwise after all instances have stopped. If it refuses the state of Topology, the
+	// test fails with the conflict.
 	Upgrade func() *streams.Topology
 	// Input is called before each run, and calls [Produce]. A few hundred records suffice.
 	Input func(*Run)

@@ -18,11 +18,18 @@ func simulateUpgrade(from, to func(*streams.Topology)) streamstest.Simulation {
 }
 
 func TestSimulateChoosesHowToDeploy(t *testing.T) {
+	minutes := countingPer(time.Minute)
 	for event, upgrade := range map[string]func(*streams.Topology){
-		"deploy.rolling":  func(t *streams.Topology) { copying(t); countingPer(time.Minute)(t) },
-		"deploy.stop-all": func(t *streams.Topology) { countingPer(time.Hour)(t); t.DiscardStore("n", "x") },
+		"deploy.rolling": func(t *streams.Topology) {
+			copying(t)
+			minutes(t)
+		},
+		"deploy.stop-all": func(t *streams.Topology) {
+			countingPer(time.Hour)(t)
+			t.DiscardStore("n", "hours")
+		},
 	} {
-		for _, report := range streamstest.Simulate(t, simulateUpgrade(countingPer(time.Minute), upgrade)) {
+		for _, report := range streamstest.Simulate(t, simulateUpgrade(minutes, upgrade)) {
 			if report.Events[event] != 1 || report.Processed != 100 {
 				t.Errorf("got %+v, want %s and 100 processed records", report, event)
 			}

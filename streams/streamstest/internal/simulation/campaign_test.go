@@ -24,6 +24,9 @@ func TestCampaign(t *testing.T) {
 	if n, _ := fmt.Sscanf(os.Getenv("ODRADEK_SEED"), "%d-%d", &first, &last); n == 1 {
 		last = first
 	}
+	if len(all)%2 == 0 || len(all)%3 == 0 {
+		t.Fatalf("with %d families, each would always get the same variant or partition count", len(all))
+	}
 	for seed := first; seed <= last; seed++ {
 		f := all[seed%len(all)]
 		t.Run(fmt.Sprint(f.name, "-", seed), func(t *testing.T) {

@@ -64,6 +64,9 @@ func upgrades() []family {
 			checkCounts, rolling...),
 		upgrade("grace", []part{closing(300*ms, 0)}, []part{closing(300*ms, 900*ms)}, a,
 			checkClosedOnce, rolling...),
+		upgrade("ttl", []part{expiring(200 * ms)}, []part{expiring(800 * ms)}, a, nil, rolling...),
+		upgrade("new-input", []part{timers}, []part{mergedTimers},
+			func(run *streamstest.Run) { numbers(run, []string{"a", "b", "c"}) }, nil, rolling...),
 		upgrade("json-field", []part{joinOrders(func(o order) string { return o.Customer })},
 			[]part{joinOrders(func(o notedOrder) string { return o.Customer })}, orders, checkOrders,
 			rolling...),
@@ -97,6 +100,9 @@ func incidents() []family {
 		}
 		return family{name, s, either(event)}
 	}
+	tombstones := family{"tombstones",
+		streamstest.Simulation{Topology: version(lookUpRows), Input: passingRows},
+		append(either("tombstone.missed.changelog"), either("tombstone.missed.global")...)}
 	recreate := incident{Topic: "a", Recreate: true, Stops: true}
 	return []family{
 		change("rewind", keyed, recreate, "topic.recreated"),
@@ -106,12 +112,11 @@ func incidents() []family {
 		change("grow-stateless", copying, incident{Topic: "a"}, "topic.grown"),
 		change("grow-repartitioned", repartitioned, incident{Topic: "a"}, "topic.grown"),
 		change("grow-keyed", keyed, incident{Topic: "a", Stops: true}, "topic.grown", discard("sums")),
-		{"tombstones", streamstest.Simulation{Topology: version(lookUpRows), Input: passingRows},
-			append(either("tombstone.missed.changelog"), either("tombstone.missed.global")...)},
+		tombstones, tombstones, // twice, because the log cleaner is too slow in many seeds
 	}
 }
 
-// down alternates between the seeds of a family, because the number of families is odd.
+// down alternates between the seeds of a family.
 func down(run *streamstest.Run) bool { return run.Seed%2 == 0 }
 
 func either(event string) []string { return []string{event + ".down", event + ".running"} }
@@ -147,6 +152,19 @@ func changing(i incident) func(*streamstest.Run) {
 			number(run, n, topics[run.Rand.IntN(len(topics))])
 		}
 	}
+}
+
+func expiring(ttl time.Duration) part {
+	return func(t *streams.Topology) {
+		to(from(t, "a").GroupByKey().Reduce("sums", sum, streams.TTL(ttl)).ToStream(), "out")
+	}
+}
+
+// mergedTimers is timers with another input and a global table.
+func mergedTimers(t *streams.Topology) {
+	global := streams.FromGlobalTable(t, "c", "c", streams.String, streams.Decimal)
+	to(streams.LeftJoinGlobal(batches(t, from(t, "a").Merge(from(t, "b"))), global,
+		func(key string, _ int64) string { return key }, left), "out")
 }
 
 // closing emits the sum of each window once.
@@ -226,8 +244,8 @@ func lookUpRows(t *streams.Topology) {
 		func(key string, _ int64) string { return key }, left), "out")
 }
 
-// passingRows deletes each row soon after it has been written, and never writes it again. So a store
-// that misses a tombstone stays wrong.
+// passingRows deletes each row soon after it has been written, and never writes it again. So a
+// store that misses a tombstone stays wrong.
 func passingRows(run *streamstest.Run) {
 	const lifetime = 8
 	for i := range int64(100) {

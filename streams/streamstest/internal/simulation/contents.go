@@ -2,16 +2,12 @@ package simulation
 
 import (
 	"maps"
-	"math"
 	"slices"
 
 	"odradek/internal/gateway"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/store"
 )
-
-// noHorizon is the expiry horizon (the lowest unexpired timestamp) of a store without a TTL.
-const noHorizon = math.MinInt64
 
 // contents are the entries of a store, by key.
 type contents map[string]gateway.Record

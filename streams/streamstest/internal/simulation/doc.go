@@ -5,8 +5,8 @@
 // crash or move. The checks compare the two executions commit by commit, so a failure reports the
 // earliest difference.
 //
-// A run can include one operation: the deployment of an upgrade, or an incident of our own campaign.
-// The replay then identifies partitions by topic ID, and runs each step on the version that ran it.
+// A run can include one operation: the deployment of an upgrade, or an incident of our campaign.
+// The replay identifies partitions by topic ID, and runs each step on the version that ran it.
 //
 // Read run.go first, then replay.go. See docs/simulation.md.
 package simulation

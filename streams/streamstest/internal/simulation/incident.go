@@ -20,7 +20,7 @@ const (
 
 // Incident is a fault that only our own campaign injects.
 type Incident struct {
-	// Topic is created with Partitions, or grows to that count. If Recreate is set, it is deleted first.
+	// Topic is created with Partitions, or grows to that count. Recreate deletes it first.
 	Topic      string
 	Partitions int32
 	Recreate   bool

@@ -4,7 +4,7 @@ import (
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
 	"odradek/sim/testbed"
-	"odradek/streams/internal/graph"
+	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"
 )
 
@@ -66,7 +66,7 @@ func (r *run) checkLogs(written map[logID][]gateway.Record) *Failure {
 		var d *difference
 		if p := l.TopicPartition; r.isChangelog(p.Topic) || r.isCompactedInput(p.Topic) {
 			want := contents{}.apply(input[p]).apply(written[l])
-			d = contents{}.apply(r.bed.Reread(p)).compare(want, noHorizon)
+			d = contents{}.apply(r.bed.Reread(p)).compare(want, store.NoHorizon)
 		} else {
 			d = compareLog(r.bed.Records(p), written[l], input[p])
 		}
@@ -101,7 +101,7 @@ func compareLog(log, written, input []gateway.Record) *difference {
 // localCopy is one instance's active or standby copy of a store.
 type localCopy struct {
 	process    string
-	store      *graph.Store
+	store      string
 	changelog  logID
 	checkpoint int64
 	following  bool // the copy reads the changelog instead of writing it
@@ -113,7 +113,7 @@ func (r *run) localCopies() (copies []localCopy) {
 		for s, partition := range p.engine.Stores {
 			if !s.Spec.Global {
 				changelog := gateway.TopicPartition{Topic: s.Spec.Changelog, Partition: partition}
-				copies = append(copies, localCopy{p.Name, s.Spec, r.logOf(p.engine.Topics(), changelog),
+				copies = append(copies, localCopy{p.Name, s.Spec.Name, r.logOf(p.engine.Topics(), changelog),
 					s.Checkpoint().Offset, s.Following(), contentsOf(s.Committed())})
 			}
 		}
@@ -124,10 +124,7 @@ func (r *run) localCopies() (copies []localCopy) {
 // checkCopies checks that each copy equals its changelog up to its checkpoint.
 func (r *replay) checkCopies(copies []localCopy) *Failure {
 	for _, c := range copies {
-		records, want, horizon := r.written[c.changelog], contents{}, int64(noHorizon)
-		if t := r.owners[c.changelog.TopicPartition]; t != nil {
-			horizon = t.horizon(c.store)
-		}
+		records, want := r.written[c.changelog], contents{}
 		for i, record := range records {
 			if record.Offset < c.checkpoint {
 				want.apply(records[i : i+1])
@@ -138,11 +135,23 @@ func (r *replay) checkCopies(copies []localCopy) *Failure {
 				delete(c.contents, string(record.Key))
 			}
 		}
-		if d := c.contents.compare(want, horizon); d != nil {
+		if d := c.contents.compare(want, r.horizon(c.changelog.TopicPartition)); d != nil {
 			return failf(ruleReplica, causeLibrary, "store %q on %s differs from %v at offset %d%s",
-				c.store.Name, c.process, c.changelog.TopicPartition, c.checkpoint,
+				c.store, c.process, c.changelog.TopicPartition, c.checkpoint,
 				d.show("store", "changelog"))
 		}
 	}
 	return nil
+}
+
+// horizon returns the lowest timestamp that has not expired in the store of a changelog.
+func (r *replay) horizon(changelog gateway.TopicPartition) int64 {
+	if t := r.owners[changelog]; t != nil {
+		for _, s := range t.stores {
+			if s.changelog == changelog {
+				return s.Horizon()
+			}
+		}
+	}
+	return store.NoHorizon
 }

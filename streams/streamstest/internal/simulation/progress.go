@@ -6,6 +6,7 @@ import (
 	"odradek/internal/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
+	"odradek/streams/internal/store"
 )
 
 // drainRoundsMax bounds the wait for records that pass from topic to topic. Periodic timers can
@@ -133,7 +134,7 @@ func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
 			}
 		}
 	}
-	if d := contentsOf(s.Committed()).compare(want, noHorizon); d != nil {
+	if d := contentsOf(s.Committed()).compare(want, store.NoHorizon); d != nil {
 		return "differs from its topic" + d.show("store", "topic")
 	}
 	return ""

@@ -55,7 +55,7 @@ func (r *replay) start(v *replayVersion, id engine.TaskID, restored *start) *Fai
 	}
 	t.starts++
 	for _, s := range t.stores {
-		if d := restored.stores[s.spec.Name].compare(s.logged, t.horizon(s.spec)); d != nil {
+		if d := restored.stores[s.spec.Name].compare(s.logged, s.Horizon()); d != nil {
 			return failf(ruleRestore, causeLibrary, "task %v started with store %q different from "+
 				"its changelog%s", t.id, s.spec.Name, d.show("store", "changelog"))
 		}
@@ -90,8 +90,8 @@ func (r *replay) newTask(v *replayVersion, id engine.TaskID, restored *start) (*
 		}
 		var records []store.Record
 		for _, key := range slices.Sorted(maps.Keys(r.logged[l])) {
-			entry := r.logged[l][key]
-			records = append(records, store.Record{Key: entry.Key, Value: entry.Value, Time: entry.Timestamp})
+			e := r.logged[l][key]
+			records = append(records, store.Record{Key: e.Key, Value: e.Value, Time: e.Timestamp})
 		}
 		s := store.NewMemory(store.Options{TTLMillis: spec.TTLMillis})
 		_ = s.Restore(records, state.Checkpoint{}) // a memory store cannot fail
@@ -145,14 +145,6 @@ func (t *replayTask) identity() topics.Subtopology {
 	return t.topics.Version.Subtopologies[t.id.Subtopology]
 }
 
-// horizon returns the lowest timestamp that has not expired.
-func (t *replayTask) horizon(spec *graph.Store) int64 {
-	if spec.TTLMillis <= 0 {
-		return noHorizon
-	}
-	return t.StreamTime() - spec.TTLMillis + 1
-}
-
 // commitTask checks that a transaction's changelog records lead to the replay's state.
 func (r *replay) commitTask(t *replayTask) *Failure {
 	for _, o := range t.Offsets() {
@@ -164,7 +156,7 @@ func (r *replay) commitTask(t *replayTask) *Failure {
 			continue
 		}
 		_ = s.Commit(state.Checkpoint{}) // a memory store cannot fail
-		d := s.logged.apply(records).compare(contentsOf(s.Committed()), t.horizon(s.spec))
+		d := s.logged.apply(records).compare(contentsOf(s.Committed()), s.Horizon())
 		if d != nil {
 			return failf(ruleState, causeVariable, "store %q of task %v differs from a replay "+
 				"without faults%s", s.spec.Name, t.id, d.show("committed", "replay"))

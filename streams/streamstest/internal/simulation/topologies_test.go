@@ -47,7 +47,9 @@ func families() []family {
 	retries.OnError = streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: 100 * ms}
 	routes.Check = checkRoutes
 	starts := newFamily("start-positions", startPositions, "a", "b")
-	return slices.Concat(all, []family{skip, deadLetters, retries, routes, starts},
+	rejected := newFamily("rejected-output", padding, "a")
+	rejected.OnError = streams.ErrorPolicy{DeadLetterTopic: "dead", RejectedOutput: true}
+	return slices.Concat(all, []family{skip, deadLetters, retries, routes, starts, rejected},
 		upgrades(), incidents())
 }
 
@@ -296,4 +298,12 @@ func startPositions(t *streams.Topology) {
 	t.StartAtLatest("a")
 	t.StartAtTime(time.UnixMilli(2100), "b")
 	to(from(t, "a").Merge(from(t, "b")), "out")
+}
+
+// padding updates a store, and then makes about one output in a hundred too large for the brokers.
+func padding(t *streams.Topology) {
+	in := from(t, "a")
+	to(in.GroupByKey().Reduce("sums", sum).ToStream(), "out")
+	streams.MapValues(in, func(v int64) []byte { return make([]byte, v/99*1_100_000) }).
+		To("padded", streams.String, streams.Bytes)
 }
