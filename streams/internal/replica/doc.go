@@ -4,6 +4,6 @@
 // records: this serves restoring tasks, standbys and global stores. While its task runs, it
 // receives the task's writes after their transaction has committed. Read store.go first.
 //
-// A changelog can lose what a store needs. The file tombstones.go handles tombstones that
-// compaction has removed, and missing.go handles deleted and truncated records.
+// A changelog can lose what a store needs. The files tombstones.go and audit.go handle tombstones
+// that compaction has removed, and missing.go handles deleted and truncated records.
 package replica

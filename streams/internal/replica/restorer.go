@@ -19,7 +19,8 @@ type Locker interface {
 	Unlock()
 }
 
-// Restorer applies changelogs to stores. No two of its stores may share a partition.
+// Restorer applies changelogs to stores. No two of its stores may share a partition, and a global
+// store must be its only one.
 type Restorer struct {
 	Gateway gateway.Gateway
 	Reader  gateway.Reader
@@ -37,6 +38,7 @@ type Restorer struct {
 	suspects []*changelog // the followed changelogs that may end before their committed end
 	logs     map[gateway.TopicPartition]*changelog
 	records  []store.Record
+	audit    *audit // nil unless one is in progress
 }
 
 // Follow starts to read a store's changelog. It first discards local state that the changelog
@@ -123,7 +125,9 @@ func (r *Restorer) Unfollow(s *Store) {
 		delete(r.logs, l.TopicPartition)
 		r.Reader.Unassign(l.TopicPartition)
 	}
-	s.following = false
+	if s.following = false; s.audited {
+		r.endAudit()
+	}
 }
 
 // Discard unfollows a store and deletes its contents.
@@ -156,6 +160,12 @@ func (r *Restorer) Poll(timeout time.Duration) (progress bool, err error) {
 	if len(r.logs) == 0 {
 		return false, nil
 	}
+	if r.audit != nil {
+		if err := r.pollAudit(timeout); err != nil {
+			return false, err
+		}
+		timeout = 0
+	}
 	batches, err := r.Reader.Poll(timeout)
 	for _, batch := range batches {
 		switch l := r.logs[batch.TopicPartition]; {
@@ -182,9 +192,12 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	r.records = r.records[:0]
 	for _, record := range batch.Records {
 		if record.Key != nil {
-			key := l.store.Spec.StoredKey(record.Key)
+			key := s.Spec.StoredKey(record.Key)
 			r.records = append(r.records,
 				store.Record{Key: key, Value: record.Value, Time: record.Timestamp})
+			if s.audited && r.audit.started {
+				r.audit.written[string(key)] = true
+			}
 		}
 	}
 	defer clear(r.records)

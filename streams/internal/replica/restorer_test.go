@@ -40,6 +40,8 @@ type model struct {
 	store    *Store
 	files    state.Store
 	active   bool
+	global   bool
+	readers  int // the open readers of audits
 	discards int
 }
 
@@ -104,6 +106,29 @@ func (m *model) Poll(time.Duration) ([]gateway.Batch, error) {
 	return []gateway.Batch{b}, nil
 }
 
+// secondReader has its own position in the model's partition.
+type secondReader struct {
+	gateway.Reader
+	m        *model
+	position int64
+}
+
+func (m *model) NewReader(gateway.ReaderConfig) (gateway.Reader, error) {
+	m.readers++
+	return &secondReader{Reader: m, m: m}, nil
+}
+
+func (r *secondReader) Assign(_ gateway.TopicPartition, offset int64) { r.position = offset }
+func (r *secondReader) Close()                                        { r.m.readers-- }
+
+func (r *secondReader) Poll(time.Duration) ([]gateway.Batch, error) {
+	view := *r.m
+	view.position = r.position
+	batches, err := view.Poll(0)
+	r.position = view.position
+	return batches, err
+}
+
 // write appends a record, which is a tombstone if value is empty.
 func (m *model) write(key, value string) {
 	r := gateway.Record{Key: []byte(key), Offset: m.end}
@@ -131,7 +156,8 @@ func (m *model) restart() {
 		m.restorer.Unfollow(m.store)
 	}
 	var err error
-	m.store, err = Open(m, state.Location{}, &graph.Store{Changelog: "log"}, m.restorer.Topics())
+	spec := &graph.Store{Changelog: "log", Global: m.global}
+	m.store, err = Open(m, state.Location{}, spec, m.restorer.Topics())
 	m.check(err)
 }
 
@@ -171,7 +197,13 @@ func TestStoreNeverKeepsADeletedKey(t *testing.T) {
 	durations := rapid.SampledFrom([]time.Duration{0, retention / 3, retention})
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
+		m.global = rapid.Bool().Draw(t, "global")
+		m.active = !m.global
+		m.restart()
 		for range 300 {
+			if m.global {
+				m.store.repeats = max(m.store.repeats, repeatsMax) // every doubt leads to an audit
+			}
 			switch action := rapid.SampledFrom([]byte("wwwwsssscccxr")).Draw(t, "action"); action {
 			case 'w':
 				m.write(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "key"),
@@ -229,6 +261,37 @@ func TestStandbyStopsRepeatingAndIsRestoredWhenPromoted(t *testing.T) {
 	m.check(m.restorer.Follow(m.store))
 	if m.check(m.catchUp(retention)); m.discards == repeatsMax {
 		t.Error("the promoted store was not restored again")
+	}
+}
+
+// Each restore reads a row, which is then deleted and whose tombstone is removed.
+func TestGlobalStoreDropsDeletedKeysWhenNoTwoRestoresAgree(t *testing.T) {
+	m := newModel(t)
+	m.active, m.global = false, true
+	m.restart()
+	const rows = 20
+	for i := range rows {
+		m.write(strconv.Itoa(i), "1")
+	}
+	for i := 0; m.store.repeats <= repeatsMax; i++ {
+		m.check(m.step(0))
+		m.check(m.step(retention))
+		m.write(strconv.Itoa(i), "")
+		m.write("last", strconv.Itoa(i))
+		m.compact()
+		m.now = m.now.Add(retention)
+		m.compact()
+		for m.store.Following() && m.position < m.end {
+			m.check(m.step(retention))
+		}
+	}
+	if m.check(m.catchUp(retention)); m.readers != 0 {
+		t.Errorf("%d readers are open", m.readers)
+	}
+	discards := m.discards
+	m.restart()
+	if m.check(m.catchUp(0)); m.discards != discards {
+		t.Error("the audited store was discarded after a restart")
 	}
 }
 

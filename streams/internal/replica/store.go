@@ -24,6 +24,7 @@ type Store struct {
 	global    *globalBackend // nil unless Spec.Global
 	following bool
 	fresh     bool // the current restore began with an empty store and has not reached its target
+	audited   bool // an audit is in progress
 	repeats   int  // restores that were repeated for lost tombstones since the store last caught up
 }
 
@@ -88,7 +89,7 @@ func (s *Store) Following() bool { return s.following }
 func (s *Store) Remaining() (offsets int64) {
 	for _, l := range s.logs {
 		offsets += max(l.target-l.checkpoint.Offset, 0)
-		if l.shortfall.suspected {
+		if l.shortfall.suspected || s.audited {
 			offsets = max(offsets, 1)
 		}
 	}

@@ -84,8 +84,7 @@ func (r *Restorer) verify(s *Store) error {
 		for _, l := range s.logs {
 			t := &l.tombstones
 			if t.doubtEnd > 0 && t.doubtEnd <= t.previous.end && t.overlap == t.previous.digest {
-				t.doubtEnd = 0
-				if err := r.write(l, nil); err != nil {
+				if err := r.resolveDoubt(l); err != nil {
 					return err
 				}
 			}
@@ -96,24 +95,31 @@ func (r *Restorer) verify(s *Store) error {
 			return nil
 		}
 	}
-	if s.repeats > 0 && !s.fresh && r.Lag(s) == 0 {
+	if s.repeats > 0 && !s.fresh && !s.audited && r.Lag(s) == 0 {
 		s.repeats = 0
 	}
 	return nil
 }
 
+func (r *Restorer) resolveDoubt(l *changelog) error {
+	l.tombstones.doubtEnd = 0
+	return r.write(l, nil)
+}
+
 // repeat unfollows a store that is in doubt, so that Follow discards it. After repeatsMax attempts
-// it returns false instead. The store then stays in doubt until the next Follow, which precedes the
-// start of a standby's task.
+// it returns false instead. A global store is then audited. A standby, which nothing reads, stays
+// in doubt until the Follow that precedes the start of its task.
 func (r *Restorer) repeat(s *Store) bool {
-	if s.repeats++; s.repeats <= repeatsMax || r.Active(s) {
+	switch s.repeats++; {
+	case s.repeats <= repeatsMax || r.Active(s):
 		r.Unfollow(s)
 		return true
-	}
-	if s.repeats == repeatsMax+1 {
-		r.Logger.Warn("compaction removes tombstones faster than a standby or global table can be "+
-			"restored, so it may keep deleted keys until its next restore; raise the topic's "+
-			"delete.retention.ms", "store", s.Spec.Name, "topic", s.logs[0].Topic)
+	case s.Spec.Global:
+		r.requestAudit(s)
+	case s.repeats == repeatsMax+1:
+		r.Logger.Warn("compaction removes tombstones faster than a standby can be restored, so it "+
+			"is restored again before its task starts; raise the topic's delete.retention.ms",
+			"store", s.Spec.Name, "topic", s.logs[0].Topic)
 	}
 	return false
 }
