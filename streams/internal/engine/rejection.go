@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"odradek/internal/gateway"
 	"odradek/streams/internal/task"
@@ -21,6 +22,9 @@ const (
 	foundCommits = 2
 	// rejectionsMax is how many rejections without progress stop the application.
 	rejectionsMax = 50
+	// driftMaxMillis is how much a past timestamp that is derived from the clock may grow between two
+	// repetitions.
+	driftMaxMillis = 60_000
 )
 
 // search finds the records of one topic whose rejection cannot be predicted. A broker rejects a
@@ -44,8 +48,12 @@ type foundRecord struct {
 	*task.Verdict
 	fingerprint task.Fingerprint
 	origin      task.Origin // zero if unknown
-	// varies is set once two records of the same origin have been rejected. The callback is then not
-	// deterministic, and the origin has to identify the record.
+	// The properties that may have caused the rejection.
+	bytes           int
+	timestamp       int64
+	future, nullKey bool
+	// varies is set once two records of the same origin have been rejected. The callback may then
+	// not be deterministic, so the origin has to identify the record.
 	varies bool
 	until  int64
 	used   searchClock // when the verdict last failed a step; zero if it has not
@@ -127,7 +135,7 @@ func (e *Engine) found(l *topicLimits, r *gateway.Rejection, clock *searchClock)
 				key, s.Name, r.TopicPartition, verdict.Err)
 		}
 	}
-	if !l.search.add(verdict, task.FingerprintOf(&r.First), clock) {
+	if !l.search.add(verdict, &r.First, e.gateway.Now(), clock) {
 		return fmt.Errorf("write %s to topic %s, which rejects even a minimal dead letter: %w",
 			key, r.Topic, verdict.Err)
 	}
@@ -152,12 +160,17 @@ func (s *search) narrow(bytes int, clock *searchClock) {
 
 // add stores a verdict. It returns false if the record was sent in spite of an earlier verdict,
 // which only happens to a dead letter that cannot be repaired.
-func (s *search) add(verdict *task.Verdict, fingerprint task.Fingerprint, clock *searchClock) bool {
+func (s *search) add(
+	verdict *task.Verdict, r *gateway.Record, now time.Time, clock *searchClock,
+) bool {
 	s.verdicts = slices.DeleteFunc(s.verdicts,
 		func(f *foundRecord) bool { return clock.now >= f.until })
+	fingerprint := task.FingerprintOf(r)
 	origin, known := s.origins[fingerprint]
 	found := &foundRecord{
-		Verdict: verdict, fingerprint: fingerprint, origin: origin, until: clock.now + searchCommits}
+		Verdict: verdict, fingerprint: fingerprint, origin: origin, until: clock.now + searchCommits,
+		bytes: gateway.BatchBytes(r), timestamp: r.Timestamp,
+		future: r.Timestamp > now.UnixMilli(), nullKey: r.Key == nil}
 	for _, f := range s.verdicts {
 		if f.fingerprint == fingerprint && f.used.producers == clock.producers {
 			return false
@@ -177,7 +190,8 @@ func (s *search) check(r *gateway.Record, origin task.Origin, clock *searchClock
 	}
 	fingerprint := task.FingerprintOf(r)
 	for _, f := range s.verdicts {
-		if clock.now < f.until && (f.fingerprint == fingerprint || f.hasOrigin(origin, clock)) {
+		if clock.now < f.until &&
+			(f.fingerprint == fingerprint || f.hasOrigin(origin, clock) && f.sharesFault(r)) {
 			if f.used.producers == 0 {
 				clock.rejections = 0
 			}
@@ -201,4 +215,21 @@ func (f *foundRecord) hasOrigin(origin task.Origin, clock *searchClock) bool {
 	}
 	return origin.Input.Offset != gateway.NoOffset || f.used.producers == 0 ||
 		f.used.producers != clock.producers && f.used.now == clock.now
+}
+
+// sharesFault reports whether r, which has the origin of f, is at least as unacceptable. The origin
+// alone proves nothing: a callback may return a valid record this time, and the timers or windows
+// of one key have the same origin.
+func (f *foundRecord) sharesFault(r *gateway.Record) bool {
+	switch {
+	case f.Cause == gateway.TooLarge:
+		return gateway.BatchBytes(r) >= f.bytes
+	case f.Cause == gateway.InvalidTimestamp && f.future:
+		return r.Timestamp >= f.timestamp
+	case f.Cause == gateway.InvalidTimestamp:
+		return r.Timestamp <= f.timestamp+driftMaxMillis
+	case f.nullKey:
+		return r.Key == nil
+	}
+	return f.origin.Input.Offset != gateway.NoOffset // the broker's rule is unknown
 }

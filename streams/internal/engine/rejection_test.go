@@ -237,6 +237,76 @@ func TestRejectedOutputFollowsThePolicy(t *testing.T) {
 	})
 }
 
+// padded replaces each value, which is a number, with that many spaces.
+func padded[K any](s *streams.Stream[K, string]) *streams.Stream[K, string] {
+	return streams.MapValues(s, func(value string) string {
+		size, _ := strconv.Atoi(value)
+		return strings.Repeat(" ", size)
+	})
+}
+
+// expectKeys checks the keys of a topic's records. It ignores repetitions if they are allowed.
+func (f *fixture) expectKeys(topic string, repeats bool, want ...string) {
+	f.Helper()
+	var got []string
+	for n := len(want); len(got) < len(want); n++ {
+		got = nil
+		for _, r := range f.read(topic, n) {
+			if key := string(r.Key); !repeats || !slices.Contains(got, key) {
+				got = append(got, key)
+			}
+		}
+	}
+	if !slices.Equal(got, want) {
+		f.Fatalf("the keys in %s are %q, want %q", topic, got, want)
+	}
+}
+
+func TestRejectedOutputOfEachOperator(t *testing.T) {
+	type stream = *streams.Stream[string, string]
+	last := func(_, value string) string { return value }
+	rejects := func(topic string, atLeastOnce bool, build func(stream) stream) limitScenario {
+		return func(f *fixture, _ bool) {
+			f.createLimited(topic, "max.message.bytes=2000", "retention.ms=-1")
+			var records []*kgo.Record
+			for i, size := range []string{"1", "5000", "1", "5000", "1", "1"} {
+				records = append(records, &kgo.Record{Topic: "in", Key: fmt.Append(nil, "k", i),
+					Value: []byte(size), Timestamp: time.Unix(int64(1000+i), 0)})
+			}
+			f.check(f.client.ProduceSync(f.Context(), records...).FirstErr())
+			topology, config := streams.NewTopology("app"), rejectedToDeadLetters()
+			build(from(topology, "in")).Filter(func(key, _ string) bool { return key != "k5" }).
+				To("out", streams.String, streams.String)
+			config.AtLeastOnce = atLeastOnce
+			in := f.start(topology, config)
+			f.expectKeys("out", atLeastOnce, "k0", "k2", "k4")
+			f.await("the dead letters", func() bool { return in.Metrics().DeadLettered >= 2 })
+			if in.stop(); in.Metrics().DeadLettered != 2 {
+				f.Errorf("got %d dead letters, want 2", in.Metrics().DeadLettered)
+			}
+			for _, r := range f.read("dead", 2) {
+				if !strings.Contains(string(r.Key), "k1") && !strings.Contains(string(r.Key), "k3") {
+					f.Errorf("the key %q was dead-lettered", r.Key)
+				}
+			}
+		}
+	}
+	limitScenarios(t, map[string]limitScenario{
+		"at least once": rejects("out", true, padded[string]),
+		"repartition": rejects(repartition, false,
+			func(s stream) stream { return padded(s).Repartition("words", 1) }),
+		"coalesced": rejects("out", false, func(s stream) stream {
+			return padded(s.GroupByKey().Reduce("last", last).Coalesce().ToStream())
+		}),
+		"windows": rejects("out", false, func(s stream) stream {
+			windows := streams.TumblingWindows(time.Second).EmitOnClose()
+			closed := streams.WindowedBy(s.GroupByKey(), windows).Reduce("last", last).ToStream()
+			return streams.SelectKey(padded(closed),
+				func(w streams.Windowed[string], _ string) string { return w.Key })
+		}),
+	})
+}
+
 func TestDeadLettersAreRepaired(t *testing.T) {
 	repairs := func(f *fixture, _ bool) {
 		f.createLimited("dead", "max.message.bytes=2000", "cleanup.policy=compact",

@@ -30,10 +30,9 @@ type Origin struct {
 
 	// The position of the record in the output of a RecordStep.
 	outputs, failures int
-	// Other steps cover different work when they are repeated, so the record's key and approximate
-	// size stand in for its position.
-	key  Fingerprint
-	size int
+	// Other steps cover different work when they are repeated, so the record's key stands in for its
+	// position.
+	key Fingerprint
 
 	repairs int // how often a dead letter has been repaired
 }
@@ -98,7 +97,6 @@ func (t *Task) check(topic string, r gateway.Record, repairs int) *Verdict {
 }
 
 func (t *Task) origin(r *gateway.Record, repairs int) Origin {
-	const sizeStep = 64
 	o := Origin{repairs: repairs}
 	if t.step.Kind == RecordStep {
 		o.Input.Topic, o.Input.Partition = t.step.Topic, t.config.Partition
@@ -106,7 +104,7 @@ func (t *Task) origin(r *gateway.Record, repairs int) Origin {
 		o.outputs, o.failures = len(t.output.records), len(t.failures)
 	} else {
 		o.Input.TopicPartition, o.Input.Offset = t.inputs[0].TopicPartition, gateway.NoOffset
-		o.key, o.size = FingerprintOf(&gateway.Record{Key: r.Key}), gateway.BatchBytes(r)/sizeStep
+		o.key = FingerprintOf(&gateway.Record{Key: r.Key})
 	}
 	return o
 }
