@@ -63,7 +63,7 @@ func TestTheOlderOfTwoWorkersWithOneIDExits(t *testing.T) {
 	f.put(old, "in", "counter")
 	f.produceUpTo("in", 2)
 	f.worker("a")
-	f.fails(old.wait(), "another process has this instance ID")
+	f.fails(old.wait(), "give each worker a unique ID")
 	f.produceUpTo("in", 4)
 }
 

@@ -77,7 +77,7 @@ func TestSinkFollowsItsTopics(t *testing.T) {
 }
 
 func TestBadRecordsFailTheTaskOrBecomeDeadLetters(t *testing.T) {
-	f := newFixture(t, nodetest.Topic("in", 1))
+	f := newFixture(t, nodetest.Topic("in", 1), nodetest.Topic("tiny", 1, "max.message.bytes=62"))
 	plugin, flushed := newChannelSink()
 	f.produce("in", 0, "1", "{", "false", "2")
 	for range 2 {
@@ -97,6 +97,9 @@ func TestBadRecordsFailTheTaskOrBecomeDeadLetters(t *testing.T) {
 	f.produce("in", 0, "false")
 	wait, _ := f.start(plugin, "topics=in")
 	f.contains(wait(), "in-0 offset 4: unwritable")
+	wait, _ = f.start(plugin, "topics=in", "errors.tolerance=all",
+		"errors.deadletterqueue.topic.name=tiny")
+	f.contains(wait(), "raise the topic's max.message.bytes")
 }
 
 func TestHungSinkFailsAndDeletedRecordsFollowTheResetPolicy(t *testing.T) {

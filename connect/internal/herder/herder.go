@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -100,6 +101,8 @@ func (h *Herder) Run() error {
 	}
 	if errors.Is(err, gateway.ErrStopped) {
 		return nil
+	} else if errors.Is(err, gateway.ErrInstanceFenced) {
+		return fmt.Errorf("%w; give each worker a unique ID", err)
 	}
 	return err
 }

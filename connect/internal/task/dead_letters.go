@@ -62,7 +62,7 @@ func (d *deadLetters) write(letters []deadLetter) (err error) {
 	}
 	err = d.producer.Commit(gateway.Generation{}, nil).Err
 	if errors.Is(err, gateway.ErrRecordTooLarge) {
-		err = fmt.Errorf("%w; the setting is %s", err, recordLimitSetting)
+		err = fmt.Errorf("%w; raise the topic's max.message.bytes and %s", err, recordLimitSetting)
 	}
 	if err != nil {
 		return fmt.Errorf("write the dead letter of %v: %w", largest, err)
