@@ -65,7 +65,7 @@ func (r *reader) confirmDeleted(
 	brokers []kmsg.MetadataResponseBroker, names []string, cursors map[string][]*cursor,
 ) {
 	denials := map[*cursor]int{}
-	r.confirming = len(brokers)
+	r.confirming += len(brokers)
 	for _, b := range brokers {
 		r.send(r.client.Broker(int(b.NodeID)), metadataRequest(names), func(response kmsg.Response) {
 			if r.confirming--; response == nil {
