@@ -51,13 +51,11 @@ func (t *transaction) closeProducer() {
 // newProducer creates the producer. Doing so ends any transaction that this instance's previous
 // producer or process left open.
 func (e *Engine) newProducer() error {
-	config := gateway.ProducerConfig{Timeout: e.txn.timeout}
+	config := gateway.ProducerConfig{Timeout: e.txn.timeout, Batching: e.batching}
 	if !e.config.AtLeastOnce {
 		config.TransactionalID = e.config.Graph.Application + "-" + e.config.InstanceID
 	}
-	if err := e.limitProducer(&config); err != nil {
-		return err
-	}
+	e.limits.search.producers++
 	producer, err := e.gateway.NewProducer(config)
 	if err == nil {
 		e.txn.producer = producer

@@ -93,13 +93,6 @@ func parseRules(configs []gateway.TopicConfig) rules {
 	return r
 }
 
-// limitProducer completes the configuration of a new producer.
-func (e *Engine) limitProducer(config *gateway.ProducerConfig) error {
-	e.limits.search.producers++
-	config.Batching = e.batching
-	return nil
-}
-
 func (e *Engine) batching(topic string) gateway.Batching {
 	l := e.limitsOfTopic(topic)
 	bytesMax := cmp.Or(l.shrunkBytes, l.bytesMax)

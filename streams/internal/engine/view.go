@@ -86,9 +86,6 @@ func (v *View) Owner(id TaskID) string {
 func (e *Engine) publish() {
 	now := e.gateway.Now()
 	e.publishAt = now.Add(turnMax)
-	for _, t := range e.running {
-		e.totals.countRetries(t)
-	}
 	e.updateView(now)
 	e.config.Published(&e.view)
 }
@@ -152,12 +149,4 @@ func (s *Totals) count(t *assigned) {
 	s.Ahead += now.Ahead - before.Ahead
 	s.Retries += now.Retries - before.Retries
 	t.counted = now
-}
-
-// countRetries adds a task's retries before they are committed, since a task that keeps retrying
-// commits nothing.
-func (s *Totals) countRetries(t *assigned) {
-	retries := t.runner.Counters().Retries
-	s.Retries += retries - t.counted.Retries
-	t.counted.Retries = retries
 }
