@@ -253,6 +253,22 @@ func TestManyTimersPassAnUnreliableService(t *testing.T) {
 	s.expect("out-0:a out-0:b out-0:c out-0:d out-0:e out-0:f")
 }
 
+func TestWallClockTimersPassARateLimit(t *testing.T) {
+	var s *steppedTask
+	calls := map[int64]int{} // by second
+	s = newSteppedTask(t, textTopology(func(in textStream) textStream {
+		return streams.TryMapValues(delayed(in), func(v string) (string, error) {
+			if calls[s.now/1000]++; calls[s.now/1000] > 2 {
+				return "", streams.Transient(errOutage)
+			}
+			return v, nil
+		})
+	}), withEngine(streams.ErrorPolicy{}))
+	s.add("in", "a b c d e", 1)
+	s.run()
+	s.expect("out-0:a out-0:b out-0:c out-0:d out-0:e")
+}
+
 func TestRetriedDecodeKeepsTimeOrder(t *testing.T) {
 	topology, text := streams.NewTopology("app"), streams.String
 	late := streams.From(topology, "in", text, flakyCodec{text, outages{"late": 1}})
