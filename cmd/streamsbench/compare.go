@@ -21,7 +21,7 @@ type comparison struct {
 // compare runs both applications on the same input, in rounds.
 func (b *bench) compare(ctx context.Context, t *testbed) (comparison, error) {
 	c := comparison{Query: t.query.Name, Store: t.store}
-	ours, stop, err := t.start(goID, b.goCommand(t.store))
+	ours, stop, err := t.start(goID, b.goCommand(b.appDir, t.store))
 	if err != nil {
 		return c, err
 	}
@@ -81,7 +81,7 @@ type growthStep struct {
 
 // grow measures ten rounds, each of which adds the same number of new keys.
 func (b *bench) grow(ctx context.Context, t *testbed) (steps []growthStep, _ error) {
-	ours, stop, err := t.start(goID, b.goCommand(t.store))
+	ours, stop, err := t.start(goID, b.goCommand(b.appDir, t.store))
 	if err != nil {
 		return nil, err
 	}

@@ -26,12 +26,12 @@ func (b *bench) compileGo(ctx context.Context) error {
 	return nil
 }
 
-func (b *bench) goCommand(store string) []string {
+func (b *bench) goCommand(dir, store string) []string {
 	name := "memoryapp"
 	if store == workload.DiskStore {
 		name = "diskapp"
 	}
-	return []string{b.appDir + "/" + name, b.profileDir}
+	return []string{dir + "/" + name, b.profileDir}
 }
 
 // compileJava compiles Queries.java and sets javaCommand. Compiling first keeps javac out of the

@@ -5,6 +5,8 @@
 //
 //	go run ./cmd/streamsbench --kafka-classpath 'kafka/libs/*'
 //
+// With --baseline-apps, it compares with an earlier version of package streams instead.
+//
 // It never reports a comparison whose two outputs differ.
 //
 // Read compare.go first. The methodology is described in docs/measurements.md.

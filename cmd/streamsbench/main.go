@@ -18,6 +18,7 @@ type bench struct {
 	growthKeys         int64
 	seed               uint64
 	appDir, profileDir string
+	baselineDir        string
 
 	javaCommand []string
 }
@@ -33,7 +34,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 }
 
 func (b *bench) compile(ctx context.Context) error {
-	if !b.GoOnly {
+	if !b.GoOnly && b.baselineDir == "" {
 		if err := b.compileJava(ctx); err != nil {
 			return err
 		}
@@ -55,6 +56,8 @@ func (b *bench) parseFlags(args []string, stderr io.Writer) error {
 	f.Uint64Var(&b.seed, "seed", 1, "seed of the input")
 	f.StringVar(&b.profileDir, "profile", "", "write the Go application's profiles to `DIR`")
 	f.StringVar(&b.appDir, "go-apps", "", "use memoryapp and diskapp in `DIR`, and do not build them")
+	f.StringVar(&b.baselineDir, "baseline-apps", "",
+		"compare with another version's memoryapp and diskapp in `DIR`, instead of with Java")
 	if err := b.Parse(f, args); err != nil {
 		return err
 	}
@@ -73,6 +76,14 @@ func (b *bench) measure(ctx context.Context) (_ measure.Report, failures error) 
 		if t.query.Name == workload.Growth {
 			r.Growth, err = b.grow(ctx, t)
 			return err
+		} else if b.baselineDir != "" {
+			return b.withTestbed(ctx, t.query, t.store, func(theirs *testbed) error {
+				c, err := b.compareBuilds(ctx, t, theirs)
+				if err == nil {
+					r.Baseline = append(r.Baseline, c)
+				}
+				return err
+			})
 		}
 		c, err := b.compare(ctx, t)
 		if err == nil {

@@ -37,6 +37,16 @@ func TestEveryQueryRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	t.Run("baseline", func(t *testing.T) {
+		t.Parallel()
+		suite.LongOnly(t)
+		args := "--warm-up 0 --measure 1ms --queries q1 --go-apps " + apps + " --baseline-apps " + apps
+		var out bytes.Buffer
+		err := run(t.Context(), strings.Fields(args), &out, t.Output())
+		if err != nil || !strings.Contains(out.String(), "| q1 | none | ") {
+			t.Errorf("report %s: %v", &out, err)
+		}
+	})
 	for _, q := range suite.Sample(workload.Queries, 1) {
 		t.Run(q.Name, func(t *testing.T) {
 			t.Parallel()

@@ -10,6 +10,7 @@ import (
 type report struct {
 	Comparisons []comparison `json:"comparisons"`
 	Growth      []growthStep `json:"growth"`
+	Baseline    []regression `json:"baseline,omitempty"`
 }
 
 // Markdown formats the tables of docs/measurements.md.
@@ -20,6 +21,13 @@ func (r report) Markdown() string {
 	}
 	for _, c := range r.Comparisons {
 		out.WriteString(measure.TableRow(c.Records, c.Go, c.Java, c.Query, c.Store))
+	}
+	if len(r.Baseline) > 0 {
+		out.WriteString("| Query | Store | Records per CPU second, relative to the baseline | " +
+			"Records per second, relative |\n|---|---|---|---|\n")
+	}
+	for _, c := range r.Baseline {
+		fmt.Fprintf(&out, "| %s | %s | %.2f | %.2f |\n", c.Query, c.Store, c.PerCPUSecond, c.PerSecond)
 	}
 	if len(r.Growth) > 0 {
 		keys, memory := "| Keys in Pebble, thousands |", "| Peak RSS, MiB |"

@@ -39,9 +39,11 @@ type testbed struct {
 func (b *bench) withTestbed(
 	ctx context.Context, q workload.Query, store string, use func(*testbed) error,
 ) error {
-	t := &testbed{
-		query: q, store: store, dir: filepath.Join(b.Dir, "run"), input: q.Input(b.seed),
+	dir, err := os.MkdirTemp(b.Dir, "run")
+	if err != nil {
+		return err
 	}
+	t := &testbed{query: q, store: store, dir: dir, input: q.Input(b.seed)}
 	defer os.RemoveAll(t.dir)
 	broker, err := measure.StartBroker(ctx, filepath.Join(t.dir, "broker"))
 	if err != nil {
