@@ -23,7 +23,7 @@ func (t *Topology) RenameRepartition(original, name string) {
 // DiscardStore consents to deleting a store's data, if this deployment cannot use it: for example
 // because the store was removed or has another window size. A store that remains starts empty at
 // the committed offsets, and requires all earlier instances to stop first. A removed store's
-// changelog is deleted at the end of a rolling restart.
+// changelog is deleted at the end of a rolling restart. A store without a conflict keeps its data.
 //
 // The reason is any text that identifies the change. A call takes effect only in the first
 // deployment that has it with that reason, so it may stay in the code.
@@ -44,7 +44,8 @@ func (t *Topology) DiscardOffsets(topic, reason string) {
 }
 
 // Keep declares that the data of the named store or repartition topic stays valid despite a
-// difference that the library cannot judge: another codec, input, session gap, join window or
-// emission mode. For example, a key codec's type may have been renamed. Keep does not apply to
-// another kind or size of window. See [Topology.DiscardStore] for the reason.
+// difference that the library cannot judge: another codec, input, class of step, session gap, join
+// window or emission mode. For example, a key codec's type may have been renamed. Keep also accepts
+// that a new [FromTable] or [GroupTableBy] lacks the rows that the application has already read. It
+// does not apply to another kind or size of window. See [Topology.DiscardStore] for the reason.
 func (t *Topology) Keep(name, reason string) { t.builder.Declare(manifest.Keep, name, reason) }

@@ -1,6 +1,7 @@
 package streams_test
 
 import (
+	"crypto/md5"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,23 @@ func joined(left, right string, after time.Duration) version {
 	}
 }
 
+func regrouped(t *streams.Topology) { regroupedWith(t, streams.String) }
+
+func regroupedWith[K comparable](t *streams.Topology, key streams.Codec[K]) {
+	counts := streams.From(t, "a", key, streams.String).GroupByKey().Count("x").
+		Filter(func(K, int64) bool { return true })
+	streams.GroupTableBy(counts, "r", func(_ K, n int64) (int64, string) { return n, "" },
+		streams.Int64, streams.String).Count("histogram")
+}
+
+func processed(t *streams.Topology) {
+	streams.Process(input(t, "a"), "p", streams.Processor[string, string, string, string]{
+		Stores: []streams.AnyStore{streams.NewStore(t, "x", streams.String, streams.Int64)},
+		OnRecord: func(*streams.Context[string, string, string], streams.Record[string, string]) error {
+			return nil
+		}})
+}
+
 func all(parts ...version) version {
 	return func(t *streams.Topology) {
 		for _, part := range parts {
@@ -69,7 +87,8 @@ func TestClassesOfChange(t *testing.T) {
 		{"new store", counted("a", "x"), all(counted("a", "x"), counted("b", "y")), "rolling"},
 		{"TTL", counted("a", "x"), counted("a", "x", streams.TTL(minute)), "rolling"},
 		{"grace", windowed(tumbling), windowed(tumbling.Grace(minute)), "rolling"},
-		{"value field", tabled(text, streams.JSON[narrow]()), tabled(text, streams.JSON[wide]()), "rolling"},
+		{"value field", tabled(text, streams.JSON[narrow]()), tabled(text, streams.JSON[wide]()),
+			"rolling"},
 		{"same key encoding", tabled(streams.JSON[narrow](), text),
 			tabled(streams.Nullable(streams.JSON[renamed]()), streams.Bytes), "rolling"},
 		{"key field", tabled(streams.JSON[narrow](), text), tabled(streams.JSON[wide](), text),
@@ -82,7 +101,8 @@ func TestClassesOfChange(t *testing.T) {
 		{"kind", windowed(tumbling), counted("a", "w"), "kind time windows -> key-value"},
 		{"emission", windowed(tumbling.EmitOnClose()), windowed(tumbling), "emit on close -> on update"},
 		{"join window", joined("a", "b", minute), joined("a", "b", 2*minute), "after 1m0s -> 2m0s"},
-		{"swapped sides", joined("a", "b", minute), joined("b", "a", minute), `left input ["a"] -> ["b"]`},
+		{"swapped sides", joined("a", "b", minute), joined("b", "a", minute),
+			`left input ["a"] -> ["b"]`},
 		{"swapped stores", all(counted("a", "x"), counted("b", "y")),
 			all(counted("a", "y"), counted("b", "x")), `conflict: input ["a"] -> ["b"]`},
 		{"swapped and renamed", all(counted("a", "x"), counted("b", "y")),
@@ -94,6 +114,14 @@ func TestClassesOfChange(t *testing.T) {
 			streams.JoinTables(input(t, "a").GroupByKey().Count("x"),
 				input(t, "b").GroupByKey().Count("y"), func(x, y int64) int64 { return x + y })
 		}, "exclusive: the subtopology"},
+		{"count to processor", counted("a", "x"), processed, "writer aggregation -> processor"},
+		{"regrouped table", counted("a", "x"), regrouped, `the rows that store "x" already has`},
+		{"regrouped and kept", counted("a", "x"), all(regrouped, keep("histogram")), "rolling"},
+		{"discard below a regrouping", regrouped, func(t *streams.Topology) {
+			regroupedWith(t, streams.Decimal)
+			t.DiscardStore("x", "why")
+		}, `DiscardStore("histogram"`},
+		{"regrouped new table", counted("b", "y"), all(counted("b", "y"), regrouped), "rolling"},
 		{"another application", func(t *streams.Topology) { input(t, "a") },
 			func(t *streams.Topology) { input(t, "b") }, "two applications may be using one ID"},
 	} {
@@ -127,7 +155,7 @@ func reconcile(t *testing.T, last *manifest.Manifest, v version) manifest.Plan {
 		HasData:      func(topic string) bool { _, ok := last.Topology.State(topic); return ok }}
 	for _, names := range append(instance.Topology.Subtopologies, last.Topology.Subtopologies...) {
 		for _, name := range names {
-			c.Topics[name] = gateway.Topic{Name: name, ID: [16]byte{1}, Partitions: 1}
+			c.Topics[name] = gateway.Topic{Name: name, ID: md5.Sum([]byte(name)), Partitions: 1}
 			c.Needs[name] = manifest.Need{Partitions: 1, Keyed: 1}
 		}
 	}
@@ -140,7 +168,8 @@ func TestMistakesInChanges(t *testing.T) {
 	}
 	for want, v := range map[string]version{
 		`nothing to rename to "old"`: func(t *streams.Topology) { t.RenameStore("x", "old") },
-		"would share topic":          all(counted("b", "y"), func(t *streams.Topology) { t.RenameStore("x", "y") }),
+		"would share topic": all(counted("b", "y"),
+			func(t *streams.Topology) { t.RenameStore("x", "y") }),
 		"is already renamed": func(t *streams.Topology) {
 			t.RenameStore("u", "x")
 			t.RenameStore("v", "x")

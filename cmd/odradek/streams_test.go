@@ -13,7 +13,8 @@ import (
 )
 
 // streamsFixture runs the application "shop", which counts orders by key. It passes them through
-// the topic "checked", which it both writes and reads.
+// the topic "checked", which it both writes and reads. It also regroups a table between two of the
+// user's topics that are named like its changelogs.
 type streamsFixture struct {
 	*testing.T
 	broker *testBroker
@@ -41,6 +42,11 @@ func (f streamsFixture) process(want string, during func()) error {
 	t := streams.NewTopology("shop")
 	streams.From(t, "orders", streams.String, streams.String).
 		To("checked", streams.String, streams.String)
+	stock := streams.FromTable(t, "shop-stock-changelog", "items", streams.String, streams.String)
+	streams.GroupTableBy(stock, "shelf", func(item, shelf string) (string, string) {
+		return shelf, item
+	}, streams.String, streams.String).
+		Count("shelves").ToStream().To("shop-audit-changelog", streams.String, streams.Decimal)
 	all := func(_, _ string) string { return "all" }
 	checked := streams.From(t, "checked", streams.String, streams.String)
 	streams.GroupBy(checked, "all", all, streams.String, streams.String).
@@ -78,6 +84,7 @@ func TestStreamsCommands(t *testing.T) {
 	}
 	f.run("", "topics create orders")
 	f.run("", "topics create shop-eu-total-changelog")
+	f.run("", "topics create shop-stock-changelog")
 	f.run("", "groups reset-offsets shop-eu --topic orders --to earliest --execute")
 	f.run("a\nb\n", "produce orders")
 	process("1 2", func() { f.expect("streams reset shop --execute", "is running", "exit status 1") })
@@ -86,6 +93,7 @@ func TestStreamsCommands(t *testing.T) {
 	f.expect("streams reset shop-eu --execute", "another client has committed", "exit status 1")
 	f.expect("streams reset shop --store= --execute", "--store is empty")
 	f.expect("streams reset shop --store totl --execute", `store "total"`, "exit status 1")
+	f.expect("streams reset shop --store items", "add --store shelves", "exit status 1")
 	f.expect("streams describe shop", "store total shop-total-changelog 1", "value codec Int64")
 
 	f.expect("topics delete orders", "deleted")
@@ -102,10 +110,11 @@ func TestStreamsCommands(t *testing.T) {
 	f.run("d\n", "produce orders")
 	process("1 2 3 1", nil)
 
-	f.expect("streams reset shop", "dry run", "keep topic shop-eu-total-changelog", "skip to end checked")
+	f.expect("streams reset shop", "dry run", "keep topic shop-eu-total-changelog",
+		"skip to end checked")
 	f.expect("topics list", "shop-total-changelog")
 	f.expect("streams reset shop --execute", "reset application shop")
-	f.expect("topics list", "shop-eu-total-changelog")
+	f.expect("topics list", "shop-eu-total-changelog", "shop-stock-changelog", "shop-audit-changelog")
 	process("1 2 3 1 1 2", nil)
 	f.expect("consume checked --committed", "a\nb\nc\nd\nc\nd\n")
 }

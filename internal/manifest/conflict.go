@@ -30,7 +30,9 @@ type Declaration struct {
 }
 
 // String returns the call that makes the declaration.
-func (d Declaration) String() string { return fmt.Sprintf("%s(%q, %q)", d.Action, d.Name, d.Reason) }
+func (d Declaration) String() string {
+	return fmt.Sprintf("%s(%q, %q)", d.Action, d.Name, d.Reason)
+}
 
 // Conflict is a difference that would give wrong results.
 type Conflict struct {
@@ -55,8 +57,8 @@ func (e *ConflictError) Error() string {
 			fmt.Fprintf(&b, "\n    %s", choice)
 		}
 	}
-	fmt.Fprintf(&b, "\nAlternatively, to delete all state and reprocess the input, stop all instances "+
-		"and run: odradek streams reset %s --execute", e.Application)
+	fmt.Fprintf(&b, "\nAlternatively, to delete all state and reprocess the input, stop all "+
+		"instances and run: odradek streams reset %s --execute", e.Application)
 	return b.String()
 }
 

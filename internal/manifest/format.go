@@ -33,6 +33,8 @@ type Format struct {
 	After   int64 `json:"afterMs,omitempty"`
 	// Emit says which results are emitted, such as "on close" or "left join".
 	Emit string `json:"emit,omitempty"`
+	// Writer is the class of step that maintains a key-value store, such as "processor".
+	Writer string `json:"writer,omitempty"`
 
 	Grace     int64 `json:"graceMs,omitempty"`
 	Retention int64 `json:"retentionMs,omitempty"`
@@ -69,6 +71,7 @@ func (f Format) settings() []setting {
 		{"before", span(f.Before), doubtful},
 		{"after", span(f.After), doubtful},
 		{"emit", f.Emit, doubtful},
+		{"writer", f.Writer, doubtful},
 		{"key codec", f.Key, doubtful},
 		{"value codec", f.Value, doubtful},
 		{"grace", span(f.Grace), harmless},

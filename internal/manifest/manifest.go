@@ -30,6 +30,8 @@ type Manifest struct {
 	Discarded []Binding `json:"discarded,omitempty"`
 	// Applied lists all declarations that were deployed. They have no further effect.
 	Applied []Declaration `json:"applied,omitempty"`
+	// Pristine is set from an application's first start until an instance sees a committed offset.
+	Pristine bool `json:"pristine,omitempty"`
 }
 
 // Binding ties a topic name to the topic that the application's offsets and state refer to.
@@ -124,6 +126,7 @@ func (m *Manifest) Discard(t gateway.Topic) {
 // Rewind binds an input to t, and makes each partition without an offset start at its beginning.
 func (m *Manifest) Rewind(t gateway.Topic) {
 	b, _ := m.Binding(t.Name)
+	m.Pristine = false
 	m.bind(Binding{Topic: t.Name, ID: t.ID, Matched: b.Matched}.grown(t.Partitions))
 }
 

@@ -31,6 +31,12 @@ type Cluster struct {
 	Needs map[string]Need
 	// Committed holds the partitions with a committed offset that refers to the topic in Topics.
 	Committed map[gateway.TopicPartition]bool
+	// Unread holds the topics whose committed offsets are all 0.
+	Unread map[string]bool
+	// Unstamped is set if a tool has set one of the committed offsets.
+	Unstamped bool
+	// Atomic is set if the instance commits state and offsets in one transaction.
+	Atomic bool
 	// HasData reports whether a changelog has records, or a repartition topic has unprocessed ones.
 	HasData func(topic string) bool
 	// StartOffsets returns the start position in each partition of a new input, given the name or the
@@ -65,6 +71,9 @@ type reconciler struct {
 	conflicts []Conflict
 	// adopting is set if no manifest describes the existing state.
 	adopting bool
+	// started is set if the state shows that the start positions have been used.
+	started bool
+	used    []Declaration
 }
 
 // Reconcile compares an instance and its cluster with the latest manifest. If there is none, last
@@ -87,10 +96,15 @@ func Reconcile(last *Manifest, instance Instance, cluster Cluster) Plan {
 		return Plan{Err: fmt.Errorf("%w: another topology has been deployed as application %q, and "+
 			"this one cannot run alongside it; stop this instance", ErrIncompatible, r.Application)}
 	}
+	r.checkPristine()
 	for _, s := range r.Topology.States {
 		r.bindState(s)
 	}
+	for _, s := range r.Topology.States {
+		r.checkNeeds(s)
+	}
 	r.bindInputs()
+	r.applyDeclarations()
 	if r.Exclusive != "" {
 		r.Next.Previous = nil
 	}
@@ -149,7 +163,7 @@ func (r *reconciler) deploy() {
 	for _, s := range last.States {
 		if updated, kept := next.State(s.Topic); kept {
 			r.compareState(s, updated)
-		} else {
+		} else if !r.adopting || !slices.Contains(next.Inputs, s.Topic) { // Adopt goes by name
 			r.removeState(s)
 		}
 	}
@@ -158,18 +172,43 @@ func (r *reconciler) deploy() {
 			r.addState(s)
 		}
 	}
+}
+
+// checkPristine notices a first run whose offsets were lost before the manifest had recorded them.
+func (r *reconciler) checkPristine() {
+	switch {
+	case len(r.Committed) > 0:
+		r.Next.Pristine = false
+	case r.adopting:
+		r.Next.Pristine = !slices.ContainsFunc(r.Topology.States, r.hasData)
+	case r.last.Pristine && r.Atomic:
+		r.started = slices.ContainsFunc(r.last.Topology.States, r.hasData)
+		r.Next.Pristine = !r.started
+	}
+}
+
+// applyDeclarations records the declarations of a deployment, which ends their effect.
+func (r *reconciler) applyDeclarations() {
 	for _, d := range r.Declarations {
-		if !slices.Contains(r.Next.Applied, d) {
-			r.Next.Applied = append(r.Next.Applied, d)
+		if !r.Deploys || slices.Contains(r.Next.Applied, d) {
+			continue
+		}
+		r.Next.Applied = append(r.Next.Applied, d)
+		if !r.adopting && !slices.Contains(r.used, d) {
+			r.warn("%s has no effect, because it resolves no conflict", d)
 		}
 	}
 }
 
 // declared reports whether an effective declaration selects the action for a name.
 func (r *reconciler) declared(action Action, name string) bool {
-	return r.Deploys && slices.ContainsFunc(r.Declarations, func(d Declaration) bool {
-		return d.Action == action && d.Name == name && !slices.Contains(r.last.Applied, d)
-	})
+	for _, d := range r.Declarations {
+		if r.Deploys && d.Action == action && d.Name == name && !slices.Contains(r.last.Applied, d) {
+			r.used = append(r.used, d)
+			return true
+		}
+	}
+	return false
 }
 
 // choice describes a declaration that would resolve a conflict.

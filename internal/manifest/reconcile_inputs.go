@@ -32,11 +32,14 @@ func (r *reconciler) bindInputs() {
 func (r *reconciler) bindInput(source, topic string) {
 	t, subject := r.Topics[topic], fmt.Sprintf("input %q", topic)
 	b, bound := r.Next.Binding(topic)
+	if r.started {
+		b.Starts = nil
+	}
 	var difference string
 	switch {
 	case !bound:
 		b = Binding{Topic: topic, ID: t.ID}.grown(t.Partitions)
-		if !r.hasOffsets(topic) {
+		if !r.hasOffsets(topic) && !r.wasMatched(topic) {
 			offsets := r.StartOffsets(source, topic)
 			for p := range min(len(offsets), len(b.Starts)) {
 				b.Starts[p].Offset = offsets[p]
@@ -87,6 +90,15 @@ func (r *reconciler) settle(b Binding) (lost string) {
 	}
 	r.Next.bind(b)
 	return lost
+}
+
+// wasMatched reports whether a pattern of the last topology selects a topic. That topology would
+// have read it from its beginning, so it is not a new input.
+func (r *reconciler) wasMatched(topic string) bool {
+	return slices.ContainsFunc(r.last.Topology.Patterns, func(pattern string) bool {
+		matches, err := CompilePattern(r.Application, pattern)
+		return err == nil && matches(topic)
+	})
 }
 
 func (r *reconciler) hasOffsets(topic string) bool {

@@ -54,15 +54,57 @@ func (r *reconciler) renameChoices(s State) (choices []string) {
 
 // addState handles state that the last topology lacks.
 func (r *reconciler) addState(s State) {
+	_, exists := r.Topics[s.Topic]
+	missed := slices.IndexFunc(s.Needs, r.hasPassed)
 	switch {
-	case r.adopting && len(r.Committed) > 0:
+	case r.adopting && (r.Unstamped || len(r.Committed) > 0 && exists && !s.IsStore()):
+		// No stamp could name its topic.
 	case r.hasData(s):
 		if !r.declared(Keep, s.Name) {
 			r.invalidate(s, fmt.Sprintf("it is new, but topic %q already has data, to which no committed "+
 				"offsets belong", s.Topic), r.choice("to add to that data", Keep, s.Name))
 		}
+	case r.adopting && exists: // it is as old as the application, but empty
+	case missed >= 0 && !r.declared(Keep, s.Name):
+		r.reportMissed(s, s.Needs[missed])
 	case s.IsStore() && slices.ContainsFunc(s.Origins, r.hasOffsets):
 		r.warn("%s is new, so it lacks the input that was processed before this deployment", s)
+	}
+}
+
+// hasPassed reports whether the application has read records of an input, or has written records to
+// a changelog.
+func (r *reconciler) hasPassed(topic string) bool {
+	if s, ok := r.last.Topology.State(topic); ok {
+		return r.hasData(s)
+	}
+	return r.hasOffsets(topic) && !r.Unread[topic]
+}
+
+// reportMissed handles new state that would be wrong without the earlier records of a topic.
+func (r *reconciler) reportMissed(s State, topic string) {
+	keep := r.choice("to accept that", Keep, s.Name)
+	if table, ok := r.last.Topology.State(topic); ok {
+		r.conflict(s.String(), fmt.Sprintf("it is new, so its aggregates would lack the rows that %s "+
+			"already has, and subtract them when they change", table), keep)
+		return
+	}
+	r.conflict(s.String(), fmt.Sprintf("it is new, so it would lack the rows of topic %q that the "+
+		"application has already read", topic), keep,
+		fmt.Sprintf("to load them, and pass them to the later steps: stop all instances and run: "+
+			"odradek streams reset %s --input %s --execute", r.Application, topic))
+}
+
+// checkNeeds handles an aggregate of a table's rows whose table this deployment discards.
+func (r *reconciler) checkNeeds(s State) {
+	for _, topic := range s.Needs {
+		table, _ := r.Topology.State(topic)
+		id := r.Topics[topic].ID
+		if r.Next.IsDiscarded(id) && !r.last.IsDiscarded(id) && r.hasData(s) &&
+			!r.declared(Keep, s.Name) {
+			r.lose(s, fmt.Sprintf("it aggregates the rows of %s, which is discarded, so it would never "+
+				"subtract them", table), r.choice("to accept that", Keep, s.Name))
+		}
 	}
 }
 
@@ -102,8 +144,13 @@ func (r *reconciler) bindState(s State) {
 			s.Topic, t.Partitions, b.Partitions))
 	}
 	if b, _ := r.Next.Binding(s.Topic); exists && b.ID == t.ID && !s.IsStore() {
-		if lost := r.settle(b); lost != "" {
+		if r.started {
+			b.Starts = nil
+		}
+		if lost := r.settle(b); lost != "" && r.hasData(s) {
 			r.lose(s, lost)
+		} else if lost != "" { // no record is left that could be processed twice
+			r.settle(Binding{Topic: s.Topic, ID: t.ID}.grown(b.Partitions))
 		}
 	}
 }

@@ -28,6 +28,9 @@ const (
 // that the offset belongs to. Offsets that a tool has set have an empty stamp.
 type Stamp []byte
 
+// IsOurs reports whether a streams task, and not a tool, has written an offset's metadata.
+func IsOurs(metadata string) bool { return strings.HasPrefix(metadata, "odradek") }
+
 // CutStamp splits the metadata of a committed offset.
 func CutStamp(metadata string) (rest string, s Stamp) {
 	rest, text, _ := strings.Cut(metadata, stampSeparator)

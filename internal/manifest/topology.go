@@ -35,6 +35,9 @@ type State struct {
 	Direct []string `json:"direct,omitempty"`
 	// Left lists the origins of the left side of a join of two streams.
 	Left []string `json:"left,omitempty"`
+	// Needs lists the inputs and changelogs whose every record the state must have seen to be right:
+	// the topic of a table, or the stores of a table that is regrouped.
+	Needs []string `json:"needs,omitempty"`
 }
 
 // IsStore reports whether s is a store, as opposed to a repartition topic.

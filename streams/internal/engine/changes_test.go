@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -28,6 +29,12 @@ func TestChanges(t *testing.T) {
 		"start positions":        startPositions,
 		"simultaneous instances": simultaneousInstances,
 		"deleted manifest":       deletedManifest,
+		"new table":              newTable,
+		"lost first offsets":     lostFirstOffsets,
+		"abandoned changelog":    abandonedChangelog,
+		"edited pattern":         editedPattern,
+		"input named like state": inputNamedLikeState,
+		"needless discard":       needlessDiscard,
 	})
 }
 
@@ -144,7 +151,8 @@ func windowSize(f *fixture) {
 	f.produce("lines", "k", "")
 	old := f.start(windows(100, ""), streams.Config{})
 	f.expectValues("out", "1")
-	f.start(windows(110, ""), streams.Config{}).expectIncompatible("window size 876000h0m0s -> 963600h")
+	f.start(windows(110, ""), streams.Config{}).
+		expectIncompatible("window size 876000h0m0s -> 963600h")
 	f.start(windows(110, "longer"), streams.Config{SessionTimeout: 100 * time.Millisecond}).
 		expectIncompatible("stop all running instances first")
 
@@ -157,7 +165,8 @@ func windowSize(f *fixture) {
 
 	f.produce("lines", "k", "")
 	f.runUntil(windows(110, "longer"), "out", "1", "1", "2")
-	f.start(windows(120, "longer"), streams.Config{}).expectIncompatible("no earlier deployment has used")
+	f.start(windows(120, "longer"), streams.Config{}).
+		expectIncompatible("no earlier deployment has used")
 }
 
 func rollingNewStore(f *fixture) {
@@ -331,4 +340,87 @@ func deletedManifest(f *fixture) {
 	f.start(counting("b"), streams.Config{}).expectIncompatible(`RenameStore("a", "b")`)
 	f.produce("lines", "k", "")
 	f.runUntil(counting("a"), "a-out", "1", "2")
+}
+
+func newTable(f *fixture) {
+	table := func() *streams.Topology {
+		t := streams.NewTopology("app")
+		streams.FromTable(t, "lines", "rows", streams.String, streams.String).ToStream().
+			To("out", streams.String, streams.String)
+		return t
+	}
+	f.produce("lines", "k", "1")
+	f.runUntil(copyTopic("lines"), "out", "1")
+	f.start(table(), streams.Config{}).expectIncompatible("would lack the rows", `Keep("rows", `)
+	kept := table()
+	kept.Keep("rows", "only new rows matter")
+	f.produce("lines", "k", "2")
+	f.runUntil(kept, "out", "1", "2")
+}
+
+// The first run stops before it has recorded that its partitions have offsets.
+func lostFirstOffsets(f *fixture) {
+	f.produce("lines", "k", "")
+	f.runUntil(counting("a"), "a-out", "1")
+	log := manifest.LogTopic("app")
+	var first manifest.Manifest
+	f.check(json.Unmarshal(f.read(log, 1)[0].Value, &first))
+	ends, err := f.admin.ListEndOffsets(f.Context(), log)
+	f.check(err)
+	first.Revision = ends[log][0].Offset
+	data, err := json.Marshal(first)
+	f.check(err)
+	f.produce(log, "again", string(data))
+	f.succeed(f.admin.DeleteGroup(f.Context(), "app"))
+	f.start(counting("a"), streams.Config{}).expectIncompatible("has expired or was deleted")
+
+	t := counting("a")
+	t.DiscardOffsets("lines", "count twice")
+	f.runUntil(t, "a-out", "1", "2")
+}
+
+// A version without a manifest has dropped store "b", whose changelog therefore lacks input.
+func abandonedChangelog(f *fixture) {
+	f.produce("lines", "k", "")
+	f.runUntil(counting("a"), "a-out", "1")
+	f.succeed(f.admin.DeleteTopic(f.Context(), manifest.LogTopic("app")))
+	f.cluster.CreateTopic("app-b-changelog", 2)
+	f.produce("app-b-changelog", "k", "stale")
+	f.start(counting("a", "b"), streams.Config{}).expectIncompatible("already has data")
+}
+
+func editedPattern(f *fixture) {
+	latest := func(pattern string) *streams.Topology {
+		t := streams.NewTopology("app")
+		streams.FromPattern(t, pattern, streams.String, streams.String).
+			To("out", streams.String, streams.String)
+		t.StartAtLatest()
+		return t
+	}
+	in := f.start(latest("lines|in-.*"), streams.Config{})
+	in.awaitTasks(2, 0)
+	in.stop()
+	for _, topic := range []string{"more", "in-a"} {
+		f.cluster.CreateTopic(topic, 1)
+		f.produce(topic, "k", topic)
+	}
+	f.runUntil(latest("lines|in-.*|more"), "out", "in-a")
+}
+
+func inputNamedLikeState(f *fixture) {
+	const topic = "app-mine-repartition"
+	f.cluster.CreateTopic(topic, 1)
+	f.produce(topic, "k", "1")
+	f.runUntil(copyTopic(topic), "out", "1")
+	f.succeed(f.admin.DeleteTopic(f.Context(), manifest.LogTopic("app")))
+	f.produce(topic, "k", "2")
+	f.runUntil(copyTopic(topic), "out", "1", "2")
+}
+
+func needlessDiscard(f *fixture) {
+	f.produce("lines", "k", "")
+	f.runUntil(counting("a"), "a-out", "1")
+	t := counting("a")
+	t.DiscardStore("a", "no conflict")
+	f.start(t, streams.Config{}).awaitLog("has no effect")
 }

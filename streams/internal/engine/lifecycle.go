@@ -168,7 +168,7 @@ func (e *Engine) start(t *assigned) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
 	}
-	e.checkStamps(t)
+	e.stampOffsets(t)
 	for _, offset := range t.offsets {
 		e.inputs[offset.TopicPartition] = t
 		e.input.Assign(offset.TopicPartition, offset.Offset)

@@ -100,7 +100,8 @@ func (e *Engine) checkRejected(t *assigned) error {
 		return nil
 	}
 	partition := t.rejected.TopicPartition
-	i := slices.IndexFunc(t.offsets, func(o gateway.Offset) bool { return o.TopicPartition == partition })
+	i := slices.IndexFunc(t.offsets,
+		func(o gateway.Offset) bool { return o.TopicPartition == partition })
 	if i >= 0 && t.offsets[i].Offset == t.rejected.Offset {
 		ends, err := e.gateway.ListOffsets(gateway.HighWatermark, []gateway.TopicPartition{partition})
 		if err != nil {
@@ -115,11 +116,14 @@ func (e *Engine) checkRejected(t *assigned) error {
 	return nil
 }
 
-// checkStamps is called when a task starts. Unless its offsets exist and name the current topics
+// stampOffsets is called when a task starts. Unless its offsets exist and name the current topics
 // and subtopology, it makes the task commit even if no input arrives.
-func (e *Engine) checkStamps(t *assigned) {
-	if e.deployment.unstamped[t.id] {
+func (e *Engine) stampOffsets(t *assigned) {
+	if d := &e.deployment; d.unstamped[t.id] {
 		t.runner.Touch()
+		if at := e.gateway.Now().Add(settleDelayMin); !d.manifest.Settled() && at.Before(d.checkAt) {
+			d.settleDelay, d.checkAt = settleDelayMin, at
+		}
 	}
 	ours := func(o gateway.Offset) bool { return o.Metadata != "" }
 	hasState := func(s *replica.Store) bool { return !s.Empty() }

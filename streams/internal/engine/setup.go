@@ -14,9 +14,9 @@ const (
 	// topicsIntervalMax is the longest time between checks for added partitions, recreated topics and
 	// new matches of a pattern.
 	topicsIntervalMax = 5 * time.Second
-	// settleDelay is the time from an assignment until the engine records which partitions have
-	// committed offsets, if some had none.
-	settleDelay = time.Second
+	// settleDelayMin is the time from a task's first start until the engine tries to record that its
+	// partitions have committed offsets. The delay doubles with each attempt.
+	settleDelayMin = 50 * time.Millisecond
 	// emptyWaitMax bounds the wait for the sessions of crashed members to expire.
 	emptyWaitMax = 2 * time.Minute
 )
@@ -34,9 +34,10 @@ type deployment struct {
 	// unstamped holds the tasks whose fetched offsets lack a current stamp.
 	unstamped map[TaskID]bool
 
-	checkAt   time.Time
-	unchecked bool // the manifest has not been read since the last assignment
-	stale     bool // the manifest or the topics have changed
+	settleDelay time.Duration
+	checkAt     time.Time
+	unchecked   bool // the manifest has not been read since the last assignment
+	stale       bool // the manifest or the topics have changed
 }
 
 // peers is what an assignment says about the versions of the group's members, including this one.
@@ -50,7 +51,8 @@ func (e *Engine) setup() topics.Setup {
 	d.log.Gateway, d.log.Application, d.log.Writer = e.gateway, c.Graph.Application, c.InstanceID
 	return topics.Setup{Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger,
 		DeadLetterTopic: c.Policy.DeadLetterTopic, ReplicationFactor: c.ReplicationFactor,
-		Log: &d.log, Mode: d.mode, EmptyWait: min(c.SessionTimeout*3/2, emptyWaitMax)}
+		AtLeastOnce: c.AtLeastOnce, Log: &d.log, Mode: d.mode,
+		EmptyWait: min(c.SessionTimeout*3/2, emptyWaitMax)}
 }
 
 // setUp prepares the topics while the engine has no layout.
@@ -87,11 +89,8 @@ func (e *Engine) followManifest() error {
 	}
 	interval := min(e.config.MaintenanceInterval, topicsIntervalMax)
 	if !d.manifest.Settled() {
-		if d.unchecked {
-			interval = min(interval, settleDelay)
-		} else {
-			d.stale = true
-		}
+		interval = min(interval, max(2*d.settleDelay, settleDelayMin))
+		d.settleDelay, d.stale = interval, d.stale || !d.unchecked
 	}
 	err := e.checkTopics()
 	// Slow checks take at most a quarter of the time.

@@ -42,7 +42,8 @@ func (g *Graph) Describe() manifest.Topology {
 	for _, names := range [][]string{d.Inputs, d.Patterns, d.Globals, d.Outputs} {
 		slices.Sort(names)
 	}
-	slices.SortFunc(d.States, func(a, b manifest.State) int { return strings.Compare(a.Topic, b.Topic) })
+	slices.SortFunc(d.States,
+		func(a, b manifest.State) int { return strings.Compare(a.Topic, b.Topic) })
 	slices.SortFunc(d.Subtopologies, slices.Compare)
 	return d
 }
@@ -78,10 +79,58 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 		}
 	}
 	slices.Sort(d.Direct)
+	if s.Format.Kind == manifest.KeyValue {
+		d.Format.Writer = writerClass(writers[0].Kind)
+	}
+	if parent := writers[0].Parents[0]; parent.Reads != nil && parent.Reads.Repartition {
+		d.Needs = regrouped(g.writers(parent.Reads))
+	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {
+		d.Needs = d.Direct // as in FromTable, no other step reads the topic
+	}
 	if d.Origins = g.origins(writers); s.Format.Kind == manifest.JoinWindows {
 		d.Left = g.origins(writers[0].Parents[:1])
 	}
 	return d
+}
+
+// writerClass groups the kinds of step that give the entries of a store the same meaning. The
+// result is persisted.
+func writerClass(kind string) string {
+	switch {
+	case kind == "Process":
+		return "processor"
+	case kind == "ToTable" || kind == "Materialize":
+		return "table"
+	case strings.Contains(kind, "LeftJoin"):
+		return "left join"
+	case strings.Contains(kind, "Join"):
+		return "inner join"
+	}
+	return "aggregation"
+}
+
+func (g *Graph) children(n *Node) int {
+	return len(filter(g.nodes, func(o *Node) bool { return slices.Contains(o.Parents, n) }))
+}
+
+// regrouped returns the changelogs of the table whose updates the writers of a topic regroup.
+func regrouped(writers []*Node) (changelogs []string) {
+	var pending []*Node
+	for _, w := range writers {
+		if w.Parents[0].Kind == "GroupTableBy" {
+			pending = append(pending, w.Parents[0])
+		}
+	}
+	for ; len(pending) > 0; pending = pending[1:] {
+		if len(pending[0].Stores) == 0 { // a view
+			pending = append(pending, pending[0].Parents...)
+		}
+		for _, s := range pending[0].Stores {
+			changelogs = append(changelogs, s.Changelog)
+		}
+	}
+	slices.Sort(changelogs)
+	return slices.Compact(changelogs)
 }
 
 // origins returns the sorted user's topics from which records flow into the nodes.

@@ -9,8 +9,8 @@ import (
 )
 
 // ErrChangelogLost means that committed offsets refer to state that no longer exists.
-const ErrChangelogLost gateway.PermanentError = "run odradek streams reset to reprocess the input, " +
-	"or reset the group's offsets to continue without that state"
+const ErrChangelogLost gateway.PermanentError = "run odradek streams reset to reprocess the " +
+	"input, or reset the group's offsets to continue without that state"
 
 // StampEnds returns a stamp with the end offsets of the stores' changelogs, which a task commits
 // with its input offsets. The argument ends is the result of Producer.Flush.

@@ -18,14 +18,17 @@ type observation struct {
 	set      *Set
 	required graph.Partitions
 	offsets  []gateway.Offset
-	err      error // the first error in a callback of Cluster
+	// suspicious is set if the previous round has found a conflict.
+	suspicious bool
+	err        error // the first error in a callback of Cluster
 }
 
 // observe reads the manifest, then the topics and then the offsets. In that order, nothing that the
 // manifest records is missing from the others.
-func (s Setup) observe() (o *observation, err error) {
-	o = &observation{Setup: s, instance: manifest.Instance{Application: s.Graph.Application,
-		Topology: s.Graph.Describe(), Declarations: s.Graph.Declarations}}
+func (s Setup) observe(suspicious bool) (o *observation, err error) {
+	o = &observation{Setup: s, suspicious: suspicious, instance: manifest.Instance{
+		Application: s.Graph.Application, Topology: s.Graph.Describe(),
+		Declarations: s.Graph.Declarations}}
 	if o.last, err = s.readManifest(); err != nil {
 		return nil, err
 	}
@@ -60,7 +63,8 @@ func (s Setup) observe() (o *observation, err error) {
 // readManifest returns the latest manifest, or nil if there is none.
 func (s Setup) readManifest() (*manifest.Manifest, error) {
 	found, err := s.Gateway.DescribeTopics([]string{s.logTopic()})
-	// A topic that was read before is either deleted or unknown to one broker. Creating it shows which.
+	// A missing topic that was read before is either deleted or unknown to one broker. Creating it
+	// shows which.
 	if err == nil && found[0].Partitions > 0 {
 		err = s.Log.Refresh(found[0].ID)
 	}
@@ -87,6 +91,7 @@ func (o *observation) fillCluster(former []gateway.Topic) {
 	o.Cluster = manifest.Cluster{
 		Topics: map[string]gateway.Topic{}, Matched: map[string][]string{},
 		Needs: map[string]manifest.Need{}, Committed: map[gateway.TopicPartition]bool{},
+		Unread: map[string]bool{}, Atomic: !o.AtLeastOnce,
 		HasData: o.hasData, StartOffsets: o.startOffsets,
 	}
 	for _, t := range former {
@@ -94,7 +99,8 @@ func (o *observation) fillCluster(former []gateway.Topic) {
 	}
 	for _, name := range o.set.names {
 		if delete(o.Topics, name); o.set.Partitions[name] > 0 {
-			o.Topics[name] = gateway.Topic{Name: name, ID: o.set.IDs[name], Partitions: o.set.Partitions[name]}
+			o.Topics[name] = gateway.Topic{
+				Name: name, ID: o.set.IDs[name], Partitions: o.set.Partitions[name]}
 		}
 	}
 	for _, t := range o.Graph.Topics {
@@ -125,13 +131,21 @@ func (o *observation) peekOffsets(former []gateway.Topic) (err error) {
 		partitions = append(partitions, o.Topics[name].All()...)
 	}
 	o.offsets, err = o.Gateway.PeekOffsets(o.Graph.Application, partitions)
+	exists := func(offset gateway.Offset) bool { return offset.Offset != gateway.NoOffset }
+	if err == nil && o.suspicious && !slices.ContainsFunc(o.offsets, exists) {
+		// The first transaction may have reached a changelog, but not yet the group's coordinator.
+		o.offsets, err = o.Gateway.FetchOffsets(o.Graph.Application, partitions)
+	}
 	o.offsets = slices.DeleteFunc(o.offsets, func(offset gateway.Offset) bool {
 		_, stamp := manifest.CutStamp(offset.Metadata)
 		_, recreated := stamp.Input(o.Topics[offset.Topic].ID)
-		return offset.Offset == gateway.NoOffset || recreated
+		return !exists(offset) || recreated
 	})
 	for _, offset := range o.offsets {
 		o.Committed[offset.TopicPartition] = true
+		unread, seen := o.Unread[offset.Topic]
+		o.Unread[offset.Topic] = offset.Offset == 0 && (unread || !seen)
+		o.Unstamped = o.Unstamped || !manifest.IsOurs(offset.Metadata)
 	}
 	return err
 }

@@ -16,8 +16,8 @@ const (
 	// A change takes a moment to appear in every broker's metadata, so Run polls for it.
 	visibilityChecksMax = 40
 	visibilityInterval  = 25 * time.Millisecond
-	// A conflict must be seen conflictChecks times, recheckInterval apart. The manifest, the topics and
-	// the offsets come from different brokers, so another instance's change can look like one.
+	// A conflict must be seen conflictChecks times, recheckInterval apart. The manifest, the topics
+	// and the offsets come from different brokers, so another instance's change can look like one.
 	conflictChecks  = 3
 	recheckInterval = 250 * time.Millisecond
 )
@@ -40,6 +40,7 @@ type Setup struct {
 	Graph             *graph.Graph
 	DeadLetterTopic   string
 	ReplicationFactor int16 // 0 derives the factor from the number of brokers
+	AtLeastOnce       bool
 	Logger            *slog.Logger
 
 	// Log is kept between runs. After a successful run, Log.Latest describes the returned set.
@@ -81,7 +82,7 @@ func (r *run) round() (*Set, error) {
 			return nil, err
 		}
 	}
-	o, err := r.observe()
+	o, err := r.observe(r.conflicts > 0)
 	if err != nil {
 		return nil, err
 	}

@@ -44,8 +44,8 @@ func listCommand(k *connection.Connector) *cobra.Command {
 	}
 	asJSON := console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-			ids, err := streamsapp.List(ctx, client)
+		return k.WithClients(command, func(ctx context.Context, c *kgo.Client, _ *kadm.Client) error {
+			ids, err := streamsapp.List(ctx, c)
 			if err != nil {
 				return clierr.Wrap("list topics", err)
 			}

@@ -89,12 +89,13 @@ func (a *App) load(ctx context.Context) (err error) {
 			return fmt.Errorf("fetch the offset of %s-%d: %w", o.Topic, o.Partition, o.Err)
 		}
 		p := gateway.TopicPartition{Topic: o.Topic, Partition: o.Partition}
-		a.offsets = append(a.offsets, gateway.Offset{TopicPartition: p, Offset: o.At, Metadata: o.Metadata})
+		a.offsets = append(a.offsets,
+			gateway.Offset{TopicPartition: p, Offset: o.At, Metadata: o.Metadata})
 	}
 	if a.Manifest, a.Recorded = a.log.Latest, a.log.Latest != nil; !a.Recorded {
 		a.Manifest = manifest.Adopt(a.ID, a.topics, a.offsets)
 		for _, o := range a.offsets {
-			if t := &a.Manifest.Topology; !manifest.IsInternal(a.ID, o.Topic) {
+			if t := &a.Manifest.Topology; !a.isState(o.Topic) {
 				t.Inputs = slices.Compact(append(t.Inputs, o.Topic))
 			}
 		}
@@ -108,9 +109,8 @@ func (a *App) load(ctx context.Context) (err error) {
 // findUnrecorded looks for internal topics that an application without a manifest has left behind.
 func (a *App) findUnrecorded(ctx context.Context) error {
 	for _, t := range a.topics {
-		_, known := a.Manifest.Topology.State(t.Name)
-		if manifest.IsInternal(a.ID, t.Name) && !known && !a.Manifest.IsDiscarded(t.ID) &&
-			!strings.HasSuffix(t.Name, manifest.LogTopic("")) {
+		if manifest.IsInternal(a.ID, t.Name) && !a.isState(t.Name) && !a.isUsers(t.Name) &&
+			!a.Manifest.IsDiscarded(t.ID) && !strings.HasSuffix(t.Name, manifest.LogTopic("")) {
 			a.unrecorded = append(a.unrecorded, t.Name)
 		}
 	}
@@ -134,9 +134,23 @@ func (a *App) findUnrecorded(ctx context.Context) error {
 	return nil
 }
 
+func (a *App) isState(topic string) bool {
+	_, ok := a.Manifest.Topology.State(topic)
+	return ok
+}
+
+// isUsers reports whether a topic is or was an input, or is an output or a global table. Such a
+// topic may well be named like an internal one.
+func (a *App) isUsers(topic string) bool {
+	t := &a.Manifest.Topology
+	_, bound := a.Manifest.Binding(topic)
+	return bound && !a.isState(topic) ||
+		slices.Contains(slices.Concat(t.Inputs, t.Outputs, t.Globals), topic)
+}
+
 // checkKnown rejects a misspelled ID, and the group of any other kind of client.
 func (a *App) checkKnown() error {
-	ours := func(o gateway.Offset) bool { return strings.HasPrefix(o.Metadata, "odradek") }
+	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	owned := func(topic string) bool { return !a.foreign[topic] }
 	switch {
 	case a.log.ID != manifest.ID{}, slices.ContainsFunc(a.offsets, ours):

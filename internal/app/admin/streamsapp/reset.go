@@ -47,7 +47,8 @@ func (a *App) PlanReset(scope Scope) ([]Step, error) {
 	}
 	steps = append(steps, a.planOffsets()...)
 	for _, topic := range a.Manifest.Topology.Outputs {
-		steps = append(steps, Step{"keep topic", topic, "it receives the reprocessed output as well", nil})
+		steps = append(steps,
+			Step{"keep topic", topic, "it receives the reprocessed output as well", nil})
 	}
 	// The manifest goes last. Until then, it stops an instance that starts after an interrupted reset.
 	if t := a.topic(manifest.LogTopic(a.ID)); t.Partitions > 0 {
@@ -73,7 +74,7 @@ func (a *App) planOffsets() (steps []Step) {
 		return []Step{{"delete group", a.ID, effect, a.deleteGroup}}
 	}
 	for _, o := range a.offsets {
-		if !slices.Contains(skipped, o.Topic) && !manifest.IsInternal(a.ID, o.Topic) {
+		if !slices.Contains(skipped, o.Topic) && a.isInput(o.Topic) {
 			others = append(others, o.Topic)
 		}
 	}
@@ -83,14 +84,21 @@ func (a *App) planOffsets() (steps []Step) {
 	return steps
 }
 
+// isInput reports whether the application reads or has read a user's topic.
+func (a *App) isInput(topic string) bool {
+	_, bound := a.Manifest.Binding(topic)
+	return !a.isState(topic) && !slices.Contains(a.unrecorded, topic) &&
+		!a.Manifest.IsDiscarded(a.topic(topic).ID) && (bound || len(a.offsetsOf(topic)) > 0)
+}
+
 func (a *App) planPartial(scope Scope) (steps []Step, err error) {
-	if !a.Recorded {
-		return nil, fmt.Errorf("application %q has no manifest yet, so it can only be reset as a whole",
-			a.ID)
+	if !a.Recorded && len(scope.Stores) > 0 {
+		return nil, fmt.Errorf("application %q has no manifest yet, so its stores can only be reset "+
+			"together; omit --store and --input", a.ID)
 	}
 	next := a.Manifest.Clone()
 	for _, topic := range scope.Inputs {
-		if _, bound := next.Binding(topic); !bound || manifest.IsInternal(a.ID, topic) {
+		if !a.isInput(topic) {
 			return nil, fmt.Errorf("%q is not an input; the inputs are %q", topic, next.Topology.Inputs)
 		} else if a.topic(topic).Partitions == 0 {
 			return nil, fmt.Errorf("topic %q does not exist; create it first", topic)
@@ -106,9 +114,18 @@ func (a *App) planPartial(scope Scope) (steps []Step, err error) {
 		if i < 0 {
 			return nil, fmt.Errorf("there is no store %q; the application has %v", name, stores)
 		}
+		for _, s := range stores {
+			if slices.Contains(s.Needs, stores[i].Topic) && !slices.Contains(scope.Stores, s.Name) {
+				return nil, fmt.Errorf("%s aggregates the rows of %s, and would never subtract them; "+
+					"add --store %s", s, stores[i], s.Name)
+			}
+		}
 		t := a.topic(stores[i].Topic)
 		next.Discard(t)
 		steps = append(steps, a.deleteTopic(t, stores[i].String()+" continues without its data"))
+	}
+	if !a.Recorded {
+		return steps, nil
 	}
 	record := Step{"update manifest", manifest.LogTopic(a.ID), "instances accept the changes below",
 		func(context.Context) error {
