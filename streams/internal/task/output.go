@@ -42,7 +42,7 @@ func (t *Task) newSink(topic string) *Sink {
 // Send copies a record's key and value, and writes it to the partition of partitionKey. A nil
 // partitionKey selects the task's own partition number, modulo the partition count.
 func (s *Sink) Send(partitionKey []byte, r gateway.Record) {
-	s.SendTo(s.partitionOf(partitionKey), r)
+	s.send(s.partitionOf(partitionKey), &r)
 }
 
 func (s *Sink) partitionOf(partitionKey []byte) int32 {
@@ -56,15 +56,17 @@ func (s *Sink) partitionOf(partitionKey []byte) int32 {
 }
 
 // SendTo is Send to a given partition.
-func (s *Sink) SendTo(partition int32, r gateway.Record) {
+func (s *Sink) SendTo(partition int32, r gateway.Record) { s.send(partition, &r) }
+
+func (s *Sink) send(partition int32, r *gateway.Record) {
 	s.task.checkTime(r.Timestamp)
 	if partition >= s.partitions {
 		s.task.fail(fmt.Errorf("topic %q has no partition %d", s.topic, partition))
 	}
 	if s.task.mayReject(s.topic) {
-		s.task.checkOutput(s.topic, r)
+		s.task.checkOutput(s.topic, *r)
 	}
-	s.append(partition, &r)
+	s.append(partition, r)
 }
 
 func (s *Sink) append(partition int32, r *gateway.Record) {

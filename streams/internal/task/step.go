@@ -46,7 +46,10 @@ func (t *Task) Process(now int64) (*Step, error) {
 	t.ResetIdle()
 	t.step.Now = now // for Input.peekTime
 	in, undecodable := t.nextInput()
-	t.step = Step{Kind: RecordStep, Now: now, Topic: in.Topic, Record: in.records[in.head]}
+	// Setting the fields in place saves a copy of the whole step for each record.
+	t.step = Step{}
+	t.step.Kind, t.step.Now, t.step.Topic = RecordStep, now, in.Topic
+	t.step.Record = in.records[in.head]
 	step, err := t.runWith(in, func() {
 		if undecodable != nil {
 			t.fail(undecodable)
@@ -64,7 +67,9 @@ func (t *Task) Process(now int64) (*Step, error) {
 // failed to decode. The step must fail with this error: a second attempt to decode might succeed,
 // and the record would then overtake earlier ones of the other inputs.
 func (t *Task) nextInput() (*Input, error) {
-	if len(t.inputs) > 1 && !t.synchronous() {
+	if len(t.inputs) == 1 {
+		return t.inputs[0], nil
+	} else if !t.synchronous() {
 		t.caught = nil
 		for _, in := range t.inputs {
 			if in.Buffered() == 0 {
