@@ -1,10 +1,12 @@
 package replica
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
 
+	"odradek/streams/internal/graph"
 	"odradek/streams/state"
 )
 
@@ -14,10 +16,15 @@ const (
 	dataSpace       = 1
 )
 
+// normalizedMark is the partition whose checkpoint is the latest one at which all keys had the
+// codec's spelling. The first release stores keys as their producers wrote them.
+const normalizedMark = -1
+
 // globalBackend keeps a checkpoint for each partition of the topic, atomically with the data.
 type globalBackend struct {
 	state.Store
 	partition int32 // the partition whose checkpoint the next Apply writes
+	respelled bool  // keys may lack the codec's spelling, so the store must be cleared
 }
 
 func dataKey(key []byte) []byte { return slices.Concat([]byte{dataSpace}, key) }
@@ -39,14 +46,32 @@ func (g *globalBackend) Range(from, to []byte, reverse bool, visit func(k, v []b
 }
 
 func (g *globalBackend) Apply(changes []state.Change, checkpoint state.Checkpoint) error {
-	batch := make([]state.Change, 0, len(changes)+1)
+	batch := make([]state.Change, 0, len(changes)+2)
 	for _, c := range changes {
 		batch = append(batch, state.Change{Key: dataKey(c.Key), Value: c.Value})
 	}
 	// encoding a fixed-size type cannot fail
 	value, _ := binary.Append(nil, binary.BigEndian, checkpoint)
-	batch = append(batch, state.Change{Key: checkpointKey(g.partition), Value: value})
+	batch = append(batch, state.Change{Key: checkpointKey(g.partition), Value: value},
+		state.Change{Key: checkpointKey(normalizedMark), Value: value})
 	return g.Store.Apply(batch, checkpoint)
+}
+
+// checkSpelling sets respelled. It reads the keys only if the first release wrote all of them.
+func (g *globalBackend) checkSpelling(spec *graph.Store) error {
+	if mark, err := g.checkpointOf(normalizedMark); err != nil || mark != (state.Checkpoint{}) {
+		g.respelled = mark != g.Checkpoint() // after a downgrade, a tombstone may have missed its row
+		return err
+	}
+	return g.Range(nil, nil, false, func(key, _ []byte) bool {
+		g.respelled = !bytes.Equal(spec.StoredKey(key), key)
+		return !g.respelled
+	})
+}
+
+func (g *globalBackend) Clear() error {
+	g.respelled = false
+	return g.Store.Clear()
 }
 
 func (g *globalBackend) checkpointOf(partition int32) (c state.Checkpoint, err error) {

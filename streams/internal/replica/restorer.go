@@ -110,6 +110,8 @@ func (l *changelog) unusable(logStartOffset int64) string {
 	case c.Offset == 0:
 	case c.TopicID != l.topicID:
 		return "it belongs to another cluster or to a deleted topic"
+	case l.store.global != nil && l.store.global.respelled:
+		return "an earlier version of the library may have stored keys in another spelling"
 	case c.Offset < logStartOffset || c.Offset > l.target && !l.shortfall.suspected:
 		return "its checkpoint is outside the changelog"
 	case c.Time == unverified || l.tombstones.doubtEnd > 0:

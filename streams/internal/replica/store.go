@@ -71,6 +71,11 @@ func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set
 		}
 		s.logs = append(s.logs, l)
 	}
+	if spec.Global && backend.Checkpoint().TopicID == set.IDs[spec.Changelog] {
+		if err := s.global.checkSpelling(spec); err != nil {
+			return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
+		}
+	}
 	return s, nil
 }
 

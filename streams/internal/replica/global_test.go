@@ -1,0 +1,58 @@
+package replica
+
+import (
+	"bytes"
+	"testing"
+
+	"odradek/streams/internal/graph"
+	"odradek/streams/state"
+)
+
+// lowerCase is the schema of a codec that reads keys in any case.
+type lowerCase struct{ calls *int }
+
+func (s lowerCase) NormalizeKey(key []byte) []byte {
+	*s.calls++
+	return bytes.ToLower(key)
+}
+
+func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
+	for key, wantDiscards := range map[string]int{"key": 0, "KEY": 1} {
+		m, calls := newModel(t), 0
+		m.files = nil
+		run := func(schema any) {
+			if m.store != nil {
+				m.restorer.Unfollow(m.store)
+			}
+			var err error
+			spec := &graph.Store{Changelog: "log", Global: true, Schema: schema}
+			m.store, err = Open(m, state.Location{}, spec, m.restorer.Topics())
+			m.check(err)
+			m.check(m.restorer.Follow(m.store))
+			for progress := true; progress; m.check(err) {
+				progress, err = m.restorer.Poll(0)
+			}
+			m.check(m.restorer.Follow(m.store))
+		}
+		m.write(key, "1")
+		run(nil)
+		// The first release writes keys as they are, and does not know the mark.
+		unmark := []state.Change{{Key: checkpointKey(normalizedMark)}}
+		m.check(m.files.Apply(unmark, m.files.Checkpoint()))
+		m.write("other", "2")
+		run(lowerCase{&calls})
+		if value, _, _ := m.store.Get([]byte("key")); string(value) != "1" || m.discards != wantDiscards {
+			t.Errorf("%s: the value is %q after %d discards", key, value, m.discards)
+		}
+		calls = 0
+		if run(lowerCase{&calls}); calls != 0 {
+			t.Errorf("%s: the next start has read %d keys, want none", key, calls)
+		}
+		later := m.files.Checkpoint()
+		later.Time++
+		m.check(m.files.Apply(nil, later))
+		if run(lowerCase{&calls}); m.discards != wantDiscards+1 {
+			t.Errorf("%s: the store is kept after the first release has written to it", key)
+		}
+	}
+}
