@@ -21,3 +21,37 @@ func ConfirmationOf(foreignKey []byte) (h Hash) {
 
 // IsConfirmation reports whether h is a result of [ConfirmationOf].
 func (h Hash) IsConfirmation() bool { return string(h[:len(confirmationMark)]) == confirmationMark }
+
+// A response has its marks in place of the partition, which left tasks do not read, because the
+// first release rejects unknown flags. Its own responses have no marks.
+//
+//	| 0 | immediate: 1 | has digest: 1 | digest of the foreign key: 29 |
+const (
+	immediateBit = 1 << 30
+	digestBit    = 1 << 29
+)
+
+// Marked returns the response with the digest of its foreign key, which is nil for a row that
+// references nothing. An immediate response is one that a request caused; its timestamp must be at
+// least that of the request.
+func (r Response) Marked(foreignKey []byte, immediate bool) Response {
+	if r.Partition = digestOf(foreignKey); immediate {
+		r.Partition |= immediateBit
+	}
+	return r
+}
+
+// IsImmediate reports whether the response is marked as immediate.
+func (r Response) IsImmediate() bool { return r.Partition&immediateBit != 0 }
+
+// MayAnswer reports whether the response has the digest of this foreign key, or no digest.
+func (r Response) MayAnswer(foreignKey []byte) bool {
+	return r.Partition&digestBit == 0 || r.Partition&^immediateBit == digestOf(foreignKey)
+}
+
+func digestOf(foreignKey []byte) int32 {
+	if foreignKey == nil {
+		return digestBit
+	}
+	return digestBit | int32(xxh3.Hash(foreignKey)%digestBit)
+}

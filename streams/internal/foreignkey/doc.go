@@ -8,7 +8,8 @@
 //	left task <--- Response, keyed by the primary key --- right task
 //
 // Responses from different right tasks arrive in any order. Each response therefore carries the
-// [Hash] of the left value that caused it, and applies if the row still has that hash.
+// [Hash] of the left value that caused it, and applies if the row still has that hash. A view's
+// codec may omit the foreign key, so the row must also match the response's digest of that key.
 //
 // Another hash does not prove that the row has changed: its type, its codec or the function of a
 // view may have. The left task then requests a confirmation from the row's current foreign key. The
@@ -16,8 +17,8 @@
 // the key. The results converge, because all responses for one foreign key come from one task, in
 // order, and because every change of a left row gets a response of its own.
 //
-// Right tasks return hashes without interpreting them, so those of release 0.1 serve confirmations
-// too. Subscriptions keep the hash of the value, which is the only one that its left tasks accept.
+// Right tasks return hashes without interpreting them, so those of the first release serve
+// confirmations too. Subscriptions keep the hash of the value, as its left tasks accept no other.
 //
 // Start with requests.go.
 package foreignkey

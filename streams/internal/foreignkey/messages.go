@@ -55,20 +55,6 @@ type Response struct {
 	Quiet bool
 }
 
-// immediateBit marks an immediate response. It is a bit of the partition, which left tasks do not
-// read, because release 0.1 rejects unknown flags.
-const immediateBit = 1 << 30
-
-// Immediate returns the response with the mark that a request caused it. Its timestamp must be at
-// least that of the request.
-func (r Response) Immediate() Response {
-	r.Partition |= immediateBit
-	return r
-}
-
-// IsImmediate reports whether the response has that mark, which release 0.1 never sets.
-func (r Response) IsImmediate() bool { return r.Partition&immediateBit != 0 }
-
 // Append appends the encoded response to dst.
 func (r Response) Append(dst []byte) []byte {
 	var flags byte

@@ -15,9 +15,15 @@ type Subscriptions struct {
 	key, end, value []byte
 }
 
-// Apply adds the request's subscription for Subscribe, and removes it for Unsubscribe.
+// Apply adds the request's subscription for Subscribe, and removes it for Unsubscribe. A
+// confirmation replaces no subscription, because the first release would discard its responses.
 func (s *Subscriptions) Apply(foreignKey []byte, r Request, timestamp int64) {
 	s.key = append(appendPrefix(s.key[:0], foreignKey, 0), r.PrimaryKey...)
+	if r.Hash.IsConfirmation() {
+		if _, _, found := s.Store.Get(s.key); found {
+			return
+		}
+	}
 	switch {
 	case r.Action&Subscribe != 0:
 		s.value = appendHeader(s.value[:0], 0, r.Subscriber)

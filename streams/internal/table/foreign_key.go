@@ -103,14 +103,20 @@ func (r *responder[F, R]) onRequest(m message) {
 		Subscriber: request.Subscriber, Quiet: request.Action&foreignkey.Quiet != 0,
 		Found: found, Value: r.values.EncodeNullable(row.Value, !found),
 	}
-	r.send(request.Partition, response.Immediate(),
+	foreignKey := m.Key
+	if request.Action&foreignkey.Subscribe == 0 {
+		foreignKey = nil
+	}
+	r.send(request.Partition, response.Marked(foreignKey, true),
 		gateway.Record{Key: request.PrimaryKey, Headers: m.Headers, Timestamp: row.latest(m.Time)})
 }
 
 func (r *responder[F, R]) onChange(c Change[F, R]) {
 	value := r.values.EncodeNullable(c.New.Value, !c.New.Present)
-	err := r.subscriptions.Each(r.keys.Encode(c.Key), func(key []byte, s foreignkey.Subscriber) {
-		r.send(s.Partition, foreignkey.Response{Subscriber: s, Found: c.New.Present, Value: value},
+	foreignKey := r.keys.Encode(c.Key)
+	err := r.subscriptions.Each(foreignKey, func(key []byte, s foreignkey.Subscriber) {
+		response := foreignkey.Response{Subscriber: s, Found: c.New.Present, Value: value}
+		r.send(s.Partition, response.Marked(foreignKey, false),
 			gateway.Record{Key: key, Headers: c.Headers, Timestamp: c.New.Time})
 	})
 	if err != nil {

@@ -97,15 +97,16 @@ func (r *requester[K, L]) send(
 // it requests a confirmation.
 func (r *requester[K, L]) accept(key K, response foreignkey.Response, m message) (Row[L], bool) {
 	row, hash := r.read(key)
+	foreignKey := r.currentKey(key, row)
 	switch {
-	case hash == response.Hash:
+	case hash == response.Hash && response.MayAnswer(foreignKey):
 		return row, true
 	case !row.Present: // a deletion has its own response, and an expiry emits nothing
 	case response.Hash.IsConfirmation():
-		return row, response.Hash == foreignkey.ConfirmationOf(r.currentKey(key, row))
+		return row, response.Hash == foreignkey.ConfirmationOf(foreignKey)
 	case response.IsImmediate() && row.Time > m.Time: // superseded by the request of a later change
 	default:
-		r.confirm(r.currentKey(key, row), hash, m)
+		r.confirm(foreignKey, hash, m)
 	}
 	return row, false
 }

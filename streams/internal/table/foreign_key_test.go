@@ -11,6 +11,7 @@ import (
 	"odradek/internal/gateway"
 	"odradek/streams"
 	"odradek/streams/internal/foreignkey"
+	"odradek/streams/internal/store"
 	"odradek/streams/streamstest"
 )
 
@@ -25,6 +26,11 @@ func (padded) Decode(data []byte) (string, error) {
 	v, _, _ := strings.Cut(string(data), "#")
 	return v, nil
 }
+
+// blank is a codec that omits everything, including the foreign key.
+type blank struct{ streams.Codec[string] }
+
+func (blank) Append(dst []byte, _ string) ([]byte, error) { return dst, nil }
 
 func firstLetter(_, value string) (string, bool) { return value[:1], value[0] != 'n' }
 
@@ -41,6 +47,8 @@ func foreignKeyTopology(version int, view string, leftJoin bool) *streams.Topolo
 	case "map":
 		mark := func(v string) string { return fmt.Sprint(v, "/", version) }
 		left = streams.MapTableValues(left, mark).WithCodec(streams.String)
+	case "lossy":
+		left = left.WithCodec(blank{streams.String})
 	case "join":
 		other := streams.FromTable(t, "other", "other", streams.String, streams.String)
 		left = streams.LeftJoinTables(left, other, func(l string, _ *string) string { return l })
@@ -58,7 +66,7 @@ func foreignKeyTopology(version int, view string, leftJoin bool) *streams.Topolo
 	return t
 }
 
-// unmarkResponses turns the queued responses into those of release 0.1.
+// unmarkResponses turns the queued responses into those of the first release.
 func unmarkResponses(n *network) {
 	for p, records := range n.queues {
 		for i := 0; p.Topic == "app-j-responses-repartition" && i < len(records); i++ {
@@ -73,7 +81,7 @@ func unmarkResponses(n *network) {
 func TestForeignKeyJoinConvergesAcrossEncodings(t *testing.T) {
 	const partitions = 3
 	rapid.Check(t, func(t *rapid.T) {
-		view := rapid.SampledFrom([]string{"store", "filter", "map", "join"}).Draw(t, "view")
+		view := rapid.SampledFrom([]string{"store", "filter", "map", "lossy", "join"}).Draw(t, "view")
 		leftJoin := rapid.Bool().Draw(t, "left join")
 		n := newNetwork(t, foreignKeyTopology(0, view, leftJoin), partitions)
 		inputs := map[string]rows{"l": {}, "r": {}}
@@ -101,7 +109,9 @@ func TestForeignKeyJoinConvergesAcrossEncodings(t *testing.T) {
 				version := rapid.IntRange(0, 2).Draw(t, "version")
 				n.deploy(foreignKeyTopology(version, view, leftJoin), partitions, n.offsets())
 			case 6:
-				unmarkResponses(n)
+				if view != "lossy" { // that needs the marks
+					unmarkResponses(n)
+				}
 			default:
 				_ = step() && step() && step()
 			}
@@ -138,7 +148,7 @@ func TestForeignKeyJoinConfirmsARowOnceAfterItsEncodingChanges(t *testing.T) {
 	if len(sent) != 3 {
 		t.Fatalf("%d requests, want a subscription, a confirmation and a renewal", len(sent))
 	}
-	// Release 0.1 accepts only responses with this hash.
+	// The first release accepts only responses with this hash.
 	renewal, err := foreignkey.ParseRequest([]byte(*sent[2]))
 	if want := foreignkey.HashOf([]byte("a1#2")); err != nil || renewal.Hash != want {
 		t.Errorf("the subscription has the hash %x, %v; want %x", renewal.Hash, err, want)
@@ -158,5 +168,20 @@ func TestForeignKeyJoinDoesNotConfirmSupersededResponses(t *testing.T) {
 	}
 	if produced != 21 {
 		t.Errorf("%d records were produced, want 10 requests, 10 responses and 1 result", produced)
+	}
+}
+
+// The first release may take over the left task at any time, and discards confirmations.
+func TestForeignKeyJoinKeepsASubscriptionDuringItsConfirmation(t *testing.T) {
+	subscriptions, want := foreignkey.Subscriptions{Store: store.NewMemory(store.Options{})},
+		foreignkey.HashOf([]byte("row"))
+	for _, hash := range []foreignkey.Hash{want, foreignkey.ConfirmationOf([]byte("a"))} {
+		subscriptions.Apply([]byte("a"), foreignkey.Request{
+			Subscriber: foreignkey.Subscriber{Hash: hash}, Action: foreignkey.Subscribe}, 0)
+	}
+	var got foreignkey.Hash
+	err := subscriptions.Each([]byte("a"), func(_ []byte, s foreignkey.Subscriber) { got = s.Hash })
+	if err != nil || got != want {
+		t.Errorf("the subscription has the hash %x, %v; want %x", got, err, want)
 	}
 }
