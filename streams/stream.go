@@ -4,6 +4,8 @@ import (
 	"reflect"
 
 	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/task"
 )
 
 // Stream is an unbounded sequence of records. Several steps may consume one stream; each receives
@@ -38,9 +40,9 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 // topic among them, to change the parallelism, or if the producer used another partitioner.
 //
 // Joins, and processors that share a store, need co-partitioned inputs: equal partition counts, and
-// equal keys in equal partitions. They stop the application under every [ErrorPolicy] when the keys
-// show that the inputs have different partitioners or key encodings, and log a warning if the keys
-// allow no conclusion.
+// equal keys in equal partitions. A join stops the application under every [ErrorPolicy] when the
+// keys prove that its inputs have different partitioners or key codecs. Other doubts cause a
+// warning. See also [Stream.AssumeCopartitioned].
 func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] {
 	if partitions < 0 {
 		s.topology.builder.Errorf("Repartition: %d partitions; pass a positive count or 0", partitions)
@@ -48,6 +50,18 @@ func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] 
 	out := s.repartition("Repartition", name, false)
 	out.port.Node.Reads.Partitions = partitions
 	return out
+}
+
+// AssumeCopartitioned declares that each key of the stream is in the partition of its partners, as
+// with one custom partitioner for all inputs, or with a table that is sent to every partition.
+// Later joins and processors then neither stop nor warn because of its keys; if the declaration is
+// false, they miss partners silently. It holds until the stream is repartitioned, and the partition
+// counts must still be equal. For a table, call it between [From] and [Stream.ToTable].
+func (s *Stream[K, V]) AssumeCopartitioned() *Stream[K, V] {
+	pass := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		return emit
+	}
+	return derive(s, flow.Then(s.port, graph.AssumedKind, pass), false)
 }
 
 // partitioned returns the stream, repartitioned if its key may have changed.

@@ -72,8 +72,7 @@ func joinTables[K, L, R, Out any](
 //
 // The join adds the store <name>-subscriptions and the repartition topics <name>-subscriptions and
 // <name>-responses. Results pass through both topics, and are skipped if the left row changes
-// meanwhile. The right table must be partitioned as by [Stream.Repartition], or the application
-// stops.
+// meanwhile. The right table must be partitioned as by [Stream.Repartition].
 func JoinForeignKey[K, L, F, R, Out any](
 	left *Table[K, L], right *Table[F, R], name string,
 	foreignKey func(K, L) (F, bool), join func(L, R) Out, codec Codec[Out],

@@ -3,6 +3,7 @@ package flow
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/internal/manifest"
 	"odradek/streams/internal/graph"
@@ -73,44 +74,81 @@ const processorRole = "processor"
 // placementKey identifies a placement among the values that a task's operators share.
 type placementKey[K any] struct{ group any }
 
+// durableSourcesMax is the number of sources above which a task does not persist its evidence,
+// which would exhaust the offset metadata.
+const durableSourcesMax = 16
+
 // open adds the input's origins to the placement of its group, and returns consume with the check.
 func (k Keyed[K, T]) open(op *task.Operator, group any, role string, consume func(T)) func(T) {
 	origins := k.Port.Node.Origins()
-	count := op.PartitionCount(origins[0].Topic.Name)
-	if count < 2 || k.Codec == nil {
+	count, sole := op.PartitionCount(origins[0].Topic.Name), len(origins) == 1
+	if slices.ContainsFunc(origins, isAssumed) {
+		origins, k.Stores = slices.DeleteFunc(origins, isAssumed), nil
+	}
+	if count < 2 || k.Codec == nil || len(origins) == 0 {
 		return consume
 	}
 	p := task.Shared(op, placementKey[K]{group}, func() *placement[K] {
-		return newPlacement[K](op, count, role == processorRole)
+		p := &placement[K]{op: op, partition: op.Partition(), count: count}
+		op.OnFlush(p.warnOfDoubts)
+		return p
 	})
 	var inputs []*placedInput[K]
 	for _, origin := range origins {
-		in := &placedInput[K]{Origin: origin, codec: k.Codec, codecName: CodecName(k.Codec, true)}
-		if in.certain = k.Key == nil || repartitionedWith(origin, in.codecName); !in.certain {
-			// The name omits the step, so that a chain of joins needs few variables.
-			in.evidence = (*evidence)(op.Durable(fmt.Sprint("placement/", role, "/", origin.Topic.Name,
-				"/", count, "/", origin.Processed, "/", in.codecName), 0))
-		}
-		inputs = append(inputs, in)
+		inputs = append(inputs, k.newInput(op, origin, role, count))
 	}
 	// Stored keys have no origin. They are attributed to one that can have misplaced them.
 	uncertain := slices.IndexFunc(inputs, func(in *placedInput[K]) bool { return !in.certain })
-	inputs[max(uncertain, 0)].openStores(op, k.Stores)
+	inputs[max(uncertain, 0)].stores = k.openStores(op)
 	p.inputs = append(p.inputs, inputs...)
 	return func(item T) {
-		if *p.started == 0 {
-			p.start()
+		in := inputs[0]
+		if !sole {
+			in = currentInput(op, inputs)
 		}
-		if in := currentInput(op, inputs); in != nil && k.Key != nil && !p.settled(in) {
-			if key, null := k.Key(item); !null {
+		if in != nil && !p.settled(in) {
+			if k.Key == nil {
+				p.observeRequest(in)
+			} else if key, null := k.Key(item); !null {
 				p.observe(in, key)
 			}
 		}
-		if *p.unverified != 0 {
-			p.verify()
-		}
 		consume(item)
 	}
+}
+
+func isAssumed(o graph.Origin) bool { return o.Assumed }
+
+func (k Keyed[K, T]) newInput(
+	op *task.Operator, origin graph.Origin, role string, count int32,
+) *placedInput[K] {
+	name := CodecName(k.Codec, true)
+	in := &placedInput[K]{
+		Origin: origin, role: role, codec: k.Codec, codecName: name, keysMin: keysToEstablish(count),
+		json: strings.Contains(name, "JSON "), certain: k.Key == nil || repartitionedWith(origin, name),
+	}
+	var ruledOut int64
+	if in.certain {
+		in.keysMin, ruledOut = 1, int64(allPartitioners&^murmur2)
+	}
+	if op.SourceCount() > durableSourcesMax {
+		in.evidence = (*evidence)(op.Volatile(ruledOut))
+		return in
+	}
+	// The name omits the step, so that a chain of joins needs few variables.
+	in.evidence = (*evidence)(op.Durable(fmt.Sprintln("placement", role, origin.Topic.Name, count,
+		origin.Processed, len(k.Stores) > 0, name), ruledOut))
+	return in
+}
+
+// openStores opens those of the stores that are key-value stores with keys of type K.
+func (k Keyed[K, T]) openStores(op *task.Operator) (stores []keyStore[K]) {
+	for _, spec := range k.Stores {
+		if schema, ok := spec.Schema.(interface{ keyCodec() Codec[K] }); ok {
+			stores = append(stores, keyStore[K]{op.Store(spec), schema.keyCodec()})
+		}
+	}
+	return stores
 }
 
 // repartitionedWith reports whether the library has placed all keys, with the named codec.
@@ -123,7 +161,7 @@ func repartitionedWith(origin graph.Origin, codecName string) bool {
 // currentInput returns the input from which the current item comes, or nil if that is unknown.
 func currentInput[K any](op *task.Operator, inputs []*placedInput[K]) *placedInput[K] {
 	for _, in := range inputs {
-		if len(inputs) == 1 || in.Topic.Name == op.Step().Topic {
+		if in.Topic.Name == op.Step().Topic {
 			return in
 		}
 	}

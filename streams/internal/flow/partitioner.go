@@ -34,17 +34,6 @@ func (set partitioners) partition(key []byte, count int32) int32 {
 	return max(partition, -partition)
 }
 
-// placing returns the partitioners of the set that can place key in partition. A nil key, which
-// stands for one that could not be encoded, has none. librdkafka places an empty key at random.
-func (set partitioners) placing(key []byte, partition, count int32) (placing partitioners) {
-	for p := murmur2; p <= set && key != nil; p <<= 1 {
-		if set&p != 0 && (p.partition(key, count) == partition || p == crc && len(key) == 0) {
-			placing |= p
-		}
-	}
-	return placing
-}
-
 // String names the partitioners.
 func (set partitioners) String() string {
 	if set == 0 {
@@ -72,7 +61,7 @@ const (
 
 // coincidenceOdds sets when a partitioner counts as established: the odds must be at least this
 // high against an unrelated partitioner having placed all the keys in the same way.
-const coincidenceOdds = 1 << 16
+const coincidenceOdds = 1 << 24
 
 // keysToEstablish returns the number of distinct keys that establish a partitioner. The partition
 // count is at least 2.
@@ -89,18 +78,19 @@ func (e evidence) candidates() partitioners { return allPartitioners &^ partitio
 // keys returns a lower bound of the number of distinct keys.
 func (e evidence) keys() int { return bits.OnesCount64(uint64(e) >> bitmapShift) }
 
-// with adds a key that the given partitioners can have placed. It counts up to keysMax keys.
-func (e evidence) with(key []byte, placing partitioners, keysMax int) evidence {
+// with adds a key that is in the given partition. It counts up to keysMax keys.
+func (e evidence) with(key []byte, partition, count int32, keysMax int) evidence {
 	if e.keys() < keysMax {
 		h := fnv.New64a()
 		h.Write(key)
 		e |= 1 << (bitmapShift + h.Sum64()%bitmapBits)
 	}
-	return e | evidence(allPartitioners&^placing)
-}
-
-// established reports whether the candidates are more than a coincidence. FNV-1a alone never is:
-// its low bits follow those of the key, so it long agrees with partitioners such as an ID modulo 4.
-func (e evidence) established(keysMin int) bool {
-	return e.keys() >= keysMin && e.candidates()&^fnv1a != 0
+	for set := e.candidates(); set != 0; set &= set - 1 {
+		first := set & -set
+		// librdkafka places an empty key at random.
+		if first.partition(key, count) != partition && (first != crc || len(key) > 0) {
+			e |= evidence(first)
+		}
+	}
+	return e
 }

@@ -2,8 +2,6 @@ package flow
 
 import (
 	"bytes"
-	"strings"
-	"unicode/utf8"
 
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
@@ -13,41 +11,35 @@ import (
 // sampledKeysMax bounds the keys that a task reads from each store to check their placement.
 const sampledKeysMax = 1000
 
-// encodingInterval is the distance between the offsets whose keys are always encoded for the check.
-// It is prime, so that it does not coincide with the positions of transaction markers.
-const encodingInterval = 31
-
-// examplesMax is the number of partitioners that can be ruled out.
-const examplesMax = 3
+// The check always encodes the keys of the offsets below encodedOffsets and of the multiples of
+// encodingInterval. The interval is prime, so that it does not coincide with transaction markers.
+const encodedOffsets, encodingInterval = 1000, 61
 
 // placement checks that the inputs of a step have equal keys in equal partitions.
 //
 // A task sees only its own partition, so it infers the partitioner of each input from the keys that
-// it finds there. If another input's partitioner would have placed a key elsewhere, the key misses
-// its partners. That stops the task once the partitioner is established. Until then, all inputs may
-// have the same unknown partitioner, so the task only warns.
+// it finds there. It stops only if the two sides of a join follow known partitioners or codecs that
+// disagree. A key that follows none proves nothing: it may be a stale copy, or be sent to every
+// partition, or both sides may have one custom partitioner. The task then warns.
 type placement[K any] struct {
 	op               *task.Operator
 	partition, count int32
-	keysMin          int // see keysToEstablish
 	inputs           []*placedInput[K]
-	processors       bool // the inputs meet in a store of processors, not in a join
-
-	// These flags are task variables, so that a failed step does not skip the work.
-	started, unverified *int64
-
-	oneCodec, allCertain bool // set by start
-	warned               bool
+	warned           bool
 }
 
 // placedInput is one origin of one input.
 type placedInput[K any] struct {
 	graph.Origin
+	role      string
 	codec     Codec[K]
 	codecName string
-	certain   bool      // the library has placed the keys, with murmur2 and codec
-	evidence  *evidence // nil if certain
-	examples  []K       // the latest keys that ruled out a partitioner, for error messages
+	json      bool // the codec is JSON, whose spaces vary among producers
+	certain   bool // the library places the keys, with murmur2 and codec
+	keysMin   int  // the number of distinct keys that establish a partitioner
+	evidence  *evidence
+	reviewed  evidence // the latest evidence that has passed review
+	finding   string   // describes the key that ruled out murmur2, if this task has read it
 	stores    []keyStore[K]
 	buffer    []byte
 }
@@ -57,157 +49,145 @@ type keyStore[K any] struct {
 	codec Codec[K]
 }
 
-func newPlacement[K any](op *task.Operator, count int32, processors bool) *placement[K] {
-	return &placement[K]{
-		op: op, partition: op.Partition(), count: count, keysMin: keysToEstablish(count),
-		processors: processors, started: op.Volatile(0), unverified: op.Volatile(1),
-	}
-}
-
-// start learns from the rows that were stored before there was evidence, as by release 0.1.
-func (p *placement[K]) start() {
-	*p.started = 1
-	p.oneCodec, p.allCertain = true, true
-	for _, in := range p.inputs {
-		p.oneCodec = p.oneCodec && in.codecName == p.inputs[0].codecName
-		p.allCertain = p.allCertain && in.certain
-		if in.certain || len(in.stores) == 0 || *in.evidence&sampledFlag != 0 {
-			continue
-		}
-		*in.evidence |= sampledFlag
-		for _, key := range in.sample() {
-			encoded := in.encode(key)
-			p.learn(in, key, encoded, allPartitioners.placing(encoded, p.partition, p.count))
-		}
-	}
-}
-
-// settled reports whether the current item needs no check: the library has placed all inputs alike,
-// or the key of the input record, as its producer wrote it, is where all inputs expect it. That
-// saves encoding the key. Keys with spaces, and those of some offsets, do not qualify, so that a
-// producer with another spelling is still found.
+// settled reports whether the current item of in can do without the check, which encodes its key.
+// Usually the key of the input record, as its producer wrote it, shows that there is nothing to
+// learn. Some offsets never qualify, so that another spelling or codec is still found.
 func (p *placement[K]) settled(in *placedInput[K]) bool {
-	if !p.oneCodec || p.allCertain {
-		return p.oneCodec
-	}
-	step := p.op.Step()
-	if in.Processed || !p.established(in) || step.Topic != in.Topic.Name ||
-		step.Record.Offset%encodingInterval == 0 || bytes.IndexByte(step.Record.Key, ' ') >= 0 {
+	step, e := p.op.Step(), *in.evidence
+	if offset := step.Record.Offset; offset < encodedOffsets || offset%encodingInterval == 0 ||
+		e != in.reviewed || e&sampledFlag == 0 {
 		return false
 	}
-	own := in.candidates()
-	for _, other := range p.inputs {
-		if other.candidates()&own == 0 {
-			return false
-		}
+	if e.candidates() == 0 {
+		return true
 	}
-	return own.placing(PartitionKey(in.codec, step.Record.Key), p.partition, p.count) == own
+	if in.certain || in.Processed || step.Topic != in.Topic.Name {
+		return e.keys() >= in.keysMin
+	}
+	raw := step.Record.Key
+	return !(in.json && bytes.IndexByte(raw, ' ') >= 0) &&
+		e.with(raw, p.partition, p.count, in.keysMin) == e
 }
 
-// observe checks a key of an input, and adds it to the input's evidence.
+// observe checks a key of an input.
 func (p *placement[K]) observe(in *placedInput[K], key K) {
-	var wanted partitioners
-	for _, other := range p.inputs {
-		if other == in || p.hasKeys(other) {
-			wanted |= other.candidates()
+	p.sample()
+	p.learn(in, key, false)
+	p.review(in)
+}
+
+// observeRequest notes a request of a foreign-key join, whose key needs no check.
+func (p *placement[K]) observeRequest(in *placedInput[K]) {
+	p.sample()
+	*in.evidence |= 1 << bitmapShift
+	p.review(in)
+}
+
+// sample learns from the rows that were stored before there was evidence, as by the first release.
+func (p *placement[K]) sample() {
+	for _, in := range p.inputs {
+		if *in.evidence&sampledFlag == 0 {
+			*in.evidence |= sampledFlag
+			for _, key := range in.storedKeys() {
+				p.learn(in, key, true)
+			}
 		}
-	}
-	encoded := in.encode(key)
-	placing := wanted.placing(encoded, p.partition, p.count)
-	for _, other := range p.inputs {
-		agrees := other.codecName == in.codecName && other.candidates()&placing != 0
-		if other != in && !agrees && p.hasKeys(other) {
-			p.compare(in, other, key, false)
-		}
-	}
-	if !in.certain {
-		p.learn(in, key, encoded, placing)
 	}
 }
 
-func (p *placement[K]) learn(in *placedInput[K], key K, encoded []byte, placing partitioners) {
-	before := *in.evidence
-	after := before.with(encoded, placing, p.keysMin)
-	if after == before || in.spellingVaries(encoded) {
+// learn adds a key to the evidence of an input, and compares its encodings.
+func (p *placement[K]) learn(in *placedInput[K], key K, stored bool) {
+	encoded, before := in.encode(key), *in.evidence
+	if encoded == nil {
 		return
 	}
-	if after.candidates() != before.candidates() {
-		in.examples = append(in.examples[max(len(in.examples)-examplesMax+1, 0):], key)
+	*in.evidence = before.with(encoded, p.partition, p.count, in.keysMin)
+	if before.candidates()&^in.candidates()&murmur2 != 0 {
+		in.finding = p.describe(in, key, stored)
 	}
-	if *in.evidence = after; after.established(p.keysMin) && !before.established(p.keysMin) {
-		*p.unverified = 1
+	for _, other := range p.inputs {
+		if other.codecName != in.codecName && in.joins(other) {
+			p.compareCodecs(in, other, key, stored)
+		}
 	}
 }
 
-// verify checks the inputs' earlier keys against the established partitioners. That includes an
-// input's own, because its rows may predate a call of Repartition.
-func (p *placement[K]) verify() {
-	*p.unverified = 0
+// compareCodecs stops the task or warns if the codec of other moves a key of in out of this
+// partition. A stored key never stops it, because later rows may still rule out the partitioner.
+func (p *placement[K]) compareCodecs(in, other *placedInput[K], key K, stored bool) {
+	own, theirs := in.encode(key), other.encode(key)
+	if theirs == nil || bytes.Equal(own, theirs) ||
+		other.candidates().partition(theirs, p.count) == p.partition {
+		return
+	}
+	if !stored && in.proves(other) {
+		p.op.Stop(in.stop(other, p.codecsDiffer(in, other, own, theirs)))
+	} else if !p.warned {
+		p.warn(in, other, p.codecsDiffer(in, other, own, theirs))
+	}
+}
+
+// review stops the task if in and an input on the other side follow different partitioners.
+func (p *placement[K]) review(in *placedInput[K]) {
+	for _, other := range p.inputs {
+		if in.candidates()&other.candidates() == 0 && in.proves(other) {
+			p.op.Stop(in.stop(other, p.partitionersDiffer(in, other)))
+		}
+	}
+	in.reviewed = *in.evidence
+}
+
+// warnOfDoubts warns of an input that does not follow murmur2, unless the keys of the other side
+// confirm that it has the same partitioner. It runs before each commit rather than for each key, so
+// that the other side has had a chance to do so.
+func (p *placement[K]) warnOfDoubts() {
 	for _, in := range p.inputs {
-		stored := in.sample()
-		for _, other := range p.inputs {
-			if !p.established(other) || other == in && !in.certain {
-				continue
-			}
-			for _, key := range stored {
-				p.compare(in, other, key, true)
-			}
-			disjoint := in.codecName == other.codecName && in.candidates()&other.candidates() == 0
-			if disjoint && p.proves(in, other, nil) {
-				for _, key := range in.examples {
-					p.compare(in, other, key, false)
-				}
-				p.op.Stop(p.disagree(in, other))
+		if !p.warned && in.candidates()&murmur2 == 0 {
+			if other := p.unconfirmed(in); other != nil {
+				p.warn(in, other, p.partitionersDiffer(in, other))
 			}
 		}
 	}
 }
 
-// compare stops the task or warns unless other would have a key of in in this partition.
-func (p *placement[K]) compare(in, other *placedInput[K], key K, stored bool) {
-	encoded := other.encode(key)
-	switch {
-	case other.candidates().placing(encoded, p.partition, p.count) != 0:
-	case encoded == nil: // other cannot have this key
-	case p.proves(in, other, encoded):
-		p.op.Stop(p.misplaced(in, other, key, stored))
-	case !p.warned:
-		p.warned = true
-		p.warn(in, other, key)
+// unconfirmed returns an input that may have another partitioner than in, or nil. It ignores an
+// origin without keys if another one confirms, since the table of an earlier join never has any.
+func (p *placement[K]) unconfirmed(in *placedInput[K]) (silent *placedInput[K]) {
+	confirmed := false
+	for _, other := range p.inputs {
+		switch {
+		case !in.joins(other):
+		case other.evidence.keys() == 0:
+			silent = other
+		case in.candidates() == 0 || in.candidates() != other.candidates():
+			return other
+		default:
+			confirmed = true
+		}
 	}
-}
-
-// proves reports whether it is a fault that in has a key which other would have placed elsewhere. A
-// processor's input may be placed on purpose, like settings that are sent to every partition, so it
-// must also follow a known partitioner.
-func (p *placement[K]) proves(in, other *placedInput[K], encoded []byte) bool {
-	if p.processors && !in.certain && (in.evidence.keys() < p.keysMin || in.candidates() == 0) {
-		return false
+	if confirmed {
+		return nil
 	}
-	return other.certain || p.established(other) && !other.spellingVaries(encoded)
+	return silent
 }
 
-func (p *placement[K]) hasKeys(in *placedInput[K]) bool {
-	return in.certain || in.evidence.keys() > 0
+// joins reports whether the keys of in look for partners among those of other.
+func (in *placedInput[K]) joins(other *placedInput[K]) bool {
+	return in.role != other.role || in.role == processorRole && in.Topic != other.Topic
 }
 
-func (p *placement[K]) established(in *placedInput[K]) bool {
-	return in.certain || in.evidence.established(p.keysMin)
+// proves reports whether a disagreement of two inputs is a fault. It never is for processors, which
+// may share a store without sharing any key.
+func (in *placedInput[K]) proves(other *placedInput[K]) bool {
+	return in.role != other.role && in.established() && other.established()
 }
 
-func (in *placedInput[K]) candidates() partitioners {
-	if in.certain {
-		return murmur2
-	}
-	return in.evidence.candidates()
+// established reports whether a known partitioner has placed too many keys for a coincidence.
+func (in *placedInput[K]) established() bool {
+	return in.evidence.keys() >= in.keysMin && in.candidates() != 0
 }
 
-// spellingVaries reports whether a key is JSON with characters that libraries escape differently.
-// Producers may agree on such a key although they differ from the codec.
-func (in *placedInput[K]) spellingVaries(encoded []byte) bool {
-	return strings.Contains(in.codecName, "JSON ") &&
-		bytes.ContainsFunc(encoded, func(r rune) bool { return r == '\\' || r >= utf8.RuneSelf })
-}
+func (in *placedInput[K]) candidates() partitioners { return in.evidence.candidates() }
 
 // encode returns the bytes that select a key's partition, which are valid until the next call. It
 // returns nil if the codec fails, since the step itself may never need this encoding.
@@ -216,17 +196,8 @@ func (in *placedInput[K]) encode(key K) []byte {
 	return PartitionKey(in.codec, in.buffer)
 }
 
-// openStores opens those of the stores that are key-value stores with keys of type K.
-func (in *placedInput[K]) openStores(op *task.Operator, specs []*graph.Store) {
-	for _, spec := range specs {
-		if schema, ok := spec.Schema.(interface{ keyCodec() Codec[K] }); ok {
-			in.stores = append(in.stores, keyStore[K]{op.Store(spec), schema.keyCodec()})
-		}
-	}
-}
-
-// sample returns the first keys of each store.
-func (in *placedInput[K]) sample() (keys []K) {
+// storedKeys returns the first keys of each store.
+func (in *placedInput[K]) storedKeys() (keys []K) {
 	for _, s := range in.stores {
 		visited := 0
 		s.Range(nil, nil, func(encoded, _ []byte, _ int64) bool {

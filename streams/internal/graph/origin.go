@@ -14,7 +14,12 @@ type Origin struct {
 	Placed []*Topic
 	// Processed is set if records pass through a processor, which may have changed their keys.
 	Processed bool
+	// Assumed is set if records pass through a node of AssumedKind.
+	Assumed bool
 }
+
+// AssumedKind is the kind of the node that exempts its records from the check of co-partitioning.
+const AssumedKind = "AssumeCopartitioned"
 
 // Origins returns the origins of the node's output.
 func (n *Node) Origins() (origins []Origin) {
@@ -24,15 +29,22 @@ func (n *Node) Origins() (origins []Origin) {
 			o.Placed = nil
 			requests := n.Builder.writer(t).Parents[0].Reads
 			for _, left := range n.Builder.writer(requests).Origins() {
-				o.Placed, o.Processed = append(o.Placed, left.Placed...), o.Processed || left.Processed
+				o.Placed = append(o.Placed, left.Placed...)
+				o.Processed, o.Assumed = o.Processed || left.Processed, o.Assumed || left.Assumed
 			}
 		}
-		o.Processed = o.Processed || slices.ContainsFunc(n.Builder.nodes, func(p *Node) bool {
-			return p.Kind == "Process" && slices.Contains(sources([]*Node{p}), t) && n.follows(p)
-		})
+		o.Processed = o.Processed || n.receivesThrough("Process", t)
+		o.Assumed = o.Assumed || n.receivesThrough(AssumedKind, t)
 		origins = append(origins, o)
 	}
 	return origins
+}
+
+// receivesThrough reports whether records of t pass a node of the given kind on their way to n.
+func (n *Node) receivesThrough(kind string, t *Topic) bool {
+	return slices.ContainsFunc(n.Builder.nodes, func(p *Node) bool {
+		return p.Kind == kind && slices.Contains(sources([]*Node{p}), t) && n.follows(p)
+	})
 }
 
 // follows reports whether other is n or one of its ancestors.

@@ -2,6 +2,7 @@ package table_test
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
 	"odradek/internal/gateway"
@@ -59,7 +60,9 @@ func (n *network) deploy(topology *streams.Topology, partitions int32, offsets [
 				Graph: g, Subtopology: sub.ID, Partition: p, Partitions: counts, Offsets: offsets,
 				Store: func(s *graph.Store) *store.Store { return n.store(s.Changelog, p) },
 				Send:  n.send, Policy: task.Policy{Skip: true},
-				Warn:      func(message string, _ ...any) { n.warnings = append(n.warnings, message) },
+				Warn: func(message string, args ...any) {
+					n.warnings = append(n.warnings, fmt.Sprintln(message, args))
+				},
 				OnFailure: func(f *task.Failure) { n.check(f) },
 			})
 			n.check(err)
@@ -125,5 +128,13 @@ func (n *network) drain() error {
 		if more, err := n.step(func(int) int { return 0 }); !more {
 			return err
 		}
+	}
+}
+
+// flush does what precedes a commit.
+func (n *network) flush() {
+	for _, t := range n.tasks {
+		_, err := t.Flush(0)
+		n.check(err)
 	}
 }

@@ -1,6 +1,7 @@
 package table_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"hash/fnv"
@@ -18,44 +19,56 @@ const placedPartitions, placedKeys = 4, 200
 // producer returns the bytes and the partition of a key.
 type producer func(id int) (key []byte, partition int32)
 
-func hashing(format string, partition func(key []byte) int32) producer {
+// partitioner selects the partition of the key with the given index.
+type partitioner func(key []byte, index int, count int32) int32
+
+func byMurmur2(key []byte, _ int, count int32) int32 { return gateway.Partition(key, count) }
+
+func byCRC(key []byte, _ int, count int32) int32 {
+	return int32(crc32.ChecksumIEEE(key) % uint32(count))
+}
+
+func byFNV(key []byte, _ int, count int32) int32 {
+	h := fnv.New32a()
+	h.Write(key)
+	p := int32(h.Sum32()) % count
+	return max(p, -p)
+}
+
+func roundRobin(_ []byte, index int, count int32) int32 { return int32(index) % count }
+
+func placing(format string, p partitioner, count int32) producer {
 	return func(id int) ([]byte, int32) {
 		key := fmt.Appendf(nil, format, id)
-		return key, partition(key)
+		return key, p(key, id, count)
 	}
 }
 
-func java(format string) producer {
-	return hashing(format, func(key []byte) int32 { return gateway.Partition(key, placedPartitions) })
+func java(format string) producer { return placing(format, byMurmur2, placedPartitions) }
+func librdkafka() producer        { return placing("%d", byCRC, placedPartitions) }
+func sarama() producer            { return placing("%d", byFNV, placedPartitions) }
+func modulo() producer            { return placing("%d", roundRobin, placedPartitions) }
+
+func fixed(format string, partition int32) producer {
+	return placing(format, func([]byte, int, int32) int32 { return partition }, placedPartitions)
 }
 
-func librdkafka() producer {
-	return hashing("%d", func(key []byte) int32 {
-		return int32(crc32.ChecksumIEEE(key) % placedPartitions)
-	})
+// write sends the keys of [first, end) to a topic.
+func (n *network) write(topic string, p producer, first, end int) {
+	for id := first; id < end; id++ {
+		key, partition := p(id)
+		n.send(gateway.TopicPartition{Topic: topic, Partition: partition},
+			gateway.Record{Key: key, Value: []byte(topic)})
+	}
 }
-
-func sarama() producer {
-	return hashing("%d", func(key []byte) int32 {
-		h := fnv.New32a()
-		h.Write(key)
-		p := int32(h.Sum32()) % placedPartitions
-		return max(p, -p)
-	})
-}
-
-func modulo(id int) ([]byte, int32) { return fmt.Append(nil, id), int32(id % placedPartitions) }
 
 // produce writes each key once, and a null key to each partition, and processes them.
 func (n *network) produce(topic string, p producer) error {
-	for id := range placedKeys {
-		key, partition := p(id)
-		to := gateway.TopicPartition{Topic: topic, Partition: partition}
-		n.send(to, gateway.Record{Key: key, Value: []byte(topic)})
-		if to.Partition = int32(id); id < placedPartitions {
-			n.send(to, gateway.Record{Value: []byte(topic)})
-		}
+	for partition := range int32(placedPartitions) {
+		n.send(gateway.TopicPartition{Topic: topic, Partition: partition},
+			gateway.Record{Value: []byte(topic)})
 	}
+	n.write(topic, p, 0, placedKeys)
 	return n.drain()
 }
 
@@ -64,9 +77,13 @@ type textRecords = streams.Stream[string, string]
 // joined returns a topology that joins the topics "l" and "r" by key. Each passes through read.
 func joined(kind string, read func(topic string, s *textRecords) *textRecords) *streams.Topology {
 	t := streams.NewTopology("app")
-	l, r := read("l", textStream(t, "l")), read("r", textStream(t, "r"))
-	own := func(key, _ string) (string, bool) { return key, true }
-	var out *textRecords
+	joinTopics(t, kind, read("l", textStream(t, "l")), read("r", textStream(t, "r")))
+	return t
+}
+
+func joinTopics[K any](t *streams.Topology, kind string, l, r *streams.Stream[K, string]) {
+	own := func(key K, _ string) (K, bool) { return key, true }
+	var out *streams.Stream[K, string]
 	switch kind {
 	case "streams":
 		out = streams.Join(l, r, "j", streams.JoinWindows{After: time.Hour}, concat)
@@ -79,16 +96,22 @@ func joined(kind string, read func(topic string, s *textRecords) *textRecords) *
 			ToStream()
 	case "after foreign key":
 		first := streams.LeftJoinForeignKey(l.ToTable("l"), burstTable(t, "third"), "j",
-			firstLetter, leftPair, streams.String)
+			func(K, string) (string, bool) { return "a", true }, leftPair, streams.String)
 		out = streams.JoinTables(first, r.ToTable("r"), concat).ToStream()
 	}
-	out.To("out", streams.String, streams.String)
-	return t
+	out.To("out", streams.JSON[K](), streams.String)
 }
 
 func asProduced(_ string, s *textRecords) *textRecords { return s }
 
 func repartitioned(topic string, s *textRecords) *textRecords { return s.Repartition(topic, 0) }
+
+func assumed(topic string, s *textRecords) *textRecords {
+	if topic == "r" {
+		return s.AssumeCopartitioned()
+	}
+	return s
+}
 
 func (n *network) produceBoth(l, r producer) error {
 	if err := n.produce("r", r); err != nil {
@@ -99,16 +122,26 @@ func (n *network) produceBoth(l, r producer) error {
 
 func (n *network) expectJoined(err error, warns bool) {
 	n.t.Helper()
-	if err != nil || len(n.out) != placedKeys || warns != (len(n.warnings) > 0) ||
+	if n.flush(); err != nil || len(n.out) != placedKeys || warns != (len(n.warnings) > 0) ||
 		len(n.warnings) > placedPartitions {
 		n.t.Fatalf("%d of %d keys are joined; error %v; warnings %q",
 			len(n.out), placedKeys, err, n.warnings)
 	}
 }
 
+func (n *network) expectWarning(err error, parts ...string) {
+	n.check(err)
+	n.flush()
+	for _, part := range append(parts, "may not be co-partitioned", "AssumeCopartitioned") {
+		if !strings.Contains(fmt.Sprint(n.warnings), part) {
+			n.t.Fatalf("the warnings are %q, want %q", n.warnings, part)
+		}
+	}
+}
+
 func expectStop(t *testing.T, err error, parts ...string) {
 	t.Helper()
-	for _, part := range append(parts, "not co-partitioned") {
+	for _, part := range append(parts, "not co-partitioned", "AssumeCopartitioned") {
 		if !strings.Contains(fmt.Sprint(err), part) {
 			t.Errorf("the error is %v, want %q", err, part)
 		}
@@ -119,25 +152,30 @@ func joinKinds() []string {
 	return []string{"streams", "stream-table", "tables", "after foreign key", "foreign key"}
 }
 
-func TestDifferentPartitionersStopEveryJoinUntilRepartitioned(t *testing.T) {
-	grown := hashing("%d", func(key []byte) int32 { return gateway.Partition(key, 3) })
+func TestDifferentPartitionersAreFoundInEveryJoinUntilRepartitioned(t *testing.T) {
 	for _, kind := range joinKinds() {
 		for name, c := range map[string]struct {
-			l, r producer
-			want string
+			l, r  producer
+			stops bool
+			want  string
 		}{
-			"librdkafka": {java("%d"), librdkafka(), "CRC-32"},
-			"Sarama":     {java("%d"), sarama(), "FNV-1a"},
-			"neither":    {librdkafka(), sarama(), "FNV-1a"},
-			"custom":     {java("%d"), modulo, "murmur2"},
-			"grown":      {java("%d"), grown, "fewer partitions"},
+			"librdkafka": {java("%d"), librdkafka(), true, "CRC-32"},
+			"Sarama":     {java("%d"), sarama(), true, "FNV-1a"},
+			"neither":    {librdkafka(), sarama(), true, "FNV-1a"},
+			"custom":     {java("%d"), modulo(), false, "murmur2 selects partition"},
+			"grown":      {java("%d"), placing("%d", byMurmur2, 3), false, "fewer partitions"},
 		} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				n := newNetwork(t, joined(kind, asProduced), placedPartitions)
-				expectStop(t, n.produceBoth(c.l, c.r), "topic r ", "Repartition", c.want)
-				n.deploy(joined(kind, asProduced), placedPartitions, n.offsets())
-				expectStop(t, n.drain())
-
+				if err := n.produceBoth(c.l, c.r); c.stops {
+					expectStop(t, err, "topic r ", "Repartition", c.want)
+					n.deploy(joined(kind, asProduced), placedPartitions, n.offsets())
+					expectStop(t, n.drain())
+					n.deploy(joined(kind, assumed), placedPartitions, n.offsets())
+					n.check(n.drain())
+				} else {
+					n.expectWarning(err, "topic r ", "Repartition", c.want)
+				}
 				n = newNetwork(t, joined(kind, repartitioned), placedPartitions)
 				n.expectJoined(n.produceBoth(c.l, c.r), false)
 			})
@@ -145,10 +183,98 @@ func TestDifferentPartitionersStopEveryJoinUntilRepartitioned(t *testing.T) {
 	}
 }
 
+func TestFewKeysNeverMissTheirPartnersSilently(t *testing.T) {
+	for _, kind := range joinKinds() {
+		for _, count := range []int32{3, 12} {
+			producers := map[string]producer{
+				"murmur2": placing("%d", byMurmur2, count), "CRC-32": placing("%d", byCRC, count),
+				"FNV-1a": placing("%d", byFNV, count), "round-robin": placing("%d", roundRobin, count),
+				"Int64": longKeys(count),
+			}
+			for l := range producers {
+				for r := range producers {
+					for _, keys := range []int{5, 20} {
+						topology := streams.NewTopology("app")
+						joinTopics(topology, kind, numbers(topology, "l", l), numbers(topology, "r", r))
+						n, first := newNetwork(t, topology, count), 100*keys*int(count)
+						n.write("r", producers[r], first, first+keys)
+						n.check(n.drain())
+						n.write("l", producers[l], first, first+keys)
+						err := n.drain()
+						if n.flush(); err == nil && len(n.out) < keys && len(n.warnings) == 0 {
+							t.Errorf("%s, %s and %s, %d partitions: %d of %d keys are joined",
+								kind, l, r, count, len(n.out), keys)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+func numbers(t *streams.Topology, topic, producer string) *streams.Stream[int64, string] {
+	if producer == "Int64" {
+		return streams.From(t, topic, streams.Int64, streams.String)
+	}
+	return streams.From(t, topic, streams.Decimal, streams.String)
+}
+
+func longKeys(count int32) producer {
+	return func(id int) ([]byte, int32) {
+		key := binary.BigEndian.AppendUint64(nil, uint64(id))
+		return key, gateway.Partition(key, count)
+	}
+}
+
+func TestCorrectProgramsWithUnusualPlacementsKeepWorking(t *testing.T) {
+	mostlyJava := func(id int) ([]byte, int32) {
+		if id < placedKeys-20 {
+			return java("%d")(id)
+		}
+		return fixed("%d", 0)(id)
+	}
+	for name, c := range map[string]struct {
+		l producer
+		r []producer
+	}{
+		"stale copies": {java("%d"), []producer{placing("%d", byMurmur2, 3), java("%d")}},
+		"new producer": {java("%d"), []producer{librdkafka(), java("%d")}},
+		"every partition": {java("%d"),
+			[]producer{fixed("%d", 0), fixed("%d", 1), fixed("%d", 2), fixed("%d", 3)}},
+		"mostly murmur2": {mostlyJava, []producer{mostlyJava}},
+	} {
+		for _, kind := range joinKinds() {
+			if kind == "foreign key" && name == "mostly murmur2" {
+				continue
+			}
+			t.Run(name+"/"+kind, func(t *testing.T) {
+				for i, read := range []func(string, *textRecords) *textRecords{asProduced, assumed} {
+					n := newNetwork(t, joined(kind, read), placedPartitions)
+					for _, p := range c.r {
+						n.check(n.produce("r", p))
+					}
+					n.expectJoined(n.produce("l", c.l), i == 0)
+				}
+			})
+		}
+	}
+}
+
+func TestJoinOfManyTopicsFitsTheOffsetMetadata(t *testing.T) {
+	topology := streams.NewTopology("app")
+	l := textStream(topology, "l")
+	for i := range 200 {
+		l = l.Merge(textStream(topology, fmt.Sprint("l", i)))
+	}
+	joinTopics(topology, "stream-table", l, textStream(topology, "r"))
+	n := newNetwork(t, topology, 2)
+	n.expectJoined(n.produceBoth(placing("%d", byMurmur2, 2), placing("%d", byMurmur2, 2)), false)
+}
+
 func TestEqualPartitionersKeepWorking(t *testing.T) {
 	for _, kind := range joinKinds() {
 		for name, p := range map[string]producer{
-			"Java": java("%d"), "librdkafka": librdkafka(), "Sarama": sarama(), "custom": modulo,
+			"Java": java("%d"), "librdkafka": librdkafka(), "Sarama": sarama(), "custom": modulo(),
 		} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
 				n := newNetwork(t, joined(kind, asProduced), placedPartitions)
@@ -172,18 +298,16 @@ func TestRowsThatWereStoredWithoutTheCheckAreFound(t *testing.T) {
 			n.deploy(joined(kind, asProduced), placedPartitions, nil)
 			expectStop(t, n.produce("l", java("%d")), "CRC-32")
 			n.deploy(joined(kind, repartitioned), placedPartitions, n.offsets())
-			expectStop(t, n.drain(), "stored before its input was repartitioned", "reset")
+			n.expectWarning(n.drain(), "stored before its input was repartitioned", "reset")
 		})
 	}
 }
 
 func TestEvidenceSurvivesARestart(t *testing.T) {
-	for want, p := range map[string]producer{"CRC-32": librdkafka(), "unknown partitioner": modulo} {
-		n := newNetwork(t, joined("streams", asProduced), placedPartitions)
-		n.check(n.produce("r", p))
-		n.deploy(joined("streams", asProduced), placedPartitions, n.offsets())
-		expectStop(t, n.produce("l", java("%d")), want)
-	}
+	n := newNetwork(t, joined("streams", asProduced), placedPartitions)
+	n.check(n.produce("r", librdkafka()))
+	n.deploy(joined("streams", asProduced), placedPartitions, n.offsets())
+	expectStop(t, n.produce("l", java("%d")), "CRC-32")
 }
 
 func TestProcessorThatChangesKeysDespiteKeepsKeyIsFound(t *testing.T) {
@@ -201,7 +325,7 @@ func TestProcessorThatChangesKeysDespiteKeepsKeyIsFound(t *testing.T) {
 		})
 	}
 	n := newNetwork(t, joined("stream-table", lying), placedPartitions)
-	expectStop(t, n.produceBoth(java("%d"), java("%d")), "remove KeepsKey")
+	n.expectWarning(n.produceBoth(java("%d"), java("%d")), "remove KeepsKey")
 }
 
 func lookingUp[K any](left, right streams.Codec[K], repartition bool) *streams.Topology {
@@ -215,12 +339,8 @@ func lookingUp[K any](left, right streams.Codec[K], repartition bool) *streams.T
 	return t
 }
 
-func TestDifferentKeyEncodingsStopAJoinUntilRepartitioned(t *testing.T) {
+func TestDifferentKeyEncodingsAreFoundUntilRepartitioned(t *testing.T) {
 	json := streams.JSON[struct{ A, B int }]()
-	long := func(id int) ([]byte, int32) {
-		key, _ := streams.Int64.Append(nil, int64(id))
-		return key, gateway.Partition(key, placedPartitions)
-	}
 	for name, c := range map[string]struct {
 		topology func(repartition bool) *streams.Topology
 		l, r     producer
@@ -231,11 +351,15 @@ func TestDifferentKeyEncodingsStopAJoinUntilRepartitioned(t *testing.T) {
 		"field order": {func(r bool) *streams.Topology { return lookingUp(json, json, r) },
 			java(`{"A":%d,"B":0}`), java(`{"B":0,"A":%d}`), "spells keys differently"},
 		"codec": {func(r bool) *streams.Topology { return lookingUp(streams.Decimal, streams.Int64, r) },
-			java("%d"), long, "the key codecs differ"},
+			java("%d"), longKeys(placedPartitions), "the key codecs differ"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t, c.topology(false), placedPartitions)
-			expectStop(t, n.produceBoth(c.l, c.r), c.want)
+			if err := n.produceBoth(c.l, c.r); name == "codec" {
+				expectStop(t, err, c.want)
+			} else {
+				n.expectWarning(err, c.want)
+			}
 			n = newNetwork(t, c.topology(true), placedPartitions)
 			n.expectJoined(n.produceBoth(c.l, c.r), false)
 		})
@@ -245,11 +369,13 @@ func TestDifferentKeyEncodingsStopAJoinUntilRepartitioned(t *testing.T) {
 func TestProducerThatChangesLaterIsFound(t *testing.T) {
 	json := streams.JSON[struct{ A, B int }]()
 	usual := java(`{"A":%d,"B":0}`)
-	elsewhere := hashing(`{"A":%d,"B":0}`, func([]byte) int32 { return 0 })
+	elsewhere := fixed(`{"A":%d,"B":0}`, 0)
 	for _, later := range []producer{java(`{"A": %d,"B":0}`), java(`{"B":0,"A":%d}`), elsewhere} {
 		n := newNetwork(t, lookingUp(json, json, false), placedPartitions)
 		n.expectJoined(n.produceBoth(usual, usual), false)
-		expectStop(t, n.produce("l", later), "topic l ")
+		n.write("l", usual, 0, 5000) // beyond the offsets whose keys are always encoded
+		n.write("l", later, 0, 1000)
+		n.expectWarning(n.drain(), "topic l ")
 	}
 }
 
@@ -285,7 +411,7 @@ func benchmarkJoin(b *testing.B, n *network) {
 	var steps []task.Step
 	for id := range 4000 {
 		if key, partition := java(`{"A":%d}`)(id); partition == 0 {
-			r := gateway.Record{Key: key, Value: key, Offset: int64(len(steps))}
+			r := gateway.Record{Key: key, Value: key, Offset: int64(10_000 + len(steps))}
 			n.check(n.tasks[0].Apply(task.Step{Topic: "r", Record: r}))
 			steps = append(steps, task.Step{Topic: "l", Record: r})
 		}

@@ -29,15 +29,7 @@ func sharing() *streams.Topology {
 
 func TestProcessorsThatShareAStoreNeedOnePartitioner(t *testing.T) {
 	n := newNetwork(t, sharing(), placedPartitions)
-	expectStop(t, n.produceBoth(java("%d"), librdkafka()), "CRC-32")
+	n.expectWarning(n.produceBoth(java("%d"), librdkafka()), "CRC-32")
 	n = newNetwork(t, sharing(), placedPartitions)
 	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
-}
-
-func TestProcessorsAcceptKeysThatAreSentToEveryPartition(t *testing.T) {
-	n := newNetwork(t, sharing(), placedPartitions)
-	for partition := range int32(placedPartitions) {
-		n.check(n.produce("r", hashing("%d", func([]byte) int32 { return partition })))
-	}
-	n.expectJoined(n.produce("l", java("%d")), true)
 }

@@ -2,3 +2,8 @@ package task
 
 // PartitionCount returns the partition count of a source topic.
 func (o *Operator) PartitionCount(topic string) int32 { return o.task.config.Partitions[topic] }
+
+// SourceCount returns the number of topics and patterns that the task reads.
+func (o *Operator) SourceCount() int {
+	return len(o.task.config.Graph.Subtopologies[o.task.config.Subtopology].Sources)
+}
