@@ -49,17 +49,27 @@ func (b *Bed) Roll(version int, abort func() bool) {
 		}
 		b.hold(in)
 		in.version = version
-		if in.release(); !in.wanted {
-			continue
+		if in.release(); in.wanted {
+			b.disturbRoll(in, b.instances[i+1:])
 		}
-		b.Wait(b.operator.Between(0, 2*SessionTimeout))
-		if rest := b.instances[i+1:]; len(rest) > 0 && b.operator.OneIn(3) {
-			if old := rest[b.operator.Below(uint64(len(rest)))]; old.node.Up() {
-				b.note(old.node.Name(), crash)
-				b.exit(old, false)
-			}
-		}
-		b.Wait(b.operator.Between(0, 2*SessionTimeout))
+	}
+}
+
+// disturbRoll runs the time between two replacements. An instance that has yet to be replaced may
+// crash, and the one that was just replaced may go down and leave the others alone.
+func (b *Bed) disturbRoll(replaced *instance, rest []*instance) {
+	wait := func() { b.Wait(b.operator.Between(0, 2*SessionTimeout)) }
+	if wait(); len(rest) == 0 {
+		return
+	}
+	if old := rest[b.operator.Below(uint64(len(rest)))]; old.node.Up() && b.operator.OneIn(2) {
+		b.note(old.node.Name(), crash)
+		b.exit(old, false)
+	}
+	if wait(); b.operator.OneIn(2) {
+		b.hold(replaced)
+		wait()
+		replaced.release()
 	}
 }
 

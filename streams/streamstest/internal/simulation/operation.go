@@ -74,7 +74,7 @@ func (r *run) hasWritten() bool {
 
 // require waits until done returns true. Otherwise it records a failure with the description.
 func (r *run) require(unmet string, done func() bool) {
-	if r.failure == nil && !r.bed.Await(done) && !r.bed.Failed() {
+	if !r.bed.Await(func() bool { return r.failure != nil || done() }) && !r.bed.Failed() {
 		r.failure = r.stalled(unmet)
 	}
 }
