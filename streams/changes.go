@@ -45,7 +45,8 @@ func (t *Topology) DiscardOffsets(topic, reason string) {
 
 // Keep declares that the data of the named store or repartition topic stays valid despite a
 // difference that the library cannot judge: another codec, input, class of step, session gap, join
-// window or emission mode. For example, a key codec's type may have been renamed. Keep also accepts
-// that a new [FromTable] or [GroupTableBy] lacks the rows that the application has already read. It
-// does not apply to another kind or size of window. See [Topology.DiscardStore] for the reason.
+// window or emission mode, or a JSON field that replaces another. For example, a key codec's type
+// may have been renamed. Keep also accepts that a new [FromTable] or [GroupTableBy] lacks the rows
+// that the application has already read. It does not apply to another kind or size of window. See
+// [Topology.DiscardStore] for the reason.
 func (t *Topology) Keep(name, reason string) { t.builder.Declare(manifest.Keep, name, reason) }

@@ -54,6 +54,8 @@ func processed(t *streams.Topology) {
 		}})
 }
 
+func keep(name string) version { return func(t *streams.Topology) { t.Keep(name, "why") } }
+
 func all(parts ...version) version {
 	return func(t *streams.Topology) {
 		for _, part := range parts {
@@ -67,7 +69,13 @@ type (
 	renamed struct {
 		Number int64 `json:"ID"`
 	}
-	wide struct{ ID, Shop int32 }
+	wide        struct{ ID, Shop int32 }
+	other       struct{ Number int32 }
+	list[T any] struct{ Items []*T }
+	extended    struct {
+		narrow
+		Note string
+	}
 )
 
 // TestClassesOfChange covers the table of changes in docs/streams.md. The result is "rolling",
@@ -75,20 +83,13 @@ type (
 func TestClassesOfChange(t *testing.T) {
 	const minute = time.Minute
 	text, tumbling := streams.String, streams.TumblingWindows(minute)
-	keep := func(name string) version { return func(t *streams.Topology) { t.Keep(name, "why") } }
 	through := func(t *streams.Topology) { input(t, "a").Repartition("r", 0).GroupByKey().Count("x") }
-	for _, c := range []struct {
-		name     string
-		from, to version
-		want     string
-	}{
+	checkChanges(t, []change{
 		{"reordered", all(counted("a", "x"), counted("b", "y")),
 			all(counted("b", "y"), counted("a", "x")), "rolling"},
 		{"new store", counted("a", "x"), all(counted("a", "x"), counted("b", "y")), "rolling"},
 		{"TTL", counted("a", "x"), counted("a", "x", streams.TTL(minute)), "rolling"},
 		{"grace", windowed(tumbling), windowed(tumbling.Grace(minute)), "rolling"},
-		{"value field", tabled(text, streams.JSON[narrow]()), tabled(text, streams.JSON[wide]()),
-			"rolling"},
 		{"same key encoding", tabled(streams.JSON[narrow](), text),
 			tabled(streams.Nullable(streams.JSON[renamed]()), streams.Bytes), "rolling"},
 		{"key field", tabled(streams.JSON[narrow](), text), tabled(streams.JSON[wide](), text),
@@ -124,7 +125,35 @@ func TestClassesOfChange(t *testing.T) {
 		{"regrouped new table", counted("b", "y"), all(counted("b", "y"), regrouped), "rolling"},
 		{"another application", func(t *streams.Topology) { input(t, "a") },
 			func(t *streams.Topology) { input(t, "b") }, "two applications may be using one ID"},
-	} {
+	})
+}
+
+func TestChangesOfJSONValues(t *testing.T) {
+	text := streams.String
+	checkChanges(t, []change{
+		{"value field", tabled(text, streams.JSON[narrow]()), tabled(text, streams.JSON[wide]()),
+			"rolling"},
+		{"removed field", tabled(text, streams.JSON[wide]()), tabled(text, streams.JSON[renamed]()),
+			"rolling"},
+		{"embedded field", tabled(text, streams.JSON[narrow]()), tabled(text, streams.JSON[extended]()),
+			"rolling"},
+		{"renamed field", tabled(text, streams.JSON[narrow]()),
+			tabled(text, streams.Nullable(streams.JSON[other]())), `fields ["id"] -> ["number"]`},
+		{"renamed inner field", tabled(text, streams.JSON[list[narrow]]()),
+			tabled(text, streams.JSON[list[other]]()), `["items.id"] -> ["items.number"]`},
+		{"kept field", tabled(text, streams.JSON[narrow]()),
+			all(tabled(text, streams.JSON[other]()), keep("table")), "rolling"},
+	})
+}
+
+type change struct {
+	name     string
+	from, to version
+	want     string
+}
+
+func checkChanges(t *testing.T, changes []change) {
+	for _, c := range changes {
 		first := reconcile(t, &manifest.Manifest{}, c.from)
 		got, plan := "rolling", reconcile(t, first.Next, c.to)
 		if plan.Err != nil {

@@ -33,7 +33,7 @@ func FromPattern[K, V any](
 //
 // A start position applies when the application first reads an input, and is then recorded in the
 // cluster, so restarts skip nothing. Partitions that are added later, and topics that match a
-// pattern later, are read from their beginning.
+// pattern later, are read from their beginning. After a reset, the position applies again.
 //
 // The arguments are topics or patterns of this topology. Without any, the position applies to all
 // inputs except tables, which need all their rows, and topics that the application writes.

@@ -99,7 +99,7 @@ func remedyFor(code *kerr.Error) string {
 		return "remove the SASL option, or connect to a listener that uses SASL"
 	case kerr.TopicAuthorizationFailed:
 		return "grant the principal the topic ACL for this operation: Read to describe or fetch, " +
-			"Write to produce, or else Create, Delete or DescribeConfigs"
+			"Write to produce, Alter to add partitions, or else Create, Delete or DescribeConfigs"
 	case kerr.GroupAuthorizationFailed:
 		return "grant the principal the group ACL for this operation: Read, or Delete to delete"
 	case kerr.TransactionalIDAuthorizationFailed:

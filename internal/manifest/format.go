@@ -2,6 +2,9 @@ package manifest
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -25,6 +28,8 @@ type Format struct {
 	// Key and Value name the codecs.
 	Key   string `json:"key,omitempty"`
 	Value string `json:"value,omitempty"`
+	// Fields lists the paths of the fields of JSON values, separated by commas.
+	Fields string `json:"fields,omitempty"`
 
 	Size    int64 `json:"sizeMs,omitempty"`
 	Advance int64 `json:"advanceMs,omitempty"`
@@ -104,5 +109,18 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 			worst = max(worst, s.change)
 		}
 	}
+	// Fields may be added or removed. Both at once may be a rename, which loses the stored values.
+	removed, added := fieldsNotIn(f.Fields, next.Fields), fieldsNotIn(next.Fields, f.Fields)
+	if len(removed) > 0 && len(added) > 0 {
+		texts = append(texts, fmt.Sprintf("JSON fields %q -> %q, which are zero in the stored values",
+			removed, added))
+		worst = max(worst, doubtful)
+	}
 	return texts, worst
+}
+
+func fieldsNotIn(fields, others string) []string {
+	known := strings.Split(others, ",")
+	return slices.DeleteFunc(strings.Split(fields, ","),
+		func(field string) bool { return field == "" || slices.Contains(known, field) })
 }

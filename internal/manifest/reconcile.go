@@ -69,6 +69,8 @@ type reconciler struct {
 	Plan
 	last      *Manifest
 	conflicts []Conflict
+	// avoidable lists the exclusive changes that a choice would turn into compatible ones.
+	avoidable []Conflict
 	// adopting is set if no manifest describes the existing state.
 	adopting bool
 	// started is set if the state shows that the start positions have been used.
@@ -109,7 +111,7 @@ func Reconcile(last *Manifest, instance Instance, cluster Cluster) Plan {
 		r.Next.Previous = nil
 	}
 	if len(r.conflicts) > 0 {
-		r.Err = &ConflictError{r.Application, r.conflicts}
+		r.Err = &ConflictError{r.Application, append(r.conflicts, r.avoidable...)}
 	}
 	r.Changed = !bytes.Equal(r.Next.encode(), last.encode())
 	return r.Plan
@@ -160,6 +162,10 @@ func (r *reconciler) deploy() {
 	}
 	r.Next.Topology = *next
 	r.Exclusive = last.regrouping(next)
+	resources := slices.Concat(last.Subtopologies...)
+	if len(resources) > 0 && next.overlapping(resources) == 0 && !r.sharesMatch() {
+		r.Exclusive = "the topologies share no input, so two applications may be using one ID"
+	}
 	for _, s := range last.States {
 		if updated, kept := next.State(s.Topic); kept {
 			r.compareState(s, updated)

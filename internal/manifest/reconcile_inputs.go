@@ -14,25 +14,36 @@ func (r *reconciler) bindInputs() {
 		r.bindInput(topic, topic)
 	}
 	for _, pattern := range r.Topology.Patterns {
-		// Topics that appear later need no binding: they start at their beginning, and the stamps of
-		// their offsets show when they are recreated.
-		first := r.Deploys && !slices.Contains(r.last.Topology.Patterns, pattern)
-		for _, topic := range r.Matched[pattern] {
-			b, bound := r.Next.Binding(topic)
-			if bound && b.Matched && b.ID != r.Topics[topic].ID {
-				r.Next.unbind(topic)
-			} else if bound || first {
-				r.bindInput(pattern, topic)
-			}
-		}
+		r.bindMatches(pattern)
 	}
+}
+
+// bindMatches handles the topics of a pattern. Only those that match when the pattern is deployed
+// have a start position. Any other, including one that was recreated, starts at its beginning.
+func (r *reconciler) bindMatches(pattern string) {
+	first := r.Deploys && !slices.Contains(r.last.Topology.Patterns, pattern)
+	for _, topic := range r.Matched[pattern] {
+		t := r.Topics[topic]
+		if b, bound := r.Next.Binding(topic); !bound && !first || b.Matched && b.ID != t.ID {
+			r.Next.bind(Binding{Topic: topic, ID: t.ID, Matched: true}.grown(t.Partitions))
+		}
+		r.bindInput(pattern, topic)
+	}
+	// Forget deleted topics, so that the manifest stays small. A topic may be missing from just one
+	// broker's metadata, so keep the start positions that could not be restored.
+	matches, err := CompilePattern(r.Application, pattern)
+	r.Next.Topics = slices.DeleteFunc(r.Next.Topics, func(b Binding) bool {
+		_, exists := r.Topics[b.Topic]
+		return b.Matched && !exists && err == nil && matches(b.Topic) &&
+			!slices.ContainsFunc(b.Starts, func(s Start) bool { return s.Offset > 0 })
+	})
 }
 
 // bindInput handles a topic that source, its name or a pattern, selects.
 func (r *reconciler) bindInput(source, topic string) {
 	t, subject := r.Topics[topic], fmt.Sprintf("input %q", topic)
 	b, bound := r.Next.Binding(topic)
-	if r.started {
+	if _, recorded := r.last.Binding(topic); r.started && recorded {
 		b.Starts = nil
 	}
 	var difference string
@@ -99,6 +110,15 @@ func (r *reconciler) wasMatched(topic string) bool {
 		matches, err := CompilePattern(r.Application, pattern)
 		return err == nil && matches(topic)
 	})
+}
+
+// sharesMatch reports whether a pattern of either topology selects a topic that the other reads.
+func (r *reconciler) sharesMatch() bool {
+	topics := slices.Clone(r.Topology.Inputs)
+	for _, pattern := range r.Topology.Patterns {
+		topics = append(topics, r.Matched[pattern]...)
+	}
+	return slices.ContainsFunc(topics, r.wasMatched) || overlap(topics, r.last.Topology.Inputs)
 }
 
 func (r *reconciler) hasOffsets(topic string) bool {

@@ -127,8 +127,8 @@ func (r *reconciler) bindState(s State) {
 		r.Stale = s.Topic
 	case discarded:
 	case b.ID == ID{} && t.Partitions != need.Partitions:
-		r.lose(s, fmt.Sprintf("topic %q has %d partitions, but the topology needs %d",
-			s.Topic, t.Partitions, need.Partitions))
+		r.lose(s, fmt.Sprintf("topic %q has %d partitions, but the topology needs %d%s",
+			s.Topic, t.Partitions, need.Partitions, movedKeys(s)))
 	case b.ID == ID{}:
 		if b = (Binding{Topic: s.Topic, ID: t.ID}).grown(need.Keyed); s.IsStore() {
 			b.Starts = nil
@@ -138,7 +138,7 @@ func (r *reconciler) bindState(s State) {
 		r.lose(s, fmt.Sprintf("topic %q was deleted, so its data is lost", s.Topic))
 	case b.Partitions != need.Keyed:
 		r.replace(s, fmt.Sprintf("its keys are spread over %d partitions, but would now be spread "+
-			"over %d", b.Partitions, need.Keyed))
+			"over %d%s", b.Partitions, need.Keyed, movedKeys(s)))
 	case !s.IsStore() && t.Partitions != b.Partitions:
 		r.replace(s, fmt.Sprintf("topic %q now has %d partitions, but the topology needs %d",
 			s.Topic, t.Partitions, b.Partitions))
@@ -155,11 +155,26 @@ func (r *reconciler) bindState(s State) {
 	}
 }
 
+// movedKeys returns the advice for a store whose inputs have new partitions. Without it, the
+// records of a key would be processed by two tasks, even after a reset.
+func movedKeys(s State) string {
+	if len(s.Direct) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the old and new records of a key in %q are in different partitions, so "+
+		"with any choice below, also add a Repartition step before the store", s.Direct)
+}
+
 // invalidate handles a difference that makes the data of s unusable, and reports whether s is
 // empty. Then there is no conflict, provided that no instance is about to write to it.
 func (r *reconciler) invalidate(s State, difference string, choices ...string) (empty bool) {
 	if r.Deploys && !r.hasData(s) {
 		r.Exclusive = fmt.Sprintf("%s: %s", s, difference)
+		if len(choices) > 0 {
+			r.Exclusive += " (" + strings.Join(choices, "; ") + ")"
+			r.avoidable = append(r.avoidable, Conflict{s.String(), difference,
+				append(choices, "otherwise, since it is empty: stop all instances before you deploy")})
+		}
 		return true
 	}
 	if !s.IsStore() {

@@ -93,7 +93,7 @@ func (t *Topology) HashOf(resources []string) string {
 	parts := []any{resources}
 	for _, topic := range resources {
 		if s, ok := t.State(topic); ok {
-			s.Format.Grace, s.Format.Retention, s.Format.TTL = 0, 0, 0
+			s.Format.Grace, s.Format.Retention, s.Format.TTL, s.Format.Fields = 0, 0, 0, ""
 			parts = append(parts, s.Format)
 		}
 	}
@@ -124,9 +124,6 @@ func (t *Topology) regrouping(next *Topology) string {
 		if t.overlapping(resources) > 1 {
 			return fmt.Sprintf("the subtopology of %q merges earlier ones", resources)
 		}
-	}
-	if len(t.Subtopologies) > 0 && next.overlapping(slices.Concat(t.Subtopologies...)) == 0 {
-		return "the topologies share no input, so two applications may be using one ID"
 	}
 	return ""
 }

@@ -37,6 +37,7 @@ type assigned struct {
 	prepared bool
 	runner   *task.Task       // nil unless running
 	offsets  []gateway.Offset // last committed offsets, if active and prepared
+	rewound  bool             // no task has written any of the offsets, and a tool has set one
 	counted  task.Counters    // the part of runner's counters that is in the totals
 	used     time.Duration    // processing time, minus that of the task that has run least
 

@@ -38,6 +38,9 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 			return err
 		}
 	}
+	ours := func(o gateway.Offset) bool { return o.Metadata != "" }
+	exists := func(o gateway.Offset) bool { return o.Offset != gateway.NoOffset }
+	t.rewound = !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.offsets, exists)
 	if err := replica.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {
 		return err
 	}
@@ -125,9 +128,8 @@ func (e *Engine) stampOffsets(t *assigned) {
 			d.settleDelay, d.checkAt = settleDelayMin, at
 		}
 	}
-	ours := func(o gateway.Offset) bool { return o.Metadata != "" }
 	hasState := func(s *replica.Store) bool { return !s.Empty() }
-	if !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.stores, hasState) {
+	if t.rewound && slices.ContainsFunc(t.stores, hasState) {
 		e.logger.warnLimited("a task's offsets were reset but its state was not, so it adds the input "+
 			"to that state; to start from scratch, run odradek streams reset", "task", t.id.String())
 	}

@@ -26,6 +26,7 @@ type deployment struct {
 	log      manifest.Log
 	manifest *manifest.Manifest // the revision that the layout was checked against
 	mode     topics.Mode
+	existing []string // see topics.Setup.Existing
 	// rollback is set if the instance was already superseded when it started. It deploys its topology
 	// as soon as no member runs the latest one.
 	rollback bool
@@ -51,7 +52,7 @@ func (e *Engine) setup() topics.Setup {
 	d.log.Gateway, d.log.Application, d.log.Writer = e.gateway, c.Graph.Application, c.InstanceID
 	return topics.Setup{Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger,
 		DeadLetterTopic: c.Policy.DeadLetterTopic, ReplicationFactor: c.ReplicationFactor,
-		AtLeastOnce: c.AtLeastOnce, Log: &d.log, Mode: d.mode,
+		AtLeastOnce: c.AtLeastOnce, Log: &d.log, Mode: d.mode, Existing: &d.existing,
 		EmptyWait: min(c.SessionTimeout*3/2, emptyWaitMax)}
 }
 

@@ -1,9 +1,11 @@
 package flow
 
 import (
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 
 	"odradek/internal/manifest"
@@ -33,7 +35,57 @@ func CodecName(codec any, key bool) string {
 
 // Format returns the format of state of the given kind that is written with these codecs.
 func (c Codecs[K, V]) Format(kind string) manifest.Format {
-	return manifest.Format{Kind: kind, Key: CodecName(c.Key, true), Value: CodecName(c.Value, false)}
+	return manifest.Format{Kind: kind, Key: CodecName(c.Key, true), Value: CodecName(c.Value, false),
+		Fields: Fields(c.Value)}
+}
+
+// Structured is a codec of this library that may encode its values as JSON.
+type Structured interface {
+	// JSONType returns the type that is encoded as JSON, or nil.
+	JSONType() reflect.Type
+}
+
+// JSONType returns the type that any codec encodes as JSON, or nil.
+func JSONType(codec any) reflect.Type {
+	if s, ok := codec.(Structured); ok {
+		return s.JSONType()
+	}
+	return nil
+}
+
+// Fields returns manifest.Format.Fields for the value codecs of a store. A join has two, and the
+// fields of the second start with "right.".
+func Fields(codecs ...any) string {
+	var paths []string
+	for i, codec := range codecs {
+		if t := JSONType(codec); t != nil {
+			paths = append(paths, fieldPaths(t, strings.Repeat("right.", i), 0)...)
+		}
+	}
+	slices.Sort(paths)
+	return strings.Join(slices.Compact(paths), ",")
+}
+
+// fieldPaths lists the names that a type decodes. They are in lower case, since decoding ignores
+// case.
+func fieldPaths(t reflect.Type, prefix string, depth int) (paths []string) {
+	switch kind := t.Kind(); {
+	case depth > shapeDepthMax, reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()):
+	case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Array, kind == reflect.Map:
+		return fieldPaths(t.Elem(), prefix, depth+1)
+	case kind == reflect.Struct:
+		for f := range t.Fields() {
+			tag := f.Tag.Get("json")
+			name, _, _ := strings.Cut(tag, ",")
+			if f.Anonymous && name == "" {
+				paths = append(paths, fieldPaths(f.Type, prefix, depth+1)...)
+			} else if tag != "-" && (f.IsExported() || f.Anonymous) {
+				path := prefix + strings.ToLower(cmp.Or(name, f.Name))
+				paths = append(append(paths, path), fieldPaths(f.Type, path+".", depth+1)...)
+			}
+		}
+	}
+	return paths
 }
 
 // JSONShape describes the JSON encoding of a type: the names, order and kinds of its fields. It

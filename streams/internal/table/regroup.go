@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"reflect"
 
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"
@@ -98,3 +99,6 @@ func (c deltaCodec[V]) Decode(data []byte) (d Delta[V], err error) {
 func (c deltaCodec[V]) CodecName(key bool) string {
 	return "updates of " + flow.CodecName(c.values, key)
 }
+
+// JSONType implements flow.Structured.
+func (c deltaCodec[V]) JSONType() reflect.Type { return flow.JSONType(c.values) }

@@ -35,6 +35,10 @@ func (s Setup) observe(suspicious bool) (o *observation, err error) {
 	if o.set, err = s.describe(); err != nil {
 		return nil, err
 	}
+	if *s.Existing == nil {
+		*s.Existing = slices.DeleteFunc(slices.Clone(o.set.names),
+			func(name string) bool { return o.set.Partitions[name] == 0 })
+	}
 	if err := s.checkSources(o.set); err != nil {
 		return nil, err
 	}
@@ -193,6 +197,8 @@ func (o *observation) hasData(topic string) (found bool) {
 func (o *observation) startOffsets(source, topic string) (offsets []int64) {
 	switch position := o.Graph.StartPosition(source); {
 	case o.err != nil || position == graph.Earliest:
+	case position == graph.Latest && !slices.Contains(*o.Existing, topic):
+		// The instance has waited for the topic, so all its records are newer than the instance.
 	case position == graph.Latest:
 		offsets, o.err = o.Gateway.ListOffsets(gateway.LastStableOffset, o.Topics[topic].All())
 	default:

@@ -46,6 +46,8 @@ type Setup struct {
 	// Log is kept between runs. After a successful run, Log.Latest describes the returned set.
 	Log  *manifest.Log
 	Mode Mode
+	// Existing is kept between runs. The first one fills it with the topics that exist.
+	Existing *[]string
 	// EmptyWait is how long an exclusive change waits for the group's members to leave or expire.
 	EmptyWait time.Duration
 }

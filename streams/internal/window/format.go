@@ -8,7 +8,7 @@ import (
 // Format describes the store of an aggregation with these codecs.
 func (s *Spec) Format(key, value any) manifest.Format {
 	f := manifest.Format{Key: flow.CodecName(key, true), Value: flow.CodecName(value, false),
-		Emit: "on update", Grace: s.Grace, Retention: s.Retention}
+		Fields: flow.Fields(value), Emit: "on update", Grace: s.Grace, Retention: s.Retention}
 	switch s.Kind {
 	case Sliding:
 		f.Kind, f.Size = manifest.Sliding, s.Size
@@ -27,6 +27,7 @@ func (s *Spec) Format(key, value any) manifest.Format {
 func (s *JoinSpec) Format(key, left, right any) manifest.Format {
 	f := manifest.Format{Kind: manifest.JoinWindows, Key: flow.CodecName(key, true),
 		Value:  flow.CodecName(left, false) + " and " + flow.CodecName(right, false),
+		Fields: flow.Fields(left, right),
 		Before: s.Reach[Right], After: s.Reach[Left], Emit: "inner join", Grace: s.Grace}
 	if s.Outer[Right] {
 		f.Emit = "outer join"

@@ -1,0 +1,110 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/internal/manifest"
+	"odradek/streams"
+)
+
+// TestAdvice checks that following the manual and the errors gives the right results.
+func TestAdvice(t *testing.T) {
+	scenarios(t, map[string]func(*fixture){
+		"lost offsets of a later match": lostOffsetsOfMatch,
+		"latest in an awaited topic":    latestInAwaitedTopic,
+		"rolling edit of a pattern":     rollingEditOfPattern,
+		"renamed empty repartition":     renamedEmptyRepartition,
+		"moved keys":                    movedKeys,
+	})
+}
+
+func copyPattern(pattern string) *streams.Topology {
+	t := streams.NewTopology("app")
+	streams.FromPattern(t, pattern, streams.String, streams.String).
+		To("out", streams.String, streams.String)
+	return t
+}
+
+// awaitManifest waits for a revision that satisfies done, and is the latest.
+func (f *fixture) awaitManifest(done func(revision string) bool) {
+	for n := 1; ; n++ {
+		if all := f.read(manifest.LogTopic("app"), n); done(string(all[len(all)-1].Value)) {
+			return
+		}
+	}
+}
+
+func lostOffsetsOfMatch(f *fixture) {
+	f.produce("lines", "k", "1")
+	in := f.start(copyPattern("lines|in-.*"), streams.Config{})
+	f.expectValues("out", "1")
+	for _, topic := range []string{"in-a", "in-b"} {
+		f.cluster.CreateTopic(topic, 1)
+		f.produce(topic, "k", topic)
+	}
+	f.expectValues("out", "1", "in-a", "in-b")
+	f.succeed(f.admin.DeleteTopic(f.Context(), "in-b"))
+	f.awaitManifest(func(m string) bool {
+		return strings.Contains(m, "in-a") && !strings.Contains(m, "in-b") &&
+			!strings.Contains(m, "starts")
+	})
+	in.stop()
+	f.succeed(f.admin.DeleteOffsets(f.Context(), "app", kadm.TopicsSet{"in-a": {0: {}}}))
+	f.start(copyPattern("lines|in-.*"), streams.Config{}).expectIncompatible("offset of in-a-0")
+}
+
+func latestInAwaitedTopic(f *fixture) {
+	t := copyPattern("in-.*")
+	from(t, "lines").Merge(from(t, "awaited")).To("out", streams.String, streams.String)
+	t.StartAtLatest()
+	f.produce("lines", "k", "old")
+	f.start(t, streams.Config{}).awaitLog("missing source topic")
+	for _, topic := range []string{"in-a", "awaited"} {
+		f.cluster.CreateTopic(topic, 1)
+		f.produce(topic, "k", topic)
+	}
+	f.expectValues("out", "awaited", "in-a")
+}
+
+func rollingEditOfPattern(f *fixture) {
+	f.cluster.CreateTopic("more", 1)
+	f.produce("lines", "k", "1")
+	old := f.start(copyPattern("line."), streams.Config{})
+	f.expectValues("out", "1")
+	f.start(copyPattern("line.|more"), streams.Config{}).awaitLog("assigned tasks")
+	old.stop()
+	f.produce("more", "k", "2")
+	f.expectValues("out", "1", "2")
+}
+
+func renamedEmptyRepartition(f *fixture) {
+	named := func(name string) *streams.Topology {
+		t := streams.NewTopology("app")
+		from(t, "lines").Repartition(name, 0).GroupByKey().Count(name).ToStream().
+			To("out", streams.String, streams.Decimal)
+		return t
+	}
+	f.produce("lines", "k", "")
+	f.runUntil(named("a"), "out", "1")
+	f.start(named("b"), streams.Config{}).
+		expectIncompatible(`RenameStore("a", "b")`, `RenameRepartition("a", "b")`)
+
+	t := named("b")
+	t.RenameStore("a", "b")
+	in := f.start(t, streams.Config{})
+	f.produce("lines", "k", "")
+	f.expectValues("out", "1", "2")
+	if in.stop(); strings.Contains(in.log.String(), "offsets were reset") {
+		f.Error("the instance recommends a needless reset")
+	}
+}
+
+func movedKeys(f *fixture) {
+	f.produce("lines", "k", "")
+	f.runUntil(counting("a"), "a-out", "1")
+	f.succeed(f.admin.CreatePartitions(f.Context(), 1, "lines"))
+	f.start(counting("a"), streams.Config{}).expectIncompatible("add a Repartition step")
+}
