@@ -27,11 +27,19 @@ func (s *Store) SetTime(streamTime int64) {
 // Horizon returns the lowest timestamp that has not expired.
 func (s *Store) Horizon() int64 { return s.horizon }
 
-// Resume prepares the store for a task. Entries before horizon, the last committed result of
-// Horizon, stay expired even if the TTL has been raised or removed since. Put calls onExpiredWrite
-// when it replaces a timestamp. Call SetCommittedTime afterwards.
-func (s *Store) Resume(horizon int64, onExpiredWrite func()) {
-	s.horizonMin, s.onExpiredWrite = horizon, onExpiredWrite
+// Resume prepares the store for a task with this committed stream time. Entries before horizon, the
+// last committed result of Horizon, stay expired even if the TTL has been raised or removed since.
+// An empty store ignores horizon, which may be that of a discarded store of the same name. Put
+// calls onExpiredWrite when it replaces a timestamp.
+func (s *Store) Resume(streamTime, horizon int64, onExpiredWrite func()) {
+	s.horizonMin, s.onExpiredWrite = NoHorizon, onExpiredWrite
+	if horizon != NoHorizon {
+		s.fail(s.backend.Range(nil, nil, false, func(_, _ []byte) bool {
+			s.horizonMin = horizon
+			return false
+		}))
+	}
+	s.SetCommittedTime(streamTime)
 }
 
 // SetCommittedTime is SetTime for a stream time that is already committed, so it

@@ -77,8 +77,9 @@ func (in *Input) pop() {
 }
 
 // peekTime returns the event time of the head record. For a record that fails to decode it returns
-// the lowest time, so that the record is processed next and fails under the error policy. It does
-// the same for a record that is too far ahead, which would otherwise block the records behind it.
+// the lowest time, so that the record is processed next and fails under the error policy. A record
+// that is too far ahead would block the records behind it, so its time is shifted below 0. Such
+// records keep their order among each other.
 func (in *Input) peekTime() int64 {
 	if !in.decoded {
 		in.headTime = math.MinInt64
@@ -86,7 +87,7 @@ func (in *Input) peekTime() int64 {
 		in.decoded = in.task.try(decode) == nil
 	}
 	if in.task.ahead(in.headTime, in.task.step.Now) {
-		return math.MinInt64
+		return min(in.headTime, TimeMax) - TimeMax - 1
 	}
 	return in.headTime
 }

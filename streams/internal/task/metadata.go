@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/binary"
-	"fmt"
 	"hash/fnv"
 	"strings"
 
@@ -16,16 +15,13 @@ import (
 //
 //	| stream time: 64 | name hash: 64 | value: 64 | name hash: 64 | value: 64 | ...
 //
-// Variables are identified by name, so that they survive edits of the topology. The task's own
-// values, lead.earliest and the horizons of stores, follow those of operators if they are positive.
+// Values are identified by name, so that they survive edits of the topology. The task's own values,
+// the horizons of stores and lead.earliest, are present only if they are positive.
 const metadataPrefix = "odradek1:"
 
-// durableVariablesMax keeps the metadata within a broker's default limit of 4,096 bytes.
-const durableVariablesMax = 190
-
-// ownValuesMargin is the room, in values, that the task's own values leave for the engine's other
-// suffixes. Those that do not fit are omitted, since a commit must not fail because of them.
-const ownValuesMargin = 16
+// valuesMax keeps the metadata within a broker's default limit of 4,096 bytes. It includes the
+// value that the engine's stamp has for each store, but not the stamp's two other entries.
+const valuesMax = 188
 
 // aheadName names the value of lead.earliest.
 const aheadName = "earliest time ahead"
@@ -46,25 +42,27 @@ func variableID(name string) uint64 {
 	return h.Sum64()
 }
 
+// encodeMetadata omits the values that do not fit, since a commit must not fail because of them.
 func (t *Task) encodeMetadata() string {
 	data := binary.BigEndian.AppendUint64(nil, uint64(t.streamTime))
 	stores := t.config.Graph.Subtopologies[t.config.Subtopology].Stores
-	room := durableVariablesMax - len(stores) // the engine appends a value for each store
+	room := valuesMax - len(stores)
 	add := func(id uint64, value int64) {
-		data = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(data, id), uint64(value))
-		room--
+		if room--; room >= 0 {
+			data = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(data, id), uint64(value))
+		}
+	}
+	for _, s := range stores {
+		if horizon := t.config.Store(s).Horizon(); horizon > 0 {
+			add(variableID(horizonName(s)), horizon)
+		}
+	}
+	if earliest := t.timing.lead.earliest; earliest > 0 {
+		add(variableID(aheadName), earliest)
 	}
 	for _, v := range t.variables {
 		if v.durable {
 			add(v.id, *v.value)
-		}
-	}
-	if earliest := t.timing.lead.earliest; earliest > 0 && room > ownValuesMargin {
-		add(variableID(aheadName), earliest)
-	}
-	for _, s := range stores {
-		if horizon := t.config.Store(s).Horizon(); horizon > 0 && room > ownValuesMargin {
-			add(variableID(horizonName(s)), horizon)
 		}
 	}
 	return metadataPrefix + base64.RawStdEncoding.EncodeToString(data)
@@ -73,7 +71,7 @@ func (t *Task) encodeMetadata() string {
 // restoreMetadata restores stream time and the durable variables from the committed metadata with
 // the highest stream time. The inputs' metadata differs only if an input is new, a tool has reset
 // its offset, or a non-transactional commit was partial.
-func (t *Task) restoreMetadata() error {
+func (t *Task) restoreMetadata() {
 	var values map[uint64]int64
 	for _, offset := range t.config.Offsets {
 		if in := t.Input(offset.Topic); in == nil || in.Partition != offset.Partition {
@@ -87,23 +85,13 @@ func (t *Task) restoreMetadata() error {
 	t.variables = append(t.variables, variable{value: &t.timing.lead.earliest})
 	for _, s := range t.config.Graph.Subtopologies[t.config.Subtopology].Stores {
 		horizon := cmp.Or(values[variableID(horizonName(s))], store.NoHorizon)
-		t.config.Store(s).Resume(horizon, func() { t.counters.Expired++ })
+		t.config.Store(s).Resume(t.streamTime, horizon, func() { t.counters.Expired++ })
 	}
-	durable := 0
 	for _, v := range t.variables {
-		if !v.durable {
-			continue
-		}
-		durable++
-		if value, ok := values[v.id]; ok {
+		if value, ok := values[v.id]; ok && v.durable {
 			*v.value = value
 		}
 	}
-	if durable > durableVariablesMax {
-		return fmt.Errorf("windows and joins need %d values in offset metadata, and %d fit; "+
-			"split the subtopology with Repartition", durable, durableVariablesMax)
-	}
-	return nil
 }
 
 // decodeMetadata returns nil values for metadata that another program wrote.

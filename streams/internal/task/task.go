@@ -115,16 +115,10 @@ func New(config Config) (*Task, error) {
 	for _, n := range sub.Nodes {
 		t.operators = append(t.operators, &Operator{task: t, node: n})
 	}
-	err := t.try(t.open)
-	if err == nil {
-		err = t.restoreMetadata()
-	}
-	if err != nil {
+	if err := t.try(t.open); err != nil {
 		return nil, fmt.Errorf("start task %d_%d: %w", sub.ID, config.Partition, err)
 	}
-	for _, s := range sub.Stores {
-		config.Store(s).SetCommittedTime(t.streamTime)
-	}
+	t.restoreMetadata()
 	return t, nil
 }
 

@@ -2,11 +2,14 @@ package task
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"odradek/internal/gateway"
+	"odradek/internal/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
+	"odradek/streams/state"
 )
 
 func TestRecordAheadDoesNotBlockItsInput(t *testing.T) {
@@ -61,6 +64,9 @@ func TestExpiredEntriesStayExpired(t *testing.T) {
 		s = store.NewMemory(store.Options{TTLMillis: ttl})
 		s.Put([]byte("expired"), nil, 90)
 		s.Put([]byte("live"), nil, 91)
+		if err := s.Commit(state.Checkpoint{}); err != nil {
+			t.Fatal(err)
+		}
 		task, err := New(config)
 		if err != nil {
 			t.Fatal(err)
@@ -76,6 +82,58 @@ func TestExpiredEntriesStayExpired(t *testing.T) {
 		})
 		if config.Offsets = task.Offsets(); !slices.Equal(keys, []string{"live"}) {
 			t.Errorf("with a TTL of %d, the store has %q", ttl, keys)
+		}
+	}
+}
+
+func TestRecordsAheadKeepTheirOrder(t *testing.T) {
+	task, a, b := start(t, Config{})
+	task.config.Graph.AheadMillis = 100
+	add(a, 5001, 5003, 5005)
+	add(b, 5002, 5004)
+	expectSteps(t, task, 5001, 5002, 5003, 5004, 5005)
+}
+
+func TestDiscardedStoreLeavesNoHorizon(t *testing.T) {
+	first, _, _ := start(t, Config{})
+	config, s := first.config, store.NewMemory(store.Options{})
+	spec := &graph.Store{Changelog: "changelog"}
+	config.Graph.Subtopologies[0].Stores = []*graph.Store{spec}
+	config.Store = func(*graph.Store) *store.Store { return s }
+	for _, ttl := range []int64{10, 0} {
+		s = store.NewMemory(store.Options{TTLMillis: ttl})
+		task, err := New(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		task.operators[0].Store(spec)
+		if err := task.Apply(Step{Topic: "a", Record: gateway.Record{Timestamp: 100}}); err != nil {
+			t.Fatal(err)
+		}
+		config.Offsets = task.Offsets()
+	}
+	s.Put([]byte("k"), nil, 5)
+	if _, timestamp, _ := s.Get([]byte("k")); timestamp != 5 {
+		t.Errorf("a write at 5 has the timestamp %d", timestamp)
+	}
+}
+
+func TestMetadataFitsTheBrokersLimit(t *testing.T) {
+	for _, stores := range []int{0, 100, valuesMax} {
+		task, _, _ := start(t, Config{})
+		s := store.NewMemory(store.Options{TTLMillis: 1})
+		s.SetTime(100)
+		task.config.Store = func(*graph.Store) *store.Store { return s }
+		stamp := manifest.Stamp{}.WithInput(manifest.ID{}).WithDeployment(manifest.ID{}, 1, "")
+		for range stores {
+			sub := task.config.Graph.Subtopologies[0]
+			sub.Stores, stamp = append(sub.Stores, &graph.Store{}), stamp.WithEnd("", manifest.ID{}, 1)
+		}
+		for i := range 200 {
+			task.operators[0].Durable(strconv.Itoa(i), 0)
+		}
+		if n := len(task.encodeMetadata() + stamp.String()); n > 4096 || n+32 <= 4096 {
+			t.Errorf("with %d stores, the metadata has %d bytes", stores, n)
 		}
 	}
 }
