@@ -14,7 +14,8 @@ import "odradek/streams/internal/task"
 // Timers and closed windows that become due together are rolled back together, so their side
 // effects may repeat. To make that rare, each but the first is attempted three times before the
 // delay. Wall-clock timers are then retried one by one. Event-time timers and windows must all
-// succeed in a row, so a callback of theirs should wait for a rate limit instead of failing.
+// succeed in one step, so the repeated step blocks its thread for up to 3 s for each that fails. A
+// callback of theirs should itself wait for a rate limit that lasts longer.
 //
 // If a coalesced update fails three times, the transaction is aborted, and the task emits its
 // updates without coalescing until it has had no transient error for 10 s.

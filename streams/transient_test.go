@@ -151,10 +151,14 @@ func withEngine(policy streams.ErrorPolicy) task.Config {
 }
 
 func (s *steppedTask) add(topic, value string, timestamp int64) {
+	s.addKeyed(topic, "k", value, timestamp)
+}
+
+func (s *steppedTask) addKeyed(topic, key, value string, timestamp int64) {
 	in := s.Input(topic)
 	offset := in.Position() + int64(in.Buffered())
 	in.Add([]gateway.Record{
-		{Key: []byte("k"), Value: []byte(value), Timestamp: timestamp, Offset: offset}}, offset+1)
+		{Key: []byte(key), Value: []byte(value), Timestamp: timestamp, Offset: offset}}, offset+1)
 }
 
 // run works until the task has no deadline, and returns the times at which it woke up.

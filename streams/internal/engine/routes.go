@@ -41,7 +41,7 @@ func (e *Engine) routesOf(t *assigned) task.Routes {
 	if i >= 0 {
 		r.unflushed = slices.Delete(r.unflushed, i, i+1)
 	}
-	return task.Routes{Lookup: e.lookUpRoute, Eager: i >= 0}
+	return task.Routes{Lookup: e.lookUpRoute, Sleep: e.gateway.Sleep, Eager: i >= 0}
 }
 
 // lookUpRoute implements task.Routes.Lookup. Blocking prolongs the open transaction, but the
@@ -120,8 +120,11 @@ func (e *Engine) resolveRoute(name string) error {
 // refreshRoutes checks the known topics periodically, and after a failed commit. If one has changed
 // or there are too many, it discards them all, and also the producer with its metadata.
 func (e *Engine) refreshRoutes(now time.Time) error {
-	r := &e.routes
-	stale := len(r.known) > routesMax
+	r, limit := &e.routes, routesMax
+	for _, t := range e.running {
+		limit += t.runner.SuspendedRoutes() // a step needs all of its topics at once
+	}
+	stale := len(r.known) > limit
 	if !stale && now.Before(r.refreshAt) && r.failedCommits == e.totals.FailedCommits {
 		return nil
 	}

@@ -33,7 +33,8 @@ func (t *Task) Idle(now int64) bool {
 	if !t.idle.running {
 		t.idle = idleClock{running: true, from: now + wait}
 	}
-	return now >= t.idle.from+min(wait, idleIntervalMillisMax)
+	t.retry.endWait(now)
+	return !t.retry.waiting && now >= t.idle.from+min(wait, idleIntervalMillisMax)
 }
 
 // ResetIdle restarts the idle period.
@@ -46,8 +47,11 @@ func (t *Task) Advance(now int64) (*Step, error) {
 		return nil, nil
 	}
 	t.step = Step{Kind: IdleStep, Now: now, StreamTime: min(t.streamTime+now-t.idle.from, TimeMax)}
-	t.idle.from = now
-	return t.run(nil)
+	step, err := t.run(nil)
+	if step != nil {
+		t.idle.from = now
+	}
+	return step, err
 }
 
 func (t *Task) usesStreamTime() bool {

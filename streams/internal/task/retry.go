@@ -16,6 +16,8 @@ const (
 	// step would discard other work. Otherwise a step that fires a thousand timers would hardly ever
 	// complete against a service that fails one call in a hundred.
 	immediateAttemptsMax = 3
+	// pausesMax is how often a repeated step pauses for one piece of work, for about 3 s in all.
+	pausesMax = 6
 	// synchronousAttemptsMax ends the retries of a synchronous task, which has no clock.
 	synchronousAttemptsMax = 100
 	// eagerMillis is how long an eager task stays so after its last transient error.
@@ -79,8 +81,9 @@ type retry struct {
 	kind      StepKind
 	waiting   bool // no step but a flush runs before until
 	until     int64
-	failing   map[string]failing // by work.id
+	failing   map[string]*failing // by work.id
 	abandoned []Abandoned
+	routes    int // the length of Step.Routes at the suspension
 
 	eager      bool
 	eagerUntil int64 // 0 before the first step
@@ -88,8 +91,9 @@ type retry struct {
 
 // failing describes the transient errors of one piece of work.
 type failing struct {
-	since int64
-	count int
+	since  int64
+	count  int
+	pauses int
 }
 
 // Runnable reports whether Process would take a record: the task is Ready, and is not waiting to
@@ -114,6 +118,9 @@ func (t *Task) Wake() {
 		r.waiting = false
 	}
 }
+
+// SuspendedRoutes returns the number of topics in Step.Routes of the suspended step, if any.
+func (t *Task) SuspendedRoutes() int { return t.retry.routes }
 
 func (r *retry) endWait(now int64) {
 	if r.waiting && now >= r.until {
@@ -142,6 +149,7 @@ func (t *Task) suspend(s suspension) error {
 	}
 	r := &t.retry
 	r.stalled, r.kind, r.waiting, r.until = true, t.step.Kind, true, s.until
+	r.routes = len(t.step.Routes)
 	// A service that limits its rate might never accept all of a tick's timers in a row.
 	r.eager = r.eager || r.kind == TickStep && t.isolated > 0
 	return nil
@@ -168,6 +176,9 @@ func (t *Task) attempt(w *work, start savepoint, run func()) error {
 	for attempts := 1; ; attempts++ {
 		err := t.try(run)
 		if err == nil {
+			if len(t.retry.failing) > 0 && t.step.Kind != FlushStep {
+				delete(t.retry.failing, w.id()) // RetryFor restarts with its next error
+			}
 			return nil
 		}
 		t.rollback(start)
@@ -194,11 +205,49 @@ func (t *Task) classify(w *work, attempts int, err error) error {
 		return err
 	case t.synchronous():
 		return t.simulateBackoff(attempts, err)
-	case isolated && attempts < immediateAttemptsMax && (flushing || t.isolated > 0):
+	case isolated && attempts < immediateAttemptsMax && (flushing || t.isolated > 0),
+		isolated && !flushing && t.isolated > 0 && t.pause(w):
 		t.counters.Retries++
 		return nil
 	}
 	return t.backOff(w.id(), err)
+}
+
+// pause blocks before the next attempt of isolated work that follows other work of a repeated step,
+// and reports whether it did. The timers and windows of one instant of stream time cannot be split
+// among steps, and a service that limits its rate would never accept them all in a row. Work that
+// keeps failing soon uses up its pauses, so that an outage does not hold up other tasks.
+func (t *Task) pause(w *work) bool {
+	r, sleep, limit := &t.retry, t.config.Routes.Sleep, t.config.Policy.RetryFor
+	if !r.stalled || sleep == nil || t.step.Kind == TickStep && !t.step.Eager {
+		return false
+	}
+	f := t.failingWork(w.id())
+	if f.pauses == pausesMax || limit > 0 && backoffTotal(f.pauses+1) > limit {
+		return false
+	}
+	f.pauses++
+	return sleep(wait.Backoff(f.pauses, backoffMin, backoffMax)) == nil
+}
+
+// failingWork returns the entry of retry.failing, which the first call creates.
+func (t *Task) failingWork(id string) *failing {
+	r := &t.retry
+	if r.failing == nil {
+		r.failing = map[string]*failing{}
+	}
+	if r.failing[id] == nil {
+		r.failing[id] = &failing{since: t.step.Now}
+	}
+	return r.failing[id]
+}
+
+// backoffTotal returns the sum of the delays after a number of failures.
+func backoffTotal(failures int) (total time.Duration) {
+	for i := range failures {
+		total += wait.Backoff(i+1, backoffMin, backoffMax)
+	}
+	return total
 }
 
 // endsStep reports whether err passes through Isolate.
@@ -214,20 +263,13 @@ func endsStep(err error) bool {
 // is abandoned, and the step is repeated at once with that verdict, as a replay would run it.
 func (t *Task) backOff(id string, err error) suspension {
 	r, now, limit := &t.retry, t.step.Now, t.config.Policy.RetryFor
-	f, ok := r.failing[id]
-	if !ok {
-		f.since = now
-	}
+	f := t.failingWork(id)
 	elapsed := time.Duration(now-f.since) * time.Millisecond
 	if limit > 0 && elapsed >= limit {
 		r.abandoned = append(r.abandoned, Abandoned{id, t.exhausted(err)})
 		return suspension{err, now}
 	}
-	if r.failing == nil {
-		r.failing = map[string]failing{}
-	}
 	f.count++
-	r.failing[id] = f
 	t.counters.Retries++
 	if warn := t.config.Warn; warn != nil {
 		warn("a task is retrying after a transient error; ErrorPolicy.RetryFor limits how long",
@@ -244,12 +286,8 @@ func (t *Task) backOff(id string, err error) suspension {
 // simulateBackoff is classify for a transient error in a synchronous task. The delays only count
 // toward RetryFor.
 func (t *Task) simulateBackoff(attempts int, err error) error {
-	var elapsed time.Duration
-	for failures := 1; failures < attempts; failures++ {
-		elapsed += wait.Backoff(failures, backoffMin, backoffMax)
-	}
 	switch limit := t.config.Policy.RetryFor; {
-	case limit > 0 && (elapsed >= limit || attempts == synchronousAttemptsMax):
+	case limit > 0 && (backoffTotal(attempts-1) >= limit || attempts == synchronousAttemptsMax):
 		return t.exhausted(err)
 	case attempts == synchronousAttemptsMax:
 		return fatalFailure{t.stepFailure(fmt.Errorf("a transient error persists after %d attempts, "+

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
@@ -23,6 +24,8 @@ type Routes struct {
 	// Lookup returns the partition count of a topic that Config.Partitions lacks. If it returns 0 and
 	// no error, the step is suspended until Wake. A flush cannot be repeated, so it sets block.
 	Lookup func(topic string, block bool) (partitions int32, err error)
+	// Sleep, if set, blocks in the middle of a step; see Task.pause.
+	Sleep func(time.Duration) error
 	// Eager is set if the task's previous run ended with an UnflushedError; see Step.Eager.
 	Eager bool
 }
