@@ -1,10 +1,14 @@
 package streams
 
+import "odradek/streams/internal/flow"
+
 // Grouped is a stream that is ready to be aggregated by key.
 type Grouped[K, V any] struct{ stream *Stream[K, V] }
 
 // GroupByKey groups records by their current key. If a step may have changed the key, each
-// aggregation repartitions the stream through a topic named after its store.
+// aggregation repartitions the stream through a topic named after its store. Topics that
+// have been merged must be co-partitioned, or a key has a result in each of several tasks. A
+// warning reports topics that may not be.
 func (s *Stream[K, V]) GroupByKey() *Grouped[K, V] { return &Grouped[K, V]{s} }
 
 // GroupBy groups records by a new key, through the internal topic
@@ -21,5 +25,7 @@ func (g *Grouped[K, V]) input(step, store string) *Stream[K, V] {
 	if !g.stream.rekeyed {
 		requireCodec(g.stream.topology, step, "key", g.stream.codecs.Key)
 	}
-	return g.stream.partitioned(step, store, true)
+	in := *g.stream.partitioned(step, store, true)
+	in.port = flow.Aggregating(in.port, in.codecs.Key)
+	return &in
 }
