@@ -18,8 +18,8 @@ type Destination[K, V any] struct {
 	// processed again once the topic is ready. Added partitions are used within about 30 s.
 	//
 	// An invalid name, or that of an internal topic, follows the [ErrorPolicy]. A topic that the
-	// principal may not use, or that a source pattern matches, stops the application under every
-	// policy.
+	// principal may not use, or that the application reads as a stream or table, stops the application
+	// under every policy.
 	TopicFor func(Record[K, V]) string
 	// Partition, if set, returns a record's partition, from 0 to partitions-1. Any other result
 	// follows the [ErrorPolicy]. A null key or value is passed as the zero value. The default is to

@@ -67,6 +67,14 @@ func TestRouteIntoOwnPatternStops(t *testing.T) {
 	expectMatch(t, err, `matches output topic "logs-eu"`)
 }
 
+func TestRouteIntoOwnInputStops(t *testing.T) {
+	topology := writingTo(textDestination{TopicFor: topicInValue})
+	s := newSteppedTask(t, topology, withEngine(streams.ErrorPolicy{Skip: true}))
+	s.add("in", "in", 1)
+	_, err := s.Process(0)
+	expectMatch(t, err, `TopicFor returned "in", which the application reads`)
+}
+
 func TestRoutesAreReplayed(t *testing.T) {
 	topology := writingTo(textDestination{
 		TopicFor: topicInValue, Partition: func(_, _ string, n int32) int32 { return n - 1 },

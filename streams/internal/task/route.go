@@ -82,6 +82,11 @@ func (o *Operator) lookUp(topic string) Route {
 				"read its own output; narrow the pattern", source.Name, topic))
 		}
 	}
+	if t.config.Graph.Reader(topic) != nil {
+		// Timers, idle advances and resets must know which steps feed an input.
+		o.Stop(fmt.Errorf("TopicFor returned %q, which the application reads; separate such records "+
+			"with Branch, and write them with To or Destination.Topic", topic))
+	}
 	r := Route{Topic: topic, Partitions: t.config.Partitions[topic]}
 	if r.Partitions > 0 || t.synchronous() {
 		r.Partitions = max(r.Partitions, 1)
