@@ -145,13 +145,14 @@ func reached(positions, ends []int64) bool {
 	return slices.EqualFunc(positions, ends, func(position, end int64) bool { return position >= end })
 }
 
-// committedPositions returns where the group would resume each partition.
+// committedPositions returns where the group would resume each partition. It does not wait for
+// open transactions, because a busy group nearly always has one.
 func (e *Engine) committedPositions(partitions []gateway.TopicPartition) ([]int64, error) {
 	positions, err := e.gateway.ListOffsets(gateway.LogStartOffset, partitions)
 	if err != nil {
 		return nil, err
 	}
-	committed, err := e.gateway.FetchOffsets(e.config.Graph.Application, partitions)
+	committed, err := e.gateway.PeekOffsets(e.config.Graph.Application, partitions)
 	for i, c := range committed {
 		positions[i] = max(positions[i], c.Offset)
 	}

@@ -8,8 +8,12 @@ import (
 	"odradek/streams/internal/graph"
 )
 
-// upstreamPollInterval is the shortest interval between the samples of a timerCheck.
-const upstreamPollInterval = 50 * time.Millisecond
+const (
+	// upstreamPollInterval is the shortest interval between the samples of a timerCheck.
+	upstreamPollInterval = 50 * time.Millisecond
+	// timerWaitMillisMax is how long a timer that is due waits for input without a warning.
+	timerWaitMillisMax = 30_000
+)
 
 // timerCheck follows the input that existed at one time through the upstream subtopologies. In each
 // round, the group's committed offsets must reach the end offsets from the start of that round,
@@ -29,6 +33,11 @@ func (e *Engine) releaseTimers() error {
 	for _, t := range e.running {
 		if t.runner.NeedsMark(now.UnixMilli()) {
 			waiting = append(waiting, t)
+		}
+		if millis := t.runner.TimerWait(now.UnixMilli()); millis > timerWaitMillisMax {
+			e.logger.warnLimited("wall-clock timers are waiting for earlier input; look for lag in this "+
+				"task or upstream, or for an open transaction on an input (odradek transactions list)",
+				"task", t.id.String(), "elapsed", time.Duration(millis)*time.Millisecond)
 		}
 	}
 	for len(waiting) > 0 && !now.Before(e.adminAt) {

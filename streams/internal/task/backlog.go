@@ -17,6 +17,7 @@ const (
 type backlog struct {
 	readUntil int64  // all input that existed at this wall-clock time has been processed
 	marks     []mark // not reached yet, oldest first
+	startedAt int64  // the wall-clock time of the first call of TimerWait
 }
 
 // mark has, for each input, an offset that follows all records that existed at a wall-clock time.
@@ -38,6 +39,19 @@ func (t *Task) NeedsMark(now int64) bool {
 	}
 	covered := due <= b.readUntil || due > now && due <= last+timerSlackMillis
 	return !covered && now-last >= interval
+}
+
+// TimerWait returns for how many milliseconds this run of the task has held back a wall-clock timer
+// that is due. Call it regularly.
+func (t *Task) TimerWait(now int64) int64 {
+	b, due := &t.timing.backlog, t.earliestTimer()
+	if b.startedAt == 0 {
+		b.startedAt = now
+	}
+	if due > now || due <= t.timersUntil() {
+		return 0
+	}
+	return now - max(due, b.startedAt)
 }
 
 // Mark records that all input that existed at a wall-clock time, including that of upstream tasks,
