@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 
 	"odradek/streams/internal/graph"
@@ -39,14 +40,16 @@ func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
 		// The first release writes keys as they are, and does not know the mark.
 		unmark := []state.Change{{Key: checkpointKey(normalizedMark)}}
 		m.check(m.files.Apply(unmark, m.files.Checkpoint()))
-		m.write("other", "2")
+		for i := range 2 * overlapOffsets {
+			m.write(strconv.Itoa(i), "2")
+		}
 		run(lowerCase{&calls})
 		if value, _, _ := m.store.Get([]byte("key")); string(value) != "1" || m.discards != wantDiscards {
 			t.Errorf("%s: the value is %q after %d discards", key, value, m.discards)
 		}
 		calls = 0
-		if run(lowerCase{&calls}); calls != 0 {
-			t.Errorf("%s: the next start has read %d keys, want none", key, calls)
+		if run(lowerCase{&calls}); calls > overlapOffsets {
+			t.Errorf("%s: the next start has read %d keys, want only the overlap", key, calls)
 		}
 		later := m.files.Checkpoint()
 		later.Time++

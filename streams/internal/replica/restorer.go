@@ -82,7 +82,7 @@ func (r *Restorer) Follow(s *Store) error {
 		}
 		l.tombstones = tombstones{previous: l.tombstones.previous}
 		r.logs[l.TopicPartition] = l
-		r.Reader.Assign(l.TopicPartition, l.checkpoint.Offset)
+		r.Reader.Assign(l.TopicPartition, l.resumeAt(starts[i], ends[i]))
 	}
 	return nil
 }
@@ -114,6 +114,8 @@ func (l *changelog) unusable(logStartOffset int64) string {
 		return "an earlier version of the library may have stored keys in another spelling"
 	case c.Offset < logStartOffset || c.Offset > l.target && !l.shortfall.suspected:
 		return "its checkpoint is outside the changelog"
+	case l.overlap.failed:
+		return "it differs from the changelog, perhaps because the cluster was restored from a backup"
 	case c.Time == unverified || l.tombstones.doubtEnd > 0:
 		return "compaction may have removed tombstones that it lacks; if this recurs, raise the " +
 			"delete.retention.ms of " + l.Topic
@@ -151,6 +153,9 @@ func (r *Restorer) Lag(s *Store) (offsets int64) {
 	for _, l := range s.logs {
 		lag, _ := r.Reader.Lag(l.TopicPartition)
 		offsets += max(lag, l.target-l.checkpoint.Offset)
+		if l.overlap.pending {
+			offsets = max(offsets, 1)
+		}
 	}
 	return offsets
 }
@@ -188,6 +193,11 @@ func (r *Restorer) Poll(timeout time.Duration) (progress bool, err error) {
 
 func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	s := l.store
+	if l.overlap.pending {
+		if passed, err := r.compare(l, &batch); !passed {
+			return err
+		}
+	}
 	if r.doubt(l, batch) && !s.fresh && r.repeat(s) {
 		return nil
 	}

@@ -42,6 +42,7 @@ type changelog struct {
 	logStartOffset int64
 	shortfall      shortfall
 	tombstones     tombstones
+	overlap        overlap
 }
 
 // Open opens the store that spec describes. For a global store, at.Partition is 0.
@@ -69,6 +70,7 @@ func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set
 				return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
 			}
 		}
+		l.overlap.pending = l.checkpoint.Offset > 0
 		s.logs = append(s.logs, l)
 	}
 	if spec.Global && backend.Checkpoint().TopicID == set.IDs[spec.Changelog] {
@@ -94,7 +96,7 @@ func (s *Store) Following() bool { return s.following }
 func (s *Store) Remaining() (offsets int64) {
 	for _, l := range s.logs {
 		offsets += max(l.target-l.checkpoint.Offset, 0)
-		if l.shortfall.suspected || s.audited {
+		if l.shortfall.suspected || s.audited || l.overlap.pending {
 			offsets = max(offsets, 1)
 		}
 	}
