@@ -110,8 +110,8 @@ func futureTimestamp(f *fixture) {
 	t := streams.NewTopology("app")
 	streams.WindowedBy(years(t).GroupByKey(), streams.TumblingWindows(time.Hour)).Count("hourly")
 	in := f.start(t, streams.Config{})
-	in.awaitLog("dropped late records")
-	in.awaitLog("stream_time=2200-01-01")
+	in.awaitLog("does not advance stream time")
+	in.awaitLog("event_time=2200-01-01")
 
 	t = streams.NewTopology("copy")
 	years(t).To("out", streams.String, streams.Decimal)
