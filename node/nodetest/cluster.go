@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -37,7 +38,7 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 	if o.nodes < 1 {
 		t.Fatalf("nodetest: Nodes(%d): a cluster needs at least one node", o.nodes)
 	}
-	c, dir := &Cluster{t: t}, t.TempDir()
+	c, dir := &Cluster{t: t}, tempDir(t)
 	t.Cleanup(c.cleanup) // runs before dir is removed
 	if o.logger == nil {
 		o.logger = slog.New(slog.NewTextHandler(&c.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
@@ -53,6 +54,25 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		create(c)
 	}
 	return c
+}
+
+// tempDir returns a temporary directory that can be an element of the list log.dirs. The name of
+// t.TempDir includes that of the test, which may contain a comma.
+func tempDir(t testing.TB) string {
+	t.Helper()
+	if dir := t.TempDir(); !strings.Contains(dir, ",") {
+		return dir
+	}
+	dir, err := os.MkdirTemp("", "nodetest")
+	if err != nil {
+		t.Fatalf("nodetest: %v", err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Errorf("nodetest: %v", err)
+		}
+	})
+	return dir
 }
 
 // StartCluster starts three nodes, and returns when all serve clients.

@@ -93,6 +93,20 @@ func TestOnlyKillLeavesAJournal(t *testing.T) {
 	expectRecords(t, addr, "a", "a")
 }
 
+func TestCommaInTheTestName(t *testing.T) {
+	t.Parallel()
+	var dir string
+	t.Run("a,b", func(t *testing.T) {
+		dir = nodetest.Start(t).Dir(1)
+		if _, err := os.Stat(filepath.Join(dir, "meta.properties")); err != nil {
+			t.Error(err)
+		}
+	})
+	if _, err := os.Stat(dir); err == nil {
+		t.Errorf("%s was not removed", dir)
+	}
+}
+
 func TestLargeBatch(t *testing.T) {
 	t.Parallel()
 	c := nodetest.Start(t, nodetest.Topic("orders", 1),
