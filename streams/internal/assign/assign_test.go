@@ -111,7 +111,7 @@ func checkShares(t *rapid.T, tasks []Task, shares []Share, standbys int) {
 
 func FuzzDecode(f *testing.F) {
 	share := Share{Active: []int{0}, Standby: []int{1}}
-	f.Add(Subscription{Member: caughtUp(share)[0], Nonce: "1"}.Encode([]string{"in"}))
+	f.Add(Subscription{Member: caughtUp(share)[0], Nonce: "1"}.Encode())
 	f.Add(Assignment{Share: share}.Encode([]gateway.TopicPartition{{Topic: "in"}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if s, err := DecodeSubscription(data); err == nil {

@@ -2,6 +2,7 @@ package assign
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,7 +42,7 @@ func distribute(t rapid.TB, standbys int, subscriptions ...Subscription) (all []
 		if s.Process = id; s.Continues == "yes" {
 			s.Continues = id
 		}
-		members = append(members, gateway.MemberMetadata{MemberID: id, Metadata: s.Encode(nil)})
+		members = append(members, gateway.MemberMetadata{MemberID: id, Metadata: s.Encode()})
 	}
 	encoded, _ := Leader{Standbys: standbys}.Distribute(members)
 	for _, data := range encoded {
@@ -140,6 +141,26 @@ func TestVersionsAreReported(t *testing.T) {
 		if a.AnyCurrent != c.any || a.AllCurrent != c.all || a.Legacy != (c.second == nil) {
 			t.Errorf("case %d: got %+v", i, a)
 		}
+	}
+}
+
+func TestSubscriptionNamesEachTopicOnce(t *testing.T) {
+	const topics, nameBytes = 5000, 30
+	s := Subscription{Version: version(1, "a/1/a", "b/1/b"), Layout: Layout{"t", "4"}, Early: true}
+	sub := &s.Version.Subtopologies[0]
+	for i := range topics {
+		sub.Inputs = append(sub.Inputs, Input{fmt.Sprintf("%0*d", nameBytes, i), int32(i % 9)})
+	}
+	data := s.Encode()
+	if len(data) > topics*(nameBytes+5) {
+		t.Errorf("the subscription has %d bytes", len(data))
+	}
+	got, err := DecodeSubscription(data)
+	if err != nil || !reflect.DeepEqual(got, s) || got.Version.Digest() != s.Version.Digest() {
+		t.Fatalf("decoding has changed the subscription, or failed: %v", err)
+	}
+	if sub.Inputs[1].Topic = "another"; got.Version.Digest() == s.Version.Digest() {
+		t.Error("the digest ignores the names of inputs")
 	}
 }
 

@@ -2,7 +2,9 @@ package assign
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,6 +18,9 @@ const (
 	ProtocolType = "consumer"
 	Protocol     = "odradek-streams-v1"
 )
+
+// earlyMark is appended to Layout.Partitions in an encoded subscription that is Early.
+const earlyMark = "+"
 
 // Layout is a fingerprint of a member's task list. A legacy member, one whose library predates
 // Version, sends nothing else about its topology, and shares work only with equal layouts.
@@ -34,6 +39,9 @@ type Subscription struct {
 	// Continues is the member ID under which the member keeps running its active tasks during the
 	// rebalance. It is empty if the member has stopped them, as a legacy member always has.
 	Continues string `json:"continues,omitempty"`
+	// Early means that the member may commit in the next generation before it has the assignment. It
+	// is encoded as a difference in partition counts, for which a legacy leader defers all members.
+	Early bool `json:"-"`
 	// Incumbent is set if the member has received an assignment before, and therefore runs the group's
 	// topology.
 	Incumbent bool `json:"incumbent,omitempty"`
@@ -78,8 +86,16 @@ type Owner struct {
 	Active  []int  `json:"active,omitempty"`
 }
 
-// Encode returns the member metadata of a subscription to topics.
-func (s Subscription) Encode(topics []string) []byte {
+// Encode returns the member metadata. It names the inputs only in the consumer protocol's topic
+// list, because a pattern can match thousands, and a broker stores a whole group in one record.
+func (s Subscription) Encode() []byte {
+	var topics []string
+	for _, in := range s.Version.allInputs() {
+		topics = append(topics, in.Topic)
+	}
+	if s.Early {
+		s.Layout.Partitions += earlyMark
+	}
 	data, _ := json.Marshal(s) // marshalling strings and numbers cannot fail
 	return (&kmsg.ConsumerMemberMetadata{Topics: topics, UserData: data}).AppendTo(nil)
 }
@@ -90,9 +106,17 @@ func DecodeSubscription(data []byte) (s Subscription, err error) {
 	if err = envelope.ReadFrom(data); err == nil {
 		err = json.Unmarshal(envelope.UserData, &s)
 	}
+	inputs := s.Version.allInputs()
+	if s.Version != nil && len(inputs) != len(envelope.Topics) {
+		err = errors.Join(err, errors.New("the inputs do not match the topic list"))
+	}
 	if err != nil {
 		return Subscription{}, fmt.Errorf("decode subscription: %w", err)
 	}
+	for i, in := range inputs {
+		in.Topic = envelope.Topics[i]
+	}
+	s.Layout.Partitions, s.Early = strings.CutSuffix(s.Layout.Partitions, earlyMark)
 	return s, nil
 }
 

@@ -27,17 +27,35 @@ type Subtopology struct {
 	Inputs    []Input  `json:"inputs,omitempty"` // includes the topics that match a pattern
 }
 
-// Input is a source topic.
+// Input is a source topic. Its JSON is only the partition count; see Subscription.Encode.
 type Input struct {
-	Topic      string `json:"topic"`
-	Partitions int32  `json:"partitions"`
+	Topic      string
+	Partitions int32
+}
+
+// MarshalJSON implements json.Marshaler.
+func (in *Input) MarshalJSON() ([]byte, error) { return json.Marshal(in.Partitions) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (in *Input) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &in.Partitions) }
+
+// allInputs returns the inputs of each subtopology in turn. The version may be nil.
+func (v *Version) allInputs() (inputs []*Input) {
+	if v == nil {
+		return nil
+	}
+	for _, s := range v.Subtopologies {
+		for i := range s.Inputs {
+			inputs = append(inputs, &s.Inputs[i])
+		}
+	}
+	return inputs
 }
 
 // Digest returns a hash of all fields.
 func (v *Version) Digest() string {
-	data, _ := json.Marshal(v) // marshalling strings and numbers cannot fail
 	h := fnv.New64a()
-	h.Write(data)
+	fmt.Fprint(h, *v)
 	return fmt.Sprintf("%x", h.Sum64())
 }
 
@@ -108,12 +126,17 @@ func (v *Version) compare(other *Version) int {
 // Two versions can also share a name that the reference lacks. The map uses records the reference's
 // subtopology for each name matched so far, and a subtopology that contradicts it has no match.
 func (v *Version) match(reference *Version, uses map[string]int) []int {
+	users := map[string]int{}
+	for j, r := range reference.Subtopologies {
+		for _, name := range r.names() {
+			users[name] = j
+		}
+	}
 	shared := make([][]int, len(v.Subtopologies))
 	sharers := make([]int, len(reference.Subtopologies))
 	for i, s := range v.Subtopologies {
-		names := s.names()
-		for j, r := range reference.Subtopologies {
-			if slices.ContainsFunc(r.names(), func(n string) bool { return slices.Contains(names, n) }) {
+		for _, name := range s.names() {
+			if j, found := users[name]; found && !slices.Contains(shared[i], j) {
 				shared[i] = append(shared[i], j)
 				sharers[j]++
 			}

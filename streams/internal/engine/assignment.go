@@ -17,6 +17,9 @@ const (
 	// followUpDelay separates the two rebalances that move a task. A member that has not fetched the
 	// first assignment when the second rebalance begins never receives it.
 	followUpDelay = 20 * time.Millisecond
+	// slowFollowUpDelay replaces followUpDelay once an owner seems to have missed an assignment. The
+	// owner ends the wait by starting the rebalance itself.
+	slowFollowUpDelay = 2 * time.Second
 )
 
 func (e *Engine) subscription() assign.Subscription {
@@ -28,6 +31,9 @@ func (e *Engine) subscription() assign.Subscription {
 	}
 	if e.group.valid {
 		s.Continues = e.group.generation.MemberID
+		// A new coordinator that repeats the generation must wait for this member or evict it. At the
+		// rebalance timeout it would keep a static member, with a subscription that lacks recent tasks.
+		s.Early = !e.group.legacy && e.config.ProcessingTimeout > e.config.SessionTimeout
 	}
 	positions := e.positions()
 	for i, id := range e.layout.ids {
@@ -57,11 +63,22 @@ func (e *Engine) applyAssignment(j *join) (err error) {
 	g.legacy = legacyLeader || a.Legacy
 	g.valid, g.rejoin, g.retry = true, j.stale || a.Moving, 0
 	g.assignedAt, g.joinAt = now, now.Add(followUpDelay)
+	if g.moving && a.Moving && !j.releases() {
+		g.joinAt = now.Add(slowFollowUpDelay)
+	}
 	g.owners, g.moving, g.unassigned = l.reindexOwners(j.layout, a.Owners), a.Moving, a.Unassigned
 	e.totals.Rebalances++
 	err = errors.Join(err, e.setRoles(share))
-	e.onAssigned(peers{anyCurrent: a.AnyCurrent || legacyLeader, allCurrent: a.AllCurrent})
+	// The leader's verdict on the versions says nothing about a revision that was read after the join.
+	unknown := legacyLeader || j.layout != l
+	e.onAssigned(peers{anyCurrent: a.AnyCurrent || unknown, allCurrent: a.AllCurrent && !unknown})
 	return err
+}
+
+// releases reports whether the assignment lacks a task that the subscription lists as active.
+func (j *join) releases() bool {
+	return slices.ContainsFunc(j.sent.Replicas,
+		func(r assign.Replica) bool { return r.Active && !slices.Contains(j.assignment.Active, r.Task) })
 }
 
 // setRoles adds, changes and removes tasks. No task that stops may have uncommitted work.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -83,7 +84,7 @@ func (e *Engine) commitOrPostpone() error {
 		return e.commit()
 	}
 	e.txn.dueAt = e.gateway.Now().Add(e.config.CommitInterval)
-	if j.entered && !j.done {
+	if j.entered && !j.done || j.mayRevoke() {
 		return nil
 	}
 	err := e.tryCommit()
@@ -153,6 +154,12 @@ func (e *Engine) sendPending(tasks []*assigned) error {
 		}
 	}
 	if e.config.AtLeastOnce {
+		// Nothing fences a changelog record, so none may be sent while its task can have another owner.
+		if g := &e.group; g.join.mayRevoke() {
+			if (renewer{e}).Renew(g.generation.ID); !g.valid {
+				return errors.New("commit: a rebalance may have moved the tasks")
+			}
+		}
 		// There is no transaction, so wait until the output is acknowledged before sending the changelog
 		// records. A changelog must not record that a timer fired or a window closed while its output can
 		// still be lost.

@@ -36,7 +36,7 @@ type membership struct {
 	leader     string // the member ID of the generation's leader
 
 	rejoin bool      // set from the request for a rebalance until its assignment is applied
-	joinAt time.Time // the earliest time of the next join, while tasks are running
+	joinAt time.Time // while tasks run, the earliest time to start a rebalance or to retry a join
 	join   *join     // the join in progress, if any
 	joins  int
 	retry  backoff
@@ -71,6 +71,10 @@ func (j *join) usable() bool {
 	return j.done && j.err == nil && !a.Deferred && a.Layout == s.Layout && a.Address == s.Address &&
 		(a.Nonce == s.Nonce || a.Digest == s.Version.Digest())
 }
+
+// mayRevoke reports whether a join is in progress in which a legacy leader can give a running task
+// to another member.
+func (j *join) mayRevoke() bool { return j != nil && !j.done && !j.sent.Early }
 
 func (e *Engine) newMember() error {
 	c := &e.config
@@ -117,11 +121,12 @@ func (e *Engine) advanceGroup(timeout time.Duration) error {
 		return nil
 	}
 	if g.join == nil {
-		if timeout == 0 && e.gateway.Now().Before(g.joinAt) {
+		mayWait := timeout == 0 && (status == gateway.Stable || g.retry > 0)
+		if mayWait && e.gateway.Now().Before(g.joinAt) {
 			return nil
 		}
 		g.join = &join{sent: e.subscription(), layout: e.layout}
-		g.member.StartJoin(g.join.sent.Encode(e.layout.sources))
+		g.member.StartJoin(g.join.sent.Encode())
 		e.publish()
 	}
 	e.stopIfInvalid()
@@ -170,25 +175,17 @@ func (e *Engine) followGeneration() {
 	switch {
 	case next.MemberID != g.generation.MemberID || next.ID != g.generation.ID+1:
 		g.valid = false
-	case leader == g.leader && !g.legacy:
+	case leader == g.leader && j.sent.Early:
 		// This leader gives no other member a task that the subscription lists as running. Not waiting
 		// for the assignment matters if the leader has crashed. A new coordinator can repeat a
-		// generation that had no assignment yet, so no member that might lead it may be a legacy one.
+		// generation that had no assignment yet; if a legacy member leads that one, it assigns nothing.
 		g.generation = next
-	case j.usable() && (j.assignment.Digest != "" || e.retainsAll(j)):
+	case j.usable() && (j.assignment.Digest != "" || !j.releases()):
+		// A legacy leader, which sends no digest, moves a task in a single rebalance.
 		g.generation, g.leader = next, leader
 	case j.done:
 		g.valid = false
 	}
-}
-
-// retainsAll reports whether a join's assignment includes all active tasks. A legacy leader moves a
-// task in a single rebalance.
-func (e *Engine) retainsAll(j *join) bool {
-	return !slices.ContainsFunc(e.tasks, func(t *assigned) bool {
-		index := slices.Index(j.layout.ids, t.id)
-		return t.role == active && !slices.Contains(j.assignment.Active, index)
-	})
 }
 
 // renewer implements gateway.Renewer.

@@ -26,7 +26,6 @@ type layout struct {
 	*topics.Set
 	graph   *graph.Graph
 	ids     []TaskID // this member's group messages identify a task by its index here
-	sources []string
 	version *assign.Version
 	hashes  assign.Layout
 }
@@ -42,7 +41,6 @@ func newLayout(g *graph.Graph, set *topics.Set) *layout {
 			Stateful: len(sub.Stores) > 0, Tasks: set.Partitions.Tasks(sub)}
 		for _, t := range sub.Sources {
 			for _, name := range set.Partitions.Names(t) {
-				l.sources = append(l.sources, name)
 				s.Inputs = append(s.Inputs, assign.Input{Topic: name, Partitions: set.Partitions[name]})
 			}
 		}

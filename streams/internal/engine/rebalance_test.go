@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
@@ -53,13 +55,13 @@ func (f *fixture) newLeader(
 	f.check(err)
 	f.Cleanup(member.Leave)
 	p := &peer{member, f, s}
-	f.await("the first join", func() bool { _, err := p.Join(s.Encode(nil)); return err == nil })
+	f.await("the first join", func() bool { _, err := p.Join(s.Encode()); return err == nil })
 	return p
 }
 
 func (p *peer) startJoin() {
 	p.subscription.Nonce += "+"
-	p.StartJoin(p.subscription.Encode(nil))
+	p.StartJoin(p.subscription.Encode())
 }
 
 func (p *peer) finishJoin() {
@@ -199,13 +201,23 @@ func legacyLeader(
 ) func([]gateway.MemberMetadata) ([][]byte, error) {
 	return func(members []gateway.MemberMetadata) (encoded [][]byte, _ error) {
 		for _, m := range members {
-			s, _ := assign.DecodeSubscription(m.Metadata)
+			var envelope kmsg.ConsumerMemberMetadata
+			var s assign.Subscription
+			err := errors.Join(envelope.ReadFrom(m.Metadata), json.Unmarshal(envelope.UserData, &s))
+			if err != nil {
+				return nil, err
+			}
 			a := next()
 			a.Nonce, a.Deferred = s.Nonce, s.Layout != a.Layout
 			encoded = append(encoded, a.Encode(nil))
 		}
 		return encoded, nil
 	}
+}
+
+// legacyWordCount returns the hashes that the first release computes for wordCount.
+func legacyWordCount() assign.Layout {
+	return assign.Layout{Topology: "731cf78fe7cc996", Partitions: "e3df420b17c54045"}
 }
 
 // legacyLeaderRevokes takes the tasks that read "lines" while they have uncommitted work.
@@ -222,9 +234,7 @@ func legacyLeaderRevokes(f *fixture) {
 				}
 			}
 		}
-		// These are the hashes that the first release computes for wordCount.
-		return assign.Assignment{Share: share,
-			Layout: assign.Layout{Topology: "731cf78fe7cc996", Partitions: "e3df420b17c54045"}}
+		return assign.Assignment{Share: share, Layout: legacyWordCount()}
 	}))
 	in := f.start(wordCountWith(func(line string) []string {
 		processed <- true

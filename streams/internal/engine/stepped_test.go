@@ -21,7 +21,7 @@ type steppedEngine struct {
 	gateway.Gateway
 	f      *fixture
 	engine *engine.Engine
-	logger *slog.Logger // optional
+	config engine.Config // optional settings
 
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
 	timeout       time.Duration // transaction timeout of the latest producer
@@ -36,8 +36,9 @@ func (s *steppedEngine) start(f *fixture, t *streams.Topology) {
 	f.check(err)
 	f.Cleanup(cluster.Close)
 	s.f, s.Gateway = f, cluster
-	s.engine, err = engine.New(engine.Config{
-		Graph: g, Gateway: s, InstanceID: "1", CommitInterval: time.Millisecond, Logger: s.logger})
+	c := s.config
+	c.Graph, c.Gateway, c.InstanceID, c.CommitInterval = g, s, "1", time.Millisecond
+	s.engine, err = engine.New(c)
 	f.check(err)
 	f.Cleanup(func() { f.check(s.engine.Close()) })
 }

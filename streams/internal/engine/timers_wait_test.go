@@ -37,7 +37,7 @@ func timersInABusyGroup(f *fixture) {
 
 func timersBehindAnOpenTransaction(f *fixture) {
 	var log strings.Builder
-	s := steppedEngine{logger: slog.New(slog.NewTextHandler(&log, nil))}
+	s := steppedEngine{config: engine.Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}}
 	s.start(f, watchdog(0))
 	f.produce("lines", "silent", "1")
 	s.process(1)
