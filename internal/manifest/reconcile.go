@@ -176,6 +176,7 @@ func (r *reconciler) deploy() {
 	for _, s := range next.States {
 		if _, known := last.State(s.Topic); !known {
 			r.addState(s)
+			r.undoDiscard(s)
 		}
 	}
 }
@@ -203,6 +204,17 @@ func (r *reconciler) applyDeclarations() {
 		if !r.adopting && !slices.Contains(r.used, d) {
 			r.warn("%s has no effect, because it resolves no conflict", d)
 		}
+	}
+}
+
+// undoDiscard handles new state. If a rollback brings it back, the declaration that removed it
+// becomes effective again. Otherwise an old instance that restarts at the end of a rolling upgrade
+// would keep the new version from ever starting.
+func (r *reconciler) undoDiscard(s State) {
+	if slices.Contains(r.last.Previous, r.Topology.Hash()) {
+		r.Next.Applied = slices.DeleteFunc(r.Next.Applied, func(d Declaration) bool {
+			return d.Action == s.discardAction() && d.Name == s.Name
+		})
 	}
 }
 

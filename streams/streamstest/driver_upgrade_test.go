@@ -171,3 +171,16 @@ func TestDriverFollowsPatternsAndRoutes(t *testing.T) {
 		expectValues(t, other, "other")
 	}
 }
+
+func TestARemovalCanBeDeployedAgainAfterARollback(t *testing.T) {
+	first := shop(counting("n"), copying)
+	second := shop(copying, func(t *streams.Topology) { t.DiscardStore("n", "unused") })
+	d := streamstest.NewDriver(t, first, streamstest.DriverConfig{})
+	in := streamstest.Input(d, "clicks", streams.String, streams.String)
+	for range 2 {
+		in.Pipe("ann", "/")
+		d.Upgrade(second)
+		d.Upgrade(first)
+	}
+	expectValues(t, streamstest.Output(d, "counts", streams.String, streams.Decimal), 1, 1)
+}
