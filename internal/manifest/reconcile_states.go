@@ -115,8 +115,8 @@ func (r *reconciler) bindState(s State) {
 	need := r.Needs[s.Topic]
 	if _, known := r.Next.Topology.State(s.Topic); !known {
 		if !exists {
-			r.Err = fmt.Errorf("%w: a later deployment has discarded %s; stop this instance",
-				ErrIncompatible, s)
+			r.Err = fmt.Errorf("%w: a later deployment has discarded %s; run that version, or stop all "+
+				"instances to roll back with it empty", ErrIncompatible, s)
 		}
 		return
 	}

@@ -204,6 +204,7 @@ func rollingRemovedStore(f *fixture) {
 	f.awaitDeleted("app-b-changelog")
 	f.produce("lines", "k", "")
 	f.expectValues("a-out", "1", "2")
+	f.start(counting("a", "b"), streams.Config{}).expectIncompatible("has discarded store")
 	next.stop()
 
 	f.produce("lines", "k", "")
@@ -251,10 +252,14 @@ func addedPartitions(f *fixture) {
 
 	f.succeed(f.admin.CreatePartitions(f.Context(), 1, "lines"))
 	f.produceTo("lines", 2, "0")
+	f.produceTo("lines", 0, "")
 	f.counts["0"]++
 	f.expectCounts()
 	in.awaitTasks(5, 0)
 	stateful.expectIncompatible("spread over 2 partitions, but would now be spread over 3")
+	if m := stateful.Metrics(); m.Processed != 1 {
+		f.Errorf("%d records were committed, but only one preceded the new partition", m.Processed)
+	}
 }
 
 func unrelatedInputGrows(f *fixture) {

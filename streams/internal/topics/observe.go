@@ -156,9 +156,7 @@ func (o *observation) peekOffsets(former []gateway.Topic) (err error) {
 
 // deploys reports whether the instance may record its topology.
 func (o *observation) deploys() (bool, error) {
-	missing := func(s manifest.State) bool { return o.set.Partitions[s.Topic] == 0 }
-	if o.Mode != Start || !o.last.Supersedes(o.instance) ||
-		slices.ContainsFunc(o.instance.Topology.States, missing) {
+	if o.Mode != Start || !o.last.Supersedes(o.instance) {
 		return o.Mode != Follow, nil
 	}
 	members, err := o.Gateway.CountMembers(o.Graph.Application)
