@@ -130,6 +130,9 @@ func (e *Engine) tryCommit() error {
 	err := e.sendPending(dirty)
 	worked := e.gateway.Now().Sub(e.txn.began)
 	if err == nil {
+		err = e.checkKeySpace(dirty)
+	}
+	if err == nil {
 		err = e.commitOffsets(dirty)
 	}
 	e.adaptTimeout(worked, err)

@@ -7,8 +7,8 @@ import (
 )
 
 // checkKeySpace runs before each commit. It fails if partitions were added to an input whose
-// producers decide where a store's keys are. Such producers move keys at once, so the periodic check
-// would let wrong results commit. A failed request does not hold up the commit.
+// producers decide where a store's keys are. Such producers move keys at once, so the periodic
+// check would let wrong results commit. A failed request does not hold up the commit.
 func (e *Engine) checkKeySpace(tasks []*assigned) error {
 	var names []string
 	for _, t := range tasks {
