@@ -114,6 +114,8 @@ func TestStreamsCommands(t *testing.T) {
 		"skip to end checked")
 	f.expect("topics list", "shop-total-changelog")
 	f.expect("streams reset shop --execute", "reset application shop")
+	f.expect("streams describe shop", "input", "output", "checked")
+	f.expect("streams reset shop --execute", "skip to end checked", "reset application shop")
 	f.expect("topics list", "shop-eu-total-changelog", "shop-stock-changelog", "shop-audit-changelog")
 	process("1 2 3 1 1 2", nil)
 	f.expect("consume checked --committed", "a\nb\nc\nd\nc\nd\n")

@@ -38,7 +38,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 			return err
 		}
 	}
-	ours := func(o gateway.Offset) bool { return o.Metadata != "" }
+	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	exists := func(o gateway.Offset) bool { return o.Offset != gateway.NoOffset }
 	t.rewound = !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.offsets, exists)
 	if err := replica.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {

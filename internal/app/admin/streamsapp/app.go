@@ -93,11 +93,9 @@ func (a *App) load(ctx context.Context) (err error) {
 			gateway.Offset{TopicPartition: p, Offset: o.At, Metadata: o.Metadata})
 	}
 	if a.Manifest, a.Recorded = a.log.Latest, a.log.Latest != nil; !a.Recorded {
-		a.Manifest = manifest.Adopt(a.ID, a.topics, a.offsets)
-		for _, o := range a.offsets {
-			if t := &a.Manifest.Topology; !a.isState(o.Topic) {
-				t.Inputs = slices.Compact(append(t.Inputs, o.Topic))
-			}
+		a.inferManifest()
+		if slices.ContainsFunc(a.offsets, isSkipped) && !slices.ContainsFunc(a.offsets, isOurs) {
+			return nil // a reset has completed, so the topics that it kept are not internal
 		}
 	}
 	if err := a.findUnrecorded(ctx); err != nil {
@@ -105,6 +103,21 @@ func (a *App) load(ctx context.Context) (err error) {
 	}
 	return a.checkKnown()
 }
+
+func (a *App) inferManifest() {
+	a.Manifest = manifest.Adopt(a.ID, a.topics, a.offsets)
+	t := &a.Manifest.Topology
+	for _, o := range a.offsets {
+		if !a.isState(o.Topic) {
+			t.Inputs = slices.Compact(append(t.Inputs, o.Topic))
+		}
+		if isSkipped(o) {
+			t.Outputs = slices.Compact(append(t.Outputs, o.Topic))
+		}
+	}
+}
+
+func isOurs(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 
 // findUnrecorded looks for internal topics that an application without a manifest has left behind.
 func (a *App) findUnrecorded(ctx context.Context) error {
@@ -150,10 +163,9 @@ func (a *App) isUsers(topic string) bool {
 
 // checkKnown rejects a misspelled ID, and the group of any other kind of client.
 func (a *App) checkKnown() error {
-	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	owned := func(topic string) bool { return !a.foreign[topic] }
 	switch {
-	case a.log.ID != manifest.ID{}, slices.ContainsFunc(a.offsets, ours):
+	case a.log.ID != manifest.ID{}, slices.ContainsFunc(a.offsets, isOurs):
 		return nil
 	case len(a.offsets) > 0:
 		return fmt.Errorf("%w %q: it has no manifest, and another client has committed the offsets of "+

@@ -16,6 +16,12 @@ import (
 // ErrRunning means that the application's group has members.
 var ErrRunning = errors.New("the application is running")
 
+// skippedMark is the metadata of the offsets that a reset has moved to the end. They are the only
+// trace that the application writes those inputs, and that it exists.
+const skippedMark = "skipped by odradek streams reset"
+
+func isSkipped(o gateway.Offset) bool { return o.Metadata == skippedMark }
+
 // Step is one action of a reset.
 type Step struct {
 	Action, Object, Effect string
@@ -198,7 +204,8 @@ func (a *App) skipToEnd(ctx context.Context, topic string) error {
 	}
 	var offsets kadm.Offsets
 	for i, p := range partitions {
-		offsets.AddOffset(topic, p.Partition, ends[i], -1)
+		offsets.Add(kadm.Offset{
+			Topic: topic, Partition: p.Partition, At: ends[i], LeaderEpoch: -1, Metadata: skippedMark})
 	}
 	return a.admin.CommitAllOffsets(ctx, a.ID, offsets)
 }
