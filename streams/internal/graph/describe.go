@@ -82,7 +82,8 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 	if s.Format.Kind == manifest.KeyValue {
 		d.Format.Writer = writerClass(writers[0].Kind)
 	}
-	if parent := writers[0].Parents[0]; parent.Reads != nil && parent.Reads.Repartition {
+	parent := writers[0].Parents[0].skipAssumed()
+	if parent.Reads != nil && parent.Reads.Repartition {
 		d.Needs = regrouped(g.writers(parent.Reads))
 	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {
 		d.Needs = d.Direct // as in FromTable, no other step reads the topic
@@ -110,7 +111,7 @@ func writerClass(kind string) string {
 }
 
 func (g *Graph) children(n *Node) int {
-	return len(filter(g.nodes, func(o *Node) bool { return slices.Contains(o.Parents, n) }))
+	return len(filter(g.nodes, func(o *Node) bool { return o.ReadsDirectly(n) }))
 }
 
 // regrouped returns the changelogs of the table whose updates the writers of a topic regroup.

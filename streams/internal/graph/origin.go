@@ -21,6 +21,20 @@ type Origin struct {
 // AssumedKind is the kind of the node that exempts its records from the check of co-partitioning.
 const AssumedKind = "AssumeCopartitioned"
 
+// ReadsDirectly reports whether n is the next step after parent. A node of AssumedKind is
+// only a declaration, so it does not count as a step.
+func (n *Node) ReadsDirectly(parent *Node) bool {
+	return n.Kind != AssumedKind &&
+		slices.ContainsFunc(n.Parents, func(p *Node) bool { return p.skipAssumed() == parent })
+}
+
+func (n *Node) skipAssumed() *Node {
+	for n.Kind == AssumedKind {
+		n = n.Parents[0]
+	}
+	return n
+}
+
 // Origins returns the origins of the node's output.
 func (n *Node) Origins() (origins []Origin) {
 	for _, t := range sources([]*Node{n}) {

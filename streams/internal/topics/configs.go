@@ -218,10 +218,12 @@ func (s Setup) configs(name string) []gateway.TopicConfig {
 
 // readers reports whether a topic's records go directly into a table, and into any other step.
 func (s Setup) readers(name string) (asTable, asStream bool) {
-	source := func(n *graph.Node) bool { return n.Reads != nil && n.Reads.Name == name }
 	for _, sub := range s.Graph.Subtopologies {
 		for _, n := range sub.Nodes {
-			if slices.ContainsFunc(n.Parents, source) {
+			source := func(p *graph.Node) bool {
+				return p.Reads != nil && p.Reads.Name == name && n.ReadsDirectly(p)
+			}
+			if slices.ContainsFunc(sub.Nodes, source) {
 				asTable, asStream = asTable || n.Kind == "ToTable", asStream || n.Kind != "ToTable"
 			}
 		}
