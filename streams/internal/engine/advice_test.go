@@ -1,11 +1,15 @@
 package engine_test
 
 import (
+	"hash/crc32"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/gateway"
 	"odradek/internal/manifest"
 	"odradek/streams"
 )
@@ -18,6 +22,7 @@ func TestAdvice(t *testing.T) {
 		"rolling edit of a pattern":     rollingEditOfPattern,
 		"renamed empty repartition":     renamedEmptyRepartition,
 		"moved keys":                    movedKeys,
+		"copied table":                  copiedTable,
 	})
 }
 
@@ -107,4 +112,49 @@ func movedKeys(f *fixture) {
 	f.runUntil(counting("a"), "a-out", "1")
 	f.succeed(f.admin.CreatePartitions(f.Context(), 1, "lines"))
 	f.start(counting("a"), streams.Config{}).expectIncompatible("add a Repartition step")
+}
+
+func byCRC(key []byte, count int32) int32 { return int32(crc32.ChecksumIEEE(key) % uint32(count)) }
+
+// produceKeys writes enough keys to a topic with two partitions to establish a partitioner. It
+// returns them, and each is also its record's value.
+func (f *fixture) produceKeys(topic string, partition func([]byte, int32) int32) (keys []string) {
+	var records []*kgo.Record
+	for i := range 200 {
+		keys = append(keys, strconv.Itoa(i))
+		key := []byte(keys[i])
+		records = append(records,
+			&kgo.Record{Topic: topic, Partition: partition(key, 2), Key: key, Value: key})
+	}
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	f.check(client.ProduceSync(f.Context(), records...).FirstErr())
+	return keys
+}
+
+// lookUp writes the row of a table for each record of a stream to the topic out.
+func lookUp(t *streams.Topology, s *streams.Stream[string, string], table, out string) {
+	rows := streams.FromTable(t, table, "rows", streams.String, streams.String)
+	streams.JoinTable(s, rows, "join", func(_, row string) string { return row }).
+		To(out, streams.String, streams.String)
+}
+
+func copiedTable(f *fixture) {
+	f.cluster.CreateTopic("table", 2)
+	keys := f.produceKeys("table", byCRC)
+	f.produceKeys("lines", gateway.Partition)
+	t := streams.NewTopology("app")
+	lookUp(t, from(t, "lines"), "table", "partial")
+	f.start(t, streams.Config{}).expectError("copy the table to a new topic")
+
+	t = streams.NewTopology("copier")
+	from(t, "table").To("copy", streams.String, streams.String)
+	f.runUntil(t, "copy", keys...)
+
+	t = streams.NewTopology("second")
+	lookUp(t, from(t, "lines").Repartition("lines", 0), "copy", "out")
+	in := f.start(t, streams.Config{})
+	f.expectValues("out", keys...)
+	if in.stop(); strings.Contains(in.log.String(), "co-partitioned") {
+		f.Error("the instance still doubts the inputs")
+	}
 }

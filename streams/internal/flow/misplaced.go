@@ -10,9 +10,10 @@ const placementRemedy = "read each input topic with From(...).Repartition(name, 
 	"ToTable for a table, and give all inputs the same key codec (WithCodecs before Repartition); " +
 	"then reset the application (odradek streams reset) or choose a new application ID, because " +
 	"stored rows do not move. A stream can overtake the backlog of a repartitioned table, so for a " +
-	"stream-table join, copy the table to a new topic with To beforehand, and read that directly. " +
-	"If every key does meet its partners, call AssumeCopartitioned on the stream of either topic " +
-	"instead, before ToTable and after any Repartition"
+	"stream-table join, let another application copy the table to a new topic with To, and read " +
+	"that directly once the copy has caught up. If every key does meet its partners, call " +
+	"AssumeCopartitioned on the stream of either topic instead, before ToTable and after any " +
+	"Repartition"
 
 // stop returns the error for inputs that are proven to disagree.
 func (in *placedInput[K]) stop(other *placedInput[K], finding string) error {
