@@ -78,9 +78,10 @@ func NewApp(t *Topology, config Config) (*App, error) {
 // many partitions as the largest source topic.
 //
 // Run returns an error only if a retry cannot help: for example rejected credentials, missing
-// permissions, mismatched partition counts, a deleted changelog, or a change that conflicts with
-// the application's stored state ([ErrIncompatible]). After a [*RecordError], the records before
-// the failed one have been committed, unless the failure occurred in a coalesced update.
+// permissions, inputs that are not co-partitioned, an internal topic whose configs would lose data,
+// a deleted changelog, or a change that conflicts with the application's stored state
+// ([ErrIncompatible]). After a [*RecordError], the records before the failed one have been
+// committed, unless the failure occurred in a coalesced update.
 func (a *App) Run(ctx context.Context) error {
 	if a.started.Swap(true) {
 		return errors.New("the App has already been run; create another with NewApp")

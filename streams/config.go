@@ -30,7 +30,8 @@ type Config struct {
 	// list in $ODRADEK_BOOTSTRAP, or else 127.0.0.1:9092.
 	Bootstrap []string
 	// ClientOptions are added to every franz-go client, for TLS, SASL or compression. Options that
-	// select a group, topics or a transactional ID are rejected.
+	// select a group, topics or a transactional ID are rejected. Batches fit each topic's
+	// max.message.bytes; [kgo.ProducerBatchMaxBytes] sets a lower limit.
 	ClientOptions []kgo.Opt
 
 	// StateDir holds local state. Each thread locks the first free directory
@@ -67,7 +68,8 @@ type Config struct {
 	// tasks. The default is 10 seconds. Brokers require at least 6 seconds by default.
 	SessionTimeout time.Duration
 	// ProcessingTimeout is how long callbacks may block a thread before the group reassigns its
-	// tasks. The default is 5 minutes.
+	// tasks. The default is 5 minutes. Keep it above SessionTimeout, or commits wait for the
+	// assignment in each rebalance.
 	ProcessingTimeout time.Duration
 
 	// Address is where this instance serves queries, in any format. The library does not listen

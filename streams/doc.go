@@ -15,8 +15,7 @@
 // # Steps
 //
 // A step that can change the key or value type is a function, such as [MapValues]; the others are
-// methods, such as [Stream.Filter]. [Process] adds a custom step with stores and timers. The names
-// of stores and repartition topics identify durable data, so keep them when the code changes.
+// methods, such as [Stream.Filter]. [Process] adds a custom step with stores and timers.
 //
 // A [Codec] stays attached to a stream while the type is unchanged. After a change of type, call
 // [Stream.WithCodecs] before a step that stores or repartitions the records.
@@ -25,7 +24,7 @@
 //
 // A callback may run again for the same record after a crash, and concurrently for different
 // partitions. Its results should depend only on its arguments and its stores. A returned error or
-// a panic follows the [ErrorPolicy].
+// a panic follows the [ErrorPolicy]; an error that is marked as [Transient] is retried first.
 //
 // # Null
 //
@@ -37,6 +36,13 @@
 //
 // A task processes one partition of each of its input topics, always taking the next record with
 // the lowest event time. It waits for an input that has lag, but not for one that is caught up. Its
-// stream time is the highest event time so far; see also [EventTime] and
-// [Topology.AdvanceWhenIdle].
+// stream time is the highest event time so far; see also [EventTime],
+// [Topology.LimitTimeAhead] and [Topology.AdvanceWhenIdle].
+//
+// # Changes
+//
+// The names of stores and repartition topics identify durable data. An application records its
+// topology in the cluster, and [Run] refuses a change that would give wrong results with
+// [ErrIncompatible]. The error lists the choices, such as [Topology.RenameStore] and
+// [Topology.DiscardStore].
 package streams

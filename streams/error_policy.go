@@ -20,15 +20,16 @@ type ErrorPolicy struct {
 	// DeadLetterTopic, if set, implies Skip and receives each failed record in the same transaction as
 	// other output. A dead letter has the original key, value, timestamp and headers, followed by
 	// [HeaderErrorTopic] and the related headers. For a timer, the dead letter has the timer's key,
-	// and the timer's name as its value. For a closed window, it has the encoded result.
+	// and the timer's name as its value. For a closed window, it has the encoded result. A dead
+	// letter that its topic would reject is changed; see [HeaderErrorTruncated].
 	DeadLetterTopic string
 	// RejectedOutput extends Skip and DeadLetterTopic to an input record whose output the broker
 	// rejects, for example as too large. Without it, such a record stops the application, because a
-	// misconfigured output topic may reject every record.
+	// misconfigured output topic may reject every record. A rejected changelog record always does.
 	RejectedOutput bool
 	// RetryFor limits how long a record, timer, closed window or update is retried after errors that
 	// are marked as [Transient]. The rest of the policy then applies to it. The time restarts when the
-	// task does, for example after a crash. Zero retries forever, and a negative value never retries.
+	// work succeeds or the task restarts. Zero retries forever, and a negative value never retries.
 	RetryFor time.Duration
 }
 

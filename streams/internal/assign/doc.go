@@ -13,4 +13,5 @@
 // Members keep running their tasks during a rebalance, so a task moves in two rebalances (KIP-429).
 // While a member reports that it runs a task, no other member receives a task that shares a source
 // or changelog partition with it. Members rely on this to commit before they know their assignment.
+// A legacy leader lacks this rule, so [Subscription].Early makes it assign nothing.
 package assign

@@ -16,5 +16,7 @@
 // Tasks keep running during a rebalance, and a transaction may commit in a later generation than
 // the one in which it began. Engine.followGeneration decides when that preserves invariant 1.
 //
-// Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go.
+// Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go. The files
+// setup.go, offsets.go and key_space.go keep the topology, the offsets and the topics consistent
+// with the manifest. The files limits.go and rejection.go handle output that a broker rejects.
 package engine

@@ -5,5 +5,6 @@
 // receives the task's writes after their transaction has committed. Read store.go first.
 //
 // A changelog can lose what a store needs. The files tombstones.go and audit.go handle tombstones
-// that compaction has removed, and missing.go handles deleted and truncated records.
+// that compaction has removed, and missing.go handles deleted and truncated records. The file
+// overlap.go finds local state whose history differs from the changelog's.
 package replica
