@@ -122,10 +122,11 @@ func (r *secondReader) Assign(_ gateway.TopicPartition, offset int64) { r.positi
 func (r *secondReader) Close()                                        { r.m.readers-- }
 
 func (r *secondReader) Poll(time.Duration) ([]gateway.Batch, error) {
-	view := *r.m
-	view.position = r.position
-	batches, err := view.Poll(0)
-	r.position = view.position
+	m := r.m
+	position, served := m.position, m.served
+	m.position = r.position
+	batches, err := m.Poll(0)
+	r.position, m.position, m.served = m.position, position, served
 	return batches, err
 }
 

@@ -113,7 +113,9 @@ func TestForeignKeyJoinConvergesAcrossEncodings(t *testing.T) {
 					unmarkResponses(n)
 				}
 			default:
-				_ = step() && step() && step()
+				for range 3 {
+					step()
+				}
 			}
 		}
 		for step() {

@@ -287,7 +287,8 @@ func (t *Task) backOff(id string, err error) suspension {
 // toward RetryFor.
 func (t *Task) simulateBackoff(attempts int, err error) error {
 	switch limit := t.config.Policy.RetryFor; {
-	case limit > 0 && (backoffTotal(attempts-1) >= limit || attempts == synchronousAttemptsMax):
+	case limit > 0 && !t.step.Decided &&
+		(backoffTotal(attempts-1) >= limit || attempts == synchronousAttemptsMax):
 		return t.exhausted(err)
 	case attempts == synchronousAttemptsMax:
 		return fatalFailure{t.stepFailure(fmt.Errorf("a transient error persists after %d attempts, "+

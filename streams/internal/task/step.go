@@ -20,6 +20,9 @@ type Step struct {
 	// Eager limits what a transient error can undo: operators hold nothing back until the flush, which
 	// cannot be repeated, and a TickStep fires one timer of each processor.
 	Eager bool
+	// Decided means that Abandoned lists all work that exceeded Policy.RetryFor, so a replay retries
+	// any other work regardless of that limit.
+	Decided bool
 }
 
 // StepKind is the cause of a step.
@@ -128,6 +131,7 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 		s.Savepoint()
 	}
 	t.runHooks(t.hooks.begin)
+	t.step.Decided = t.step.Decided || !t.synchronous()
 	t.saved, t.isolated = t.saved[:0], 0
 	whole := work{node: -1, what: t.step.Topic, position: t.step.Record.Offset}
 	failed := t.attempt(&whole, t.save(), execute)
