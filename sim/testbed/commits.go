@@ -85,6 +85,13 @@ func (g auditedGateway) DescribeTopics(names []string) ([]gateway.Topic, error) 
 	return topics, err
 }
 
+// ListTopics implements gateway.Admin. It hides the receipts, which a pattern could match.
+func (g auditedGateway) ListTopics() ([]gateway.Topic, error) {
+	topics, err := g.Gateway.ListTopics()
+	isReceipts := func(t gateway.Topic) bool { return t.Name == receipts().Topic }
+	return slices.DeleteFunc(topics, isReceipts), err
+}
+
 // DeleteTopics implements gateway.Admin. The topics count as deleted even if the request fails.
 func (g auditedGateway) DeleteTopics(ids [][16]byte) error {
 	a := &g.process.bed.audit

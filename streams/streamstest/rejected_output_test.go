@@ -11,7 +11,7 @@ import (
 
 func TestSimulateDeadLettersRejectedOutput(t *testing.T) {
 	const records, tooLarge = 60, 1_100_000
-	streamstest.Simulate(t, streamstest.Simulation{
+	reports := streamstest.Simulate(t, streamstest.Simulation{
 		Seeds:   3,
 		OnError: streams.ErrorPolicy{DeadLetterTopic: "dead", RejectedOutput: true},
 		Topology: func() *streams.Topology {
@@ -39,4 +39,9 @@ func TestSimulateDeadLettersRejectedOutput(t *testing.T) {
 			return nil
 		},
 	})
+	for _, r := range reports {
+		if r.DeadLettered != 3 {
+			t.Errorf("seed %d reports %d dead letters, want 3", r.Seed, r.DeadLettered)
+		}
+	}
 }

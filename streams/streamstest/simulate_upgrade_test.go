@@ -2,6 +2,7 @@ package streamstest_test
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -80,17 +81,49 @@ func TestSimulateCountsCommittedRecordsOnce(t *testing.T) {
 	}
 }
 
+func TestSimulateCountsExpiredWritesAndFailures(t *testing.T) {
+	summing := func(t *streams.Topology) {
+		streams.TryMapValues(clicksOf(t), strconv.Atoi).WithCodecs(streams.String, streams.JSON[int]()).
+			GroupByKey().Count("n", streams.TTL(time.Second))
+	}
+	input := func(run *streamstest.Run) {
+		for i := range int64(100) {
+			r := streams.Record[string, string]{Key: fmt.Sprint(i), Value: "1", Time: time.Unix(10+i, 0)}
+			if i%10 == 9 {
+				r.Time = time.Unix(1, 0)
+			} else if i%25 == 1 {
+				r.Value = "bad"
+			}
+			streamstest.Produce(run, "clicks", streams.String, streams.String, r)
+		}
+	}
+	for want, policy := range map[[3]int64]streams.ErrorPolicy{
+		{10, 4, 0}: {Skip: true},
+		{10, 0, 4}: {DeadLetterTopic: "dead"},
+	} {
+		for _, r := range streamstest.Simulate(t, streamstest.Simulation{
+			Seeds: 1, Partitions: map[string]int32{"clicks": 1}, OnError: policy, Input: input,
+			Topology: func() *streams.Topology { return shop(summing) },
+		}) {
+			if got := [3]int64{r.Expired, r.Skipped, r.DeadLettered}; got != want {
+				t.Errorf("%v records were expired, skipped and dead-lettered, want %v", got, want)
+			}
+		}
+	}
+}
+
 func TestSimulateReadsTheTopicsOfAPattern(t *testing.T) {
 	s := streamstest.Simulation{
-		Seeds: 2, Partitions: map[string]int32{"site-0": 4},
+		Seeds: 2, Partitions: map[string]int32{"test-0": 4},
 		Topology: func() *streams.Topology {
 			return shop(func(t *streams.Topology) {
-				streams.FromPattern(t, "site-.*", streams.String, streams.String).GroupByKey().Count("n")
+				// The pattern also matches the name of the testbed's own topic.
+				streams.FromPattern(t, "test.*", streams.String, streams.String).GroupByKey().Count("n")
 			})
 		},
 		Input: func(run *streamstest.Run) {
 			for i := range 60 {
-				streamstest.Produce(run, fmt.Sprint("site-", i%3), streams.String, streams.String,
+				streamstest.Produce(run, fmt.Sprint("test-", i%3), streams.String, streams.String,
 					streams.Record[string, string]{Key: fmt.Sprint(i % 7), Value: "/"})
 			}
 		},
