@@ -108,7 +108,8 @@ func (d *Driver) TryUpgrade(topology *streams.Topology) error {
 }
 
 // CreateTopic creates a topic for a later [Driver.Upgrade], which would otherwise create it empty
-// and with one partition. [Input] can write to it at once.
+// and with one partition. [Input] can write to it at once. The test fails if the topic exists. If a
+// pattern of the running topology matches it, the tasks restart as in [Driver.Restart].
 func (d *Driver) CreateTopic(topic string, partitions int32) {
 	d.t.Helper()
 	d.check(d.driver.CreateTopic(topic, partitions))

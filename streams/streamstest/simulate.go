@@ -35,8 +35,9 @@ type Simulation struct {
 	Topology func() *streams.Topology
 	// Upgrade, if set, builds another version of the application, under the same rules. It is deployed
 	// at a time that the seed chooses, during the faults: by rolling restart if the change allows
-	// that, and otherwise after all instances have stopped. If it refuses the state of Topology, the
-	// test fails with the conflict.
+	// that, and otherwise after all instances have stopped. If the change is incompatible with the
+	// state that exists by then, the test fails with the conflict. Check sees the output of both
+	// versions, and an input that only Topology reads may be left partly unprocessed.
 	Upgrade func() *streams.Topology
 	// Input is called before each run, and calls [Produce]. A few hundred records suffice.
 	Input func(*Run)
@@ -71,8 +72,8 @@ type Report struct {
 	// "instance.crash", are informational and may change.
 	Events map[string]int
 
-	// The remaining fields count only committed work, and mean the same as in [Counters]. They differ
-	// between seeds, because faults change the order in which partitions are processed.
+	// The remaining fields count only committed work, and mean the same as in [Counters]. They can
+	// differ between seeds, because faults change the order in which partitions are processed.
 	Processed, Late, Expired, Dropped, Skipped, DeadLettered int64
 }
 
@@ -86,7 +87,8 @@ type Report struct {
 //   - its committed output and state equal those of a replay without faults, in which each task
 //     gets the same records, clock readings and global tables in the same order;
 //   - each store and standby equals its changelog;
-//   - no task returned from a changed part of [Simulation].Upgrade to the former one.
+//   - no task whose state [Simulation].Upgrade changes returned to the first version, except in a
+//     rollback.
 //
 // The first failure ends the test with the difference, its likely cause and a replay command.
 // The environment variable ODRADEK_SEED overrides the seeds, as in "7" or "1-1000", and

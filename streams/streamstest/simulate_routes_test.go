@@ -3,7 +3,6 @@ package streamstest_test
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"testing"
 	"time"
 
@@ -11,9 +10,9 @@ import (
 	"odradek/streams/streamstest"
 )
 
-// unreliableRouter counts clicks, calls a service that fails at first for some counts and always
-// for the key "down", and writes each user's counts to a topic of their own.
-func unreliableRouter(coalesce bool) *streams.Topology {
+// unreliableRouter counts clicks, calls a service, and writes each user's counts to a topic of
+// their own. The service fails at first for counts that end in 7, and always for the key "down".
+func unreliableRouter(coalesce bool, down error) *streams.Topology {
 	t, text := streams.NewTopology("app"), streams.String
 	counts := streams.From(t, "clicks", text, text).GroupByKey().Count("counts")
 	if coalesce {
@@ -22,7 +21,9 @@ func unreliableRouter(coalesce bool) *streams.Topology {
 	calls := map[string]int{}
 	label := func(user string, n int64) (string, string) { return user, fmt.Sprint(user, n) }
 	call := func(value string) (string, error) {
-		if calls[value]++; value == "down1" || value[len(value)-1] == '7' && calls[value] <= 4 {
+		if calls[value]++; value == "down1" {
+			return "", down
+		} else if value[len(value)-1] == '7' && calls[value] <= 4 {
 			return "", streams.Transient(errors.New("outage"))
 		}
 		return value, nil
@@ -37,38 +38,65 @@ func unreliableRouter(coalesce bool) *streams.Topology {
 
 func TestSimulateRetriesAndRoutes(t *testing.T) {
 	t.Parallel()
-	text, users := streams.String, []string{"a", "b", "c"}
-	for _, coalesce := range []bool{false, true} {
+	text, users, outage := streams.String, []string{"a", "b", "c"}, errors.New("outage")
+	input := func(r *streamstest.Run) {
+		clicks := []streams.Record[string, string]{{Key: "down"}}
+		for i := range 30 * len(users) {
+			clicks = append(clicks, streams.Record[string, string]{Key: users[i%len(users)]})
+		}
+		streamstest.Produce(r, "clicks", text, text, clicks...)
+	}
+	for _, test := range []struct {
+		coalesce bool
+		retryFor time.Duration
+		down     error
+	}{
+		{false, 0, outage},
+		{true, 0, outage},
+		// Whether a fifth call happens within this limit depends on faults and on immediate retries.
+		{false, 100 * time.Millisecond, streams.Transient(outage)},
+		{true, 100 * time.Millisecond, streams.Transient(outage)},
+	} {
 		streamstest.Simulate(t, streamstest.Simulation{
-			Seeds:    2,
-			Topology: func() *streams.Topology { return unreliableRouter(coalesce) },
-			OnError:  streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: 2 * time.Second},
-			Input: func(r *streamstest.Run) {
-				clicks := []streams.Record[string, string]{{Key: "down"}}
-				for i := range 30 * len(users) {
-					clicks = append(clicks,
-						streams.Record[string, string]{Key: users[i%len(users)], Value: strconv.Itoa(i)})
-				}
-				streamstest.Produce(r, "clicks", text, text, clicks...)
-			},
+			Seeds: 2, Input: input,
+			Topology: func() *streams.Topology { return unreliableRouter(test.coalesce, test.down) },
+			OnError:  streams.ErrorPolicy{DeadLetterTopic: "dead", RetryFor: test.retryFor},
 			Check: func(r *streamstest.Run) error {
-				// A fault may delay a retry beyond RetryFor, so any user can have dead letters.
 				dead := map[string]int{}
 				for _, letter := range streamstest.Consume(r, "dead", text, text) {
 					dead[letter.Key]++
 				}
-				for _, user := range users {
-					got := streamstest.Consume(r, "user-"+user, text, text)
-					complete := coalesce || len(got)+dead[user] == 30
-					if !complete || len(got) == 0 || got[len(got)-1].Value != user+"30" {
-						return fmt.Errorf("user %s has the counts %v", user, got)
-					}
-				}
-				if dead["down"] != 1 {
+				if dead["down"] != 1 || test.retryFor == 0 && len(dead) > 1 {
 					return fmt.Errorf("the dead letters are %v", dead)
+				}
+				for _, user := range users {
+					if err := checkRoutedCounts(r, user, test.coalesce, dead[user]); err != nil {
+						return err
+					}
 				}
 				return nil
 			},
 		})
 	}
+}
+
+// checkRoutedCounts checks that a user's topic has each count once and in order. Without Coalesce,
+// a dead-lettered click is not counted. With it, any update but the last may be missing.
+func checkRoutedCounts(r *streamstest.Run, user string, coalesce bool, dead int) error {
+	got := streamstest.Consume(r, "user-"+user, streams.String, streams.String)
+	rest, last, valid := got, 30, true
+	if !coalesce {
+		last -= dead
+	}
+	for n := 1; n <= last; n++ {
+		if len(rest) > 0 && rest[0].Value == fmt.Sprint(user, n) {
+			rest = rest[1:]
+		} else if n == last || !coalesce {
+			valid = false
+		}
+	}
+	if !valid || len(rest) > 0 {
+		return fmt.Errorf("user %s has %d dead letters and the counts %v", user, dead, got)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"errors"
+	"reflect"
 	"slices"
 	"time"
 
@@ -32,7 +33,8 @@ type operation struct {
 	// processes that were already running with their topics.
 	upgradeStarted bool
 	established    []*process
-	oldRestarted   bool
+	// mayRollBack is set if any other process of the first version has run since then.
+	mayRollBack bool
 	// blocked is set while the application must refuse its topics, and refusals counts the processes
 	// that have rightly stopped with a conflict.
 	blocked  bool
@@ -87,10 +89,12 @@ func (r *run) onStart(started *process) {
 		for p := range r.alive {
 			if p.engine.Topics() != nil {
 				r.established = append(r.established, p)
+			} else if p != started {
+				r.mayRollBack = true
 			}
 		}
 	case started.Version < r.deployed && r.upgradeStarted:
-		r.oldRestarted = true
+		r.mayRollBack = true
 		r.bed.Reach(eventOldRestarted)
 	}
 }
@@ -116,18 +120,27 @@ func (r *run) mayStop(p *process) bool {
 	case conflict && (r.blocked || r.incident.refusesUpgrade() && p.Version > 0):
 		r.refusals++
 		return true
+	case !r.Exclusive && !r.incident.Stops && !r.changesState():
+		return false
 	case p.Version < r.deployed && r.upgradeStarted:
 		// Starting the first version again is a rollback, which the upgrade's state may prevent. An
 		// instance that has missed the end of the rolling restart finds its state discarded.
 		r.bed.Reach(eventOldStopped)
-		return !conflict || !slices.Contains(r.established, p)
-	case p.Version > 0 && !conflict && (r.Exclusive || r.incident.Stops || r.oldRestarted):
+		return !slices.Contains(r.established, p) ||
+			!conflict && (r.mayRollBack || len(r.graph().Declarations) > 0)
+	case p.Version > 0 && !conflict && (r.Exclusive || r.incident.Stops || r.mayRollBack):
 		// Faults can keep the members of the first version in the group for longer than a process waits.
 		// If the error persists, the run stalls.
 		r.bed.Reach(eventNewDelayed)
 		return true
 	}
 	return false
+}
+
+// changesState reports whether the deployed version has other stores or repartition topics than the
+// first one, or defines one differently.
+func (r *run) changesState() bool {
+	return !reflect.DeepEqual(r.Versions[0].Graph.Describe().States, r.graph().Describe().States)
 }
 
 // isRefusal reports whether a process has stopped because the user's upgrade is incompatible. That

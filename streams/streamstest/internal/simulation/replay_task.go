@@ -97,10 +97,14 @@ func (r *replay) newTask(v *replayVersion, id engine.TaskID, restored *start) (*
 		_ = s.Restore(records, state.Checkpoint{}) // a memory store cannot fail
 		t.stores = append(t.stores, replayStore{s, spec, l.TopicPartition, r.logged[l]})
 	}
+	// A step lists the work that the run abandoned. Any other work succeeded, possibly after more
+	// attempts than RetryFor allows in a row.
+	policy := r.Policy
+	policy.RetryFor = min(policy.RetryFor, 0)
 	var err error
 	t.Task, err = task.New(task.Config{
 		Graph: v.graph, Subtopology: id.Subtopology, Partition: id.Partition,
-		Partitions: t.topics.Partitions, Offsets: restored.offsets, Policy: r.Policy, Send: r.output.Add,
+		Partitions: t.topics.Partitions, Offsets: restored.offsets, Policy: policy, Send: r.output.Add,
 		Store: func(spec *graph.Store) *store.Store {
 			if spec.Global {
 				return v.globals[slices.Index(v.graph.Globals, spec)].Store
@@ -122,7 +126,7 @@ func (r *replay) takeOver(t *replayTask) *Failure {
 		partitions = append(partitions, s.changelog)
 	}
 	rolledBack := func(former *replayTask) bool {
-		return !t.identity().Outdated && t.topics.Version.Revision >= former.revision
+		return t.topics.Version.Current && t.topics.Version.Revision >= former.revision
 	}
 	for _, p := range partitions {
 		former := r.owners[p]
@@ -132,8 +136,7 @@ func (r *replay) takeOver(t *replayTask) *Failure {
 		switch former.replaced = true; {
 		case former.version < t.version:
 			r.bed.Reach(eventTaskUpgraded)
-		case former.version > t.version && former.identity().Hash != t.identity().Hash &&
-			!rolledBack(former):
+		case former.version > t.version && former.hash() != t.hash() && !rolledBack(former):
 			return failf(ruleChange, causeLibrary, "%v returned from the upgraded topology to task %v "+
 				"of the first one, whose subtopology differs", p, t.id)
 		}
@@ -141,9 +144,7 @@ func (r *replay) takeOver(t *replayTask) *Failure {
 	return nil
 }
 
-func (t *replayTask) identity() topics.Subtopology {
-	return t.topics.Version.Subtopologies[t.id.Subtopology]
-}
+func (t *replayTask) hash() string { return t.topics.Version.Subtopologies[t.id.Subtopology].Hash }
 
 // commitTask checks that a transaction's changelog records lead to the replay's state.
 func (r *replay) commitTask(t *replayTask) *Failure {
