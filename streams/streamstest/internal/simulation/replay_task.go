@@ -97,14 +97,10 @@ func (r *replay) newTask(v *replayVersion, id engine.TaskID, restored *start) (*
 		_ = s.Restore(records, state.Checkpoint{}) // a memory store cannot fail
 		t.stores = append(t.stores, replayStore{s, spec, l.TopicPartition, r.logged[l]})
 	}
-	// A step lists the work that the run abandoned. Any other work succeeded, possibly after more
-	// attempts than RetryFor allows in a row.
-	policy := r.Policy
-	policy.RetryFor = min(policy.RetryFor, 0)
 	var err error
 	t.Task, err = task.New(task.Config{
 		Graph: v.graph, Subtopology: id.Subtopology, Partition: id.Partition,
-		Partitions: t.topics.Partitions, Offsets: restored.offsets, Policy: policy, Send: r.output.Add,
+		Partitions: t.topics.Partitions, Offsets: restored.offsets, Policy: r.Policy, Send: r.output.Add,
 		Store: func(spec *graph.Store) *store.Store {
 			if spec.Global {
 				return v.globals[slices.Index(v.graph.Globals, spec)].Store
