@@ -156,7 +156,7 @@ func (e *Engine) start(t *assigned) (err error) {
 	t.runner, err = task.New(task.Config{
 		Graph: e.config.Graph, Subtopology: t.id.Subtopology, Partition: t.id.Partition,
 		Partitions: e.layout.Partitions, Offsets: t.offsets, Policy: e.config.Policy,
-		Send: e.send,
+		TopicIDs: e.layout.IDs, Send: e.send,
 		Store: func(spec *graph.Store) *store.Store {
 			if spec.Global {
 				return e.globals[slices.Index(e.config.Graph.Globals, spec)].store.Store

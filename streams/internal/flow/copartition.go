@@ -135,9 +135,16 @@ func (k Keyed[K, T]) newInput(
 		in.evidence = (*evidence)(op.Volatile(ruledOut))
 		return in
 	}
-	// The name omits the step, so that a chain of joins needs few variables.
-	in.evidence = (*evidence)(op.Durable(fmt.Sprintln("placement", role, origin.Topic.Name, count,
-		origin.Processed, len(k.Stores) > 0, name), ruledOut))
+	// The name omits the step, so that a chain of joins needs few variables. It has the topics' IDs,
+	// so that the evidence ends with a recreated input or a discarded store.
+	id := fmt.Sprintln("placement", role, origin.Topic.Name, count, origin.Processed, name)
+	for _, t := range origin.Placed {
+		id += fmt.Sprint(op.TopicID(t.Name))
+	}
+	for _, s := range k.Stores {
+		id += fmt.Sprint(op.TopicID(s.Changelog))
+	}
+	in.evidence = (*evidence)(op.Durable(id, ruledOut))
 	return in
 }
 

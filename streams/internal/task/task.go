@@ -29,6 +29,8 @@ type Config struct {
 	Partition   int32
 	// Partitions has the partition counts of the source, sink and dead-letter topics.
 	Partitions graph.Partitions
+	// TopicIDs tells a recreated source topic or changelog from its predecessor. It may be nil.
+	TopicIDs map[string][16]byte
 	// Store returns a restored store of this task, or a global one. The caller commits the stores.
 	Store func(*graph.Store) *store.Store
 	// Offsets has the start position and committed metadata of each input. The default is 0.

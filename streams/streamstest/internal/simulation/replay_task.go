@@ -99,7 +99,7 @@ func (r *replay) newTask(v *replayVersion, id engine.TaskID, restored *start) (*
 	}
 	var err error
 	t.Task, err = task.New(task.Config{
-		Graph: v.graph, Subtopology: id.Subtopology, Partition: id.Partition,
+		Graph: v.graph, Subtopology: id.Subtopology, Partition: id.Partition, TopicIDs: t.topics.IDs,
 		Partitions: t.topics.Partitions, Offsets: restored.offsets, Policy: r.Policy, Send: r.output.Add,
 		Store: func(spec *graph.Store) *store.Store {
 			if spec.Global {
