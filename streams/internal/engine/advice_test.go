@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
 	"odradek/streams"
@@ -16,6 +17,7 @@ import (
 
 // TestAdvice checks that following the manual and the errors gives the right results.
 func TestAdvice(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"lost offsets of a later match": lostOffsetsOfMatch,
 		"latest in an awaited topic":    latestInAwaitedTopic,

@@ -10,11 +10,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/internal/manifest"
 	"odradek/streams"
 )
 
 func TestChanges(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"renamed store":          renamedStore,
 		"renamed repartition":    renamedRepartition,

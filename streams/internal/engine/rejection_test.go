@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )
@@ -143,6 +144,7 @@ func rejectedToDeadLetters(options ...kgo.Opt) streams.Config {
 }
 
 func TestBatchesFitTheTopic(t *testing.T) {
+	suite.LongOnly(t)
 	limitScenarios(t, map[string]limitScenario{
 		"changing limit": func(f *fixture, denied bool) {
 			f.createLimited("out", "max.message.bytes=20000")
@@ -203,6 +205,7 @@ func TestRejectedOutputStops(t *testing.T) {
 }
 
 func TestRejectedOutputFollowsThePolicy(t *testing.T) {
+	suite.LongOnly(t)
 	limitScenarios(t, map[string]limitScenario{
 		"causes": func(f *fixture, _ bool) {
 			f.createLimited("out", "max.message.bytes=2000", "cleanup.policy=compact",
@@ -263,6 +266,7 @@ func (f *fixture) expectKeys(topic string, repeats bool, want ...string) {
 }
 
 func TestRejectedOutputOfEachOperator(t *testing.T) {
+	suite.LongOnly(t)
 	type stream = *streams.Stream[string, string]
 	last := func(_, value string) string { return value }
 	rejects := func(topic string, atLeastOnce bool, build func(stream) stream) limitScenario {
@@ -308,6 +312,7 @@ func TestRejectedOutputOfEachOperator(t *testing.T) {
 }
 
 func TestDeadLettersAreRepaired(t *testing.T) {
+	suite.LongOnly(t)
 	repairs := func(f *fixture, _ bool) {
 		f.createLimited("dead", "max.message.bytes=2000", "cleanup.policy=compact",
 			"message.timestamp.before.max.ms=3600000")
