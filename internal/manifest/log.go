@@ -84,8 +84,8 @@ func (l *Log) read(from, end int64) (latest *Manifest, err error) {
 	return latest, err
 }
 
-// Append tries to make m the successor of Latest, and reports whether it has succeeded. It then
-// refreshes the log. After an error, the manifest may have been appended.
+// Append tries to make m the successor of Latest, and reports whether it has succeeded. If it has
+// not, it refreshes the log. After an error, the manifest may have been appended.
 func (l *Log) Append(m *Manifest) (won bool, err error) {
 	producer, err := l.Gateway.NewProducer(gateway.ProducerConfig{Timeout: writeTimeout})
 	if err != nil {

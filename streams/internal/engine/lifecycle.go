@@ -34,12 +34,13 @@ type assigned struct {
 	role   role
 	stores []*replica.Store // the stores of sub.Stores opened so far; all, once prepared
 
-	prepared bool
-	runner   *task.Task       // nil unless running
-	offsets  []gateway.Offset // last committed offsets, if active and prepared
-	rewound  bool             // no task has written any of the offsets, and a tool has set one
-	counted  task.Counters    // the part of runner's counters that is in the totals
-	used     time.Duration    // processing time, minus that of the task that has run least
+	prepared  bool
+	runner    *task.Task       // nil unless running
+	offsets   []gateway.Offset // last committed offsets, if active and prepared
+	rewound   bool             // no task has written any of the offsets, and a tool has set one
+	unstamped bool             // one of the offsets lacks a current stamp
+	counted   task.Counters    // the part of runner's counters that is in the totals
+	used      time.Duration    // processing time, minus that of the task that has run least
 
 	retry    backoff
 	retryAt  time.Time
@@ -164,7 +165,7 @@ func (e *Engine) start(t *assigned) (err error) {
 			return t.stores[slices.Index(t.sub.Stores, spec)].Store
 		},
 		OnFailure: e.logFailure, Warn: e.logger.warnLimited, Context: e.config.Context,
-		Limits: e.limitsOf(t), Routes: e.routesOf(t),
+		Limits: outputLimits{e}, Routes: e.routesOf(t),
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)

@@ -138,9 +138,6 @@ func (e *Engine) describeLimits(l *topicLimits) bool {
 // outputLimits implements task.Limits.
 type outputLimits struct{ *Engine }
 
-// limitsOf returns the limits for a task that starts.
-func (e *Engine) limitsOf(*assigned) task.Limits { return outputLimits{e} }
-
 // Rejects implements task.Limits.
 func (e outputLimits) Rejects(topic string) bool {
 	if !e.limits.rejected {

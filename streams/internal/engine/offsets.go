@@ -31,7 +31,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 		return err
 	}
 	stamps := make([]manifest.Stamp, len(inputs))
-	delete(d.unstamped, t.id)
+	t.unstamped = false
 	for i := range t.offsets {
 		t.offsets[i].Metadata, stamps[i] = manifest.CutStamp(t.offsets[i].Metadata)
 		if err := e.checkStamp(t, &t.offsets[i], stamps[i]); err != nil {
@@ -76,7 +76,7 @@ func (e *Engine) checkStamp(t *assigned, offset *gateway.Offset, stamp manifest.
 	}
 	found, recreated := stamp.Input(id)
 	if !found || recreated || otherHash || deployment < 0 {
-		e.deployment.unstamped[t.id] = true
+		t.unstamped = true
 	}
 	if recreated {
 		// Make sure that it is the offset that is outdated, and not the layout.
@@ -122,7 +122,7 @@ func (e *Engine) checkRejected(t *assigned) error {
 // stampOffsets is called when a task starts. Unless its offsets exist and name the current topics
 // and subtopology, it makes the task commit even if no input arrives.
 func (e *Engine) stampOffsets(t *assigned) {
-	if d := &e.deployment; d.unstamped[t.id] {
+	if d := &e.deployment; t.unstamped {
 		t.runner.Touch()
 		if at := e.gateway.Now().Add(settleDelayMin); !d.manifest.Settled() && at.Before(d.checkAt) {
 			d.settleDelay, d.checkAt = settleDelayMin, at

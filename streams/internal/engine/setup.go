@@ -32,8 +32,6 @@ type deployment struct {
 	rollback bool
 	peers    *peers // of the current assignment, or nil
 	deleted  int    // how many of the manifest's discarded topics this engine has deleted
-	// unstamped holds the tasks whose fetched offsets lack a current stamp.
-	unstamped map[TaskID]bool
 
 	settleDelay time.Duration
 	checkAt     time.Time
@@ -69,7 +67,6 @@ func (e *Engine) setUp() error {
 			"subtopologies that are unchanged; it rolls the application back once that version has stopped")
 	}
 	d.mode, d.manifest, d.stale = topics.Follow, d.log.Latest, false
-	d.unstamped = map[TaskID]bool{}
 	e.upstream = make([]upstreamCheck, len(e.config.Graph.Subtopologies))
 	e.maintenanceAt = now.Add(e.config.MaintenanceInterval)
 	return e.setLayout(set)

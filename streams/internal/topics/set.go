@@ -19,11 +19,8 @@ type Set struct {
 }
 
 // All returns the partitions of a topic.
-func (s *Set) All(topic string) (all []gateway.TopicPartition) {
-	for p := range s.Partitions[topic] {
-		all = append(all, gateway.TopicPartition{Topic: topic, Partition: p})
-	}
-	return all
+func (s *Set) All(topic string) []gateway.TopicPartition {
+	return gateway.Topic{Name: topic, Partitions: s.Partitions[topic]}.All()
 }
 
 // Recreated returns a topic of s that has another ID in next, or "".

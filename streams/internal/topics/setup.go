@@ -63,7 +63,8 @@ type run struct {
 
 // Run brings the cluster and the manifest in line with the topology, and returns its topics. A
 // missing source topic is a retriable error, and a change that would give wrong results wraps
-// manifest.ErrIncompatible. In both cases, Run has recorded and deleted nothing.
+// manifest.ErrIncompatible. Both are found before Run records or deletes anything, except for a
+// timeout of the wait for an empty group, which may follow a recorded discard.
 func (s Setup) Run() (*Set, error) {
 	r := &run{Setup: s}
 	for ; r.rounds < visibilityChecksMax; r.rounds++ {

@@ -61,8 +61,8 @@ func (l *joinLimits) fields() [6]*int64 {
 	}
 }
 
-// loadLimits sets j.limits at the start of a step. If the grace has been raised, it closes for good
-// what the previous grace had closed.
+// loadLimits sets j.limits at the start of a step. If the grace has been raised, it permanently
+// closes what the previous grace had closed.
 func (j *Join) loadLimits() {
 	j.limits = joinLimits{grace: j.spec.Grace}
 	data, _, found := j.store.Get(j.key.plain(spaceLimits))
