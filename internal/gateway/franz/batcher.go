@@ -2,7 +2,6 @@ package franz
 
 import (
 	"cmp"
-	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -47,7 +46,7 @@ func (g *Gateway) newBatcher(batching func(topic string) gateway.Batching) *batc
 		b.explicit = nil
 		return batchBytesMin
 	})
-	_ = kgo.ValidateOpts(slices.Concat([]kgo.Opt{unset}, g.options)...) // New has validated them
+	_ = validateOptions([]kgo.Opt{unset}, g.options) // New has validated them
 	return b
 }
 

@@ -97,7 +97,7 @@ func (g *Gateway) Sleep(d time.Duration) error {
 
 func (g *Gateway) newClient(overrides ...kgo.Opt) (*kgo.Client, error) {
 	common := []kgo.Opt{kgo.MaxVersions(versions()), kgo.WithContext(context.WithoutCancel(g.ctx))}
-	client, err := kgo.NewClient(slices.Concat(g.options, common, overrides)...)
+	client, err := clientWith(g.options, common, overrides)
 	if err != nil {
 		return nil, fmt.Errorf("client options: %w: %w", gateway.ErrInvalid, err)
 	}

@@ -119,7 +119,7 @@ func (q *quarantine) add(address string) {
 func (q *quarantine) probe(address string) {
 	ctx, cancel := context.WithTimeout(q.ctx, quarantineMax)
 	defer cancel()
-	client, err := kgo.NewClient(append(q.options, kgo.SeedBrokers(address), kgo.WithContext(ctx))...)
+	client, err := clientWith(q.options, []kgo.Opt{kgo.SeedBrokers(address), kgo.WithContext(ctx)})
 	if err != nil {
 		return
 	}
