@@ -59,8 +59,11 @@ func StartPostgres(settings ...string) (_ *PostgresServer, err error) {
 	return s, nil
 }
 
-// findPostgres returns the directory of the server's programs.
+// findPostgres returns the directory of the server's programs, which PGBIN may select.
 func findPostgres() (string, error) {
+	if dir := os.Getenv("PGBIN"); dir != "" {
+		return filepath.Abs(dir)
+	}
 	if path, err := exec.LookPath("initdb"); err == nil {
 		path, err = filepath.EvalSymlinks(path)
 		return filepath.Dir(path), err
