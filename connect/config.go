@@ -27,8 +27,10 @@ type Config struct {
 func NewConfig(settings []Setting, values map[string]string) (Config, error) {
 	c := Config{settings: settings, values: make(map[string]string, len(values))}
 	var problems []error
+	given := func(name string) bool { return strings.TrimSpace(values[name]) != "" }
+	givenAs := map[string]string{} // the name or alias that each value came from
 	for _, s := range settings {
-		if s.Required && !s.Prefix && strings.TrimSpace(values[s.Name]) == "" {
+		if s.Required && !s.Prefix && !given(s.Name) && !slices.ContainsFunc(s.Aliases, given) {
 			problems = append(problems, &SettingError{s.Name, "a value is required"})
 		}
 	}
@@ -38,13 +40,20 @@ func NewConfig(settings []Setting, values map[string]string) (Config, error) {
 			problems = append(problems, &SettingError{name, "unsupported setting; " + c.hint(name)})
 			continue
 		}
-		if s.Required && strings.TrimSpace(values[name]) == "" {
+		if s.Required && !given(name) {
 			continue
+		}
+		key := s.Name
+		if s.Prefix {
+			key = name
 		}
 		if value, err := s.normalize(values[name]); err != nil {
 			problems = append(problems, &SettingError{name, err.Error()})
+		} else if c.Has(key) && c.values[key] != value {
+			problems = append(problems, &SettingError{name,
+				"is the same setting as " + givenAs[key] + "; give both the same value"})
 		} else {
-			c.values[name] = value
+			c.values[key], givenAs[key] = value, name
 		}
 	}
 	return c, errors.Join(problems...)
@@ -53,7 +62,7 @@ func NewConfig(settings []Setting, values map[string]string) (Config, error) {
 // find returns the setting called name, or else the longest Prefix setting that matches name.
 func (c Config) find(name string) (best Setting, found bool) {
 	for _, s := range c.settings {
-		if s.Name == name {
+		if s.Name == name || slices.Contains(s.Aliases, name) {
 			return s, true
 		}
 		if s.Prefix && strings.HasPrefix(name, s.Name) && len(s.Name) >= len(best.Name) {
@@ -70,13 +79,21 @@ func (c Config) hint(unknown string) string {
 			return "did you mean " + s.Name + "?"
 		}
 	}
-	return "remove it"
+	return "look for its equivalent in the plugin's list of settings"
 }
 
 // Has reports whether the setting was given explicitly.
 func (c Config) Has(name string) bool {
 	_, has := c.values[name]
 	return has
+}
+
+// Ignored returns the sorted keys of the explicit settings that have no effect.
+func (c Config) Ignored() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.values)), func(name string) bool {
+		s, _ := c.find(name)
+		return !s.Ignored
+	})
 }
 
 // String returns a setting of any type as text.

@@ -41,11 +41,44 @@ func TestConfigErrorsNameTheSetting(t *testing.T) {
 		{"tls", "yes", "must be true or false"},
 		{"verbs", "GET,POST", "unsupported value; use one of: GET, PUT"},
 		{"wait_ms", "1", "unsupported setting; did you mean wait.ms?"},
-		{"something", "1", "unsupported setting; remove it"},
+		{"something", "1",
+			"unsupported setting; look for its equivalent in the plugin's list of settings"},
 	} {
 		_, err := connect.NewConfig(testSettings, map[string]string{"host": "h", c.name: c.value})
 		if want := c.name + ": " + c.want; fmt.Sprint(err) != want {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestCompatibilitySettings(t *testing.T) {
+	settings := []connect.Setting{
+		{Name: "prefix", Required: true, Aliases: []string{"server"}},
+		{Name: "license.", Prefix: true, Ignored: true},
+		{Name: "mask", Type: connect.Boolean, Default: "false", Unsupported: "use a transform"},
+	}
+	for given, want := range map[string]string{
+		"server=a":          "a []",
+		"server=a prefix=a": "a []",
+
+		"server=a prefix=b": "server: is the same setting as prefix; give both the same value",
+
+		"server=":                           "prefix: a value is required",
+		"prefix=a license.key=k mask=FALSE": "a [license.key]",
+		"prefix=a mask=true":                "mask: use a transform",
+	} {
+		values := map[string]string{}
+		for pair := range strings.FieldsSeq(given) {
+			name, value, _ := strings.Cut(pair, "=")
+			values[name] = value
+		}
+		c, err := connect.NewConfig(settings, values)
+		got := fmt.Sprint(c.String("prefix"), " ", c.Ignored())
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", given, got, want)
 		}
 	}
 }

@@ -48,6 +48,16 @@ type Setting struct {
 	// Prefix makes the setting stand for all keys that start with Name, such as "headers.".
 	Prefix bool
 	Doc    string
+
+	// Aliases are other names of the setting, such as those of older versions. Config knows the
+	// value by Name only. A Prefix setting has no aliases.
+	Aliases []string
+	// Ignored marks a setting that is accepted but has no effect, for the reason in Doc. The worker
+	// names all such settings in one notice. Use Values if only some values are harmless.
+	Ignored bool
+	// Unsupported is the error for any value other than Default and Values: why ignoring the setting
+	// would be wrong, and what to do instead.
+	Unsupported string
 }
 
 // SettingError is the reason why one setting is invalid.
@@ -62,6 +72,21 @@ func (e *SettingError) Error() string { return e.Name + ": " + e.Message }
 // normalize validates a value and returns its canonical form. Errors do not quote the value, since
 // it may come from a config provider.
 func (s Setting) normalize(value string) (string, error) {
+	if s.Unsupported == "" {
+		return s.parse(value)
+	}
+	s.Values = append(slices.Clip(s.Values), s.Default)
+	if s.Type == List {
+		s.Values = append(s.Values, splitList(s.Default)...)
+	}
+	value, err := s.parse(value)
+	if err != nil {
+		return "", errors.New(s.Unsupported)
+	}
+	return value, nil
+}
+
+func (s Setting) parse(value string) (string, error) {
 	trimmed := strings.TrimSpace(value)
 	switch s.Type {
 	case Boolean:

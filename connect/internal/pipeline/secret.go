@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"slices"
 	"strings"
 
 	"odradek/connect"
@@ -8,11 +9,11 @@ import (
 )
 
 // Secret reports whether the value of a setting must be hidden. That is the case if its type is
-// Password, or if its name suggests a secret and the plugin declares no setting of exactly that
+// Password, or if its name suggests a secret and the plugin implements no setting of exactly that
 // name.
 func Secret(plugin connect.Plugin, name string) bool {
 	s, _ := declaration(plugin.Settings, name)
-	if s.Name == name || s.Type == connect.Password {
+	if s.Name == name && !s.Ignored && s.Unsupported == "" || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}
 	return redact.SuggestsSecret(name)
@@ -22,7 +23,7 @@ func Secret(plugin connect.Plugin, name string) bool {
 // name.
 func declaration(settings []connect.Setting, name string) (best connect.Setting, found bool) {
 	for _, s := range settings {
-		if s.Name == name {
+		if s.Name == name || slices.Contains(s.Aliases, name) {
 			return s, true
 		}
 		if s.Prefix && strings.HasPrefix(name, s.Name) && len(s.Name) >= len(best.Name) {
