@@ -20,6 +20,11 @@ type Batch struct {
 	Offsets []SourceOffset
 	// Position, if set, describes where Records[i] came from, such as "app.log line 7".
 	Position func(i int) string
+	// Part, if set, names the part of the source that Records[i] came from, such as "file app.log".
+	// If the record cannot be converted or written, the worker closes the source and opens another
+	// with that part in Task.Suspended. It retries the part with a backoff, by reopening the source.
+	// Without a name, such a record fails the whole task.
+	Part func(i int) string
 }
 
 // SourceOffset is a position in one part of a source, such as a file. The values of both maps are

@@ -18,9 +18,25 @@ type Task struct {
 	Access       Access
 	// ClientOptions connect a client to the worker's cluster.
 	ClientOptions []kgo.Opt
+	// IsInternal, if set, reports whether a topic in that cluster stores the state of workers. The
+	// worker rejects records for such a topic, and a connector must not change it by other means.
+	IsInternal func(topic string) bool
+	// Deployment identifies the place where the connector's offsets are stored. It is opaque, stays
+	// the same across restarts and workers, and differs in another cluster. A running task with the
+	// same Deployment, Connector and Index is a predecessor that has been fenced. It is empty if
+	// unknown.
+	Deployment string
 
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset
+	// Suspended lists the parts that a source must not read, and whose offsets it must keep. See
+	// Batch.Part.
+	Suspended []string
+
+	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
+	// goroutine. A nil cause means that the part has recovered.
+	OnPart func(part string, cause error)
+	OnLoss func()
 
 	// Reject reports a record that a sink can never write. A nil result means that errors.tolerance
 	// allows the sink to skip the record, and that its dead letter, if any, is durable. Otherwise the

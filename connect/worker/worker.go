@@ -122,7 +122,8 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 func (w *Worker) newTask(p parsed, index, count int) connect.Task {
 	return connect.Task{Connector: p.Name, Index: index, Count: count, Config: p.Config,
 		Logger: p.scrubber.Logger(w.config.Logger.With("connector", p.Name, "task", index)),
-		Access: w.config.Access, ClientOptions: w.config.ClientOptions}
+		Access: w.config.Access, ClientOptions: w.config.ClientOptions,
+		IsInternal: w.config.isInternal}
 }
 
 func unlessStopped(ctx context.Context, err error) error {
