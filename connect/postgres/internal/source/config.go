@@ -1,9 +1,7 @@
 package source
 
 import (
-	"cmp"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,27 +12,18 @@ import (
 	"odradek/connect/postgres/internal/source/event"
 )
 
-const (
-	defaultHeartbeat   = 10 * time.Second
-	maxIdentifierBytes = 63
-)
-
-var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
-
 type config struct {
 	connection connection.Options
 	events     event.Options
 
-	slot, snapshotMode           string
-	publication, publicationMode string
-	explicitMode, viaRoot        bool
+	capture
 
 	schemas, tables, columns, messages filter
 	keys                               []keyRule
 	includeUnknown                     bool
 
-	batchRecords              int
-	statusInterval, heartbeat time.Duration
+	batchRecords   int
+	statusInterval time.Duration
 }
 
 // parser collects all problems of a configuration.
@@ -52,31 +41,20 @@ func (p *parser) require(ok bool, name, message string) {
 func parseConfig(values connect.Config) (config, error) {
 	p := &parser{Config: values}
 	c := config{
-		connection:      p.connection(),
-		events:          p.events(),
-		slot:            p.String("slot.name"),
-		snapshotMode:    p.String("snapshot.mode"),
-		publication:     p.String("publication.name"),
-		publicationMode: p.String("publication.autocreate.mode"),
-		explicitMode:    p.Has("publication.autocreate.mode"),
-		viaRoot:         p.Bool("publish.via.partition.root"),
-		schemas:         p.filter("schema"),
-		tables:          p.filter("table"),
-		columns:         p.filter("column"),
-		messages:        p.filter("message.prefix"),
-		keys:            p.keyRules(),
-		includeUnknown:  p.Bool("include.unknown.datatypes"),
-		batchRecords:    p.Int("max.batch.size"),
-		statusInterval:  p.Duration("status.update.interval.ms"),
-		heartbeat:       cmp.Or(p.Duration("heartbeat.interval.ms"), defaultHeartbeat),
+		connection:     p.connection(),
+		events:         p.events(),
+		capture:        p.capture(),
+		schemas:        p.filter("schema"),
+		tables:         p.filter("table"),
+		columns:        p.filter("column"),
+		messages:       p.filter("message.prefix"),
+		keys:           p.keyRules(),
+		includeUnknown: p.Bool("include.unknown.datatypes"),
+		batchRecords:   p.Int("max.batch.size"),
+		statusInterval: p.Duration("status.update.interval.ms"),
 	}
-	p.require(slotName.MatchString(c.slot), "slot.name",
-		"must be 1 to 63 lower-case letters, digits and underscores")
-	p.require(c.publication != "" && len(c.publication) <= maxIdentifierBytes &&
-		!strings.Contains(c.publication, "\x00"), "publication.name", "must be 1 to 63 bytes of text")
 	p.require(c.batchRecords > 0, "max.batch.size", "must be positive")
 	p.require(c.statusInterval > 0, "status.update.interval.ms", "must be positive")
-	p.require(c.heartbeat > 0, "heartbeat.interval.ms", "must not be negative")
 	return c, errors.Join(append(p.problems, c.connection.Validate())...)
 }
 

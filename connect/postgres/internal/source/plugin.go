@@ -12,7 +12,7 @@ func Plugin() connect.Plugin {
 	return connect.Plugin{
 		Name:    "postgres-source",
 		Aliases: []string{"io.debezium.connector.postgresql.PostgresConnector"},
-		Settings: slices.Concat(connectionSettings, captureSettings, eventSettings,
+		Settings: slices.Concat(connectionSettings, captureSettings, streamSettings, eventSettings,
 			filterSettings("schema", "schema names"),
 			filterSettings("table", "schema.table"),
 			filterSettings("column", "schema.table.column"),
@@ -39,23 +39,12 @@ var connectionSettings = []connect.Setting{
 	{Name: "database.sslkey", Doc: "A file with the client's unencrypted private key."},
 }
 
-var captureSettings = []connect.Setting{
+var streamSettings = []connect.Setting{
 	choice("plugin.name", "The logical decoding plug-in.", "pgoutput"),
-	{Name: "slot.name", Default: "debezium", Doc: "The replication slot, one per connector."},
-	choice("slot.drop.on.stop", "The slot is kept, because dropping it loses changes.", "false"),
-	{Name: "publication.name", Default: "dbz_publication", Doc: "The publication to read."},
-	choice("publication.autocreate.mode", "Which tables a missing publication is created for.",
-		"filtered", "all_tables", "no_tables", "disabled"),
-	{Name: "publish.via.partition.root", Type: connect.Boolean, Default: "false",
-		Doc: "Whether a new publication sends partitions under the name of their root table."},
-	choice("snapshot.mode", "When to read the existing rows.",
-		"initial", "initial_only", "always", "when_needed", "no_data", "never"),
 	{Name: "max.batch.size", Type: connect.Int, Default: "2048",
 		Doc: "The number of records that ends a batch."},
 	{Name: "status.update.interval.ms", Type: connect.Int, Default: "10000",
 		Doc: "The longest interval between status updates to the server."},
-	{Name: "heartbeat.interval.ms", Type: connect.Int, Default: "0",
-		Doc: "How often the slot advances while the captured tables are idle; 0 means 10 seconds."},
 }
 
 var eventSettings = []connect.Setting{
