@@ -1,0 +1,10 @@
+// Package exact defines the record header in which the PostgreSQL source sends what Debezium's
+// format loses, such as the months of an interval. The key and the value keep that format, so other
+// consumers are unaffected.
+//
+// The header is a JSON array of notes, each about one field. A note must never reveal or restore a
+// value that was masked, replaced or removed. Transforms therefore move and drop notes with their
+// fields, and a checksum invalidates a note whose field another program has changed.
+//
+// See docs/connectors/postgres-events.md.
+package exact

@@ -1,0 +1,59 @@
+package exact
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"odradek/connect"
+	"odradek/connect/data"
+)
+
+func TestNoteAppliesOnlyToTheValueSent(t *testing.T) {
+	decimals := &data.Schema{Type: data.TypeArray, Value: &data.Schema{Type: data.TypeBytes,
+		Name: data.DecimalName, Optional: true, Parameters: []data.Parameter{{Name: "scale", Value: "2"}}}}
+	for _, c := range []struct {
+		sent          data.Value
+		same, changed any
+	}{
+		{data.Value{Data: int32(7)}, int64(7), int64(0)},
+		{data.Value{Data: []byte{1}}, "AQ==", nil},
+		{data.Value{}, nil, int64(0)},
+		{data.Value{Schema: decimals, Data: []any{nil, []byte{110}}}, []any{nil, 1.1}, []any{}},
+		{data.Value{Schema: decimals, Data: []any{nil, []byte{110}}}, []any{nil, "bg=="}, nil},
+	} {
+		notes, err := Read(Notes{NewNote([]string{Value, "a"}, "t", `"x"`, c.sent)}.Write(nil))
+		n, _ := notes.Find(data.Value{Data: c.same}, Value, "a")
+		_, changed := notes.Find(data.Value{Data: c.changed}, Value, "a")
+		_, elsewhere := notes.Find(c.sent, Key, "a")
+		if err != nil || n.Text != `"x"` || n.Type != "t" || changed || elsewhere {
+			t.Errorf("%v: got %+v, %v, %v, %v", c.sent.Data, n, changed, elsewhere, err)
+		}
+	}
+}
+
+func TestUnchanged(t *testing.T) {
+	var notes Notes
+	for _, path := range [][]string{{Value, "absent"}, {Value, "set"}, {Value, "nested", "a"}} {
+		notes = append(notes, Note{Path: path, Unchanged: true})
+	}
+	notes, err := Read(notes.Write(nil))
+	got := notes.Unchanged(data.Value{Data: data.Map{{Key: "set", Value: "x"}}}, Value)
+	if err != nil || !slices.Equal(got, []string{"absent"}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add(`[{"path":["key","a"],"type":"bit","text":"01","crc":[1],"later":{}}]`)
+	f.Add(`[{"path":["value"],"unchanged":true},{}]`)
+	f.Fuzz(func(t *testing.T, text string) {
+		notes, _ := Read([]connect.Header{{Key: Header, Value: []byte(text)}})
+		notes.Unchanged(data.Value{}, Value)
+		first, err := Read(notes.Write(nil))
+		second, _ := Read(first.Write(nil))
+		if err != nil || len(first) != len(notes) || !reflect.DeepEqual(first, second) {
+			t.Errorf("%+v became %+v, %v", first, second, err)
+		}
+	})
+}

@@ -1,0 +1,98 @@
+package exact
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/connect"
+	"odradek/connect/internal/jsontext"
+)
+
+// Header is the name of the header.
+const Header = "__odradek.exact"
+
+func isHeader(h connect.Header) bool { return h.Key == Header }
+
+// Read returns a record's notes. Most records have none, and then it does not allocate.
+func Read(headers []connect.Header) (notes Notes, _ error) {
+	i := slices.IndexFunc(headers, isHeader)
+	if i < 0 {
+		return nil, nil
+	}
+	s := jsontext.Scanner{Text: string(headers[i].Value)}
+	for more := s.Open('[', ']'); more; more = s.Next(']') {
+		notes = append(notes, readNote(&s))
+	}
+	if s.End(); s.Err != nil {
+		return nil, fmt.Errorf("read the header %s: %w", Header, s.Err)
+	}
+	return notes, nil
+}
+
+func readNote(s *jsontext.Scanner) (n Note) {
+	for more := s.Open('{', '}'); more; more = s.Next('}') {
+		switch s.Key() {
+		case "path":
+			n.Path = make([]string, 0, 3)
+			for more := s.Open('[', ']'); more; more = s.Next(']') {
+				n.Path = append(n.Path, s.Quoted())
+			}
+		case "unchanged":
+			n.Unchanged = s.Skip() == "true"
+		case "type":
+			n.Type = s.Quoted()
+		case "text":
+			n.Text = s.Quoted()
+		case "crc":
+			for more := s.Open('[', ']'); more; more = s.Next(']') {
+				sum, err := strconv.ParseUint(s.Skip(), 10, 32)
+				if err != nil {
+					s.Fail(errors.New("a checksum is not a 32-bit integer"))
+				}
+				n.sums = append(n.sums, uint32(sum))
+			}
+		default:
+			s.Skip()
+		}
+	}
+	if len(n.Path) == 0 {
+		s.Fail(errors.New("a note has no path"))
+	}
+	return n
+}
+
+// Write returns a copy of headers in which notes replace any earlier ones.
+func (notes Notes) Write(headers []connect.Header) []connect.Header {
+	headers = append(make([]connect.Header, 0, len(headers)+1), headers...)
+	if headers = slices.DeleteFunc(headers, isHeader); len(notes) == 0 {
+		return headers
+	}
+	text := appendArray(make([]byte, 0, 96*len(notes)), notes, appendNote)
+	return append(headers, connect.Header{Key: Header, Value: text})
+}
+
+func appendNote(dst []byte, n Note) []byte {
+	dst = appendArray(append(dst, `{"path":`...), n.Path, jsontext.AppendString)
+	if n.Unchanged {
+		return append(dst, `,"unchanged":true}`...)
+	}
+	dst = jsontext.AppendString(append(dst, `,"type":`...), n.Type)
+	dst = jsontext.AppendString(append(dst, `,"text":`...), n.Text)
+	dst = appendArray(append(dst, `,"crc":`...), n.sums, func(dst []byte, sum uint32) []byte {
+		return strconv.AppendUint(dst, uint64(sum), 10)
+	})
+	return append(dst, '}')
+}
+
+func appendArray[T any](dst []byte, elements []T, appendElement func([]byte, T) []byte) []byte {
+	dst = append(dst, '[')
+	for i, element := range elements {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendElement(dst, element)
+	}
+	return append(dst, ']')
+}

@@ -1,0 +1,84 @@
+package exact
+
+import (
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+
+	"odradek/connect/data"
+)
+
+// The first element of a note's path.
+const (
+	Key    = "key"
+	Value  = "value"
+	OldKey = "__debezium.oldkey" // the header of that name
+	NewKey = "__debezium.newkey" // the header of that name
+)
+
+// Note describes one field of a record.
+type Note struct {
+	// Path locates the field, such as [value after duration].
+	Path []string
+	// Unchanged marks an unchanged TOAST value that the record omits. Such a note has only a Path.
+	Unchanged bool
+	// Type is the pg_type.typname of the column, or of its elements if it is an array.
+	Type string
+	// Text is the whole value in PostgreSQL's text format.
+	Text string
+
+	sums []uint32 // of the field as sent, in each format for decimals
+}
+
+// NewNote returns a note for a field whose value in the record is sent.
+func NewNote(path []string, typeName, text string, sent data.Value) Note {
+	n := Note{Path: path, Type: typeName, Text: text}
+	n.sums = []uint32{checksum(sent, data.JSONFormat{})}
+	if _, array := sent.Data.([]any); array {
+		n.sums = slices.Compact(append(n.sums, checksum(sent, data.JSONFormat{NumericDecimals: true})))
+	}
+	return n
+}
+
+// checksum is the same before and after the JSON converter, with or without schemas.
+func checksum(v data.Value, format data.JSONFormat) uint32 {
+	if v.Data == nil {
+		return 0
+	}
+	text, _ := format.Append(make([]byte, 0, 64), v) // an invalid value matches no note
+	if _, array := v.Data.([]any); array {
+		var elements any
+		if json.Unmarshal(text, &elements) == nil {
+			text, _ = json.Marshal(elements) // spells equal numbers alike, and cannot fail
+		}
+	}
+	return crc32.ChecksumIEEE(text)
+}
+
+// Notes are the notes of one record.
+type Notes []Note
+
+// Find returns the note with the text of the field at path, provided that the field's current value
+// v is the one that the source sent. v may be null, as for NaN. It is ignored for OldKey and NewKey.
+func (notes Notes) Find(v data.Value, path ...string) (Note, bool) {
+	for _, n := range notes {
+		if !n.Unchanged && slices.Equal(n.Path, path) && (path[0] == OldKey || path[0] == NewKey ||
+			slices.Contains(n.sums, checksum(v, data.JSONFormat{}))) {
+			return n, true
+		}
+	}
+	return Note{}, false
+}
+
+// Unchanged returns the names of the unchanged TOAST columns of the row at path. The row has no
+// such field, or a null one that a transform added.
+func (notes Notes) Unchanged(row data.Value, path ...string) (names []string) {
+	for _, n := range notes {
+		if last := len(n.Path) - 1; n.Unchanged && slices.Equal(n.Path[:last], path) {
+			if field, _ := row.Field(n.Path[last]); field.Data == nil {
+				names = append(names, n.Path[last])
+			}
+		}
+	}
+	return names
+}
