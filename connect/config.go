@@ -74,7 +74,7 @@ func (c Config) find(name string) (best Setting, found bool) {
 
 func (c Config) hint(unknown string) string {
 	for _, s := range c.settings {
-		if len(unknown) <= len(s.Name)+typoDistanceMax &&
+		if !s.Ignored && len(unknown) <= len(s.Name)+typoDistanceMax &&
 			editdistance.Between(unknown, s.Name) <= typoDistanceMax {
 			return "did you mean " + s.Name + "?"
 		}

@@ -1,7 +1,10 @@
 package worker
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -76,6 +79,19 @@ func (c *cluster) await(config *Config, attempt func() error) error {
 			return err
 		}
 	}
+}
+
+// deployment returns Task.Deployment. The offset topic's ID distinguishes clusters that share a
+// cluster ID. The group is included because only tasks of one group fence each other.
+func (c *cluster) deployment(ctx context.Context, config *Config) (id string, err error) {
+	err = c.await(config, func() error {
+		metadata, err := c.admin.Metadata(ctx, config.OffsetTopic)
+		topic := metadata.Topics[config.OffsetTopic]
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %x", metadata.Cluster, config.Group, topic.ID[:]))
+		id = hex.EncodeToString(sum[:8])
+		return gateway.Classify(cmp.Or(err, topic.Err))
+	})
+	return id, err
 }
 
 // checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a

@@ -91,6 +91,9 @@ func (w *Worker) takeOver(ctx context.Context, name string, spec herder.Spec) er
 		return err
 	}
 	defer c.close()
+	if w.deployment, err = c.deployment(ctx, &w.config); err != nil {
+		return err
+	}
 	return c.await(&w.config, func() error {
 		_, _, err := c.store.Put(name, control.Running,
 			func(map[string]string) (herder.Spec, error) { return spec, nil })

@@ -85,6 +85,13 @@ func (o operations) Validate(config map[string]string) []control.Problem {
 	return nil
 }
 
+func (o operations) Ignored(config map[string]string) []string {
+	if p, err := o.parse(config); err == nil {
+		return p.Ignored
+	}
+	return nil
+}
+
 func (o operations) Put(
 	ctx context.Context, name string, initial control.State, edit control.Edit,
 ) (control.Connector, bool, error) {

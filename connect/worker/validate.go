@@ -5,20 +5,18 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/connect/internal/secrets"
 )
 
 // Validate checks a connector's settings and resolves their references, but connects to nothing,
 // so config needs no ClientOptions. The error joins one error per problem, which is a
 // *connect.SettingError if it concerns a single setting.
 func Validate(config Config, settings map[string]string) error {
-	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
+	w, err := newOffline(config)
 	if err != nil {
 		return err
 	}
 	var all []error
-	offline := operations{Worker: &Worker{config: config, resolver: resolver}}
-	for _, p := range offline.Validate(settings) {
+	for _, p := range w.operations.Validate(settings) {
 		if p.Setting == "" {
 			all = append(all, errors.New(p.Message))
 		} else {
@@ -26,6 +24,15 @@ func Validate(config Config, settings map[string]string) error {
 		}
 	}
 	return errors.Join(all...)
+}
+
+// Ignored returns the sorted keys of the settings that have no effect, or nil if Validate fails.
+func Ignored(config Config, settings map[string]string) []string {
+	w, err := newOffline(config)
+	if err != nil {
+		return nil
+	}
+	return w.operations.Ignored(settings)
 }
 
 // Settings returns the settings of a connector.class, including those that the worker interprets.

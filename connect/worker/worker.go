@@ -12,6 +12,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/secrets"
 	"odradek/connect/internal/task"
+	"odradek/internal/connectapi"
 	"odradek/internal/gateway/franz"
 )
 
@@ -20,6 +21,10 @@ type Worker struct {
 	config     Config
 	resolver   *secrets.Resolver
 	operations control.Operations
+
+	// deployment is Task.Deployment. It is set before any task or operation runs.
+	deployment string
+	notices    sync.Map // the last notice about ignored settings, by connector
 
 	started atomic.Bool
 	member  atomic.Bool
@@ -35,6 +40,11 @@ func New(config Config) (*Worker, error) {
 	if err := config.check(); err != nil {
 		return nil, err
 	}
+	return newOffline(config)
+}
+
+// newOffline returns a worker that can validate connectors, even if config is incomplete.
+func newOffline(config Config) (*Worker, error) {
 	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
 	if err != nil {
 		return nil, err
@@ -56,6 +66,10 @@ func (w *Worker) Run(ctx context.Context) error {
 	defer cancel()
 	c, err := openCluster(ctx, &w.config)
 	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	if w.deployment, err = c.deployment(ctx, &w.config); err != nil {
+		c.close()
 		return unlessStopped(ctx, err)
 	}
 	release := func(idle chan *cluster) {
@@ -109,6 +123,9 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	if err != nil {
 		return err
 	}
+	if t.Index == 0 {
+		w.logIgnored(p)
+	}
 	return p.call(func() error {
 		return bridge.Run(ctx, task.Config{
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
@@ -119,11 +136,21 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	})
 }
 
+// logIgnored names the settings without effect, unless they are the same as at the last start.
+func (w *Worker) logIgnored(p parsed) {
+	notice := connectapi.IgnoredNotice(p.Ignored)
+	if notice == "" {
+		w.notices.Delete(p.Name)
+	} else if last, _ := w.notices.Swap(p.Name, notice); last != notice {
+		w.config.Logger.Info(notice, "connector", p.Name)
+	}
+}
+
 func (w *Worker) newTask(p parsed, index, count int) connect.Task {
 	return connect.Task{Connector: p.Name, Index: index, Count: count, Config: p.Config,
 		Logger: p.scrubber.Logger(w.config.Logger.With("connector", p.Name, "task", index)),
 		Access: w.config.Access, ClientOptions: w.config.ClientOptions,
-		IsInternal: w.config.isInternal}
+		IsInternal: w.config.isInternal, Deployment: w.deployment}
 }
 
 func unlessStopped(ctx context.Context, err error) error {

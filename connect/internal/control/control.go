@@ -16,6 +16,8 @@ type Operations interface {
 	Get(ctx context.Context, name string) (Connector, error)
 	// Validate returns the problems of a config, without secrets.
 	Validate(config map[string]string) []Problem
+	// Ignored returns the keys of a valid config that have no effect.
+	Ignored(config map[string]string) []string
 	// Put validates and stores the config that edit returns, atomically. edit receives a copy of
 	// the current config, or nil, and may be called again; Put returns its error. A new connector
 	// starts in the state initial, by default Running.

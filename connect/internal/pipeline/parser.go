@@ -22,6 +22,7 @@ type parser struct {
 	settings       []connect.Setting
 	problems       []error
 	reported       map[string]bool
+	effective      map[string]bool // for each claimed key, whether it has an effect
 	common, config connect.Config
 	pipeline       Pipeline
 }
@@ -41,12 +42,40 @@ func merge(layers ...map[string]string) map[string]string {
 	return merged
 }
 
+// withDefaults returns values merged into defaults. A value replaces the default of its setting
+// even if the two use different aliases.
+func withDefaults(plugin connect.Plugin, defaults, values map[string]string) map[string]string {
+	merged := merge(defaults, values)
+	if len(defaults) == 0 {
+		return merged
+	}
+	given := func(name string) bool { _, ok := values[name]; return ok }
+	plugin.Validate = nil
+	for _, s := range parse(plugin, merged).settings {
+		if names := append(s.Aliases, s.Name); slices.ContainsFunc(names, given) {
+			for _, name := range slices.DeleteFunc(names, given) {
+				delete(merged, name)
+			}
+		}
+	}
+	return merged
+}
+
+// ignored returns the sorted keys of explicit that have no effect.
+func (p *parser) ignored(explicit map[string]string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(explicit)), func(name string) bool {
+		effective, claimed := p.effective[name]
+		return effective || !claimed
+	})
+}
+
 func deletePrefix(values map[string]string, prefix string) {
 	maps.DeleteFunc(values, func(name, _ string) bool { return strings.HasPrefix(name, prefix) })
 }
 
 func parse(plugin connect.Plugin, values map[string]string) *parser {
-	p := &parser{values: values, unclaimed: maps.Clone(values), reported: map[string]bool{}}
+	p := &parser{values: values, unclaimed: maps.Clone(values), reported: map[string]bool{},
+		effective: map[string]bool{}}
 	role := sourceSettings
 	if plugin.OpenSink != nil {
 		role = sinkSettings
@@ -87,14 +116,18 @@ func (p *parser) configure(prefix string, settings []connect.Setting) (connect.C
 	own := map[string]string{}
 	for name, value := range p.values {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
-			if _, declared := declaration(settings, rest); declared {
+			if s, declared := declaration(settings, rest); declared {
 				own[rest] = value
+				p.effective[name] = p.effective[name] || !s.Ignored
 				delete(p.unclaimed, name)
 			}
 		}
 	}
 	for _, s := range settings {
-		s.Name = prefix + s.Name
+		s.Name, s.Aliases = prefix+s.Name, slices.Clone(s.Aliases)
+		for i := range s.Aliases {
+			s.Aliases[i] = prefix + s.Aliases[i]
+		}
 		p.settings = append(p.settings, s)
 	}
 	config, err := connect.NewConfig(settings, own)

@@ -13,10 +13,14 @@ import (
 // name.
 func Secret(plugin connect.Plugin, name string) bool {
 	s, _ := declaration(plugin.Settings, name)
-	if s.Name == name && !s.Ignored && s.Unsupported == "" || s.Type == connect.Password {
+	if s.Name == name && implemented(s) || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}
-	return redact.SuggestsSecret(name)
+	return redact.SuggestsSecret(name) || !implemented(s) && redact.MaySuggestSecret(name)
+}
+
+func implemented(s connect.Setting) bool {
+	return s.Name != "" && !s.Ignored && s.Unsupported == ""
 }
 
 // declaration returns the setting called name, or else the longest Prefix setting that matches

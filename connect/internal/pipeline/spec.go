@@ -26,6 +26,8 @@ type Spec struct {
 	Topics      []string
 	TopicsRegex string
 	Errors      Errors
+	// Ignored has the sorted keys of the connector's settings that have no effect.
+	Ignored []string
 
 	values map[string]string // with defaults
 }
@@ -41,10 +43,10 @@ type Errors struct {
 // Parse validates a configuration whose references have been resolved. The plugin's defaults take
 // precedence over the worker's. Use Problems to split the error by setting.
 func Parse(plugin connect.Plugin, values, workerDefaults map[string]string) (*Spec, error) {
-	p := parse(plugin, merge(workerDefaults, plugin.Defaults, values))
+	p := parse(plugin, withDefaults(plugin, merge(workerDefaults, plugin.Defaults), values))
 	c := p.common
 	spec := &Spec{Name: c.String("name"), Plugin: plugin, Config: p.config, Common: c,
-		Tasks: c.Int("tasks.max"), values: p.values}
+		Tasks: c.Int("tasks.max"), Ignored: p.ignored(values), values: p.values}
 	spec.Errors.Tolerate = c.String("errors.tolerance") == "all"
 	spec.Errors.Log = c.Bool("errors.log.enable")
 	p.checkRange("tasks.max", 1, maxTasks)
@@ -71,11 +73,20 @@ func Parse(plugin connect.Plugin, values, workerDefaults map[string]string) (*Sp
 func Settings(plugin connect.Plugin, values map[string]string) []connect.Setting {
 	settings := parse(plugin, merge(plugin.Defaults, values)).settings
 	for i, s := range settings {
-		if value, ok := plugin.Defaults[s.Name]; ok {
-			settings[i].Default = value
+		for _, name := range append(s.Aliases, s.Name) {
+			if value, ok := plugin.Defaults[name]; ok {
+				settings[i].Default = value
+			}
 		}
 	}
 	return settings
+}
+
+// Implemented returns the settings that are neither ignored nor unsupported.
+func Implemented(settings []connect.Setting) []connect.Setting {
+	return slices.DeleteFunc(slices.Clone(settings), func(s connect.Setting) bool {
+		return s.Ignored || s.Unsupported != "" && len(s.Values) == 0
+	})
 }
 
 // Problems splits an error by setting. An error without a setting is attributed to connector.class.

@@ -13,8 +13,9 @@ import (
 var testSink = connect.Plugin{Name: "test-sink",
 	Aliases: []string{"com.example.TableSinkConnector"},
 	Settings: []connect.Setting{
-		{Name: "batch.size", Type: connect.Int},
-		{Name: "pin", Type: connect.Password},
+		{Name: "batch.size", Type: connect.Int, Aliases: []string{"rows"}},
+		{Name: "ssl.passphrase", Ignored: true, Aliases: []string{"old"}},
+		{Name: "pin", Type: connect.Password, Aliases: []string{"code"}},
 		{Name: "token.url"},
 		{Name: "headers.", Prefix: true, Type: connect.Password},
 	},
@@ -112,9 +113,22 @@ func TestFind(t *testing.T) {
 
 func TestSecret(t *testing.T) {
 	for name, want := range map[string]bool{"pin": true, "headers.X": true, "db.Password": true,
+		"code": true, "ssl.passphrase": true, "key.converter.basic.auth.user.info": true,
 		"token.url": false, "topics": false} {
 		if Secret(testSink, name) != want {
 			t.Errorf("%s: want %t", name, want)
 		}
+	}
+}
+
+func TestAnAliasReplacesADefault(t *testing.T) {
+	plugin := testSink
+	plugin.Defaults = pairs("batch.size=1; ssl.passphrase=a")
+	spec, err := Parse(plugin, pairs("topics=t; rows=2; old=b"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if size := spec.Config.Int("batch.size"); size != 2 || strings.Join(spec.Ignored, " ") != "old" {
+		t.Errorf("batch.size is %d, and %v are ignored", size, spec.Ignored)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/connectapi"
 )
 
-// settingGroup is the only group of settings. Web consoles build their forms by group.
+// settingGroup is the group of all effective settings. Web consoles build their forms by group.
 const settingGroup = "Common"
 
 func (a *API) listPlugins(r *http.Request) (response, error) {
@@ -33,11 +33,11 @@ func (a *API) listPlugins(r *http.Request) (response, error) {
 func (a *API) getSettings(r *http.Request) (response, error) {
 	class := r.PathValue("class")
 	if plugin, err := pipeline.Find(a.Plugins, class); err == nil {
-		return ok(definitions(pipeline.Settings(plugin, nil))), nil
+		return ok(definitions(pipeline.Implemented(pipeline.Settings(plugin, nil)))), nil
 	}
 	for _, b := range pipeline.Builtins() {
 		if b.Class == class || strings.HasSuffix(b.Class, "."+class) {
-			return ok(definitions(b.Settings)), nil
+			return ok(definitions(pipeline.Implemented(b.Settings))), nil
 		}
 	}
 	return response{}, connectapi.Errorf(http.StatusNotFound, "Unknown plugin %s.", class)
@@ -46,9 +46,13 @@ func (a *API) getSettings(r *http.Request) (response, error) {
 func definitions(settings []connect.Setting) []connectapi.Setting {
 	all := make([]connectapi.Setting, len(settings))
 	for i, s := range settings {
+		s.Doc = connectapi.AppendList(s.Doc, "Aliases", s.Aliases)
 		all[i] = connectapi.Setting{Name: s.Name, Type: s.Type.String(), Required: s.Required,
 			Importance: "MEDIUM", Documentation: s.Doc, Group: new(settingGroup), Order: i + 1,
 			Width: "NONE", DisplayName: s.Name, Dependents: []string{}}
+		if s.Ignored {
+			all[i].Group = new(connectapi.IgnoredGroup)
+		}
 		if s.Required {
 			all[i].Importance = "HIGH"
 		}
@@ -92,7 +96,13 @@ func (a *API) validation(
 		name := cmp.Or(p.Setting, classSetting)
 		messages[name] = append(messages[name], p.Message)
 	}
-	settings, undeclared := pipeline.Settings(plugin, config), maps.Clone(messages)
+	settings := pipeline.Implemented(pipeline.Settings(plugin, config))
+	groups := []string{settingGroup}
+	for _, name := range a.Operations.Ignored(config) {
+		settings = append(settings, connect.Setting{Name: name, Ignored: true, Doc: "Has no effect."})
+		groups = []string{settingGroup, connectapi.IgnoredGroup}
+	}
+	undeclared := maps.Clone(messages)
 	for _, s := range settings {
 		delete(undeclared, s.Name)
 	}
@@ -102,13 +112,15 @@ func (a *API) validation(
 		delete(masked, name) // it may be a misspelled password setting
 	}
 	result := connectapi.Validation{Name: config[classSetting], ErrorCount: len(problems),
-		Groups: []string{settingGroup}}
+		Groups: groups}
 	for i, d := range definitions(settings) {
 		value := connectapi.SettingValue{Name: d.Name, Value: d.Default, Visible: true,
 			Recommended: append([]string{}, settings[i].Values...),
 			Errors:      append([]string{}, messages[d.Name]...)}
-		if text, given := masked[d.Name]; given {
-			value.Value = &text
+		for _, name := range append(settings[i].Aliases, d.Name) {
+			if text, given := masked[name]; given {
+				value.Value = &text
+			}
 		}
 		result.Configs = append(result.Configs, connectapi.ValidatedSetting{Definition: d, Value: value})
 	}

@@ -35,6 +35,14 @@ func SuggestsSecret(name string) bool {
 	return slices.ContainsFunc(secretWords, func(w string) bool { return strings.Contains(name, w) })
 }
 
+var foreignSecret = regexp.MustCompile(`(?i)passwd|passphrase|pwd|\bpass\b|user\.info|keyfile|` +
+	`webhook|(private|access|account|api|sas|license|encryption|customer)[._-]?key$|license$|` +
+	`connection[._]?string`)
+
+// MaySuggestSecret supplements SuggestsSecret with the names under which third-party plugins keep
+// secrets. Use it where the type of a setting is unknown or unreliable.
+func MaySuggestSecret(name string) bool { return foreignSecret.MatchString(name) }
+
 // Mask hides the whole value of a secret setting, and the credentials within any other value.
 // References to config providers remain visible.
 func Mask(name, value string, isSecret bool) string {

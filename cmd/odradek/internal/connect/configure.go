@@ -95,6 +95,8 @@ func eachFile(apply func(context.Context, *remote, definition) error) action {
 			} else if err != nil {
 				return err
 			}
+			validation, _ := r.Validate(ctx, d.Config) // on failure, the worker's log has the notice
+			printIgnored(r.console, d.file, validation.Ignored())
 		}
 		return nil
 	}

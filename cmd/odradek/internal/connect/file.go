@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/internal/connectapi"
 )
@@ -36,4 +37,11 @@ func readDefinitions(in io.Reader, paths []string) (all []definition, _ error) {
 		all = append(all, definition{request, file})
 	}
 	return all, nil
+}
+
+// printIgnored names the settings of a file that have no effect.
+func printIgnored(c *console.Console, file string, names []string) {
+	if len(names) > 0 {
+		fmt.Fprintf(c.Err, "%s: %s\n", file, connectapi.IgnoredNotice(names))
+	}
 }

@@ -24,9 +24,12 @@ With --url, list those of a worker instead, including its converters, transforms
 		Example: cmdline.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
 		Args:    cmdline.Args(0, 1, "a class"),
 	}
+	everything := command.Flags().Bool("all", false,
+		"also list the settings that this binary ignores\nor rejects, with the reasons")
 	return withRemote(c, command, func(ctx context.Context, r *remote, args []string) error {
-		classes, settings := builtinClasses, builtinSettings
-		if command.Flags().Changed("url") || c.Getenv(connection.ConnectURLVariable) != "" {
+		classes, settings := builtinClasses, builtins{*everything}.settings
+		hasURL := command.Flags().Changed("url") || c.Getenv(connection.ConnectURLVariable) != ""
+		if hasURL && !*everything {
 			classes, settings = r.Plugins, r.Settings
 		}
 		if len(args) == 0 {
@@ -64,15 +67,25 @@ func builtinClasses(context.Context) (all []connectapi.Plugin, _ error) {
 	return all, nil
 }
 
-func builtinSettings(_ context.Context, class string) (all []connectapi.Setting, _ error) {
+// builtins describes the plugins in the binary.
+type builtins struct{ withUnimplemented bool }
+
+func (b builtins) settings(_ context.Context, class string) (all []connectapi.Setting, _ error) {
 	settings, err := worker.Settings(builtinPlugins(), class)
 	for _, s := range settings {
 		if s.Prefix {
 			s.Name += "*"
 		}
-		if len(s.Values) > 0 {
-			s.Doc = strings.TrimSpace(s.Doc + " Values: " + strings.Join(s.Values, ", ") + ".")
+		switch unsupported := s.Unsupported != "" && len(s.Values) == 0; {
+		case (s.Ignored || unsupported) && !b.withUnimplemented:
+			continue
+		case unsupported:
+			s.Doc = "Unsupported: " + s.Unsupported + "."
+		case s.Ignored:
+			s.Doc = "Ignored. " + s.Doc
 		}
+		s.Doc = connectapi.AppendList(s.Doc, "Values", s.Values)
+		s.Doc = connectapi.AppendList(s.Doc, "Aliases", s.Aliases)
 		row := connectapi.Setting{Name: s.Name, Type: s.Type.String(), Required: s.Required,
 			Documentation: s.Doc}
 		if s.Default != "" {

@@ -56,6 +56,7 @@ and environment variable; with any --allow flag, they may use only what those fl
 			rows := &console.Table{Columns: []string{"connector", "class", "valid"}}
 			for _, d := range definitions {
 				rows.Add(d.Name, d.Config["connector.class"], true)
+				printIgnored(c, d.file, worker.Ignored(config, d.Config))
 			}
 			return c.Print(rows, *asJSON)
 		}

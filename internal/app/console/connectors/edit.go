@@ -25,6 +25,7 @@ type editor struct {
 	Name, Text, Revision string
 	Problems             []problem
 	Valid                bool
+	Notice               string // names the settings without effect
 
 	Class        string
 	Plugins      []connectapi.Plugin
@@ -103,6 +104,7 @@ func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err 
 		if err != nil {
 			return d, s.explain("validate the settings", err)
 		}
+		e.Notice = connectapi.IgnoredNotice(result.Ignored())
 		for _, c := range result.Configs {
 			for _, message := range c.Value.Errors {
 				e.Problems = append(e.Problems, problem{c.Value.Name, s.scrubber.Text(message)})

@@ -28,10 +28,6 @@ var (
 	// pluginSetting matches a setting that names a plugin, and captures the prefix of its settings.
 	pluginSetting = regexp.MustCompile(
 		`^(?:((?:transforms|predicates)\.[^.]+)\.type|((?:key|value|header)\.converter))$`)
-	// secretName matches names under which third-party plugins keep secrets without declaring the type
-	// PASSWORD. It supplements redact.SuggestsSecret.
-	secretName = regexp.MustCompile(`(?i)passwd|passphrase|pwd|\bpass\b|user\.info|keyfile|webhook|` +
-		`(private|access|account|api|sas|license|encryption)[._-]?key$|connection[._]?string`)
 	// secretValue matches values that embed a credential whose start or end is hard to find. Such a
 	// value is hidden entirely.
 	secretValue = regexp.MustCompile(`(?i)PRIVATE KEY-----|jdbc:oracle:\w+:[^@/]+/|\bbearer \S|` +
@@ -111,7 +107,7 @@ func (d declarations) isSecret(name, value string) bool {
 	// Exempt names that end in .url: a setting such as token.endpoint.url suggests a secret but holds
 	// only an address.
 	return redact.SuggestsSecret(name) && !strings.HasSuffix(name, ".url") ||
-		secretName.MatchString(name) || secretValue.MatchString(value) ||
+		redact.MaySuggestSecret(name) || secretValue.MatchString(value) ||
 		slices.ContainsFunc(d.unknown, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
