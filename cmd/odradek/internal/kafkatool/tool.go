@@ -31,14 +31,14 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 		fmt.Fprintf(c.Err, "%s: %v\n", tool, err)
 		return clierr.ExitUsage
 	}
+	adapted := *c
+	adapted.In = &newlineReader{in: c.In}
 	if line.columns != nil {
 		rows := &columnWriter{out: c.Out, columns: line.columns}
 		defer rows.flush()
-		tabs := *c
-		tabs.Out, tabs.OutTerminal = rows, false
-		c = &tabs
+		adapted.Out, adapted.OutTerminal = rows, false
 	}
-	return run(ctx, line.args, c)
+	return run(ctx, line.args, &adapted)
 }
 
 // kafkaToolLine is the odradek command line equivalent to a Kafka tool invocation.
