@@ -16,6 +16,13 @@ const (
 	mirrorName      = "mirror"
 	transactionName = "transaction"
 
+	// These workloads have no Java side. Each has the name of its connector.
+	fileSourceName   = "file-source"
+	fileSinkName     = "file-sink"
+	postgresSinkName = "postgres-sink"
+	httpSinkName     = "http-sink"
+	s3SinkName       = "s3-sink"
+
 	// The names of the two sides of a comparison: Odradek (Go) and Kafka Connect (Java). Each side's
 	// topics have its name as a prefix.
 	goSide   = "go"
@@ -34,7 +41,12 @@ type workload interface {
 
 func newWorkload(name string) workload {
 	return map[string]workload{changesName: new(changes), snapshotName: new(snapshot),
-		mirrorName: new(mirror), transactionName: new(transaction)}[name]
+		mirrorName: new(mirror), transactionName: new(transaction), fileSourceName: new(fileSource),
+		fileSinkName:     &sink{class: name, openTarget: (*sink).openFile},
+		postgresSinkName: &sink{class: name, openTarget: (*sink).openPostgres},
+		httpSinkName:     &sink{class: name, openTarget: (*sink).openHTTP},
+		s3SinkName:       &sink{class: name, openTarget: (*sink).openS3},
+	}[name]
 }
 
 // comparison holds the results of one workload's measured round.
@@ -56,12 +68,20 @@ func (r report) Markdown() string {
 	return table
 }
 
-// compareAll runs every workload. It continues after a failure, and reports the workloads that
+func (b *bench) compareAll(ctx context.Context) (measure.Report, error) {
+	if b.baseline != "" {
+		return runEach[regressions](ctx, b.workloads, b.compareBuilds)
+	}
+	return runEach[report](ctx, b.workloads, b.compare)
+}
+
+// runEach runs every workload. It continues after a failure, and reports the workloads that
 // succeeded.
-func (b *bench) compareAll(ctx context.Context) (_ measure.Report, failures error) {
-	var all report
-	for _, name := range b.workloads {
-		if c, err := b.compare(ctx, name); err == nil {
+func runEach[Rows ~[]Row, Row any](
+	ctx context.Context, workloads []string, run func(context.Context, string) (Row, error),
+) (all Rows, failures error) {
+	for _, name := range workloads {
+		if c, err := run(ctx, name); err == nil {
 			all = append(all, c)
 		} else if failures = errors.Join(failures, fmt.Errorf("%s: %w", name, err)); ctx.Err() != nil {
 			break
@@ -85,7 +105,8 @@ func (b *bench) compare(ctx context.Context, name string) (comparison, error) {
 			return c, err
 		}
 	}
-	c.Go, err = b.runSide(ctx, &c, &worker{side: goSide, broker: broker.Addrs()[0], dir: dir})
+	c.Go, err = b.runSide(ctx, &c,
+		&worker{side: goSide, binary: b.odradek, broker: broker.Addrs()[0], dir: dir})
 	return c, err
 }
 
@@ -105,13 +126,9 @@ func (b *bench) runSide(
 	}
 	phase := "warm-up"
 	round := func(records int64) (u measure.Usage, err error) {
-		want := newDigest()
-		if err := load.prepare(ctx, records, want); err != nil {
-			return u, fmt.Errorf("generate input: %w", err)
-		}
 		side := &measure.Contender[measure.Usage]{Name: w.side,
-			Turn: func(ctx context.Context) (measure.Usage, error) { return w.round(ctx, want) }}
-		label := fmt.Sprintf("%s, %s, %d records", c.Workload, phase, records)
+			Turn: func(ctx context.Context) (measure.Usage, error) { return turn(ctx, w, load, records) }}
+		label := roundLabel(c.Workload, phase, records)
 		if err := measure.Round(ctx, b.Progress, label, side); err != nil {
 			return u, err
 		}
@@ -129,4 +146,20 @@ func (b *bench) runSide(
 		return u, err
 	}
 	return round(c.Records)
+}
+
+func roundLabel(workload, phase string, records int64) string {
+	return fmt.Sprintf("%s, %s, %d records", workload, phase, records)
+}
+
+// turn generates input for a paused worker, and measures how it processes that.
+func turn(ctx context.Context, w *worker, load workload, records int64) (measure.Usage, error) {
+	want := newDigest()
+	if err := load.prepare(ctx, records, want); err != nil {
+		return measure.Usage{}, fmt.Errorf("generate input: %w", err)
+	}
+	if s, ok := load.(*sink); ok {
+		return s.round(ctx)
+	}
+	return w.round(ctx, want)
 }

@@ -4,6 +4,7 @@
 //
 //	go run ./cmd/connectbench --kafka-classpath 'kafka/libs/*' --debezium-classpath 'debezium/*'
 //
+// With --baseline, it compares two versions of odradek instead, and needs SeaweedFS but no Java.
 // It never reports a round whose output differs from the expected output.
 //
 // Read compare.go first. The methodology is described in docs/measurements.md.

@@ -18,6 +18,7 @@ type bench struct {
 	measure.Bench
 	workloads             []string
 	debeziumJars, odradek string
+	baseline              string
 	transactionRows       int64
 }
 
@@ -38,12 +39,20 @@ func (b *bench) parseFlags(args []string, stderr io.Writer) error {
 	f.StringVar(&b.debeziumJars, "debezium-classpath", "",
 		"class path with the jars of Debezium's PostgreSQL connector")
 	f.StringVar(&b.odradek, "odradek", "", "measure this `BINARY`, and do not build one")
+	f.StringVar(&b.baseline, "baseline", "",
+		"compare with another version's `BINARY` instead of Java, and add a workload per connector")
 	f.Int64Var(&b.transactionRows, "transaction-rows", 1_000_000, "rows in the large transaction")
 	switch err := b.Parse(f, args); {
 	case err != nil:
 		return err
 	case b.transactionRows <= 0:
 		return errors.New("--transaction-rows must be positive")
+	case b.baseline != "":
+		names = []string{changesName, snapshotName, mirrorName,
+			fileSourceName, fileSinkName, postgresSinkName, httpSinkName, s3SinkName}
+		if !f.Changed("workloads") {
+			b.workloads = names
+		}
 	case !b.GoOnly && b.ClassPath == "":
 		return errors.New("set --kafka-classpath, or pass --go-only")
 	case !b.GoOnly && b.debeziumJars == "" &&

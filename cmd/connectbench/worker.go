@@ -44,6 +44,7 @@ producer.batch.size=262144
 // worker is one side's Connect worker, and a consumer of its output.
 type worker struct {
 	side, broker, dir string
+	binary            string // of the Go side
 	address           string
 	process           *measure.Process
 	output            *kgo.Client
@@ -55,8 +56,9 @@ func (w *worker) start(ctx context.Context, b *bench) (err error) {
 	if w.address, err = loopback.FreeAddress(); err != nil {
 		return err
 	}
-	command, quit := []string{b.odradek, "connect", "worker", "--bootstrap", w.broker,
-		"--listen", w.address, "--session-timeout", "60s"}, syscall.SIGTERM
+	command, quit := []string{w.binary, "connect", "worker", "--bootstrap", w.broker,
+		"--listen", w.address, "--session-timeout", "60s",
+		"--allow-dir", w.dir, "--allow-host", "127.0.0.1"}, syscall.SIGTERM
 	if w.side == javaSide {
 		path := filepath.Join(w.dir, "worker.properties")
 		properties := fmt.Appendf(nil, javaProperties, w.broker, w.address)

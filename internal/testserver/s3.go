@@ -1,6 +1,7 @@
 package testserver
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -101,4 +102,24 @@ func (s *S3Server) probe(ctx context.Context) error {
 func (s *S3Server) Close() error {
 	s.process.Kill()
 	return os.RemoveAll(s.dir)
+}
+
+// ReadAll concatenates the objects of Bucket whose keys start with prefix, in key order.
+func (s *S3Server) ReadAll(ctx context.Context, prefix string) ([]byte, error) {
+	var all bytes.Buffer
+	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: true}
+	for info := range s.Client.ListObjectsIter(ctx, s.Bucket, options) {
+		if info.Err != nil {
+			return nil, info.Err
+		}
+		object, err := s.Client.GetObject(ctx, s.Bucket, info.Key, minio.GetObjectOptions{})
+		if err != nil {
+			return nil, err
+		}
+		_, err = all.ReadFrom(object)
+		if err = errors.Join(err, object.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return all.Bytes(), nil
 }
