@@ -1,0 +1,111 @@
+package upgrade
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+
+	"odradek/internal/base/loopback"
+	"odradek/internal/base/process"
+	"odradek/internal/connectapi"
+)
+
+const (
+	pollInterval = 200 * time.Millisecond
+	timeout      = 3 * time.Minute
+)
+
+var released, current = os.Getenv("RELEASED_BIN"), os.Getenv("ODRADEK_BIN")
+
+func TestRunsStoppedAndUpgraded(t *testing.T) { upgradeRuns(t, (*site).stop) }
+
+func TestRunsKilledAndUpgraded(t *testing.T) {
+	upgradeRuns(t, func(_ *site, p *process.Process) { p.Kill() })
+}
+
+// upgradeRuns starts the current version twice: the second start checks the identities that the
+// first one recorded.
+func upgradeRuns(t *testing.T, end func(*site, *process.Process)) {
+	s := newSite(t)
+	args := []string{"run"}
+	for name, config := range s.connectors() {
+		text, err := json.Marshal(map[string]any{"name": name, "config": config})
+		s.must(err)
+		path := filepath.Join(s.dir, name+".json")
+		s.must(os.WriteFile(path, text, 0o600))
+		args = append(args, path)
+	}
+	for _, binary := range []string{released, current, current} {
+		s.write()
+		p := s.start(binary, args...)
+		s.verify()
+		s.write()
+		s.verify()
+		s.write() // in flight when the process ends
+		end(s, p)
+	}
+}
+
+func TestWorkersUpgradedOneByOne(t *testing.T) {
+	s := newSite(t)
+	s.write()
+	a, api := s.startWorker(released, "a")
+	b, _ := s.startWorker(released, "b")
+	for name, config := range s.connectors() {
+		s.must(api.Put(t.Context(), name, config))
+	}
+	s.verify()
+
+	s.write()
+	s.stop(a)
+	_, api = s.startWorker(current, "a")
+	s.write()
+	s.verify()
+
+	s.write()
+	b.Kill()
+	s.startWorker(current, "b")
+	s.write()
+	s.verify()
+
+	connectors, err := api.Connectors(t.Context())
+	if err != nil || len(connectors) != len(s.connectors()) {
+		t.Errorf("the workers have the connectors %v: %v", connectors, err)
+	}
+}
+
+// start runs an `odradek connect` command, and prints its log if the test fails.
+func (s *site) start(binary string, args ...string) *process.Process {
+	command := exec.Command(binary, append([]string{"connect"}, args...)...)
+	command.Args = append(command.Args, "--bootstrap", s.local.Addr(1))
+	log := filepath.Join(s.t.TempDir(), "log")
+	p, err := process.Start(command, process.Options{LogPath: log})
+	s.must(err)
+	s.t.Cleanup(func() {
+		if p.Kill(); s.t.Failed() {
+			text, err := os.ReadFile(log)
+			s.t.Logf("%v (%v):\n%s", command, err, text)
+		}
+	})
+	return p
+}
+
+func (s *site) stop(p *process.Process) { s.must(p.Stop(syscall.SIGTERM, timeout)) }
+
+func (s *site) startWorker(binary, id string) (*process.Process, *connectapi.Client) {
+	address, err := loopback.FreeAddress()
+	s.must(err)
+	p := s.start(binary, "worker", "--id", id, "--listen", address,
+		"--allow-dir", s.dir, "--allow-host", "127.0.0.1")
+	api := &connectapi.Client{URL: "http://" + address}
+	s.must(p.Await(s.t.Context(), pollInterval, timeout, func(ctx context.Context) error {
+		_, err := api.Connectors(ctx)
+		return err
+	}))
+	return p, api
+}
