@@ -206,10 +206,12 @@ conformance: binary
 	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
 
 # Tests the connectors against real servers with the race detector, and runs each fault of their kill
-# test once. Needs PostgreSQL and SeaweedFS, which .ci/servers installs.
+# test once. Needs the system's PostgreSQL, PostgreSQL 18 and SeaweedFS, which .ci/servers installs.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
+	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
+		$(GO) test ./connect/postgres/... -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
@@ -232,11 +234,14 @@ console-bench: binary
 	$(NPM) run bench
 
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
-# A stream application is upgraded and downgraded first.
+# A stream application is upgraded and downgraded first, and each connector is upgraded.
 upgrade: binary
 	@tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive $(RELEASED) | tar -xC "$$tree" && \
 		$(GO) build -C "$$tree" -trimpath -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek && \
 		RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(CURDIR)/bin/odradek-released" \
+		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
 

@@ -59,10 +59,10 @@ func StartPostgres(settings ...string) (_ *PostgresServer, err error) {
 	return s, nil
 }
 
-// findPostgres returns the directory of the server's programs, which PGBIN may select.
+// findPostgres returns the directory of the server's programs: $PGBIN, if that is set.
 func findPostgres() (string, error) {
 	if dir := os.Getenv("PGBIN"); dir != "" {
-		return filepath.Abs(dir)
+		return filepath.EvalSymlinks(dir)
 	}
 	if path, err := exec.LookPath("initdb"); err == nil {
 		path, err = filepath.EvalSymlinks(path)
