@@ -18,7 +18,7 @@ var castSettings = []connect.Setting{replaceNull,
 		Doc: "Pairs of field:type, or one type for the whole value."},
 }
 
-func newCast(c connect.Config) (valueFunc, error) {
+func newCast(c connect.Config) (valueFunc, noteRule, error) {
 	var changes []change
 	specs := c.List("spec")
 	for _, spec := range specs {
@@ -31,17 +31,17 @@ func newCast(c connect.Config) (valueFunc, error) {
 			target--
 		}
 		if target == 0 || !named && len(specs) > 1 {
-			return nil, invalid("spec", "must be one type, or pairs of field:type; "+
+			return nil, nil, invalid("spec", "must be one type, or pairs of field:type; "+
 				"the types are int8, int16, int32, int64, float32, float64, boolean and string")
 		}
 		next := castChange(strings.TrimSpace(field), target)
 		if !named {
-			return unlessNull(changeWhole(next)), nil
+			return unlessNull(changeWhole(next)), dropNote, nil
 		}
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.field == next.field })
 		changes = append(changes, next)
 	}
-	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), nil
+	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), changedNotes(changes...), nil
 }
 
 func castChange(field string, target data.Type) change {

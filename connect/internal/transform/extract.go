@@ -14,7 +14,7 @@ var extractSettings = []connect.Setting{replaceNull,
 		Doc: "With V2, dots separate nested fields, and backticks quote a name with dots."},
 }
 
-func newExtractField(c connect.Config) (_ valueFunc, err error) {
+func newExtractField(c connect.Config) (_ valueFunc, _ noteRule, err error) {
 	path, defaults := []string{c.String("field")}, c.Bool(replaceNull.Name)
 	if c.String("field.syntax.version") == "V2" {
 		path, err = splitPath(path[0])
@@ -31,7 +31,7 @@ func newExtractField(c connect.Config) (_ valueFunc, err error) {
 			}
 		}
 		return v, nil
-	}, err
+	}, extractedNotes(path...), err
 }
 
 // pathStep matches a quoted or a plain name, and the dot after it.
@@ -55,10 +55,10 @@ var valueToKeySettings = []connect.Setting{replaceNull,
 
 func newValueToKey(c connect.Config) (Func, error) {
 	names, defaults := c.List("fields"), c.Bool(replaceNull.Name)
-	keySchema := cached(func(s *data.Schema) (*data.Schema, error) {
+	keySchema := cached(func(s recordSchemas) (*data.Schema, error) {
 		var fields []data.Field
 		for _, name := range names {
-			fields = append(fields, s.Fields[s.FieldIndex(name)])
+			fields = append(fields, s.keyField(name))
 		}
 		return withFields(&data.Schema{}, fields)
 	})
@@ -74,8 +74,9 @@ func newValueToKey(c connect.Config) (Func, error) {
 			}
 			values[i] = field.Data
 		}
+		defer copyNotesToKey(r, names)
 		if r.Value.Schema != nil {
-			schema, err := keySchema(r.Value.Schema)
+			schema, err := keySchema(recordSchemas{r.Key.Schema, r.Value.Schema})
 			r.Key = structValue(schema, values)
 			return true, err
 		}
@@ -86,4 +87,20 @@ func newValueToKey(c connect.Config) (Func, error) {
 		r.Key = data.Value{Data: key}
 		return true, nil
 	}, nil
+}
+
+type recordSchemas struct{ key, value *data.Schema }
+
+// keyField returns a field of the value for the new key. The PostgreSQL source has Debezium's
+// invented default of a serial in the key only. The new key keeps it, so that it has the same bytes
+// and partition as with Debezium.
+func (s recordSchemas) keyField(name string) data.Field {
+	field := s.value.Fields[s.value.FieldIndex(name)]
+	if old, _ := member(data.Value{Schema: s.key}, name, false); old.Schema != nil {
+		plain := *old.Schema
+		if plain.Default = nil; !plain.Optional && plain.Equal(field.Schema) {
+			field.Schema = old.Schema
+		}
+	}
+	return field
 }

@@ -17,7 +17,7 @@ var flattenSettings = []connect.Setting{
 	{Name: "delimiter", Default: ".", Doc: "Joins the names of nested fields."},
 }
 
-func newFlatten(c connect.Config) (valueFunc, error) {
+func newFlatten(c connect.Config) (valueFunc, noteRule, error) {
 	f := flattener{c.String("delimiter")}
 	flatSchema := cached(func(s *data.Schema) (*data.Schema, error) {
 		fields, err := f.fields(nil, "", s)
@@ -39,7 +39,7 @@ func newFlatten(c connect.Config) (valueFunc, error) {
 			return v, err
 		}
 		return structValue(schema, flatValues(make([]any, 0, len(schema.Fields)), v)), nil
-	}), nil
+	}), f.note, nil
 }
 
 type flattener struct {

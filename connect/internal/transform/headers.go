@@ -6,10 +6,20 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 func addHeader(r *connect.Record, key string, value []byte) {
 	r.Headers = append(slices.Clip(r.Headers), connect.Header{Key: key, Value: value})
+}
+
+func lastHeader(r *connect.Record, key string) ([]byte, bool) {
+	for _, h := range slices.Backward(r.Headers) {
+		if h.Key == key {
+			return h.Value, true
+		}
+	}
+	return nil, false
 }
 
 var insertHeaderSettings = []connect.Setting{
@@ -34,6 +44,7 @@ func newDropHeaders(c connect.Config) (Func, error) {
 	dropped := func(h connect.Header) bool { return slices.Contains(keys, h.Key) }
 	return func(r *connect.Record, _ int64) (bool, error) {
 		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), dropped)
+		followNotes(r, exact.Value, keepNote) // drops the notes of a dropped key header
 		return true, nil
 	}, nil
 }
@@ -45,13 +56,17 @@ var headerFromSettings = []connect.Setting{replaceNull,
 		Doc: "Whether to keep the fields (copy) or remove them (move)."},
 }
 
-func newHeaderFrom(c connect.Config) (valueFunc, error) {
+func newHeaderFrom(c connect.Config) (valueFunc, noteRule, error) {
 	fields, headers := c.List("fields"), c.List("headers")
 	if len(fields) != len(headers) {
-		return nil, invalid("headers", "must name one header for each of fields")
+		return nil, nil, invalid("headers", "must name one header for each of fields")
 	}
 	move, defaults := c.String("operation") == "move", c.Bool(replaceNull.Name)
-	remove := selection{exclude: fields, defaults: defaults}.compile()
+	rest := selection{defaults: defaults}
+	if move {
+		rest.exclude = fields
+	}
+	remove := rest.compile()
 	return func(v data.Value, r *connect.Record, _ int64) (data.Value, error) {
 		if err := requireObject(v); err != nil {
 			return v, err
@@ -67,5 +82,5 @@ func newHeaderFrom(c connect.Config) (valueFunc, error) {
 			return remove(v)
 		}
 		return v, nil
-	}, nil
+	}, rest.note, nil
 }

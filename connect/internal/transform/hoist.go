@@ -1,15 +1,18 @@
 package transform
 
 import (
+	"slices"
+
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 )
 
 var hoistSettings = []connect.Setting{
 	{Name: "field", Required: true, Doc: "The only field of the object that wraps the value."},
 }
 
-func newHoistField(c connect.Config) (valueFunc, error) {
+func newHoistField(c connect.Config) (valueFunc, noteRule, error) {
 	name := c.String("field")
 	wrapper := cached(func(s *data.Schema) (*data.Schema, error) {
 		return withFields(&data.Schema{}, []data.Field{{Name: name, Schema: s}})
@@ -20,5 +23,5 @@ func newHoistField(c connect.Config) (valueFunc, error) {
 		}
 		schema, err := wrapper(v.Schema)
 		return structValue(schema, []any{v.Data}), err
-	}, nil
+	}, func(n exact.Note) []string { return slices.Insert(n.Path, 1, name) }, nil
 }

@@ -38,7 +38,7 @@ type inserter struct {
 	schema   func(*data.Schema) (*data.Schema, error)
 }
 
-func newInsertField(c connect.Config) (valueFunc, error) {
+func newInsertField(c connect.Config) (valueFunc, noteRule, error) {
 	in := &inserter{static: c.String("static.value"), defaults: c.Bool(replaceNull.Name)}
 	for _, source := range insertable {
 		name, required := strings.CutSuffix(strings.TrimSuffix(c.String(source.setting), "?"), "!")
@@ -49,15 +49,15 @@ func newInsertField(c connect.Config) (valueFunc, error) {
 		}
 	}
 	if len(in.fields) == 0 {
-		return nil, invalid("static.field", "set this or another *.field setting")
+		return nil, nil, invalid("static.field", "set this or another *.field setting")
 	}
 	if c.Has("static.field") && !c.Has("static.value") {
-		return nil, invalid("static.value", "is required with static.field")
+		return nil, nil, invalid("static.value", "is required with static.field")
 	}
 	in.schema = cached(func(s *data.Schema) (*data.Schema, error) {
 		return withFields(s, slices.Concat(s.Fields, in.fields))
 	})
-	return in.apply, nil
+	return in.apply, keepNote, nil
 }
 
 func (in *inserter) apply(v data.Value, r *connect.Record, offset int64) (data.Value, error) {

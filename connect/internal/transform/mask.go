@@ -14,14 +14,14 @@ var maskSettings = []connect.Setting{replaceNull,
 	{Name: "replacement", Doc: "The new value of strings and numbers, instead of empty or zero."},
 }
 
-func newMaskField(c connect.Config) (valueFunc, error) {
+func newMaskField(c connect.Config) (valueFunc, noteRule, error) {
 	replacement := c.String("replacement")
 	var changes []change
 	for _, field := range c.List("fields") {
 		changes = append(changes, change{field: field,
 			value: func(v data.Value) (any, error) { return mask(v, replacement) }})
 	}
-	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), nil
+	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), changedNotes(changes...), nil
 }
 
 func mask(v data.Value, replacement string) (any, error) {

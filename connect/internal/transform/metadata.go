@@ -13,9 +13,9 @@ var metadataSettings = []connect.Setting{replaceNull,
 	{Name: "schema.version", Type: connect.Int, Doc: "The new version of the schema."},
 }
 
-func newSetSchemaMetadata(c connect.Config) (valueFunc, error) {
+func newSetSchemaMetadata(c connect.Config) (valueFunc, noteRule, error) {
 	if !c.Has("schema.name") && !c.Has("schema.version") {
-		return nil, invalid("schema.name", "set schema.name, schema.version or both")
+		return nil, nil, invalid("schema.name", "set schema.name, schema.version or both")
 	}
 	defaults := c.Bool(replaceNull.Name)
 	renamed := cached(func(s *data.Schema) (*data.Schema, error) {
@@ -36,5 +36,5 @@ func newSetSchemaMetadata(c connect.Config) (valueFunc, error) {
 			v = structValue(v.Schema, fieldValues(s, defaults, 0))
 		}
 		return v, err
-	}, nil
+	}, keepNote, nil
 }

@@ -16,17 +16,17 @@ var replaceSettings = []connect.Setting{replaceNull,
 	{Name: "renames", Type: connect.List, Doc: "Pairs of old:new field names."},
 }
 
-func newReplaceField(c connect.Config) (valueFunc, error) {
+func newReplaceField(c connect.Config) (valueFunc, noteRule, error) {
 	s := selection{include: c.List("include"), exclude: c.List("exclude"),
 		renames: map[string]string{}, defaults: c.Bool(replaceNull.Name)}
 	for _, pair := range c.List("renames") {
 		from, to, _ := strings.Cut(pair, ":")
 		if from == "" || to == "" || strings.Contains(to, ":") {
-			return nil, invalid("renames", "must be pairs of old:new")
+			return nil, nil, invalid("renames", "must be pairs of old:new")
 		}
 		s.renames[from] = to
 	}
-	return unlessNull(s.compile()), nil
+	return unlessNull(s.compile()), s.note, nil
 }
 
 // selection removes and renames fields.

@@ -38,22 +38,25 @@ type timestampConverter struct {
 	hasFormat bool
 }
 
-func newTimestampConverter(c connect.Config) (valueFunc, error) {
+func newTimestampConverter(c connect.Config) (valueFunc, noteRule, error) {
 	format, err := datepattern.Compile(c.String("format"))
 	if err != nil {
-		return nil, invalid("format", err.Error())
+		return nil, nil, invalid("format", err.Error())
 	}
 	t := timestampConverter{target: c.String("target.type"), format: format,
 		unit: unixUnits[c.String("unix.precision")], hasFormat: c.String("format") != ""}
 	if t.target == "string" && !t.hasFormat {
-		return nil, invalid("format", "is required for target.type=string")
+		return nil, nil, invalid("format", "is required for target.type=string")
 	}
 	conversion := change{c.String("field"), t.schema, t.value}
 	if conversion.field != "" {
-		return unlessNull(changeFields([]change{conversion}, c.Bool(replaceNull.Name))), nil
+		apply := changeFields([]change{conversion}, c.Bool(replaceNull.Name))
+		return unlessNull(apply), changedNotes(conversion), nil
 	}
 	whole := changeWhole(conversion)
-	return func(v data.Value, _ *connect.Record, _ int64) (data.Value, error) { return whole(v) }, nil
+	return func(v data.Value, _ *connect.Record, _ int64) (data.Value, error) {
+		return whole(v)
+	}, dropNote, nil
 }
 
 func (t timestampConverter) schema(s *data.Schema) (*data.Schema, error) {

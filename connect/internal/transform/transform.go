@@ -5,6 +5,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 )
 
 const kafkaPackage = "org.apache.kafka.connect.transforms."
@@ -52,20 +53,21 @@ type valueFunc func(v data.Value, r *connect.Record, offset int64) (data.Value, 
 
 // keyAndValue returns the classes name$Key and name$Value.
 func keyAndValue(name string, settings []connect.Setting,
-	build func(connect.Config) (valueFunc, error)) []Class {
-	class := func(suffix string, operand func(*connect.Record) *data.Value) Class {
+	build func(connect.Config) (valueFunc, noteRule, error)) []Class {
+	class := func(suffix, root string, operand func(*connect.Record) *data.Value) Class {
 		return Class{kafkaPackage + name + suffix, settings, func(c connect.Config) (Func, error) {
-			f, err := build(c)
+			f, rule, err := build(c)
 			return func(r *connect.Record, offset int64) (_ bool, err error) {
 				v := operand(r)
 				*v, err = f(*v, r, offset)
+				followNotes(r, root, rule)
 				return true, err
 			}, err
 		}}
 	}
 	return []Class{
-		class("$Key", func(r *connect.Record) *data.Value { return &r.Key }),
-		class("$Value", func(r *connect.Record) *data.Value { return &r.Value }),
+		class("$Key", exact.Key, func(r *connect.Record) *data.Value { return &r.Key }),
+		class("$Value", exact.Value, func(r *connect.Record) *data.Value { return &r.Value }),
 	}
 }
 

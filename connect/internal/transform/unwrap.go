@@ -10,6 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 const deletedField = "__deleted"
@@ -79,13 +80,15 @@ func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
 	if !isChangeEvent(event) {
 		return true, nil
 	}
-	row, _ := event.Field("after")
+	side := "after"
+	row, _ := event.Field(side)
 	deleted := row.Data == nil
 	if deleted {
 		if op, _ := event.Field("op"); u.dropDeletes || op.Data == "t" {
 			return false, nil
 		}
-		row, _ = event.Field("before")
+		side = "before"
+		row, _ = event.Field(side)
 	}
 	if err := u.annotate(r, row); err != nil {
 		return false, err
@@ -95,6 +98,7 @@ func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
 	} else {
 		r.Value, err = u.extend(event, row, deleted)
 	}
+	followNotes(r, exact.Value, extractedNotes(side))
 	return true, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 type object = map[string]any
@@ -39,6 +40,7 @@ func TestEventsEqualDebeziums(t *testing.T) {
 			for i := range min(len(got), len(lines)) {
 				want := h.parse(lines[i])
 				applyKnownDifferences(want)
+				delete(got[i], exact.Header)
 				if diff := cmp.Diff(maskVolatile(want), maskVolatile(got[i])); diff != "" {
 					t.Errorf("line %d: -Debezium +got:\n%s", i+1, diff)
 				}
@@ -126,6 +128,12 @@ func applyKnownDifferences(node any) {
 		o["snapshot"] = "false" // as Kafka's default converter writes it
 	case o["connector"] != nil:
 		o["txId"] = nil // a read-only snapshot has no transaction ID
+	case o["name"] == "db.public.defaults.Value":
+		for _, field := range o["fields"].([]any) {
+			if f := field.(object); f["field"] == "id" || f["field"] == "tstz" {
+				delete(f, "default") // Debezium invents a default for nextval() and now()
+			}
+		}
 	case o["type"] == "array":
 		o["items"].(object)["optional"] = true // an array of enums can contain NULL too
 	case o["optional"] == true && o["field"] != "snapshot":

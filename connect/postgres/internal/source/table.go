@@ -65,30 +65,7 @@ func (s *source) describe(
 	if key == nil {
 		key = defaultKey(columns)
 	}
-	described := make([]event.Column, len(columns))
-	for i, c := range columns {
-		inKey := slices.Contains(key, i)
-		inValue := s.columns.allows(name.String()+"."+c.Name, root.String()+"."+c.Name)
-		if !inKey && !inValue {
-			continue
-		}
-		dataType, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
-		if err != nil {
-			return nil, err
-		}
-		codec, known := s.events.Modes.Codec(dataType)
-		if !known && !inKey && !s.includeUnknown {
-			s.logger.Warn("omitting a column of an unknown type; set include.unknown.datatypes=true",
-				"table", name.String(), "column", c.Name, "type", dataType.Name)
-			continue
-		}
-		// A nullable column gets no default, because converters would replace its NULLs with it.
-		if codec.Schema.Optional = !c.NotNull; c.NotNull {
-			codec.Schema.Default = codec.Default(c.Default)
-		}
-		described[i] = event.Column{Codec: codec, Name: c.Name, InValue: inValue, Identity: c.Identity}
-	}
-	return event.NewTable(s.events.Prefix, name, described, key), nil
+	return s.newTable(ctx, name, root, columns, key)
 }
 
 // customKey returns the indexes of the columns that message.key.columns selects, if any.

@@ -57,7 +57,9 @@ func (m Modes) binary(parse func(string) ([]byte, error)) Codec {
 // bits decodes a bit string as a little-endian number without leading zeros.
 func bits(length int) Codec {
 	if length == 1 {
-		return newCodec(data.TypeBoolean, "", "0", func(s string) (any, error) { return s == "1", nil })
+		c := newCodec(data.TypeBoolean, "", "0", func(s string) (any, error) { return s == "1", nil })
+		c.Lossy = func(text string) bool { return text == "" }
+		return c
 	}
 	if length < 0 {
 		length = math.MaxInt32
@@ -71,6 +73,9 @@ func bits(length int) Codec {
 		return b, nil
 	})
 	c.Schema.Parameters = []data.Parameter{{Name: "length", Value: strconv.Itoa(length)}}
+	c.Lossy = func(text string) bool {
+		return strings.HasPrefix(text, "0") || len(text) != length && length != math.MaxInt32
+	}
 	return c
 }
 

@@ -30,6 +30,9 @@ type Codec struct {
 	Zero any
 	// Unavailable marks an unchanged TOAST value. It is nil if the type has no placeholder.
 	Unavailable any
+	// Lossy, if set, reports whether a value cannot be restored from the result of Decode. Rounding
+	// that the user chose with a mode does not count.
+	Lossy func(text string) bool
 
 	// computed is the value, as text, that Debezium reports as the column's default if the real
 	// default is a function call such as now().

@@ -4,6 +4,7 @@ import (
 	"encoding/asn1"
 	"math/big"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ func TestDecode(t *testing.T) {
 		{base("timestamp", -1), "294276-12-31 23:59:59", "9223372036854775807"},
 		{base("timetz", -1), "23:00:00-01:02:03", `"00:02:03Z"`},
 		{base("interval", -1), "PT-0.000001S", "-1"},
-		{base("interval", -1), "P178000000Y", errIntervalRange.Error()},
+		{base("interval", -1), "P178000000Y", "9223372036854775807"},
 		{base("int2", -1), "32768", errSyntax.Error()},
 	} {
 		codec, _ := Modes{}.Codec(c.dataType)
@@ -53,6 +54,35 @@ func TestDecode(t *testing.T) {
 	}
 }
 
+func TestLossy(t *testing.T) {
+	for _, c := range []struct {
+		timeMode    string
+		dataType    catalog.Type
+		lossy, kept string
+	}{
+		{"", base("interval", -1), "P1D|P-1MT1S|infinity|PT2562047788H", "PT0S|PT-100H1.5S"},
+		{"", base("varbit", -1), "0|01", "|10"},
+		{"", base("varbit", 3), "|1|011", "100"},
+		{"", base("varbit", 1), "", "0|1"},
+		{"", base("timetz", -1), "01:00:00+02|01:00:00+00:30|24:00:00+00", "01:00:00+00"},
+		{"", base("numeric", -1), "NaN|-Infinity|1.50", "100|1.5"},
+		{"", base("numeric", 5<<16|2+4), "NaN", "1.50"},
+		{"", base("timestamp", -1), "294276-01-01 00:00:00", "infinity|0044-03-15 00:00:00 BC"},
+		{"nanoseconds", base("timestamp", 0), "9999-01-01|2000-01-01 BC", "-infinity|2000-01-01"},
+		{"isostring", base("time", -1), "24:00:00", "00:24:00"},
+		{"", catalog.Type{Element: new(base("interval", -1))}, "{P1D,PT1S}|[0:0]={PT1S}", "{NULL,PT1S}"},
+	} {
+		codec, _ := Modes{Time: c.timeMode}.Codec(c.dataType)
+		for want, texts := range map[bool]string{true: c.lossy, false: c.kept} {
+			for text := range strings.SplitSeq(texts, "|") {
+				if codec.Lossy(text) != want {
+					t.Errorf("%s %q: lossy is %t", c.dataType.Name, text, !want)
+				}
+			}
+		}
+	}
+}
+
 func TestDefault(t *testing.T) {
 	for _, c := range [][3]string{
 		{"text", `'it''s'::character varying`, `"it's"`},
@@ -63,11 +93,17 @@ func TestDefault(t *testing.T) {
 		{"int4", "1.5", "null"},
 		{"float8", "(2)::double precision", "2.0"},
 		{"bool", "true", "true"},
-		{"date", "CURRENT_DATE", "0"},
-		{"uuid", "public.uuid_generate_v4()", `"00000000-0000-0000-0000-000000000000"`},
+		{"date", "CURRENT_DATE", "invented 0"},
+		{"interval", "'P1D'::interval", "invented 86400000000"},
+		{"uuid", "public.uuid_generate_v4()", `invented "00000000-0000-0000-0000-000000000000"`},
 	} {
 		codec, _ := Modes{}.Codec(base(c[0], -1))
-		if got := format(t, codec, codec.Default(c[1])); got != c[2] {
+		value, exact := codec.Default(c[1])
+		got := format(t, codec, value)
+		if value != nil && !exact {
+			got = "invented " + got
+		}
+		if got != c[2] {
 			t.Errorf("%s DEFAULT %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
@@ -105,7 +141,8 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, c := range codecs {
 			decoded, _ := c.Decode(text)
-			for _, value := range []any{decoded, c.Default(text), c.Zero, c.Unavailable} {
+			fallback, _ := c.Default("'" + text + "'")
+			for _, value := range []any{decoded, fallback, c.Zero, c.Unavailable} {
 				format(t, c, value)
 			}
 		}

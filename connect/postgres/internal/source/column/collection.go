@@ -13,6 +13,16 @@ func (m Modes) array(element Codec) Codec {
 	c := newCodec(data.TypeArray, "", "{}", func(text string) (any, error) {
 		return decodeArray(text, element.Decode)
 	})
+	c.Lossy = func(text string) bool {
+		lossy := strings.HasPrefix(text, "[") // the lower bound is not 1
+		if element.Lossy != nil {
+			_, _ = decodeArray(text, func(item string) (any, error) { // Decode reports any error
+				lossy = lossy || element.Lossy(item)
+				return nil, nil
+			})
+		}
+		return lossy
+	}
 	element.Schema.Optional = true
 	c.Schema.Value = &element.Schema
 	var codes []any

@@ -1,10 +1,10 @@
 package column
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"odradek/connect/data"
 )
@@ -12,16 +12,18 @@ import (
 // monthSeconds is a twelfth of 365.25 days.
 const monthSeconds = 2_629_800
 
-var errIntervalRange = errors.New(
-	"the interval exceeds 64 bits of microseconds; set interval.handling.mode=string")
-
 type interval struct{ years, months, days, hours, minutes, microseconds int64 }
 
 func (m Modes) interval() Codec {
 	if m.Interval == "string" {
 		return newCodec(data.TypeString, timePackage+"Interval", "PT0S", decodeIntervalString)
 	}
-	return newCodec(data.TypeInt64, timePackage+"MicroDuration", "PT0S", decodeMicroDuration)
+	c := newCodec(data.TypeInt64, timePackage+"MicroDuration", "PT0S", decodeMicroDuration)
+	c.Lossy = func(text string) bool {
+		const digitsNearOverflow = 10 // of the hours
+		return !strings.HasPrefix(text, "PT") || strings.Index(text, "H") >= len("PT")+digitsNearOverflow
+	}
+	return c
 }
 
 func decodeIntervalString(text string) (any, error) {
@@ -34,12 +36,16 @@ func decodeIntervalString(text string) (any, error) {
 		v.years, v.months, v.days, v.hours, v.minutes, seconds), err)
 }
 
+// decodeMicroDuration saturates at about 292,000 years.
 func decodeMicroDuration(text string) (any, error) {
 	const limit = math.MaxInt64/1_000_000 - 60
 	v, err := parseInterval(text)
 	seconds := (v.years*12+v.months)*monthSeconds + v.days*daySeconds + v.hours*3600 + v.minutes*60
-	if max(seconds, -seconds) > limit || text == "infinity" || text == "-infinity" {
-		return nil, errIntervalRange
+	switch {
+	case seconds > limit || text == "infinity":
+		return int64(math.MaxInt64), nil
+	case seconds < -limit || text == "-infinity":
+		return int64(math.MinInt64), nil
 	}
 	return checked(seconds*1e6+v.microseconds, err)
 }

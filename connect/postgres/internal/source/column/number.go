@@ -13,6 +13,8 @@ import (
 var nonFinite = map[string]string{
 	"NaN": "NAN", "Infinity": "POSITIVE_INFINITY", "-Infinity": "NEGATIVE_INFINITY"}
 
+func isNonFinite(text string) bool { return text == "NaN" || strings.HasSuffix(text, "Infinity") }
+
 var variableDecimalSchema = &data.Schema{
 	Type: data.TypeStruct, Name: "io.debezium.data.VariableScaleDecimal", Version: 1,
 	Doc: "Variable scaled decimal",
@@ -49,7 +51,11 @@ func (m Modes) numeric(modifier int) Codec {
 	case modifier < 0:
 		c = newCodec(data.TypeStruct, "", "0", decodeVariableDecimal)
 		c.Schema = *variableDecimalSchema
+		c.Lossy = func(text string) bool {
+			return isNonFinite(text) || strings.HasSuffix(text, "0") && strings.Contains(text, ".")
+		}
 	default:
+		c.Lossy = isNonFinite
 		c.Schema.Parameters = append(c.Schema.Parameters,
 			data.Parameter{Name: "connect.decimal.precision", Value: strconv.Itoa(precision)})
 	}
@@ -66,7 +72,7 @@ func (m Modes) decimal(scale int) Codec {
 		})
 	}
 	c := newCodec(data.TypeBytes, data.DecimalName, "0", func(text string) (any, error) {
-		if nonFinite[text] != "" {
+		if isNonFinite(text) {
 			return nil, nil
 		}
 		return checked(data.ParseDecimal(text, scale))
@@ -77,7 +83,7 @@ func (m Modes) decimal(scale int) Codec {
 
 // decodeVariableDecimal drops trailing zeros of the fraction, so equal numbers are equal keys.
 func decodeVariableDecimal(text string) (any, error) {
-	if nonFinite[text] != "" {
+	if isNonFinite(text) {
 		return nil, nil
 	}
 	_, fraction, _ := strings.Cut(text, ".")

@@ -50,7 +50,11 @@ func (m Modes) clock(precision int) Codec {
 	milliseconds := func(t time.Time) int32 { return int32(t.UnixMilli()) }
 	switch {
 	case m.Time == "isostring":
-		return temporal(timePackage+"IsoTime", midnight, parseClock, formatter(clockLayout))
+		c := temporal(timePackage+"IsoTime", midnight, parseClock, formatter(clockLayout))
+		c.Lossy = isEndOfDay
+		return c
+	case m.Time == "nanoseconds":
+		return temporal(timePackage+"NanoTime", midnight, parseClock, time.Time.UnixNano)
 	case m.Time == "connect":
 		return temporal(data.TimeName, midnight, parseClock, milliseconds)
 	case m.Time == "adaptive" && 0 <= precision && precision <= 3:
@@ -60,8 +64,12 @@ func (m Modes) clock(precision int) Codec {
 }
 
 func zonedClock() Codec {
-	return temporal(timePackage+"ZonedTime", midnight, parseClock, formatter(clockLayout))
+	c := temporal(timePackage+"ZonedTime", midnight, parseClock, formatter(clockLayout))
+	c.Lossy = func(text string) bool { return !strings.HasSuffix(text, "+00") || isEndOfDay(text) }
+	return c
 }
+
+func isEndOfDay(clock string) bool { return strings.HasPrefix(clock, "24") }
 
 func (m Modes) timestamp(precision int) Codec {
 	switch {
@@ -70,18 +78,37 @@ func (m Modes) timestamp(precision int) Codec {
 		return temporal(timePackage+"IsoTimestamp", epoch, parseTimestamp, format)
 	case m.Time == "connect":
 		return temporal(data.TimestampName, epoch, parseTimestamp, time.Time.UnixMilli)
-	case 0 <= precision && precision <= 3:
+	case m.Time == "nanoseconds":
+		return saturating("NanoTimestamp", time.Time.UnixNano,
+			time.Unix(0, math.MinInt64), time.Unix(0, math.MaxInt64))
+	case m.Time != "microseconds" && 0 <= precision && precision <= 3:
 		return temporal(timePackage+"Timestamp", epoch, parseTimestamp, time.Time.UnixMilli)
 	}
-	return temporal(timePackage+"MicroTimestamp", epoch, parseTimestamp, func(t time.Time) int64 {
+	return saturating("MicroTimestamp", time.Time.UnixMicro,
+		time.UnixMicro(math.MinInt64), time.UnixMicro(math.MaxInt64))
+}
+
+// saturating returns a codec for timestamps whose unit can count only from first to last.
+func saturating(name string, count func(time.Time) int64, first, last time.Time) Codec {
+	c := temporal(timePackage+name, epoch, parseTimestamp, func(t time.Time) int64 {
 		switch {
-		case t.After(time.UnixMicro(math.MaxInt64)):
+		case t.After(last):
 			return math.MaxInt64
-		case t.Equal(minTimestamp):
+		case t.Before(first):
 			return math.MinInt64
 		}
-		return t.UnixMicro()
+		return count(t)
 	})
+	firstYear, lastYear := int64(first.Year()), int64(last.Year())
+	c.Lossy = func(text string) bool {
+		s := scanner{rest: text}
+		year := s.number()
+		if strings.HasSuffix(text, "BC") {
+			year = 1 - year
+		}
+		return !s.failed && (year <= firstYear || year >= lastYear)
+	}
+	return c
 }
 
 func zonedTimestamp(precision int) Codec {

@@ -49,6 +49,7 @@ type Builder struct {
 
 	lsns        []replication.LSN // lsns[i] is the LSN of Records[i]
 	appearances []byte            // per column of the current change: declared, nullable or omitted
+	losses      []loss            // of the current change
 	values      arena[any]
 	structs     arena[data.Struct]
 }
@@ -103,6 +104,7 @@ func (b *Builder) start(lsn replication.LSN, columns int) {
 		b.now = instantOf(time.Now())
 	}
 	b.appearances = append(b.appearances[:0], make([]byte, columns)...)
+	b.losses = b.losses[:0]
 	if lsn == b.lsn && b.sequence != nil {
 		return
 	}

@@ -3,6 +3,7 @@ package event
 import (
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -30,7 +31,7 @@ func (b *Builder) Read(t *Table, cells []replication.Cell, lsn replication.LSN, 
 	b.start(lsn, len(t.Columns))
 	row, err := b.decode(t, cells, false)
 	if err == nil {
-		b.add(t.Topic, b.key(t, row), b.envelope(t, "r", markers[m], nil, row), b.headers)
+		b.addEvent(t, "r", markers[m], nil, row, b.headers)
 	}
 	return err
 }
@@ -54,20 +55,19 @@ func (b *Builder) Change(t *Table, m *replication.Message) error {
 		}
 		b.delete(t, row, b.headers)
 	case m.Kind == replication.Truncate && !b.Skipped.Truncate:
-		b.add(t.Topic, data.Value{}, b.envelope(t, "t", streamed, nil, nil), b.headers)
+		b.addEvent(t, "t", streamed, nil, nil, b.headers)
 	}
 	return nil
 }
 
 func (b *Builder) create(t *Table, row []any, headers []connect.Header) {
-	b.add(t.Topic, b.key(t, row), b.envelope(t, "c", streamed, nil, row), headers)
+	b.addEvent(t, "c", streamed, nil, row, headers)
 }
 
 func (b *Builder) delete(t *Table, row []any, headers []connect.Header) {
-	key := b.key(t, row)
-	b.add(t.Topic, key, b.envelope(t, "d", streamed, row, nil), headers)
+	b.addEvent(t, "d", streamed, row, nil, headers)
 	if b.Tombstones {
-		b.add(t.Topic, key, data.Value{}, headers)
+		b.add(t.Topic, b.key(t, row), data.Value{}, b.withNotes(headers, t, rows{oldKey: true}))
 	}
 }
 
@@ -88,14 +88,14 @@ func (b *Builder) update(t *Table, m *replication.Message) error {
 		}
 	}
 	if !b.RemovalsOnly {
-		b.add(t.Topic, b.key(t, after), b.envelope(t, "u", streamed, before, after), b.headers)
+		b.addEvent(t, "u", streamed, before, after, b.headers)
 	}
 	return nil
 }
 
 func (b *Builder) changeKey(t *Table, before, after []any) {
-	withNew := b.keyHeaders("__debezium.newkey", b.key(t, after))
-	withOld := b.keyHeaders("__debezium.oldkey", b.key(t, before))
+	withNew := b.keyHeaders(exact.NewKey, b.key(t, after))
+	withOld := b.keyHeaders(exact.OldKey, b.key(t, before))
 	if b.RemovalsOnly {
 		withNew = b.headers // omit the new-key header, since no create event follows
 	}
@@ -105,6 +105,14 @@ func (b *Builder) changeKey(t *Table, before, after []any) {
 	if !b.Skipped.Create && !b.RemovalsOnly {
 		b.create(t, after, withOld)
 	}
+}
+
+func (b *Builder) addEvent(t *Table, op, marker any, before, after []any, h []connect.Header) {
+	keyed, has := after, rows{before: before != nil, after: after != nil, oldKey: after == nil}
+	if has.oldKey {
+		keyed = before
+	}
+	b.add(t.Topic, b.key(t, keyed), b.envelope(t, op, marker, before, after), b.withNotes(h, t, has))
 }
 
 // Message adds the record for a call of pg_logical_emit_message.

@@ -26,19 +26,16 @@ func (b *Builder) decode(t *Table, cells []replication.Cell, old bool) (_ []any,
 				return nil, fmt.Errorf("decode column %s.%s at LSN %s: %w; "+
 					"column.exclude.list can skip the column", t.Name, c.Name, b.lsn, err)
 			}
-			if values[i] == nil && !c.warned {
-				c.warned = true
-				b.Logger.Warn("NaN or infinity is sent as null; set decimal.handling.mode=string",
-					"table", t.Name.String(), "column", c.Name)
+			if c.Lossy != nil && c.Lossy(cell.Text) {
+				b.lose(t, loss{column: i, old: old, text: cell.Text, sent: values[i]})
 			}
 		case cell.Kind == replication.Unchanged:
 			if values[i] = c.Unavailable; values[i] == nil {
 				b.appearances[i] = omitted
+				b.losses = append(b.losses, loss{column: i, old: old, unchanged: true})
 			}
 		case old && !c.Identity && !c.Schema.Optional:
-			if values[i] = c.Schema.Default; values[i] == nil {
-				values[i] = c.Zero
-			}
+			values[i] = c.Zero
 		}
 		if values[i] == nil && !c.Schema.Optional {
 			b.appearances[i] = max(b.appearances[i], nullable)
@@ -58,10 +55,16 @@ func fillUnchanged(m *replication.Message) {
 
 // keyChanged reports whether an update changed the key. A key column counts as changed only if both
 // its text and its decoded value differ. Neither comparison suffices alone: a decoded NaN differs
-// from itself, and 1.0 differs from 1.00 as text.
+// from itself, and 1.0 differs from 1.00 as text. Only the text counts if decoding merges
+// different values, such as the bit strings 1 and 01, or NaN and infinity.
 func (t *Table) keyChanged(m *replication.Message, before, after []any) bool {
 	for _, i := range t.key {
-		if t.Columns[i].Identity && m.Old[i] != m.New[i] && !reflect.DeepEqual(before[i], after[i]) {
+		c := &t.Columns[i]
+		if !c.Identity || m.Old[i] == m.New[i] {
+			continue
+		}
+		merges := c.Lossy != nil && (c.Type != "numeric" || before[i] == nil)
+		if merges || !reflect.DeepEqual(before[i], after[i]) {
 			return true
 		}
 	}

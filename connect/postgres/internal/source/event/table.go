@@ -27,8 +27,12 @@ func TopicName(name string) string { return illegalInTopic.ReplaceAllString(name
 type Column struct {
 	column.Codec
 	Name     string
-	InValue  bool // false if excluded or needed only for the key
-	Identity bool // included in the old row of an update or delete
+	Type     string // the name of the column's type, or of its elements' type
+	InValue  bool   // false if excluded or needed only for the key
+	Identity bool   // included in the old row of an update or delete
+	// KeyDefault is the default in the key's schema. It is Debezium's even if that is invented, as
+	// for a serial, because the bytes of a key and its schema select the partition.
+	KeyDefault any
 
 	warned bool
 }
@@ -71,7 +75,11 @@ func (t *Table) layout(appearances []byte) *layout {
 		row: optional(*structSchema(t.Topic+".Value", 0)),
 	}
 	for _, i := range t.key {
-		l.key.Fields = append(l.key.Fields, fieldOf(i))
+		f := fieldOf(i)
+		if f.Schema = new(*f.Schema); appearances[i] == declared {
+			f.Schema.Default = t.Columns[i].KeyDefault
+		}
+		l.key.Fields = append(l.key.Fields, f)
 	}
 	for i, c := range t.Columns {
 		if c.InValue && appearances[i] != omitted {

@@ -1,0 +1,95 @@
+package transform
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/exact"
+)
+
+// apply runs transforms that are written as "Class name=value name=value; Class".
+func apply(t *testing.T, r *connect.Record, chain string) {
+	t.Helper()
+	for step := range strings.SplitSeq(chain, ";") {
+		words, values := strings.Fields(step), map[string]string{}
+		for _, setting := range words[1:] {
+			name, value, _ := strings.Cut(setting, "=")
+			values[name] = value
+		}
+		class := Classes[slices.IndexFunc(Classes,
+			func(c Class) bool { return strings.HasSuffix(c.Name, "."+words[0]) })]
+		config, err := connect.NewConfig(class.Settings, values)
+		var f Func
+		if err == nil {
+			f, err = class.New(config)
+		}
+		if err == nil {
+			_, err = f(r, 0)
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", step, err)
+		}
+	}
+}
+
+func object(pairs ...any) (m data.Map) {
+	for pair := range slices.Chunk(pairs, 2) {
+		m = append(m, data.Entry{Key: pair[0], Value: pair[1]})
+	}
+	return m
+}
+
+func TestNotesFollowTheirFields(t *testing.T) {
+	// Masking changes neither i nor n, so only the rules can remove their notes.
+	zero := data.Value{Data: int64(0)}
+	row := object("i", zero.Data, "n", nil)
+	record := connect.Record{Key: data.Value{Data: object("k", zero.Data)},
+		Value: data.Value{Data: object("op", "u", "source", nil, "before", row, "after", row)},
+		Headers: exact.Notes{
+			exact.NewNote([]string{"key", "k"}, "", "", zero),
+			exact.NewNote([]string{"value", "before", "i"}, "", "", zero),
+			exact.NewNote([]string{"value", "after", "i"}, "", "", zero),
+			exact.NewNote([]string{"value", "after", "n"}, "", "", data.Value{}),
+			{Path: []string{"value", "after", "u"}, Unchanged: true},
+		}.Write(nil)}
+	const unwrap = "ExtractNewRecordState;"
+	for _, c := range [][2]string{
+		{"Flatten$Value", "key/k before.i after.i after.n after.u"},
+		{"ExtractField$Value field=before; ExtractField$Key field=k", "key i"},
+		{"ReplaceField$Value exclude=after; MaskField$Key fields=k", "before/i"},
+		{unwrap + "MaskField$Value fields=i,n,u", "key/k u"},
+		{unwrap + "Cast$Value spec=i:int32", "key/k n u"},
+		{unwrap + "TimestampConverter$Value field=i target.type=unix", "key/k n u"},
+		{unwrap + "ReplaceField$Value renames=i:n,n:i,u:v", "key/k n i v"},
+		{unwrap + "ReplaceField$Value include=n", "key/k n"},
+		{unwrap + "InsertField$Value static.field=i static.value=x", "key/k n u"},
+		{unwrap + "HeaderFrom$Value fields=n,u headers=a,b operation=move", "key/k i"},
+		{unwrap + "HoistField$Value field=w", "key/k w/i w/n w/u"},
+		{unwrap + "ValueToKey fields=i", "i n u key/i"},
+	} {
+		r := record
+		apply(t, &r, c[0])
+		notes, err := exact.Read(r.Headers)
+		var got []string
+		for _, n := range notes {
+			got = append(got, strings.TrimPrefix(strings.Join(n.Path, "/"), "value/"))
+		}
+		if err != nil || strings.Join(got, " ") != c[1] {
+			t.Errorf("%s: got %v, %v, want %s", c[0], got, err, c[1])
+		}
+	}
+}
+
+func TestValueToKeyKeepsTheDefaultOfTheOldKey(t *testing.T) {
+	row := func(fallback any) data.Value {
+		id := data.Field{Name: "id", Schema: &data.Schema{Type: data.TypeInt32, Default: fallback}}
+		return structValue(&data.Schema{Type: data.TypeStruct, Fields: []data.Field{id}}, []any{int32(1)})
+	}
+	r := connect.Record{Key: row(int32(0)), Value: row(nil)}
+	if apply(t, &r, "ValueToKey fields=id"); !r.Key.Schema.Equal(row(int32(0)).Schema) {
+		t.Errorf("got %+v", r.Key.Schema.Fields[0].Schema)
+	}
+}
