@@ -49,6 +49,10 @@ type Task struct {
 	// have been reassigned. Use it to record an intent before a side effect. If Commit fails, the sink
 	// must return the error; the next sink learns from Resume whether the commit took effect.
 	Commit func([]SinkOffset) error
+	// KeepAlive, if set, restarts the timeout of the sink's running method. It returns an error if
+	// the assignment is about to end. The sink should then Commit its progress and return that error,
+	// which is not a failure.
+	KeepAlive func() error
 }
 
 // Offset returns the committed offset of a source partition, or nil.

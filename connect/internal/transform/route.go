@@ -23,7 +23,7 @@ func newRegexRouter(c connect.Config) (Func, error) {
 		return nil, invalid("regex", "not an RE2 regular expression: "+reason)
 	}
 	regex := regexp.MustCompile(c.String("regex"))
-	template, err := replacementTemplate(c.String("replacement"), regex)
+	template, err := ReplacementTemplate(c.String("replacement"), regex)
 	route := cached(func(topic string) (string, error) {
 		if !whole.Matches(topic) {
 			return topic, nil
@@ -40,9 +40,9 @@ func newRegexRouter(c connect.Config) (Func, error) {
 
 var replacementToken = regexp.MustCompile(`\\.?|\$(\d+|\{\w+\})?`)
 
-// replacementTemplate translates Java's replacement syntax into a template for Regexp.Expand. They
+// ReplacementTemplate translates Java's replacement syntax into a template for Regexp.Expand. They
 // differ: Java reads $1_a as group 1 followed by "_a", and Go as a group named "1_a".
-func replacementTemplate(text string, regex *regexp.Regexp) (template string, err error) {
+func ReplacementTemplate(text string, regex *regexp.Regexp) (template string, err error) {
 	template = replacementToken.ReplaceAllStringFunc(text, func(token string) string {
 		rest := token[1:]
 		if token[0] == '\\' && rest != "" {
