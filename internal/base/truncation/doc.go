@@ -1,7 +1,5 @@
 // Package truncation interprets the log truncations that franz-go's consumer reports.
 //
-// After a leader change, the consumer validates its offset against the leader epoch of the last
-// record that it returned. Transaction markers and aborted records advance the offset but not that
-// epoch. If those markers or records belong to a later epoch, validation reports kgo.ErrDataLoss
-// for an intact log, and the consumer continues from the end of the older epoch.
+// Transaction markers and aborted records advance the consumer's offset without being returned. If
+// a log loses only those, the consumer reports kgo.ErrDataLoss although its caller is unaffected.
 package truncation

@@ -13,7 +13,10 @@ import (
 	"odradek/node/nodetest"
 )
 
-func TestOtherErrorsAreNotHarmless(t *testing.T) {
+func TestHarmless(t *testing.T) {
+	if !truncation.Harmless(&kgo.ErrDataLoss{ConsumedTo: 12, ResetTo: 10}, 10) {
+		t.Error("the loss of offsets that were never returned is reported as harmful")
+	}
 	for name, err := range map[string]error{
 		"no error":                  nil,
 		"an error code":             kerr.OffsetOutOfRange,
@@ -26,7 +29,7 @@ func TestOtherErrorsAreNotHarmless(t *testing.T) {
 	}
 }
 
-func TestAbortedTransactionInALaterEpoch(t *testing.T) {
+func TestAbortedTransactionInALaterEpochIsNoTruncation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("t", 1))
@@ -62,15 +65,14 @@ func TestAbortedTransactionInALaterEpoch(t *testing.T) {
 	must(consumer.PollFetches(ctx).Err())
 
 	cluster.Stop(cluster.Leader("t", 0))
-	if err := consumer.PollFetches(ctx).Err(); !truncation.Harmless(err, 1) {
-		t.Fatalf("after the leader change: got %v, want a harmless truncation", err)
-	}
 	must(connect().ProduceSync(ctx, kgo.StringRecord("second")).FirstErr())
 	var records []*kgo.Record
 	for len(records) == 0 && ctx.Err() == nil {
-		records = consumer.PollFetches(ctx).Records()
+		fetches := consumer.PollFetches(ctx)
+		must(fetches.Err())
+		records = fetches.Records()
 	}
 	if len(records) != 1 || string(records[0].Value) != "second" {
-		t.Errorf("after the truncation: got %v, want only the second record", records)
+		t.Errorf("after the leader change: got %v, want only the second record", records)
 	}
 }

@@ -88,7 +88,7 @@ func producerOptions(config gateway.ProducerConfig, version2 bool) []kgo.Opt {
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MaxBufferedRecords(sendRecordsMax),
 		kgo.MaxBufferedBytes(0),
-		kgo.RecordDeliveryTimeout(0),      // disabled: kgo measures it from the record's timestamp
+		kgo.RecordDeliveryTimeout(0),      // disabled: the send buffer has its own timeout
 		kgo.RequestRetries(math.MaxInt32), // each request's context deadline limits the retries
 		kgo.StopProducerOnDataLossDetected(),
 	}

@@ -78,6 +78,9 @@ func (b *sendBuffer) send(p gateway.TopicPartition, r *gateway.Record) {
 	c.records = c.records[:len(c.records)+1]
 	out := &c.records[len(c.records)-1]
 	out.Topic, out.Partition, out.Timestamp = p.Topic, p.Partition, time.UnixMilli(r.Timestamp)
+	if out.Timestamp.IsZero() { // the year 1, which kgo would replace with the current time
+		out.Timestamp = out.Timestamp.Add(time.Nanosecond)
+	}
 	out.Key, out.Value, out.Headers = c.copy(r.Key), c.copy(r.Value), out.Headers[:0]
 	for _, h := range r.Headers {
 		out.Headers = append(out.Headers, kgo.RecordHeader{Key: h.Key, Value: c.copy(h.Value)})
