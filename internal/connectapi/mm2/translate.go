@@ -1,0 +1,176 @@
+package mm2
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// clustersMax bounds the flows, of which there is one for each ordered pair of clusters.
+const clustersMax = 64
+
+// Plan is a translated file.
+type Plan struct {
+	Flows []Flow
+	// Unused lists the file's keys that have no effect, in order.
+	Unused []string
+}
+
+// Flow holds the connectors that run in the cluster Target for the cluster Source. A flow that is
+// not enabled has only a heartbeat connector.
+type Flow struct {
+	Source, Target string
+	// Client holds the Java client properties that connect to Target.
+	Client map[string]string
+	// Connectors have names that are unique in the Plan, and depend only on the aliases and on the
+	// target's group.id.
+	Connectors []map[string]string
+}
+
+// Recognize reports whether properties configure a dedicated MirrorMaker.
+func Recognize(values map[string]string) bool {
+	for key := range values {
+		if key == "clusters" || strings.Contains(key, "->") && values["connector.class"] == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// Translate returns the flows of a file, in the order of its clusters.
+func Translate(values map[string]string) (Plan, error) {
+	f := file{values: values, unused: maps.Clone(values)}
+	var aliases []string
+	for alias := range strings.SplitSeq(f.get("clusters"), ",") {
+		if alias = strings.TrimSpace(alias); alias != "" && !slices.Contains(aliases, alias) {
+			aliases = append(aliases, alias)
+		}
+	}
+	if len(aliases) < 2 || len(aliases) > clustersMax {
+		return Plan{}, fmt.Errorf("clusters must list 2 to %d aliases, separated by commas", clustersMax)
+	}
+	var plan Plan
+	for _, source := range aliases {
+		for _, target := range aliases {
+			if source == target {
+				continue
+			}
+			if flow := f.flow(source, target); len(flow.Connectors) > 0 {
+				plan.Flows = append(plan.Flows, flow)
+			}
+		}
+	}
+	if f.err != nil {
+		return Plan{}, f.err
+	} else if !f.copies {
+		return Plan{}, fmt.Errorf("no flow is enabled; add a line such as %s->%s.enabled=true",
+			aliases[0], aliases[1])
+	}
+	plan.Unused = slices.Sorted(maps.Keys(f.unused))
+	return plan, nil
+}
+
+// file is the state of a translation.
+type file struct {
+	values, unused map[string]string
+	copies         bool  // a flow is enabled
+	err            error // the first problem
+}
+
+func (f *file) flow(source, target string) Flow {
+	flow, prefix := Flow{Source: source, Target: target}, source+"->"+target+"."
+	heartbeats := f.flag(prefix+"emit.heartbeats.enabled", f.flag("emit.heartbeats.enabled", true))
+	// Without heartbeats, MirrorMaker starts a flow only if the flow itself is enabled.
+	enabled := f.flag(prefix+"enabled", heartbeats && f.flag("enabled", false))
+	var kinds []string
+	if enabled {
+		kinds, f.copies = []string{"Source", "Checkpoint"}, true
+	}
+	if heartbeats {
+		kinds = append(kinds, "Heartbeat")
+	}
+	for _, kind := range kinds {
+		config := f.connector(source, target, kind)
+		config["connector.class"] = "org.apache.kafka.connect.mirror.Mirror" + kind + "Connector"
+		config["name"] = strings.Join([]string{
+			cmp.Or(f.get(target+".group.id"), "mm2"), source, target, strings.ToLower(kind)}, "-")
+		flow.Client, flow.Connectors = f.connection(target, "producer."), append(flow.Connectors, config)
+	}
+	return flow
+}
+
+// connector collects a connector's settings, in increasing order of precedence.
+func (f *file) connector(source, target, kind string) map[string]string {
+	config := map[string]string{"source.cluster.alias": source, "target.cluster.alias": target}
+	add := func(prefix string, values map[string]string) {
+		for key, value := range values {
+			config[prefix+key] = value
+		}
+	}
+	if kind == "Source" {
+		config["mirrormaker.group.id"] = cmp.Or(f.get(target+".group.id"), source+"-mm2")
+		config["mirrormaker.offsets.topics"] = cmp.Or(f.get("offset.storage.topic"),
+			f.get(target+".offset.storage.topic"), "mm2-offsets."+source+".internal")
+	}
+	add("", f.under(target+".", converterKey))
+	add("", f.under("", converterKey))
+	add("", f.under("", connectorKey))
+	add("source.cluster.", f.under(source+".", aliasKey))
+	add("target.cluster.", f.under(target+".", aliasKey))
+	add("producer.override.", f.under(target+".producer.", producerKey))
+	if kind != "Heartbeat" {
+		connection := f.connection(source, "consumer.")
+		add("source.cluster.", connection)
+		add("source.consumer.", connection)
+		add("source.consumer.", f.under(source+".consumer.", anyKey))
+	}
+	add("", f.under(source+"->"+target+".", anyKey))
+	delete(config, "enabled")
+	for _, list := range []string{"topics", "groups", "config.properties"} {
+		if _, replaced := config[list+".exclude"]; replaced {
+			delete(config, list+".blacklist")
+		}
+	}
+	return config
+}
+
+// connection returns the properties with which one kind of client connects to a cluster.
+func (f *file) connection(alias, client string) map[string]string {
+	values := f.under("", connectionKey)
+	maps.Copy(values, f.under(alias+".", connectionKey))
+	maps.Copy(values, f.under(alias+"."+client, connectionKey))
+	if strings.TrimSpace(values["bootstrap.servers"]) == "" {
+		f.err = cmp.Or(f.err, fmt.Errorf("%s.bootstrap.servers is required, because clusters lists %q",
+			alias, alias))
+	}
+	return values
+}
+
+// under returns the properties whose keys consist of prefix and a match, without the prefix.
+func (f *file) under(prefix string, pattern *regexp.Regexp) map[string]string {
+	values := map[string]string{}
+	for key, value := range f.values {
+		if rest, ok := strings.CutPrefix(key, prefix); ok && pattern.MatchString(rest) {
+			values[rest] = value
+			delete(f.unused, key)
+		}
+	}
+	return values
+}
+
+func (f *file) get(key string) string {
+	delete(f.unused, key)
+	return strings.TrimSpace(f.values[key])
+}
+
+func (f *file) flag(key string, fallback bool) bool {
+	value := strings.ToLower(f.get(key))
+	if value != "" && value != "true" && value != "false" {
+		f.err = cmp.Or(f.err, errors.New(key+" must be true or false, without quotes or a comment"))
+	}
+	return value == "true" || value == "" && fallback
+}
