@@ -65,6 +65,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("sslmode must be one of %s", strings.Join(SSLModes(), ", "))
 	case (o.SSLCert == "") != (o.SSLKey == ""):
 		return errors.New("sslcert and sslkey must be set together")
+	case o.SSLRootCert == systemRoots && o.SSLMode != "verify-full" && o.SSLMode != "disable":
+		return errors.New("sslrootcert=system requires sslmode verify-full")
 	case o.SSLMode == "verify-ca" && o.SSLRootCert == "":
 		return errors.New("sslmode verify-ca requires sslrootcert; " +
 			"use verify-full with the system's certificate authorities")

@@ -4,11 +4,13 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"net"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/connect"
 	"odradek/internal/testserver"
@@ -34,7 +36,8 @@ func TestEnvironmentHasNoEffect(t *testing.T) {
 	o := Options{Host: "db.invalid", Port: 1, Database: "d", User: "u"}
 	c, err := o.config(connect.Access{})
 	must(t, err)
-	if c.Host != o.Host || c.User != "u" || c.Password != "" || c.TLSConfig.Certificates != nil {
+	if c.Host != o.Host || c.User != "u" || c.Password != "" ||
+		c.TLSConfig.GetClientCertificate != nil {
 		t.Errorf("got %+v", c)
 	}
 	for name, value := range c.RuntimeParams {
@@ -81,6 +84,39 @@ func TestTLS(t *testing.T) {
 	expect("disable", "", "ssl=false")
 	expect("verify-full", root, "ssl=true")
 	expect("verify-full", "", "x509")
+	expect("verify-full", "system", "x509")
+	expect("require", "system", "requires sslmode verify-full")
 	expect("verify-full", outside, "--allow-dir")
 	expect("verify-ca", root, "ssl=true")
+}
+
+func TestHostNamesMatchAsInLibpq(t *testing.T) {
+	for _, c := range []struct {
+		host, common, dns, address string
+		want                       bool
+	}{
+		{"db.test", "DB.test", "", "", true},
+		{"db.test", "other.test", "", "", false},
+		{"db.test", "*.test", "", "127.0.0.1", true},
+		{"a.db.test", "*.test", "", "", false},
+		{"db.test", "db.test", "other.test", "", false},
+		{"127.0.0.1", "127.0.0.1", "db.test", "", true},
+		{"127.0.0.1", "", "127.0.0.1", "", true},
+		{"127.0.0.1", "127.0.0.1", "", "127.0.0.2", false},
+	} {
+		certificate := &x509.Certificate{Raw: []byte{0}, DNSNames: strings.Fields(c.dns),
+			NotAfter: time.Now().AddDate(1, 0, 0)}
+		if certificate.Subject.CommonName = c.common; c.address != "" {
+			certificate.IPAddresses = []net.IP{net.ParseIP(c.address)}
+		}
+		roots, chain := x509.NewCertPool(), []*x509.Certificate{certificate}
+		o := Options{Host: c.host, SSLMode: "verify-full"}
+		if o.verify(chain, roots) == nil {
+			t.Errorf("%+v: accepted an untrusted certificate", c)
+		}
+		roots.AddCert(certificate)
+		if err := o.verify(chain, roots); (err == nil) != c.want {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
 }
