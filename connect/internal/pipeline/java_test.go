@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,7 +15,13 @@ import (
 )
 
 func TestJavaTranscript(t *testing.T) {
-	text, err := os.ReadFile("testdata/java.txt")
+	for _, name := range []string{"java.txt", "java-2.7.txt"} {
+		t.Run(name, func(t *testing.T) { checkTranscript(t, "testdata/"+name) })
+	}
+}
+
+func checkTranscript(t *testing.T, path string) {
+	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +38,11 @@ func TestJavaTranscript(t *testing.T) {
 			if !differs {
 				want = strings.TrimPrefix(lines[i+1], "java ")
 			}
-			got := replay(t, use, cmp.Or(inputs[rest], rest))
+			input := rest
+			if name, argument, _ := strings.Cut(rest, " "); inputs[name] != "" {
+				input = strings.ReplaceAll(inputs[name], "@", argument)
+			}
+			got := replay(t, use, input)
 			if sortMembers(got) != sortMembers(want) {
 				t.Errorf("line %d: %s: %s\n got %s\nwant %s", i+1, use, rest, got, want)
 			}
@@ -57,6 +66,9 @@ func transcriptConfig(use, input string) map[string]string {
 	values := pairs("topics=t; key.converter=String; value.converter.replace.null.with.default=false")
 	values["value.converter.schemas.enable"] = fmt.Sprint(strings.Contains(input, `"payload"`))
 	class, settings, _ := strings.Cut(use, "; ")
+	if strings.Contains(class, "Logical") {
+		values["key.converter"] = "Json"
+	}
 	prefix := "value.converter."
 	if predicate, ok := strings.CutPrefix(class, "predicates."); ok {
 		prefix = "predicates.p."
@@ -84,6 +96,10 @@ func replay(t *testing.T, use, input string) string {
 		Headers: []connect.Header{{Key: "h", Value: []byte("1")}}}
 	if input != "nil" {
 		origin.Value = []byte(input)
+	}
+	if strings.Contains(use, "Logical") {
+		origin.Key = []byte(`{"schema":{"type":"struct","fields":[{"type":"int32","field":"k"}]},` +
+			`"payload":{"k":1}}`)
 	}
 	in, out := spec.New(), spec.New()
 	if out.steps = nil; use == "StringConverter" {
@@ -124,6 +140,13 @@ func roundTrip(in, out *Pipeline, origin connect.Origin) string {
 	for _, h := range r.Headers {
 		parts = append(parts, h.Key+"="+text(h.Value))
 	}
+	if len(in.steps) > 0 && strings.HasSuffix(in.steps[0].class, "EventRouter") {
+		var partition any = "null"
+		if r.HasPartition {
+			partition = r.Partition
+		}
+		parts = append(parts, fmt.Sprintf("partition %v at %d", partition, r.Time.UnixMilli()))
+	}
 	return strings.Join(parts, " | ")
 }
 
@@ -136,7 +159,7 @@ func FuzzTransforms(f *testing.F) {
 	inputs := regexp.MustCompile(`(?m)^let \w+ (.*)`).FindAllStringSubmatch(string(text), -1)
 	for _, use := range regexp.MustCompile(`(?m)^use (.*)`).FindAllStringSubmatch(string(text), -1) {
 		for _, input := range inputs {
-			f.Add(use[1], input[1])
+			f.Add(use[1], strings.ReplaceAll(input[1], "@", `"{\"a\":[{\"b\":1},null]}"`))
 		}
 	}
 	f.Fuzz(func(t *testing.T, use, input string) { replay(t, use, input) })

@@ -2,6 +2,8 @@ package pipeline
 
 import (
 	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 
 	"odradek/connect"
@@ -15,6 +17,9 @@ const bufferBytesMax = 1 << 20
 
 // Pipeline converts and transforms the records of one task. It is not safe for concurrent use.
 type Pipeline struct {
+	// Logger, if set, receives each distinct warning of a transform once.
+	Logger *slog.Logger
+
 	key, value converter
 	steps      []step
 }
@@ -68,7 +73,14 @@ func (p *Pipeline) Decode(r *connect.SinkRecord) (keep bool, err error) {
 func (p *Pipeline) transform(r *connect.Record, offset int64) (bool, error) {
 	for i := range p.steps {
 		s := &p.steps[i]
-		if keep, err := s.run(r, offset); err != nil {
+		keep, err := s.run(r, offset)
+		if warning, ok := err.(transform.Warning); ok {
+			if err = nil; p.Logger != nil && !slices.Contains(s.warned, warning) {
+				s.warned = append(s.warned, warning)
+				p.Logger.Warn(string(warning), "transform", s.alias, "topic", r.Topic)
+			}
+		}
+		if err != nil {
 			return false, &Error{"TRANSFORMATION", s.class, fmt.Errorf("%s: %w", s.alias, err)}
 		} else if !keep {
 			return false, nil
@@ -81,6 +93,7 @@ type step struct {
 	alias, class     string
 	apply, predicate transform.Func
 	negate           bool
+	warned           []transform.Warning
 }
 
 func (s *step) run(r *connect.Record, offset int64) (keep bool, err error) {

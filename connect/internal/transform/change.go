@@ -10,8 +10,8 @@ import (
 // change replaces the value of one field.
 type change struct {
 	field  string
-	schema func(*data.Schema) (*data.Schema, error) // nil keeps the schema
-	value  func(data.Value) (any, error)            // not called for null
+	schema func(*data.Schema) (*data.Schema, error)
+	value  func(data.Value) (any, error) // not called for null
 }
 
 func (c change) convert(v data.Value) (any, error) {
@@ -62,7 +62,7 @@ func changeSchema(changes []change, s *data.Schema) (_ *data.Schema, err error) 
 	changed := *s
 	changed.Fields, changed.Default = slices.Clone(s.Fields), nil
 	for _, c := range changes {
-		if i := s.FieldIndex(c.field); i >= 0 && c.schema != nil && err == nil {
+		if i := s.FieldIndex(c.field); i >= 0 && err == nil {
 			changed.Fields[i].Schema, err = c.schema(s.Fields[i].Schema)
 		}
 	}

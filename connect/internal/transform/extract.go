@@ -6,6 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 )
 
 var extractSettings = []connect.Setting{replaceNull,
@@ -96,6 +97,7 @@ type recordSchemas struct{ key, value *data.Schema }
 // and partition as with Debezium.
 func (s recordSchemas) keyField(name string) data.Field {
 	field := s.value.Fields[s.value.FieldIndex(name)]
+	field.Schema = exact.WithoutInitial(field.Schema)
 	if old, _ := member(data.Value{Schema: s.key}, name, false); old.Schema != nil {
 		plain := *old.Schema
 		if plain.Default = nil; !plain.Optional && plain.Equal(field.Schema) {

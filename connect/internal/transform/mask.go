@@ -7,6 +7,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 var maskSettings = []connect.Setting{replaceNull,
@@ -19,7 +20,8 @@ func newMaskField(c connect.Config) (valueFunc, noteRule, error) {
 	var changes []change
 	for _, field := range c.List("fields") {
 		changes = append(changes, change{field: field,
-			value: func(v data.Value) (any, error) { return mask(v, replacement) }})
+			schema: func(s *data.Schema) (*data.Schema, error) { return exact.WithoutInitial(s), nil },
+			value:  func(v data.Value) (any, error) { return mask(v, replacement) }})
 	}
 	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), changedNotes(changes...), nil
 }

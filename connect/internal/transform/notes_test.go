@@ -1,7 +1,6 @@
 package transform
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -9,38 +8,6 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
 )
-
-// apply runs transforms that are written as "Class name=value name=value; Class".
-func apply(t *testing.T, r *connect.Record, chain string) {
-	t.Helper()
-	for step := range strings.SplitSeq(chain, ";") {
-		words, values := strings.Fields(step), map[string]string{}
-		for _, setting := range words[1:] {
-			name, value, _ := strings.Cut(setting, "=")
-			values[name] = value
-		}
-		class := Classes[slices.IndexFunc(Classes,
-			func(c Class) bool { return strings.HasSuffix(c.Name, "."+words[0]) })]
-		config, err := connect.NewConfig(class.Settings, values)
-		var f Func
-		if err == nil {
-			f, err = class.New(config)
-		}
-		if err == nil {
-			_, err = f(r, 0)
-		}
-		if err != nil {
-			t.Fatalf("%s: %v", step, err)
-		}
-	}
-}
-
-func object(pairs ...any) (m data.Map) {
-	for pair := range slices.Chunk(pairs, 2) {
-		m = append(m, data.Entry{Key: pair[0], Value: pair[1]})
-	}
-	return m
-}
 
 func TestNotesFollowTheirFields(t *testing.T) {
 	// Masking changes neither i nor n, so only the rules can remove their notes.
@@ -68,6 +35,9 @@ func TestNotesFollowTheirFields(t *testing.T) {
 		{unwrap + "InsertField$Value static.field=i static.value=x", "key/k n u"},
 		{unwrap + "HeaderFrom$Value fields=n,u headers=a,b operation=move", "key/k i"},
 		{unwrap + "HoistField$Value field=w", "key/k w/i w/n w/u"},
+		{unwrap + "Drop$Value", "key/k"},
+		{`InsertHeader header=h value.literal=["n"]; ExtractNewRecordState drop.fields.header.name=h`,
+			"key/k i u"},
 		{unwrap + "ValueToKey fields=i", "i n u key/i"},
 	} {
 		r := record
@@ -91,5 +61,18 @@ func TestValueToKeyKeepsTheDefaultOfTheOldKey(t *testing.T) {
 	r := connect.Record{Key: row(int32(0)), Value: row(nil)}
 	if apply(t, &r, "ValueToKey fields=id"); !r.Key.Schema.Equal(row(int32(0)).Schema) {
 		t.Errorf("got %+v", r.Key.Schema.Fields[0].Schema)
+	}
+}
+
+func TestInitialValueIsNeitherInKeysNorInChangedFields(t *testing.T) {
+	field := data.Field{Name: "a", Schema: &data.Schema{Type: data.TypeString,
+		Parameters: []data.Parameter{{Name: exact.Initial, Value: "secret"}}}}
+	row := structValue(&data.Schema{Type: data.TypeStruct, Fields: []data.Field{field}}, []any{"x"})
+	for _, step := range []string{
+		"ValueToKey fields=a", "MaskField$Key fields=a", "Cast$Key spec=a:string"} {
+		r := connect.Record{Key: row, Value: row}
+		if apply(t, &r, step); r.Key.Schema.Fields[0].Schema.Parameters != nil {
+			t.Errorf("%s kept the parameter", step)
+		}
 	}
 }

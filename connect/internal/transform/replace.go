@@ -11,8 +11,10 @@ import (
 )
 
 var replaceSettings = []connect.Setting{replaceNull,
-	{Name: "include", Type: connect.List, Doc: "The fields to keep. By default, all."},
-	{Name: "exclude", Type: connect.List, Doc: "The fields to remove, even if they are included."},
+	{Name: "include", Aliases: []string{"whitelist"}, Type: connect.List,
+		Doc: "The fields to keep. By default, all."},
+	{Name: "exclude", Aliases: []string{"blacklist"}, Type: connect.List,
+		Doc: "The fields to remove, even if they are included."},
 	{Name: "renames", Type: connect.List, Doc: "Pairs of old:new field names."},
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 	"odradek/connect/internal/datepattern"
 	"odradek/core/pattern"
 )
@@ -18,24 +20,41 @@ var regexRouterSettings = []connect.Setting{
 }
 
 func newRegexRouter(c connect.Config) (Func, error) {
-	whole, reason := pattern.Compile(c.String("regex"))
-	if reason != "" {
-		return nil, invalid("regex", "not an RE2 regular expression: "+reason)
-	}
-	regex := regexp.MustCompile(c.String("regex"))
-	template, err := ReplacementTemplate(c.String("replacement"), regex)
-	route := cached(func(topic string) (string, error) {
-		if !whole.Matches(topic) {
-			return topic, nil
-		}
-		// As in Java, replace the regex's first match, which may be only a prefix of the topic.
-		match := regex.FindStringSubmatchIndex(topic)
-		return string(regex.ExpandString(nil, template, topic, match)) + topic[match[1]:], nil
-	})
-	return func(r *connect.Record, _ int64) (_ bool, err error) {
-		r.Topic, err = route(r.Topic)
-		return true, err
+	rename, err := newRenamer(c, "regex", "replacement")
+	return func(r *connect.Record, _ int64) (bool, error) {
+		r.Topic, _ = rename(r.Topic)
+		return true, nil
 	}, err
+}
+
+// renamer replaces a name that a regular expression matches whole, and returns others unchanged.
+type renamer func(name string) (_ string, matched bool)
+
+func newRenamer(c connect.Config, regexSetting, replacementSetting string) (renamer, error) {
+	whole, reason := pattern.Compile(c.String(regexSetting))
+	if reason != "" {
+		return nil, invalid(regexSetting, "not an RE2 regular expression: "+reason)
+	}
+	regex := regexp.MustCompile(c.String(regexSetting))
+	template, err := ReplacementTemplate(c.String(replacementSetting), regex)
+	if err != nil {
+		return nil, invalid(replacementSetting,
+			"refers to a group that "+regexSetting+" lacks, or ends with a backslash")
+	}
+	replace := cached(func(name string) (*string, error) {
+		if !whole.Matches(name) {
+			return nil, nil
+		}
+		// As in Java, replace the regex's first match, which may be only a prefix of the name.
+		match := regex.FindStringSubmatchIndex(name)
+		return new(string(regex.ExpandString(nil, template, name, match)) + name[match[1]:]), nil
+	})
+	return func(name string) (string, bool) {
+		if replaced, _ := replace(name); replaced != nil {
+			return *replaced, true
+		}
+		return name, false
+	}, nil
 }
 
 var replacementToken = regexp.MustCompile(`\\.?|\$(\d+|\{\w+\})?`)
@@ -82,4 +101,42 @@ func newTimestampRouter(c connect.Config) (Func, error) {
 		r.Topic = strings.ReplaceAll(dated, "${topic}", r.Topic)
 		return true, nil
 	}, nil
+}
+
+var extractTopicSettings = []connect.Setting{
+	{Name: "field", Doc: "The field or header that has the topic. By default, the whole value."},
+	{Name: "field.format", Default: "PLAIN", Values: []string{"PLAIN"}, Doc: "The syntax of field."},
+	{Name: "skip.missing.or.null", Type: connect.Boolean, Default: "false",
+		Doc: "Keep the topic if the field is missing or null, instead of failing."},
+}
+
+func newExtractTopic(c connect.Config) (valueFunc, noteRule, error) {
+	field, skip := c.String("field"), c.Bool("skip.missing.or.null")
+	return func(v data.Value, r *connect.Record, _ int64) (data.Value, error) {
+		topic := v
+		if field != "" {
+			topic, _ = v.Field(field)
+		}
+		return v, setTopic(r, convert.Header(topic), skip)
+	}, keepNote, nil
+}
+
+func newTopicFromHeader(c connect.Config) (Func, error) {
+	name, skip := c.String("field"), c.Bool("skip.missing.or.null")
+	if name == "" {
+		return nil, invalid("field", "must name a header")
+	}
+	return func(r *connect.Record, _ int64) (bool, error) {
+		topic, _ := lastHeader(r, name)
+		return true, setTopic(r, topic, skip)
+	}, nil
+}
+
+func setTopic(r *connect.Record, topic []byte, optional bool) error {
+	if len(topic) > 0 {
+		r.Topic = string(topic)
+	} else if !optional {
+		return errors.New("the new topic is missing or empty; set skip.missing.or.null=true")
+	}
+	return nil
 }

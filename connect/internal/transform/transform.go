@@ -8,12 +8,22 @@ import (
 	"odradek/connect/internal/exact"
 )
 
-const kafkaPackage = "org.apache.kafka.connect.transforms."
+const (
+	kafkaPackage     = "org.apache.kafka.connect.transforms."
+	debeziumPackage  = "io.debezium.transforms."
+	confluentPackage = "io.confluent.connect.transforms."
+)
 
 // Func is a configured transform or predicate, for one task. A transform changes r and reports
 // whether to keep it; a predicate reports whether r matches. In a source task, offset is
 // connect.NoOffset.
 type Func func(r *connect.Record, offset int64) (bool, error)
+
+// Warning is an error of a Func that does not fail the record: the other result applies.
+type Warning string
+
+// Error implements error.
+func (w Warning) Error() string { return string(w) }
 
 // Class is a kind of transform or predicate.
 type Class struct {
@@ -24,24 +34,33 @@ type Class struct {
 
 // Classes are the transforms.
 var Classes = slices.Concat(
-	keyAndValue("Cast", castSettings, newCast),
-	keyAndValue("ExtractField", extractSettings, newExtractField),
-	keyAndValue("Flatten", flattenSettings, newFlatten),
-	keyAndValue("HeaderFrom", headerFromSettings, newHeaderFrom),
-	keyAndValue("HoistField", hoistSettings, newHoistField),
-	keyAndValue("InsertField", insertSettings, newInsertField),
-	keyAndValue("MaskField", maskSettings, newMaskField),
-	keyAndValue("ReplaceField", replaceSettings, newReplaceField),
-	keyAndValue("SetSchemaMetadata", metadataSettings, newSetSchemaMetadata),
-	keyAndValue("TimestampConverter", timestampSettings, newTimestampConverter),
+	keyAndValue(kafkaPackage+"Cast", castSettings, newCast),
+	keyAndValue(kafkaPackage+"ExtractField", extractSettings, newExtractField),
+	keyAndValue(kafkaPackage+"Flatten", flattenSettings, newFlatten),
+	keyAndValue(kafkaPackage+"HeaderFrom", headerFromSettings, newHeaderFrom),
+	keyAndValue(kafkaPackage+"HoistField", hoistSettings, newHoistField),
+	keyAndValue(kafkaPackage+"InsertField", insertSettings, newInsertField),
+	keyAndValue(kafkaPackage+"MaskField", maskSettings, newMaskField),
+	keyAndValue(kafkaPackage+"ReplaceField", replaceSettings, newReplaceField),
+	keyAndValue(kafkaPackage+"SetSchemaMetadata", metadataSettings, newSetSchemaMetadata),
+	keyAndValue(kafkaPackage+"TimestampConverter", timestampSettings, newTimestampConverter),
+	keyAndValue(confluentPackage+"Drop", dropSettings, newDrop),
+	keyAndValue(confluentPackage+"ExtractTopic", extractTopicSettings, newExtractTopic),
 	[]Class{
 		{kafkaPackage + "DropHeaders", dropHeadersSettings, newDropHeaders},
-		{kafkaPackage + "Filter", nil, newFilter},
+		{kafkaPackage + "Filter", filterSettings, newFilter},
 		{kafkaPackage + "InsertHeader", insertHeaderSettings, newInsertHeader},
 		{kafkaPackage + "RegexRouter", regexRouterSettings, newRegexRouter},
 		{kafkaPackage + "TimestampRouter", timestampRouterSettings, newTimestampRouter},
 		{kafkaPackage + "ValueToKey", valueToKeySettings, newValueToKey},
-		{"io.debezium.transforms.ExtractNewRecordState", unwrapSettings, newUnwrap},
+		{debeziumPackage + "ExtractNewRecordState", unwrapSettings, newUnwrap},
+		{debeziumPackage + "UnwrapFromEnvelope", unwrapSettings, newUnwrapFromEnvelope},
+		{debeziumPackage + "ExtractChangedRecordState", changedSettings, newChangedState},
+		{debeziumPackage + "outbox.EventRouter", outboxSettings, newOutbox},
+		logicalRouterClass("ByLogicalTableRouter", "__dbz__physicalTableIdentifier"),
+		logicalRouterClass("ToLogicalTopicRouter", "__dbz__sourceIdentifier"),
+		{confluentPackage + "ExtractTopic$Header", extractTopicSettings, newTopicFromHeader},
+		{confluentPackage + "TombstoneHandler", tombstoneSettings, newTombstoneHandler},
 	},
 )
 
@@ -55,7 +74,7 @@ type valueFunc func(v data.Value, r *connect.Record, offset int64) (data.Value, 
 func keyAndValue(name string, settings []connect.Setting,
 	build func(connect.Config) (valueFunc, noteRule, error)) []Class {
 	class := func(suffix, root string, operand func(*connect.Record) *data.Value) Class {
-		return Class{kafkaPackage + name + suffix, settings, func(c connect.Config) (Func, error) {
+		return Class{name + suffix, settings, func(c connect.Config) (Func, error) {
 			f, rule, err := build(c)
 			return func(r *connect.Record, offset int64) (_ bool, err error) {
 				v := operand(r)
@@ -79,10 +98,6 @@ func unlessNull(f func(data.Value) (data.Value, error)) valueFunc {
 		}
 		return f(v)
 	}
-}
-
-func newFilter(connect.Config) (Func, error) {
-	return func(*connect.Record, int64) (bool, error) { return false, nil }, nil
 }
 
 func invalid(setting, message string) error {

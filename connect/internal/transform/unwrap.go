@@ -25,6 +25,21 @@ var unwrapSettings = []connect.Setting{replaceNull,
 	{Name: "add.fields.prefix", Default: "__", Doc: "The prefix of added fields."},
 	{Name: "add.headers", Type: connect.List, Doc: "Metadata to add as headers."},
 	{Name: "add.headers.prefix", Default: "__", Doc: "The prefix of added headers."},
+	{Name: "drop.fields.header.name", Doc: "A header that lists fields to remove from the row."},
+	{Name: "drop.fields.from.key", Type: connect.Boolean, Default: "false",
+		Doc: "Remove the listed fields from the key too."},
+	{Name: "drop.fields.keep.schema.compatible", Type: connect.Boolean, Default: "true",
+		Doc: "Remove only optional fields."},
+
+	{Name: "delete.handling.mode", Default: "drop", Values: []string{"drop", "rewrite", "none"},
+		Doc: "With drop.tombstones, the older form of delete.tombstone.handling.mode."},
+	{Name: "drop.tombstones", Type: connect.Boolean, Default: "true",
+		Doc: "Drop the tombstone after a delete event; see delete.handling.mode."},
+	{Name: "drop.deletes", Type: connect.Boolean, Default: "true",
+		Doc: "false is the older form of delete.handling.mode=none."},
+	{Name: "add.source.fields", Type: connect.List, Doc: "The older form of add.fields."},
+	{Name: "operation.header", Type: connect.Boolean, Default: "false",
+		Doc: "Without add.headers, put the operation in the header __debezium-operation."},
 }
 
 // unwrapper replaces a change event with its row.
@@ -32,6 +47,7 @@ type unwrapper struct {
 	dropDeletes, keepTombstones, rewrite, defaults bool
 
 	routeBy         string
+	dropper         fieldDropper
 	fields, headers []eventField
 	schema          func(rowSchemas) (*data.Schema, error)
 }
@@ -40,18 +56,43 @@ type rowSchemas struct {
 	event, row *data.Schema
 }
 
-func newUnwrap(c connect.Config) (_ Func, err error) {
+func newUnwrap(c connect.Config) (Func, error) {
+	older := c.Has("delete.handling.mode") || c.Has("drop.tombstones") || c.Has("drop.deletes")
+	return newUnwrapper(c, older)
+}
+
+func newUnwrapFromEnvelope(c connect.Config) (Func, error) {
+	return newUnwrapper(c, true)
+}
+
+// newUnwrapper follows Debezium's precedence: each setting overrides its older form.
+func newUnwrapper(c connect.Config, olderDeletes bool) (_ Func, err error) {
 	mode := c.String("delete.tombstone.handling.mode")
 	u := &unwrapper{
-		dropDeletes:    mode == "drop",
 		keepTombstones: mode == "rewrite-with-tombstone",
-		rewrite:        strings.HasPrefix(mode, "rewrite"),
 		defaults:       c.Bool(replaceNull.Name),
 		routeBy:        c.String("route.by.field"),
+		dropper: fieldDropper{c.String("drop.fields.header.name"), c.Bool("drop.fields.from.key"),
+			c.Bool("drop.fields.keep.schema.compatible")},
 	}
+	if olderDeletes && !c.Has("delete.tombstone.handling.mode") {
+		mode, u.keepTombstones = c.String("delete.handling.mode"), !c.Bool("drop.tombstones")
+		if !c.Has("delete.handling.mode") && !c.Bool("drop.deletes") {
+			mode = "none"
+		}
+	}
+	u.dropDeletes, u.rewrite = mode == "drop", strings.HasPrefix(mode, "rewrite")
 	u.schema = cached(u.extendSchema)
 	if u.fields, err = parseEventFields(c, "add.fields"); err == nil {
 		u.headers, err = parseEventFields(c, "add.headers")
+	}
+	if u.fields == nil {
+		for _, name := range c.List("add.source.fields") {
+			u.fields = append(u.fields, eventField{"source", name, "__" + name})
+		}
+	}
+	if u.headers == nil && c.Bool("operation.header") {
+		u.headers = []eventField{{field: "op", name: "__debezium-operation"}}
 	}
 	return u.apply, err
 }
@@ -99,6 +140,9 @@ func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
 		r.Value, err = u.extend(event, row, deleted)
 	}
 	followNotes(r, exact.Value, extractedNotes(side))
+	if err == nil && u.dropper.header != "" {
+		err = u.dropper.apply(r)
+	}
 	return true, err
 }
 

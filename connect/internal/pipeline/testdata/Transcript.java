@@ -1,14 +1,18 @@
 // Records the "java" lines of java.txt. With the jars of Kafka Connect and Debezium in CLASSPATH:
 //
 //     java Transcript.java java.txt
+//
+// The first line of java-2.7.txt names the older version that it needs.
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.file.*;
 import java.util.*;
 import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.connect.data.Schema;
+import org.apache.kafka.connect.connector.ConnectRecord;
+import org.apache.kafka.connect.data.*;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.sink.SinkRecord;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.*;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
@@ -26,7 +30,7 @@ public class Transcript {
                 case "use" -> use = words[1];
                 case "in" -> {
                     try {
-                        lines.add("java " + run(use, inputs.getOrDefault(words[1], words[1])));
+                        lines.add("java " + run(use, expand(inputs, words[1])));
                     } catch (RuntimeException e) {
                         lines.add("java error");
                     }
@@ -34,6 +38,12 @@ public class Transcript {
             }
         }
         Files.write(Path.of(args[0]), lines);
+    }
+
+    static String expand(Map<String, String> inputs, String input) {
+        String[] words = input.split(" ", 2);
+        String named = inputs.get(words[0]);
+        return named == null ? input : named.replace("@", words[words.length - 1]);
     }
 
     @SuppressWarnings("unchecked")
@@ -50,23 +60,39 @@ public class Transcript {
         var json = new JsonConverter();
         json.configure(format, false);
         var value = json.toConnectData("", input.equals("nil") ? null : input.getBytes(UTF_8));
-        var r = new SinkRecord("db.orders", 3, Schema.OPTIONAL_STRING_SCHEMA, "k", value.schema(),
-            value.value(), 17, 1700000000123L, TimestampType.CREATE_TIME);
+        boolean keyed = name.contains("Logical");
+        var key = new SchemaAndValue(Schema.OPTIONAL_STRING_SCHEMA, "k");
+        if (keyed) {
+            var schema = SchemaBuilder.struct().field("k", Schema.INT32_SCHEMA).build();
+            key = new SchemaAndValue(schema, new Struct(schema).put("k", 1));
+        }
+        ConnectRecord<?> r = name.equals("EventRouter") // a SinkRecord must have a partition
+            ? new SourceRecord(null, null, "db.orders", 3, key.schema(), key.value(),
+                value.schema(), value.value(), 1700000000123L)
+            : new SinkRecord("db.orders", 3, key.schema(), key.value(), value.schema(),
+                value.value(), 17, 1700000000123L, TimestampType.CREATE_TIME);
         r.headers().addString("h", "1");
         if (!name.endsWith("Converter")) {
-            String prefix = name.endsWith("State") ? "io.debezium" : "org.apache.kafka.connect";
-            Object step = Class.forName(prefix + ".transforms." + name).getConstructor().newInstance();
+            String prefix = name.equals("EventRouter") ? "io.debezium.transforms.outbox."
+                : keyed || name.endsWith("State") ? "io.debezium.transforms."
+                : "org.apache.kafka.connect.transforms.";
+            Object step = Class.forName(prefix + name).getConstructor().newInstance();
             ((org.apache.kafka.common.Configurable) step).configure(settings);
-            if (step instanceof Predicate) r = ((Predicate<SinkRecord>) step).test(r) ? null : r;
-            else r = ((Transformation<SinkRecord>) step).apply(r);
+            if (step instanceof Predicate) r = ((Predicate) step).test(r) ? null : r;
+            else r = ((Transformation) step).apply(r);
         }
         if (r == null) return "dropped";
         Converter strings = new StringConverter(), out = name.equals("StringConverter") ? strings : json;
-        String result = r.topic() + " | " + text(strings.fromConnectData("", r.keySchema(), r.key()))
+        var keys = keyed ? new JsonConverter() : strings;
+        keys.configure(Map.of(), true);
+        String result = r.topic() + " | " + text(keys.fromConnectData("", r.keySchema(), r.key()))
             + " | " + text(out.fromConnectData("", r.valueSchema(), r.value()));
         for (var h : r.headers()) {
             result += " | " + h.key() + "="
                 + text(new SimpleHeaderConverter().fromConnectHeader("", "", h.schema(), h.value()));
+        }
+        if (name.equals("EventRouter")) {
+            result += " | partition " + r.kafkaPartition() + " at " + r.timestamp();
         }
         return result;
     }

@@ -1,0 +1,90 @@
+package transform
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/internal/avroname"
+)
+
+const placementSetting = "table.fields.additional.placement"
+
+var outboxSettings = []connect.Setting{avroname.FieldSetting,
+	{Name: "table.field.event.id", Default: "id", Doc: "The column for the header id."},
+	{Name: "table.field.event.key", Default: "aggregateid", Doc: "The column for the key."},
+	{Name: "table.field.event.payload.id", Aliases: []string{"table.field.payload.id"},
+		Doc: "The older name of table.field.event.key."},
+	{Name: "table.field.event.payload", Aliases: []string{"table.field.payload"}, Default: "payload",
+		Doc: "The column for the value."},
+	{Name: "table.field.event.timestamp", Doc: "The column for the record's timestamp."},
+	{Name: "table.field.event.schema.version", Aliases: []string{"table.field.schema.version"},
+		Doc: "The column for the envelope's schema version."},
+	{Name: placementSetting, Type: connect.List,
+		Doc: "More columns, as column:header, column:envelope or column:partition, and then :name."},
+	{Name: "table.field.additional.missing", Default: "error", Values: []string{"error", "ignore"},
+		Doc: "What to do if the table lacks an additional column."},
+	{Name: "table.fields.additional.error.on.missing", Type: connect.Boolean, Default: "true",
+		Doc: "false is the older form of table.field.additional.missing=ignore."},
+	{Name: "table.expand.json.payload", Aliases: []string{"debezium.expand.json.payload"},
+		Type: connect.Boolean, Default: "false", Doc: "Parse a payload that is JSON text."},
+	{Name: "table.json.payload.null.behavior", Default: "ignore",
+		Values: []string{"ignore", "optional_bytes"}, Doc: "Whether null members are omitted or kept."},
+	{Name: "table.json.payload.empty.array.behavior", Default: "ignore",
+		Values: []string{"ignore", "optional_string"}, Doc: "Whether empty arrays are omitted or kept."},
+	{Name: "table.op.invalid.behavior", Aliases: []string{"debezium.op.invalid.behavior"},
+		Default: "warn", Values: []string{"warn", "error", "fatal"},
+		Doc: "An update is skipped with a warning or, with fatal, is an error."},
+	{Name: "route.by.field", Default: "aggregatetype", Doc: "The column that selects the topic."},
+	{Name: "route.topic.regex", Default: "(?<routedByValue>.*)", Doc: "Matches that column."},
+	{Name: "route.topic.replacement", Default: "outbox.event.${routedByValue}", Doc: "The topic."},
+	{Name: "route.tombstone.on.empty.payload", Type: connect.Boolean, Default: "false",
+		Doc: "Send a tombstone if the payload is null or blank."},
+	{Name: "table.field.event.type", Ignored: true,
+		Doc: "Debezium ignores it too; use " + placementSetting + "."},
+	{Name: "tracing.", Prefix: true, Ignored: true, Doc: "The worker creates no tracing spans."},
+}
+
+func newOutbox(c connect.Config) (_ Func, err error) {
+	o := &outbox{
+		id:         c.String("table.field.event.id"),
+		key:        c.String("table.field.event.key"),
+		payload:    c.String("table.field.event.payload"),
+		timestamp:  c.String("table.field.event.timestamp"),
+		version:    c.String("table.field.event.schema.version"),
+		routeBy:    c.String("route.by.field"),
+		tombstones: c.Bool("route.tombstone.on.empty.payload"),
+		ignoreMissing: c.String("table.field.additional.missing") == "ignore" ||
+			!c.Bool("table.fields.additional.error.on.missing"),
+		onUpdate: Warning("skipping updates, because an outbox table should have only inserts"),
+	}
+	o.envelope = cached(o.envelopeSchema)
+	if !c.Has("table.field.event.key") {
+		o.key = cmp.Or(c.String("table.field.event.payload.id"), o.key)
+	}
+	if c.String("table.op.invalid.behavior") == "fatal" {
+		o.onUpdate = errors.New("an outbox row was updated; " +
+			"set table.op.invalid.behavior=warn to skip updates")
+	}
+	if c.Bool("table.expand.json.payload") {
+		if o.expander, err = newExpander(c); err != nil {
+			return nil, err
+		}
+	}
+	for _, entry := range c.List(placementSetting) {
+		parts := append(strings.Split(entry, ":"), "", "")
+		p := placement{column: strings.TrimSpace(parts[0]),
+			place: strings.ToLower(strings.TrimSpace(parts[1]))}
+		p.name = cmp.Or(strings.TrimSpace(parts[2]), p.column)
+		if p.column == "" || strings.Count(entry, ":") > 2 ||
+			!slices.Contains([]string{"header", "envelope", "partition"}, p.place) {
+			return nil, invalid(placementSetting,
+				"must list column:header, column:envelope or column:partition, each with an optional :name")
+		}
+		o.placements, o.wraps = append(o.placements, p), o.wraps || p.place == "envelope"
+	}
+	o.topic, err = newRenamer(c, "route.topic.regex", "route.topic.replacement")
+	return o.apply, err
+}
