@@ -7,8 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
+	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 )
@@ -34,12 +37,17 @@ type Progress struct {
 	Records        int64  // committed
 	Rejected       int64  // skipped or sent to the dead-letter topic
 	Error          string // of a task that has not recovered yet
+	Losses         int64  // see connect.Task.ReportLoss
+	Halted         int    // the tasks that have halted, or have a halted part
+	// FailedParts has a line with the name of each failed part, such as "topic orders". A task with
+	// such a part does not count as Running, although its other parts continue.
+	FailedParts string
 }
 
 // RunConnector runs all tasks of one connector until ctx ends, then commits and returns nil. The
 // setting "name" identifies the connector's offsets. A later run with that name and Config.Group
 // fences this run and continues from its offsets. Settings are not stored, and Config.ID is
-// ignored.
+// ignored. Once all tasks have halted, it returns a *connect.HaltError.
 //
 // progress, if not nil, is called a few times per second and at the end. It must not block.
 func RunConnector(
@@ -79,6 +87,8 @@ func RunConnector(
 	err = w.runHerder(ctx, hc, func(*herder.Task) map[string]string { return settings })
 	if errors.Is(err, herder.ErrReplaced) {
 		return fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)
+	} else if errors.Is(err, herder.ErrHalted) {
+		return connect.Halt(fmt.Errorf("connector %q %w", p.Name, err))
 	}
 	return err
 }
@@ -106,8 +116,15 @@ func (w *Worker) takeOver(ctx context.Context, name string, spec herder.Spec) er
 
 func summarize(p parsed, s herder.Snapshot) Progress {
 	sum := Progress{Connector: p.Name, Tasks: p.Tasks,
-		Records: s.Records, Rejected: s.Rejected, Failures: s.Failures}
+		Records: s.Records, Rejected: s.Rejected, Failures: s.Failures, Losses: s.Losses}
+	var parts []string
 	for _, t := range s.Tasks {
+		for _, part := range t.Parts {
+			parts, t.Halted = append(parts, part.Name), t.Halted || part.Halted
+		}
+		if t.Halted {
+			sum.Halted++
+		}
 		switch t.State {
 		case control.Running:
 			sum.Running++
@@ -115,5 +132,7 @@ func summarize(p parsed, s herder.Snapshot) Progress {
 			sum.Error = t.Error
 		}
 	}
+	slices.Sort(parts)
+	sum.FailedParts = strings.Join(slices.Compact(parts), "\n")
 	return sum
 }

@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
@@ -60,12 +61,20 @@ func (p parsed) spec(stored map[string]string) herder.Spec {
 	return herder.Spec{Source: p.Plugin.OpenSource != nil, Tasks: p.Tasks, Config: stored}
 }
 
-// call runs a plugin's code, and returns its error or panic without secrets.
+// call runs a plugin's code, and returns its error or panic without secrets. The error keeps only
+// its kind, since its causes may contain secrets.
 func (p parsed) call(f func() error) error {
-	if err := recovered(f); err != nil {
-		return errors.New(p.scrubber.Text(err.Error()))
+	err := recovered(f)
+	if err == nil {
+		return nil
 	}
-	return nil
+	scrubbed := errors.New(p.scrubber.Text(err.Error()))
+	if errors.As(err, new(*connect.HaltError)) {
+		return connect.Halt(scrubbed)
+	} else if delayed, ok := errors.AsType[*connect.DelayError](err); ok {
+		return &connect.DelayError{Delay: delayed.Delay, Err: scrubbed}
+	}
+	return scrubbed
 }
 
 // recovered calls f and turns a panic into an error, so that one connector's bug does not crash

@@ -94,6 +94,23 @@ type TaskState struct {
 	Records  *int64 `json:"records,omitempty"`
 	Rejected *int64 `json:"rejected,omitempty"`
 	Failures *int   `json:"failures,omitempty"`
+	Losses   *int64 `json:"losses,omitempty"`
+	// Halted means that the task is not retried until an operator acts.
+	Halted bool `json:"halted,omitempty"`
+	// FailedParts is set if the task's other parts continue.
+	FailedParts []Part `json:"failed_parts,omitempty"`
+}
+
+// NeedsOperator reports whether the task or one of its parts has halted.
+func (t TaskState) NeedsOperator() bool {
+	return t.Halted || slices.ContainsFunc(t.FailedParts, func(p Part) bool { return p.Halted })
+}
+
+// Part is a failed part of a task, such as "topic orders".
+type Part struct {
+	Name   string `json:"name"`
+	Error  string `json:"error"`
+	Halted bool   `json:"halted"`
 }
 
 // Offsets is the body of the offset routes.

@@ -26,7 +26,7 @@ type Client struct {
 
 // Connectors returns the configuration and status of every connector, by name.
 func (c *Client) Connectors(ctx context.Context) (map[string]Connector, error) {
-	return get[map[string]Connector](ctx, c, "/connectors?expand=info&expand=status")
+	return get[map[string]Connector](ctx, c, "/connectors?expand=info&expand=status&counters=true")
 }
 
 // Config returns the settings of a connector. Odradek's workers mask secrets.

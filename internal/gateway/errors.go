@@ -28,6 +28,12 @@ const (
 // Error implements error.
 func (e PermanentError) Error() string { return string(e) }
 
+// PartitionError is implemented by the error of one partition of a request.
+type PartitionError interface {
+	error
+	Partition() TopicPartition
+}
+
 // Retriable reports whether err is an error that wraps no PermanentError.
 func Retriable(err error) bool {
 	_, permanent := errors.AsType[PermanentError](err)

@@ -15,8 +15,10 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/bridge"
+	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/node/nodetest"
 )
@@ -29,11 +31,24 @@ type fixture struct {
 	cluster           *nodetest.Cluster
 	admin             *kadm.Client
 	records, rejected atomic.Int64
+	failures, losses  atomic.Int64
+	parts, topicIDs   sync.Map // by name
 }
 
 func (f *fixture) Confirm(gateway.Clock) error { return nil }
 func (f *fixture) Started()                    {}
-func (f *fixture) UseTopic(string)             {}
+func (f *fixture) UseTopic(t gateway.Topic)    { f.topicIDs.Store(t.Name, t.ID) }
+func (f *fixture) FailPart(p control.Part)     { f.parts.Store(p.Name, p) }
+func (f *fixture) RecoverPart(name string)     { f.parts.Delete(name) }
+func (f *fixture) HaltPart(_, _ string)        {}
+func (f *fixture) HaltedParts() []control.Part { return nil }
+func (f *fixture) CountFailure()               { f.failures.Add(1) }
+func (f *fixture) CountLoss()                  { f.losses.Add(1) }
+func (f *fixture) TopicID(name string) [16]byte {
+	stored, _ := f.topicIDs.Load(name)
+	id, _ := stored.([16]byte)
+	return id
+}
 func (f *fixture) Add(records, rejected int64) {
 	f.records.Add(records)
 	f.rejected.Add(rejected)
@@ -72,6 +87,7 @@ func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop f
 		Task: connect.Task{Connector: "c", Count: 1,
 			Logger:        slog.New(slog.NewTextHandler(f.Output(), nil)),
 			ClientOptions: []kgo.Opt{kgo.SeedBrokers(f.cluster.Addrs()...)}}}
+	f.parts.Clear()
 	ctx, cancel := context.WithCancel(f.ctx)
 	wait = sync.OnceValue(func() error { return bridge.Run(ctx, config) })
 	go wait()
@@ -126,6 +142,23 @@ func (f *fixture) expect(events <-chan string, want ...string) {
 			f.Fatalf("no event, want %s", w)
 		}
 	}
+}
+
+func (f *fixture) await(what string, done func() bool) {
+	f.Helper()
+	if wait.Until(f.ctx, 5*time.Millisecond, done); f.ctx.Err() != nil {
+		f.Fatal("timed out waiting for " + what)
+	}
+}
+
+func (f *fixture) failedPart(name string) (part control.Part) {
+	f.Helper()
+	f.await("the failure of "+name, func() bool {
+		stored, failed := f.parts.Load(name)
+		part, _ = stored.(control.Part)
+		return failed
+	})
+	return part
 }
 
 func must[T any](value T, err error) T {

@@ -76,13 +76,14 @@ func TestSinkFollowsItsTopics(t *testing.T) {
 	f.expect(flushed, "4", "5")
 }
 
-func TestBadRecordsFailTheTaskOrBecomeDeadLetters(t *testing.T) {
+func TestBadRecordsStopTheirTopicOrBecomeDeadLetters(t *testing.T) {
 	f := newFixture(t, nodetest.Topic("in", 1), nodetest.Topic("tiny", 1, "max.message.bytes=62"))
 	plugin, flushed := newChannelSink()
 	f.produce("in", 0, "1", "{", "false", "2")
 	for range 2 {
-		wait, _ := f.start(plugin, "topics=in")
-		f.contains(wait(), "in-0 offset 1: value.converter", "errors.tolerance")
+		_, stop := f.start(plugin, "topics=in")
+		f.contains(f.failedPart("topic in"), "in-0 offset 1: value.converter", "errors.tolerance")
+		f.equal(stop(), "<nil>")
 	}
 	_, stop := f.start(plugin, "topics=in", "errors.tolerance=all",
 		"errors.deadletterqueue.topic.name=dead", "errors.deadletterqueue.context.headers.enable=true")
@@ -95,9 +96,10 @@ func TestBadRecordsFailTheTaskOrBecomeDeadLetters(t *testing.T) {
 		".stage TASK_PUT}", ".class.name Channel}", ".exception.message unwritable}")
 
 	f.produce("in", 0, "false")
-	wait, _ := f.start(plugin, "topics=in")
-	f.contains(wait(), "in-0 offset 4: unwritable")
-	wait, _ = f.start(plugin, "topics=in", "errors.tolerance=all",
+	_, stop = f.start(plugin, "topics=in")
+	f.contains(f.failedPart("topic in"), "in-0 offset 4: unwritable")
+	f.equal(stop(), "<nil>")
+	wait, _ := f.start(plugin, "topics=in", "errors.tolerance=all",
 		"errors.deadletterqueue.topic.name=tiny")
 	f.contains(wait(), "raise the topic's max.message.bytes")
 }
@@ -119,4 +121,5 @@ func TestHungSinkFailsAndDeletedRecordsFollowTheResetPolicy(t *testing.T) {
 	f.contains(wait(), "in-0: offset out of range")
 	f.start(plugin, "topics=in")
 	f.expect(flushed, "2")
+	f.equal(f.losses.Load(), "1")
 }

@@ -74,6 +74,18 @@ type Task struct {
 	Failures int    `json:"failures,omitempty"`
 	Records  int64  `json:"records,omitempty"`  // the number of committed records
 	Rejected int64  `json:"rejected,omitempty"` // skipped or sent to the dead-letter topic
+	Losses   int64  `json:"losses,omitempty"`   // the number of reported losses of data
+	// Halted means that the task is not retried until an operator acts.
+	Halted bool `json:"halted,omitempty"`
+	// Parts are the first failed parts, by name, of a Failed task whose other parts continue.
+	Parts []Part `json:"parts,omitempty"`
+}
+
+// Part is a failed part of a task, such as "topic orders".
+type Part struct {
+	Name   string `json:"name"`
+	Error  string `json:"error"`
+	Halted bool   `json:"halted,omitempty"`
 }
 
 // Offset is a position in the REST API's form, with numbers as json.Number. Sinks use the keys

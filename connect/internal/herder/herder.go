@@ -16,6 +16,9 @@ import (
 // ErrReplaced means that the connector named by Config.Only no longer has Config.OnlySpec.
 const ErrReplaced gateway.PermanentError = "another process has taken over the connector"
 
+// ErrHalted means that all tasks of the connector named by Config.Only have halted.
+const ErrHalted gateway.PermanentError = "halted"
+
 const (
 	// A failure is logged only once it has lasted warningDelay. Brief failures are normal, because
 	// concurrent writers fence each other.
@@ -48,8 +51,8 @@ type Snapshot struct {
 	Member bool // the worker has joined the group and can reach the coordinator
 	Tasks  []control.Task
 	// The totals include tasks that the worker no longer has.
-	Records, Rejected int64
-	Failures          int
+	Records, Rejected, Losses int64
+	Failures                  int
 }
 
 // Herder runs a worker's share of the tasks.
@@ -63,7 +66,7 @@ type Herder struct {
 	totals  Snapshot
 
 	producer  gateway.Producer // for statuses and markers; nil after a failure
-	newTopics *order.Map[statusKey, struct{}]
+	newTopics *order.Map[statusKey, topicID]
 	swept     time.Time
 }
 
@@ -71,7 +74,7 @@ type Herder struct {
 func New(g gateway.Gateway, config Config) *Herder {
 	return &Herder{config: config, gateway: g, view: view{Layout: config.Layout, gateway: g},
 		owned:     order.NewMap[statusKey, *ownedTask](statusKey.compare),
-		newTopics: order.NewMap[statusKey, struct{}](statusKey.compare)}
+		newTopics: order.NewMap[statusKey, topicID](statusKey.compare)}
 }
 
 // Run runs the herder until the gateway stops, when it returns nil, or until a permanent error. It
@@ -138,12 +141,15 @@ func (h *Herder) step() error {
 		return ErrReplaced
 	}
 	h.reconcile()
-	if unreachable != nil {
-		return unreachable
+	if err := cmp.Or(h.checkHalted(), unreachable); err != nil {
+		return err
 	}
 	// A failure to publish must not prevent joining the group, and vice versa.
 	unpublished := h.publish()
 	if err := h.join(); err != nil {
+		return err
+	}
+	if err := h.storeHalts(); err != nil {
 		return err
 	}
 	return cmp.Or(h.lead(), unpublished)

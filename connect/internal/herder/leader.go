@@ -30,7 +30,16 @@ func (h *Herder) lead() error {
 		if h.replaced() {
 			return ErrReplaced
 		}
-		for _, c := range h.plan(t.epoch) {
+		changed := h.plan(t.epoch)
+		if slices.ContainsFunc(changed, h.view.lacksOffsetTopic) {
+			if err := h.view.identify(); err != nil {
+				return err
+			}
+		}
+		for _, c := range changed {
+			if name := h.view.OffsetTopic; h.view.lacksOffsetTopic(c) {
+				c.OffsetTopic = identity{name, h.view.topicIDs[name]}
+			}
 			t.put(c)
 		}
 		return nil

@@ -1,7 +1,9 @@
 package herder
 
 import (
+	"errors"
 	"fmt"
+	"reflect"
 	"time"
 
 	"odradek/core/order"
@@ -29,8 +31,8 @@ func (h *Herder) publish() error {
 			waiting = append(waiting, o.run)
 		}
 	}
-	for key := range h.newTopics.Entries() {
-		writes = append(writes, h.statusWrite(key, encode(status{})))
+	for key, id := range h.newTopics.Entries() {
+		writes = append(writes, h.statusWrite(key, encode(status{TopicID: id})))
 	}
 	if len(waiting) > 0 {
 		writes = append(writes, Write{h.view.configPartition(), h.view.marker()})
@@ -39,7 +41,7 @@ func (h *Herder) publish() error {
 	if err != nil {
 		return err
 	}
-	h.newTopics = order.NewMap[statusKey, struct{}](statusKey.compare)
+	h.newTopics = order.NewMap[statusKey, topicID](statusKey.compare)
 	for _, o := range due {
 		if o.published, o.publishedAt = o.status, now; o.finished() {
 			h.owned.Delete(o.key)
@@ -59,14 +61,16 @@ func (h *Herder) statusDue(o *ownedTask, now time.Time) bool {
 	stored, _ := h.view.statuses.Get(o.key)
 	current, published := o.status.Task, o.published.Task
 	return current.State != published.State || current.Failures != published.Failures ||
-		!o.revoked && stored != o.status && now.Sub(o.publishedAt) > statusInterval
+		len(current.Parts) != len(published.Parts) || current.Losses != published.Losses ||
+		!o.revoked && now.Sub(o.publishedAt) > statusInterval && !reflect.DeepEqual(stored, o.status)
 }
 
-func (h *Herder) addTopics(c connector, topics []string) {
+func (h *Herder) addTopics(c connector, topics []gateway.Topic) {
 	for _, topic := range topics {
-		key := statusKey{Connector: c.Name, Topic: topic, Epoch: c.TopicsEpoch}
-		if !h.view.statuses.Has(key) && h.newTopics.Len() < topicsMax {
-			h.newTopics.Put(key, struct{}{})
+		key := statusKey{Connector: c.Name, Topic: topic.Name, Epoch: c.TopicsEpoch}
+		stored, found := h.view.statuses.Get(key)
+		if (!found || stored.TopicID != topic.ID) && h.newTopics.Len() < topicsMax {
+			h.newTopics.Put(key, topic.ID)
 		}
 	}
 }
@@ -111,6 +115,9 @@ func (h *Herder) write(writes []Write) (configEnd int64, err error) {
 	if result.Outcome != gateway.Committed {
 		h.producer.Close()
 		h.producer = nil
+		if errors.Is(result.Err, gateway.ErrUnknownTopic) {
+			result.Err = errors.New(result.Err.Error()) // retriable: the view handles a deleted topic
+		}
 		return 0, fmt.Errorf("publish task statuses: %w", result.Err)
 	}
 	return h.view.configEnd(result), nil

@@ -32,6 +32,9 @@ type connector struct {
 	// Unfenced is the number of earlier tasks that may still commit. No task starts until it is 0.
 	Unfenced int    `json:"unfenced,omitempty"`
 	Slots    []slot `json:"slots"`
+	Halts    []halt `json:"halts,omitempty"`
+	// OffsetTopic is where a source has stored its offsets since they were last altered.
+	OffsetTopic identity `json:"offsetTopic,omitzero"`
 
 	Version     int64 `json:"version"`     // the epoch that last replaced all tasks
 	TopicsEpoch int64 `json:"topicsEpoch"` // the epoch that last reset the active topics
@@ -58,6 +61,7 @@ func (c connector) exists() bool { return c.Version != 0 && !c.Deleted }
 
 func (c connector) clone() connector {
 	c.Slots, c.Requests = slices.Clone(c.Slots), slices.Clone(c.Requests)
+	c.Halts = slices.Clone(c.Halts)
 	return c
 }
 
@@ -67,7 +71,7 @@ func (c *connector) replaceTasks(spec Spec, target control.State, epoch int64) {
 	if c.Source && slices.ContainsFunc(previous, slot.assigned) {
 		c.Unfenced = max(c.Unfenced, len(previous))
 	}
-	c.Spec, c.Target, c.Version, c.Slots = spec, target, epoch, nil
+	c.Spec, c.Target, c.Version, c.Slots, c.Halts = spec, target, epoch, nil, nil
 	if target != control.Stopped {
 		c.Slots = make([]slot, spec.Tasks)
 	}
@@ -97,6 +101,7 @@ func (a statusKey) compare(b statusKey) int {
 type status struct {
 	Task     control.Task `json:"task,omitzero"`
 	MemberID string       `json:"member,omitempty"`
+	TopicID  topicID      `json:"topicId,omitzero"` // of an active topic
 }
 
 func encode(record any) []byte {

@@ -107,7 +107,7 @@ func (s *Store) SetState(name string, target control.State) error {
 	}, nil)
 }
 
-// Restart restarts one task, or control.AllTasks, without backoff.
+// Restart restarts one task, or control.AllTasks, without backoff, and clears their halts.
 func (s *Store) Restart(name string, task int, onlyFailed bool) (d control.Connector, err error) {
 	err = s.update(name, func(c *connector, epoch int64) error {
 		if c.exists() && (task < control.AllTasks || task >= len(c.Slots)) {
@@ -117,6 +117,7 @@ func (s *Store) Restart(name string, task int, onlyFailed bool) (d control.Conne
 		for i, t := range d.Tasks {
 			if (task == i || task == control.AllTasks) && (!onlyFailed || t.State == control.Failed) {
 				c.Slots[i].Epoch = epoch
+				c.Halts = slices.DeleteFunc(c.Halts, func(h halt) bool { return h.affects(i) })
 				d.Tasks[i] = control.Task{State: control.Restarting, Worker: t.Worker}
 			}
 		}
@@ -168,6 +169,9 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 	if err := s.retry(func() error { return s.view.fence(stopped) }); err != nil {
 		return err
 	}
+	if err := s.retry(s.view.identify); err != nil {
+		return err
+	}
 	writes, err := prepare(stopped.Spec)
 	if err != nil {
 		return err
@@ -177,7 +181,7 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 			return control.Errorf(control.ErrConflict, "connector %s was resumed or changed during "+
 				"the request; stop it, check its offsets and retry", name)
 		}
-		c.Unfenced = 0
+		c.Unfenced, c.OffsetTopic = 0, identity{}
 		return nil
 	}, writes)
 }

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/core/order"
 	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 )
@@ -32,6 +34,8 @@ type ownedTask struct {
 
 	failures  int // the number of consecutive failures
 	restartAt time.Time
+	halted    bool
+	newHalts  []halt // not yet stored
 
 	status, published status
 	publishedAt       time.Time
@@ -94,22 +98,28 @@ func (h *Herder) own(key statusKey) *ownedTask {
 
 func (h *Herder) supervise(o *ownedTask) {
 	c, now := h.view.connector(o.key.Connector), h.gateway.Now()
+	cause, halted := c.haltOf(o.key.Task)
 	switch r := o.run; {
 	case o.revoked || h.group.cutOff:
 		r.requestStop()
+	case halted:
+		r.requestStop()
+		showHalt(&o.status.Task, cause)
+	case o.halted: // until storeHalts succeeds
 	case c.Target == control.Paused:
 		if r.requestStop(); r == nil {
 			o.status.Task.State, o.failures, o.restartAt = control.Paused, 0, now
 		}
 	case r != nil:
 		if !r.stopping && h.view.reached(r.markerEnd) {
-			r.task.locked(func() { r.task.confirmed = r.marked })
+			r.task.locked(func() { r.task.confirmed, r.task.halts = r.marked, c.Halts })
 		}
 	case !now.Before(o.restartAt) && h.handedOff(c.Name, o.since):
 		o.logger.Info("starting task")
 		t := &Task{Connector: c.Name, Index: o.key.Task, Count: len(c.Slots), Source: c.Source,
 			Config: c.Config, TransactionalID: h.view.transactionalID(c.Name, o.key.Task),
-			seen: map[string]bool{}}
+			seen: map[string]bool{}, topicIDs: h.view.knownTopics(c),
+			parts: order.NewMap[string, control.Part](strings.Compare)}
 		o.run = &run{task: t, since: now, stop: h.config.Spawn(t)}
 	}
 }
@@ -138,6 +148,10 @@ func (h *Herder) collect(o *ownedTask) {
 	o.run.confirms = report.confirms
 	s.Records += report.records
 	s.Rejected += report.rejected
+	s.Losses += report.losses
+	s.Failures += report.failures
+	h.totals.Losses += report.losses
+	h.totals.Failures += report.failures
 	h.totals.Records += report.records
 	h.totals.Rejected += report.rejected
 	if c := h.view.connector(o.key.Connector); !o.revoked {
@@ -146,16 +160,22 @@ func (h *Herder) collect(o *ownedTask) {
 	if report.records > 0 {
 		o.failures = 0
 	}
+	o.newHalts = append(o.newHalts, report.halts...)
+	if report.partsChanged {
+		s.Parts, s.Error = report.parts, cmp.Or(report.trace, s.Error)
+	}
 	switch {
-	case report.exited && o.run.stopping:
+	case report.exited && o.run.stopping && !errors.As(report.err, new(*connect.HaltError)):
 		if report.err != nil && !errors.Is(report.err, gateway.ErrStopped) {
 			o.logger.Warn("task failed while stopping", "error", report.err)
 		}
 		o.logger.Info("stopped task")
-		s.State, o.run = control.Unassigned, nil
+		s.State, s.Parts, o.run = control.Unassigned, nil, nil
 	case report.exited:
 		h.totals.Failures++
 		o.fail(cmp.Or(report.err, errors.New("the task exited unexpectedly")), h.gateway.Now())
+	case len(s.Parts) > 0:
+		s.State = control.Failed
 	case report.started:
 		s.State = control.Running
 	}
@@ -167,9 +187,17 @@ func (o *ownedTask) fail(err error, now time.Time) {
 	}
 	o.failures++
 	delay := wait.Backoff(o.failures, restartDelayMin, restartDelayMax)
+	if delayed, ok := errors.AsType[*connect.DelayError](err); ok {
+		delay = max(delay, delayed.Delay)
+	}
 	o.run, o.restartAt = nil, now.Add(delay)
-	text, s := err.Error(), &o.status.Task
-	s.State, s.Error = control.Failed, strings.ToValidUTF8(text[:min(len(text), errorBytesMax)], "?")
+	s := &o.status.Task
+	s.State, s.Parts, s.Error = control.Failed, nil, shorten(err.Error(), errorBytesMax)
 	s.Failures++
+	if o.halted = errors.As(err, new(*connect.HaltError)); o.halted {
+		o.newHalts = append(o.newHalts, halt{Task: o.key.Task, Cause: s.Error})
+		o.logger.Error("task halted until an operator acts", "error", s.Error)
+		return
+	}
 	o.logger.Error("task failed and will restart", "error", s.Error, "delay", delay)
 }

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"odradek/connect/internal/control"
+	"odradek/core/order"
 	"odradek/internal/gateway"
 )
 
@@ -28,6 +30,9 @@ type Task struct {
 	report    report
 	seen      map[string]bool // report.topics as a set
 	confirmed int
+	parts     *order.Map[string, control.Part]
+	halts     []halt // the connector's, read-only
+	topicIDs  map[string]topicID
 }
 
 // report is the status that a task passes to the herder.
@@ -37,8 +42,14 @@ type report struct {
 	confirms        int // the number of calls of Confirm
 
 	// These cover the time since the previous report.
-	records, rejected int64
-	topics            []string
+	records, rejected, losses int64
+	failures                  int
+	topics                    []gateway.Topic
+	halts                     []halt
+	// parts and trace are set only if partsChanged is.
+	partsChanged bool
+	parts        []control.Part
+	trace        string
 }
 
 // Confirm returns nil if the task was still assigned at some time during the call. A source calls
@@ -68,13 +79,29 @@ func (t *Task) Add(records, rejected int64) {
 	t.locked(func() { t.report.records += records; t.report.rejected += rejected })
 }
 
-// UseTopic marks a topic as active. Call it for every batch, because the list can be reset.
-func (t *Task) UseTopic(name string) {
+// CountFailure counts a failure of a part.
+func (t *Task) CountFailure() { t.locked(func() { t.report.failures++ }) }
+
+// CountLoss counts a loss of data.
+func (t *Task) CountLoss() { t.locked(func() { t.report.losses++ }) }
+
+// UseTopic marks a topic as active, and stores its ID. Call it for every batch, because the list
+// can be reset.
+func (t *Task) UseTopic(topic gateway.Topic) {
 	t.locked(func() {
-		if name != "" && !t.seen[name] && len(t.seen) < topicsMax {
-			t.seen[name], t.report.topics = true, append(t.report.topics, name)
+		name := topic.Name
+		if name != "" && (!t.seen[name] || t.topicIDs[name] != topic.ID) && len(t.seen) < topicsMax {
+			t.seen[name], t.report.topics = true, append(t.report.topics, topic)
+			t.topicIDs[name] = topic.ID
 		}
 	})
+}
+
+// TopicID returns the ID that an active topic, or a source's offset topic, had when the connector
+// last used it. It returns zero if that is unknown.
+func (t *Task) TopicID(name string) (id [16]byte) {
+	t.locked(func() { id = t.topicIDs[name] })
+	return id
 }
 
 // Exit reports the end of the run. The error is published, so it must contain no secrets.
@@ -82,8 +109,10 @@ func (t *Task) Exit(err error) { t.locked(func() { t.report.exited, t.report.err
 
 func (t *Task) takeReport() (r report) {
 	t.locked(func() {
-		r = t.report
-		t.report.records, t.report.rejected, t.report.topics = 0, 0, nil
+		if r = t.report; r.partsChanged {
+			r.parts, r.trace = t.listParts()
+		}
+		t.report = report{started: r.started, exited: r.exited, err: r.err, confirms: r.confirms}
 		clear(t.seen)
 	})
 	return r

@@ -24,8 +24,9 @@ const (
 // view is a copy of the config and status topics.
 type view struct {
 	Layout
-	gateway gateway.Gateway
-	reader  gateway.Reader // nil until the first catchUp
+	gateway  gateway.Gateway
+	reader   gateway.Reader     // nil until the first catchUp
+	topicIDs map[string]topicID // of the internal topics
 
 	connectors *order.Map[string, connector]
 	statuses   *order.Map[statusKey, status]
@@ -38,14 +39,15 @@ type view struct {
 
 func (v *view) open() error {
 	v.close()
-	if err := v.createTopics(v.gateway); err != nil {
+	if err := v.identify(); err != nil {
 		return err
 	}
 	starts, err := v.listOffsets(gateway.LogStartOffset)
 	if err != nil {
 		return err
 	}
-	if v.reader, err = v.gateway.NewReader(gateway.ReaderConfig{}); err != nil {
+	pinned := gateway.ReaderConfig{TopicID: func(name string) [16]byte { return v.topicIDs[name] }}
+	if v.reader, err = v.gateway.NewReader(pinned); err != nil {
 		return err
 	}
 	v.connectors = order.NewMap[string, connector](strings.Compare)
@@ -78,6 +80,9 @@ func (v *view) catchUp() error {
 		}
 	}
 	ends, err := v.listOffsets(gateway.LastStableOffset)
+	if err == nil && (ends[0] < v.configOffset || ends[1] < v.statusOffset) {
+		err = v.poll() // detects a recreated topic
+	}
 	if err == nil {
 		err = v.readTo(ends[0], ends[1])
 	}
@@ -121,8 +126,9 @@ func (v *view) poll() error {
 }
 
 func (v *view) apply(batch gateway.Batch) error {
-	if errors.Is(batch.Err, gateway.ErrOffsetOutOfRange) {
-		return fmt.Errorf("topic %q was truncated, and will be read again", batch.Topic)
+	if errors.Is(batch.Err, gateway.ErrOffsetOutOfRange) ||
+		errors.Is(batch.Err, gateway.ErrUnknownTopic) {
+		return fmt.Errorf("topic %q was truncated or deleted, and will be read again", batch.Topic)
 	} else if batch.Err != nil {
 		return fmt.Errorf("read internal topic: %w", batch.Err)
 	}
@@ -221,6 +227,9 @@ func (v *view) describe(c connector) control.Connector {
 		s, found := v.statuses.Get(c.taskKey(i))
 		if !found || s.MemberID != slot.ID {
 			s.Task = control.Task{State: control.Unassigned, Worker: slot.Worker}
+		}
+		if cause, halted := c.haltOf(i); halted {
+			showHalt(&s.Task, cause)
 		}
 		d.Tasks = append(d.Tasks, s.Task)
 		d.Worker = c.Slots[0].Worker

@@ -30,7 +30,7 @@ func (a *API) list(r *http.Request) (response, error) {
 			entry.Info = a.info(c)
 		}
 		if slices.Contains(expand, "status") {
-			entry.Status = a.status(c)
+			entry.Status = a.status(r, c)
 		}
 		names, expanded[c.Name] = append(names, c.Name), entry
 	}

@@ -11,28 +11,29 @@ import (
 
 const unknownConnector = "Unknown connector: %s"
 
-func (a *API) status(c control.Connector) connectapi.Status {
+// status adds the fields that Kafka lacks only on request, because some clients reject them.
+func (a *API) status(r *http.Request, c control.Connector) connectapi.Status {
 	status := connectapi.Status{Name: c.Name, Type: kind(c.Source), Tasks: []connectapi.TaskState{},
 		Connector: connectapi.State{State: string(c.State), Worker: c.Worker, Version: version}}
 	for i, task := range c.Tasks {
 		state := connectapi.State{State: string(task.State), Worker: task.Worker, Version: version,
 			Trace: task.Error}
-		status.Tasks = append(status.Tasks, connectapi.TaskState{ID: i, State: state})
+		t := connectapi.TaskState{ID: i, State: state}
+		if isTrue(r, "counters") {
+			t.Records, t.Rejected, t.Failures = &task.Records, &task.Rejected, &task.Failures
+			t.Losses, t.Halted = &task.Losses, task.Halted
+			for _, p := range task.Parts {
+				t.FailedParts = append(t.FailedParts, connectapi.Part(p))
+			}
+		}
+		status.Tasks = append(status.Tasks, t)
 	}
 	return status
 }
 
-// getStatus adds the counters only on request, because some clients reject unknown fields.
 func (a *API) getStatus(r *http.Request) (response, error) {
 	c, err := a.connector(r, "No status found for connector %s")
-	status := a.status(c)
-	if isTrue(r, "counters") {
-		for i, task := range c.Tasks {
-			t := &status.Tasks[i]
-			t.Records, t.Rejected, t.Failures = &task.Records, &task.Rejected, &task.Failures
-		}
-	}
-	return ok(status), err
+	return ok(a.status(r, c)), err
 }
 
 func taskIndex(r *http.Request) (int, error) {
@@ -56,7 +57,7 @@ func (a *API) getTaskStatus(r *http.Request) (response, error) {
 	if err != nil {
 		return response{}, notFoundAs(err, "No status found for task %s-%d", name, index)
 	}
-	return ok(a.status(c).Tasks[index]), nil
+	return ok(a.status(r, c).Tasks[index]), nil
 }
 
 func (a *API) setState(target control.State, status int) func(*http.Request) (response, error) {
@@ -79,7 +80,7 @@ func (a *API) restart(r *http.Request) (response, error) {
 	if !onlyFailed {
 		c.State = control.Restarting
 	}
-	return response{status: http.StatusAccepted, body: a.status(c)}, err
+	return response{status: http.StatusAccepted, body: a.status(r, c)}, err
 }
 
 func (a *API) restartTask(r *http.Request) (response, error) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/gateway"
 )
@@ -24,9 +25,10 @@ type Config struct {
 	// SessionTimeout and TransactionTimeout default to 10 s and 60 s.
 	SessionTimeout, TransactionTimeout time.Duration
 
-	// IsInternal, if set, selects the topics that topics.regex never matches.
+	// IsInternal, if set, selects the workers' topics, which no connector writes and topics.regex
+	// never matches.
 	IsInternal func(topic string) bool
-	// Redact, if set, removes secrets from the error messages in dead letters.
+	// Redact, if set, removes secrets from the error messages in dead letters and failed parts.
 	Redact func(string) string
 	// NewThread returns the thread of a session.
 	NewThread func() Thread
@@ -35,13 +37,16 @@ type Config struct {
 func (c *Config) setDefaults() {
 	c.SessionTimeout = cmp.Or(c.SessionTimeout, 10*time.Second)
 	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, time.Minute)
-	c.Task.Config = c.Spec.Config
+	c.Task.Config, c.Task.OnLoss = c.Spec.Config, c.Owner.CountLoss
+	if c.IsInternal == nil {
+		c.IsInternal = func(string) bool { return false }
+	}
 	if c.Redact == nil {
 		c.Redact = func(text string) string { return text }
 	}
 }
 
-// Owner is the worker's side of a task.
+// Owner is the worker's side of a task. It is safe for concurrent use.
 type Owner interface {
 	// Confirm returns gateway.ErrStopped if the task has been reconfigured or reassigned.
 	Confirm(gateway.Clock) error
@@ -50,7 +55,19 @@ type Owner interface {
 	// Add counts committed and rejected records.
 	Add(records, rejected int64)
 	// UseTopic reports traffic in a topic.
-	UseTopic(name string)
+	UseTopic(gateway.Topic)
+	// TopicID returns the ID that a topic had when the connector last used it, or zero.
+	TopicID(name string) [16]byte
+
+	// FailPart lists a part as failed until RecoverPart.
+	FailPart(control.Part)
+	RecoverPart(name string)
+	// HaltPart makes HaltedParts return a part, in all tasks, until an operator acts.
+	HaltPart(name, cause string)
+	HaltedParts() []control.Part
+	// CountFailure counts a failure of a part, and CountLoss a loss of data.
+	CountFailure()
+	CountLoss()
 }
 
 // Call is work for a Thread. Thread.Stop cancels its context.

@@ -28,14 +28,19 @@ type deadLetters struct {
 	producer   gateway.Producer
 }
 
-func (d *deadLetters) createTopic() (err error) {
-	if policy := d.Spec.Errors; policy.DeadLetterTopic != "" {
-		d.partitions, err = d.ensureTopic(gateway.TopicSpec{Name: policy.DeadLetterTopic,
-			Partitions: 1, ReplicationFactor: int16(policy.DeadLetterReplicas)}, 1)
+func (d *deadLetters) createTopic() error {
+	policy := d.Spec.Errors
+	if policy.DeadLetterTopic == "" {
+		return nil
+	} else if err := d.checkWritable(policy.DeadLetterTopic); err != nil {
+		return connect.Halt(fmt.Errorf("errors.deadletterqueue.topic.name: %w", err))
 	}
+	topic, err := d.ensureTopic(gateway.TopicSpec{Name: policy.DeadLetterTopic,
+		Partitions: 1, ReplicationFactor: int16(policy.DeadLetterReplicas)}, 1)
 	if err != nil {
 		return fmt.Errorf("dead-letter topic (see errors.deadletterqueue.topic.*): %w", err)
 	}
+	d.partitions = topic.Partitions
 	return nil
 }
 

@@ -24,7 +24,9 @@ const (
 // runner is the state of a task that outlives its sessions.
 type runner struct {
 	Config
-	gateway gateway.Gateway
+	gateway   gateway.Gateway
+	health    *health
+	suspended suspensions
 	// Consecutive failures since the last commit.
 	clusterFailures, connectorFailures failures
 	loggedRejection                    bool
@@ -44,11 +46,13 @@ func (e recordError) Unwrap() error { return e.error }
 func Run(g gateway.Gateway, c Config) error {
 	c.setDefaults()
 	r := &runner{Config: c, gateway: g}
-	session := r.runSource
+	r.health = newHealth(&r.Config)
+	r.suspended = suspensions{runner: r, parts: map[string]*suspension{}}
+	session := (&sourceRunner{r, map[string]error{}, map[string]*suspension{}}).run
 	if c.Spec.Plugin.OpenSource == nil {
 		m := newMembership(r)
 		defer m.leave()
-		session = func() error { return r.runSink(m) }
+		session = (&sinkRunner{runner: r, group: m}).run
 	}
 	for {
 		began := g.Now()
@@ -73,7 +77,7 @@ func (r *runner) backOff(err error) error {
 	var delay time.Duration
 	var retry bool
 	switch now, settings := r.gateway.Now(), r.Spec.Common; {
-	case errors.As(err, new(recordError)):
+	case errors.As(err, new(recordError)) || isHalt(err) || delayOf(err) > 0:
 	case errors.As(err, new(connectorError)):
 		delay, retry = r.connectorFailures.next(now, settings.Duration("errors.retry.timeout"),
 			connectorBackoffMin, settings.Duration("errors.retry.delay.max.ms"))
@@ -152,9 +156,17 @@ func (r *runner) stopThread(t Thread, last Call) {
 	if err := t.Stop(last, r.stopTimeout()); err != nil {
 		r.Task.Logger.Warn("connector did not close cleanly", "error", err)
 	}
+	r.health.endSession()
 }
 
 func (r *runner) newProducer(transactionalID string) (gateway.Producer, error) {
 	return r.gateway.NewProducer(gateway.ProducerConfig{
 		TransactionalID: transactionalID, Timeout: r.TransactionTimeout, BufferBytes: sendBufferBytes})
+}
+
+// offsetsRemedy is the advice for a halt that only a change of offsets ends.
+func (r *runner) offsetsRemedy() string {
+	return fmt.Sprintf("stop the connector, choose where it continues with `odradek connect offsets "+
+		"alter %s FILE` or start over with `odradek connect offsets reset %[1]s` (add --run for "+
+		"`connect run`), and start it again", r.Task.Connector)
 }

@@ -14,54 +14,84 @@ import (
 
 var errEvicted = errors.New("the task is no longer a member of its consumer group")
 
-// sinkSession feeds one sink with the partitions of one assignment.
+// sinkSession feeds one sink with partitions of one assignment.
 type sinkSession struct {
-	*runner
-	group       *membership
+	*sinkRunner
+	trial       *suspension // nil for a session of the healthy topics
 	thread      Thread
 	writer      *writer // belongs to the thread
 	reader      gateway.Reader
 	producer    gateway.Producer // commits the offsets
 	deadLetters deadLetters
 
-	// positions and committed are in the order of group.assigned.
-	positions []connect.SinkOffset
-	committed []gateway.Offset
-	index     map[gateway.TopicPartition]int
+	// These slices are in the same order.
+	partitions []gateway.TopicPartition
+	positions  []connect.SinkOffset
+	fetched    []int64 // ahead of positions during a write
+	committed  []gateway.Offset
+	stamps     []stamp
+	index      map[gateway.TopicPartition]int
+
+	unreadable, deleted map[string]bool // by topic, according to the reader
 
 	unflushed                bool // a position has moved since the last flush
 	rejected, rejectedBySink int64
 	flushedAt, flushAt       time.Time
 	stopAt                   time.Time
-	// failure is the first error of Task.Reject or Task.Commit. It ends the session even if the sink
-	// ignores the error.
-	failure error
+
+	// badRecord is the first error of Task.Reject for a record that must not be skipped, and failure
+	// is the first other error of it or of Task.Commit. Both end the session even if the sink ignores
+	// them. After badRecord the sink can still commit, up to rejectedAt.
+	badRecord, failure error
+	rejectedAt         map[gateway.TopicPartition]int64
 }
 
-// runSink runs one session. It returns nil when the assignment has ended.
-func (r *runner) runSink(m *membership) (err error) {
-	defer func() { err = m.handleFencing(err) }()
+// run runs one session. It returns nil if the next one can begin at once.
+func (r *sinkRunner) run() (err error) {
+	defer func() { err = r.group.handleFencing(err) }()
 	if err := r.Owner.Confirm(r.gateway); err != nil {
 		return err
 	}
-	if err := m.join(); err != nil {
+	if err := r.inheritHalts(); err != nil {
 		return err
 	}
-	s := &sinkSession{runner: r, group: m, thread: r.NewThread(), deadLetters: deadLetters{runner: r}}
-	s.writer = &writer{Config: &r.Config,
-		reject: func(l []deadLetter) error { return s.onLoop(func() error { return s.reject(l) }) },
-		commit: func(o []connect.SinkOffset) error {
-			return s.onLoop(func() error { return s.commit(o) })
-		}}
+	if err := r.group.join(); err != nil {
+		return err
+	}
+	s := r.newSession()
 	defer s.close()
 	if err := s.open(); err != nil {
-		return err
+		return s.isolate(err)
 	}
-	r.Owner.Started()
-	return s.loop()
+	if r.Owner.Started(); s.trial == nil {
+		r.suspended.resume()
+	}
+	return s.isolate(s.loop())
+}
+
+func (r *sinkRunner) newSession() *sinkSession {
+	s := &sinkSession{sinkRunner: r, thread: r.NewThread(), deadLetters: deadLetters{runner: r.runner},
+		index: map[gateway.TopicPartition]int{}, rejectedAt: map[gateway.TopicPartition]int64{},
+		unreadable: map[string]bool{}, deleted: map[string]bool{}}
+	s.trial, s.partitions = r.nextSession()
+	s.fetched = make([]int64, len(s.partitions))
+	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
+		delivered: map[gateway.TopicPartition]int64{},
+		reject: func(l []deadLetter) error {
+			return s.thread.OnLoop(func() error { return s.reject(l) })
+		},
+		commit: func(o []connect.SinkOffset) error {
+			return s.thread.OnLoop(func() error { return s.commitForSink(o) })
+		}}
+	return s
 }
 
 func (s *sinkSession) open() (err error) {
+	s.reader, err = s.gateway.NewReader(
+		gateway.ReaderConfig{TopicID: func(name string) [16]byte { return s.group.topic(name).ID }})
+	if err != nil || len(s.partitions) == 0 && len(s.group.assigned) > 0 {
+		return err // no sink is needed while all topics are suspended
+	}
 	if err := s.deadLetters.createTopic(); err != nil {
 		return err
 	}
@@ -76,9 +106,6 @@ func (s *sinkSession) open() (err error) {
 		transactionalID = s.TransactionalID
 	}
 	if s.producer, err = s.newProducer(transactionalID); err != nil {
-		return err
-	}
-	if s.reader, err = s.gateway.NewReader(gateway.ReaderConfig{}); err != nil {
 		return err
 	}
 	return s.resume()
@@ -96,17 +123,18 @@ func (s *sinkSession) close() {
 }
 
 func (s *sinkSession) loop() error {
-	for {
+	for fetchedAt := s.gateway.Now(); ; {
 		if !s.gateway.Now().Before(s.group.discoverAt) {
-			// Do not commit a deleted topic's positions: they would apply to a new topic of the same name.
-			if deleted, _ := s.group.discover(); deleted {
-				return nil
-			}
+			_ = s.group.discover() // after an error, the known topics remain in use
 		}
 		if status := s.group.member.Status(); status == gateway.Lost {
 			return errEvicted
 		} else if status == gateway.Rebalancing || !s.group.current {
 			return s.flush(true)
+		} else if s.finished() {
+			return s.finish()
+		} else if s.trial != nil && s.gateway.Now().Sub(fetchedAt) > s.SessionTimeout {
+			return s.flush(true) // an offline partition must not delay the healthy topics
 		}
 		batches, err := s.reader.Poll(min(max(s.untilFlush(), 0), waitMax))
 		if errors.Is(err, gateway.ErrStopped) {
@@ -114,16 +142,14 @@ func (s *sinkSession) loop() error {
 				s.Task.Logger.Warn("the last records will be consumed again", "error", err)
 			}
 		}
-		if err == nil {
+		if err == nil && len(batches) > 0 {
 			err = s.write(batches)
+			fetchedAt = s.gateway.Now()
 		}
 		if err == nil && s.untilFlush() <= 0 {
 			err = s.flush(false)
 		}
-		if errors.Is(err, gateway.ErrUnknownTopic) && s.failure == nil {
-			s.Task.Logger.Warn("a subscribed topic was deleted", "error", err)
-			return nil
-		} else if err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -134,15 +160,17 @@ func (s *sinkSession) untilFlush() time.Duration {
 		lag, _ := s.reader.Lag(p)
 		return lag > 0
 	}
-	if s.unflushed && !slices.ContainsFunc(s.group.assigned, lagging) {
+	if s.unflushed && !slices.ContainsFunc(s.partitions, lagging) {
 		return s.flushAt.Sub(s.gateway.Now())
 	}
 	return s.flushedAt.Add(commitGapMax).Sub(s.gateway.Now())
 }
 
 func (s *sinkSession) write(batches []gateway.Batch) error {
-	if len(batches) == 0 {
-		return nil
+	for i := range batches {
+		b := &batches[i]
+		s.truncate(b)
+		s.fetched[s.index[b.TopicPartition]] = b.Next
 	}
 	err := s.call("writing to the sink",
 		func(ctx context.Context) error { return s.writer.write(ctx, batches) })
@@ -151,26 +179,39 @@ func (s *sinkSession) write(batches []gateway.Batch) error {
 	}
 	s.unflushed = true
 	for _, b := range batches {
-		if b.Err != nil {
-			if err := s.recoverPartition(b); err != nil {
-				return err
-			}
-			continue
+		i := s.index[b.TopicPartition]
+		if b.Err == nil {
+			s.positions[i].Offset = b.Next
 		}
-		s.positions[s.index[b.TopicPartition]].Offset = b.Next
+		if delivered, ok := s.writer.delivered[b.TopicPartition]; ok {
+			s.stamps[i].delivered = delivered
+		}
 		if len(b.Records) > 0 {
-			s.Owner.UseTopic(b.Topic)
+			s.Owner.UseTopic(s.group.topic(b.Topic))
 		}
 	}
+	var failure error
 	if bad := s.writer.stoppedAt; bad != nil {
-		return s.failAt(*bad, batches)
+		s.rewindTo(bad.Origin, batches)
+		failure = s.stopAtRecord(*bad)
 	}
-	return nil
+	for _, b := range batches {
+		if b.Err != nil {
+			failure = cmp.Or(failure, s.recoverPartition(b))
+		}
+	}
+	if failure == nil {
+		return nil
+	}
+	// The sink is still usable, so commit all that it has received.
+	if err := s.flush(true); err != nil && !isHalt(failure) {
+		return err
+	}
+	return failure
 }
 
-// failAt commits the offsets of the records before bad, so that a restart does not repeat them, and
-// returns the error that fails the task.
-func (s *sinkSession) failAt(bad deadLetter, batches []gateway.Batch) error {
+// rewindTo moves the positions back to a record of batches, at which the writer has stopped.
+func (s *sinkSession) rewindTo(bad connect.Origin, batches []gateway.Batch) {
 	for _, b := range slices.Backward(batches) {
 		position := &s.positions[s.index[b.TopicPartition]]
 		if position.TopicPartition == bad.TopicPartition {
@@ -180,10 +221,6 @@ func (s *sinkSession) failAt(bad deadLetter, batches []gateway.Batch) error {
 			position.Offset = b.Records[0].Offset
 		}
 	}
-	if err := s.flush(true); err != nil {
-		return err
-	}
-	return s.sinkRejection(bad.Origin, bad.cause).fatal()
 }
 
 // flush has the sink make its records durable, and then commits their offsets.
@@ -227,30 +264,41 @@ func (s *sinkSession) call(what string, call Call) error {
 		}
 		return nil
 	})
-	return cmp.Or(s.failure, err)
+	return cmp.Or(s.failure, s.badRecord, err)
 }
 
-// onLoop runs f on the task's loop unless an earlier f has failed. Call it from the sink's thread.
-func (s *sinkSession) onLoop(f func() error) error {
-	return s.thread.OnLoop(func() error {
-		if s.failure == nil {
-			s.failure = f()
-		}
-		return s.failure
-	})
+// commitForSink implements Task.Commit.
+func (s *sinkSession) commitForSink(offsets []connect.SinkOffset) error {
+	if s.failure == nil {
+		s.failure = s.commit(offsets)
+	}
+	return cmp.Or(s.failure, s.badRecord)
 }
 
+// reject implements Task.Reject.
 func (s *sinkSession) reject(letters []deadLetter) error {
+	if s.failure != nil {
+		return s.failure
+	} else if !s.Spec.Errors.Tolerate {
+		s.badRecord = cmp.Or(s.badRecord, s.stopAtRecord(letters[0]))
+		return s.badRecord
+	}
 	for _, l := range letters {
-		rejected := s.sinkRejection(l.Origin, l.cause)
-		if !s.Spec.Errors.Tolerate {
-			return rejected.fatal()
-		}
-		s.logRejection(rejected)
+		s.logRejection(s.sinkRejection(l.Origin, l.cause))
 		if l.written {
 			s.rejectedBySink++
 		}
 	}
 	s.rejected += int64(len(letters))
-	return s.deadLetters.write(letters)
+	s.failure = s.deadLetters.write(letters)
+	return s.failure
+}
+
+// stopAtRecord prevents commits past a bad record, and returns the error that stops its topic.
+func (s *sinkSession) stopAtRecord(bad deadLetter) error {
+	p := gateway.TopicPartition(bad.TopicPartition)
+	if earlier, ok := s.rejectedAt[p]; !ok || bad.Offset < earlier {
+		s.rejectedAt[p] = bad.Offset
+	}
+	return &connect.TopicError{Topic: p.Topic, Err: s.sinkRejection(bad.Origin, bad.cause).fatal()}
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,12 +15,7 @@ import (
 	"odradek/internal/gateway"
 )
 
-// A sink looks for new topics and partitions at an interval that doubles while nothing changes.
-const (
-	discoveryIntervalMin = 100 * time.Millisecond
-	discoveryIntervalMax = 2 * time.Second
-	heartbeatsPerSession = 10
-)
+const heartbeatsPerSession = 10
 
 // membership is a sink task's state as a member of its consumer group.
 type membership struct {
@@ -30,7 +24,9 @@ type membership struct {
 	member  gateway.Member
 	nonce   uint32
 
-	topics            []gateway.Topic // the subscribed topics that exist
+	topics            []gateway.Topic     // the subscribed topics that exist
+	initial           map[string][16]byte // the IDs of those that existed when the task started
+	missingSince      map[string]time.Time
 	discoverAt        time.Time
 	discoveryInterval time.Duration
 
@@ -41,46 +37,13 @@ type membership struct {
 
 func newMembership(r *runner) *membership {
 	regex, _ := pattern.Compile(r.Spec.TopicsRegex) // validated
-	return &membership{runner: r, matches: func(topic string) bool {
-		return regex.Matches(topic) && (r.IsInternal == nil || !r.IsInternal(topic))
-	}}
-}
-
-// discover refreshes m.topics, and reports whether a topic that it held has been deleted or
-// recreated.
-func (m *membership) discover() (deleted bool, err error) {
-	var topics []gateway.Topic
-	if m.Spec.TopicsRegex != "" {
-		topics, err = m.gateway.ListTopics()
-	} else {
-		topics, err = m.gateway.DescribeTopics(m.Spec.Topics)
-	}
-	topics = slices.DeleteFunc(topics, func(t gateway.Topic) bool {
-		return t.Partitions == 0 || m.Spec.TopicsRegex != "" && !m.matches(t.Name)
-	})
-	if err == nil && !slices.Equal(topics, m.topics) {
-		previous := m.topics
-		m.topics, m.current, m.discoveryInterval = topics, false, 0
-		deleted = slices.ContainsFunc(previous,
-			func(t gateway.Topic) bool { return m.topicID(t.Name) != t.ID })
-	}
-	m.discoveryInterval = min(max(2*m.discoveryInterval, discoveryIntervalMin), discoveryIntervalMax)
-	m.discoverAt = m.gateway.Now().Add(m.discoveryInterval)
-	return deleted, err
-}
-
-func (m *membership) topicID(name string) (id [16]byte) {
-	i, found := slices.BinarySearchFunc(m.topics, name,
-		func(t gateway.Topic, name string) int { return cmp.Compare(t.Name, name) })
-	if found {
-		id = m.topics[i].ID
-	}
-	return id
+	return &membership{runner: r, missingSince: map[string]time.Time{},
+		matches: func(topic string) bool { return regex.Matches(topic) && !r.IsInternal(topic) }}
 }
 
 // join obtains an assignment, unless the previous one is still valid.
 func (m *membership) join() (err error) {
-	if _, err := m.discover(); err != nil {
+	if err := m.discover(); err != nil {
 		return err
 	}
 	if m.member == nil {

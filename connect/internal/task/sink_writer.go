@@ -18,6 +18,7 @@ const (
 // writer is the part of a sink's session that runs on its thread.
 type writer struct {
 	*Config
+	task   connect.Task
 	reject func([]deadLetter) error
 	commit func([]connect.SinkOffset) error
 
@@ -30,12 +31,13 @@ type writer struct {
 	letters []deadLetter
 	bytes   int
 
-	written   int64       // records passed to the sink since the last flush
-	stoppedAt *deadLetter // the bad record that fails the task; earlier ones were written
+	delivered map[gateway.TopicPartition]int64 // see stamp.delivered
+	written   int64                            // records passed to the sink since the last flush
+	stoppedAt *deadLetter                      // the bad record that stops its topic; earlier ones were written
 }
 
 func (w *writer) open(ctx context.Context) error {
-	task := w.Task
+	task := w.task
 	task.Commit = w.commit
 	task.Reject = func(r connect.SinkRecord, cause error) error {
 		return w.reject([]deadLetter{{Origin: r.Origin, cause: cause, written: true}})
@@ -100,12 +102,22 @@ func (w *writer) deliver(ctx context.Context) (err error) {
 		err = w.reject(w.letters)
 	}
 	if len(w.records) > 0 && err == nil {
+		w.noteDelivered()
 		err = w.sink.Write(ctx, w.records)
 	}
 	w.written += int64(len(w.records))
 	clear(w.records)
 	w.records, w.letters, w.bytes = w.records[:0], nil, 0
 	return err
+}
+
+func (w *writer) noteDelivered() {
+	for i := range w.records {
+		o := &w.records[i].Origin
+		if i+1 == len(w.records) || w.records[i+1].Origin.TopicPartition != o.TopicPartition {
+			w.delivered[gateway.TopicPartition(o.TopicPartition)] = o.Offset + 1
+		}
+	}
 }
 
 // flush returns the offsets that may be committed.

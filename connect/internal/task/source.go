@@ -22,7 +22,7 @@ const sendBufferBytes = 2 << 20
 
 // sourceSession sends the batches of one source through one transactional producer.
 type sourceSession struct {
-	*runner
+	*sourceRunner
 	thread   Thread
 	poller   *poller // belongs to the thread
 	producer gateway.Producer
@@ -32,12 +32,18 @@ type sourceSession struct {
 	commitAt   time.Time
 	unreported []connect.Commit
 
+	began, opened time.Time
+	// See trackProgress.
+	lastOffsets   []sourceRecord
+	keepOpenUntil time.Time
+
 	emptyPolls int
 	emptySince time.Time
 }
 
-// runSource runs one session. The order of its first steps is what makes a source exactly-once.
-func (r *runner) runSource() error {
+// run runs one session. The order of its first steps is what makes a source exactly-once.
+func (r *sourceRunner) run() error {
+	began := r.gateway.Now()
 	// Confirm ownership before creating the producer: a zombie's new producer would fence the task
 	// that replaced it.
 	if err := r.Owner.Confirm(r.gateway); err != nil {
@@ -54,15 +60,12 @@ func (r *runner) runSource() error {
 		return err
 	}
 	// No predecessor can commit any more, so these offsets are final.
-	stored, err := offsets.ReadFinal(r.gateway, r.OffsetTopic, r.Task.Connector, r.SessionTimeout)
-	if err == nil {
-		err = stored.Check()
-	}
+	stored, err := r.readOffsets()
 	if err != nil {
 		return err
 	}
-	s := &sourceSession{runner: r, thread: r.NewThread(), poller: newPoller(&r.Config, stored),
-		producer: producer, routes: newRoutes(r)}
+	s := &sourceSession{sourceRunner: r, thread: r.NewThread(), poller: newPoller(r, stored),
+		producer: producer, routes: newRoutes(r.runner, len(stored.All()) > 0), began: began}
 	defer r.stopThread(s.thread,
 		func(ctx context.Context) error { return s.poller.close(ctx, s.unreported) })
 	err = r.call(s.thread, "opening the source", s.poller.open,
@@ -71,10 +74,29 @@ func (r *runner) runSource() error {
 		return err
 	}
 	r.Owner.Started()
-	if err = s.loop(); errors.Is(err, errRepartitioned) {
+	r.suspended.resume()
+	s.opened = r.gateway.Now()
+	if err = s.loop(); errors.Is(err, errTopicChanged) {
 		return nil
 	}
-	return err
+	return s.isolate(err)
+}
+
+// readOffsets returns the committed offsets. It halts if their topic has been replaced, because the
+// source would silently start over.
+func (r *sourceRunner) readOffsets() (*offsets.Snapshot, error) {
+	stored, err := offsets.ReadFinal(r.gateway, r.OffsetTopic, r.Task.Connector, r.SessionTimeout)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := r.gateway.DescribeTopics([]string{r.OffsetTopic})
+	if err != nil {
+		return nil, err
+	} else if differ(r.Owner.TopicID(r.OffsetTopic), topics[0].ID) {
+		return nil, connect.Halt(fmt.Errorf("topic %s was deleted, and with it the source's offsets; %s",
+			r.OffsetTopic, r.offsetsRemedy()))
+	}
+	return stored, stored.Check()
 }
 
 // loop sends one batch while the thread polls and encodes the next.
@@ -106,6 +128,9 @@ func (s *sourceSession) loop() error {
 		if s.stopping() {
 			return gateway.ErrStopped
 		}
+		if s.expireTrials(); s.beginTrials() {
+			return nil
+		}
 		if err := s.routes.refresh(); err != nil {
 			return err
 		}
@@ -133,6 +158,7 @@ func (s *sourceSession) send(b *sourceBatch) error {
 		return nil
 	}
 	s.emptyPolls = 0
+	s.trackProgress(b)
 	if !s.routes.cover(b.topics) {
 		// Commit first: creating topics could take longer than the transaction timeout.
 		if err := s.commit(); err != nil {
@@ -155,7 +181,7 @@ func (s *sourceSession) send(b *sourceBatch) error {
 		s.producer.Send(r.to, r.Record)
 	}
 	for _, t := range b.topics {
-		s.Owner.UseTopic(t.name)
+		s.Owner.UseTopic(s.routes.topics[t.name])
 	}
 	s.open.add(b)
 	return nil
@@ -186,15 +212,13 @@ func (s *sourceSession) commit() error {
 		s.producer.Send(o.to, o.Record)
 	}
 	result := s.producer.Commit(gateway.Generation{}, nil)
-	if errors.Is(result.Err, gateway.ErrRecordTooLarge) {
-		return fmt.Errorf("the topic's max.message.bytes is below %s; make them equal, and large "+
-			"enough for %s: %w", recordLimitSetting, t.largest, result.Err)
-	} else if result.Outcome != gateway.Committed {
-		return fmt.Errorf("transaction outcome %v: %w", result.Outcome, result.Err)
+	if result.Outcome != gateway.Committed {
+		return t.commitError(result)
 	}
 	s.unreported = append(s.unreported, t.commits(result)...)
 	s.Owner.Add(t.records, t.rejected)
 	s.recovered()
+	s.passTrials(t.tried)
 	now := s.gateway.Now()
 	s.commitAt = now.Add(commitGap(t.records+int64(t.batches), now.Sub(began)))
 	*t = transaction{}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
@@ -21,6 +22,8 @@ const (
 	anyPartition = -1
 )
 
+var errBlocked = errors.New("the topic cannot be written")
+
 // sourceBatch is an encoded connect.Batch, which shares no memory with the source.
 type sourceBatch struct {
 	polled   int // the record count before filtering and rejection
@@ -28,7 +31,7 @@ type sourceBatch struct {
 	offsets  []sourceRecord
 	topics   []topicUse
 	rejected []rejection
-	largest  largestRecord
+	tried    []string // the parts on trial whose first records are in this batch
 
 	observed      bool // the source is a connect.CommitObserver
 	sourceOffsets []connect.SourceOffset
@@ -47,8 +50,8 @@ type sourceRecord struct {
 
 // largestRecord identifies the record to report if a broker rejects a batch as too large.
 type largestRecord struct {
-	size, index int
-	position    string
+	size, index    int
+	position, part string
 }
 
 func (l largestRecord) String() string { return fmt.Sprintf("%s (%d bytes)", l.position, l.size) }
@@ -56,6 +59,9 @@ func (l largestRecord) String() string { return fmt.Sprintf("%s (%d bytes)", l.p
 // poller is the part of a source's session that runs on its thread.
 type poller struct {
 	*Config
+	task        connect.Task
+	blocked     map[string]error       // see sourceRunner
+	untried     map[string]*suspension // the parts on trial that have had no record yet
 	stored      *offsets.Snapshot
 	recordLimit int
 	pipeline    *pipeline.Pipeline
@@ -65,13 +71,16 @@ type poller struct {
 	topicIndex  map[string]int // each topic's index in the current sourceBatch.topics
 }
 
-func newPoller(c *Config, stored *offsets.Snapshot) *poller {
-	return &poller{Config: c, stored: stored, recordLimit: c.Spec.Common.Int(recordLimitSetting),
-		topicIndex: map[string]int{}}
+func newPoller(r *sourceRunner, stored *offsets.Snapshot) *poller {
+	p := &poller{Config: &r.Config, task: r.health.newTask(), stored: stored,
+		blocked: maps.Clone(r.blocked), untried: maps.Clone(r.trials),
+		recordLimit: r.Spec.Common.Int(recordLimitSetting), topicIndex: map[string]int{}}
+	p.task.Suspended = r.suspendedParts()
+	return p
 }
 
 func (p *poller) open(ctx context.Context) error {
-	task := p.Task
+	task := p.task
 	task.Offsets = p.stored.All()
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
@@ -116,18 +125,18 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 		return err
 	}
 	b.polled = len(batch.Records)
-	for i := range batch.Records {
-		p.record = batch.Records[i]
-		if err := p.encode(b, i); err != nil {
-			rejected := p.sourceRejection(position(batch, i), &batch.Records[i], err)
-			if !p.Spec.Errors.Tolerate {
-				return rejected.fatal()
-			}
-			b.rejected = append(b.rejected, rejected)
-		}
+	if err := p.encodeAll(b, batch); err != nil {
+		return err
 	}
-	if len(b.records) > 0 {
-		b.largest.position = position(batch, b.largest.index)
+	for i := range b.topics {
+		largest := &b.topics[i].largest
+		largest.position, largest.part = position(batch, largest.index), part(batch, largest.index)
+	}
+	for i := 0; i < b.polled && len(p.untried) > 0; i++ {
+		if name := part(batch, i); p.untried[name] != nil {
+			b.tried = append(b.tried, name)
+			delete(p.untried, name)
+		}
 	}
 	for _, o := range batch.Offsets {
 		to, record, err := p.stored.Encode(o)
@@ -139,6 +148,38 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 			b.sourceOffsets = append(b.sourceOffsets, connect.SourceOffset{
 				Partition: maps.Clone(o.Partition), Offset: maps.Clone(o.Offset)})
 		}
+	}
+	return nil
+}
+
+// encodeAll adds the records of batch to b. After a bad record it continues, to find all parts that
+// must be suspended.
+func (p *poller) encodeAll(b *sourceBatch, batch connect.Batch) error {
+	var failures partFailures
+	for i := range batch.Records {
+		p.record = batch.Records[i]
+		err := p.encode(b, i)
+		if err == nil {
+			continue
+		}
+		f := partFailure{part: part(batch, i)}
+		switch rejected := p.sourceRejection(position(batch, i), &batch.Records[i], err); {
+		case errors.Is(err, errBlocked):
+			f.topic, f.cause = p.record.Topic, p.blocked[p.record.Topic]
+		case p.Spec.Errors.Tolerate:
+			b.rejected = append(b.rejected, rejected)
+			continue
+		default:
+			f.cause = rejected.fatal()
+		}
+		if f.part == "" {
+			return recordError{f.cause}
+		} else if !slices.ContainsFunc(failures, func(g partFailure) bool { return g.part == f.part }) {
+			failures = append(failures, f)
+		}
+	}
+	if len(failures) > 0 {
+		return failures
 	}
 	return nil
 }
@@ -165,11 +206,8 @@ func (p *poller) encode(b *sourceBatch, index int) error {
 	case r.HasPartition:
 		to.Partition = r.Partition
 	}
-	if err := p.useTopic(b, to); err != nil {
+	if err := p.useTopic(b, to, size, index); err != nil {
 		return err
-	}
-	if size > b.largest.size {
-		b.largest = largestRecord{size: size, index: index}
 	}
 	start := len(b.headers)
 	for _, h := range r.Headers {
@@ -183,18 +221,23 @@ func (p *poller) encode(b *sourceBatch, index int) error {
 	return nil
 }
 
-func (p *poller) useTopic(b *sourceBatch, to gateway.TopicPartition) error {
+func (p *poller) useTopic(b *sourceBatch, to gateway.TopicPartition, size, index int) error {
 	i, known := p.topicIndex[to.Topic]
 	if !known {
 		if err := pipeline.CheckTopic(to.Topic); err != nil {
 			return fmt.Errorf("topic %.300q: %w", to.Topic, err)
-		} else if to.Topic == p.OffsetTopic {
-			return fmt.Errorf("topic %s stores the workers' offsets; choose another", to.Topic)
+		} else if err := p.checkWritable(to.Topic); err != nil {
+			return err
+		} else if p.blocked[to.Topic] != nil {
+			return errBlocked
 		}
 		i = len(b.topics)
-		p.topicIndex[to.Topic], b.topics = i, append(b.topics, topicUse{to.Topic, 1})
+		p.topicIndex[to.Topic], b.topics = i, append(b.topics, topicUse{name: to.Topic, partitionsMin: 1})
 	}
-	b.topics[i].partitionsMin = max(b.topics[i].partitionsMin, to.Partition+1)
+	t := &b.topics[i]
+	if t.partitionsMin = max(t.partitionsMin, to.Partition+1); size > t.largest.size {
+		t.largest.size, t.largest.index = size, index
+	}
 	return nil
 }
 

@@ -18,49 +18,57 @@ const (
 	routesMax = 100_000
 )
 
-// errRepartitioned ends a session, because its producer may not know the new partitions.
-var errRepartitioned = errors.New("a topic has new partitions")
+// errTopicChanged ends a session, because its producer may not know the new topic or partitions.
+var errTopicChanged = errors.New("a topic was recreated or has new partitions")
 
 // topicUse is a topic that a batch writes to.
 type topicUse struct {
 	name          string
 	partitionsMin int32
+	largest       largestRecord
 }
 
-// routes caches the partition counts of a source's topics.
+// routes caches the IDs and partition counts of a source's topics.
 type routes struct {
 	*runner
-	partitions map[string]int32
+	topics     map[string]gateway.Topic
+	continues  bool // the source has not started over
 	refreshed  time.Time
 	roundRobin uint32 // round-robin counter for records without keys; advances per batch
 }
 
-func newRoutes(r *runner) routes {
-	return routes{runner: r, partitions: map[string]int32{}, refreshed: r.gateway.Now()}
+func newRoutes(r *runner, continues bool) routes {
+	return routes{runner: r, topics: map[string]gateway.Topic{}, continues: continues,
+		refreshed: r.gateway.Now()}
 }
 
 func (r *routes) cover(topics []topicUse) bool {
 	return !slices.ContainsFunc(topics,
-		func(t topicUse) bool { return r.partitions[t.name] < t.partitionsMin })
+		func(t topicUse) bool { return r.topics[t.name].Partitions < t.partitionsMin })
 }
 
 // add looks up or creates each topic that is not cached with enough partitions.
 func (r *routes) add(topics []topicUse) error {
 	for _, t := range topics {
-		known := r.partitions[t.name]
+		known := r.topics[t.name].Partitions
 		if known >= t.partitionsMin {
 			continue
 		}
-		if len(r.partitions) >= routesMax {
+		if len(r.topics) >= routesMax {
 			return recordError{fmt.Errorf("the task writes to more than %d topics", routesMax)}
 		}
-		count, err := r.ensureTopic(r.topicSpec(t.name), t.partitionsMin)
-		if err != nil {
+		topic, err := r.ensureTopic(r.topicSpec(t.name), t.partitionsMin)
+		if concernsTopic(err) {
+			return t.blame(err)
+		} else if err != nil {
 			return err
 		} else if known > 0 {
-			return errRepartitioned
+			return errTopicChanged
 		}
-		r.partitions[t.name] = count
+		if r.topics[t.name] = topic; r.continues {
+			r.reportRecreated(topic, "it lacks the connector's earlier records; to write them again, "+
+				"reset the connector's offsets")
+		}
 	}
 	return nil
 }
@@ -81,11 +89,11 @@ func (r *routes) refresh() error {
 		return nil
 	}
 	// Ignore an error: the cached counts remain in use until the next refresh.
-	topics, _ := r.gateway.DescribeTopics(slices.Sorted(maps.Keys(r.partitions)))
+	topics, _ := r.gateway.DescribeTopics(slices.Sorted(maps.Keys(r.topics)))
 	r.refreshed = r.gateway.Now()
 	for _, t := range topics {
-		if t.Partitions > r.partitions[t.Name] {
-			return errRepartitioned
+		if known := r.topics[t.Name]; t.Partitions > known.Partitions || differ(t.ID, known.ID) {
+			return errTopicChanged
 		}
 	}
 	return nil
@@ -97,7 +105,7 @@ func (r *routes) choosePartitions(records []sourceRecord) {
 	for i := range records {
 		record := &records[i]
 		if record.to.Topic != topic {
-			topic, count = record.to.Topic, r.partitions[record.to.Topic]
+			topic, count = record.to.Topic, r.topics[record.to.Topic].Partitions
 		}
 		switch {
 		case record.to.Partition != anyPartition:

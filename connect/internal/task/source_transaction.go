@@ -17,7 +17,8 @@ const (
 type transaction struct {
 	batches                   int
 	polled, records, rejected int64
-	largest                   largestRecord
+	topics                    map[string]topicUse
+	tried                     []string // see sourceBatch.tried
 
 	offsets     []sourceRecord // the latest offset of each source partition
 	offsetIndex map[string]int // index in offsets, by record key
@@ -40,13 +41,16 @@ func (t *transaction) full() bool {
 
 func (t *transaction) add(b *sourceBatch) {
 	if t.batches++; t.batches == 1 {
-		t.offsetIndex = map[string]int{}
+		t.offsetIndex, t.topics = map[string]int{}, map[string]topicUse{}
 	}
 	t.polled += int64(b.polled)
 	t.records += int64(len(b.records))
 	t.rejected += int64(len(b.rejected))
-	if b.largest.size > t.largest.size {
-		t.largest = b.largest
+	t.tried = append(t.tried, b.tried...)
+	for _, topic := range b.topics {
+		if topic.largest.size > t.topics[topic.name].largest.size {
+			t.topics[topic.name] = topic
+		}
 	}
 	for _, o := range b.offsets {
 		if i, exists := t.offsetIndex[string(o.Key)]; exists {

@@ -11,6 +11,9 @@ import (
 // kgo.ProducerBatchCompression in place, and several gateways may share the caller's options.
 var optionsLock sync.Mutex
 
+// NewClient is kgo.NewClient for options that are shared with gateways or other goroutines.
+func NewClient(options ...kgo.Opt) (*kgo.Client, error) { return clientWith(options) }
+
 // clientWith returns a client with the concatenated options. It is safe for concurrent use.
 func clientWith(options ...[]kgo.Opt) (*kgo.Client, error) {
 	optionsLock.Lock()

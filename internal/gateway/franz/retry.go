@@ -87,6 +87,9 @@ type partitionError struct {
 func (e partitionError) Error() string { return fmt.Sprintf("%s: %v", e.partition, e.cause) }
 func (e partitionError) Unwrap() error { return e.cause }
 
+// Partition implements gateway.PartitionError.
+func (e partitionError) Partition() gateway.TopicPartition { return e.partition }
+
 // partitionCode returns the error for a partition's error code, or nil for 0.
 func partitionCode(topic string, partition int32, code int16) error {
 	if code == 0 {

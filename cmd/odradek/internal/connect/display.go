@@ -57,7 +57,8 @@ func (d *display) update(p worker.Progress) {
 	}
 	last := d.reported[p.Connector]
 	due := d.console.Now().Sub(last.at) >= reportInterval || last.Records == 0 && p.Records > 0
-	if p != last.Progress && (due || p.Running != last.Running) {
+	if p != last.Progress && (due ||
+		p.Running != last.Running || p.FailedParts != last.FailedParts) {
 		d.report(p, describe(p))
 	}
 }
@@ -74,6 +75,8 @@ func (d *display) summary() string {
 		total.Running += p.Running
 		total.Records += p.Records
 		total.Rejected += p.Rejected
+		total.Losses += p.Losses
+		total.Halted += p.Halted
 	}
 	if line := strings.Join(parts, " | "); len(line) <= columnsMax {
 		return line
@@ -97,24 +100,39 @@ func (d *display) report(p worker.Progress, text string) {
 		fmt.Fprintln(d.console.Err, text)
 		return
 	}
-	row := &console.Table{
-		Columns: []string{"connector", "tasks", "running", "records", "rejected", "failures", "error"}}
-	row.Add(p.Connector, p.Tasks, p.Running, p.Records, p.Rejected, p.Failures, optional(p.Error))
+	row := &console.Table{Columns: []string{"connector", "tasks", "running", "records", "rejected",
+		"failures", "error", "losses", "halted", "failed parts"}}
+	row.Add(p.Connector, p.Tasks, p.Running, p.Records, p.Rejected, p.Failures, optional(p.Error),
+		p.Losses, p.Halted, failedParts(p))
 	_ = d.console.Print(row, true) // a failure to print must not stop the connectors
 }
 
 func describe(p worker.Progress) string {
 	text := p.Connector + ": " + counts(p)
-	if p.Running < p.Tasks {
+	if parts := failedParts(p); len(parts) == 1 {
+		text += fmt.Sprintf(", %q failed", parts[0])
+	} else if len(parts) > 1 {
+		text += fmt.Sprintf(", %d parts failed", len(parts))
+	} else if p.Running < p.Tasks {
 		text += fmt.Sprintf(", %d of %s running", p.Running, units.Plural(int64(p.Tasks), "task"))
 	}
+	if p.Halted > 0 {
+		text += fmt.Sprintf(", %d halted", p.Halted)
+	}
 	return text
+}
+
+func failedParts(p worker.Progress) []string {
+	return strings.FieldsFunc(p.FailedParts, func(r rune) bool { return r == '\n' })
 }
 
 func counts(p worker.Progress) string {
 	text := units.Plural(p.Records, "record")
 	if p.Rejected > 0 {
 		text += ", " + units.Count(p.Rejected) + " rejected"
+	}
+	if p.Losses > 0 {
+		text += ", data lost " + units.Plural(p.Losses, "time")
 	}
 	if p.Failures > 0 {
 		text += ", " + units.Plural(int64(p.Failures), "failure")

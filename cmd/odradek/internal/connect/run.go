@@ -94,7 +94,7 @@ func validate(config worker.Config, definitions []definition) error {
 		Hint: "`odradek connect plugins CLASS` lists the settings of a connector"}
 }
 
-// runAll runs the connectors until ctx is done or one of them cannot continue.
+// runAll runs the connectors until ctx is done, all have halted, or one fails in another way.
 func runAll(
 	ctx context.Context, config worker.Config, definitions []definition, show func(worker.Progress),
 ) error {
@@ -104,8 +104,10 @@ func runAll(
 	var running sync.WaitGroup
 	for i, d := range definitions {
 		running.Go(func() {
-			defer cancel()
-			failures[i] = clierr.Wrap(d.file, worker.RunConnector(ctx, config, d.Config, show))
+			err := worker.RunConnector(ctx, config, d.Config, show)
+			if failures[i] = clierr.Wrap(d.file, err); !errors.As(err, new(*connect.HaltError)) {
+				cancel()
+			}
 		})
 	}
 	running.Wait()

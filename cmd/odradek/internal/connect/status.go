@@ -22,7 +22,8 @@ func listCommand(c *console.Console) *cobra.Command {
 		Short: "List the connectors of a worker group",
 		Long: `List the connectors of a worker group.
 
-Piped output is tab-separated: connector, type, state, tasks, running, failed, class.`,
+Piped output is tab-separated: connector, type, state, tasks, running, failed, class, halted,
+losses, failed parts.`,
 		Example: cmdline.Examples("odradek connect list", "odradek connect list orders --json"),
 		Args:    cmdline.Args(0, 1, "part of a name"),
 	}, list)
@@ -34,17 +35,23 @@ func list(ctx context.Context, r *remote, args []string) error {
 		return hintOn(err, http.StatusNotFound, "check that --url is the base URL of a worker")
 	}
 	rows := &console.Table{Empty: "no connectors; create one with `odradek connect create FILE`",
-		Columns: []string{"connector", "type", "state", "tasks", "running", "failed", "class"}}
+		Columns: []string{"connector", "type", "state", "tasks", "running", "failed", "class",
+			"halted", "losses", "failed parts"}}
 	for _, name := range slices.Sorted(maps.Keys(connectors)) {
 		if !strings.Contains(name, strings.Join(args, "")) {
 			continue
 		}
 		s, tasks := connectors[name].Status, map[string]int{}
+		halted, losses := 0, int64(0)
 		for _, task := range s.Tasks {
 			tasks[task.State.State]++
+			if losses += *cmp.Or(task.Losses, new(int64)); task.NeedsOperator() {
+				halted++
+			}
 		}
 		rows.Add(name, s.Type, s.Connector.State, len(s.Tasks), tasks[connectapi.Running],
-			tasks[connectapi.Failed], connectors[name].Info.Config["connector.class"])
+			tasks[connectapi.Failed], connectors[name].Info.Config["connector.class"],
+			halted, losses, partNames(s.Tasks...))
 	}
 	return r.print(rows)
 }
@@ -56,7 +63,7 @@ func statusCommand(c *console.Console) *cobra.Command {
 		Long: `Show the tasks of some or all connectors. The exit status is 1 if any has failed.
 
 The counts start when a worker receives the task. Piped output is tab-separated: connector, task,
-state, worker, records, rejected, failures, last error.`,
+state, worker, records, rejected, failures, last error, halted, losses, failed parts.`,
 		Example: cmdline.Examples("odradek connect status orders"),
 		Args:    cmdline.Args(0, -1, "connectors"),
 	}, status)
@@ -71,14 +78,19 @@ func status(ctx context.Context, r *remote, names []string) (failed error) {
 		names = slices.Sorted(maps.Keys(connectors))
 	}
 	rows := &console.Table{Empty: "no connectors", Columns: []string{
-		"connector", "task", "state", "worker", "records", "rejected", "failures", "last error"}}
+		"connector", "task", "state", "worker", "records", "rejected", "failures", "last error",
+		"halted", "losses", "failed parts"}}
 	add := func(name string, id any, t connectapi.TaskState) {
 		if !*r.asJSON {
 			t.Trace = t.Message()
 		}
 		rows.Add(name, id, t.State.State, optional(t.Worker), console.Optional(t.Records),
-			console.Optional(t.Rejected), console.Optional(t.Failures), optional(t.Trace))
-		if t.State.State == connectapi.Failed {
+			console.Optional(t.Rejected), console.Optional(t.Failures), optional(t.Trace),
+			t.NeedsOperator(), console.Optional(t.Losses), partNames(t))
+		if t.NeedsOperator() {
+			failed = &clierr.Error{Message: "connector " + name + " has a halted task or part",
+				Hint: "follow the advice in its error, then run `odradek connect restart " + name + "`"}
+		} else if t.State.State == connectapi.Failed {
 			failed = &clierr.Error{Message: "connector " + name + " is failing",
 				Hint: "fix the cause; `odradek connect restart " + name + " --failed` retries at once"}
 		}
@@ -96,4 +108,16 @@ func status(ctx context.Context, r *remote, names []string) (failed error) {
 		}
 	}
 	return cmp.Or(r.print(rows), failed)
+}
+
+// partNames returns the sorted names of the tasks' failed parts.
+func partNames(tasks ...connectapi.TaskState) []string {
+	names := []string{}
+	for _, t := range tasks {
+		for _, p := range t.FailedParts {
+			names = append(names, p.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

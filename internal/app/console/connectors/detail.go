@@ -93,9 +93,10 @@ func (s settings) formatFields(fields map[string]any) string {
 	return connectapi.FormatFields(fields)
 }
 
-// counters returns a task's records, rejected records and failures, each -1 if it is not reported.
+// counters returns a task's records, rejected records, failures and losses, each -1 if it is not
+// reported.
 func counters(t connectapi.TaskState) []int64 {
 	unknown := new(int64(-1))
 	return []int64{*cmp.Or(t.Records, unknown), *cmp.Or(t.Rejected, unknown),
-		int64(*cmp.Or(t.Failures, new(-1)))}
+		int64(*cmp.Or(t.Failures, new(-1))), *cmp.Or(t.Losses, unknown)}
 }

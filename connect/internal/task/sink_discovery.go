@@ -1,0 +1,85 @@
+package task
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"odradek/internal/gateway"
+)
+
+const (
+	// A sink looks for new topics and partitions at an interval that doubles while nothing changes.
+	discoveryIntervalMin = 100 * time.Millisecond
+	discoveryIntervalMax = 2 * time.Second
+	// missingSessions is how many session timeouts a topic may be missing before it counts as failed.
+	// A sink often starts just before the source that creates its topics.
+	missingSessions = 3
+)
+
+var errMissingTopic = errors.New("the topic does not exist; create it, or correct the setting topics")
+
+// discover refreshes m.topics.
+func (m *membership) discover() error {
+	topics, err := m.lookUpTopics()
+	if err == nil && m.initial == nil {
+		m.initial = map[string][16]byte{}
+		for _, t := range topics {
+			m.initial[t.Name] = t.ID
+		}
+	}
+	topics = slices.DeleteFunc(topics, func(t gateway.Topic) bool { return t.Partitions == 0 })
+	if err == nil && !slices.Equal(topics, m.topics) {
+		m.topics, m.current, m.discoveryInterval = topics, false, 0
+	}
+	m.discoveryInterval = min(max(2*m.discoveryInterval, discoveryIntervalMin), discoveryIntervalMax)
+	m.discoverAt = m.gateway.Now().Add(m.discoveryInterval)
+	return err
+}
+
+// lookUpTopics returns the subscribed topics that exist. An unauthorized one has only its name.
+func (m *membership) lookUpTopics() (topics []gateway.Topic, err error) {
+	if m.Spec.TopicsRegex != "" {
+		topics, err = m.gateway.ListTopics()
+		return slices.DeleteFunc(topics, func(t gateway.Topic) bool { return !m.matches(t.Name) }), err
+	}
+	all, failure := m.gateway.DescribeTopics(m.Spec.Topics)
+	for i, name := range m.Spec.Topics {
+		described, err := all[min(i, len(all)):], failure
+		if errors.Is(err, gateway.ErrAuthorization) { // one topic fails the whole request
+			described, err = m.gateway.DescribeTopics([]string{name})
+		}
+		switch {
+		case errors.Is(err, gateway.ErrAuthorization):
+			topics = append(topics, gateway.Topic{Name: name})
+		case err != nil:
+			return nil, err
+		case described[0].Partitions > 0:
+			topics = append(topics, described[0])
+			delete(m.missingSince, name)
+		case m.missingSince[name].IsZero():
+			m.missingSince[name] = m.gateway.Now()
+		case m.gateway.Now().Sub(m.missingSince[name]) > missingSessions*m.SessionTimeout:
+			err = errMissingTopic
+		}
+		m.health.set(topicPart+name, cmp.Or(m.suspended.cause(topicPart+name), err))
+	}
+	return topics, nil
+}
+
+// topic returns an element of m.topics, or a topic without a name.
+func (m *membership) topic(name string) gateway.Topic {
+	i, found := slices.BinarySearchFunc(m.topics, name,
+		func(t gateway.Topic, name string) int { return cmp.Compare(t.Name, name) })
+	if !found {
+		return gateway.Topic{}
+	}
+	return m.topics[i]
+}
+
+// appeared reports whether t was created after the task had started.
+func (m *membership) appeared(t gateway.Topic) bool {
+	id, existed := m.initial[t.Name]
+	return !existed || differ(id, t.ID)
+}

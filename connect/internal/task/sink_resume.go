@@ -1,0 +1,226 @@
+package task
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/connect"
+	"odradek/internal/gateway"
+)
+
+const resetSetting = "consumer.override.auto.offset.reset"
+
+// resume starts reading each partition at the offset that the sink has stored, or else at the
+// group's committed offset, or else at its first record.
+func (s *sinkSession) resume() error {
+	if len(s.partitions) == 0 {
+		return nil
+	}
+	if s.Spec.Common.String(resetSetting) == "latest" {
+		if err := s.startAtLatest(); err != nil {
+			return err
+		}
+	}
+	if err := s.fetchPositions(); err != nil {
+		return err
+	}
+	chosen := slices.Clone(s.positions)
+	err := s.call("resuming the sink",
+		func(ctx context.Context) error { return s.writer.resume(ctx, chosen) })
+	if err == nil {
+		err = s.seek(chosen)
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range topicsOf(s.partitions) {
+		s.reportRecreated(s.group.topic(name), "any records that the connector had not consumed are "+
+			"lost; it continues with the first record of the new topic")
+	}
+	// Commit the starting offsets even if no records arrive, so that a later loss is detected.
+	s.unflushed, s.flushedAt = true, s.gateway.Now()
+	return nil
+}
+
+// startAtLatest commits the end offsets of the topics that the connector reads for the first time.
+// The owner of partition 0 does so for all partitions at once, and the other tasks wait for it. A
+// partition without an offset has therefore been added since, and none of its records is skipped.
+func (s *sinkSession) startAtLatest() error {
+	pending := topicsOf(s.partitions)
+	for began := s.gateway.Now(); ; {
+		var waiting []string
+		for _, name := range pending {
+			if started, err := s.startTopic(s.group.topic(name)); err != nil {
+				return err
+			} else if !started {
+				waiting = append(waiting, name)
+			}
+		}
+		if pending = waiting; len(pending) == 0 {
+			return nil
+		} else if s.group.member.Status() != gateway.Stable ||
+			s.gateway.Now().Sub(began) > s.SessionTimeout {
+			return fmt.Errorf("the task that has %s-0 has not committed the starting offsets", pending[0])
+		}
+		if err := s.gateway.Sleep(waitMax); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
+	all, err := s.gateway.FetchOffsets(s.group.generation.Group, t.All())
+	if err != nil || slices.ContainsFunc(all, func(o gateway.Offset) bool { return o.Offset >= 0 }) {
+		return true, err
+	} else if !slices.Contains(s.partitions, gateway.TopicPartition{Topic: t.Name}) {
+		return false, nil
+	}
+	boundary, recreated := gateway.LastStableOffset, differ(s.Owner.TopicID(t.Name), t.ID)
+	if recreated || s.group.appeared(t) {
+		boundary = gateway.LogStartOffset
+	}
+	starts, err := s.gateway.ListOffsets(boundary, t.All())
+	if err != nil {
+		return false, err
+	}
+	for i := range all {
+		all[i].Offset, all[i].Metadata = starts[i], stamp{t.ID, connect.NoOffset, false}.encode("")
+	}
+	if !recreated {
+		s.Owner.UseTopic(t) // stores the ID, even if no record arrives
+	}
+	return true, s.commitToGroup(all)
+}
+
+// fetchPositions sets the positions to the group's offsets, except for those of a deleted topic.
+func (s *sinkSession) fetchPositions() (err error) {
+	if s.committed, err = s.gateway.FetchOffsets(s.group.generation.Group, s.partitions); err != nil {
+		return err
+	}
+	for i, o := range s.committed {
+		id := s.group.topic(o.Topic).ID
+		stamped, metadata := decodeStamp(o.Metadata)
+		if differ(stamped.topicID, id) {
+			o.Offset, metadata, stamped = connect.NoOffset, "", stamp{delivered: connect.NoOffset}
+		} else if stamped.truncated {
+			return s.truncatedError(o)
+		}
+		stamped.topicID = id
+		s.index[o.TopicPartition], s.stamps = i, append(s.stamps, stamped)
+		s.positions = append(s.positions, connect.SinkOffset{
+			TopicPartition: connect.TopicPartition(o.TopicPartition),
+			TopicID:        id, Offset: o.Offset, Metadata: metadata})
+	}
+	return nil
+}
+
+// seek moves from the group's offsets to those that the sink has chosen.
+func (s *sinkSession) seek(chosen []connect.SinkOffset) (err error) {
+	var unchecked []gateway.TopicPartition
+	for _, o := range chosen {
+		p := gateway.TopicPartition(o.TopicPartition)
+		if group := s.positions[s.index[p]].Offset; group < 0 || o.Offset < group {
+			unchecked = append(unchecked, p)
+		}
+	}
+	var starts []int64
+	if len(unchecked) > 0 {
+		if starts, err = s.gateway.ListOffsets(gateway.LogStartOffset, unchecked); err != nil {
+			return err
+		}
+	}
+	for _, o := range chosen {
+		p := gateway.TopicPartition(o.TopicPartition)
+		i := s.index[p]
+		if o.Offset > s.positions[i].Offset {
+			s.stamps[i].delivered = o.Offset
+		}
+		if len(unchecked) > 0 && unchecked[0] == p {
+			if o.Offset, err = s.checkStart(i, o.Offset, starts[0]); err != nil {
+				return err
+			}
+			unchecked, starts = unchecked[1:], starts[1:]
+		}
+		s.positions[i] = o
+		s.reader.Assign(p, o.Offset)
+	}
+	return nil
+}
+
+// checkStart returns where partition i starts, if the group has no offset or the sink has chosen an
+// earlier one.
+func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
+	p, group, delivered := s.partitions[i], s.positions[i].Offset, s.stamps[i].delivered
+	switch {
+	case chosen >= logStart:
+		s.stamps[i].delivered = chosen
+	case chosen < 0 && s.Spec.Common.String(resetSetting) == "none":
+		return 0, s.haltPartition(p, "%w or missing, and %s is none",
+			gateway.ErrOffsetOutOfRange, resetSetting)
+	case chosen < 0:
+		if delivered > 0 && logStart > 0 {
+			s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: the target has lost its offset, and "+
+				"the records before offset %d have been deleted", p, logStart))
+		}
+		s.stamps[i].delivered = connect.NoOffset
+		return logStart, nil
+	case group < 0 || chosen < delivered:
+		return 0, s.haltPartition(p, "the target continues at offset %d, but the records before "+
+			"offset %d have been deleted; restore a newer backup of the target, or accept the gap",
+			chosen, logStart)
+	case delivered >= 0:
+		return group, nil // the sink has missed no record
+	}
+	return chosen, nil
+}
+
+// recoverPartition handles the error of b. It applies the reset policy if records were deleted
+// before they were read, and otherwise returns the error that stops the topic.
+func (s *sinkSession) recoverPartition(b gateway.Batch) error {
+	p, i := b.TopicPartition, s.index[b.TopicPartition]
+	if !errors.Is(b.Err, gateway.ErrOffsetOutOfRange) {
+		s.deleted[p.Topic] = s.deleted[p.Topic] || errors.Is(b.Err, gateway.ErrUnknownTopic)
+		s.unreadable[p.Topic] = true
+		return &connect.TopicError{Topic: p.Topic, Err: b.Err}
+	}
+	var bounds [gateway.HighWatermark + 1]int64
+	for boundary := range bounds {
+		listed, err := s.gateway.ListOffsets(gateway.Boundary(boundary), s.partitions[i:i+1])
+		if err != nil {
+			return err
+		}
+		bounds[boundary] = listed[0]
+	}
+	from, to := s.positions[i].Offset, bounds[gateway.LogStartOffset]
+	switch policy := s.Spec.Common.String(resetSetting); {
+	case from > bounds[gateway.HighWatermark]:
+		s.stamps[i].truncated = true
+		return s.truncatedError(gateway.Offset{TopicPartition: p, Offset: from})
+	case from >= to: // the error came from a deposed leader
+		s.reader.Assign(p, from)
+		return nil
+	case policy == "none":
+		return s.haltPartition(p, "%w: the records from offset %d to %d were deleted before they "+
+			"were consumed, and %s is none", gateway.ErrOffsetOutOfRange, from, to-1, resetSetting)
+	case policy == "latest":
+		to = bounds[gateway.LastStableOffset]
+	}
+	s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: offset %d was deleted before it was "+
+		"consumed, and %s continues at %d; raise the topic's retention", p, from, resetSetting, to))
+	s.positions[i].Offset = to
+	s.reader.Assign(p, to)
+	return nil
+}
+
+func (s *sinkSession) truncatedError(o gateway.Offset) error {
+	return s.haltPartition(o.TopicPartition, "offset %d was past the end of the log, as after a "+
+		"restore of the cluster; the target may have records that the topic has lost", o.Offset)
+}
+
+// haltPartition returns the error that halts a topic until p has another offset.
+func (s *sinkSession) haltPartition(p gateway.TopicPartition, format string, args ...any) error {
+	return &connect.TopicError{Topic: p.Topic, Err: connect.Halt(
+		fmt.Errorf("%v: %w; %s", p, fmt.Errorf(format, args...), s.offsetsRemedy()))}
+}
