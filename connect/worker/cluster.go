@@ -36,12 +36,13 @@ func newCluster(ctx context.Context, config *Config) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	admin, err := kadm.NewOptClient(config.ClientOptions...)
+	admin, err := franz.NewClient(config.ClientOptions...)
 	if err != nil {
 		g.Close()
 		return nil, err
 	}
-	return &cluster{gateway: g, store: herder.OpenStore(g, config.layout()), admin: admin}, nil
+	return &cluster{gateway: g, store: herder.OpenStore(g, config.layout()),
+		admin: kadm.NewClient(admin)}, nil
 }
 
 // openCluster waits for the brokers, and creates and validates the internal topics.

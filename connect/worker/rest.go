@@ -11,9 +11,9 @@ import (
 	"os"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/internal/rest"
+	"odradek/internal/gateway/franz"
 )
 
 // API configures the REST API. The zero value serves plain HTTP to every local user.
@@ -43,7 +43,7 @@ func Serve(ctx context.Context, listener net.Listener, config Config, api API) e
 	if err != nil {
 		return err
 	}
-	client, err := kgo.NewClient(config.ClientOptions...)
+	client, err := franz.NewClient(config.ClientOptions...)
 	if err != nil {
 		return err
 	}

@@ -19,12 +19,12 @@ func Run(ctx context.Context, c task.Config) error {
 	if settings.String("producer.override.compression.type") == "none" {
 		// Apply each topic's max.message.bytes only without compression. The broker checks the compressed
 		// size of a batch, whereas kgo limits the uncompressed size.
-		admin, err := kadm.NewOptClient(append(slices.Clone(options), kgo.DisableClientMetrics())...)
+		admin, err := franz.NewClient(append(slices.Clone(options), kgo.DisableClientMetrics())...)
 		if err != nil {
 			return err
 		}
 		defer admin.Close()
-		limits := &batchLimits{admin: admin, configured: limit}
+		limits := &batchLimits{admin: kadm.NewClient(admin), configured: limit}
 		options = append(options, kgo.ProducerBatchMaxBytesFn(limits.forTopic))
 	}
 	codecs := map[string]kgo.CompressionCodec{"none": kgo.NoCompression(),
@@ -38,6 +38,10 @@ func Run(ctx context.Context, c task.Config) error {
 		return err
 	}
 	defer g.Close()
+	// kgo rewrites a list of codecs in place whenever it creates a client. An empty list lets the
+	// connector create its own clients without the lock of franz.NewClient.
+	c.Task.ClientOptions = slices.Clip(
+		append(slices.Clip(c.Task.ClientOptions), kgo.ProducerBatchCompression()))
 	// The connector's context is not cancelled with ctx, so that a sink can still flush while the task
 	// stops.
 	c.NewThread = func() task.Thread { return newThread(context.WithoutCancel(ctx)) }

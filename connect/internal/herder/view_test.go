@@ -27,7 +27,8 @@ func TestAFormerOwnersStatusIsIgnored(t *testing.T) {
 		{"old", 10, control.Failed, control.Running},
 	} {
 		v.applyStatus(statusPrefix+string(encode(statusKey{Connector: "in", Epoch: step.epoch})),
-			encode(status{control.Task{State: step.written, Worker: step.owner}, step.owner}))
+			encode(status{MemberID: step.owner,
+				Task: control.Task{State: step.written, Worker: step.owner}}))
 		if got := v.describe(c).Tasks[0]; got.State != step.result || got.Worker != "new" {
 			t.Errorf("after %v: %v", step, got)
 		}

@@ -29,7 +29,9 @@ type runner struct {
 	suspended suspensions
 	// Consecutive failures since the last commit.
 	clusterFailures, connectorFailures failures
-	loggedRejection                    bool
+	// aliveAt is when the running call began, or last used Task.KeepAlive.
+	aliveAt         time.Time
+	loggedRejection bool
 }
 
 // connectorError is a failure of a source or sink, to which errors.retry.timeout applies.
@@ -122,7 +124,7 @@ func (f *failures) next(now time.Time, timeout, first, limit time.Duration) (
 // touch the data that it uses.
 func (r *runner) call(t Thread, what string, call Call, check func() error) error {
 	timeout := r.callTimeout()
-	began := r.gateway.Now()
+	r.aliveAt = r.gateway.Now()
 	t.Start(call)
 	for {
 		if done, err := t.Wait(waitMax); err != nil {
@@ -133,7 +135,7 @@ func (r *runner) call(t Thread, what string, call Call, check func() error) erro
 		if err := check(); err != nil {
 			return err
 		}
-		if r.gateway.Now().Sub(began) > timeout {
+		if r.gateway.Now().Sub(r.aliveAt) > timeout {
 			return connectorError{fmt.Errorf("%s took more than %v; check the system that the "+
 				"connector uses", what, timeout)}
 		}

@@ -28,6 +28,7 @@ type sinkSession struct {
 	partitions []gateway.TopicPartition
 	positions  []connect.SinkOffset
 	fetched    []int64 // ahead of positions during a write
+	delivered  []int64 // like stamp.delivered, for this session
 	committed  []gateway.Offset
 	stamps     []stamp
 	index      map[gateway.TopicPartition]int
@@ -75,6 +76,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 		unreadable: map[string]bool{}, deleted: map[string]bool{}}
 	s.trial, s.partitions = r.nextSession()
 	s.fetched = make([]int64, len(s.partitions))
+	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
 		reject: func(l []deadLetter) error {
@@ -83,6 +85,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 		commit: func(o []connect.SinkOffset) error {
 			return s.thread.OnLoop(func() error { return s.commitForSink(o) })
 		}}
+	s.writer.task.KeepAlive = func() error { return s.thread.OnLoop(s.keepAlive) }
 	return s
 }
 
@@ -184,7 +187,7 @@ func (s *sinkSession) write(batches []gateway.Batch) error {
 			s.positions[i].Offset = b.Next
 		}
 		if delivered, ok := s.writer.delivered[b.TopicPartition]; ok {
-			s.stamps[i].delivered = delivered
+			s.delivered[i] = delivered
 		}
 		if len(b.Records) > 0 {
 			s.Owner.UseTopic(s.group.topic(b.Topic))
@@ -265,40 +268,4 @@ func (s *sinkSession) call(what string, call Call) error {
 		return nil
 	})
 	return cmp.Or(s.failure, s.badRecord, err)
-}
-
-// commitForSink implements Task.Commit.
-func (s *sinkSession) commitForSink(offsets []connect.SinkOffset) error {
-	if s.failure == nil {
-		s.failure = s.commit(offsets)
-	}
-	return cmp.Or(s.failure, s.badRecord)
-}
-
-// reject implements Task.Reject.
-func (s *sinkSession) reject(letters []deadLetter) error {
-	if s.failure != nil {
-		return s.failure
-	} else if !s.Spec.Errors.Tolerate {
-		s.badRecord = cmp.Or(s.badRecord, s.stopAtRecord(letters[0]))
-		return s.badRecord
-	}
-	for _, l := range letters {
-		s.logRejection(s.sinkRejection(l.Origin, l.cause))
-		if l.written {
-			s.rejectedBySink++
-		}
-	}
-	s.rejected += int64(len(letters))
-	s.failure = s.deadLetters.write(letters)
-	return s.failure
-}
-
-// stopAtRecord prevents commits past a bad record, and returns the error that stops its topic.
-func (s *sinkSession) stopAtRecord(bad deadLetter) error {
-	p := gateway.TopicPartition(bad.TopicPartition)
-	if earlier, ok := s.rejectedAt[p]; !ok || bad.Offset < earlier {
-		s.rejectedAt[p] = bad.Offset
-	}
-	return &connect.TopicError{Topic: p.Topic, Err: s.sinkRejection(bad.Origin, bad.cause).fatal()}
 }

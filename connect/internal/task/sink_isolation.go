@@ -134,6 +134,8 @@ func (s *sinkSession) isolate(err error) error {
 	switch delay := delayOf(err); {
 	case err == nil || errors.Is(err, gateway.ErrStopped):
 		return err
+	case errors.Is(err, errInterrupted):
+		return s.gateway.Sleep(0)
 	case topic != "" && errors.Is(err, gateway.ErrUnknownTopic):
 		return s.gateway.Sleep(clusterBackoffMin) // the next session discovers the deletion
 	case topic != "":

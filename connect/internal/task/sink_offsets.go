@@ -67,7 +67,7 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 
 func (s *sinkSession) groupOffset(i int, o connect.SinkOffset) gateway.Offset {
 	stamped := s.stamps[i]
-	stamped.delivered = min(stamped.delivered, o.Offset)
+	stamped.delivered = max(stamped.delivered, min(s.delivered[i], o.Offset))
 	return gateway.Offset{TopicPartition: gateway.TopicPartition(o.TopicPartition),
 		Offset: o.Offset, Metadata: stamped.encode(o.Metadata)}
 }

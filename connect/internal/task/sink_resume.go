@@ -135,7 +135,7 @@ func (s *sinkSession) seek(chosen []connect.SinkOffset) (err error) {
 		p := gateway.TopicPartition(o.TopicPartition)
 		i := s.index[p]
 		if o.Offset > s.positions[i].Offset {
-			s.stamps[i].delivered = o.Offset
+			s.delivered[i] = o.Offset
 		}
 		if len(unchecked) > 0 && unchecked[0] == p {
 			if o.Offset, err = s.checkStart(i, o.Offset, starts[0]); err != nil {
@@ -155,7 +155,7 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 	p, group, delivered := s.partitions[i], s.positions[i].Offset, s.stamps[i].delivered
 	switch {
 	case chosen >= logStart:
-		s.stamps[i].delivered = chosen
+		s.stamps[i].delivered = max(delivered, chosen)
 	case chosen < 0 && s.Spec.Common.String(resetSetting) == "none":
 		return 0, s.haltPartition(p, "%w or missing, and %s is none",
 			gateway.ErrOffsetOutOfRange, resetSetting)
@@ -167,9 +167,7 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 		s.stamps[i].delivered = connect.NoOffset
 		return logStart, nil
 	case group < 0 || chosen < delivered:
-		return 0, s.haltPartition(p, "the target continues at offset %d, but the records before "+
-			"offset %d have been deleted; restore a newer backup of the target, or accept the gap",
-			chosen, logStart)
+		return 0, s.gapError(p, chosen, logStart)
 	case delivered >= 0:
 		return group, nil // the sink has missed no record
 	}
@@ -201,6 +199,8 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 	case from >= to: // the error came from a deposed leader
 		s.reader.Assign(p, from)
 		return nil
+	case from < s.stamps[i].delivered:
+		return s.gapError(p, from, to)
 	case policy == "none":
 		return s.haltPartition(p, "%w: the records from offset %d to %d were deleted before they "+
 			"were consumed, and %s is none", gateway.ErrOffsetOutOfRange, from, to-1, resetSetting)
@@ -212,6 +212,11 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 	s.positions[i].Offset = to
 	s.reader.Assign(p, to)
 	return nil
+}
+
+func (s *sinkSession) gapError(p gateway.TopicPartition, offset, logStart int64) error {
+	return s.haltPartition(p, "the target continues at offset %d, as after a restore, but the "+
+		"records before offset %d have been deleted", offset, logStart)
 }
 
 func (s *sinkSession) truncatedError(o gateway.Offset) error {
