@@ -130,6 +130,7 @@ const moduleOrder = `
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4 < connect/file;
+	golang.org/x/net/http/httpproxy < connect/internal/httptransport;
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,

@@ -7,25 +7,39 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
+	"math"
+	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"odradek/connect"
-	"odradek/core/metadata/config"
-	"odradek/internal/base/wait"
-	"odradek/netio/certs"
+	"odradek/connect/internal/httptransport"
 )
 
 const (
-	maxBackoff       = time.Minute
-	maxRetryAfter    = time.Hour
 	maxRedirects     = 5
 	maxResponseBytes = 64 << 10
 )
+
+// setupError matches the responses of well-known servers that return 400 for wrong credentials or
+// TLS settings.
+var setupError = regexp.MustCompile(`\b(invalid_token|invalid_client|API_KEY_INVALID|` +
+	`ExpiredToken(Exception)?|SSL certificate (was sent|error)|HTTP request .{0,15} HTTPS)\b`)
+
+// isOutage reports whether a status never concerns the records of a request.
+func isOutage(status int) bool {
+	switch status {
+	case http.StatusUnauthorized, http.StatusProxyAuthRequired, http.StatusRequestTimeout,
+		http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable,
+		http.StatusGatewayTimeout:
+		return true
+	}
+	return false
+}
 
 type request struct {
 	target
@@ -37,6 +51,7 @@ type request struct {
 type failure struct {
 	message             string
 	retriable, rejected bool
+	shared              bool // a request for any other topic would fail too
 	retryAfter          time.Duration
 }
 
@@ -44,16 +59,16 @@ func (f *failure) Error() string { return f.message }
 
 // response is an http.Response that has been read and closed.
 type response struct {
-	status int
-	header http.Header
-	body   []byte
+	status    int
+	header    http.Header
+	body      []byte
+	truncated bool
 }
 
 type client struct {
 	*options
 	task *connect.Task
 	http *http.Client
-	wait func(context.Context, time.Duration) bool
 
 	tokenExpiry time.Time
 }
@@ -67,25 +82,13 @@ func newClient(task *connect.Task, o *options) (*client, error) {
 			return nil, fmt.Errorf("oauth2.token.url: %w", err)
 		}
 	}
-	transport := task.Access.Transport()
-	if values := task.Config.Prefixed(tlsPrefix); len(values) > 0 {
-		settings := config.ReadTLS(func(name string) string { return values[name] })
-		profile, err := certs.LoadWith(settings, func(path string) (string, error) {
-			contents, err := task.Access.ReadFile(path)
-			return string(contents), err
-		})
-		if err != nil {
-			return nil, err
-		}
-		// Use Go's standard certificate verification. The profile's own check accepts one fixed host, but
-		// the OAuth token endpoint may be on another.
-		t := profile.Client("")
-		t.RootCAs, t.InsecureSkipVerify, t.VerifyConnection = t.ClientCAs, false, nil
-		transport.TLSClientConfig = t
+	transport, err := httptransport.New(task.Access, o.transport)
+	if err != nil {
+		return nil, err
 	}
-	return &client{options: o, task: task, wait: wait.Sleep, http: &http.Client{
+	return &client{options: o, task: task, http: &http.Client{
 		Transport:     transport,
-		Timeout:       task.Config.Duration("http.request.timeout.ms"),
+		Timeout:       o.timeout,
 		CheckRedirect: checkRedirect,
 	}}, nil
 }
@@ -100,39 +103,13 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// send delivers a request, with retries.
-func (c *client) send(ctx context.Context, r request) error {
-	first := c.task.Config.Duration("retry.backoff.ms")
-	for retries := 0; ; retries++ {
-		f := c.attempt(ctx, r)
-		switch {
-		case f == nil:
-			return nil
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !f.retriable:
-			return f
-		case retries == c.task.Config.Int("max.retries"):
-			if !c.wait(ctx, f.retryAfter) { // honour Retry-After before the task fails and restarts
-				return ctx.Err()
-			}
-			return fmt.Errorf("%w (after %d retries)", f, retries)
-		}
-		backoff := wait.Backoff(retries+1, first, max(first, maxBackoff))
-		delay := max(backoff+rand.N(backoff/5+1), f.retryAfter)
-		c.task.Logger.Warn("request failed; retrying",
-			"error", f, "delay", delay.Round(time.Millisecond))
-		if !c.wait(ctx, delay) {
-			return ctx.Err()
-		}
-	}
-}
-
-func (c *client) attempt(ctx context.Context, r request) *failure {
+// attempt sends a request once, or twice if the access token has expired.
+func (c *client) attempt(ctx context.Context, r request) (response, *failure) {
 	cachedToken := time.Now().Before(c.tokenExpiry)
 	if c.tokenURL != nil && !cachedToken {
 		if f := c.fetchToken(ctx); f != nil {
-			return f
+			f.shared = true
+			return response{}, f
 		}
 	}
 	header := c.header.Clone()
@@ -142,24 +119,34 @@ func (c *client) attempt(ctx context.Context, r request) *failure {
 	res, f := c.do(ctx, r, header)
 	gone := res.status == http.StatusNotFound || res.status == http.StatusGone
 	if f != nil || res.status/100 == 2 || gone && r.method == http.MethodDelete {
-		return f
+		return res, f
 	}
 	if res.status == http.StatusUnauthorized && cachedToken {
 		c.tokenExpiry = time.Time{}
 		return c.attempt(ctx, r)
 	}
 	f = c.statusFailure(c.endpoint.Host, res)
-	switch f.rejected = c.reject[res.status]; {
-	case f.rejected:
-		f.message += c.excerpt(res.body)
+	misconfigured := res.header.Get("WWW-Authenticate") != "" ||
+		setupError.Match(res.body) && !setupError.Match(r.body)
+	res.body = c.redact(res.body)
+	switch {
+	case c.reject[res.status] && misconfigured:
+		f.message += excerpt(res.body) + "; check the credentials, the URL's scheme and https.ssl.*"
+	case c.reject[res.status] && f.retryAfter > 0:
+		f.retriable = true
+	case c.reject[res.status]:
+		f.message, f.rejected = f.message+excerpt(res.body), true
 	case res.status/100 == 3:
 		f.message += "; set http.api.url to the final URL"
 	case res.status == http.StatusUnauthorized || res.status == http.StatusForbidden:
 		f.message += "; check auth.type and the credentials"
-	case !f.retriable:
-		f.message += "; check the URL, method and headers, or add it to reject.on.status.codes"
+	case res.status == http.StatusProxyAuthRequired:
+		f.message += "; check http.proxy.user and http.proxy.password"
+	case !f.retriable && !isOutage(res.status):
+		f.message += "; check the URL, method and headers, or, if this status means that the " +
+			"record is invalid, add it to reject.on.status.codes"
 	}
-	return f
+	return res, f
 }
 
 func (c *client) statusFailure(host string, res response) *failure {
@@ -187,26 +174,34 @@ func (c *client) do(ctx context.Context, r request, header http.Header) (respons
 		f := &failure{message: "request to " + req.URL.Host + ": " + cause, retriable: true}
 		if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 			f.message, f.retriable = f.message+"; check https.ssl.truststore.location", false
+			f.shared = true
+		} else if op, ok := errors.AsType[*net.OpError](err); ok {
+			f.shared = op.Op == "dial" || op.Op == "proxyconnect"
 		}
 		return response{}, f
 	}
 	defer res.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes)) // only the status matters
-	return response{res.StatusCode, res.Header, body}, nil
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
+	return response{res.StatusCode, res.Header, body, err != nil || len(body) == maxResponseBytes}, nil
 }
 
 // retryAfter returns the delay in the Retry-After header. A date is relative to the server's clock.
 func retryAfter(header http.Header, now time.Time) time.Duration {
 	value := header.Get("Retry-After")
 	if seconds, err := strconv.ParseFloat(value, 64); err == nil && seconds >= 0 {
-		return time.Duration(min(seconds, maxRetryAfter.Seconds()) * float64(time.Second))
+		return time.Duration(min(seconds, math.MaxInt32) * float64(time.Second))
 	}
 	date, err := http.ParseTime(value)
+	for _, layout := range []string{time.RFC1123Z, "Mon, 2 Jan 2006 15:04:05 MST", time.RFC3339} {
+		if err != nil { // these forms are not standard, but servers send them
+			date, err = time.Parse(layout, value)
+		}
+	}
 	if err != nil {
 		return 0
 	}
 	if sent, err := http.ParseTime(header.Get("Date")); err == nil {
 		now = sent
 	}
-	return min(max(date.Sub(now), 0), maxRetryAfter)
+	return max(date.Sub(now), 0)
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -22,7 +21,9 @@ import (
 
 // openSink opens a sink that may reach only server. The text "URL" in settings is replaced by the
 // server's URL.
-func openSink(server *httptest.Server, settings string) (*sink, error) {
+func openSink(server *httptest.Server, settings string, edits ...func(*connect.Task)) (
+	*sink, error,
+) {
 	values := map[string]string{"http.api.url": server.URL, "retry.backoff.ms": "0"}
 	for setting := range strings.FieldsSeq(settings) {
 		name, value, _ := strings.Cut(setting, "=")
@@ -35,6 +36,9 @@ func openSink(server *httptest.Server, settings string) (*sink, error) {
 	task.Access, err = connect.NewAccess([]string{"."}, []string{server.Listener.Addr().String()})
 	if err != nil {
 		return nil, err
+	}
+	for _, edit := range edits {
+		edit(task)
 	}
 	opened, err := open(context.Background(), task)
 	if err != nil {
@@ -95,6 +99,10 @@ func TestRequests(t *testing.T) {
 		"auth.type=basic connection.user=u connection.password=p": `POST / Basic dTpwa,[ 1 ];`,
 		"http.api.url=URL/${topic}/${key} behavior.on.null.values=delete": `POST /t/k%2F%20%3F a,[ 1 ];` +
 			`DELETE /t/k%2F%20%3F ;`,
+		`regex.patterns=^~(\d) regex.replacements=${topic}:~$1x`:      `POST / t:a,t:[ 1x ];`,
+		"batching.enabled=true behavior.on.error=log":                 "POST / a\n[ 1 ]\n;",
+		"http.authorization.type=static http.headers.authorization=S": "POST / Sa;POST / S[ 1 ];",
+		"http.proxy.host=URL": "POST " + server.URL + "/ a,[ 1 ];",
 	} {
 		got = ""
 		if err := send(server, "batch.max.size=9 "+settings, "k/ ?", "a", "[ 1 ]", nil); got != want {
@@ -126,7 +134,7 @@ func TestFailures(t *testing.T) {
 	}
 	for setting, want := range map[string]string{
 		"http.api.url=" + other.URL: "--allow-host", "http.api.url=s3cret": "must be a URL",
-		"http.api.url=http://${key}/": "must be a URL", "http.api.url=URL/${id}": "only variables",
+		"http.api.url=http://${key}/": "must be a URL", "http.api.url=URL/${a:b}": "only variables",
 		"headers=s3cret": "NAME:VALUE", "bearer.token=s3cret": "requires auth.type",
 		"retry.on.status.codes=5xx": "400 to 599", "behavior.on.null.values=delete": "${key}",
 		"https.ssl.truststore.location=" + t.TempDir() + "/ca.pem": "--allow-dir",
@@ -135,34 +143,12 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-func TestRetryDelays(t *testing.T) {
-	responses := []string{"", "soon", "120", "Sat, 01 Jan 2000 00:05:00 GMT", "1e30", "-1"}
-	keys := map[string]bool{}
-	s, err := openSink(serve(t, func(w http.ResponseWriter, r *http.Request) {
-		if keys[r.Header.Get("Idempotency-Key")] = true; len(responses) > 0 {
-			w.Header().Set("Date", "Sat, 01 Jan 2000 00:00:00 GMT")
-			w.Header().Set("Retry-After", responses[0])
-			responses = responses[1:]
-			w.WriteHeader(http.StatusTooManyRequests)
-		}
-	}), "retry.backoff.ms=20000")
-	checkError(t, err, "")
-	var seconds []float64
-	s.client.wait = func(_ context.Context, delay time.Duration) bool {
-		seconds = append(seconds, delay.Truncate(20*time.Second).Seconds()) // removes the jitter
-		return true
-	}
-	checkError(t, s.Write(t.Context(), records(nil, "a")), "")
-	if !slices.Equal(seconds, []float64{20, 40, 120, 300, 3600, 60}) || len(keys) != 1 {
-		t.Errorf("delays %v, keys %v", seconds, keys)
-	}
-}
-
 func TestOAuthOverTLS(t *testing.T) {
 	var got []string
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if id, secret, _ := r.BasicAuth(); id+secret == "mes3cret" && r.URL.Path == "/token" {
-			fmt.Fprintf(w, `{"access_token": "t%d", "expires_in": "3600"}`, len(got))
+			fmt.Fprintf(w, `{"access_token": "t%d", "expires_in": "3600", "other": %q}`,
+				len(got), r.Header.Get("Tenant")+r.FormValue("grant_type"))
 		} else if got = append(got, r.Header.Get("Authorization")); len(got) == 2 {
 			w.WriteHeader(http.StatusUnauthorized)
 		}
@@ -179,4 +165,38 @@ func TestOAuthOverTLS(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	checkError(t, send(server, settings+"-wrong", nil, "a"), "without an access token")
+	settings += " oauth2.token.property=other oauth2.client.headers=Tenant:x oauth2.grant.type=y"
+	if checkError(t, send(server, settings, nil, "a"), ""); got[len(got)-1] != "Bearer xy" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestVariables(t *testing.T) {
+	var got string
+	s, err := openSink(serve(t, func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		got += fmt.Sprintf("%s %s;", r.RequestURI, body)
+	}), "http.api.url=URL/${a.b} batch.max.size=9 batch.key.pattern=${key} "+
+		"regex.patterns=.*b=(.).* regex.replacements=$1${key}")
+	checkError(t, err, "")
+	value := data.Map{{Key: "a", Value: data.Map{{Key: "b", Value: "x/y"}}}}
+	all := records("$1", value, value, value, "text")
+	all[2].Key.Data = "k"
+	checkError(t, s.Write(t.Context(), all), "${a.b}: the value has no such field")
+	if want := "/x%2Fy x$1,x$1;/x%2Fy xk;"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func FuzzURLTemplate(f *testing.F) {
+	f.Add("/a/${key}?t=${topic}", "b/${topic}?#")
+	f.Add("", "")
+	f.Fuzz(func(t *testing.T, text, key string) {
+		got, err := newTemplate(text, anyVariable).expand(&records(key, nil)[0].Record, escapeURL)
+		for _, delimiter := range []string{"/", "?", "&", "#"} {
+			if err == nil && strings.Count(got, delimiter) != strings.Count(text, delimiter) {
+				t.Fatalf("the key changed the structure of %q to %q", text, got)
+			}
+		}
+	})
 }

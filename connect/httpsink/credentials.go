@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -28,44 +29,52 @@ func basicAuth(user, password string) string {
 func (c *client) fetchToken(ctx context.Context) *failure {
 	setting := c.task.Config.String
 	id, secret := setting("oauth2.client.id"), setting("oauth2.client.secret")
-	form := url.Values{"grant_type": {"client_credentials"}}
+	form := url.Values{setting("oauth2.request.grant.type.property"): {setting("oauth2.grant.type")}}
 	header := http.Header{
 		"Content-Type": {"application/x-www-form-urlencoded"}, "Accept": {"application/json"}}
+	maps.Copy(header, c.tokenHeader)
 	if scope := setting("oauth2.client.scope"); scope != "" {
 		form.Set("scope", scope)
 	}
 	if setting("oauth2.client.auth.mode") == "header" {
 		header.Set("Authorization", basicAuth(url.QueryEscape(id), url.QueryEscape(secret)))
 	} else {
-		form.Set("client_id", id)
-		form.Set("client_secret", secret)
+		form.Set(setting("oauth2.request.client.id.property"), id)
+		form.Set(setting("oauth2.request.client.secret.property"), secret)
 	}
-	r := request{target: target{http.MethodPost, c.tokenURL.String()}, body: []byte(form.Encode())}
-	res, f := c.do(ctx, r, header)
+	to := target{method: http.MethodPost, url: c.tokenURL.String()}
+	res, f := c.do(ctx, request{target: to, body: []byte(form.Encode())}, header)
 	if f != nil {
 		return f
 	}
-	var token struct {
-		Value    string      `json:"access_token"`
-		Lifetime json.Number `json:"expires_in"`
-	}
-	if res.status/100 != 2 || json.Unmarshal(res.body, &token) != nil ||
-		token.Value == "" || !isHeaderValue(token.Value) {
+	var fields map[string]any
+	_ = json.Unmarshal(res.body, &fields) // a malformed response has no token
+	token, _ := fields[strings.TrimSpace(setting("oauth2.token.property"))].(string)
+	if res.status/100 != 2 || token == "" || !isHeaderValue(token) {
 		f = c.statusFailure(c.tokenURL.Host, res)
 		f.message += " without an access token; check the oauth2 settings"
 		return f
 	}
-	lifetime, err := time.ParseDuration(token.Lifetime.String() + "s")
+	lifetime, err := time.ParseDuration(fmt.Sprint(fields["expires_in"]) + "s")
 	if err != nil || lifetime > maxTokenLifetime {
 		lifetime = maxTokenLifetime
 	}
 	c.tokenExpiry = time.Now().Add(lifetime - lifetime/10)
-	c.header.Set("Authorization", "Bearer "+token.Value)
+	c.header.Set("Authorization", "Bearer "+token)
 	return nil
 }
 
-// excerpt returns the start of a response for an error message, without the secrets it may echo.
-func (c *client) excerpt(body []byte) string {
+// excerpt returns the start of a response for an error message.
+func excerpt(body []byte) string {
+	text := strings.TrimSpace(string(body))
+	if text == "" {
+		return ""
+	}
+	return fmt.Sprintf(": %.*q", maxExcerptRunes, text)
+}
+
+// redact removes the secrets that a response may echo.
+func (c *client) redact(body []byte) []byte {
 	secrets := strings.FieldsFunc(c.template+"/"+c.endpoint.Path, func(r rune) bool {
 		return strings.ContainsRune("/?&=", r)
 	})
@@ -88,9 +97,5 @@ func (c *client) excerpt(body []byte) string {
 			pairs = append(pairs, form, "[hidden]")
 		}
 	}
-	text := strings.TrimSpace(strings.NewReplacer(pairs...).Replace(string(body)))
-	if text == "" {
-		return ""
-	}
-	return fmt.Sprintf(": %.*q", maxExcerptRunes, text)
+	return []byte(strings.NewReplacer(pairs...).Replace(string(body)))
 }

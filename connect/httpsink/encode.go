@@ -3,22 +3,16 @@ package httpsink
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
-	"net/url"
-	"strings"
 	"unicode/utf8"
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
-// maxVariableBytes bounds an escaped key in a URL. Servers commonly limit a request line to 8 KiB.
-const maxVariableBytes = 4096
-
-// target is the method and URL, which all records of one request share.
-type target struct{ method, url string }
+// target is what all records of one request share.
+type target struct{ method, url, batchKey string }
 
 // item is an encoded record.
 type item struct {
@@ -28,47 +22,33 @@ type item struct {
 }
 
 func (o *options) encode(record *connect.SinkRecord) (it item, err error) {
-	it = item{target: target{o.method, o.template}, origin: record.Origin}
-	if strings.Contains(it.url, "${") {
-		if it.url, err = expand(it.url, "${topic}", data.Value{Data: record.Topic}); err != nil {
-			return it, err
-		}
-		if it.url, err = expand(it.url, "${key}", record.Key); err != nil {
-			return it, err
-		}
+	it = item{target: target{method: o.method}, origin: record.Origin}
+	if it.url, err = o.url.expand(&record.Record, escapeURL); err != nil {
+		return it, err
+	}
+	if it.batchKey, err = o.batchKey.expand(&record.Record, escapeDollars); err != nil {
+		return it, err
 	}
 	switch {
 	case record.Value.Data == nil:
 		it.method = http.MethodDelete
+		return it, nil
 	case o.json:
-		it.body, err = asJSON(record.Value)
+		it.body, err = asJSON(record.Value, o.jsonFormat)
+	case len(o.replacements) > 0 && data.TypeOf(record.Value.Data) >= data.TypeArray:
+		// Patterns for Confluent's sink expect Java's notation, such as Struct{id=1}.
+		it.body = convert.AppendText(nil, record.Value)
 	default:
-		it.body, err = asText(record.Value)
+		it.body, err = asText(record.Value, o.jsonFormat)
+	}
+	for _, r := range o.replacements {
+		text, err := r.expand(&record.Record, escapeDollars)
+		if err != nil {
+			return it, err
+		}
+		it.body = r.pattern.ReplaceAll(it.body, []byte(text))
 	}
 	return it, err
-}
-
-// expand replaces a variable with a value, escaped so that it stays one path segment or query
-// value.
-func expand(template, variable string, value data.Value) (string, error) {
-	if !strings.Contains(template, variable) {
-		return template, nil
-	}
-	text, err := asText(value)
-	if err != nil {
-		return "", err
-	}
-	// Reject dot segments such as "..", although slashes are escaped: some servers decode %2F before
-	// they resolve the path.
-	segments := "/" + strings.ReplaceAll(string(text), `\`, "/") + "/"
-	if value.Data == nil || strings.Trim(segments, "./") == "" || strings.Contains(segments, "/../") {
-		return "", errors.New(variable + " is null, empty or a relative path, so it cannot be in a URL")
-	}
-	escaped := strings.ReplaceAll(url.QueryEscape(string(text)), "+", "%20")
-	if len(escaped) > maxVariableBytes {
-		return "", fmt.Errorf("%s exceeds %d bytes in the URL", variable, maxVariableBytes)
-	}
-	return strings.ReplaceAll(template, variable, escaped), nil
 }
 
 func rawText(value data.Value) ([]byte, bool) {
@@ -81,23 +61,23 @@ func rawText(value data.Value) ([]byte, bool) {
 	return nil, false
 }
 
-func asText(value data.Value) ([]byte, error) {
+func asText(value data.Value, format data.JSONFormat) ([]byte, error) {
 	if text, ok := rawText(value); ok {
 		return text, nil
 	}
-	return data.AppendJSON(nil, value)
+	return format.Append(nil, value)
 }
 
 // asJSON encodes value as JSON. Text that is already a JSON object or array is embedded without
 // quoting, so that a JSON topic needs no converter.
-func asJSON(value data.Value) ([]byte, error) {
+func asJSON(value data.Value, format data.JSONFormat) ([]byte, error) {
 	if text, ok := rawText(value); ok && utf8.Valid(text) {
 		var compact bytes.Buffer
 		if json.Compact(&compact, text) == nil && bytes.ContainsAny(compact.Bytes()[:1], "{[") {
 			return compact.Bytes(), nil
 		}
 	}
-	return data.AppendJSON(nil, value)
+	return format.Append(nil, value)
 }
 
 // join builds a request body from items. It allocates a new buffer each time, because the HTTP

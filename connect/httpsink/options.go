@@ -5,19 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 
 	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/httptransport"
 )
 
 const (
-	maxBatchRecords = 100_000
+	maxBatchRecords = 1_000_000
 	maxBatchBytes   = 64 << 20
 )
 
@@ -25,12 +29,20 @@ var headerName = regexp.MustCompile("^[-!#$%&'*+.^_`|~0-9A-Za-z]+$")
 
 // options are the parsed settings.
 type options struct {
-	template           string
-	endpoint, tokenURL *url.URL
-	method, keyHeader  string
-	header             http.Header
-	retry, reject      map[int]bool
+	template            string
+	endpoint, tokenURL  *url.URL
+	method, keyHeader   string
+	header, tokenHeader http.Header
+	transport           httptransport.Options
 
+	retry, reject                   map[int]bool
+	maxRetries                      int
+	timeout, backoff, maxRetryAfter time.Duration
+
+	url, batchKey             template
+	replacements              []replacement
+	onNull                    string
+	jsonFormat                data.JSONFormat
 	json                      bool
 	prefix, separator, suffix string
 	batchRecords, batchBytes  int
@@ -57,29 +69,68 @@ func parseOptions(config connect.Config) (*options, error) {
 		method:       p.String("request.method"),
 		keyHeader:    strings.TrimSpace(p.String("idempotency.key.header")),
 		header:       p.headers(),
-		retry:        p.statuses("retry.on.status.codes"),
-		reject:       p.statuses("reject.on.status.codes"),
 		batchRecords: p.between("batch.max.size", 1, maxBatchRecords),
 		batchBytes:   p.between("batch.max.bytes", 1, maxBatchBytes),
+		batchKey:     newTemplate(p.String("batch.key.pattern"), recordVariable),
+		replacements: p.replacements(),
+		onNull:       p.orAiven("behavior.on.null.values", "fail"),
+		transport: httptransport.Options{TLS: p.Prefixed(tlsPrefix), Proxy: p.proxy(),
+			ConnectTimeout: p.duration("http.connect.timeout.ms", 0)},
 	}
-	if !p.Has("retry.on.status.codes") {
-		for status := range o.reject {
-			delete(o.retry, status)
-		}
-	}
-	p.between("max.retries", 0, math.MaxInt32)
-	p.between("retry.backoff.ms", 0, math.MaxInt32)
-	p.between("http.request.timeout.ms", 1, math.MaxInt32)
+	o.url = newTemplate(o.template, anyVariable)
+	p.retries(o)
 	p.check(o.keyHeader == "" || headerName.MatchString(o.keyHeader),
 		"idempotency.key.header", "must be a header name")
-	p.check(strings.Count(o.template, "${") ==
-		strings.Count(o.template, "${key}")+strings.Count(o.template, "${topic}"),
-		"http.api.url", "the only variables are ${topic} and ${key}")
-	p.check(p.String("behavior.on.null.values") != "delete" || strings.Contains(o.template, "${key}"),
+	p.check(strings.Count(o.template, "${") == len(o.url.variables),
+		"http.api.url", "the only variables are ${topic}, ${key} and ${FIELD}")
+	// Without the key, a tombstone would delete the whole collection.
+	p.check(o.onNull != "delete" || strings.Contains(o.template, "${key}"),
 		"behavior.on.null.values", "delete requires ${key} in http.api.url")
 	p.bodyFormat(o)
 	p.authentication(o)
 	return o, errors.Join(p.problems...)
+}
+
+func (p *parser) retries(o *options) {
+	o.retry, o.reject = p.statuses("retry.on.status.codes"), p.statuses("reject.on.status.codes")
+	for status := range o.reject {
+		// 403 and 5xx can concern one record, but are too ambiguous for a range to select them.
+		named := slices.Contains(p.List("reject.on.status.codes"), strconv.Itoa(status))
+		if isOutage(status) || !named && (status == http.StatusForbidden || status >= 500) {
+			delete(o.reject, status)
+		} else if !p.Has("retry.on.status.codes") {
+			delete(o.retry, status)
+		}
+	}
+	o.maxRetries = p.between("max.retries", 0, math.MaxInt32)
+	o.backoff, o.timeout = p.duration("retry.backoff.ms", 0), p.duration("http.request.timeout.ms", 1)
+	if p.Has("http.timeout") {
+		o.timeout = time.Duration(p.between("http.timeout", 1, math.MaxInt32)) * time.Second
+	}
+	o.maxRetryAfter = p.Duration("retry.after.max.ms")
+	p.check(o.maxRetryAfter >= 0, "retry.after.max.ms", "must not be negative")
+}
+
+func (p *parser) proxy() *url.URL {
+	u, err := httptransport.ParseProxy(
+		p.String("http.proxy.host"), p.String("http.proxy.user"), p.String("http.proxy.password"))
+	p.check(err == nil, "http.proxy.host", fmt.Sprint(err))
+	if port := p.between("http.proxy.port", -1, math.MaxUint16); u != nil && port > 0 {
+		u.Host = net.JoinHostPort(u.Hostname(), strconv.Itoa(port))
+	}
+	return u
+}
+
+// orAiven returns a setting whose default differs in Aiven's sink.
+func (p *parser) orAiven(name, aivenDefault string) string {
+	if isAiven(p.Config) && !p.Has(name) {
+		return aivenDefault
+	}
+	return p.String(name)
+}
+
+func (p *parser) duration(name string, lowMillis int) time.Duration {
+	return time.Duration(p.between(name, lowMillis, math.MaxInt32)) * time.Millisecond
 }
 
 func (p *parser) between(name string, low, high int) int {
@@ -100,23 +151,43 @@ func (p *parser) url(name string) *url.URL {
 }
 
 func (p *parser) headers() http.Header {
-	header, separator := http.Header{}, p.String("header.separator")
-	if !p.check(separator != "", "header.separator", "must not be empty") {
-		return header
+	header := http.Header{}
+	p.addHeaders(header, "headers", p.split("headers", "header.separator"))
+	p.addHeaders(header, "sensitive.headers", p.split("sensitive.headers", "header.separator"))
+	p.addHeaders(header, "http.headers.additional", p.List("http.headers.additional"))
+	if contentType := p.line("http.headers.content.type"); contentType != "" {
+		header.Set("Content-Type", contentType)
 	}
-	for i, field := range strings.Split(p.String("headers"), separator) {
+	return header
+}
+
+// split divides a setting at the value of the setting called separator.
+func (p *parser) split(name, separator string) []string {
+	if p.String(name) == "" || !p.check(p.String(separator) != "", separator, "must not be empty") {
+		return nil
+	}
+	return strings.Split(p.String(name), p.String(separator))
+}
+
+func (p *parser) line(name string) string {
+	value := strings.TrimSpace(p.String(name))
+	p.check(isHeaderValue(value), name, "must be on one line")
+	return value
+}
+
+func (p *parser) addHeaders(header http.Header, setting string, fields []string) {
+	for i, field := range fields {
 		name, value, found := strings.Cut(field, ":")
 		name, value = http.CanonicalHeaderKey(strings.TrimSpace(name)), strings.TrimSpace(value)
 		if name == "" && !found {
 			continue
 		}
 		p.check(found && headerName.MatchString(name) && isHeaderValue(value),
-			"headers", fmt.Sprintf("header %d must be NAME:VALUE on one line", i+1))
+			setting, fmt.Sprintf("header %d must be NAME:VALUE on one line", i+1))
 		p.check(!slices.Contains([]string{"Host", "Content-Length", "Transfer-Encoding"}, name),
-			"headers", name+" is set by the connector; remove it")
+			setting, name+" is set by the connector; remove it")
 		header.Add(name, value)
 	}
-	return header
 }
 
 func isHeaderValue(value string) bool { return !strings.ContainsFunc(value, unicode.IsControl) }
@@ -143,13 +214,18 @@ func (p *parser) statuses(name string) map[int]bool {
 
 func (p *parser) bodyFormat(o *options) {
 	o.json = p.String("request.body.format") == "json"
-	o.prefix, o.suffix = p.String("batch.prefix"), p.String("batch.suffix")
-	o.separator = p.String("batch.separator")
+	o.jsonFormat.NumericDecimals = p.orAiven("json.decimal.format", "BASE64") == "NUMERIC"
+	o.prefix, o.suffix = p.String("batch.prefix"), p.orAiven("batch.suffix", "\n")
+	o.separator = p.orAiven("batch.separator", "\n")
 	contentType := "text/plain; charset=utf-8"
 	if o.json {
 		contentType = "application/json"
 	}
 	switch {
+	case isAiven(p.Config) && !p.Bool("batching.enabled"):
+		o.batchRecords, o.prefix, o.suffix = 1, "", ""
+	case isAiven(p.Config) && !p.Has("batch.max.size"):
+		o.batchRecords = 500
 	case !o.json || p.Has("batch.prefix") || p.Has("batch.suffix") || o.separator != ",":
 	case p.Bool("batch.json.as.array"):
 		o.prefix, o.suffix = "[", "]"
@@ -161,15 +237,21 @@ func (p *parser) bodyFormat(o *options) {
 }
 
 func (p *parser) authentication(o *options) {
-	scheme := p.String("auth.type")
+	selector := "auth.type"
+	if !p.Has(selector) && p.Has("http.authorization.type") {
+		selector = "http.authorization.type"
+	}
+	scheme := p.String(selector)
 	for _, s := range []struct{ name, scheme string }{
 		{"connection.user", "BASIC"}, {"connection.password", "BASIC"}, {"bearer.token", "BEARER"},
 		{"oauth2.token.url", "OAUTH2"}, {"oauth2.client.id", "OAUTH2"},
-		{"oauth2.client.secret", "OAUTH2"},
+		{"oauth2.client.secret", "OAUTH2"}, {"http.headers.authorization", "STATIC"},
 	} {
 		if s.scheme == scheme {
-			p.check(p.Has(s.name), s.name, "is required with auth.type="+scheme)
-		} else {
+			p.check(p.Has(s.name), s.name, "is required with "+selector+"="+scheme)
+		} else if s.scheme == "STATIC" {
+			p.check(p.String(s.name) == "", s.name, "requires http.authorization.type=STATIC")
+		} else if !p.Has(selector) {
 			p.check(p.String(s.name) == "", s.name, "requires auth.type="+s.scheme)
 		}
 	}
@@ -180,10 +262,12 @@ func (p *parser) authentication(o *options) {
 		o.header.Set("Authorization",
 			basicAuth(p.String("connection.user"), p.String("connection.password")))
 	case "BEARER":
-		token := strings.TrimSpace(p.String("bearer.token"))
-		p.check(isHeaderValue(token), "bearer.token", "must be on one line")
-		o.header.Set("Authorization", "Bearer "+token)
+		o.header.Set("Authorization", "Bearer "+p.line("bearer.token"))
+	case "STATIC":
+		o.header.Set("Authorization", p.line("http.headers.authorization"))
 	case "OAUTH2":
-		o.tokenURL = p.url("oauth2.token.url")
+		o.tokenURL, o.tokenHeader = p.url("oauth2.token.url"), http.Header{}
+		p.addHeaders(o.tokenHeader, "oauth2.client.headers",
+			p.split("oauth2.client.headers", "oauth2.client.header.separator"))
 	}
 }

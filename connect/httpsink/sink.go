@@ -1,65 +1,42 @@
 package httpsink
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"odradek/connect"
+	"odradek/internal/base/wait"
 )
 
-const (
-	// commitInterval is how often progress is committed during a long Write to a slow endpoint. It
-	// limits the requests that are repeated after a crash.
-	commitInterval = time.Second
-	rangesPrefix   = "http-sink "
-)
+// commitInterval is how often progress is committed during a long Write to a slow endpoint. It
+// limits the requests that are repeated after a crash.
+const commitInterval = time.Second
 
 var errTombstone = errors.New("the value is null, and behavior.on.null.values is fail")
 
 type sink struct {
 	*options
-	task       *connect.Task
-	client     *client
-	partitions map[connect.TopicPartition]*partition
-	lastCommit time.Time
+	task     *connect.Task
+	client   *client
+	reporter *reporter
+	now      func() time.Time
+	sleep    func(context.Context, time.Duration) bool
+
+	partitions    map[connect.TopicPartition]*partition
+	severalTopics bool
+	lastHeartbeat time.Time
+	interrupted   error // why no further request may start
+	loggedSkip    bool
 }
 
-type partition struct {
-	connect.TopicPartition
-	topicID [16]byte
-	next    int64   // the offset after the last record that was handled or added to batch
-	ends    []int64 // end offsets of the ranges (see doc.go), ascending; no batch crosses one
-	dirty   bool    // there is progress to commit
-	batch   []item
-	bytes   int
-}
-
-// position returns the offset to commit, which is always at a batch boundary.
-func (p *partition) position() connect.SinkOffset {
-	o := connect.SinkOffset{TopicPartition: p.TopicPartition, Offset: p.next}
-	if len(p.batch) > 0 {
-		o.Offset = p.batch[0].origin.Offset
-	}
-	if len(p.ends) > 0 {
-		ends, _ := json.Marshal(p.ends) // encoding integers cannot fail
-		o.Metadata = rangesPrefix + string(ends)
-	}
-	return o
-}
-
-// dropRanges removes the ranges that end at or before offset.
-func (p *partition) dropRanges(offset int64) {
-	p.ends = slices.DeleteFunc(p.ends, func(end int64) bool { return end <= offset })
-}
-
-func open(_ context.Context, task *connect.Task) (connect.Sink, error) {
+func open(ctx context.Context, task *connect.Task) (connect.Sink, error) {
 	o, err := parseOptions(task.Config)
 	if err != nil {
 		return nil, err
@@ -68,19 +45,29 @@ func open(_ context.Context, task *connect.Task) (connect.Sink, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &sink{o, task, c, map[connect.TopicPartition]*partition{}, time.Now()}, nil
+	r, err := openReporter(ctx, task)
+	if err != nil {
+		return nil, err
+	}
+	return &sink{options: o, task: task, client: c, reporter: r, now: time.Now, sleep: wait.Sleep,
+		partitions: map[connect.TopicPartition]*partition{}, lastHeartbeat: time.Now()}, nil
 }
 
 // Resume implements connect.Resumer.
 func (s *sink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
 	for _, o := range offsets {
-		p := &partition{TopicPartition: o.TopicPartition, topicID: o.TopicID, next: o.Offset}
-		if ends, ok := strings.CutPrefix(o.Metadata, rangesPrefix); ok {
-			if err := json.Unmarshal([]byte(ends), &p.ends); err != nil {
-				return fmt.Errorf("offset metadata of %s: %w; set the offset again", o.TopicPartition, err)
-			}
+		p, err := resumePartition(o)
+		if err = cmp.Or(err, s.reporter.checkInput(o.Topic)); err != nil {
+			return err
+		}
+		if p.notBefore.Sub(s.now()) > s.maxRetryAfter { // the limit has been lowered
+			p.notBefore = time.Time{}
 		}
 		s.partitions[o.TopicPartition] = p
+		s.severalTopics = s.severalTopics || o.Topic != offsets[0].Topic
+	}
+	for _, p := range s.partitions {
+		s.postpone(p, p.notBefore)
 	}
 	return nil
 }
@@ -94,15 +81,16 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) error {
 	for i := range records {
 		p := s.partitions[records[i].Origin.TopicPartition]
 		if err := s.write(ctx, p, &records[i], ends[p.TopicPartition]); err != nil {
-			if ctx.Err() == nil {
-				// Commit the progress so far. Otherwise each restart would repeat the requests that preceded
-				// the failed one.
-				_ = s.commit()
-			}
-			return err
+			return s.fail(err)
 		}
 	}
 	return nil
+}
+
+// fail commits the progress so far, so that the next sink repeats no accepted request.
+func (s *sink) fail(cause error) error {
+	_ = s.commit() // the worker has seen this error itself
+	return cause
 }
 
 // write handles a record. If no range covers the record, it starts a range that extends to end.
@@ -149,7 +137,7 @@ func (s *sink) addRanges(p *partition, ends ...int64) error {
 
 func (s *sink) add(ctx context.Context, p *partition, record *connect.SinkRecord) error {
 	if record.Value.Data == nil {
-		switch s.task.Config.String("behavior.on.null.values") {
+		switch s.onNull {
 		case "ignore":
 			return nil
 		case "log":
@@ -180,7 +168,24 @@ func (s *sink) rejectUnsent(
 	if err := s.sendBatch(ctx, p); err != nil {
 		return err
 	}
-	return s.task.Reject(*record, cause)
+	return s.rejectItem(ctx, item{origin: record.Origin}, response{}, cause)
+}
+
+// rejectItem reports an invalid record, and returns nil if it may be skipped.
+func (s *sink) rejectItem(ctx context.Context, it item, res response, cause error) error {
+	if err := s.reporter.reportError(ctx, it, res, cause); err != nil {
+		return err
+	}
+	behavior := s.task.Config.String("behavior.on.error")
+	if behavior == "fail" {
+		return s.task.Reject(connect.SinkRecord{Origin: it.origin}, cause)
+	}
+	if behavior == "log" || !s.loggedSkip {
+		s.task.Logger.Warn("record skipped", "position", it.origin.String(), "error", cause,
+			"behavior.on.error", behavior)
+	}
+	s.loggedSkip = true
+	return nil
 }
 
 func (s *sink) sendBatch(ctx context.Context, p *partition) error {
@@ -191,24 +196,26 @@ func (s *sink) sendBatch(ctx context.Context, p *partition) error {
 		return err
 	}
 	p.batch, p.bytes = nil, 0
-	if time.Since(s.lastCommit) < commitInterval {
-		return nil
-	}
-	return s.commit()
+	return nil
 }
 
 // deliver sends the first n records of the batch and removes them. It bisects a rejected request to
 // isolate the invalid records.
 func (s *sink) deliver(ctx context.Context, p *partition, n int) error {
 	first, end := p.batch[0].origin, p.batch[n-1].origin.Offset+1
-	err := s.client.send(ctx, s.newRequest(p, p.batch[:n]))
+	res, err := s.send(ctx, p, s.newRequest(p, p.batch[:n]))
 	f, failed := errors.AsType[*failure](err)
 	switch {
 	case err == nil:
-	case !failed || !f.rejected:
-		return fmt.Errorf("send %s: %w", first, err)
+		if err := s.reporter.report(ctx, resultPrefix, p.batch[:n], res); err != nil {
+			return err
+		}
+	case !failed:
+		return err
+	case !f.rejected:
+		return s.scope(p, f, fmt.Errorf("send %s: %w", first, err))
 	case n == 1:
-		if err := s.task.Reject(connect.SinkRecord{Origin: first}, err); err != nil {
+		if err := s.rejectItem(ctx, p.batch[0], res, err); err != nil {
 			return err
 		}
 	default:
@@ -229,17 +236,23 @@ func (s *sink) newRequest(p *partition, items []item) request {
 	body, hash := s.join(items), sha256.New()
 	fmt.Fprintf(hash, "%q %x %s %d ", s.task.Connector, p.topicID, items[0].origin, len(items))
 	hash.Write(body) // a corrected record needs a new key, to avoid a cached rejection
+	if items[0].method == http.MethodDelete {
+		fmt.Fprint(hash, items[0].url)
+	}
+	if p.topicID == [16]byte{} { // brokers before Kafka 2.8 have no topic IDs
+		fmt.Fprintf(hash, " %q %d", s.task.Deployment, items[0].origin.Time.UnixMilli())
+	}
 	return request{items[0].target, body, hex.EncodeToString(hash.Sum(nil)[:16])}
 }
 
 func (s *sink) commit() error {
 	var offsets []connect.SinkOffset
 	for _, p := range s.partitions {
-		if p.dirty {
+		if p.dirty && p.next >= 0 {
 			offsets, p.dirty = append(offsets, p.position()), false
 		}
 	}
-	if s.lastCommit = time.Now(); len(offsets) == 0 {
+	if len(offsets) == 0 {
 		return nil
 	}
 	return s.task.Commit(offsets)
@@ -262,16 +275,21 @@ func (s *sink) Checkpoint(
 		// Advance to the consumed offset, which sends a waiting batch if its range has ended. Write
 		// cannot detect that end if compaction or a filter has removed the range's last record.
 		if err := s.advance(ctx, p, o.Offset); err != nil {
-			return nil, err
+			return nil, s.fail(err)
 		}
-		offsets = append(offsets, p.position())
 	}
-	s.lastCommit = time.Now()
+	for _, o := range consumed {
+		if o.Offset != connect.NoOffset {
+			offsets = append(offsets, s.partitions[o.TopicPartition].position())
+		}
+	}
+	s.lastHeartbeat = s.now()
 	return offsets, nil
 }
 
 // Close implements connect.Sink.
 func (s *sink) Close() error {
+	s.reporter.close()
 	s.client.http.CloseIdleConnections()
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -122,5 +123,22 @@ func TestRestartRepeatsOnlyTheRejectedRecord(t *testing.T) {
 	checkError(t, s.Write(t.Context(), records(nil, "a", "b", "c", "bad", "d")), "422")
 	if committed != 3 {
 		t.Errorf("committed %d, want 3", committed)
+	}
+}
+
+func TestKeysIdentifyTheTopic(t *testing.T) {
+	keys := map[string]bool{}
+	key := func(topicID byte, deployment string, millis int64) string {
+		s := sink{options: &options{}, task: &connect.Task{Connector: "c", Deployment: deployment}}
+		items := []item{{origin: connect.Origin{Time: time.UnixMilli(millis)}, body: []byte("a")}}
+		return s.newRequest(&partition{topicID: [16]byte{topicID}}, items).key
+	}
+	for _, k := range []string{
+		key(1, "a", 1), key(2, "a", 1), key(0, "a", 1), key(0, "b", 1), key(0, "a", 2)} {
+		keys[k] = true
+	}
+	const released = "1e1f43a44c3107759e676066aca902d4" // the key of version 0.3
+	if len(keys) != 5 || key(1, "b", 2) != released {
+		t.Errorf("got %v", keys)
 	}
 }
