@@ -79,7 +79,7 @@ func (c Config) hint(unknown string) string {
 			return "did you mean " + s.Name + "?"
 		}
 	}
-	return "look for its equivalent in the plugin's list of settings"
+	return "look for its equivalent in the list of settings"
 }
 
 // Has reports whether the setting was given explicitly.

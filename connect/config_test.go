@@ -42,7 +42,7 @@ func TestConfigErrorsNameTheSetting(t *testing.T) {
 		{"verbs", "GET,POST", "unsupported value; use one of: GET, PUT"},
 		{"wait_ms", "1", "unsupported setting; did you mean wait.ms?"},
 		{"something", "1",
-			"unsupported setting; look for its equivalent in the plugin's list of settings"},
+			"unsupported setting; look for its equivalent in the list of settings"},
 	} {
 		_, err := connect.NewConfig(testSettings, map[string]string{"host": "h", c.name: c.value})
 		if want := c.name + ": " + c.want; fmt.Sprint(err) != want {

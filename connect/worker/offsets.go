@@ -22,7 +22,11 @@ func (o operations) Offsets(ctx context.Context, name string) ([]control.Offset,
 			return nil, err
 		}
 		if !found.Source {
-			return c.sinkOffsets(ctx, name)
+			group, err := o.sinkGroup(name, found.Config)
+			if err != nil {
+				return nil, err
+			}
+			return c.sinkOffsets(ctx, group)
 		}
 		stored, err := offsets.Read(c.gateway, o.config.OffsetTopic, name, offsetsTimeout)
 		if err != nil {

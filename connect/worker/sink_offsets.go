@@ -13,7 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/connect/internal/task"
+	"odradek/connect/internal/pipeline"
 )
 
 // The keys of a sink's offsets in the REST API.
@@ -23,15 +23,27 @@ const (
 	offsetKey    = "kafka_offset"
 )
 
-func (c *cluster) sinkOffsets(ctx context.Context, name string) (all []control.Offset, err error) {
-	fetched, err := c.admin.FetchOffsets(ctx, task.Group(name))
+// sinkGroup returns a sink's consumer group. The default one does not require valid settings.
+func (w *Worker) sinkGroup(name string, settings map[string]string) (string, error) {
+	if _, given := settings[pipeline.GroupSetting]; !given {
+		return pipeline.SinkGroup(name, ""), nil
+	}
+	p, err := w.parse(settings)
+	if err != nil {
+		return "", err
+	}
+	return p.Group(name), nil
+}
+
+func (c *cluster) sinkOffsets(ctx context.Context, group string) (all []control.Offset, _ error) {
+	fetched, err := c.admin.FetchOffsets(ctx, group)
 	for _, o := range fetched.Sorted() {
 		if o.At >= 0 {
 			all = append(all, control.Offset{Offset: map[string]any{offsetKey: o.At},
 				Partition: map[string]any{topicKey: o.Topic, partitionKey: o.Partition}})
 		}
 	}
-	return all, groupError("read offsets", task.Group(name), err, fetched.Error())
+	return all, groupError("read offsets", group, err, fetched.Error())
 }
 
 func (o operations) changeSinkOffsets(
@@ -41,7 +53,7 @@ func (o operations) changeSinkOffsets(
 	if err != nil {
 		return err
 	}
-	group := task.Group(p.Name)
+	group := p.Group(p.Name)
 	if err := c.removeTasks(ctx, group, o.config.Group+":"); err != nil {
 		return err
 	}

@@ -126,6 +126,9 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	if t.Index == 0 {
 		w.logIgnored(p)
 	}
+	if err := w.checkBootstrapOverrides(ctx, p); err != nil {
+		return unlessStopped(ctx, err)
+	}
 	return p.call(func() error {
 		return bridge.Run(ctx, task.Config{
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,

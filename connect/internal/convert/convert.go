@@ -33,16 +33,14 @@ type Class struct {
 // Classes are the converters of keys and values.
 var Classes = []Class{
 	{JSONClass, jsonSettings, newJSON},
-	{StringClass, []connect.Setting{unusedSchemas, {Name: "converter.encoding", Default: "UTF-8",
+	{StringClass, []connect.Setting{{Name: "converter.encoding", Default: "UTF-8",
 		Values: []string{"UTF-8", "UTF8"}, Doc: "The character encoding."}},
 		func(connect.Config) (Converter, error) { return stringConverter{}, nil }},
-	{BytesClass, []connect.Setting{unusedSchemas},
+	{BytesClass, nil,
 		func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
+	fixedClass[int16]("Short"), fixedClass[int32]("Integer"), fixedClass[int64]("Long"),
+	fixedClass[float32]("Float"), fixedClass[float64]("Double"), fixedClass[bool]("Boolean"),
 }
-
-// unusedSchemas is accepted because many configurations set it for every converter.
-var unusedSchemas = connect.Setting{Name: "schemas.enable", Type: connect.Boolean,
-	Default: "false", Doc: "Has no effect: this format has no schemas."}
 
 var (
 	optionalString = &data.Schema{Type: data.TypeString, Optional: true}

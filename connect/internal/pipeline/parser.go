@@ -1,13 +1,16 @@
 package pipeline
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"odradek/connect"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/transform"
 )
 
@@ -25,40 +28,7 @@ type parser struct {
 	effective      map[string]bool // for each claimed key, whether it has an effect
 	common, config connect.Config
 	pipeline       Pipeline
-}
-
-// merge combines configurations, with later layers taking precedence. A layer that names a
-// converter discards that converter's settings from earlier layers.
-func merge(layers ...map[string]string) map[string]string {
-	merged := map[string]string{}
-	for _, layer := range layers {
-		for _, converter := range []string{"key.converter", "value.converter"} {
-			if _, named := layer[converter]; named {
-				deletePrefix(merged, converter+".")
-			}
-		}
-		maps.Copy(merged, layer)
-	}
-	return merged
-}
-
-// withDefaults returns values merged into defaults. A value replaces the default of its setting
-// even if the two use different aliases.
-func withDefaults(plugin connect.Plugin, defaults, values map[string]string) map[string]string {
-	merged := merge(defaults, values)
-	if len(defaults) == 0 {
-		return merged
-	}
-	given := func(name string) bool { _, ok := values[name]; return ok }
-	plugin.Validate = nil
-	for _, s := range parse(plugin, merged).settings {
-		if names := append(s.Aliases, s.Name); slices.ContainsFunc(names, given) {
-			for _, name := range slices.DeleteFunc(names, given) {
-				delete(merged, name)
-			}
-		}
-	}
-	return merged
+	topicGroups    []topicGroup
 }
 
 // ignored returns the sorted keys of explicit that have no effect.
@@ -89,11 +59,14 @@ func parse(plugin connect.Plugin, values map[string]string) *parser {
 		p.report("header.converter", err.Error())
 	}
 	p.transforms()
+	if plugin.OpenSink == nil {
+		p.topicCreation()
+	}
 	var valid bool
 	if p.config, valid = p.configure("", plugin.Settings); valid && plugin.Validate != nil {
 		p.reportAll("", plugin.Validate(p.config))
 	}
-	p.rejectUnclaimed()
+	p.leftovers(plugin)
 	return p
 }
 
@@ -116,10 +89,11 @@ func (p *parser) configure(prefix string, settings []connect.Setting) (connect.C
 	own := map[string]string{}
 	for name, value := range p.values {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
-			if s, declared := declaration(settings, rest); declared {
+			// A plugin's prefix such as "producer." does not cover the worker's overrides.
+			s, declared := declaration(settings, rest)
+			if declared && (!javaconfig.IsOverride(name) || javaconfig.IsOverride(s.Name)) {
 				own[rest] = value
-				p.effective[name] = p.effective[name] || !s.Ignored
-				delete(p.unclaimed, name)
+				p.claim(name, !s.Ignored)
 			}
 		}
 	}
@@ -135,25 +109,23 @@ func (p *parser) configure(prefix string, settings []connect.Setting) (connect.C
 	return config, err == nil
 }
 
-func (p *parser) rejectUnclaimed() {
-	_, err := connect.NewConfig(p.settings, p.unclaimed) // NewConfig's errors suggest similar names
-	for _, problem := range Problems(err) {
-		if _, unclaimed := p.unclaimed[problem.Name]; !unclaimed {
-			continue
-		}
-		list, rest, _ := strings.Cut(problem.Name, ".")
-		if (list == "transforms" || list == "predicates") && !slices.ContainsFunc(p.common.List(list),
-			func(alias string) bool { return strings.HasPrefix(rest, alias+".") }) {
-			problem.Message = "its alias is not listed in " + list + "; add it there"
-		}
-		p.report(problem.Name, problem.Message)
-	}
+func (p *parser) claim(name string, effective bool) {
+	p.effective[name] = p.effective[name] || effective
+	delete(p.unclaimed, name)
 }
+
+// registryFormat matches the converters that need a schema registry.
+var registryFormat = regexp.MustCompile(`(?i)avro|protobuf|jsonschema|apicurio`)
 
 func (p *parser) converter(setting, stage string) converter {
 	class, err := lookup(convert.Classes, p.common.String(setting), "Converter",
 		func(c convert.Class) []string { return []string{c.Name} })
 	c := converter{stage: stage, class: class.Name}
+	if err != nil && registryFormat.MatchString(p.common.String(setting)) {
+		err = errors.New("Avro, Protobuf and JSON Schema need a schema registry, which is not " +
+			"supported; use JsonConverter if the topic's other clients can use JSON, or " +
+			"ByteArrayConverter to copy records without decoding them")
+	}
 	if err != nil {
 		p.report(setting, err.Error())
 		deletePrefix(p.unclaimed, setting+".")

@@ -5,7 +5,11 @@ import (
 	"odradek/connect/internal/convert"
 )
 
-const topicCreation = "topic.creation.default."
+// GroupSetting selects the consumer group of a sink.
+const GroupSetting = "consumer.override.group.id"
+
+var pluginVersion = connect.Setting{Name: "plugin.version", Ignored: true,
+	Doc: "Plugins are compiled in."}
 
 // commonSettings are the settings that the worker interprets for every connector.
 var commonSettings = []connect.Setting{
@@ -31,7 +35,7 @@ var commonSettings = []connect.Setting{
 	{Name: "errors.retry.delay.max.ms", Type: connect.Long, Default: "60000",
 		Doc: "The maximum delay between those retries."},
 	{Name: "producer.override.max.request.size", Type: connect.Int, Default: "1048588",
-		Doc: "The maximum bytes of a record batch. Match the topics' max.message.bytes."},
+		Doc: "The maximum bytes of a record batch, up to 64 MiB. Match the topics' max.message.bytes."},
 	{Name: "producer.override.compression.type", Default: "none",
 		Values: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Doc: "The codec of record batches."},
 }
@@ -39,18 +43,20 @@ var commonSettings = []connect.Setting{
 var sourceSettings = []connect.Setting{
 	{Name: "exactly.once.support", Default: "requested", Values: []string{"requested", "required"},
 		Doc: "With either value, records and offsets commit in one transaction."},
-	{Name: "transaction.boundary", Default: "poll", Values: []string{"poll"},
-		Doc: "A transaction contains whole batches."},
-	{Name: topicCreation + "partitions", Type: connect.Int, Default: "-1",
-		Doc: "The partitions of new topics, or -1 for the broker's default."},
-	{Name: topicCreation + "replication.factor", Type: connect.Short, Default: "-1",
-		Doc: "The replication factor of new topics, or -1 for the broker's default."},
-	{Name: topicCreation, Prefix: true, Doc: "Settings of new topics, such as cleanup.policy."},
+	{Name: "transaction.boundary", Default: "poll", Values: []string{"poll", "interval"},
+		Doc: "With either value, a transaction contains whole batches."},
+	{Name: topicCreation + "enable", Type: connect.Boolean, Default: "true",
+		Doc: "Apply the topic.creation settings. Otherwise new topics have the broker's defaults."},
+	{Name: topicCreation + "groups", Type: connect.List,
+		Doc: "Aliases of rules like topic.creation.default.*, with the patterns include and exclude."},
 }
 
 var sinkSettings = []connect.Setting{
 	{Name: "topics", Type: connect.List, Doc: "The topics to consume."},
 	{Name: "topics.regex", Doc: "Matches the whole names of the topics to consume."},
+	{Name: GroupSetting, Doc: "The consumer group that stores the offsets, instead of connect-NAME."},
+	{Name: "consumer.override.max.poll.records", Type: connect.Int, Default: "2048",
+		Doc: "The maximum records that are passed to the sink at once."},
 	{Name: "consumer.override.auto.offset.reset", Default: "earliest",
 		Values: []string{"earliest", "latest", "none"},
 		Doc:    "Where a partition without a valid offset starts; none fails the task."},
@@ -65,10 +71,12 @@ var sinkSettings = []connect.Setting{
 
 var predicateSettings = []connect.Setting{
 	{Name: "type", Type: connect.Class, Required: true, Doc: "The class of the predicate."},
+	pluginVersion,
 }
 
 var transformSettings = []connect.Setting{
 	{Name: "type", Type: connect.Class, Required: true, Doc: "The class of the transform."},
 	{Name: "predicate", Doc: "The alias of a predicate that selects the records to transform."},
 	{Name: "negate", Type: connect.Boolean, Default: "false", Doc: "Invert the predicate."},
+	pluginVersion,
 }

@@ -1,11 +1,13 @@
 package pipeline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/connect"
@@ -14,6 +16,12 @@ import (
 
 // maxTasks bounds tasks.max.
 const maxTasks = 1000
+
+// A larger requestSize is lowered to requestBytesMax: configs often use a huge one for "unlimited".
+const (
+	requestSize     = "producer.override.max.request.size"
+	requestBytesMax = 64 << 20
+)
 
 // Spec is the validated configuration of a connector. It is immutable.
 type Spec struct {
@@ -25,11 +33,14 @@ type Spec struct {
 	// A sink has either Topics or TopicsRegex.
 	Topics      []string
 	TopicsRegex string
-	Errors      Errors
+	// WriteRecordsMax limits the records of one Write of a sink.
+	WriteRecordsMax int
+	Errors          Errors
 	// Ignored has the sorted keys of the connector's settings that have no effect.
 	Ignored []string
 
-	values map[string]string // with defaults
+	values      map[string]string // with defaults
+	topicGroups []topicGroup
 }
 
 // Errors is the policy for bad records.
@@ -40,22 +51,24 @@ type Errors struct {
 	ContextHeaders     bool
 }
 
-// Parse validates a configuration whose references have been resolved. The plugin's defaults take
-// precedence over the worker's. Use Problems to split the error by setting.
+// Parse validates a configuration whose references have been resolved. The worker's defaults take
+// precedence over the plugin's. Use Problems to split the error by setting.
 func Parse(plugin connect.Plugin, values, workerDefaults map[string]string) (*Spec, error) {
-	p := parse(plugin, withDefaults(plugin, merge(workerDefaults, plugin.Defaults), values))
+	merged := withDefaults(plugin, merge(plugin.Defaults, inherited(plugin, workerDefaults)), values)
+	if size, _ := strconv.Atoi(merged[requestSize]); size > requestBytesMax {
+		merged[requestSize] = strconv.Itoa(requestBytesMax)
+	}
+	p := parse(plugin, merged)
 	c := p.common
 	spec := &Spec{Name: c.String("name"), Plugin: plugin, Config: p.config, Common: c,
-		Tasks: c.Int("tasks.max"), Ignored: p.ignored(values), values: p.values}
+		Tasks: c.Int("tasks.max"), Ignored: p.ignored(values), values: p.values,
+		topicGroups: p.topicGroups}
 	spec.Errors.Tolerate = c.String("errors.tolerance") == "all"
 	spec.Errors.Log = c.Bool("errors.log.enable")
 	p.checkRange("tasks.max", 1, maxTasks)
-	p.checkRange("producer.override.max.request.size", 1<<10, 64<<20)
+	p.checkRange(requestSize, 1<<10, requestBytesMax)
 	if plugin.OpenSink != nil {
 		p.sink(spec)
-	} else {
-		p.countOrDefault(topicCreation + "partitions")
-		p.countOrDefault(topicCreation + "replication.factor")
 	}
 	if len(p.problems) > 0 {
 		return nil, errors.Join(p.problems...)
@@ -108,12 +121,27 @@ func Problems(err error) (problems []*connect.SettingError) {
 	return append(problems, problem)
 }
 
-// TopicConfigs returns the settings of the topics that a source creates.
-func (s *Spec) TopicConfigs() map[string]string {
-	configs := s.Common.Prefixed(topicCreation)
-	delete(configs, "partitions")
-	delete(configs, "replication.factor")
-	return configs
+// Group returns the consumer group of a sink with this spec.
+func (s *Spec) Group(connector string) string {
+	return SinkGroup(connector, s.Common.String(GroupSetting))
+}
+
+// SinkGroup returns the consumer group of a sink, given the value of GroupSetting.
+func SinkGroup(connector, override string) string {
+	return cmp.Or(strings.TrimSpace(override), "connect-"+connector)
+}
+
+// BootstrapOverrides returns the values of the keys such as producer.override.bootstrap.servers
+// that apply to the connector's clients.
+func (s *Spec) BootstrapOverrides() map[string]string {
+	overrides := map[string]string{}
+	for _, client := range []string{"producer", "consumer", "admin"} {
+		name := client + ".override.bootstrap.servers"
+		if s.values[name] != "" && (client != "consumer" || s.Plugin.OpenSink != nil) {
+			overrides[name] = s.values[name]
+		}
+	}
+	return overrides
 }
 
 // Format prints only the name, so that logging a Spec reveals no secret.
@@ -125,9 +153,11 @@ func (p *parser) sink(spec *Spec) {
 	spec.Topics = slices.Compact(slices.Sorted(slices.Values(c.List("topics"))))
 	spec.TopicsRegex = strings.TrimSpace(c.String("topics.regex"))
 	policy.DeadLetterTopic = strings.TrimSpace(c.String(deadLetters + "topic.name"))
-	policy.DeadLetterReplicas = p.countOrDefault(deadLetters + "topic.replication.factor")
+	policy.DeadLetterReplicas = p.countOrDefault("", c, deadLetters+"topic.replication.factor")
 	policy.ContextHeaders = c.Bool(deadLetters + "context.headers.enable")
 	p.checkRange("consumer.override.max.poll.interval.ms", 1, math.MaxInt32)
+	p.checkRange("consumer.override.max.poll.records", 1, math.MaxInt32)
+	spec.WriteRecordsMax = c.Int("consumer.override.max.poll.records")
 
 	if (len(spec.Topics) == 0) == (spec.TopicsRegex == "") {
 		p.report("topics", "set exactly one of topics and topics.regex")
@@ -169,10 +199,10 @@ func (p *parser) checkRange(setting string, low, high int) {
 	}
 }
 
-func (p *parser) countOrDefault(setting string) int {
-	n := p.common.Int(setting)
+func (p *parser) countOrDefault(prefix string, c connect.Config, setting string) int {
+	n := c.Int(setting)
 	if n < 1 && n != -1 {
-		p.report(setting, "must be positive, or -1 for the broker's default")
+		p.report(prefix+setting, "must be positive, or -1 for the broker's default")
 	}
 	return n
 }

@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -46,10 +47,18 @@ func TestEachMistakeIsOneProblem(t *testing.T) {
 		{"topics=; topics.regex=(", "topics.regex", "RE2"},
 		{"topics=a b", "topics", "topic name"},
 		{"errors.deadletterqueue.topic.name=t", "errors.deadletterqueue.topic.name", "consumes"},
-		{"key.converter=io.AvroConverter; key.converter.url=x", "key.converter", "one of: Json"},
+		{"key.converter=io.AvroConverter; key.converter.url=x", "key.converter", "registry"},
 		{"key.converter.schema.enable=false", "key.converter.schema.enable", "converter.schemas.enable?"},
 		{"key.converter.schema.content={}", "key.converter.schema.content", "type must be"},
 		{"header.converter=JsonConverter", "header.converter", "SimpleHeaderConverter"},
+		{"key.converter=Xml", "key.converter", "one of: Json"},
+		{"admin.override.sasl.jaas.config=x", "admin.override.sasl.jaas.config", "connection"},
+		{"consumer.override.security.protocol=SSL", "consumer.override.security.protocol", "connection"},
+		{"consumer.override.groupid=g", "consumer.override.groupid", "override.group.id?"},
+		{"producer.override.partitioner.class=x", "producer.override.partitioner.class", "by key"},
+		{"offsets.storage.topic=x", "offsets.storage.topic", "offset.storage.topic"},
+		{"ssl.mode=require", "ssl.mode", "unsupported"},
+		{"transforms.typo.exclude=ssn", "transforms.typo.exclude", "not listed"},
 		{"transforms=a", "transforms.a.type", "required"},
 		{"transforms=a,a", "transforms", "each once"},
 		{"transforms.a.type=Filter", "transforms.a.type", "not listed in transforms"},
@@ -68,10 +77,10 @@ func TestEachMistakeIsOneProblem(t *testing.T) {
 }
 
 func TestConverterDefaults(t *testing.T) {
-	worker := pairs("value.converter.schemas.enable=false")
+	worker := pairs("value.converter=Json; value.converter.schemas.enable=false")
 	for _, c := range []struct{ plugin, connector, want string }{
 		{"", "", `"x"`},
-		{"value.converter=String", "", `x`},
+		{"value.converter=String", "", `"x"`},
 		{"value.converter=String", "value.converter=Json", `{"schema":null,"payload":"x"}`},
 		{"", "value.converter.schemas.enable=true", `{"schema":null,"payload":"x"}`},
 	} {
@@ -130,5 +139,49 @@ func TestAnAliasReplacesADefault(t *testing.T) {
 	}
 	if size := spec.Config.Int("batch.size"); size != 2 || strings.Join(spec.Ignored, " ") != "old" {
 		t.Errorf("batch.size is %d, and %v are ignored", size, spec.Ignored)
+	}
+}
+
+func TestASourceOfBytesInheritsNoConverter(t *testing.T) {
+	mirror := connect.Plugin{Defaults: pairs("value.converter=ByteArray")}
+	spec, err := Parse(mirror, nil, pairs("value.converter=Json"))
+	if err != nil || spec.Common.String("value.converter") != "ByteArray" {
+		t.Errorf("the converter was replaced: %v", err)
+	}
+}
+
+func TestLeftoversAreIgnored(t *testing.T) {
+	source := connect.Plugin{Settings: []connect.Setting{{Name: "producer.", Prefix: true}}}
+	leftovers := pairs("_comment=x; confluent.license=; errors.deadletterqueue.topic.name=d; " +
+		"key.converter.schemas.enable=false; value.converter.schema.registry.url=u; plugin.path=p; " +
+		"producer.override.linger.ms=5; consumer.override.group.id=g; transforms.a.type=RegexRouter; " +
+		"topic.creation.unlisted.partitions=2; predicates.p.type=RecordIsTombstone")
+	used := pairs("key.converter=String; producer.x=1; producer.override.max.request.size=2147483647")
+	spec, err := Parse(source, merge(used, leftovers), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(spec.Ignored) != len(leftovers) || len(spec.Config.Prefixed("producer.")) != 1 {
+		t.Errorf("%v are ignored, and the plugin has %v", spec.Ignored, spec.Config)
+	}
+}
+
+func TestTopicCreationGroups(t *testing.T) {
+	rules := strings.ReplaceAll("~groups=a,b; ~default.partitions=2; ~default.retention.ms=5; "+
+		"~a.include=x.*,y; ~a.exclude=x2; ~a.cleanup.policy=compact; ~b.include=x.*; "+
+		"~b.partitions=7; ~enable=", "~", topicCreation)
+	for _, c := range []struct{ enable, topic, want string }{
+		{"true", "x1", "{2 -1 map[cleanup.policy:compact]}"},
+		{"true", "x2", "{7 -1 map[]}"},
+		{"true", "yy", "{2 -1 map[retention.ms:5]}"},
+		{"false", "x1", "{-1 -1 map[]}"},
+	} {
+		spec, err := Parse(connect.Plugin{}, pairs(rules+c.enable), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(spec.NewTopic(c.topic)); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
 	}
 }

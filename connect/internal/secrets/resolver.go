@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -24,6 +25,9 @@ type Resolver struct {
 	providers config.Resolver
 	hasDirs   bool
 	variables *regexp.Regexp
+	// properties are the worker's, and declared has the providers in them.
+	properties map[string]string
+	declared   config.Resolver
 }
 
 // NewResolver allows only the given directories and variables. A * in a variable is a wildcard.
@@ -57,6 +61,14 @@ func NewResolver(dirs, variables []string) (*Resolver, error) {
 	return &Resolver{providers: all, hasDirs: len(paths) > 0, variables: allowed}, nil
 }
 
+// Declare adds the config.providers of a worker's properties, before the first use. A provider that
+// has an allow list reads what that list allows. Any other is an alias of a built-in provider.
+func (r *Resolver) Declare(properties map[string]string) (err error) {
+	r.properties = properties
+	r.declared, err = providers.New(properties)
+	return err
+}
+
 // Resolve returns the resolved settings, and a scrubber that redacts the substituted values and any
 // passwords. The error joins a *connect.SettingError for each reference that failed.
 func (r *Resolver) Resolve(
@@ -70,7 +82,7 @@ func (r *Resolver) Resolve(
 			if size > resolvedBytesMax {
 				return ""
 			}
-			value, err := r.lookUp(ref)
+			value, err := r.lookUp(ref, settings)
 			if size += len(value); size > resolvedBytesMax {
 				err = fmt.Errorf("the references expand to more than %d bytes", resolvedBytesMax)
 			}
@@ -89,7 +101,29 @@ func (r *Resolver) Resolve(
 	return resolved, redact.NewScrubber(hidden), errors.Join(problems...)
 }
 
-func (r *Resolver) lookUp(ref config.Reference) (string, error) {
+// builtinNames maps provider classes to the built-in providers.
+var builtinNames = map[string]string{providers.FileClass: "file", providers.EnvClass: "env",
+	providers.DirectoryClass: "directory"}
+
+// lookUp resolves a reference. The connector's settings can declare aliases, but allow nothing.
+func (r *Resolver) lookUp(ref config.Reference, settings map[string]string) (string, error) {
+	prefix := config.Providers + "." + ref.Provider
+	allowList := r.properties[prefix+".param.allowed.paths"] +
+		r.properties[prefix+".param.allowlist.pattern"]
+	if allowList != "" {
+		if value, err := r.declared.Resolve(ref.Text); value != ref.Text {
+			return value, err
+		}
+	}
+	text := ref.Text
+	if class := cmp.Or(r.properties[prefix+".class"], settings[prefix+".class"]); class != "" {
+		builtin, known := builtinNames[strings.TrimSpace(class)]
+		if !known {
+			return "", fmt.Errorf("%s.class is not one of Kafka's providers; use ${file:PATH:KEY}, "+
+				"${directory:PATH:FILE} or ${env:NAME}, which need no declaration", prefix)
+		}
+		text, ref.Provider = "${"+builtin+strings.TrimPrefix(text, "${"+ref.Provider), builtin
+	}
 	switch {
 	case ref.Provider == "env" && !r.variables.MatchString(ref.Key):
 		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-env", ref.Text)
@@ -97,5 +131,5 @@ func (r *Resolver) lookUp(ref config.Reference) (string, error) {
 		// Package providers would treat an empty allow list as allowing every path.
 		return "", fmt.Errorf("%s is not allowed: start the worker with --allow-dir", ref.Text)
 	}
-	return r.providers.Resolve(ref.Text)
+	return r.providers.Resolve(text)
 }

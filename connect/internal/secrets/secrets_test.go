@@ -75,3 +75,28 @@ func TestLoggerScrubsEveryValue(t *testing.T) {
 		t.Error(out.String())
 	}
 }
+
+func TestDeclaredProviders(t *testing.T) {
+	const class = "org.apache.kafka.common.config.provider.EnvVarConfigProvider"
+	t.Setenv("BY_FLAG", "flag")
+	t.Setenv("BY_LIST", "list")
+	r, err := NewResolver(nil, []string{"BY_FLAG"})
+	if err == nil {
+		err = r.Declare(map[string]string{"config.providers": "alias,listed,vault",
+			"config.providers.alias.class": class, "config.providers.vault.class": "Vault",
+			"config.providers.listed.class":                   class,
+			"config.providers.listed.param.allowlist.pattern": "BY_L.*"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for reference, want := range map[string]string{"${alias:BY_FLAG}": "flag", "${alias:BY_LIST}": "",
+		"${listed:BY_LIST}": "list", "${listed:BY_FLAG}": "", "${vault:x}": "",
+		"${own:BY_FLAG}": "flag", "${own:BY_LIST}": ""} {
+		got, _, err := r.Resolve(map[string]string{"x": reference, "config.providers.own.class": class,
+			"config.providers.own.param.allowlist.pattern": ".*"}, func(string) bool { return false })
+		if got["x"] != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q, %v", reference, got["x"], err)
+		}
+	}
+}

@@ -86,5 +86,5 @@ type Thread interface {
 	Stop(last Call, timeout time.Duration) error
 }
 
-// Group returns the consumer group of a sink connector.
-func Group(connector string) string { return "connect-" + connector }
+// Group returns the default consumer group of a sink connector.
+func Group(connector string) string { return pipeline.SinkGroup(connector, "") }

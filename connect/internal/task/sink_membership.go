@@ -48,7 +48,7 @@ func (m *membership) join() (err error) {
 	}
 	if m.member == nil {
 		m.member, err = m.gateway.NewMember(gateway.MemberConfig{
-			Group: Group(m.Task.Connector), InstanceID: m.InstanceID,
+			Group: m.Spec.Group(m.Task.Connector), InstanceID: m.InstanceID,
 			ProtocolType: "consumer", Protocol: assignorName, Assign: assign,
 			SessionTimeout: m.SessionTimeout, RebalanceTimeout: max(m.callTimeout(), m.SessionTimeout),
 			HeartbeatInterval: m.SessionTimeout / heartbeatsPerSession})

@@ -9,11 +9,8 @@ import (
 	"odradek/internal/gateway"
 )
 
-// These limit the records passed to one Write. The last record may exceed the byte limit.
-const (
-	writeRecordsMax = 2048
-	writeBytesMax   = 1 << 20
-)
+// writeBytesMax limits the records passed to one Write. The last record may exceed it.
+const writeBytesMax = 1 << 20
 
 // writer is the part of a sink's session that runs on its thread.
 type writer struct {
@@ -61,7 +58,7 @@ func (w *writer) write(ctx context.Context, batches []gateway.Batch) error {
 	for _, b := range batches {
 		for i := range b.Records {
 			w.decode(b.TopicPartition, &b.Records[i])
-			if len(w.records)+len(w.letters) < writeRecordsMax && w.bytes < writeBytesMax &&
+			if len(w.records)+len(w.letters) < w.Spec.WriteRecordsMax && w.bytes < writeBytesMax &&
 				w.stoppedAt == nil {
 				continue
 			}

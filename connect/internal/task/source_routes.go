@@ -74,12 +74,12 @@ func (r *routes) add(topics []topicUse) error {
 }
 
 func (r *routes) topicSpec(name string) gateway.TopicSpec {
-	settings, configs := r.Spec.Common, r.Spec.TopicConfigs()
+	rule := r.Spec.NewTopic(name)
 	spec := gateway.TopicSpec{Name: name,
-		Partitions:        int32(settings.Int("topic.creation.default.partitions")),
-		ReplicationFactor: int16(settings.Int("topic.creation.default.replication.factor"))}
-	for _, key := range slices.Sorted(maps.Keys(configs)) {
-		spec.Configs = append(spec.Configs, gateway.TopicConfig{Name: key, Value: configs[key]})
+		Partitions:        int32(rule.Partitions),
+		ReplicationFactor: int16(rule.ReplicationFactor)}
+	for _, key := range slices.Sorted(maps.Keys(rule.Configs)) {
+		spec.Configs = append(spec.Configs, gateway.TopicConfig{Name: key, Value: rule.Configs[key]})
 	}
 	return spec
 }
