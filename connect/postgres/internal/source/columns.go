@@ -10,31 +10,88 @@ import (
 	"odradek/connect/postgres/internal/source/event"
 )
 
+// columnRules has the settings that choose how columns appear in events.
+type columnRules struct {
+	masks                            []maskRule
+	propagateColumns, propagateTypes patterns
+	includeUnknown, excludeUnknown   bool // both false if the user has not decided
+
+	reported map[[2]string]bool
+}
+
+func (p *parser) columnRules() columnRules {
+	const unknown = "include.unknown.datatypes"
+	list := func(name string) patterns { return p.patterns(name, p.String(name)) }
+	return columnRules{
+		masks:            p.maskRules(),
+		propagateColumns: list("column.propagate.source.type"),
+		propagateTypes:   list("datatype.propagate.source.type"),
+		includeUnknown:   p.Bool(unknown),
+		excludeUnknown:   p.Has(unknown) && !p.Bool(unknown),
+		reported:         map[[2]string]bool{},
+	}
+}
+
+// firstReport returns true once for each problem of a column, since tables are described often.
+func (r *columnRules) firstReport(problem, column string) bool {
+	first := !r.reported[[2]string{problem, column}]
+	r.reported[[2]string{problem, column}] = true
+	return first
+}
+
 // newTable chooses how each column appears in events. key has the indexes of the key columns.
 func (s *source) newTable(
 	ctx context.Context, name, root catalog.Name, columns []catalog.Column, key []int,
 ) (*event.Table, error) {
+	initials, err := catalog.ReadInitials(ctx, s.conn, name)
+	if err != nil {
+		return nil, err
+	}
+	qualify := func(last string) []string {
+		return []string{name.String() + "." + last, root.String() + "." + last}
+	}
 	described := make([]event.Column, len(columns))
 	for i, c := range columns {
-		inKey := slices.Contains(key, i)
-		inValue := s.columns.allows(name.String()+"."+c.Name, root.String()+"."+c.Name)
+		names := qualify(c.Name)
+		inKey, inValue := slices.Contains(key, i), s.columns.allows(names...)
 		if !inKey && !inValue {
 			continue
 		}
-		dataType, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
+		t, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
 		if err != nil {
 			return nil, err
 		}
-		codec, known := s.events.Modes.Codec(dataType)
+		codec, known := s.events.Modes.Codec(t)
 		if !known && !inKey && !s.includeUnknown {
-			s.logger.Warn("omitting a column of an unknown type; set include.unknown.datatypes=true",
-				"table", name.String(), "column", c.Name, "type", dataType.Name)
+			s.reportOmitted(names[0], t)
 			continue
 		}
-		described[i] = newColumn(c, dataType, codec)
-		described[i].InValue = inValue
+		d := &described[i]
+		if *d = newColumn(c, t, codec); !inValue {
+			continue
+		}
+		d.InValue = true
+		if d.Mask, err = s.mask(names, t, codec, inKey); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(names, s.propagateColumns.match) ||
+			slices.ContainsFunc(qualify(column.DeclaredType(c, t)), s.propagateTypes.match) {
+			d.Parameters = column.SourceParameters(c, t)
+		}
+		for _, initial := range initials {
+			if initial.Name == c.Name && initial.Type == c.Type && known && d.Mask == nil {
+				d.Parameters = append(d.Parameters, s.events.Modes.Initial(t, initial.Text)...)
+			}
+		}
 	}
-	return event.NewTable(s.events.Prefix, name, described, key), nil
+	return s.batch.NewTable(name, described, key)
+}
+
+func (s *source) reportOmitted(name string, t catalog.Type) {
+	if s.firstReport("omitted", name) {
+		s.logger.Warn("omitting a column of an unknown type; set include.unknown.datatypes=true",
+			"column", name, "type", t.Name)
+	}
 }
 
 func newColumn(c catalog.Column, t catalog.Type, codec column.Codec) event.Column {

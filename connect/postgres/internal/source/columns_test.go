@@ -2,6 +2,7 @@ package source
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,4 +40,33 @@ func TestNotesHaveWhatTheFormatLoses(t *testing.T) {
 	h.expectNotes("d __debezium.newkey.k=001 value.before.k=01 key.k=01",
 		"<nil> __debezium.newkey.k=001 key.k=01",
 		"c value.after.k=001 key.k=001 value.after.f= __debezium.oldkey.k=01", "c")
+}
+
+func TestSchemaHasInitialValuesButNoInventedDefaults(t *testing.T) {
+	h := newHarness(t, `CREATE TABLE t (n serial, at date NOT NULL DEFAULT now());
+		INSERT INTO t VALUES (1);
+		ALTER TABLE t ADD id int PRIMARY KEY DEFAULT 1, ADD a text[] DEFAULT '{"a b",c}',
+			ADD m money DEFAULT 1000, ADD secret text NOT NULL DEFAULT 'x';
+		ALTER TABLE t ALTER id SET DEFAULT 2`)
+	h.open("column.mask.with.1.chars=.*secret")
+	var got []string
+	h.drain(func(r connect.Record) {
+		for _, f := range slices.Concat(r.Key.Schema.Fields, get(r.Value, "after").Schema.Fields) {
+			got = append(got,
+				fmt.Sprint(f.Name, "|", f.Schema.Default, "|", f.Schema.Parameter(exact.Initial)))
+		}
+	})
+	h.equal(got, []string{"id|2|", "n|<nil>|", "at|<nil>|", "id|2|1", `a|<nil>|{"a b",c}`,
+		"m|<nil>|1000.00", "secret|<nil>|"})
+}
+
+func TestMasksKeepPlaceholders(t *testing.T) {
+	h := newHarness(t, `CREATE TABLE t (id int PRIMARY KEY, a text, b text);
+		ALTER TABLE t ALTER a SET STORAGE EXTERNAL, ALTER b SET STORAGE EXTERNAL;
+		INSERT INTO t VALUES (1, repeat('😀', 999), repeat('x', 3000))`)
+	h.open("column.truncate.to.3.chars=public.t.[ab]", "column.mask.with.1.chars=public.t.b",
+		"unavailable.value.placeholder=unchanged")
+	h.expect(`t r {id:1,a:\uD83D\uDE00,b:*}`)
+	h.sql("UPDATE t SET id = 1")
+	h.expect("t u {id:1,a:unchanged,b:unchanged}")
 }

@@ -1,12 +1,16 @@
 package source
 
 import (
+	"cmp"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"odradek/connect"
+	"odradek/connect/internal/avroname"
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
@@ -20,7 +24,7 @@ type config struct {
 
 	schemas, tables, columns, messages filter
 	keys                               []keyRule
-	includeUnknown                     bool
+	columnRules
 
 	batchRecords   int
 	statusInterval time.Duration
@@ -49,7 +53,7 @@ func parseConfig(values connect.Config) (config, error) {
 		columns:        p.filter("column"),
 		messages:       p.filter("message.prefix"),
 		keys:           p.keyRules(),
-		includeUnknown: p.Bool("include.unknown.datatypes"),
+		columnRules:    p.columnRules(),
 		batchRecords:   p.Int("max.batch.size"),
 		statusInterval: p.Duration("status.update.interval.ms"),
 	}
@@ -60,25 +64,28 @@ func parseConfig(values connect.Config) (config, error) {
 
 func (p *parser) connection() connection.Options {
 	return connection.Options{
-		Host:        p.String("database.hostname"),
-		Port:        p.Int("database.port"),
-		Database:    p.String("database.dbname"),
-		User:        p.String("database.user"),
-		Password:    p.String("database.password"),
-		SSLMode:     p.String("database.sslmode"),
-		SSLRootCert: p.String("database.sslrootcert"),
-		SSLCert:     p.String("database.sslcert"),
-		SSLKey:      p.String("database.sslkey"),
+		Host:           p.String("database.hostname"),
+		Port:           p.Int("database.port"),
+		Database:       p.String("database.dbname"),
+		User:           p.String("database.user"),
+		Password:       p.String("database.password"),
+		SSLMode:        p.String("database.sslmode"),
+		SSLRootCert:    p.String("database.sslrootcert"),
+		SSLCert:        p.String("database.sslcert"),
+		SSLKey:         p.String("database.sslkey"),
+		ConnectTimeout: time.Duration(max(0, p.Int("database.connectTimeout"))) * time.Second,
 	}
 }
 
 func (p *parser) events() event.Options {
 	skips := func(op string) bool { return slices.Contains(p.List("skipped.operations"), op) }
 	o := event.Options{
-		Prefix:         p.String("topic.prefix"),
+		Prefix:         topicPrefix(p.Config),
 		Database:       p.String("database.dbname"),
 		Tombstones:     p.Bool("tombstones.on.delete"),
 		ContextHeaders: p.Bool("extended.headers.enabled"),
+		Naming:         p.naming(),
+		SkipUnchanged:  p.Bool("skip.messages.without.change"),
 		Skipped: event.Skipped{
 			Create: skips("c"), Update: skips("u"), Delete: skips("d"), Truncate: skips("t")},
 		Modes: column.Modes{
@@ -88,15 +95,67 @@ func (p *parser) events() event.Options {
 			Binary:      p.String("binary.handling.mode"),
 			Hstore:      p.String("hstore.handling.mode"),
 			MoneyScale:  p.Int("money.fraction.digits"),
-			Placeholder: p.String("unavailable.value.placeholder"),
+			Placeholder: p.placeholder(),
 		},
 	}
-	p.require(event.TopicName(o.Prefix) == o.Prefix, "topic.prefix",
-		"may contain only letters, digits, dots, hyphens and underscores")
+	p.require(o.Prefix != "", "topic.prefix", "a value is required")
+	p.requireTopic("topic.prefix", o.Prefix)
+	if p.Bool("provide.transaction.metadata") {
+		o.TransactionTopic = p.transactionTopic(o.Prefix)
+	}
+	if p.Has("truncate.handling.mode") {
+		o.Skipped.Truncate = p.String("truncate.handling.mode") == "skip" && !skips("none") ||
+			p.Has("skipped.operations") && skips("t")
+	}
 	p.require(!skips("none") || o.Skipped == event.Skipped{}, "skipped.operations",
 		"none cannot be combined with an operation")
 	p.require(o.Modes.MoneyScale >= 0, "money.fraction.digits", "must not be negative")
-	p.require(o.Modes.Placeholder != "" && !strings.HasPrefix(o.Modes.Placeholder, "hex:"),
-		"unavailable.value.placeholder", "must be non-empty text; hex: is not supported")
 	return o
+}
+
+// topicPrefix returns topic.prefix or its predecessor. They are not aliases, because many
+// configurations have both with different values.
+func topicPrefix(values connect.Config) string {
+	return cmp.Or(values.String("topic.prefix"), values.String("database.server.name"))
+}
+
+func (p *parser) requireTopic(setting, text string) string {
+	p.require(event.TopicName(text) == text, setting,
+		"may contain only letters, digits, dots, hyphens and underscores")
+	return text
+}
+
+func (p *parser) naming() event.Naming {
+	n := event.Naming{
+		Delimiter:  p.requireTopic("topic.delimiter", p.String("topic.delimiter")),
+		OmitSchema: p.String("topic.naming.strategy") == schemalessTopics,
+		Schemas:    avroname.Mode(p.String(avroname.SchemaSetting.Name)),
+		Fields:     avroname.Mode(p.String(avroname.FieldSetting.Name)),
+	}
+	if p.Bool("sanitize.field.names") && !p.Has(avroname.FieldSetting.Name) {
+		n.Fields = "avro"
+	}
+	return n
+}
+
+func (p *parser) transactionTopic(prefix string) string {
+	if older := p.String("transaction.topic"); older != "" && !p.Has("topic.transaction") {
+		return p.requireTopic("transaction.topic",
+			strings.ReplaceAll(older, "${database.server.name}", prefix))
+	}
+	return prefix + p.String("topic.delimiter") +
+		p.requireTopic("topic.transaction", p.String("topic.transaction"))
+}
+
+// placeholder must be valid UTF-8, or converters would change it and sinks would not recognize it.
+func (p *parser) placeholder() string {
+	const setting = "unavailable.value.placeholder"
+	text := []byte(p.String(setting))
+	var err error
+	if digits, ok := strings.CutPrefix(string(text), "hex:"); ok {
+		text, err = hex.DecodeString(digits)
+	}
+	p.require(err == nil && len(text) > 0 && utf8.Valid(text), setting,
+		"must be non-empty text, or hex: and the hexadecimal digits of UTF-8 text")
+	return string(text)
 }

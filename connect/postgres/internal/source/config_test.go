@@ -16,11 +16,11 @@ func configure(settings ...string) (connect.Config, error) {
 
 func TestInvalidSettingsAreRejectedByName(t *testing.T) {
 	for _, settings := range []string{
-		"topic.prefix=a/b", "slot.name=Upper", "publication.name=", "plugin.name=decoderbufs",
+		"topic.prefix=a/b", "slot.name=Upper", "publication.name=", "plugin.name=test_decoding",
 		"publication.name=" + strings.Repeat("x", 64), "snapshot.mode=custom", "max.batch.size=0",
 		"table.include.list=(?!a)b", "table.exclude.list=a table.include.list=b",
 		"message.key.columns=public.t", "skipped.operations=none,d", "heartbeat.interval.ms=-1",
-		"status.update.interval.ms=0", "unavailable.value.placeholder=hex:00",
+		"status.update.interval.ms=0", "unavailable.value.placeholder=hex:ff",
 		"money.fraction.digits=-1", "signal.data.collection=public.signals",
 	} {
 		name, _, _ := strings.Cut(settings, "=")

@@ -3,6 +3,7 @@ package source
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"reflect"
@@ -32,9 +33,15 @@ func TestEventsEqualDebeziums(t *testing.T) {
 			h.open()
 			var got []object
 			converter, schemas := h.jsonConverter("true"), object{}
-			collect := func(r connect.Record) { got = append(got, h.event(r, converter, schemas)) }
+			var xid string
+			collect := func(r connect.Record) { // skips the transactions of drain
+				if id := fmt.Sprint(get(r.Key, "id").Data); r.Topic != "db.transaction" ||
+					strings.HasPrefix(id, xid+":") {
+					got = append(got, h.event(r, converter, schemas))
+				}
+			}
 			h.drain(collect)
-			h.sql(string(recording(t, "changes.sql")))
+			xid = h.sql(string(recording(t, "changes.sql")) + "SELECT txid_current()")
 			h.drain(collect)
 			lines := bytes.Split(bytes.TrimSpace(recording(t, name+".jsonl")), []byte("\n"))
 			for i := range min(len(got), len(lines)) {
@@ -112,6 +119,16 @@ func maskVolatile(event object) object {
 	mask(event, "__debezium.context.runId")
 	value := mask(event["value"], "ts_ms", "ts_us", "ts_ns")
 	mask(value["source"], "ts_ms", "ts_us", "ts_ns", "db", "sequence", "txId", "lsn")
+	if mask(value["transaction"], "id"); value["status"] != nil {
+		mask(event["key"], "id")
+		counts := object{} // Debezium lists them in hash order, and messages under a Java identity
+		collections, _ := mask(value, "id")["data_collections"].([]any)
+		for _, c := range collections {
+			_, table, _ := strings.Cut(c.(object)["data_collection"].(string), "public.")
+			counts[table] = c.(object)["event_count"]
+		}
+		value["data_collections"] = counts
+	}
 	return event
 }
 

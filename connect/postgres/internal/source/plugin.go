@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/avroname"
 	"odradek/connect/postgres/internal/connection"
 )
 
@@ -13,6 +14,7 @@ func Plugin() connect.Plugin {
 		Name:    "postgres-source",
 		Aliases: []string{"io.debezium.connector.postgresql.PostgresConnector"},
 		Settings: slices.Concat(connectionSettings, captureSettings, streamSettings, eventSettings,
+			namingSettings, maskSettings, ignoredSettings, unsupportedSettings,
 			filterSettings("schema", "schema names"),
 			filterSettings("table", "schema.table"),
 			filterSettings("column", "schema.table.column"),
@@ -37,10 +39,11 @@ var connectionSettings = []connect.Setting{
 	{Name: "database.sslrootcert", Doc: "A file with the trusted certificate authorities."},
 	{Name: "database.sslcert", Doc: "A file with the client certificate."},
 	{Name: "database.sslkey", Doc: "A file with the client's unencrypted private key."},
+	{Name: "database.connectTimeout", Type: connect.Int, Default: "10",
+		Doc: "The timeout for connecting, in seconds."},
 }
 
 var streamSettings = []connect.Setting{
-	choice("plugin.name", "The logical decoding plug-in.", "pgoutput"),
 	{Name: "max.batch.size", Type: connect.Int, Default: "2048",
 		Doc: "The number of records that ends a batch."},
 	{Name: "status.update.interval.ms", Type: connect.Int, Default: "10000",
@@ -48,7 +51,6 @@ var streamSettings = []connect.Setting{
 }
 
 var eventSettings = []connect.Setting{
-	{Name: "topic.prefix", Required: true, Doc: "Topics are named prefix.schema.table."},
 	{Name: "message.key.columns", Doc: "Record keys, as schema.table:column,column;..."},
 	{Name: "tombstones.on.delete", Type: connect.Boolean, Default: "true",
 		Doc: "Whether a tombstone follows each delete event."},
@@ -56,10 +58,17 @@ var eventSettings = []connect.Setting{
 		Values: []string{"c", "u", "d", "t", "none"}, Doc: "The operations that yield no events."},
 	{Name: "extended.headers.enabled", Type: connect.Boolean, Default: "true",
 		Doc: "Whether records have the __debezium.context headers."},
-	choice("provide.transaction.metadata", "Transaction events are not supported.", "false"),
+	choice("truncate.handling.mode", "The older form of t in skipped.operations.", "skip", "include"),
+	{Name: "skip.messages.without.change", Type: connect.Boolean, Default: "false",
+		Doc: "Whether to skip updates that change no captured column. Needs REPLICA IDENTITY FULL."},
+	{Name: "provide.transaction.metadata", Type: connect.Boolean, Default: "false",
+		Doc: "Whether to number the events of each transaction, and send its BEGIN and END."},
+	{Name: "column.propagate.source.type",
+		Doc: "Expressions for each schema.table.column whose schema names its database type."},
+	{Name: "datatype.propagate.source.type", Doc: "The same, for each schema.table.type."},
 	choice("decimal.handling.mode", "The format of numeric and money.", "precise", "double", "string"),
 	choice("time.precision.mode", "The format of date, time and timestamp.",
-		"adaptive", "adaptive_time_microseconds", "connect", "isostring"),
+		"adaptive", "adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"),
 	choice("interval.handling.mode", "The format of interval.", "numeric", "string"),
 	choice("binary.handling.mode", "The format of bytea.",
 		"bytes", "base64", "base64-url-safe", "hex"),
@@ -69,7 +78,25 @@ var eventSettings = []connect.Setting{
 	{Name: "include.unknown.datatypes", Type: connect.Boolean, Default: "false",
 		Doc: "Whether columns of other types are sent as the bytes of their text."},
 	{Name: "unavailable.value.placeholder", Default: "__debezium_unavailable_value",
-		Doc: "The text that replaces an unchanged TOAST value."},
+		Aliases: []string{"toasted.value.placeholder"},
+		Doc:     "The text that replaces an unchanged TOAST value."},
+}
+
+// schemalessTopics is the topic.naming.strategy that leaves the schema out.
+const schemalessTopics = "io.debezium.schema.DefaultTopicNamingStrategy"
+
+var namingSettings = []connect.Setting{avroname.SchemaSetting, avroname.FieldSetting,
+	{Name: "topic.prefix", Doc: "Required. Topics are named prefix.schema.table."},
+	{Name: "database.server.name", Doc: "The older name of topic.prefix, which overrides it."},
+	{Name: "topic.delimiter", Default: ".", Doc: "Separates the parts of a topic name."},
+	{Name: "topic.naming.strategy", Default: "io.debezium.schema.SchemaTopicNamingStrategy",
+		Values: []string{schemalessTopics}, Doc: "DefaultTopicNamingStrategy leaves the schema out.",
+		Unsupported: "this class is not available; rename topics with the transform RegexRouter"},
+	{Name: "topic.transaction", Default: "transaction",
+		Doc: "The topic for BEGIN and END, after the prefix."},
+	{Name: "transaction.topic", Doc: "The older form of topic.transaction: the whole name."},
+	{Name: "sanitize.field.names", Type: connect.Boolean, Default: "false",
+		Doc: "true is the older form of field.name.adjustment.mode=avro."},
 }
 
 // choice returns a setting whose default is its first value.
@@ -80,7 +107,7 @@ func choice(name, doc string, values ...string) connect.Setting {
 func filterSettings(kind, subject string) []connect.Setting {
 	doc := "Comma-separated regular expressions for " + subject
 	return []connect.Setting{
-		{Name: kind + ".include.list", Doc: doc + " to capture."},
-		{Name: kind + ".exclude.list", Doc: doc + " to skip."},
+		{Name: kind + ".include.list", Aliases: []string{kind + ".whitelist"}, Doc: doc + " to capture."},
+		{Name: kind + ".exclude.list", Aliases: []string{kind + ".blacklist"}, Doc: doc + " to skip."},
 	}
 }

@@ -20,6 +20,7 @@ const (
 // Type is a data type with its domains resolved.
 type Type struct {
 	Name, Kind string
+	Domain     string   // the outermost domain, or empty
 	Modifier   int32    // such as a precision, or -1
 	Labels     []string // the values, if the type is an enum
 	Element    *Type    // the element type, if the type is an array
@@ -60,7 +61,9 @@ func (t *Types) Read(
 	case row.Name == "":
 		return Type{Name: "text", Kind: Base}, nil
 	case row.BaseOID != 0:
-		return t.Read(ctx, conn, row.BaseOID, row.Modifier)
+		base, err := t.Read(ctx, conn, row.BaseOID, row.Modifier)
+		base.Domain = row.Name
+		return base, err
 	case row.ElementOID != 0:
 		row.Element = new(Type)
 		*row.Element, err = t.Read(ctx, conn, row.ElementOID, modifier)

@@ -29,9 +29,9 @@ func (m Modes) array(element Codec) Codec {
 	for _, b := range []byte(m.Placeholder) {
 		switch element.Schema.Type {
 		case data.TypeInt32:
-			codes = append(codes, int32(b))
+			codes = append(codes, int32(int8(b)))
 		case data.TypeInt64:
-			codes = append(codes, int64(b))
+			codes = append(codes, int64(int8(b)))
 		}
 	}
 	if element.Unavailable != nil {

@@ -41,10 +41,14 @@ func float[T float32 | float64](t data.Type, size int) Codec {
 	})
 }
 
+// numericSize decodes a modifier, which is 4 more than a packed value that has the precision in its
+// upper 16 bits and a signed scale in its lower 11 bits.
+func numericSize(modifier int) (precision, scale int) {
+	return (modifier - 4) >> 16, ((modifier-4)&0x7ff ^ 0x400) - 0x400
+}
+
 func (m Modes) numeric(modifier int) Codec {
-	// The modifier is 4 more than a packed value that has the precision in its upper 16 bits and a
-	// signed scale in its lower 11 bits.
-	precision, scale := (modifier-4)>>16, ((modifier-4)&0x7ff^0x400)-0x400
+	precision, scale := numericSize(modifier)
 	c := m.decimal(scale)
 	switch {
 	case c.Schema.Name != data.DecimalName:

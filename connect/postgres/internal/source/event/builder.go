@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/replication"
 )
@@ -26,6 +27,11 @@ type Options struct {
 	ContextHeaders   bool
 	Modes            column.Modes
 	Logger           *slog.Logger
+	Naming           Naming
+	// SkipUnchanged skips the updates that are known to change no column of the value.
+	SkipUnchanged bool
+	// TransactionTopic is empty unless events have transaction metadata.
+	TransactionTopic string
 }
 
 // Builder collects the records of one batch. Values that many records share are kept in fields of
@@ -41,6 +47,10 @@ type Builder struct {
 	headers              []connect.Header
 	content              column.Codec
 	message, messageBody *data.Schema
+
+	topics   map[string]catalog.Name // the first table of each topic
+	tally    tally
+	repeated bool // see Wants
 
 	now, committed         instant
 	xid, origin, originLSN any
@@ -61,6 +71,7 @@ func instantOf(t time.Time) instant { return instant{t.UnixMilli(), t.UnixMicro(
 // NewBuilder returns an empty builder.
 func NewBuilder(o Options) *Builder {
 	b := &Builder{Options: o, prefix: o.Prefix, database: o.Database, content: o.Modes.Raw()}
+	b.topics = map[string]catalog.Name{}
 	b.message, b.messageBody = messageSchemas(b.content.Schema)
 	if o.ContextHeaders {
 		b.headers = contextHeaders(o.Prefix)
@@ -96,7 +107,10 @@ func (b *Builder) Origin(name string, lsn replication.LSN) {
 
 // Commit records the end LSN of a committed transaction. It becomes the first element of
 // source.sequence in later events, which orders them across transactions.
-func (b *Builder) Commit(end replication.LSN) { b.previousCommit, b.sequence = end, nil }
+func (b *Builder) Commit(end replication.LSN) {
+	b.endTransaction()
+	b.previousCommit, b.sequence = end, nil
+}
 
 // start prepares for the events of one change.
 func (b *Builder) start(lsn replication.LSN, columns int) {
@@ -128,9 +142,16 @@ func (b *Builder) source(schema, table, marker any) *data.Struct {
 
 func (b *Builder) envelope(t *Table, op, marker any, before, after []any) data.Value {
 	l := t.layout(b.appearances)
+	var transaction any
+	if op != "r" {
+		transaction = b.count(t.Name)
+	}
+	if t.masked {
+		before, after = b.mask(t, before), b.mask(t, after)
+	}
 	return b.newValue(l.envelope,
 		b.project(l.row, l.columns, before), b.project(l.row, l.columns, after),
-		b.source(t.schema, t.table, marker), nil, op, b.now.ms, b.now.us, b.now.ns)
+		b.source(t.schema, t.table, marker), transaction, op, b.now.ms, b.now.us, b.now.ns)
 }
 
 func (b *Builder) newStruct(schema *data.Schema, values ...any) *data.Struct {
@@ -145,6 +166,9 @@ func (b *Builder) newValue(schema *data.Schema, values ...any) data.Value {
 }
 
 func (b *Builder) add(topic string, key, value data.Value, headers []connect.Header) {
+	if b.repeated {
+		return
+	}
 	b.Records = append(b.Records,
 		connect.Record{Topic: topic, Key: key, Value: value, Headers: headers})
 	b.lsns = append(b.lsns, b.lsn)

@@ -48,16 +48,16 @@ func (b *Builder) withNotes(headers []connect.Header, t *Table, has rows) []conn
 		}
 		switch {
 		case c.InValue && l.old && has.before:
-			add(exact.Value, "before", c.Name)
+			add(exact.Value, "before", c.field)
 		case c.InValue && !l.old && has.after:
-			add(exact.Value, "after", c.Name)
+			add(exact.Value, "after", c.field)
 		}
 		switch {
 		case !slices.Contains(t.key, l.column):
 		case l.old == has.oldKey:
-			add(exact.Key, c.Name)
+			add(exact.Key, c.field)
 		case len(headers) > len(b.headers): // from keyHeaders
-			add(headers[0].Key, c.Name)
+			add(headers[0].Key, c.field)
 		}
 	}
 	if notes == nil {

@@ -4,6 +4,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
+	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -28,6 +29,7 @@ var (
 
 // Read adds a row of the snapshot at lsn.
 func (b *Builder) Read(t *Table, cells []replication.Cell, lsn replication.LSN, m Marker) error {
+	b.repeated = false
 	b.start(lsn, len(t.Columns))
 	row, err := b.decode(t, cells, false)
 	if err == nil {
@@ -86,6 +88,9 @@ func (b *Builder) update(t *Table, m *replication.Message) error {
 			b.changeKey(t, before, after)
 			return nil
 		}
+		if b.SkipUnchanged && t.valueUnchanged(m) {
+			return nil
+		}
 	}
 	if !b.RemovalsOnly {
 		b.addEvent(t, "u", streamed, before, after, b.headers)
@@ -119,7 +124,7 @@ func (b *Builder) addEvent(t *Table, op, marker any, before, after []any, h []co
 func (b *Builder) Message(m *replication.Message) {
 	b.start(m.LSN, 0)
 	content, _ := b.content.Decode(m.Content) // accepts any bytes
-	value := b.newValue(b.message, "m", b.now.ms, b.source("", "", streamed), nil,
+	value := b.newValue(b.message, "m", b.now.ms, b.source("", "", streamed), b.count(catalog.Name{}),
 		b.newStruct(b.messageBody, m.Label, content))
 	b.add(b.Prefix+".message", b.newValue(messageKeySchema, m.Label), value, nil)
 }

@@ -71,6 +71,31 @@ func (t *Table) keyChanged(m *replication.Message, before, after []any) bool {
 	return false
 }
 
+// valueUnchanged reports whether the old row proves that an update changed no column of the value.
+func (t *Table) valueUnchanged(m *replication.Message) bool {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.InValue && (!c.Identity || m.Old[i] != m.New[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// mask returns a masked copy of a row. Placeholders stay, or a sink would take them for new values.
+func (b *Builder) mask(t *Table, row []any) []any {
+	if row == nil {
+		return nil
+	}
+	masked := b.values.take(len(row))
+	for i, value := range row {
+		if c := &t.Columns[i]; c.Mask != nil && !reflect.DeepEqual(value, c.Unavailable) {
+			value = c.Mask.Apply(value)
+		}
+		masked[i] = value
+	}
+	return masked
+}
+
 // project returns a struct with the chosen columns of a row, or nil without a row.
 func (b *Builder) project(schema *data.Schema, columns []int, row []any) any {
 	if row == nil {

@@ -1,7 +1,8 @@
 package event
 
 import (
-	"regexp"
+	"fmt"
+	"slices"
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/source/catalog"
@@ -18,11 +19,6 @@ const (
 	omitted  // it is an unchanged TOAST value of a type that has no placeholder
 )
 
-var illegalInTopic = regexp.MustCompile(`[^a-zA-Z0-9._-]`)
-
-// TopicName replaces the characters that a topic name cannot have with underscores.
-func TopicName(name string) string { return illegalInTopic.ReplaceAllString(name, "_") }
-
 // Column is one column of a table's rows. Without a codec, it is not decoded.
 type Column struct {
 	column.Codec
@@ -33,8 +29,20 @@ type Column struct {
 	// KeyDefault is the default in the key's schema. It is Debezium's even if that is invented, as
 	// for a serial, because the bytes of a key and its schema select the partition.
 	KeyDefault any
+	// Mask and Parameters apply to the value only, as in Debezium.
+	Mask       *column.Mask
+	Parameters []data.Parameter
 
+	field  string
 	warned bool
+}
+
+func (c *Column) valueSchema() data.Schema {
+	s := c.Schema
+	if s.Parameters = slices.Concat(s.Parameters, c.Parameters); c.Mask != nil {
+		s.Default, s.Parameters = nil, append(s.Parameters, c.Mask.Parameter)
+	}
+	return s
 }
 
 // Table is one version of a captured table's definition.
@@ -43,6 +51,8 @@ type Table struct {
 	Topic   string
 	Columns []Column
 
+	namespace     string // the start of its schemas' names
+	masked        bool
 	key           []int
 	schema, table any // Name's parts, converted to any only once
 	layouts       map[string]*layout
@@ -55,38 +65,49 @@ type layout struct {
 }
 
 // NewTable returns a table whose record key consists of the columns with the given indexes.
-func NewTable(prefix string, name catalog.Name, columns []Column, key []int) *Table {
-	return &Table{Name: name, Topic: TopicName(prefix + "." + name.String()), Columns: columns,
+func (b *Builder) NewTable(name catalog.Name, columns []Column, key []int) (*Table, error) {
+	t := &Table{Name: name, Topic: b.tableTopic(name), Columns: columns,
 		key: key, schema: name.Schema, table: name.Table, layouts: map[string]*layout{}}
+	t.namespace = b.Naming.Schemas.Schema(t.Topic)
+	fields := map[string]string{}
+	for i := range columns {
+		c := &columns[i]
+		c.field = b.Naming.Fields.Field(c.Name)
+		if other := fields[c.field]; other != "" {
+			return nil, fmt.Errorf("columns %q and %q of %s would both be the field %s; "+
+				"set field.name.adjustment.mode=avro_unicode", other, c.Name, name, c.field)
+		}
+		fields[c.field], t.masked = c.Name, t.masked || c.Mask != nil
+	}
+	return t, nil
 }
 
 func (t *Table) layout(appearances []byte) *layout {
 	if l := t.layouts[string(appearances)]; l != nil {
 		return l
 	}
-	fieldOf := func(i int) data.Field {
-		if appearances[i] != declared {
-			return field(t.Columns[i].Name, optional(t.Columns[i].Schema))
-		}
-		return field(t.Columns[i].Name, &t.Columns[i].Schema)
-	}
 	l := &layout{
-		key: structSchema(t.Topic+".Key", 0),
-		row: optional(*structSchema(t.Topic+".Value", 0)),
+		key: structSchema(t.namespace+".Key", 0),
+		row: optional(*structSchema(t.namespace+".Value", 0)),
+	}
+	add := func(parent *data.Schema, i int, schema data.Schema) {
+		if appearances[i] != declared {
+			schema = *optional(schema)
+		}
+		parent.Fields = append(parent.Fields, field(t.Columns[i].field, &schema))
 	}
 	for _, i := range t.key {
-		f := fieldOf(i)
-		if f.Schema = new(*f.Schema); appearances[i] == declared {
-			f.Schema.Default = t.Columns[i].KeyDefault
-		}
-		l.key.Fields = append(l.key.Fields, f)
+		schema := t.Columns[i].Schema
+		schema.Default = t.Columns[i].KeyDefault
+		add(l.key, i, schema)
 	}
 	for i, c := range t.Columns {
 		if c.InValue && appearances[i] != omitted {
-			l.row.Fields, l.columns = append(l.row.Fields, fieldOf(i)), append(l.columns, i)
+			add(l.row, i, c.valueSchema())
+			l.columns = append(l.columns, i)
 		}
 	}
-	l.envelope = envelopeSchema(t.Topic, l.row)
+	l.envelope = envelopeSchema(t.namespace, l.row)
 	if len(t.layouts) == maxLayouts {
 		clear(t.layouts)
 	}

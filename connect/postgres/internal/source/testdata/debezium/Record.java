@@ -58,7 +58,9 @@ public class Record {
         if (event.at("/value/source/snapshot").asText().equals("last")) {
           execute(database, Files.readString(Path.of("changes.sql")));
         }
-        done |= r.topic().equals("db.public.done");
+        done |= settings.has("provide.transaction.metadata")
+            ? event.at("/value/data_collections").toString().contains("done")
+            : r.topic().endsWith("done");
       }
     }
     task.stop();

@@ -1,0 +1,87 @@
+package source
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/column"
+)
+
+// maskSettings are in order of precedence: the first that matches a column hides the most.
+var maskSettings = []connect.Setting{
+	{Name: "column.mask.with.", Prefix: true,
+		Doc: "column.mask.with.N.chars lists the columns whose values become N asterisks."},
+	{Name: "column.mask.hash.", Prefix: true,
+		Doc: "column.mask.hash.[v2.]ALGORITHM.with.salt.SALT lists the columns to hash."},
+	{Name: "column.truncate.to.", Prefix: true,
+		Doc: "column.truncate.to.N.chars lists the columns to cut to N characters or bytes."},
+}
+
+var (
+	lengthName = regexp.MustCompile(
+		`^column\.(?:mask\.with\.(\d{1,6})|truncate\.to\.(\d{1,9}))\.chars$`)
+	hashName = regexp.MustCompile(`^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$`)
+)
+
+// maskRule is one of maskSettings.
+type maskRule struct {
+	columns         patterns
+	truncates       bool
+	length          int
+	algorithm, salt string
+	serialized      bool
+}
+
+func (p *parser) maskRules() (rules []maskRule) {
+	for _, setting := range maskSettings {
+		for _, rest := range slices.Sorted(maps.Keys(p.Prefixed(setting.Name))) {
+			name := setting.Name + rest
+			rule := maskRule{columns: p.patterns(name, p.String(name))}
+			if m := lengthName.FindStringSubmatch(name); m != nil {
+				rule.length, _ = strconv.Atoi(m[1] + m[2]) // at most 9 digits
+				rule.truncates = m[2] != ""
+			} else if m := hashName.FindStringSubmatch(name); m != nil {
+				rule.algorithm = strings.ToUpper(strings.ReplaceAll(m[2], "-", ""))
+				rule.serialized, rule.salt = m[1] == "", m[3]
+				p.require(column.Hashes[rule.algorithm] != nil, name,
+					"the algorithm must be MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA3-256 or SHA3-512")
+			} else {
+				p.require(false, name, "malformed name: "+setting.Doc)
+			}
+			rules = append(rules, rule)
+		}
+	}
+	return rules
+}
+
+// mask returns the mask of a column with the given qualified names, or nil.
+func (s *source) mask(
+	names []string, t catalog.Type, codec column.Codec, inKey bool,
+) (*column.Mask, error) {
+	for _, rule := range s.masks {
+		if !slices.ContainsFunc(names, rule.columns.match) {
+			continue
+		}
+		if inKey && s.firstReport("masked key", names[0]) {
+			s.logger.Warn("a masked or truncated column is complete in record keys; "+
+				"message.key.columns can choose another key", "column", names[0])
+		}
+		switch {
+		case rule.truncates:
+			return column.Truncate(t, codec, rule.length), nil
+		case !column.IsCharacter(t):
+			return nil, fmt.Errorf("mask column %s: %s is not a character type; "+
+				"omit the column with column.exclude.list or column.include.list", names[0], t.Name)
+		case rule.algorithm != "":
+			return column.Hash(t, column.Hashes[rule.algorithm](), rule.salt, rule.serialized), nil
+		}
+		return column.Asterisks(rule.length), nil
+	}
+	return nil, nil
+}
