@@ -3,36 +3,48 @@ package s3
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
+	"os"
 	"regexp"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"odradek/connect"
+	"odradek/connect/internal/httptransport"
+	"odradek/core/metadata/config"
 )
 
 // responseTimeout bounds the wait for a response once its request has been sent.
 const responseTimeout = time.Minute
 
+const tlsPrefix = "s3."
+
 var clientSettings = []connect.Setting{
 	{Name: "s3.bucket.name", Required: true, Doc: "The bucket, which must exist."},
-	{Name: "s3.region", Default: "us-west-2", Doc: "The region of the bucket."},
-	{Name: "store.url", Doc: "The endpoint, such as https://host:9000. By default, that of AWS."},
+	{Name: "s3.region", Default: "us-west-2", Aliases: []string{"aws.region"},
+		Doc: "The region of the bucket."},
+	{Name: "store.url", Aliases: []string{"s3.endpoint", "s3.endpoint.url", "s3.url"},
+		Doc: "The endpoint, such as https://host:9000. By default, that of AWS."},
 	{Name: "storage.class", Type: connect.Class, Default: "S3Storage", Doc: "The kind of store.",
 		Values: classNames("io.confluent.connect.s3.storage.", "S3Storage")},
 	{Name: "s3.path.style.access.enabled", Type: connect.Boolean, Default: "true",
-		Doc: "Put the bucket in the path of URLs instead of their host."},
+		Aliases: []string{"s3.path.style.access"},
+		Doc:     "Put the bucket in the path of URLs instead of their host."},
 	{Name: "s3.part.retries", Type: connect.Int, Default: "3",
 		Doc: "How often a request is retried before the task restarts."},
-	{Name: "s3.part.size", Type: connect.Int, Doc: "Has no effect: an object is one part."},
-	{Name: "s3.ssea.name", Values: []string{"AES256", "aws:kms", ""},
-		Doc: "The server-side encryption. By default, that of the bucket."},
-	{Name: "s3.sse.kms.key.id", Doc: "The key for aws:kms."},
+	{Name: "enable.conditional.writes", Type: connect.Boolean, Default: "true",
+		Doc: "Have the store reject an upload whose key has been taken in the meantime."},
+	{Name: "s3.proxy.url", Type: connect.Password,
+		Doc: "The proxy. By default, the worker's HTTPS_PROXY or HTTP_PROXY."},
+	{Name: "s3.proxy.user", Doc: "The user for the proxy."},
+	{Name: "s3.proxy.password", Type: connect.Password, Doc: "The password for the proxy."},
 }
 
 var regionName = regexp.MustCompile(`^[\w-]{1,63}$`)
@@ -45,7 +57,7 @@ func endpoint(c connect.Config) (*url.URL, error) {
 	if !regionName.MatchString(region) {
 		return nil, invalid("s3.region", "must be a region name, such as eu-west-1")
 	}
-	u, err := url.Parse(cmp.Or(c.String("store.url"), "https://s3."+region+".amazonaws.com"))
+	u, err := url.Parse(cmp.Or(c.String("store.url"), awsEndpoint("s3", region)))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
 		strings.TrimSuffix(u.String(), "/") != u.Scheme+"://"+u.Host {
 		return nil, invalid("store.url", "must be http(s)://HOST[:PORT], without a user or a path")
@@ -53,25 +65,51 @@ func endpoint(c connect.Config) (*url.URL, error) {
 	return u, nil
 }
 
-func encryption(c connect.Config) (sse encrypt.ServerSide, err error) {
-	switch name, key := c.String("s3.ssea.name"), c.String("s3.sse.kms.key.id"); {
-	case name == "aws:kms":
-		sse, err = encrypt.NewSSEKMS(key, nil)
-	case key != "":
-		err = invalid("s3.sse.kms.key.id", "requires s3.ssea.name=aws:kms")
-	case name == "AES256":
-		sse = encrypt.NewSSE()
+func awsEndpoint(service, region string) string {
+	address := "https://" + service + "." + region + ".amazonaws.com"
+	if strings.HasPrefix(region, "cn-") {
+		address += ".cn"
 	}
-	return sse, err
+	return address
+}
+
+func proxy(c connect.Config) (*url.URL, error) {
+	u, err := httptransport.ParseProxy(
+		c.String("s3.proxy.url"), c.String("s3.proxy.user"), c.String("s3.proxy.password"))
+	if err != nil {
+		return nil, invalid("s3.proxy.url", err.Error())
+	}
+	return u, nil
+}
+
+func newTransport(c connect.Config, access connect.Access) (_ *http.Transport, err error) {
+	o := httptransport.Options{TLS: c.Prefixed(tlsPrefix)}
+	if o.Proxy, err = proxy(c); err != nil {
+		return nil, err
+	}
+	if bundle := os.Getenv("AWS_CA_BUNDLE"); bundle != "" &&
+		o.TLS[config.SSLTruststoreLocation]+o.TLS[config.SSLTruststoreCertificates] == "" {
+		certificates, err := os.ReadFile(bundle)
+		if err != nil {
+			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
+		}
+		o.TLS[config.SSLTruststoreCertificates] = string(certificates)
+	}
+	return httptransport.New(access, o)
 }
 
 // openStore creates a client that reaches only allowed hosts, and checks that the bucket exists.
-func openStore(ctx context.Context, c connect.Config, access connect.Access) (*store, error) {
+func openStore(ctx context.Context, task *connect.Task) (*store, error) {
+	c, access := task.Config, task.Access
 	u, err := endpoint(c)
 	if err != nil {
 		return nil, err
 	}
-	s := &store{bucket: c.String("s3.bucket.name"), transport: access.Transport()}
+	s := &store{bucket: c.String("s3.bucket.name"), logger: task.Logger}
+	s.unconditional.Store(!c.Bool("enable.conditional.writes"))
+	if s.transport, err = newTransport(c, access); err != nil {
+		return nil, err
+	}
 	s.transport.ResponseHeaderTimeout = responseTimeout
 	s.transport.MaxIdleConnsPerHost = maxUploads
 	options := minio.Options{Secure: u.Scheme == "https", Transport: s.transport,
@@ -84,7 +122,7 @@ func openStore(ctx context.Context, c connect.Config, access connect.Access) (*s
 	if err := access.CheckURL(&target); err != nil {
 		return nil, err
 	}
-	if s.encryption, err = encryption(c); err != nil {
+	if s.attributes, err = newAttributes(c); err != nil {
 		return nil, err
 	}
 	if options.Creds, err = newCredentials(c, access, s.transport); err != nil {
@@ -99,8 +137,11 @@ func openStore(ctx context.Context, c connect.Config, access connect.Access) (*s
 		if err == nil {
 			return nil, fmt.Errorf("bucket %s does not exist; create it", s.bucket)
 		}
-		return nil, fmt.Errorf("open bucket %s (check store.url, s3.region and the credentials): %w",
-			s.bucket, err)
+		remedy := "check store.url, s3.region, any proxy and the credentials"
+		if errors.As(err, new(*tls.CertificateVerificationError)) {
+			remedy = "for a private CA, set s3.ssl.truststore.location"
+		}
+		return nil, fmt.Errorf("open bucket %s (%s): %w", s.bucket, remedy, err)
 	}
 	return s, nil
 }

@@ -106,7 +106,8 @@ func (f *fixture) with(settings string) map[string]string {
 }
 
 func storeAccess(settings map[string]string, dirs ...string) (connect.Access, error) {
-	return connect.NewAccess(dirs, []string{strings.TrimPrefix(settings["store.url"], "http://")})
+	_, host, _ := strings.Cut(settings["store.url"], "://")
+	return connect.NewAccess(dirs, []string{host})
 }
 
 // task returns a task of a new group generation, which fences the commits of earlier tasks.
@@ -137,6 +138,12 @@ type session struct {
 }
 
 func (f *fixture) open(settings string) *session {
+	s, err := f.tryOpen(settings)
+	check(f, err)
+	return s
+}
+
+func (f *fixture) tryOpen(settings string) (*session, error) {
 	opened, err := open(f.Context(), f.task(settings))
 	check(f, err)
 	f.Cleanup(func() { check(f, opened.Close()) })
@@ -146,8 +153,7 @@ func (f *fixture) open(settings string) *session {
 		s.positions[i].TopicPartition = connect.TopicPartition{Topic: "t", Partition: int32(i)}
 		s.positions[i].TopicID[0] = f.topicID
 	}
-	check(f, s.Resume(f.Context(), s.positions[:]))
-	return s
+	return s, s.Resume(f.Context(), s.positions[:])
 }
 
 var offsetSchema = &data.Schema{Type: data.TypeInt64}
@@ -182,7 +188,10 @@ func (f *fixture) objects() map[string][]int64 {
 	objects, prefix := map[string][]int64{}, f.settings["topics.dir"]+"/"
 	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: true}
 	for info := range f.reader.client.Client.ListObjects(f.Context(), f.reader.bucket, options) {
-		check(f, info.Err)
+		if check(f, info.Err); strings.Contains(info.Key, manifestDirectory) {
+			objects[info.Key] = nil
+			continue
+		}
 		body, _, _, err := f.reader.client.GetObject(
 			f.Context(), f.reader.bucket, info.Key, minio.GetObjectOptions{})
 		check(f, err)

@@ -8,8 +8,7 @@ import (
 	"strings"
 
 	"odradek/connect"
-	"odradek/connect/data"
-	"odradek/connect/s3/internal/objectformat"
+	"odradek/connect/internal/httptransport"
 )
 
 // maxBufferBytes keeps an object well within the 5 GiB of one part of an upload.
@@ -18,10 +17,12 @@ const maxBufferBytes = 1 << 30
 // Sink returns the plugin of the S3 sink.
 func Sink() connect.Plugin {
 	return connect.Plugin{
-		Name:     "s3-sink",
-		Aliases:  []string{"io.confluent.connect.s3.S3SinkConnector"},
-		Settings: slices.Concat(clientSettings, credentialSettings, objectSettings, namingSettings),
-		// Keys are not stored, so the default is a converter that accepts any key.
+		Name:    "s3-sink",
+		Aliases: []string{"io.confluent.connect.s3.S3SinkConnector"},
+		Settings: slices.Concat(clientSettings, credentialSettings, roleSettings, objectSettings,
+			namingSettings, attributeSettings, httptransport.TLSSettings(tlsPrefix),
+			unimplementedSettings()),
+		// Keys are rarely stored, so the default is a converter that accepts any key.
 		Defaults: map[string]string{"key.converter": "ByteArrayConverter"},
 		Validate: validate,
 		OpenSink: open,
@@ -30,22 +31,28 @@ func Sink() connect.Plugin {
 
 var objectSettings = []connect.Setting{
 	{Name: "format.class", Type: connect.Class, Default: "JsonFormat", Doc: "The format of objects.",
-		Values: classNames("io.confluent.connect.s3.format.",
-			"json.JsonFormat", "parquet.ParquetFormat", "bytearray.ByteArrayFormat")},
+		Values: formatClasses},
+	{Name: "format.bytearray.extension", Default: ".bin", Doc: "The extension of ByteArrayFormat."},
+	{Name: "format.bytearray.separator", Doc: "The text after each record. By default, a newline."},
+	{Name: "store.kafka.keys", Type: connect.Boolean, Default: "false",
+		Doc: "Write the keys to objects of their own, in the order of the values."},
+	{Name: "store.kafka.headers", Type: connect.Boolean, Default: "false",
+		Doc: "Write the headers to objects of their own, in the order of the values."},
+	{Name: "keys.format.class", Type: connect.Class, Doc: "The format for store.kafka.keys."},
+	{Name: "headers.format.class", Type: connect.Class, Doc: "The format for store.kafka.headers."},
 	{Name: "s3.compression.type", Default: "none", Values: []string{"none", "gzip", "zstd"},
 		Doc: "The compression of JsonFormat and ByteArrayFormat."},
 	{Name: "s3.compression.level", Type: connect.Int, Default: "-1",
 		Doc: "The level of gzip, from 0 to 9, or -1 for its default."},
-	{Name: "parquet.codec", Default: "snappy", Values: []string{"none", "snappy", "gzip", "zstd"},
-		Doc: "The compression of ParquetFormat."},
+	{Name: "parquet.codec", Default: "snappy",
+		Values: []string{"none", "uncompressed", "snappy", "gzip", "brotli", "zstd"},
+		Doc:    "The compression of ParquetFormat."},
 	{Name: "json.decimal.format", Default: "NUMERIC", Values: []string{"NUMERIC", "BASE64"},
 		Doc: "How JsonFormat writes decimals."},
-	{Name: "schema.compatibility", Default: "NONE", Values: []string{"NONE"},
-		Doc: "A new schema starts a new Parquet object."},
-	{Name: "behavior.on.null.values", Default: "fail", Values: []string{"fail", "ignore"},
-		Doc: "Whether a tombstone is a bad record or is skipped."},
+	{Name: "behavior.on.null.values", Default: "fail", Values: []string{"fail", "ignore", "write"},
+		Doc: "Whether a tombstone is a bad record, is skipped, or has its key written."},
 	{Name: "flush.size", Type: connect.Int, Default: "1000000",
-		Doc: "The maximum number of records in an object."},
+		Doc: "The maximum number of records of a partition that are uploaded together."},
 	{Name: "rotate.size.bytes", Type: connect.Long, Default: "33554432",
 		Doc: "The size, before compression, at which an object is uploaded."},
 	{Name: "rotate.interval.ms", Type: connect.Long, Default: "-1",
@@ -53,7 +60,7 @@ var objectSettings = []connect.Setting{
 	{Name: "rotate.schedule.interval.ms", Type: connect.Long, Default: "600000",
 		Doc: "Objects are uploaded at each multiple of this interval. -1 disables it."},
 	{Name: "buffer.memory", Type: connect.Long, Default: "67108864",
-		Doc: "The bytes that a task buffers before it uploads its largest object."},
+		Doc: "The bytes that a task buffers before it uploads its largest batch."},
 }
 
 // classNames returns the simple and the full name of each class.
@@ -79,9 +86,13 @@ func validate(c connect.Config) error {
 	}
 	_, badEndpoint := endpoint(c)
 	_, badNaming := newNaming(c)
-	_, badFormat := newFormat(c)
-	_, badEncryption := encryption(c)
-	return errors.Join(badEndpoint, badNaming, badFormat, badEncryption, validateCredentials(c),
+	_, badFormat := newViews(c)
+	_, badAttributes := newAttributes(c)
+	_, badProxy := proxy(c)
+	return errors.Join(badEndpoint, badNaming, badFormat, badAttributes, badProxy,
+		validateCredentials(c),
+		between("filename.offset.zero.pad.width", 0, 40),
+		between("partitioner.max.open.files", -1, 10_000),
 		between("flush.size", 1, math.MaxInt32),
 		between("rotate.size.bytes", 1, maxBufferBytes),
 		between("buffer.memory", 1, maxBufferBytes),
@@ -89,18 +100,19 @@ func validate(c connect.Config) error {
 		between("s3.part.retries", 0, 100))
 }
 
-func newFormat(c connect.Config) (objectformat.Format, error) {
-	class, compression := simpleName(c.String("format.class")), c.String("s3.compression.type")
-	if class != "ParquetFormat" {
-		return &objectformat.Lines{
-			Raw:         class == "ByteArrayFormat",
-			JSON:        data.JSONFormat{NumericDecimals: c.String("json.decimal.format") == "NUMERIC"},
-			Compression: compression,
-			Level:       c.Int("s3.compression.level"),
-		}, nil
+// inapplicable returns the explicit settings that the chosen partitioner or format does not use.
+func inapplicable(c connect.Config) (names []string) {
+	partitioner := simpleName(c.String("partitioner.class"))
+	for name, used := range map[string]bool{
+		"path.format":           partitioner == "TimeBasedPartitioner",
+		"partition.duration.ms": partitioner == "TimeBasedPartitioner",
+		"partition.field.name":  partitioner == "FieldPartitioner",
+		"s3.compression.type":   simpleName(c.String("format.class")) != "ParquetFormat",
+	} {
+		if c.Has(name) && !used {
+			names = append(names, name)
+		}
 	}
-	if compression != "none" {
-		return nil, invalid("s3.compression.type", "does not apply to Parquet; use parquet.codec")
-	}
-	return &objectformat.Parquet{Codec: c.String("parquet.codec")}, nil
+	slices.Sort(names)
+	return names
 }

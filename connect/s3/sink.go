@@ -1,51 +1,33 @@
 package s3
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/s3/internal/objectformat"
 )
-
-// maxUploads bounds the concurrent uploads of a task. Their intents are committed together.
-const maxUploads = 16
 
 var errTombstone = errors.New("the value is null; to skip it, set behavior.on.null.values=ignore")
 
 type sink struct {
 	task   *connect.Task
 	store  *store
-	format objectformat.Format
+	views  []view
 	naming naming
 	now    func() time.Time
 
 	maxRecords, maxBytes, maxBuffered int
 	interval, schedule                time.Duration
-	recordTime, skipNull              bool
+	onNull                            string
 
 	topicIDs map[string]string
-	objects  map[connect.TopicPartition]*object
-	buffered int    // bytes in objects
-	record   []byte // reused for each record
-}
-
-// object holds the buffered records of one partition.
-type object struct {
-	objectformat.Buffer
-	intent    intent
-	partition connect.TopicPartition
-	directory directory
-	stem      string
-	firstTime time.Time
-	scheduled int64 // the rotate.schedule.interval.ms period of its first record
+	batches  map[connect.TopicPartition]*batch
+	buffered int // bytes in batches
+	// pastArchive has the partitions whose position is known to be after their archived ranges.
+	pastArchive map[connect.TopicPartition]bool
 }
 
 func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {
@@ -56,169 +38,163 @@ func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {
 		maxBuffered: c.Int("buffer.memory"),
 		interval:    c.Duration("rotate.interval.ms"),
 		schedule:    c.Duration("rotate.schedule.interval.ms"),
-		recordTime:  c.String("timestamp.extractor") == "Record",
-		skipNull:    c.String("behavior.on.null.values") == "ignore",
+		onNull:      c.String("behavior.on.null.values"),
 		topicIDs:    map[string]string{},
-		objects:     map[connect.TopicPartition]*object{},
+		batches:     map[connect.TopicPartition]*batch{},
+		pastArchive: map[connect.TopicPartition]bool{},
 	}
-	if s.format, err = newFormat(c); err != nil {
+	if s.views, err = newViews(c); err != nil {
 		return nil, err
 	}
 	if s.naming, err = newNaming(c); err != nil {
 		return nil, err
 	}
-	if s.store, err = openStore(ctx, c, task.Access); err != nil {
+	if s.store, err = openStore(ctx, task); err != nil {
 		return nil, err
 	}
-	return s, nil
-}
-
-// Resume resolves the uploads that the previous owners of the partitions had begun.
-func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
-	for i, o := range offsets {
-		s.topicIDs[o.Topic], offsets[i].Metadata = fmt.Sprintf("%x", o.TopicID), ""
-		var in intent
-		if json.Unmarshal([]byte(o.Metadata), &in) != nil || in.UploadID == "" {
-			continue
-		}
-		uploaded, err := s.store.resolve(ctx, in)
-		if err != nil {
-			return fmt.Errorf("resume %v (to abandon the upload, alter the connector's offsets): %w",
-				o.TopicPartition, err)
-		}
-		s.task.Logger.Info("resolved an interrupted upload", "key", in.Key, "uploaded", uploaded)
-		if in.TopicID != s.topicIDs[o.Topic] {
-			offsets[i].Offset = connect.NoOffset
-		} else if uploaded && o.Offset == in.Start {
-			offsets[i].Offset = in.End
-		}
+	if unused := inapplicable(c); len(unused) > 0 {
+		task.Logger.Info("settings do not apply to this partitioner or format", "settings", unused)
 	}
-	return nil
+	return s, nil
 }
 
 func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) (err error) {
 	now := s.now()
 	for i := range records {
-		r := &records[i]
-		switch {
+		switch r := &records[i]; {
 		case r.Value.Data != nil:
-			err = s.write(ctx, r, now)
-		case !s.skipNull:
+			err = s.write(ctx, r, s.views, now)
+		case s.onNull == "write":
+			err = s.write(ctx, r, s.views[1:], now)
+		case s.onNull == "fail":
 			err = s.task.Reject(*r, errTombstone)
 		}
 		if err != nil {
-			return err
+			return s.saveOtherTopics(ctx, err)
 		}
 	}
 	return nil
 }
 
-func (s *sink) write(ctx context.Context, r *connect.SinkRecord, now time.Time) (err error) {
-	if s.record, err = s.format.Append(s.record[:0], r.Value); err != nil {
+func (s *sink) write(
+	ctx context.Context, r *connect.SinkRecord, views []view, now time.Time,
+) error {
+	dir, at, err := s.naming.place(r, now)
+	for i := 0; i < len(views) && err == nil; i++ {
+		err = views[i].load(r)
+	}
+	if err != nil {
 		return s.task.Reject(*r, err)
 	}
-	at := now
-	if s.recordTime {
-		at = r.Time
-	}
-	dir := directory{r.Topic, s.naming.periodStart(at, s.naming.period)}
-	o := s.objects[r.Origin.TopicPartition]
-	if o != nil && (o.directory != dir || !s.format.Compatible(o.Schema, r.Value.Schema) ||
-		s.interval > 0 && at.Sub(o.firstTime) >= s.interval) {
-		if err := s.publish(ctx, o); err != nil {
+	b := s.batches[r.Origin.TopicPartition]
+	if b != nil && !s.fits(b, dir, at, r.Origin.Offset) {
+		if err := s.publish(ctx, b); err != nil {
 			return err
 		}
-		o = nil
+		b = nil
 	}
-	if o == nil {
-		o = &object{partition: r.Origin.TopicPartition, directory: dir, firstTime: at,
-			scheduled: s.naming.periodStart(now, s.schedule),
-			intent:    intent{TopicID: s.topicIDs[r.Origin.Topic], Start: r.Origin.Offset}}
-		if o.stem, err = s.naming.stem(dir, at, r.Origin); err != nil {
+	if b != nil && b.replayEnd > 0 && s.naming.extractor == "Wallclock" {
+		dir, at, _ = s.naming.place(r, b.firstTime) // a replay may outlast its period
+	}
+	if b == nil || b.find(dir) == nil {
+		stem, err := s.naming.stem(dir, at, r.Origin)
+		if err != nil {
 			return s.task.Reject(*r, err)
 		}
-		s.objects[o.partition] = o
+		if b == nil {
+			b = s.startBatch(r.Origin, at, now)
+		}
+		b.addDirectory(dir, stem, views, r.Origin.Offset)
+		if err := s.detectReplay(ctx, b); err != nil {
+			return err
+		}
 	}
-	o.Add(s.record)
-	o.Schema, o.intent.End = r.Value.Schema, r.Origin.Offset+1
-	s.buffered += len(s.record)
-	switch {
-	case o.Records >= s.maxRecords || o.Bytes >= s.maxBytes:
-		return s.publish(ctx, o)
+	objects := b.find(dir)
+	s.buffered += b.add(objects, r.Origin.Offset)
+	switch b.writtenAt = now; {
+	case b.replayEnd > b.End:
+	case b.replayEnd > 0 || b.records >= s.maxRecords || objects[0].Bytes >= s.maxBytes:
+		return s.publish(ctx, b)
 	case s.buffered > s.maxBuffered:
-		return s.publish(ctx, slices.MaxFunc(slices.Collect(maps.Values(s.objects)),
-			func(a, b *object) int { return a.Bytes - b.Bytes }))
+		return s.publish(ctx, slices.MaxFunc(slices.Collect(maps.Values(s.batches)),
+			func(a, b *batch) int { return a.bytes - b.bytes }))
 	}
 	return nil
+}
+
+// fits reports whether b can take the current record of the views.
+func (s *sink) fits(b *batch, dir directory, at time.Time, offset int64) bool {
+	if offset < b.End { // the log was truncated
+		return false
+	} else if b.replayEnd > 0 {
+		return offset < b.replayEnd
+	}
+	objects := b.find(dir)
+	for _, o := range objects {
+		if !o.view.Compatible(o.Schema, o.view.schema) {
+			return false
+		}
+	}
+	return (objects != nil || len(b.directories) < s.naming.maxDirectories) &&
+		(s.interval <= 0 || at.Sub(b.firstTime) < s.interval)
+}
+
+func (s *sink) startBatch(first connect.Origin, at, now time.Time) *batch {
+	b := &batch{offsetRange: offsetRange{TopicID: s.topicIDs[first.Topic], Start: first.Offset},
+		partition: first.TopicPartition, firstTime: at, directories: map[directory][]*object{},
+		scheduled: s.naming.periodStart(now, s.schedule)}
+	s.batches[b.partition] = b
+	return b
 }
 
 // Flush does nothing, because Checkpoint holds back the offsets of buffered records.
 func (s *sink) Flush(context.Context) error { return nil }
 
-// Checkpoint uploads the objects that are due.
+// Checkpoint uploads the batches that are due.
 func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset, closing bool) (
 	[]connect.SinkOffset, error,
 ) {
-	var due []*object
+	var due []*batch
 	durable, period := slices.Clone(consumed), s.naming.periodStart(s.now(), s.schedule)
 	for i := range durable {
 		durable[i].Metadata = ""
-		switch o := s.objects[durable[i].TopicPartition]; {
-		case o == nil:
-		case closing || o.scheduled != period:
-			due = append(due, o)
+		switch b := s.batches[durable[i].TopicPartition]; {
+		case b == nil:
+		case b.replayEnd > 0 && durable[i].Offset < b.replayEnd:
+			s.checkReplayProgress(b)
+			durable[i].Offset = b.Start
+		case b.replayEnd > 0 || closing || b.scheduled != period:
+			due = append(due, b)
 		default:
-			durable[i].Offset = o.intent.Start
+			durable[i].Offset = b.Start
 		}
 	}
-	for objects := range slices.Chunk(due, maxUploads) {
-		if err := s.publish(ctx, objects...); err != nil {
-			return nil, err
+	for batches := range slices.Chunk(due, maxUploads) {
+		if err := s.publish(ctx, batches...); err != nil {
+			return nil, s.saveOtherTopics(ctx, err)
 		}
 	}
 	return durable, nil
 }
 
-// publish commits the intents of objects, and then uploads them.
-func (s *sink) publish(ctx context.Context, objects ...*object) (err error) {
-	bodies := make([][]byte, len(objects))
-	for i, o := range objects {
-		if bodies[i], err = s.format.Encode(&o.Buffer); err != nil {
-			return fmt.Errorf("encode %s: %w", o.stem, err)
+// saveOtherTopics uploads the batches of the topics that cause does not concern, and returns cause.
+// The worker now closes the sink, so a topic that keeps failing would otherwise starve them.
+func (s *sink) saveOtherTopics(ctx context.Context, cause error) error {
+	if failed, ok := errors.AsType[*connect.TopicError](cause); ok {
+		others := slices.DeleteFunc(slices.Collect(maps.Values(s.batches)),
+			func(b *batch) bool { return b.partition.Topic == failed.Topic || b.replayEnd > 0 })
+		for batches := range slices.Chunk(others, maxUploads) {
+			_ = s.publish(ctx, batches...) // the next sink retries them
 		}
-		delete(s.objects, o.partition)
-		s.buffered -= o.Bytes
-		o.Buffer = objectformat.Buffer{}
 	}
-	intents, extension := make([]connect.SinkOffset, len(objects)), s.format.Extension()
-	err = concurrently(objects, func(i int, o *object) error {
-		if err := s.store.begin(ctx, &o.intent, o.stem, extension); err != nil {
-			return err
-		}
-		metadata, err := json.Marshal(o.intent)
-		intents[i] = connect.SinkOffset{
-			TopicPartition: o.partition, Offset: o.intent.Start, Metadata: string(metadata)}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := s.task.Commit(intents); err != nil {
-		return err
-	}
-	return concurrently(objects, func(i int, o *object) error {
-		return s.store.upload(ctx, o.intent, bodies[i])
-	})
+	return cause
 }
 
-func concurrently(objects []*object, f func(int, *object) error) error {
-	errs := make([]error, len(objects))
-	var running sync.WaitGroup
-	for i, o := range objects {
-		running.Go(func() { errs[i] = f(i, o) })
+// keepAlive tells the worker that a call with many requests is making progress.
+func (s *sink) keepAlive() {
+	if s.task.KeepAlive != nil {
+		_ = s.task.KeepAlive() // an assignment ends with uploads, so there is no reason to stop early
 	}
-	running.Wait()
-	return cmp.Or(errs...)
 }
 
 func (s *sink) Close() error {

@@ -15,6 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/base/suite"
 )
 
 func TestRotation(t *testing.T) {
@@ -29,6 +30,9 @@ func TestRotation(t *testing.T) {
 		{byRecord + "partitioner.class=TimeBasedPartitioner path.format=MM-dd/HH " +
 			"partition.duration.ms=86400000 timezone=Europe/Prague",
 			"t/02-29/00/t+0+0.json:[0 1] t/03-01/00/t+0+2.json:[2 3]"},
+		{"partitioner.class=HourlyPartitioner timezone=+05:30 locale=de_DE path.format=unused " +
+			"file.delim=# filename.offset.zero.pad.width=2 schema.compatibility=FULL",
+			"t/year=2024/month=03/day=01/hour=04/t#0#00.json:[0 1 2 3]"},
 	} {
 		f := newFixture(t)
 		s := f.open(c.settings)
@@ -112,21 +116,30 @@ func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
 // different object keys and ranges finishes the partition. The first task then fails, or continues
 // as a zombie.
 func TestTakeover(t *testing.T) {
-	const steps = 2 * 4 * 2 // 2 objects, 4 requests each, paused before and after
+	const steps = (1 + 2*4) * 2 // a probe and 2 objects of 4 requests, paused before and after
 	for step := range steps {
 		for _, zombie := range []bool{false, true} {
-			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie) })
+			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie, 1) })
+		}
+	}
+	// A batch of 2 objects, and one so large that it needs a manifest.
+	for objects, stride := range map[int]int{2: suite.Size(3, 1), 24: suite.Size(171, 38)} {
+		for step := 0; step < (1+objects*4)*2; step += stride {
+			t.Run(fmt.Sprint(objects, step), func(t *testing.T) {
+				testTakeover(t, step, step%4 < 2, objects)
+			})
 		}
 	}
 }
 
-func testTakeover(t *testing.T, step int, zombie bool) {
+func testTakeover(t *testing.T, step int, zombie bool, objects int) {
 	f := newFixture(t)
 	var remaining atomic.Int64
 	paused, resumed := make(chan struct{}), make(chan struct{})
 	resume := sync.OnceFunc(func() { close(resumed) })
 	defer resume()
-	first := f.open("flush.size=3 store.url=" + f.intercept(func() bool {
+	settings := fmt.Sprint(interleaved, "flush.size=", 3*objects)
+	first := f.open(settings + " store.url=" + f.intercept(func() bool {
 		if remaining.Add(-1) != 0 {
 			return true
 		}
@@ -136,20 +149,21 @@ func testTakeover(t *testing.T, step int, zombie bool) {
 	}))
 	remaining.Store(int64(step + 1))
 	done := make(chan error, 1)
-	go func() { done <- first.consume(0, 9) }()
+	go func() { done <- first.consume(0, int64(9*objects), spread(objects)) }()
 	select {
 	case <-paused:
 	case err := <-done:
 		t.Fatalf("the first task ended early: %v", err)
 	}
 	f.open("") // a successor that crashes after resolving the upload
-	second := f.open("flush.size=4 format.class=ParquetFormat partitioner.class=DailyPartitioner")
-	check(t, errors.Join(second.consume(0, 9), second.checkpoint(true)))
+	second := f.open(fmt.Sprint(
+		"format.class=ParquetFormat partitioner.class=DailyPartitioner flush.size=", 4*objects))
+	check(t, errors.Join(second.consume(0, int64(9*objects)), second.checkpoint(true)))
 	resume()
 	if <-done == nil {
 		t.Error("the first task was not fenced")
 	}
-	f.expectEachOnce(9)
+	f.expectEachOnce(9 * objects)
 }
 
 // intercept returns an endpoint that calls proceed before and after it forwards each request.
@@ -165,5 +179,36 @@ func (f *fixture) intercept(proceed func() bool) string {
 			}
 		}
 		w.WriteHeader(http.StatusBadRequest)
+	})
+}
+
+const interleaved = "rotate.file.on.partition.change=false "
+
+// spread deals records to n directories.
+func spread(n int) func(*connect.SinkRecord) {
+	return func(r *connect.SinkRecord) { r.Topic = fmt.Sprint("d", int(r.Origin.Offset)%n) }
+}
+
+func TestDeniedPrefixFailsOnlyItsTopic(t *testing.T) {
+	f := newFixture(t)
+	s := f.open("flush.size=2 store.url=" + f.deny(func(r *http.Request) bool {
+		return r.Method == http.MethodPost && strings.Contains(r.URL.Path, "/bad/")
+	}))
+	s.positions[1].Topic = "bad"
+	err := errors.Join(s.consume(0, 1), s.consume(1, 2))
+	if failed, ok := errors.AsType[*connect.TopicError](err); !ok || failed.Topic != "bad" {
+		t.Errorf("got %v", err)
+	}
+	f.expect("t+0+0.json:[0]")
+}
+
+// deny returns an endpoint that rejects some requests.
+func (f *fixture) deny(denied func(*http.Request) bool) string {
+	return f.serve(func(w http.ResponseWriter, r *http.Request) {
+		if denied(r) {
+			w.WriteHeader(http.StatusForbidden)
+		} else {
+			f.backend.ServeHTTP(w, r)
+		}
 	})
 }

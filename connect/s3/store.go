@@ -5,104 +5,228 @@ import (
 	"context"
 	"crypto/md5"
 	"encoding/base64"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
-// rangeHeader is the object metadata that identifies the records of an object.
-const rangeHeader = "X-Amz-Meta-Kafka-Range"
+const (
+	// These headers hold an object's label.
+	rangeHeader, digestHeader = "X-Amz-Meta-Kafka-Range", "X-Amz-Meta-Kafka-Digest"
+	// maxManifestBytes is more than the manifest of the largest batch needs.
+	maxManifestBytes = 256 << 20
+)
 
-// intent describes an upload. Before the upload, it is committed as the metadata of offset Start.
-type intent struct {
+// offsetRange is the offsets [Start, End) of a partition.
+type offsetRange struct {
+	TopicID string `json:"topic"`
+	Start   int64  `json:"start"`
+	End     int64  `json:"end"`
+}
+
+// label identifies the records of an object: the range of its batch, and its own checksum. Objects
+// of version 0.3 have no checksum.
+type label struct {
+	offsetRange
+	Digest string `json:"digest,omitempty"`
+}
+
+func (l label) equals(other *label) bool { return other != nil && l == *other }
+
+// upload is a multipart upload with one part.
+type upload struct {
 	Bucket   string `json:"bucket"`
 	Key      string `json:"key"`
 	UploadID string `json:"upload"`
-	TopicID  string `json:"topic"`
-	Start    int64  `json:"start"`
-	End      int64  `json:"end"` // exclusive
+	label
 }
 
-func (in intent) label() string { return fmt.Sprintf("%s/%d-%d", in.TopicID, in.Start, in.End) }
+func (u upload) String() string { return "s3://" + u.Bucket + "/" + u.Key }
 
-func (in intent) wrap(operation string, err error) error {
+func (u upload) wrap(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s s3://%s/%s: %w", operation, in.Bucket, in.Key, err)
+	return fmt.Errorf("%s %v: %w", operation, u, err)
 }
 
 // store makes the requests of the upload protocol. It is safe for concurrent use.
 type store struct {
-	client     *minio.Core
-	transport  *http.Transport
-	bucket     string
-	encryption encrypt.ServerSide
+	attributes
+	client    *minio.Core
+	transport *http.Transport
+	bucket    string
+	logger    *slog.Logger
+
+	unconditional atomic.Bool
+	warned        sync.Map
+}
+
+func (s *store) warnOnce(message string, attributes ...any) {
+	if _, repeated := s.warned.LoadOrStore(message, true); !repeated {
+		s.logger.Warn(message, attributes...)
+	}
+}
+
+func responseOf(err error) minio.ErrorResponse {
+	response, _ := errors.AsType[minio.ErrorResponse](err)
+	return response
 }
 
 func isMissing(err error) bool {
-	code := minio.ToErrorResponse(err).Code
+	code := responseOf(err).Code
 	return code == minio.NoSuchKey || code == minio.NoSuchUpload || code == minio.NoSuchBucket
 }
 
-func (s *store) stat(ctx context.Context, in intent) (label string, exists bool, err error) {
-	info, err := s.client.StatObject(ctx, in.Bucket, in.Key, minio.StatObjectOptions{})
+// stat returns the label of an object, or nil if there is no object.
+func (s *store) stat(ctx context.Context, u upload) (*label, error) {
+	info, err := s.client.StatObject(ctx, u.Bucket, u.Key,
+		minio.StatObjectOptions{ServerSideEncryption: s.customerKey})
 	if isMissing(err) {
-		return "", false, nil
+		return nil, nil
+	} else if err != nil {
+		return nil, u.wrap("read the metadata of", err)
 	}
-	return info.Metadata.Get(rangeHeader), err == nil, in.wrap("read the metadata of", err)
+	topicID, offsets, _ := strings.Cut(info.Metadata.Get(rangeHeader), "/")
+	l := &label{offsetRange{TopicID: topicID}, info.Metadata.Get(digestHeader)}
+	_, _ = fmt.Sscanf(offsets, "%d-%d", &l.Start, &l.End) // another program's object has no range
+	return l, nil
 }
 
-// begin chooses the key of an intent and creates its upload.
-func (s *store) begin(ctx context.Context, in *intent, stem, extension string) error {
-	in.Bucket, in.Key = s.bucket, stem+extension
-	label, exists, err := s.stat(ctx, *in)
-	if err != nil {
-		return err
+// locate returns the key for an object of a topic, and the label of any object that has that key.
+func (s *store) locate(ctx context.Context, stem, extension, topicID string) (
+	key string, existing *label, err error,
+) {
+	u := upload{Bucket: s.bucket, Key: stem + extension}
+	existing, err = s.stat(ctx, u)
+	if existing != nil && existing.TopicID != topicID {
+		s.warnOnce("a key belongs to another program or to another topic of the same name; adding "+
+			"the topic ID to such keys", "key", u.Key)
+		u.Key = stem + "." + topicID + extension
+		existing, err = s.stat(ctx, u)
 	}
-	if exists && !strings.HasPrefix(label, in.TopicID+"/") {
-		// A recreated topic reuses offsets, so add the topic ID to avoid overwriting the old archive.
-		in.Key = stem + "." + in.TopicID + extension
-	}
-	in.UploadID, err = s.client.NewMultipartUpload(ctx, in.Bucket, in.Key, minio.PutObjectOptions{
-		UserMetadata: map[string]string{rangeHeader: in.label()}, ServerSideEncryption: s.encryption})
-	return in.wrap("create the upload of", err)
+	return u.Key, existing, err
 }
 
-// upload writes the object of a committed intent.
-func (s *store) upload(ctx context.Context, in intent, body []byte) error {
+// begin creates an upload and returns its ID.
+func (s *store) begin(ctx context.Context, u upload, tags map[string]string) (string, error) {
+	options := s.putOptions()
+	options.UserMetadata[rangeHeader] = fmt.Sprintf("%s/%d-%d", u.TopicID, u.Start, u.End)
+	options.UserMetadata[digestHeader], options.UserTags = u.Digest, tags
+	id, err := s.client.NewMultipartUpload(ctx, u.Bucket, u.Key, options)
+	if status := responseOf(err).StatusCode; tags != nil && s.tagsOptional &&
+		(status/100 == 4 || status == http.StatusNotImplemented) {
+		cause := err
+		if id, err = s.begin(ctx, u, nil); err == nil {
+			s.warnOnce("writing objects without tags; allow s3:PutObjectTagging", "error", cause)
+		}
+		return id, err
+	}
+	return id, u.wrap("create the upload of", err)
+}
+
+func contentMD5(body []byte) string {
 	sum := md5.Sum(body)
-	options := minio.PutObjectPartOptions{
-		Md5Base64: base64.StdEncoding.EncodeToString(sum[:]), DisableContentSha256: true}
-	part, err := s.client.PutObjectPart(ctx, in.Bucket, in.Key, in.UploadID, 1,
-		bytes.NewReader(body), int64(len(body)), options)
-	if err == nil {
-		err = s.complete(ctx, in, part)
-	}
-	return in.wrap("upload", err)
+	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-func (s *store) complete(ctx context.Context, in intent, part minio.ObjectPart) error {
-	_, err := s.client.CompleteMultipartUpload(ctx, in.Bucket, in.Key, in.UploadID,
-		[]minio.CompletePart{{PartNumber: 1, ETag: part.ETag}}, minio.PutObjectOptions{})
-	return err
+func (s *store) putPart(ctx context.Context, u upload, body []byte) (etag string, err error) {
+	options := minio.PutObjectPartOptions{
+		Md5Base64: contentMD5(body), DisableContentSha256: true, SSE: s.customerKey}
+	part, err := s.client.PutObjectPart(ctx, u.Bucket, u.Key, u.UploadID, 1,
+		bytes.NewReader(body), int64(len(body)), options)
+	return part.ETag, u.wrap("upload", err)
+}
+
+// complete creates the object, unless the store sees that its key has been taken in the meantime.
+func (s *store) complete(ctx context.Context, u upload, etag string) error {
+	options := minio.PutObjectOptions{ServerSideEncryption: s.customerKey}
+	conditional := !s.unconditional.Load()
+	if conditional {
+		options.SetMatchETagExcept("*")
+	}
+	_, err := s.client.CompleteMultipartUpload(ctx, u.Bucket, u.Key, u.UploadID,
+		[]minio.CompletePart{{PartNumber: 1, ETag: etag}}, options)
+	switch response := responseOf(err); {
+	case !conditional:
+	case response.StatusCode == http.StatusNotImplemented || response.Code == "NotImplemented":
+		s.warnOnce("the store has no conditional writes; give each connector its own topics.dir")
+		s.unconditional.Store(true)
+		return s.complete(ctx, u, etag)
+	case response.StatusCode == http.StatusBadRequest:
+		err = fmt.Errorf(
+			"%w (if the store rejects If-None-Match, set enable.conditional.writes=false)", err)
+	case response.StatusCode == http.StatusPreconditionFailed:
+		err = fmt.Errorf("the key has been taken; give each connector its own topics.dir: %w", err)
+	}
+	return u.wrap("complete the upload of", err)
+}
+
+func (s *store) abort(ctx context.Context, u upload) error {
+	if u.UploadID == "" {
+		return nil
+	}
+	return u.wrap("abort the upload of",
+		s.client.AbortMultipartUpload(ctx, u.Bucket, u.Key, u.UploadID))
 }
 
 // resolve completes or aborts the upload of an earlier task, and reports whether the object exists.
 // The earlier task may still be running, but can no longer change the result.
-func (s *store) resolve(ctx context.Context, in intent) (uploaded bool, err error) {
-	listed, err := s.client.ListObjectParts(ctx, in.Bucket, in.Key, in.UploadID, 0, 0)
-	if err == nil && len(listed.ObjectParts) > 0 {
-		err = s.complete(ctx, in, listed.ObjectParts[0])
-	} else if err == nil {
-		err = s.client.AbortMultipartUpload(ctx, in.Bucket, in.Key, in.UploadID)
+func (s *store) resolve(ctx context.Context, u upload) (uploaded bool, err error) {
+	existing, err := s.stat(ctx, u)
+	if err != nil || u.equals(existing) {
+		return err == nil, err
+	}
+	listed, err := s.client.ListObjectParts(ctx, u.Bucket, u.Key, u.UploadID, 0, 0)
+	switch {
+	case err != nil:
+		err = u.wrap("list the parts of", err)
+	case len(listed.ObjectParts) == 0 || existing != nil:
+		err = s.abort(ctx, u)
+	default:
+		switch err = s.complete(ctx, u, listed.ObjectParts[0].ETag); responseOf(err).StatusCode {
+		case http.StatusPreconditionFailed: // the object's label shows who was faster
+			err = nil
+		case http.StatusConflict: // S3 cannot complete this upload any more
+			err = s.abort(ctx, u)
+		}
 	}
 	if err != nil && !isMissing(err) {
-		return false, in.wrap("end the interrupted upload of", err)
+		return false, err
 	}
-	label, _, err := s.stat(ctx, in)
-	return label == in.label(), err
+	existing, err = s.stat(ctx, u)
+	return u.equals(existing), err
+}
+
+func (s *store) putManifest(ctx context.Context, key string, body []byte) error {
+	options := s.putOptions()
+	options.DisableContentSha256 = true
+	_, err := s.client.PutObject(
+		ctx, s.bucket, key, bytes.NewReader(body), int64(len(body)), contentMD5(body), "", options)
+	return upload{Bucket: s.bucket, Key: key}.wrap("write the manifest", err)
+}
+
+// readManifest fills in an intent from its manifest.
+func (s *store) readManifest(ctx context.Context, in *intent) error {
+	body, _, _, err := s.client.GetObject(ctx, in.Bucket, in.Manifest,
+		minio.GetObjectOptions{ServerSideEncryption: s.customerKey})
+	if err == nil {
+		defer body.Close()
+		err = json.NewDecoder(io.LimitReader(body, maxManifestBytes)).Decode(in)
+	}
+	return upload{Bucket: in.Bucket, Key: in.Manifest}.wrap("read the manifest", err)
+}
+
+func (s *store) removeManifest(ctx context.Context, bucket, key string) {
+	if err := s.client.RemoveObject(ctx, bucket, key, minio.RemoveObjectOptions{}); err != nil {
+		s.warnOnce("cannot delete a manifest; allow s3:DeleteObject", "key", key, "error", err)
+	}
 }

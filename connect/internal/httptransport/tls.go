@@ -2,6 +2,7 @@ package httptransport
 
 import (
 	"crypto/tls"
+	"maps"
 	"strings"
 
 	"odradek/connect"
@@ -38,6 +39,7 @@ func TLSSettings(prefix string, aliasPrefixes ...string) []connect.Setting {
 }
 
 func loadTLS(access connect.Access, values map[string]string) (*tls.Config, error) {
+	maps.DeleteFunc(values, func(name, _ string) bool { return !strings.HasPrefix(name, "ssl.") })
 	if len(values) == 0 {
 		return nil, nil
 	}

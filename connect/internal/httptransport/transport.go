@@ -17,7 +17,7 @@ import (
 
 // Options configure a transport.
 type Options struct {
-	// TLS holds the values of TLSSettings, without their prefix.
+	// TLS holds the values of TLSSettings, without their prefix. New deletes other keys.
 	TLS map[string]string
 	// Proxy, if set, overrides HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 	Proxy *url.URL

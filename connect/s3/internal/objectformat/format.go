@@ -1,6 +1,8 @@
 package objectformat
 
 import (
+	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"odradek/connect/data"
@@ -26,6 +28,7 @@ type Buffer struct {
 	Schema         *data.Schema
 	Records, Bytes int
 	chunks         [][]byte // no record spans two chunks
+	discarded      uint32   // the CRC of the records before chunks
 }
 
 // Add copies a result of Format.Append.
@@ -41,4 +44,22 @@ func (b *Buffer) Add(record []byte) {
 	}
 	b.Records++
 	b.Bytes += len(record)
+}
+
+// Checksum identifies all added records, whatever the compression. Objects store it, so the results
+// of Format.Append must not change between versions.
+func (b *Buffer) Checksum() string { return fmt.Sprintf("%d/%d/%08x", b.Records, b.Bytes, b.crc()) }
+
+// Discard frees the records, but keeps them in the Checksum.
+func (b *Buffer) Discard() { b.discarded, b.chunks = b.crc(), nil }
+
+// Release frees the records. Only the counts remain valid.
+func (b *Buffer) Release() { b.chunks = nil }
+
+func (b *Buffer) crc() uint32 {
+	sum := b.discarded
+	for _, chunk := range b.chunks {
+		sum = crc32.Update(sum, crc32.IEEETable, chunk)
+	}
+	return sum
 }

@@ -14,8 +14,9 @@ import (
 // Lines writes one record on each line.
 type Lines struct {
 	// Raw writes bytes and strings as they are, instead of JSON.
-	Raw  bool
-	JSON data.JSONFormat
+	Raw                        bool
+	RawExtension, RawSeparator string
+	JSON                       data.JSONFormat
 	// Compression is none, gzip or zstd. Level applies to gzip.
 	Compression string
 	Level       int
@@ -30,7 +31,7 @@ type Lines struct {
 func (l *Lines) Extension() string {
 	suffix := map[string]string{"gzip": ".gz", "zstd": ".zst"}[l.Compression]
 	if l.Raw {
-		return ".bin" + suffix
+		return l.RawExtension + suffix
 	}
 	return ".json" + suffix
 }
@@ -43,9 +44,9 @@ func (l *Lines) Append(dst []byte, v data.Value) (_ []byte, err error) {
 	}
 	switch raw := v.Data.(type) {
 	case []byte:
-		return append(append(dst, raw...), '\n'), nil
+		return append(append(dst, raw...), l.RawSeparator...), nil
 	case string:
-		return append(append(dst, raw...), '\n'), nil
+		return append(append(dst, raw...), l.RawSeparator...), nil
 	}
 	return dst, errors.New("ByteArrayFormat needs bytes; set value.converter to ByteArrayConverter")
 }

@@ -23,15 +23,17 @@ var codecs = map[string]struct {
 	codec  compress.Codec
 	suffix string
 }{
-	"none":   {&parquet.Uncompressed, ""},
-	"snappy": {&parquet.Snappy, ".snappy"},
-	"gzip":   {&parquet.Gzip, ".gz"},
-	"zstd":   {&parquet.Zstd, ".zstd"},
+	"none":         {&parquet.Uncompressed, ""},
+	"uncompressed": {&parquet.Uncompressed, ""},
+	"brotli":       {&parquet.Brotli, ".br"},
+	"snappy":       {&parquet.Snappy, ".snappy"},
+	"gzip":         {&parquet.Gzip, ".gz"},
+	"zstd":         {&parquet.Zstd, ".zstd"},
 }
 
 // Parquet writes records of one schema as one row group.
 type Parquet struct {
-	// Codec is none, snappy, gzip or zstd.
+	// Codec is none, uncompressed, snappy, gzip, brotli or zstd.
 	Codec  string
 	tables map[*data.Schema]*table
 }
