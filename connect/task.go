@@ -30,7 +30,7 @@ type Task struct {
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset
 	// Suspended lists the parts that a source must not read, and whose offsets it must keep. See
-	// Batch.Part.
+	// Batch.Part. For a sink, it lists the other topics of the task, which wait while this sink runs.
 	Suspended []string
 
 	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any

@@ -30,6 +30,7 @@ var headerName = regexp.MustCompile("^[-!#$%&'*+.^_`|~0-9A-Za-z]+$")
 // options are the parsed settings.
 type options struct {
 	template            string
+	urlPerTopic         bool
 	endpoint, tokenURL  *url.URL
 	method, keyHeader   string
 	header, tokenHeader http.Header
@@ -78,6 +79,7 @@ func parseOptions(config connect.Config) (*options, error) {
 			ConnectTimeout: p.duration("http.connect.timeout.ms", 0)},
 	}
 	o.url = newTemplate(o.template, anyVariable)
+	o.urlPerTopic = strings.Contains(o.template, "${topic}")
 	p.retries(o)
 	p.check(o.keyHeader == "" || headerName.MatchString(o.keyHeader),
 		"idempotency.key.header", "must be a header name")

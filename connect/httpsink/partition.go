@@ -11,8 +11,7 @@ import (
 )
 
 // metadataPrefix precedes a JSON array in offset metadata: the negated Retry-After deadline in Unix
-// milliseconds, if there is one, and then the ends of the ranges. Version 0.3 reads the deadline as
-// a range that has ended.
+// milliseconds, if there is one, and then the ends of the ranges.
 const metadataPrefix = "http-sink "
 
 // partition is the progress in one assigned partition.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 
 	"odradek/connect"
@@ -36,6 +35,7 @@ func (s *sink) send(ctx context.Context, p *partition, r request) (res response,
 			return res, nil
 		}
 		s.postpone(p, s.now().Add(min(f.retryAfter, s.maxRetryAfter)))
+		f.shared = f.shared || f.retryAfter > 0 && !s.urlPerTopic
 		backoff := wait.Backoff(retries+1, s.backoff, max(s.backoff, maxBackoff))
 		delay := max(backoff+rand.N(backoff/5+1), p.notBefore.Sub(s.now()))
 		switch {
@@ -62,8 +62,7 @@ func (s *sink) postpone(p *partition, deadline time.Time) {
 		return
 	}
 	for _, other := range s.partitions {
-		if deadline.After(other.notBefore) &&
-			(other.Topic == p.Topic || !strings.Contains(s.template, "${topic}")) {
+		if deadline.After(other.notBefore) && (other.Topic == p.Topic || !s.urlPerTopic) {
 			other.notBefore, other.dirty = deadline, true
 		}
 	}
@@ -75,8 +74,8 @@ func (s *sink) awaitDeadline(ctx context.Context, p *partition) error {
 		return nil
 	}
 	delay := p.notBefore.Sub(s.now())
-	if delay > maxWait || s.severalTopics && delay > maxSharedWait {
-		return &failure{message: s.endpoint.Host + " limits requests"}
+	if delay > maxWait || s.severalTopics && s.urlPerTopic && delay > maxSharedWait {
+		return &failure{message: s.endpoint.Host + " limits requests", shared: !s.urlPerTopic}
 	}
 	if err := s.pause(ctx, delay); err != nil {
 		return err

@@ -92,6 +92,12 @@ func TestFailingTopicYieldsToOthers(t *testing.T) {
 		r.elapsed > maxSharedWait {
 		t.Errorf("got %v after %v", err, r.elapsed)
 	}
+	s, err = openSink(r.server, "retry.backoff.ms=6000 max.retries=1",
+		func(task *connect.Task) { task.Suspended = []string{"topic good"} })
+	checkError(t, err, "")
+	if err := s.Write(t.Context(), records(nil, "a")); !errors.As(err, new(*connect.DelayError)) {
+		t.Errorf("a retry of the topic alone: %v", err)
+	}
 }
 
 func TestStopDuringASlowRequest(t *testing.T) {

@@ -50,7 +50,8 @@ func open(ctx context.Context, task *connect.Task) (connect.Sink, error) {
 		return nil, err
 	}
 	return &sink{options: o, task: task, client: c, reporter: r, now: time.Now, sleep: wait.Sleep,
-		partitions: map[connect.TopicPartition]*partition{}, lastHeartbeat: time.Now()}, nil
+		partitions: map[connect.TopicPartition]*partition{}, lastHeartbeat: time.Now(),
+		severalTopics: len(task.Suspended) > 0}, nil
 }
 
 // Resume implements connect.Resumer.

@@ -85,6 +85,12 @@ func (r *sinkRunner) newSession() *sinkSession {
 		commit: func(o []connect.SinkOffset) error {
 			return s.thread.OnLoop(func() error { return s.commitForSink(o) })
 		}}
+	own := topicsOf(s.partitions)
+	for _, topic := range topicsOf(r.group.assigned) {
+		if !slices.Contains(own, topic) {
+			s.writer.task.Suspended = append(s.writer.task.Suspended, topicPart+topic)
+		}
+	}
 	s.writer.task.KeepAlive = func() error { return s.thread.OnLoop(s.keepAlive) }
 	return s
 }
