@@ -183,8 +183,17 @@ func (r *router) check(p gateway.TopicPartition, err error) error {
 	l := r.leaders[p]
 	l.address = ""
 	r.leaders[p] = l
-	return fmt.Errorf("%v: %w", p, err)
+	return partitionError{fmt.Errorf("%v: %w", p, err), p}
 }
+
+// partitionError implements gateway.PartitionError.
+type partitionError struct {
+	error
+	partition gateway.TopicPartition
+}
+
+func (e partitionError) Unwrap() error                     { return e.error }
+func (e partitionError) Partition() gateway.TopicPartition { return e.partition }
 
 func describe(m *kmsg.MetadataResponse, name string) gateway.Topic {
 	for _, t := range m.Topics {

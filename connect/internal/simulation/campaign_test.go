@@ -58,7 +58,9 @@ func checkCoverage(t *testing.T, events map[string]int) {
 	wanted = append(wanted, strings.Fields(`task.zombie task.stall connector.hang source.error
 		sink.request-lost sink.response-lost sink.conflict sink.range-repeated
 		instance.pause.after-confirm instance.pause.before-write instance.crash.after-write
-		operator.PAUSED operator.restart operator.delete operator.seek`)...)
+		operator.PAUSED operator.restart operator.delete operator.seek operator.halt operator.gap
+		operator.delete-topic operator.add-partitions operator.await-start target.restored
+		errors.tolerance.none sink.topic-error source.suspended parts.isolated`)...)
 	for _, name := range wanted {
 		if events[name] == 0 {
 			t.Errorf("no run reached %s", name)

@@ -3,12 +3,12 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/connect/internal/herder"
 	"odradek/connect/internal/task"
 	"odradek/internal/gateway"
 )
@@ -20,6 +20,7 @@ const (
 	ruleAcknowledged = "C-Acknowledged"
 	ruleNoLoss       = "C-NoLoss"
 	ruleSinkOnce     = "C-SinkOnce"
+	ruleHalt         = "C-Halt"
 	ruleOperator     = "C-Operator"
 	ruleProgress     = "C-Progress"
 )
@@ -41,9 +42,9 @@ func (o *origin) expected(shard int) (items []item) {
 	return items
 }
 
-// checkSource checks that the topics hold a prefix of each shard's expected items, and reports
-// whether they hold all of them.
-func (r *run) checkSource() (complete bool) {
+// checkSource checks that the topics hold a prefix of each shard's expected items, and returns the
+// other items.
+func (r *run) checkSource() (missing []item) {
 	var remaining [shardCount][]item
 	for shard := range remaining {
 		remaining[shard] = r.origin.expected(shard)
@@ -55,12 +56,12 @@ func (r *run) checkSource() (complete bool) {
 			if len(want) == 0 || got != want[0] || got.partition() != p {
 				r.fail(ruleExactlyOnce, "%v has item %v at offset %d, but %v is next; seeks: %+v",
 					p, got, record.Offset, want[:min(len(want), 1)], r.origin.seeks[got.shard])
-				return false
+				return nil
 			}
 			remaining[got.shard] = want[1:]
 		}
 	}
-	return len(slices.Concat(remaining[:]...)) == 0
+	return slices.Concat(remaining[:]...)
 }
 
 // checkFencing checks that no source task commits after a task with a newer configuration has
@@ -102,9 +103,10 @@ func (r *run) checkSink() {
 		dead[fmt.Sprintf("item %s (%s-%s offset %s)", l.Key, header(l, prefix+"topic"),
 			header(l, prefix+"partition"), header(l, prefix+"offset"))] = true
 	}
-	for _, p := range dataPartitions() {
-		for _, record := range r.bed.Records(p) {
-			i, at := parseItem(record.Key), position{connect.TopicPartition(p), record.Offset}
+	for _, p := range r.sinkPartitions() {
+		for _, record := range r.records(p) {
+			i := parseItem(record.Key)
+			at := position{connect.TopicPartition(p), record.Offset, i}
 			name := fmt.Sprintf("item %v (%v offset %d)", i, p, record.Offset)
 			copies, bad := r.target.copies[at], i.undecodable() || i.unwritable()
 			if bad != dead[name] || bad != (copies == 0) {
@@ -116,31 +118,59 @@ func (r *run) checkSink() {
 			delete(dead, name)
 		}
 	}
+	// The sink may have missed records of the deleted incarnations, but not have repeated them.
+	maps.DeleteFunc(r.target.copies, func(p position, copies int) bool {
+		return p.Topic == changingTopic && (copies <= 1 || r.target.kind == appending)
+	})
 	if extra := len(r.target.copies) + len(dead); extra > 0 {
-		r.fail(ruleSinkOnce, "the sink received %d records that were never committed", extra)
+		r.fail(ruleSinkOnce, "the target has %d uncommitted or repeated records: %v", extra,
+			r.target.copies)
 	}
 }
 
-func (r *run) awaitNoLag(g gateway.Gateway) error {
-	committed, err := g.FetchOffsets(task.Group(sinkName), dataPartitions())
-	for _, o := range committed {
-		if records := r.bed.Records(o.TopicPartition); o.Offset <= records[len(records)-1].Offset {
+func (r *run) sinkPartitions() []gateway.TopicPartition {
+	return append(dataPartitions(), r.changing.All()...)
+}
+
+func (r *run) records(p gateway.TopicPartition) []gateway.Record {
+	if p.Topic == changingTopic {
+		return r.changed[p]
+	}
+	return r.bed.Records(p)
+}
+
+// awaitNoLag waits until the last record of each partition is committed. It also waits for the last
+// valid one to reach the target, since the offset may predate a restore or a recreated topic.
+func (r *run) awaitNoLag(problem string, partitions []gateway.TopicPartition) {
+	r.awaitOperator(problem, func(o *operator) error {
+		committed, err := o.gateway.FetchOffsets(task.Group(sinkName), partitions)
+		if slices.ContainsFunc(committed, r.lags) {
 			return errNotYet
 		}
-	}
-	return err
+		return err
+	})
 }
 
-func (r *run) awaitStatuses(g gateway.Gateway) error {
-	store := herder.OpenStore(g, r.layout)
-	defer store.Close()
+func (r *run) lags(o gateway.Offset) bool {
+	for _, record := range slices.Backward(r.records(o.TopicPartition)) {
+		if i := parseItem(record.Key); o.Offset <= record.Offset {
+			return true
+		} else if !i.undecodable() && !i.unwritable() {
+			return r.target.copies[position{connect.TopicPartition(o.TopicPartition), record.Offset, i}] == 0
+		}
+	}
+	return false
+}
+
+func checkStatuses(o *operator) error {
 	notRunning := func(t control.Task) bool { return t.State != control.Running }
 	for _, name := range []string{sourceName, sinkName} {
-		c, err := store.Get(name)
+		c, err := o.store.Get(name)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(c.Tasks, notRunning) || len(c.Topics) != topicCount {
+		if slices.ContainsFunc(c.Tasks, notRunning) ||
+			!slices.Contains(c.Topics, topicName(0)) || !slices.Contains(c.Topics, topicName(1)) {
 			return errNotYet
 		}
 	}

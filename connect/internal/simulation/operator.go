@@ -25,25 +25,37 @@ type operator struct {
 	gateway  gateway.Gateway
 	store    *herder.Store
 	revision int
+	strict   map[string]bool // the connectors that tolerate no bad record
 }
 
-func (r *run) operate(g gateway.Gateway) error {
-	o := &operator{run: r, gateway: g, store: herder.OpenStore(g, r.layout)}
-	defer o.store.Close()
+func (r *run) spawnOperator(act func(*operator) error) (done func() bool) {
+	return r.bed.Spawn("operator", func(g gateway.Gateway) error {
+		o := &operator{run: r, gateway: g, store: herder.OpenStore(g, r.layout), strict: map[string]bool{}}
+		defer o.store.Close()
+		return act(o)
+	})
+}
+
+func (r *run) awaitOperator(problem string, act func(*operator) error) {
+	r.await(problem, r.spawnOperator(act))
+}
+
+func (o *operator) operate() error {
+	r, backup := o.run, o.target.backup()
 	o.configure(sourceName)
 	o.configure(sinkName)
 	for o.sleep(actionGapMax); !r.calm; o.sleep(actionGapMax) {
-		switch name := []string{sourceName, sourceName, sinkName}[r.below(3)]; r.below(8) {
+		switch name := []string{sourceName, sourceName, sinkName}[r.below(3)]; r.below(12) {
 		case 0:
 			o.setState(name, control.Paused)
 			o.sleep(testbed.SessionTimeout)
 			o.setState(name, control.Running)
 		case 1:
-			o.request("restart", name, func() error {
-				_, err := o.store.Restart(name, control.AllTasks, false)
-				return err
-			})
+			o.restart(name)
 		case 2:
+			if r.latest {
+				name = sourceName // a new sink may skip the records of a topic without offsets
+			}
 			o.delete(name)
 			o.sleep(testbed.SessionTimeout)
 			o.configure(name)
@@ -51,11 +63,32 @@ func (r *run) operate(g gateway.Gateway) error {
 			o.setState(sourceName, control.Stopped)
 			o.seek(r.below(shardCount))
 			o.setState(sourceName, control.Running)
+		case 5:
+			o.halt([]string{sourceName, sinkName}[r.below(2)])
+		case 6:
+			r.broken = !r.broken
+		case 7, 8:
+			if next := r.target.backup(); r.target.kind == table {
+				o.restore(backup)
+				backup = next
+			}
 		default:
 			o.configure(name)
 		}
 	}
+	for _, name := range []string{sourceName, sinkName} {
+		if o.strict[name] {
+			o.configure(name)
+		}
+	}
 	return nil
+}
+
+func (o *operator) restart(name string) {
+	o.request("restart", name, func() error {
+		_, err := o.store.Restart(name, control.AllTasks, false)
+		return err
+	})
 }
 
 func (o *operator) sleep(upTo time.Duration) {
@@ -97,6 +130,9 @@ func (o *operator) configure(name string) {
 	o.revision++
 	c := map[string]string{"revision": fmt.Sprint(o.revision), "errors.tolerance": "all",
 		"errors.retry.timeout": fmt.Sprint(1000 * o.below(2)), "key.converter": "StringConverter"}
+	if o.strict[name] = o.injectFault("errors.tolerance.none", 6); o.strict[name] {
+		c["errors.tolerance"] = "none"
+	}
 	if name == sourceName {
 		c["value.converter"] = "ByteArrayConverter"
 		c["topic.creation.default.partitions"] = fmt.Sprint(partitionCount)
@@ -108,7 +144,10 @@ func (o *operator) configure(name string) {
 		if o.random.OneIn(2) {
 			c["topics.regex"] = `events\d`
 		} else {
-			c["topics"] = topicName(0) + "," + topicName(1)
+			c["topics"] = topicName(0) + "," + topicName(1) + "," + changingTopic
+		}
+		if o.latest {
+			c["consumer.override.auto.offset.reset"] = "latest"
 		}
 	}
 	spec := herder.Spec{Source: name == sourceName, Tasks: 1 + o.below(tasksMax), Config: c}

@@ -26,8 +26,17 @@ type run struct {
 	calm    bool // the fault phase has ended
 	reached map[string]int
 
-	origin origin
-	target target
+	origin   origin
+	target   target
+	restores int // of the target
+	// With latest, the sink has that reset policy, and no record is written until it has started.
+	latest, started bool
+	broken          bool
+	incident        *incident
+
+	// The last incarnation of changingTopic, and its records.
+	changing gateway.Topic
+	changed  testbed.Records
 }
 
 // Run runs one seed. With log set, the report's story includes the logs of brokers and workers.
@@ -47,10 +56,17 @@ func Run(seed uint64, log bool) testbed.Report {
 	if r.random.OneIn(2) {
 		r.createInternalTopics()
 	}
-	operatorDone := r.bed.Spawn("operator", r.operate)
+	if r.latest = r.random.OneIn(4); r.latest {
+		for i := range topicCount {
+			r.bed.CreateTopics([]gateway.TopicSpec{{Name: topicName(i), Partitions: partitionCount}})
+		}
+	}
+	applicationDone := r.bed.Spawn("application", r.runApplication)
+	operatorDone := r.spawnOperator((*operator).operate)
 	r.bed.Run(nil)
 	r.calm = true
 	r.await("the operator's last request has not completed", operatorDone)
+	r.await("the application has not finished", applicationDone)
 	r.finish()
 	report := r.bed.Close()
 	maps.Copy(report.Reached, r.reached)
@@ -73,11 +89,21 @@ func (r *run) createInternalTopics() {
 
 // finish ends the source's input, waits for the connectors and checks the results.
 func (r *run) finish() {
-	r.origin.end = r.available() + batchRecordsMax
-	r.await("the source has not committed all records", r.checkSource)
-	r.await("the sink has not committed the end offsets", r.bed.Spawn("lag", r.awaitNoLag))
-	r.await("the statuses do not show running tasks and their topics",
-		r.bed.Spawn("statuses", r.awaitStatuses))
+	r.changed = testbed.Records{}
+	for _, p := range r.changing.All() {
+		r.changed[p] = r.bed.Reread(p)
+	}
+	r.origin.end = max(r.available(), lateStart) + batchRecordsMax
+	if r.broken {
+		r.checkIsolation()
+	}
+	r.broken = false
+	r.await("the source has not committed all records", func() bool { return r.checkSource() == nil })
+	r.awaitNoLag("the sink has not caught up", r.sinkPartitions())
+	if r.target.kind == table {
+		r.checkGap()
+	}
+	r.awaitOperator("the statuses do not show running tasks and their topics", checkStatuses)
 	if !r.bed.Stop() {
 		r.fail(ruleProgress, "a worker did not stop")
 	}

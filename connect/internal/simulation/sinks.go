@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 
 	"odradek/connect"
-	"odradek/sim/testbed"
 )
 
 // sinkKind is one of the commit protocols that the real sinks use.
@@ -25,19 +25,31 @@ const (
 type position struct {
 	connect.TopicPartition
 	offset int64
+	item   item // tells the incarnations of a topic apart
+}
+
+// log identifies a partition of one incarnation of a topic.
+type log struct {
+	connect.TopicPartition
+	topicID [16]byte
+}
+
+// object identifies an upload of objectSink.
+type object struct {
+	log
+	start int64
 }
 
 // target is the system that the sink writes.
 type target struct {
 	kind    sinkKind
 	copies  map[position]int
-	offsets map[connect.TopicPartition]int64 // the offsets that tableSink stores with its rows
-	objects map[position][]position          // objectSink's uploads, keyed by the start of their range
+	offsets map[log]int64 // the offsets that tableSink stores with its rows
+	objects map[object][]position
 }
 
 func newTarget(kind sinkKind) target {
-	return target{kind, map[position]int{}, map[connect.TopicPartition]int64{},
-		map[position][]position{}}
+	return target{kind, map[position]int{}, map[log]int64{}, map[object][]position{}}
 }
 
 func (t *target) add(records []position, copies int) {
@@ -46,27 +58,41 @@ func (t *target) add(records []position, copies int) {
 	}
 }
 
-func (r *run) sinkPlugin(host testbed.Thread) connect.Plugin {
+func (o *owner) sinkPlugin() connect.Plugin {
 	return connect.Plugin{Name: sinkName,
 		OpenSink: func(_ context.Context, t *connect.Task) (connect.Sink, error) {
-			s := &appendingSink{run: r, host: host, task: t}
+			s := &appendingSink{owner: o, task: t, restoresAtOpen: o.restores}
 			return [...]connect.Sink{appending: s, table: &tableSink{appendingSink: s},
-				objects: &objectSink{appendingSink: s}}[r.target.kind], nil
+				objects: &objectSink{appendingSink: s}}[o.target.kind], nil
 		}}
 }
 
 // appendingSink buffers records until Flush.
 type appendingSink struct {
-	*run
-	host   testbed.Thread
-	task   *connect.Task
-	buffer []position
+	*owner
+	restoresAtOpen int
+	task           *connect.Task
+	buffer         []position
+}
+
+func (s *appendingSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
+	for _, o := range offsets {
+		if o.Topic != brokenTopic {
+			continue
+		} else if s.checkNotHalted(); s.endangered(sinkName) {
+			return &connect.TopicError{Topic: o.Topic, Err: errDanger}
+		}
+	}
+	return nil
 }
 
 func (s *appendingSink) Write(_ context.Context, records []connect.SinkRecord) error {
 	for _, r := range records {
-		if !parseItem(r.Origin.Key).unwritable() {
-			s.buffer = append(s.buffer, position{r.Origin.TopicPartition, r.Origin.Offset})
+		if s.broken && r.Origin.Topic == brokenTopic || s.injectFault("sink.topic-error", 300) {
+			return &connect.TopicError{Topic: r.Origin.Topic, Err: errExternal}
+		}
+		if i := parseItem(r.Origin.Key); !i.unwritable() {
+			s.buffer = append(s.buffer, position{r.Origin.TopicPartition, r.Origin.Offset, i})
 		} else if err := s.task.Reject(r, errors.New("unwritable")); err != nil {
 			return err
 		}
@@ -78,6 +104,9 @@ func (s *appendingSink) Write(_ context.Context, records []connect.SinkRecord) e
 func (s *appendingSink) request(change func() error) error {
 	const oneIn = 40
 	if s.host.Reach("before-write", oneIn); s.injectFault("sink.request-lost", oneIn) {
+		return errExternal
+	}
+	if s.restores != s.restoresAtOpen {
 		return errExternal
 	}
 	err := change()
@@ -101,27 +130,32 @@ func (s *appendingSink) Close() error { return nil }
 type tableSink struct {
 	*appendingSink
 	stored map[connect.TopicPartition]int64
+	logs   map[connect.TopicPartition]log
 }
 
-func (s *tableSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
-	s.stored = map[connect.TopicPartition]int64{}
+func (s *tableSink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
+	s.stored, s.logs = map[connect.TopicPartition]int64{}, map[connect.TopicPartition]log{}
 	for i, o := range offsets {
-		offsets[i].Offset = s.target.offsets[o.TopicPartition]
+		s.logs[o.TopicPartition] = log{o.TopicPartition, o.TopicID}
+		maps.DeleteFunc(s.target.offsets, func(l log, _ int64) bool { // one row per partition
+			return l.TopicPartition == o.TopicPartition && l.topicID != o.TopicID
+		})
+		offsets[i].Offset = s.target.offsets[s.logs[o.TopicPartition]]
 		s.stored[o.TopicPartition] = offsets[i].Offset
 	}
-	return nil
+	return s.appendingSink.Resume(ctx, offsets)
 }
 
 func (s *tableSink) Flush(context.Context) error {
 	return s.request(func() error {
 		for _, p := range s.buffer {
-			if s.target.offsets[p.TopicPartition] != s.stored[p.TopicPartition] {
+			if s.target.offsets[s.logs[p.TopicPartition]] != s.stored[p.TopicPartition] {
 				s.reached["sink.conflict"]++
 				return fmt.Errorf("another task has written %v", p.TopicPartition)
 			}
 		}
 		for _, p := range s.buffer {
-			s.target.offsets[p.TopicPartition], s.stored[p.TopicPartition] = p.offset+1, p.offset+1
+			s.target.offsets[s.logs[p.TopicPartition]], s.stored[p.TopicPartition] = p.offset+1, p.offset+1
 		}
 		s.target.add(s.buffer, 1)
 		s.buffer = nil
@@ -136,14 +170,14 @@ type objectSink struct {
 	ranges []connect.SinkOffset
 }
 
-func (s *objectSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
+func (s *objectSink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	for i, o := range offsets {
 		if offsets[i].Offset = max(o.Offset, 0); o.Metadata != "" {
 			s.reached["sink.range-repeated"]++
 		}
 	}
 	s.ranges = slices.Clone(offsets)
-	return nil
+	return s.appendingSink.Resume(ctx, offsets)
 }
 
 func (s *objectSink) Flush(context.Context) error { return nil }
@@ -160,7 +194,8 @@ func (s *objectSink) Checkpoint(_ context.Context, consumed []connect.SinkOffset
 			}
 		}
 		if end, err := strconv.ParseInt(open.Metadata, 10, 64); err == nil && c.Offset >= end {
-			if err := s.upload(position{open.TopicPartition, open.Offset}, end); err != nil {
+			key := object{log{open.TopicPartition, open.TopicID}, open.Offset}
+			if err := s.upload(key, end); err != nil {
 				return nil, err
 			}
 			open.Offset, open.Metadata = end, ""
@@ -169,20 +204,20 @@ func (s *objectSink) Checkpoint(_ context.Context, consumed []connect.SinkOffset
 	return s.ranges, nil
 }
 
-func (s *objectSink) upload(start position, end int64) error {
-	var object, rest []position
+func (s *objectSink) upload(key object, end int64) error {
+	var body, rest []position
 	for _, p := range s.buffer {
-		if p.TopicPartition == start.TopicPartition && p.offset < end {
-			object = append(object, p)
+		if p.TopicPartition == key.TopicPartition && p.offset < end {
+			body = append(body, p)
 		} else {
 			rest = append(rest, p)
 		}
 	}
 	s.buffer = rest
 	return s.request(func() error {
-		s.target.add(s.target.objects[start], -1)
-		s.target.add(object, 1)
-		s.target.objects[start] = object
+		s.target.add(s.target.objects[key], -1)
+		s.target.add(body, 1)
+		s.target.objects[key] = body
 		return nil
 	})
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"odradek/connect"
@@ -101,11 +102,22 @@ type source struct {
 	pending  []item // the first item of each uncommitted batch
 }
 
-func (r *run) sourcePlugin() connect.Plugin {
+func shardPart(shard int) string { return fmt.Sprint("shard ", shard) }
+
+func (o *owner) sourcePlugin() connect.Plugin {
 	return connect.Plugin{Name: sourceName,
 		OpenSource: func(_ context.Context, t *connect.Task) (connect.Source, error) {
-			s := &source{run: r, revision: t.Config.String("revision")}
+			if t.Index == 0 {
+				if o.checkNotHalted(); o.endangered(sourceName) {
+					return nil, errDanger
+				}
+			}
+			s := &source{run: o.run, revision: t.Config.String("revision")}
 			for shard := t.Index; shard < shardCount; shard += t.Count {
+				if slices.Contains(t.Suspended, shardPart(shard)) {
+					o.reached["source.suspended"]++
+					continue
+				}
 				s.next = append(s.next, item{shard, storedPosition(t.Offsets, shard)})
 			}
 			return s, nil
@@ -113,6 +125,9 @@ func (r *run) sourcePlugin() connect.Plugin {
 }
 
 func (s *source) Poll(context.Context) (b connect.Batch, err error) {
+	if len(s.next) == 0 || s.latest && !s.started {
+		return b, nil
+	}
 	next := &s.next[s.below(len(s.next))]
 	end := min(s.available(), next.position+1+int64(s.below(batchRecordsMax)))
 	if next.position >= end ||
@@ -122,6 +137,10 @@ func (s *source) Poll(context.Context) (b connect.Batch, err error) {
 	s.pending = append(s.pending, *next)
 	for ; next.position < end; next.position++ {
 		b.Records = append(b.Records, next.record(s.revision))
+	}
+	b.Part = func(int) string { return shardPart(next.shard) }
+	for i := 0; i < len(b.Records) && s.broken && next.shard == brokenShard; i++ {
+		b.Records[i].Topic, b.Records[i].Partition = "narrow", partitionCount // has no such partition
 	}
 	if b.Offsets = append(b.Offsets, next.offset()); s.injectFault("source.error", 150) {
 		return b, errExternal

@@ -56,9 +56,9 @@ func (r *run) spawn(p *testbed.Process, t *herder.Task) (stop func()) {
 
 func (r *run) runTask(p *testbed.Process, o *owner) error {
 	t, host := o.Task, o.host
-	plugin := r.sinkPlugin(host)
+	plugin := o.sinkPlugin()
 	if t.Source {
-		plugin = r.sourcePlugin()
+		plugin = o.sourcePlugin()
 	}
 	plugin.Settings = []connect.Setting{{Name: "revision", Type: connect.Int}}
 	spec, err := pipeline.Parse(plugin, t.Config, nil)
@@ -80,9 +80,13 @@ type owner struct {
 	*run
 	host             testbed.Thread
 	stalled, revoked bool
+	halted           *incident // what the status showed before the latest Confirm
 }
 
 func (o *owner) Confirm(clock gateway.Clock) error {
+	if i := o.incident; i != nil && i.shown && i.connector == o.Connector {
+		o.halted = i
+	}
 	err := o.Task.Confirm(clock)
 	o.host.Reach("after-confirm", 30)
 	if o.stalled = err == nil && o.Source && o.injectFault("task.stall", 8); o.stalled {
@@ -93,6 +97,13 @@ func (o *owner) Confirm(clock gateway.Clock) error {
 		o.stalled = false
 	}
 	return err
+}
+
+func (o *owner) HaltPart(name, cause string) {
+	if name != "topic "+brokenTopic {
+		o.fail(ruleHalt, "%s halted without a danger: %s", name, cause)
+	}
+	o.Task.HaltPart(name, cause)
 }
 
 // thread implements task.Thread. A call takes effect at the end of a random latency.

@@ -18,7 +18,8 @@ func (s *sinkSession) resume() error {
 	if len(s.partitions) == 0 {
 		return nil
 	}
-	if s.Spec.Common.String(resetSetting) == "latest" {
+	latest := s.Spec.Common.String(resetSetting) == "latest"
+	if latest {
 		if err := s.startAtLatest(); err != nil {
 			return err
 		}
@@ -38,6 +39,9 @@ func (s *sinkSession) resume() error {
 	for _, name := range topicsOf(s.partitions) {
 		s.reportRecreated(s.group.topic(name), "any records that the connector had not consumed are "+
 			"lost; it continues with the first record of the new topic")
+		if latest {
+			s.Owner.UseTopic(s.group.topic(name)) // startTopic needs the ID, even if no record arrives
+		}
 	}
 	// Commit the starting offsets even if no records arrive, so that a later loss is detected.
 	s.unflushed, s.flushedAt = true, s.gateway.Now()
@@ -77,8 +81,8 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 	} else if !slices.Contains(s.partitions, gateway.TopicPartition{Topic: t.Name}) {
 		return false, nil
 	}
-	boundary, recreated := gateway.LastStableOffset, differ(s.Owner.TopicID(t.Name), t.ID)
-	if recreated || s.group.appeared(t) {
+	boundary := gateway.LastStableOffset
+	if differ(s.Owner.TopicID(t.Name), t.ID) || s.group.appeared(t) {
 		boundary = gateway.LogStartOffset
 	}
 	starts, err := s.gateway.ListOffsets(boundary, t.All())
@@ -87,9 +91,6 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 	}
 	for i := range all {
 		all[i].Offset, all[i].Metadata = starts[i], stamp{t.ID, connect.NoOffset, false}.encode("")
-	}
-	if !recreated {
-		s.Owner.UseTopic(t) // stores the ID, even if no record arrives
 	}
 	return true, s.commitToGroup(all)
 }
