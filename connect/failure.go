@@ -24,7 +24,8 @@ func (e *HaltError) Unwrap() error { return e.Err }
 
 // TopicError is a failure of a sink that affects one consumed topic only, such as a missing table.
 // The worker closes the sink and opens another without that topic's partitions. It retries the
-// topic with a backoff, unless Err is a *HaltError. The error of Task.Reject has the same effect.
+// topic with a backoff, in a sink that has no other topic, unless Err is a *HaltError. The error of
+// Task.Reject has the same effect.
 type TopicError struct {
 	// Topic is the topic of the records' Origin.
 	Topic string

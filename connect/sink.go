@@ -27,7 +27,9 @@ type SinkOffset struct {
 	TopicID [16]byte
 	// Offset is the offset of the next record to consume, or NoOffset.
 	Offset int64
-	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default.
+	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default, of which the
+	// worker needs 70 to discard the offsets of a deleted topic. If Metadata contains TopicID in
+	// hexadecimal, the worker adds nothing, and Resume must compare the IDs.
 	Metadata string
 }
 
@@ -35,7 +37,8 @@ type SinkOffset struct {
 type Resumer interface {
 	// Resume is called once, before Write, with the group's offset of each assigned partition. It
 	// may change Offset in place to start elsewhere, and Metadata to have it committed with later
-	// offsets. NoOffset starts where a new connector would, by default at the earliest record.
+	// offsets. NoOffset starts at the first record. An offset whose records have been deleted halts
+	// the topic. With auto.offset.reset=latest, the group has its starting offsets before the call.
 	Resume(ctx context.Context, offsets []SinkOffset) error
 }
 

@@ -41,7 +41,7 @@ type Task struct {
 	// Reject reports a record that a sink can never write. A nil result means that errors.tolerance
 	// allows the sink to skip the record, and that its dead letter, if any, is durable. Otherwise the
 	// sink must return the error, which names the record's position. Reject uses only the record's
-	// Origin.
+	// Origin. After its error, Commit still commits offsets up to that record, and returns the error.
 	//
 	// Reject and Commit may be called only while a method of the sink other than Close is running.
 	Reject func(record SinkRecord, cause error) error

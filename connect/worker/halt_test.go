@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -123,7 +124,10 @@ func TestSourceHaltsAfterLosingItsOffsetTopic(t *testing.T) {
 func TestWorkerSurvivesItsStatusTopicButNotItsConfigTopic(t *testing.T) {
 	suite.LongOnly(t)
 	f := newFixture(t)
-	a := f.worker("a")
+	config := f.config("a", longSession)
+	config.ClientOptions = append(config.ClientOptions,
+		kgo.ConsiderMissingTopicDeletedAfter(time.Second))
+	a := f.start(config)
 	f.put(a, "in", "counter")
 	f.awaitTasks(a, "in", "RUNNING@a:1")
 	f.deleteTopic("odradek-connect-status")

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect"
+	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 )
 
@@ -85,13 +86,14 @@ func TestRetriesOfATopicNeitherRepeatNorStarveOthers(t *testing.T) {
 	f := newFixture(t, nodetest.Topic("bad", 1), nodetest.Topic("good", 1))
 	var fixed atomic.Bool
 	var writes [5]atomic.Int64
-	plugin, flushed := hookSink{holding: true, write: func(t *connect.Task, r connect.SinkRecord) error {
+	write := func(t *connect.Task, r connect.SinkRecord) error {
 		n := r.Value.Data.(int64)
 		if writes[n].Add(1); n == 2 && !fixed.Load() {
 			return t.Reject(r, errors.New("unwritable"))
 		}
 		return nil
-	}}.plugin()
+	}
+	plugin, flushed := hookSink{holding: true, write: write}.plugin()
 	f.produce("bad", 0, "1", "2", "3")
 	f.start(plugin, "topics=bad,good")
 	f.expect(flushed, "1")
@@ -106,6 +108,7 @@ func TestRetriesOfATopicNeitherRepeatNorStarveOthers(t *testing.T) {
 }
 
 func TestUnauthorizedTopicsStopAlone(t *testing.T) {
+	suite.LongOnly(t)
 	f := newACLFixture(t, nodetest.Topic("a", 1), nodetest.Topic("b", 1), nodetest.Topic("c", 1))
 	plugin, flushed := hookSink{}.plugin()
 	for i, topic := range []string{"a", "b", "c"} {
@@ -123,6 +126,7 @@ func TestUnauthorizedTopicsStopAlone(t *testing.T) {
 }
 
 func TestDelayErrorPostponesAllTopics(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t, nodetest.Topic("a", 1), nodetest.Topic("b", 1))
 	var notBefore time.Time
 	plugin, flushed := hookSink{write: func(*connect.Task, connect.SinkRecord) error {
@@ -141,10 +145,11 @@ func TestDelayErrorPostponesAllTopics(t *testing.T) {
 }
 
 func TestKeepAliveExtendsACallUntilTheTaskStops(t *testing.T) {
+	suite.LongOnly(t)
 	f, events := newFixture(t, nodetest.Topic("in", 1)), make(chan string, 1)
 	plugin, _ := hookSink{write: func(t *connect.Task, _ connect.SinkRecord) (err error) {
-		for i := 0; err == nil; i++ {
-			if time.Sleep(10 * time.Millisecond); i == 150 {
+		for i, ticks := 0, time.Tick(10*time.Millisecond); err == nil; i++ {
+			if <-ticks; i == 250 {
 				events <- "alive"
 			}
 			err = t.KeepAlive()
@@ -152,7 +157,7 @@ func TestKeepAliveExtendsACallUntilTheTaskStops(t *testing.T) {
 		return err
 	}}.plugin()
 	f.produce("in", 0, "1")
-	_, stop := f.start(plugin, "topics=in", "consumer.override.max.poll.interval.ms=1200")
+	_, stop := f.start(plugin, "topics=in", "consumer.override.max.poll.interval.ms=2000")
 	f.expect(events, "alive")
 	f.equal([]any{stop(), f.records.Load()}, "[<nil> 0]")
 }

@@ -12,7 +12,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 )
 
@@ -27,20 +26,22 @@ type partedSource struct {
 func newPartedSource(topics ...string) (connect.Plugin, *atomic.Int64) {
 	limit := new(atomic.Int64)
 	limit.Store(2)
-	return connect.Plugin{OpenSource: func(_ context.Context, t *connect.Task) (connect.Source, error) {
+	open := func(_ context.Context, t *connect.Task) (connect.Source, error) {
 		s := &partedSource{topics, limit, t, map[string]int64{}}
 		for _, topic := range topics {
 			s.next[topic], _ = t.Offset(map[string]any{"part": topic})["next"].(int64)
 		}
 		return s, nil
-	}}, limit
+	}
+	return connect.Plugin{OpenSource: open}, limit
 }
 
 func (s *partedSource) Poll(context.Context) (b connect.Batch, err error) {
 	for _, topic := range s.topics {
 		if s.next[topic] < s.limit.Load() && !slices.Contains(s.task.Suspended, topic) {
 			s.next[topic]++
-			b.Records = append(b.Records, connect.Record{Topic: topic, Value: data.Value{Data: s.next[topic]},
+			b.Records = append(b.Records, connect.Record{Topic: topic,
+				Value:   data.Value{Data: s.next[topic]},
 				Headers: []connect.Header{{Key: strings.Repeat("x", 200)}}})
 			b.Offsets = append(b.Offsets, connect.SourceOffset{
 				Partition: map[string]any{"part": topic}, Offset: map[string]any{"next": s.next[topic]}})
@@ -66,10 +67,9 @@ func TestUnwritableTopicsSuspendOnlyTheirParts(t *testing.T) {
 		nodetest.Topic("tiny", 1, "max.message.bytes=100"),
 		nodetest.Topic("keyed", 1, "cleanup.policy=compact"))
 	lift := f.allowOnly("readonly", kadm.OpRead)
-	f.allowOnly("absent", kadm.OpWrite)
 	plugin, limit := newPartedSource(
 		"good", "readonly", "tiny", "keyed", "absent", "offsets", "__transaction_state")
-	f.start(plugin)
+	f.start(plugin, "topic.creation.default.cleanup.policy=invalid")
 	f.expectValues("good", "1", "2")
 	for part, cause := range map[string]string{"readonly": "not authorized", "absent": "create topics",
 		"tiny": "max.message.bytes", "keyed": "INVALID_RECORD", "offsets": "state of workers",
@@ -84,7 +84,6 @@ func TestUnwritableTopicsSuspendOnlyTheirParts(t *testing.T) {
 }
 
 func TestRecreatedOutputTopicIsALoss(t *testing.T) {
-	suite.LongOnly(t)
 	f := newFixture(t, nodetest.Topic("out", 1))
 	plugin, limit := newPartedSource("out")
 	f.start(plugin)

@@ -9,6 +9,9 @@
 // Each assignment of a task has a unique epoch, which is part of its key in the status topic. A
 // former owner therefore cannot overwrite the status of the current one.
 //
+// A connector's record also has its halts (halt.go) and the ID of its offset topic. The statuses of
+// active topics have their IDs (identity.go).
+//
 // Store serves an operator's requests, and Herder runs a worker's tasks. Each needs its own
 // gateway. Neither resolves config providers or calls a connector. Read records.go first.
 package herder

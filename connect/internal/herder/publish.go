@@ -24,7 +24,7 @@ func (h *Herder) publish() error {
 	for key, o := range h.owned.Entries() {
 		if o.finished() {
 			due, writes = append(due, o), append(writes, h.statusWrite(key, nil))
-		} else if h.statusDue(o, now) {
+		} else if len(o.newHalts) == 0 && h.statusDue(o, now) { // show a halt only once it is stored
 			due, writes = append(due, o), append(writes, h.statusWrite(key, encode(o.status)))
 		}
 		if o.run != nil && o.run.confirms > o.run.marked {

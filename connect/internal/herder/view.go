@@ -80,7 +80,10 @@ func (v *view) catchUp() error {
 		}
 	}
 	ends, err := v.listOffsets(gateway.LastStableOffset)
-	if err == nil && (ends[0] < v.configOffset || ends[1] < v.statusOffset) {
+	if errors.Is(err, gateway.ErrUnknownTopic) {
+		v.close()
+		return errors.New(err.Error()) // retriable: open handles a deleted topic
+	} else if err == nil && (ends[0] < v.configOffset || ends[1] < v.statusOffset) {
 		err = v.poll() // detects a recreated topic
 	}
 	if err == nil {

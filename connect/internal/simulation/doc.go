@@ -4,5 +4,8 @@
 // The source emits numbered records from several shards, and a sink copies the resulting topics.
 // The checks compare the brokers' logs and the sink's target with the source's input.
 //
+// topic_changes.go recreates and expands a third topic, and incidents.go adds halts, failed parts
+// and restored targets.
+//
 // Read run.go first, then check.go. See docs/simulation.md.
 package simulation

@@ -30,7 +30,8 @@ type operator struct {
 
 func (r *run) spawnOperator(act func(*operator) error) (done func() bool) {
 	return r.bed.Spawn("operator", func(g gateway.Gateway) error {
-		o := &operator{run: r, gateway: g, store: herder.OpenStore(g, r.layout), strict: map[string]bool{}}
+		o := &operator{run: r, gateway: g, store: herder.OpenStore(g, r.layout),
+			strict: map[string]bool{}}
 		defer o.store.Close()
 		return act(o)
 	})

@@ -90,7 +90,8 @@ func (a *application) checkStarted() error {
 	if c, _ := store.Get(sinkName); len(c.Topics) <= topicCount {
 		return errNotYet
 	}
-	all, err := a.gateway.FetchOffsets(task.Group(sinkName), append(a.topic.All(), dataPartitions()...))
+	partitions := append(a.topic.All(), dataPartitions()...)
+	all, err := a.gateway.FetchOffsets(task.Group(sinkName), partitions)
 	if slices.ContainsFunc(all, func(o gateway.Offset) bool { return o.Offset < 0 }) {
 		return errNotYet
 	}

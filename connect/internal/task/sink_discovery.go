@@ -3,6 +3,7 @@ package task
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ const (
 	missingSessions = 3
 )
 
-var errMissingTopic = errors.New("the topic does not exist; create it, or correct the setting topics")
+var errMissingTopic = errors.New("the topic does not exist; create it, or remove it from topics")
 
 // discover refreshes m.topics.
 func (m *membership) discover() error {
@@ -82,4 +83,32 @@ func (m *membership) topic(name string) gateway.Topic {
 func (m *membership) appeared(t gateway.Topic) bool {
 	id, existed := m.initial[t.Name]
 	return !existed || differ(id, t.ID)
+}
+
+// confirmDeleted returns nil once no broker knows a topic by the given ID. IDs have no order, so
+// otherwise stale metadata could pass the current topic off as deleted, and its offsets be dropped.
+func (m *membership) confirmDeleted(name string, id [16]byte) error {
+	if m.deletedIDs[name] == id {
+		return nil
+	}
+	reader, err := m.gateway.NewReader(
+		gateway.ReaderConfig{TopicID: func(string) [16]byte { return id }})
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	p, began := gateway.TopicPartition{Topic: name}, m.gateway.Now()
+	reader.Assign(p, 0)
+	for m.member.Status() == gateway.Stable && m.gateway.Now().Sub(began) < clusterRetryTimeout {
+		batches, err := reader.Poll(waitMax)
+		if err != nil {
+			return err
+		} else if len(batches) > 0 && errors.Is(batches[0].Err, gateway.ErrUnknownTopic) {
+			m.deletedIDs[name] = id
+			return nil
+		} else if _, served := reader.Lag(p); served || len(batches) > 0 {
+			break
+		}
+	}
+	return fmt.Errorf("not all brokers confirm that topic %s was recreated; check the brokers", name)
 }

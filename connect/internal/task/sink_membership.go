@@ -27,6 +27,7 @@ type membership struct {
 	topics            []gateway.Topic     // the subscribed topics that exist
 	initial           map[string][16]byte // the IDs of those that existed when the task started
 	missingSince      map[string]time.Time
+	deletedIDs        map[string][16]byte // the latest results of confirmDeleted
 	discoverAt        time.Time
 	discoveryInterval time.Duration
 
@@ -38,7 +39,8 @@ type membership struct {
 func newMembership(r *runner) *membership {
 	regex, _ := pattern.Compile(r.Spec.TopicsRegex) // validated
 	return &membership{runner: r, missingSince: map[string]time.Time{},
-		matches: func(topic string) bool { return regex.Matches(topic) && !r.IsInternal(topic) }}
+		deletedIDs: map[string][16]byte{},
+		matches:    func(topic string) bool { return regex.Matches(topic) && !r.IsInternal(topic) }}
 }
 
 // join obtains an assignment, unless the previous one is still valid.

@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,8 +83,11 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 		return false, nil
 	}
 	boundary := gateway.LastStableOffset
-	if differ(s.Owner.TopicID(t.Name), t.ID) || s.group.appeared(t) {
+	if known := s.Owner.TopicID(t.Name); differ(known, t.ID) || s.group.appeared(t) {
 		boundary = gateway.LogStartOffset
+	} else if known != [16]byte{} {
+		s.Task.ReportLoss(topicPart+t.Name, errors.New("the offsets have expired or were reset, and "+
+			resetSetting+"=latest skips any records that had not been consumed"))
 	}
 	starts, err := s.gateway.ListOffsets(boundary, t.All())
 	if err != nil {
@@ -103,6 +107,11 @@ func (s *sinkSession) fetchPositions() (err error) {
 	for i, o := range s.committed {
 		id := s.group.topic(o.Topic).ID
 		stamped, metadata := decodeStamp(o.Metadata)
+		if previous := cmp.Or(stamped.topicID, s.Owner.TopicID(o.Topic)); differ(previous, id) {
+			if err := s.group.confirmDeleted(o.Topic, previous); err != nil {
+				return err
+			}
+		}
 		if differ(stamped.topicID, id) {
 			o.Offset, metadata, stamped = connect.NoOffset, "", stamp{delivered: connect.NoOffset}
 		} else if stamped.truncated {
@@ -167,7 +176,8 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 		}
 		s.stamps[i].delivered = connect.NoOffset
 		return logStart, nil
-	case group < 0 || chosen < delivered:
+	case group < 0 || chosen < delivered || delivered < 0 && chosen < group-1:
+		// Without a stamp, a single offset is left to the reset policy: it is usually a marker.
 		return 0, s.gapError(p, chosen, logStart)
 	case delivered >= 0:
 		return group, nil // the sink has missed no record

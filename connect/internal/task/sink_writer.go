@@ -30,7 +30,7 @@ type writer struct {
 
 	delivered map[gateway.TopicPartition]int64 // see stamp.delivered
 	written   int64                            // records passed to the sink since the last flush
-	stoppedAt *deadLetter                      // the bad record that stops its topic; earlier ones were written
+	stoppedAt *deadLetter                      // the bad record that stops its topic
 }
 
 func (w *writer) open(ctx context.Context) error {
