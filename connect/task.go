@@ -32,6 +32,8 @@ type Task struct {
 	// Suspended lists the parts that a source must not read, and whose offsets it must keep. See
 	// Batch.Part. For a sink, it lists the other topics of the task, which wait while this sink runs.
 	Suspended []string
+	// Reroutes is set for a source with a routing transform, which changes the topics of records.
+	Reroutes bool
 
 	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
 	// goroutine. A nil cause means that the part has recovered.

@@ -8,30 +8,45 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
+	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/base/wait"
 )
 
-// checkpointer is a task of the Checkpoint connector. It works in rounds, and handles one group in
-// each Poll. It stores no offsets: every round starts from the state of the two clusters.
+// checkpointer is a task of the Checkpoint connector. It works in rounds, and handles a few groups
+// in each Poll. It stores no offsets: every round starts from the state of the two clusters.
 type checkpointer struct {
 	translator
 	topic                     string
 	include, exclude          patterns
 	refreshGroups, emit, sync schedule
-	// groups holds the task's groups, and the last checkpoints that it emitted for them.
-	groups map[string]map[connect.TopicPartition]checkpoint
+	groups                    map[string]*group
+	failed                    failedParts
 
 	// The current round.
-	remaining         []string
+	remaining         []*group
 	emitting, syncing bool
 }
 
+// group is one of a task's consumer groups.
+type group struct {
+	name    string
+	emitted map[connect.TopicPartition]checkpoint
+	records []connect.Record // for the current Poll
+	// err is the result of the latest attempt, which ended at attempted.
+	err       error
+	attempted time.Time
+}
+
 func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, error) {
+	if !task.Config.Bool("enabled") {
+		return idle{}, nil
+	}
 	ctx, cancel := withAdminTimeout(ctx, task)
 	defer cancel()
 	l, err := openLink(ctx, task)
@@ -40,6 +55,7 @@ func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, 
 	}
 	c := &checkpointer{
 		translator:    translator{link: l},
+		failed:        failedParts{},
 		topic:         l.names.sourceAlias + l.names.checkpointSuffix(),
 		include:       patternsOf(task.Config, "groups"),
 		exclude:       patternsOf(task.Config, "groups.exclude"),
@@ -48,8 +64,7 @@ func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, 
 		sync:          newSchedule(task.Config, "sync.group.offsets"),
 	}
 	if c.emit.enabled {
-		replicas := task.Config.Int("checkpoints.topic.replication.factor")
-		if err := l.target.createCompactedTopic(ctx, c.topic, replicas); err != nil {
+		if err := ensureOwnTopic(ctx, task, l.target, c.topic, "checkpoints"); err != nil {
 			return nil, errors.Join(err, l.Close())
 		}
 	}
@@ -61,14 +76,33 @@ func (c *checkpointer) Poll(ctx context.Context) (connect.Batch, error) {
 	if len(c.remaining) == 0 {
 		return connect.Batch{}, c.startRound(ctx)
 	}
-	group := c.remaining[0]
-	c.remaining = c.remaining[1:]
-	records, err := c.checkpointGroup(ctx, group)
-	if err != nil && ctx.Err() == nil { // one group must not hold up the others
-		c.task.Logger.Warn("cannot mirror a group's offsets, retrying; check its coordinator and ACLs "+
-			"in both clusters", "group", group, "error", err)
+	groups := c.remaining[:min(len(c.remaining), cluster.Parallelism)]
+	c.remaining = c.remaining[len(groups):]
+	var batch connect.Batch
+	for i, err := range cluster.Each(groups,
+		func(g *group) error { return c.checkpointGroup(ctx, g) }) {
+		g := groups[i]
+		batch.Records = append(batch.Records, g.records...)
+		g.records, g.err, g.attempted = nil, err, time.Now()
 	}
-	return connect.Batch{Records: records}, ctx.Err()
+	if len(c.remaining) == 0 && ctx.Err() == nil {
+		c.report()
+	}
+	return batch, ctx.Err()
+}
+
+func (c *checkpointer) report() {
+	problems := map[string]error{}
+	for _, m := range c.mirrors {
+		problems[partitionPart(m.TopicPartition)] = m.err
+	}
+	for _, g := range c.groups {
+		if g.err != nil {
+			problems["group "+g.name] = fmt.Errorf(
+				"%w; check the group's coordinator and ACLs, or add it to groups.exclude", g.err)
+		}
+	}
+	c.failed.replace(c.task, problems)
 }
 
 // startRound starts a round if one is due, and otherwise waits briefly.
@@ -85,53 +119,70 @@ func (c *checkpointer) startRound(ctx context.Context) error {
 			return err
 		}
 	}
-	c.remaining = slices.Sorted(maps.Keys(c.groups))
-	return c.refresh(ctx)
+	// Failed groups may time out again, so they come last and take turns.
+	var failed []*group
+	for _, name := range slices.Sorted(maps.Keys(c.groups)) {
+		if g := c.groups[name]; g.err == nil {
+			c.remaining = append(c.remaining, g)
+		} else {
+			failed = append(failed, g)
+		}
+	}
+	slices.SortFunc(failed, func(a, b *group) int { return a.attempted.Compare(b.attempted) })
+	c.remaining = append(c.remaining, failed[:min(len(failed), cluster.Parallelism)]...)
+	if err := c.refresh(ctx); err != nil {
+		return err
+	}
+	c.report()
+	return nil
 }
 
 func (c *checkpointer) listGroups(ctx context.Context) error {
-	listed, err := c.source.admin.ListGroups(ctx)
-	if err != nil {
+	ctx, cancel := context.WithTimeout(ctx, cluster.RequestTimeout)
+	defer cancel()
+	groups := map[string]*group{}
+	listed, err := c.source.Admin.ListGroups(ctx)
+	if partial, ok := errors.AsType[*kadm.ShardErrors](err); ok && !partial.AllFailed {
+		c.task.Logger.Warn("cannot list the groups of some source brokers", "error", err)
+		maps.Copy(groups, c.groups)
+	} else if err != nil {
 		return fmt.Errorf("list the source cluster's groups: %w", err)
 	}
-	groups := map[string]map[connect.TopicPartition]checkpoint{}
-	for name, group := range listed {
-		if group.ProtocolType != "share" && c.include.match(name) && !c.exclude.match(name) &&
+	for name, g := range listed {
+		if g.ProtocolType != "share" && c.include.match(name) && !c.exclude.match(name) &&
 			owns(c.task, name, 0) {
-			groups[name] = c.groups[name]
+			groups[name] = cmp.Or(c.groups[name], &group{name: name})
 		}
 	}
 	c.groups = groups
 	return nil
 }
 
-// checkpointGroup translates a group's offsets, and returns a record for each changed checkpoint.
-// The records are valid even if it also returns an error.
-func (c *checkpointer) checkpointGroup(
-	ctx context.Context, group string,
-) (records []connect.Record, _ error) {
-	ctx, cancel := withAdminTimeout(ctx, c.task)
+// checkpointGroup translates a group's offsets, and adds a record to it for each changed
+// checkpoint. The records are valid even if it returns an error.
+func (c *checkpointer) checkpointGroup(ctx context.Context, g *group) error {
+	ctx, cancel := context.WithTimeout(ctx, cluster.RequestTimeout)
 	defer cancel()
-	offsets, err := c.source.admin.FetchOffsets(ctx, group)
+	offsets, err := c.source.Admin.FetchOffsets(ctx, g.name)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return nil, fmt.Errorf("fetch source offsets: %w", err)
+		return fmt.Errorf("fetch source offsets: %w", err)
 	}
 	checkpoints := map[connect.TopicPartition]checkpoint{}
 	for _, o := range offsets.Sorted() {
 		if point, ok := c.translate(o.Offset); ok && o.Err == nil {
 			checkpoints[point.TopicPartition] = point
-			if c.emitting && point != c.groups[group][point.TopicPartition] {
-				records = append(records, c.record(group, point))
+			if c.emitting && point != g.emitted[point.TopicPartition] {
+				g.records = append(g.records, c.record(g.name, point))
 			}
 		}
 	}
 	if c.emitting {
-		c.groups[group] = checkpoints
+		g.emitted = checkpoints
 	}
 	if !c.syncing || len(checkpoints) == 0 {
-		return records, offsets.Error()
+		return offsets.Error()
 	}
-	return records, errors.Join(offsets.Error(), c.advance(ctx, group, checkpoints))
+	return errors.Join(offsets.Error(), c.advance(ctx, g.name, checkpoints))
 }
 
 // advance moves a group's offsets forward in the target cluster. There is no race with a joining
@@ -140,7 +191,7 @@ func (c *checkpointer) checkpointGroup(
 func (c *checkpointer) advance(
 	ctx context.Context, group string, checkpoints map[connect.TopicPartition]checkpoint,
 ) error {
-	current, err := c.target.admin.FetchOffsets(ctx, group)
+	current, err := c.target.Admin.FetchOffsets(ctx, group)
 	if err = cmp.Or(err, current.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("fetch target offsets: %w", err)
 	}
@@ -154,7 +205,7 @@ func (c *checkpointer) advance(
 	if len(offsets) == 0 {
 		return nil
 	}
-	committed, err := c.target.admin.CommitOffsets(ctx, group, offsets)
+	committed, err := c.target.Admin.CommitOffsets(ctx, group, offsets)
 	if err = cmp.Or(err, committed.Error()); err != nil && !errors.Is(err, kerr.UnknownMemberID) {
 		return fmt.Errorf("commit target offsets: %w", err)
 	}

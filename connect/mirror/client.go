@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,20 +14,54 @@ import (
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/internal/clientconfig"
+	"odradek/internal/connectapi/redact"
 	"odradek/netio/certs"
 )
 
 const (
-	sourcePrefix = "source.cluster."
-	targetPrefix = "target.cluster."
-	dialTimeout  = 10 * time.Second
+	bootstrapServers = "bootstrap.servers"
+	dialTimeout      = 10 * time.Second
 )
 
-// clientSettings declares the Kafka client properties of one cluster.
-func clientSettings(prefix string) []connect.Setting {
+// The prefixes of each cluster's client properties, in increasing order of precedence.
+var (
+	consumerPrefixes = []string{"consumer.", "source.consumer."}
+	sourcePrefixes   = append([]string{"source.cluster.", "source.admin."}, consumerPrefixes...)
+	targetPrefixes   = []string{"target.cluster.", "target.admin."}
+)
+
+// clientSettings declares the Kafka client properties of one cluster: each by name under the first
+// prefix, and in groups under the others.
+func clientSettings(prefixes []string) []connect.Setting {
+	settings := connectionSettings(prefixes[0])
+	for _, prefix := range prefixes[1:] {
+		for _, name := range []string{bootstrapServers, "security.protocol", "ssl.", "sasl."} {
+			settings = append(settings, connect.Setting{Name: prefix + name,
+				Prefix: strings.HasSuffix(name, "."), Doc: "Overrides the same in " + prefixes[0]})
+		}
+		for _, s := range connectionSettings(prefix) {
+			if s.Type == connect.Password && !redact.SuggestsSecret(s.Name) {
+				settings = append(settings, s)
+			}
+		}
+	}
+	return settings
+}
+
+// clientSetting returns a property from the last prefix that has it, or else its default.
+func clientSetting(c connect.Config, prefixes []string, name string) string {
+	for _, prefix := range slices.Backward(prefixes) {
+		if c.Has(prefix + name) {
+			return strings.TrimSpace(c.String(prefix + name))
+		}
+	}
+	return c.String(prefixes[0] + name)
+}
+
+func connectionSettings(prefix string) []connect.Setting {
 	storeTypes := []string{"JKS", "PKCS12", "PEM"} // the format is detected from the contents
 	settings := []connect.Setting{
-		{Name: "bootstrap.servers", Required: prefix == sourcePrefix},
+		{Name: bootstrapServers},
 		{Name: "security.protocol", Default: "PLAINTEXT",
 			Values: []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
 		{Name: "sasl.mechanism", Default: "SCRAM-SHA-256",
@@ -53,11 +88,11 @@ func clientSettings(prefix string) []connect.Setting {
 	return settings
 }
 
-// clientOptions returns the options that connect to the cluster whose settings have the prefix.
-func clientOptions(task *connect.Task, prefix string) ([]kgo.Opt, error) {
+// clientOptions returns the options that connect to the cluster whose settings have the prefixes.
+func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 	values := map[string]string{}
-	for _, s := range clientSettings("") {
-		values[s.Name] = strings.TrimSpace(task.Config.String(prefix + s.Name))
+	for _, s := range connectionSettings("") {
+		values[s.Name] = clientSetting(task.Config, prefixes, s.Name)
 	}
 	readFile := func(path string) (string, error) {
 		contents, err := task.Access.ReadFile(path)
@@ -70,7 +105,12 @@ func clientOptions(task *connect.Task, prefix string) ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
-	seeds := task.Config.List(prefix + "bootstrap.servers")
+	seeds := strings.Fields(strings.ReplaceAll(properties.Bootstrap, ",", " "))
+	for i, seed := range seeds {
+		if _, address, hasScheme := strings.Cut(seed, "://"); hasScheme {
+			seeds[i] = address
+		}
+	}
 	if len(seeds) == 0 {
 		return nil, errors.New("bootstrap.servers must list at least one HOST:PORT")
 	}

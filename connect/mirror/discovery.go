@@ -5,19 +5,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/offsetmap"
+	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/base/wait"
 )
 
 // retryDelayMax bounds the backoff for partitions that cannot be started yet.
 const retryDelayMax = 5 * time.Second
+
+var errTargetPending = fmt.Errorf("the change to the target topic has not taken effect yet: %w",
+	kerr.LeaderNotAvailable)
 
 // discovery decides when a source refreshes its partitions.
 type discovery struct {
@@ -25,8 +30,9 @@ type discovery struct {
 	// retryAt, unless zero, is the time of a refresh outside the schedule.
 	retryAt time.Time
 	retries int
-	// missing holds the topics whose absence from the source has been logged.
-	missing map[string]bool
+	// absent holds the logged reason why each topic is not copied.
+	absent map[string]string
+	failed failedParts
 }
 
 func (d *discovery) due() bool {
@@ -47,91 +53,128 @@ func (d *discovery) retry() {
 	}
 }
 
+// hasten schedules an early refresh, whatever the backoff for other topics.
+func (d *discovery) hasten() {
+	d.retries, d.retryAt = 0, time.Time{}
+	d.retry()
+}
+
 func (d *discovery) delay() time.Duration {
 	return wait.Backoff(d.retries, pollTimeout, retryDelayMax)
 }
 
-// refresh checks the known partitions, creates missing target partitions, and starts the new ones.
+// refresh checks the known partitions, creates missing target partitions, starts the new ones, and
+// reports those that cannot be copied.
 func (s *source) refresh(ctx context.Context) error {
 	ctx, cancel := withAdminTimeout(ctx, s.task)
 	defer cancel()
-	sources, targets, err := s.listTopics(ctx)
-	if err != nil {
+	if err := cmp.Or(s.listTopics(ctx), s.checkJavaStopped(ctx)); err != nil {
 		return err
 	}
-	if err := s.checkKnown(sources, targets); err != nil {
+	s.javaOffsets = sync.OnceValues(func() (nextOffsets, error) { return s.readJavaOffsets(ctx) })
+	s.addPartitions()
+	problems := map[string]error{}
+	if err := s.reportAbsent(ctx, problems); err != nil {
 		return err
 	}
-	var ready kadm.TopicsSet
-	for name, topic := range sources {
-		if !s.names.selects(name) {
-			continue
-		}
-		waiting, target := s.waitingPartitions(topic), targets[s.names.target(name)]
-		switch err := cmp.Or(topic.Err, target.Err); {
-		case err != nil:
-			s.postpone(name, err)
-		case len(waiting) == 0:
-		case len(target.Partitions) >= len(topic.Partitions):
-			ready.Add(name, waiting...)
-		default:
-			if err := s.growTarget(ctx, topic, len(target.Partitions)); err != nil {
-				return err
-			}
-			s.postpone(name, errors.New("the target partitions do not exist yet"))
-		}
-	}
-	if len(ready) == 0 {
-		return nil
-	}
-	return s.start(ctx, ready, sources, targets)
-}
-
-func (s *source) postpone(topic string, cause error) {
-	if s.discovery.retry(); s.discovery.delay() == retryDelayMax {
-		s.task.Logger.Warn("cannot start mirroring a topic, retrying; check its leaders and ACLs in "+
-			"both clusters", "topic", topic, "error", cause)
-	}
-}
-
-// checkKnown detects deleted and recreated topics.
-func (s *source) checkKnown(sources, targets kadm.TopicDetails) error {
-	missing := map[string]bool{}
+	topics, connections := s.prepareTopics(ctx), s.connections()
+	var active, waiting, reconnected []*partition
 	for _, p := range s.partitions {
-		if !s.names.selects(p.Topic) {
+		err, selected := topics[p.Topic]
+		switch {
+		case !selected:
 			continue
-		}
-		if !sources.Has(p.Topic) {
-			missing[p.Topic], p.consuming = true, false
+		case err != nil:
+			problems[topicPart(p.Topic)] = err
+			s.stopConsuming(p)
 			continue
+		case p.stopped != "":
+		case !p.consuming && time.Now().After(p.retryAt):
+			waiting = append(waiting, p)
+		case p.consuming && p.checkedConnections != connections:
+			reconnected = append(reconnected, p)
 		}
-		if err := p.checkIDs(sources[p.Topic].ID, targets[s.names.target(p.Topic)].ID); err != nil {
-			return err
+		active = append(active, p)
+	}
+	s.start(ctx, waiting)
+	for i, err := range cluster.Each(reconnected,
+		func(p *partition) error { return s.recheck(ctx, p, connections) }) {
+		if err != nil {
+			s.pause(reconnected[i], err)
 		}
 	}
-	for topic := range missing {
-		if !s.discovery.missing[topic] {
-			s.source.client.PurgeTopicsFromConsuming(topic)
-			s.task.Logger.Warn("a source topic was deleted or is no longer authorized; its mirror is "+
-				"kept, and may lack the last records", "topic", topic)
-		}
-		if !s.discovery.schedule.enabled {
-			s.discovery.retry()
-		}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return ctx.Err()
 	}
-	s.discovery.missing = missing
+	s.report(active, problems)
 	return nil
 }
 
-// waitingPartitions returns the task's partitions of a topic that it does not consume yet.
-func (s *source) waitingPartitions(topic kadm.TopicDetail) (waiting []int32) {
-	for index := range topic.Partitions {
-		p := s.partitions[connect.TopicPartition{Topic: topic.Topic, Partition: index}]
-		if owns(s.task, topic.Topic, index) && (p == nil || !p.consuming) {
-			waiting = append(waiting, index)
+// report adds the partitions' errors to problems, and reports them all.
+func (s *source) report(partitions []*partition, problems map[string]error) {
+	for _, p := range partitions {
+		if p.stopped != "" {
+			problems[partitionPart(p.TopicPartition)] = s.discontinuity(p, string(p.stopped), fromChosen)
+		} else if p.err != nil {
+			problems[partitionPart(p.TopicPartition)] = p.err
 		}
 	}
-	return waiting
+	if s.discovery.failed.replace(s.task, problems); len(problems) > 0 {
+		s.discovery.retry()
+	}
+}
+
+// addPartitions adds the task's new source partitions.
+func (s *source) addPartitions() {
+	for name, topic := range s.source.Topics {
+		if !s.names.selects(name) {
+			continue
+		}
+		for index := range topic.Partitions {
+			key := connect.TopicPartition{Topic: name, Partition: index}
+			if s.partitions[key] == nil && owns(s.task, name, index) {
+				s.partitions[key] = &partition{TopicPartition: key,
+					position: position{next: connect.NoOffset, epoch: -1}}
+				s.discovery.retries = 0
+			}
+		}
+	}
+}
+
+// replacedTopics returns an error for each topic whose offsets belong to other topic IDs.
+func (s *source) replacedTopics() map[string]error {
+	replaced, first := map[string]error{}, map[string]int32{}
+	for _, p := range s.partitions {
+		err := s.checkIDs(p)
+		if err != nil && (replaced[p.Topic] == nil || p.Partition < first[p.Topic]) {
+			replaced[p.Topic], first[p.Topic] = err, p.Partition
+		}
+	}
+	return replaced
+}
+
+// prepareTopics creates and adjusts the mirrors of the task's topics. The result has an entry for
+// each topic, which is nil if it can be copied.
+func (s *source) prepareTopics(ctx context.Context) map[string]error {
+	topics, replaced := map[string]error{}, s.replacedTopics()
+	var existing []string
+	for _, p := range s.partitions {
+		name := p.Topic
+		if _, done := topics[name]; done || !s.source.Topics.Has(name) || !s.names.selects(name) ||
+			slices.Contains(s.task.Suspended, topicPart(name)) {
+			continue
+		}
+		source, target := s.source.Topics[name], s.target.Topics[s.names.target(name)]
+		switch topics[name] = cmp.Or(replaced[name], source.Err, target.Err); {
+		case topics[name] != nil:
+		case len(target.Partitions) < len(source.Partitions):
+			topics[name] = cmp.Or(s.growTarget(ctx, source, len(target.Partitions)), errTargetPending)
+		default:
+			existing = append(existing, name)
+		}
+	}
+	maps.Copy(topics, s.admitTimestamps(ctx, existing))
+	return topics
 }
 
 // growTarget creates a topic's mirror or adds partitions to it. Other tasks may do the same.
@@ -140,55 +183,33 @@ func (s *source) growTarget(ctx context.Context, topic kadm.TopicDetail, existin
 		return s.settings.createTarget(ctx, topic)
 	}
 	name := s.names.target(topic.Topic)
-	grown, err := s.target.admin.UpdatePartitions(ctx, len(topic.Partitions), name)
+	grown, err := s.target.Admin.UpdatePartitions(ctx, len(topic.Partitions), name)
 	if err = cmp.Or(err, grown.Error()); err != nil && !errors.Is(err, kerr.InvalidPartitions) {
-		return fmt.Errorf("add partitions to topic %s: %w", name, err)
+		return fmt.Errorf("add partitions to topic %s: %w; give it %d partitions", name, err,
+			len(topic.Partitions))
 	}
 	return nil
 }
 
-// start begins consuming partitions. It stores their positions at once, without waiting for a
-// record. After a crash, the next task can then detect that uncopied records were deleted, and keep
-// the offset maps exact.
-func (s *source) start(
-	ctx context.Context, ready kadm.TopicsSet, sources, targets kadm.TopicDetails,
-) error {
-	var targetNames []string
-	for name := range ready {
-		targetNames = append(targetNames, s.names.target(name))
+// pause stops a partition. A refresh reports the error, and restarts the partition unless the error
+// is a divergence.
+func (s *source) pause(p *partition, err error) {
+	if p.consuming {
+		s.discovery.hasten()
 	}
-	starts, startErr := s.source.admin.ListStartOffsets(ctx, ready.Topics()...)
-	ends, endErr := s.source.admin.ListEndOffsets(ctx, ready.Topics()...)
-	targetEnds, targetErr := s.target.admin.ListEndOffsets(ctx, targetNames...)
-	cause := cmp.Or(startErr, endErr, targetErr, starts.Error(), ends.Error(), targetEnds.Error())
-	positions := map[string]map[int32]kgo.Offset{}
-	for name, indexes := range ready {
-		target := targets[s.names.target(name)]
-		for index := range indexes {
-			start, hasStart := listedOffset(starts, name, index)
-			end, hasEnd := listedOffset(ends, name, index)
-			targetEnd, hasTarget := listedOffset(targetEnds, target.Topic, index)
-			if !hasStart || !hasEnd || !hasTarget {
-				s.postpone(name, cause)
-				continue
-			}
-			key := connect.TopicPartition{Topic: name, Partition: index}
-			p := cmp.Or(s.partitions[key], &partition{TopicPartition: key, next: start, epoch: -1})
-			if err := p.checkRange(start, end); err != nil {
-				return err
-			}
-			p.consuming, p.fetched, p.targetTopic = true, false, target.Topic
-			p.mapID = mapID{sources[name].ID, target.ID, index}
-			p.sourceID, p.targetID = idText(p.mapID.Source), idText(p.mapID.Target)
-			p.offsets = cmp.Or(p.offsets, s.progress.stored.maps[p.mapID], new(offsetmap.Map))
-			s.partitions[key] = p
-			s.storePosition(p, targetEnd)
-			if positions[name] == nil {
-				positions[name] = map[int32]kgo.Offset{}
-			}
-			positions[name][index] = kgo.NoResetOffset().At(p.next).WithEpoch(p.epoch)
-		}
+	s.stopConsuming(p)
+	if p.err = err; !kerr.IsRetriable(err) {
+		p.retryAt = time.Now().Add(retryDelayMax)
 	}
-	s.source.client.AddConsumePartitions(positions)
-	return nil
+	if cause, diverged := errors.AsType[divergence](err); diverged && s.checkIDs(p) == nil {
+		p.stopped = cause
+		s.batch.Offsets = append(s.batch.Offsets, p.stored(s.names.sourceAlias, s.source.ID))
+	}
+}
+
+func (s *source) stopConsuming(p *partition) {
+	if p.consuming {
+		p.consuming = false
+		s.consumer.Client.RemoveConsumePartitions(map[string][]int32{p.Topic: {p.Partition}})
+	}
 }

@@ -184,7 +184,7 @@ func TestOnlyInactiveGroupsMoveAndOnlyForward(t *testing.T) {
 		east.commit(group, "t", 0, 2)
 	}
 	west.run(west.groupsFrom(east))
-	west.awaitCommit("idle", "east.t", 0) // "idle" sorts last, so the other groups are done too
+	r := west.awaitRecords("east.checkpoints.internal", 0, 4)[0] // each follows its group's commit
 	for group, want := range map[string]int64{"active": -1, "ahead": copies[3].Offset,
 		"connect-sink": -1, "expired": 1, "idle": copies[2].Offset} {
 		if got := west.committed(group, "east.t", 0); got != want {
@@ -194,7 +194,6 @@ func TestOnlyInactiveGroupsMoveAndOnlyForward(t *testing.T) {
 	member.LeaveGroup()
 	west.awaitCommit("active", "east.t", 0)
 
-	r := west.awaitRecords("east.checkpoints.internal", 0, 1)[0]
 	want := fmt.Sprintf("0006%x0006%x00000000 0000%016x%016x0000",
 		"active", "east.t", 2, copies[2].Offset)
 	if got := fmt.Sprintf("%x %x", r.Key, r.Value); got != want {

@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/connect/mirror/internal/cluster"
 	"odradek/connect/mirror/internal/offsetmap"
 )
 
@@ -32,51 +34,71 @@ type mapID struct {
 	Partition      int32
 }
 
-// segmentKey is the key of a record in mapTopic, and offsetmap.Segment its value. Both are
-// big-endian. Readers ignore versions other than 0.
+func (id mapID) opposite() mapID { return mapID{id.Target, id.Source, id.Partition} }
+
+// offsetMap is a map with the identity of the two logs that it describes.
+type offsetMap struct {
+	offsetmap.Map
+	witnesses
+}
+
+type witnesses struct {
+	Source sourceWitness
+	Target targetWitness
+}
+
+// checkTarget verifies that a log with the given end offset still has the mapped copies.
+func (m *offsetMap) checkTarget(ctx context.Context, log *cluster.Log, end int64) error {
+	if last, _ := m.Last(); last.TargetEnd > end {
+		return targetLoss(last.TargetEnd)
+	}
+	return m.Target.check(ctx, log)
+}
+
+// segmentKey is the key of a record in mapTopic. Its value is an offsetmap.Segment, followed by the
+// map's witnesses unless version 0.3 wrote it. All are big-endian.
+// Readers ignore versions other than 0.
 type segmentKey struct {
 	Version int16
 	Map     mapID
 	Start   int64
 }
 
-func segmentRecord(id mapID, start int64, segment *offsetmap.Segment) *kgo.Record {
+func segmentRecord(id mapID, start int64, segment *offsetmap.Segment, w witnesses) *kgo.Record {
 	r := &kgo.Record{Topic: mapTopic}
 	// cannot fail: the type has a fixed size
 	r.Key, _ = binary.Append(nil, binary.BigEndian, segmentKey{Map: id, Start: start})
 	if segment != nil {
 		// cannot fail: the type has a fixed size
 		r.Value, _ = binary.Append(nil, binary.BigEndian, segment)
+		r.Value, _ = binary.Append(r.Value, binary.BigEndian, w) // likewise
 	}
 	return r
 }
 
 // mapReader holds the offset maps in one cluster's mapTopic. The zero value has read nothing.
 type mapReader struct {
-	maps    map[mapID]*offsetmap.Map
+	maps map[mapID]*offsetMap
+	// targets holds the keys of maps without their Source.
+	targets map[mapID]bool
 	topicID kadm.TopicID
-	next    int64
+	last    sourceWitness
 }
 
-// catchUp reads mapTopic to its end. It does nothing if mapTopic is not in topics, the cluster's
-// topic list.
-func (m *mapReader) catchUp(ctx context.Context, c *cluster, topics kadm.TopicDetails) error {
-	if !topics.Has(mapTopic) {
+// catchUp reads mapTopic to its end. It starts again if the topic was recreated or restored.
+func (m *mapReader) catchUp(ctx context.Context, c *cluster.Cluster) error {
+	if !c.Topics.Has(mapTopic) {
 		return nil
 	}
-	if id := topics[mapTopic].ID; m.maps == nil || id != m.topicID {
-		*m = mapReader{maps: map[mapID]*offsetmap.Map{}, topicID: id}
-		c.client.PurgeTopicsFromConsuming(mapTopic)
-		c.client.AddConsumePartitions(
-			map[string]map[int32]kgo.Offset{mapTopic: {0: kgo.NewOffset().AtStart()}})
+	log := c.Log(mapTopic, 0)
+	err := m.last.check(ctx, log)
+	_, diverged := errors.AsType[divergence](err)
+	if diverged || m.maps == nil || log.ID != m.topicID {
+		*m = mapReader{maps: map[mapID]*offsetMap{}, targets: map[mapID]bool{}, topicID: log.ID}
+		err = nil
 	}
-	starts, startErr := c.admin.ListStartOffsets(ctx, mapTopic)
-	ends, endErr := c.admin.ListEndOffsets(ctx, mapTopic)
-	err := errors.Join(startErr, endErr, starts.Error(), ends.Error())
-	for err == nil && max(m.next, starts[mapTopic][0].Offset) < ends[mapTopic][0].Offset {
-		fetches := c.client.PollFetches(ctx)
-		fetches.EachRecord(m.apply)
-		err = fetches.Err()
+	if err == nil {
+		err = log.Scan(ctx, m.last.Next, m.apply)
 	}
 	if err != nil {
 		return fmt.Errorf("read topic %s: %w", mapTopic, err)
@@ -87,21 +109,24 @@ func (m *mapReader) catchUp(ctx context.Context, c *cluster, topics kadm.TopicDe
 // apply adds a record to the maps. It ignores a malformed record, because a missing segment only
 // makes translation less precise.
 func (m *mapReader) apply(r *kgo.Record) {
-	m.next = r.Offset + 1
+	m.last = sourceWitness{r.Offset + 1, cluster.Checksum(r)}
 	var key segmentKey
 	if _, err := binary.Decode(r.Key, binary.BigEndian, &key); err != nil || key.Version != 0 {
 		return
 	}
+	offsets := cmp.Or(m.maps[key.Map], new(offsetMap))
 	var segment *offsetmap.Segment
 	if r.Value != nil {
 		segment = new(offsetmap.Segment)
-		_, err := binary.Decode(r.Value, binary.BigEndian, segment)
+		size, err := binary.Decode(r.Value, binary.BigEndian, segment)
 		if err != nil || segment.Start != key.Start {
 			return
 		}
+		if _, err := binary.Decode(r.Value[size:], binary.BigEndian, &offsets.witnesses); err != nil {
+			offsets.witnesses = witnesses{}
+		}
 	}
-	if m.maps[key.Map] == nil {
-		m.maps[key.Map] = new(offsetmap.Map)
-	}
-	m.maps[key.Map].Apply(key.Start, segment)
+	offsets.Apply(key.Start, segment)
+	m.maps[key.Map] = offsets
+	m.targets[mapID{Target: key.Map.Target, Partition: key.Map.Partition}] = true
 }

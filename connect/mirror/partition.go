@@ -2,23 +2,37 @@ package mirror
 
 import (
 	"errors"
-	"fmt"
 	"math"
-
-	"github.com/twmb/franz-go/pkg/kadm"
+	"time"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/offsetmap"
+	"odradek/connect/mirror/internal/route"
 )
+
+// position is the stored state of a source partition.
+type position struct {
+	// next is the offset to read next, or NoOffset. epoch is the leader epoch of the previous record,
+	// or -1.
+	next  int64
+	epoch int32
+	// own is set if a mirror has reached next, and not if an operator has chosen it.
+	own bool
+	// sourceID and targetID are the topic IDs that next belongs to, or "" if they are unknown.
+	sourceID, targetID string
+	witness            sourceWitness
+	filter             route.Filter
+	stopped            divergence
+}
 
 // partition is the state of one source partition.
 type partition struct {
 	connect.TopicPartition
-	// next is the offset to read next. epoch is the leader epoch of the previous record, or -1.
-	next  int64
-	epoch int32
-	// sourceID and targetID are the topic IDs that next belongs to, or "" if they are unknown.
-	sourceID, targetID string
+	position
+	// skipsBacklog starts a partition without an offset at the end of the log.
+	skipsBacklog bool
+	// err is the reason why the partition is not consumed, and retryAt the earliest next attempt.
+	err     error
+	retryAt time.Time
 
 	// The other fields are set once the partition is consumed.
 	consuming bool
@@ -26,16 +40,28 @@ type partition struct {
 	fetched     bool
 	targetTopic string
 	mapID       mapID
-	offsets     *offsetmap.Map
+	offsets     *offsetMap
+	// The latest check of the witnesses.
+	checkedConnections int64
+	checkedAt          time.Time
 }
 
-// stored returns the position in MirrorMaker 2's format, with additional fields.
-func (p *partition) stored(alias string) connect.SourceOffset {
-	return connect.SourceOffset{
-		Partition: map[string]any{"cluster": alias, "topic": p.Topic, "partition": int64(p.Partition)},
-		Offset: map[string]any{"offset": p.next - 1, "leader_epoch": int64(p.epoch),
-			"topic_id": p.sourceID, "target_topic_id": p.targetID},
+// stored returns the position in MirrorMaker 2's format, with additional fields. They apply only
+// while "valid_at" equals "offset", so an operator need not remove them when editing that.
+func (p *partition) stored(alias, clusterID string) connect.SourceOffset {
+	offset := map[string]any{"offset": p.next - 1, "valid_at": p.next - 1, "cluster_id": clusterID,
+		"leader_epoch": int64(p.epoch), "topic_id": p.sourceID, "target_topic_id": p.targetID}
+	if p.witness.Next > 0 {
+		offset["checksum"] = int64(p.witness.Checksum)
 	}
+	if f := &p.filter; f.ID != 0 {
+		offset["stream"], offset["refill_end"], offset["seen"] = int64(f.ID), f.RefillEnd, f.Seen.String()
+	}
+	if p.stopped != "" {
+		offset["stopped"] = string(p.stopped)
+	}
+	return connect.SourceOffset{Offset: offset,
+		Partition: map[string]any{"cluster": alias, "topic": p.Topic, "partition": int64(p.Partition)}}
 }
 
 func parseOffset(o connect.SourceOffset) (*partition, error) {
@@ -48,14 +74,28 @@ func parseOffset(o connect.SourceOffset) (*partition, error) {
 	if !ok || last < -1 || last == math.MaxInt64 {
 		return nil, errors.New(`an offset must be {"offset": N}, the last offset that was copied`)
 	}
-	p := &partition{next: last + 1, epoch: -1}
+	p := &partition{position: position{next: last + 1, epoch: -1}}
 	p.Topic, p.Partition = topic, int32(index)
-	if epoch, ok := o.Offset["leader_epoch"].(int64); ok {
+	if at, ok := o.Offset["valid_at"].(int64); !ok || at == last {
+		p.parseDetails(o.Offset)
+	}
+	return p, nil
+}
+
+func (p *position) parseDetails(offset map[string]any) {
+	if epoch, ok := offset["leader_epoch"].(int64); ok {
 		p.epoch = int32(epoch)
 	}
-	p.sourceID, _ = o.Offset["topic_id"].(string)
-	p.targetID, _ = o.Offset["target_topic_id"].(string)
-	return p, nil
+	if checksum, ok := offset["checksum"].(int64); ok {
+		p.witness = sourceWitness{p.next, uint32(checksum)}
+	}
+	p.sourceID, _ = offset["topic_id"].(string)
+	p.targetID, p.own = offset["target_topic_id"].(string)
+	p.filter.RefillEnd, _ = offset["refill_end"].(int64)
+	stream, _ := offset["stream"].(int64)
+	seen, _ := offset["seen"].(string)
+	stopped, _ := offset["stopped"].(string)
+	p.filter.ID, p.filter.Seen, p.stopped = uint32(stream), route.ParseSeen(seen), divergence(stopped)
 }
 
 func checkOffsets(c connect.Config, offsets []connect.SourceOffset) error {
@@ -69,44 +109,6 @@ func checkOffsets(c connect.Config, offsets []connect.SourceOffset) error {
 		if o.Partition["cluster"] != c.String("source.cluster.alias") {
 			return errors.New(`the "cluster" of a partition must equal source.cluster.alias`)
 		}
-	}
-	return nil
-}
-
-// discontinuity returns the error for a partition that cannot be copied further until an operator
-// intervenes.
-func (p *partition) discontinuity(format string, args ...any) error {
-	return fmt.Errorf("cannot continue %s at offset %d: %s; add the topic to topics.exclude, or "+
-		"stop the connector and alter this partition's offset (deleting it copies from the "+
-		"earliest record)", p.TopicPartition, p.next, fmt.Sprintf(format, args...))
-}
-
-// idText returns "" for the zero ID, which brokers before Kafka 2.8 report.
-func idText(id kadm.TopicID) string {
-	if id == (kadm.TopicID{}) {
-		return ""
-	}
-	return id.String()
-}
-
-// checkIDs returns an error if the source or target topic ID has changed. It ignores unknown IDs.
-func (p *partition) checkIDs(source, target kadm.TopicID) error {
-	if id := idText(source); id != "" && p.sourceID != "" && id != p.sourceID {
-		return p.discontinuity("the source topic was deleted and recreated")
-	}
-	if id := idText(target); id != "" && p.targetID != "" && id != p.targetID {
-		return p.discontinuity("the target topic was recreated, or its name has changed")
-	}
-	return nil
-}
-
-// checkRange verifies that the source log still contains the position.
-func (p *partition) checkRange(start, end int64) error {
-	if p.next < start {
-		return p.discontinuity("offsets %d to %d were deleted before they were copied", p.next, start-1)
-	}
-	if p.next > end {
-		return p.discontinuity("the source log was truncated to offset %d", end)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ const javaPackage = "org.apache.kafka.connect.mirror."
 
 // Source returns the connector that copies records, partitions and topic settings.
 func Source() connect.Plugin {
-	p := newPlugin("MirrorSource", sourceSettings)
+	p := newPlugin("MirrorSource", slices.Concat(linkSettings, sourceSettings))
 	p.OpenSource, p.CheckOffsets = openSource, checkOffsets
 	return p
 }
@@ -18,15 +18,21 @@ func Source() connect.Plugin {
 // Checkpoint returns the connector that translates consumer group offsets for the topics that a
 // Source copies.
 func Checkpoint() connect.Plugin {
-	p := newPlugin("MirrorCheckpoint", checkpointSettings)
+	p := newPlugin("MirrorCheckpoint", slices.Concat(linkSettings, checkpointSettings))
 	p.OpenSource = openCheckpointer
+	return p
+}
+
+// Heartbeat returns the connector that writes a record to the topic "heartbeats" at intervals.
+func Heartbeat() connect.Plugin {
+	p := newPlugin("MirrorHeartbeat", heartbeatSettings)
+	p.OpenSource, p.Tasks = openHeartbeats, nil
 	return p
 }
 
 func newPlugin(name string, own []connect.Setting) connect.Plugin {
 	const converter = "org.apache.kafka.connect.converters.ByteArrayConverter"
-	settings := slices.Concat(commonSettings, own,
-		clientSettings(sourcePrefix), clientSettings(targetPrefix))
+	settings := withSiblings(slices.Concat(commonSettings, own, javaSettings))
 	return connect.Plugin{
 		Name:     javaPackage + name + "Connector",
 		Aliases:  []string{name + "Connector", name},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,11 +20,27 @@ import (
 func TestInvalidSettingsAreNamed(t *testing.T) {
 	for _, setting := range []string{"topics=(?!a).*", "source.cluster.alias=a.b", "offset.lag.max=-1",
 		"source.cluster.alias=a/b", "target.cluster.alias=source", "replication.factor=0",
-		"refresh.topics.interval.seconds=0", "sync.topic.acls.enabled=true",
+		"refresh.topics.interval.seconds=0", "topic.filter.class=my.Filter", "topics.regex=a",
+		"replication.policy.separator=", "consumer.isolation.level=read_uncommitted",
 		"source.cluster.sasl.mechanism=GSSAPI", "source.cluster.bootstrap.servers="} {
 		_, err := mirror.Source().Configure(settingsOf("source.cluster.bootstrap.servers=h:1", setting))
 		if name, _, _ := strings.Cut(setting, "="); !strings.HasPrefix(fmt.Sprint(err), name+":") {
 			t.Errorf("%s: %v", setting, err)
+		}
+	}
+}
+
+func TestEachConnectorAcceptsTheSettingsOfAll(t *testing.T) {
+	settings := settingsOf("source.consumer.bootstrap.servers=h:1", "topics.blacklist=x",
+		"groups.blacklist=y", "replication.factor=1", "emit.heartbeats.interval.seconds=-1",
+		"source.cluster.alias=", "target.cluster.alias=", "replication.policy.separator=",
+		"consumer.auto.offset.reset=latest", "sync.topic.acls.enabled=true", "producer.linger.ms=5")
+	for used, plugin := range map[string]connect.Plugin{"topics.exclude": mirror.Source(),
+		"groups.exclude": mirror.Checkpoint(), "emit.heartbeats.interval.seconds": mirror.Heartbeat()} {
+		config, err := plugin.Configure(settings)
+		if ignored := config.Ignored(); err != nil || !config.Has(used) ||
+			slices.Contains(ignored, used) || !slices.Contains(ignored, "sync.topic.acls.enabled") {
+			t.Errorf("%s ignores %v: %v", plugin.Name, ignored, err)
 		}
 	}
 }
@@ -37,22 +54,24 @@ func (s *site) newTask(source string, settings ...string) *connect.Task {
 	return task
 }
 
-// expectOutcome polls until the task fails or describe returns a non-empty text. The error or the
+// expectOutcome polls until anything fails or describe returns a non-empty text. The error or the
 // text must contain want.
 func (s *site) expectOutcome(task *connect.Task, want string, describe func(connect.Batch) string) {
 	s.Helper()
+	var failure error
+	task.OnPart = func(_ string, cause error) { failure = cause }
 	source, err := mirror.Source().OpenSource(s.ctx, task)
 	if err == nil {
 		defer source.Close()
 	}
 	var got string
-	for err == nil && got == "" {
+	for err == nil && failure == nil && got == "" {
 		var batch connect.Batch
 		if batch, err = source.Poll(s.ctx); len(batch.Offsets) > 0 {
 			got = describe(batch)
 		}
 	}
-	got = fmt.Sprint(got, " ", err)
+	got = fmt.Sprint(got, " ", err, failure)
 	if !strings.Contains(got, want) || strings.Contains(got, "s3cret") {
 		s.Errorf("got %s, want %s", got, want)
 	}
@@ -76,7 +95,14 @@ func TestStoredOffsetIsCheckedAgainstTheLog(t *testing.T) {
 		// Offset 3 exists, but epoch 0 ended at offset 2: as if the log had been truncated and had grown
 		// again.
 		"truncated to offset 2": {"offset": int64(3), "leader_epoch": int64(0)},
-		"an offset must be":     {"offset": "3"},
+		// An operator has edited only "offset".
+		"t-0 offset 1": {"offset": int64(0), "valid_at": int64(8), "stopped": "lost", "topic_id": "old"},
+		// as version 0.3 stores it
+		"t-0 offset 2": {"offset": int64(1), "leader_epoch": int64(0), "topic_id": "",
+			"target_topic_id": ""},
+		"belong to the source cluster other": {"offset": int64(1), "cluster_id": "other",
+			"target_topic_id": ""},
+		"an offset must be": {"offset": "3"},
 	} {
 		task := west.newTask(east.broker)
 		task.Offsets = []connect.SourceOffset{{Offset: offset,
@@ -128,7 +154,7 @@ func TestSourceWithTLSAndSASL(t *testing.T) {
 		{"", "s3cret", "x509"},
 	} {
 		task := west.newTask(east.Addr(1), "source.cluster.security.protocol=SASL_SSL",
-			"source.cluster.sasl.mechanism=PLAIN", "source.cluster.ssl.truststore.location="+c.truststore,
+			"consumer.sasl.mechanism=PLAIN", "source.cluster.ssl.truststore.location="+c.truststore,
 			"source.cluster.sasl.jaas.config="+module+`username="m" password="`+c.password+`";`)
 		task.Access, err = connect.NewAccess([]string{filepath.Dir(allowed)}, nil)
 		west.must(err)

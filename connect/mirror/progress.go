@@ -25,6 +25,9 @@ type span struct {
 	start     int64
 	count     int
 	targetMin int64
+	// millis is the timestamp of the last record, and witness that of a position span.
+	millis  int64
+	witness sourceWitness
 }
 
 // extend adds a record to the span if it is the next one.
@@ -45,32 +48,29 @@ type progress struct {
 	stored mapReader
 	// uncommitted holds the spans of each uncommitted batch. The worker bounds the number of batches.
 	uncommitted [][]span
+	// overwritten holds the partitions whose target logs have lost copies. Their maps are frozen.
+	overwritten map[*partition]bool
 	changed     map[*partition]bool
 	writeErr    atomic.Pointer[error]
 }
 
 func (g *progress) open(ctx context.Context, l *link) error {
-	g.client, g.changed = l.target.client, map[*partition]bool{}
+	g.client, g.changed = l.target.Client, map[*partition]bool{}
+	g.overwritten = map[*partition]bool{}
 	g.repeatsMax, g.identity = l.task.Config.Int64("offset.lag.max"), l.names.identity
-	topics, err := l.target.admin.ListTopics(ctx)
-	if err != nil {
-		return fmt.Errorf("list the target cluster's topics: %w", err)
-	}
 	// Reading can fail if another task has just created the topic. A task without offsets ignores that
 	// error, because it needs no stored maps.
-	err = g.stored.catchUp(ctx, l.target, topics)
+	err := g.stored.catchUp(ctx, l.target)
 	if err != nil && (len(l.task.Offsets) > 0 || !kerr.IsRetriable(err)) {
 		return err
 	}
-	g.client.PurgeTopicsFromConsuming(mapTopic)
-	return l.target.createCompactedTopic(ctx, mapTopic,
-		l.task.Config.Int("offset-syncs.topic.replication.factor"))
+	return ensureOwnTopic(ctx, l.task, l.target, mapTopic, "offset-syncs")
 }
 
 // enqueue queues the spans of a batch that Poll returns. It skips empty batches, whose commits the
 // worker does not report.
-func (g *progress) enqueue(spans []span) {
-	if len(spans) > 0 {
+func (g *progress) enqueue(batch connect.Batch, spans []span) {
+	if len(batch.Offsets) > 0 {
 		g.uncommitted = append(g.uncommitted, spans)
 	}
 }
@@ -80,23 +80,35 @@ func (g *progress) enqueue(spans []span) {
 // had not been fenced, so no newer task had copied anything when targetMin was read.
 func (g *progress) committed(targets []int64) {
 	for _, s := range g.uncommitted[0] {
-		offsets := s.partition.offsets
-		if s.count == 0 {
+		switch {
+		case g.overwritten[s.partition]:
+		case s.count == 0:
 			g.addPosition(s)
-		}
-		for first, end := 0, 1; first < s.count; first, end = end, end+1 {
-			if targets[first] == connect.NoOffset {
-				continue
-			}
-			for end < s.count && targets[end] == targets[end-1]+1 {
-				end++
-			}
-			run := offsetmap.Run(s.start+int64(first), targets[first], int64(end-first))
-			offsets.Append(run, g.repeatsMax)
+		default:
+			g.addRecords(s, targets)
 		}
 		targets = targets[s.count:]
 	}
 	g.uncommitted[0], g.uncommitted = nil, g.uncommitted[1:]
+}
+
+func (g *progress) addRecords(s span, targets []int64) {
+	offsets := s.partition.offsets
+	for first, end := 0, 1; first < s.count; first, end = end, end+1 {
+		if targets[first] == connect.NoOffset {
+			continue
+		} else if targets[first] < offsets.Target.Next {
+			g.overwritten[s.partition] = true
+			return
+		}
+		for end < s.count && targets[end] == targets[end-1]+1 {
+			end++
+		}
+		run := offsetmap.Run(s.start+int64(first), targets[first], int64(end-first))
+		if offsets.Append(run, g.repeatsMax); end == s.count {
+			offsets.Target = targetWitness{run.TargetEnd, s.millis}
+		}
+	}
 }
 
 // addPosition adds a position span to the offset map. It avoids extending the last segment past
@@ -104,6 +116,7 @@ func (g *progress) committed(targets []int64) {
 // translates exactly only if the segment ends there.
 func (g *progress) addPosition(s span) {
 	offsets := s.partition.offsets
+	offsets.Source = s.witness
 	last, _ := offsets.Last()
 	position := offsetmap.Run(s.start, max(s.targetMin, last.TargetEnd), 0)
 	if s.targetMin != connect.NoOffset {
@@ -118,7 +131,8 @@ func (g *progress) addPosition(s span) {
 func (g *progress) write() error {
 	for p := range g.changed {
 		p.offsets.TakeChanges(func(start int64, segment *offsetmap.Segment) {
-			g.client.TryProduce(context.Background(), segmentRecord(p.mapID, start, segment), g.written)
+			record := segmentRecord(p.mapID, start, segment, p.offsets.witnesses)
+			g.client.TryProduce(context.Background(), record, g.written)
 		})
 	}
 	clear(g.changed)

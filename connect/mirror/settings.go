@@ -10,27 +10,34 @@ import (
 	"odradek/connect"
 )
 
-const (
-	defaultPolicy  = javaPackage + "DefaultReplicationPolicy"
-	identityPolicy = javaPackage + "IdentityReplicationPolicy"
-)
+const defaultPolicy = javaPackage + "DefaultReplicationPolicy"
 
-var commonSettings = []connect.Setting{
+// policies are the values of replication.policy.class. All but the first keep topic names.
+var policies = []string{defaultPolicy, javaPackage + "IdentityReplicationPolicy",
+	"io.strimzi.kafka.connect.mirror.IdentityReplicationPolicy",
+	"com.amazonaws.kafka.samples.CustomMM2ReplicationPolicy"}
+
+var commonSettings = append([]connect.Setting{
 	{Name: "source.cluster.alias", Default: "source", Doc: "Name of the source cluster."},
 	{Name: "target.cluster.alias", Default: "target", Doc: "Name of the worker's cluster."},
-	{Name: "replication.policy.class", Type: connect.Class, Default: defaultPolicy,
-		Values: []string{defaultPolicy, identityPolicy},
-		Doc:    "Whether target topics are prefixed with the source alias or keep their names."},
-	{Name: "replication.policy.separator", Default: ".", Doc: "Text between alias and topic."},
-	{Name: "topics", Type: connect.List, Default: ".*", Doc: "Patterns of the topics to mirror."},
-	{Name: "topics.exclude", Type: connect.List,
-		Default: `mm2.*\.internal,.*\.replica,__.*,.*connect.*-(configs?|offsets.*|status)`,
-		Doc:     "Patterns of the topics to leave out."},
 	{Name: "admin.timeout.ms", Type: connect.Long, Default: "60000",
 		Doc: "Timeout of one refresh or synchronization."},
-	{Name: "offset-syncs.topic.location", Default: "target", Values: []string{"target"},
-		Doc: "Cluster that stores the offset maps."},
-}
+}, clientSettings(targetPrefixes)...)
+
+// linkSettings belong to the connectors that read the source cluster.
+var linkSettings = append([]connect.Setting{
+	{Name: "enabled", Type: connect.Boolean, Default: "true", Doc: "Whether to do anything."},
+	{Name: "replication.policy.class", Type: connect.Class, Default: defaultPolicy, Values: policies,
+		Doc: "Whether target topics are prefixed with the source alias or keep their names."},
+	{Name: "replication.policy.separator", Default: ".", Doc: "Text between alias and topic."},
+	{Name: "replication.policy.internal.topic.separator.enabled", Type: connect.Boolean,
+		Default: "true", Doc: "Whether the checkpoint topic's name uses that separator."},
+	{Name: "topics", Type: connect.List, Default: ".*", Doc: "Patterns of the topics to mirror."},
+	{Name: "topics.exclude", Aliases: []string{"topics.blacklist"}, Type: connect.List,
+		Default: `mm2.*\.internal,.*\.replica,__.*`, Doc: "Patterns of the topics to leave out."},
+	{Name: "heartbeats.replication.enabled", Type: connect.Boolean, Default: "true",
+		Doc: "Whether to mirror heartbeat topics that are not in topics."},
+}, clientSettings(sourcePrefixes)...)
 
 var sourceSettings = slices.Concat([]connect.Setting{
 	{Name: "replication.factor", Type: connect.Short, Default: "-1",
@@ -39,27 +46,28 @@ var sourceSettings = slices.Concat([]connect.Setting{
 		Doc: "Replication factor of the offset map topic."},
 	{Name: "offset.lag.max", Type: connect.Long, Default: "100",
 		Doc: "Number of records that a translated offset may repeat."},
-	{Name: "config.properties.exclude", Type: connect.List,
+	{Name: "config.properties.exclude", Aliases: []string{"config.properties.blacklist"},
+		Type: connect.List, Doc: "Patterns of the topic settings that are not copied.",
 		Default: `.*\.replication\.throttled\.replicas,message\.timestamp\..*,` +
-			`unclean\.leader\.election\.enable,min\.insync\.replicas`,
-		Doc: "Patterns of the topic settings that are not copied."},
-	{Name: "use.defaults.from", Default: "target", Values: []string{"target"},
+			`unclean\.leader\.election\.enable,min\.insync\.replicas`},
+	{Name: "use.defaults.from", Default: "target", Values: []string{"target", "source"},
 		Doc: "Cluster whose defaults apply to settings that a topic does not override."},
-	{Name: "sync.topic.acls.enabled", Type: connect.Boolean, Default: "false",
-		Values: []string{"false"}, Doc: "ACLs are not copied."},
-	{Name: "source.consumer.isolation.level", Default: "read_committed",
-		Values: []string{"read_committed"}, Doc: "Only committed records are copied."},
-	{Name: "source.consumer.fetch.max.bytes", Type: connect.Int, Default: "1048576",
-		Doc: "Size of a fetch from one broker. Raise it for a link with high latency."},
+	{Name: "preserve.timestamps", Type: connect.Boolean, Default: "true",
+		Doc: "Whether target topics must accept and keep the source's timestamps."},
+	{Name: javaOffsetsSetting, Type: connect.List, Doc: "Target topics with the offsets of a Java " +
+		"MirrorMaker to continue from; by default connect-offsets and mm2-offsets.ALIAS.internal."},
+	{Name: javaGroupSetting,
+		Doc: "Worker group of that MirrorMaker. Nothing is copied while it has members."},
 },
+	consumerSettings(consumerPrefixes[0]), consumerSettings(consumerPrefixes[1]),
 	scheduleSettings("refresh.topics", "true", "look for new topics and partitions"),
 	scheduleSettings("sync.topic.configs", "true", "copy changed topic settings"),
 )
 
 var checkpointSettings = slices.Concat([]connect.Setting{
 	{Name: "groups", Type: connect.List, Default: ".*", Doc: "Patterns of the groups to translate."},
-	{Name: "groups.exclude", Type: connect.List, Default: "console-consumer-.*,connect-.*,__.*",
-		Doc: "Patterns of the groups to leave out."},
+	{Name: "groups.exclude", Aliases: []string{"groups.blacklist"}, Type: connect.List,
+		Default: "console-consumer-.*,connect-.*,__.*", Doc: "Patterns of the groups to leave out."},
 	{Name: "checkpoints.topic.replication.factor", Type: connect.Short, Default: "-1",
 		Doc: "Replication factor of the checkpoint topic."},
 },
@@ -67,6 +75,27 @@ var checkpointSettings = slices.Concat([]connect.Setting{
 	scheduleSettings("emit.checkpoints", "true", "write translated offsets to the checkpoint topic"),
 	scheduleSettings("sync.group.offsets", "false", "commit translated offsets for inactive groups"),
 )
+
+var heartbeatSettings = []connect.Setting{
+	{Name: "emit.heartbeats.enabled", Type: connect.Boolean, Default: "true",
+		Doc: "Whether to write heartbeats."},
+	{Name: "emit.heartbeats.interval.seconds", Type: connect.Int, Default: "1",
+		Doc: "How often to write a heartbeat."},
+	{Name: "heartbeats.topic.replication.factor", Type: connect.Short, Default: "-1",
+		Doc: "Replication factor of the heartbeat topic."},
+}
+
+func consumerSettings(prefix string) []connect.Setting {
+	return []connect.Setting{
+		{Name: prefix + "isolation.level", Default: "read_committed",
+			Doc:         "Only committed records are copied.",
+			Unsupported: "aborted records cannot be copied; use read_committed"},
+		{Name: prefix + "auto.offset.reset", Default: "earliest", Values: []string{"earliest", "latest"},
+			Doc: "Where a topic without offsets starts, if it exists when the task starts."},
+		{Name: prefix + "fetch.max.bytes", Type: connect.Int, Default: "1048576",
+			Doc: "Size of a fetch from one broker. Raise it for a link with high latency."},
+	}
+}
 
 func scheduleSettings(name, enabled, action string) []connect.Setting {
 	return []connect.Setting{
@@ -85,8 +114,8 @@ type schedule struct {
 }
 
 func newSchedule(c connect.Config, name string) schedule {
-	return schedule{enabled: c.Bool(name + ".enabled"),
-		interval: time.Duration(c.Int(name+".interval.seconds")) * time.Second}
+	interval := time.Duration(c.Int(name+".interval.seconds")) * time.Second
+	return schedule{enabled: c.Bool(name+".enabled") && interval > 0, interval: interval}
 }
 
 // due reports whether to run the action now, and if so starts the next interval.
@@ -104,6 +133,9 @@ var topicCharacters = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 func validate(c connect.Config, settings []connect.Setting) error {
 	var problems []error
 	for _, s := range settings {
+		if s.Name == "replication.policy.class" && !s.Ignored {
+			problems = append(problems, checkNaming(c))
+		}
 		if message := checkSetting(c, s); message != "" {
 			problems = append(problems, &connect.SettingError{Name: s.Name, Message: message})
 		}
@@ -113,14 +145,20 @@ func validate(c connect.Config, settings []connect.Setting) error {
 
 // checkSetting returns an error message for an invalid setting, or "".
 func checkSetting(c connect.Config, s connect.Setting) string {
-	value, alias := c.String(s.Name), strings.HasSuffix(s.Name, ".alias")
-	switch {
-	case (alias || s.Name == "replication.policy.separator") && !topicCharacters.MatchString(value):
-		return "must consist of letters, digits, '.', '_' and '-'"
-	case alias && strings.Contains(value, c.String("replication.policy.separator")):
-		return "must not contain replication.policy.separator, or cycles cannot be detected"
-	case s.Name == "target.cluster.alias" && value == c.String("source.cluster.alias"):
-		return "must differ from source.cluster.alias"
+	switch value := c.String(s.Name); {
+	case s.Ignored:
+	case strings.HasSuffix(s.Name, ".alias") || s.Name == "replication.policy.separator":
+		if value != "" && !topicCharacters.MatchString(value) {
+			return "must consist of letters, digits, '.', '_' and '-', without quotes"
+		}
+	case s.Name == sourcePrefixes[0]+bootstrapServers:
+		if clientSetting(c, sourcePrefixes, bootstrapServers) == "" {
+			return "a value is required"
+		}
+	case strings.HasSuffix(s.Name, ".interval.seconds"):
+		if c.Int(s.Name) == 0 {
+			return "must be positive, or negative for never"
+		}
 	case s.Type == connect.List:
 		if _, err := compilePatterns(c.List(s.Name)); err != nil {
 			return "must be a list of regular expressions in RE2 syntax, which has no lookaround"
@@ -135,4 +173,29 @@ func checkSetting(c connect.Config, s connect.Setting) string {
 		return "must be positive"
 	}
 	return ""
+}
+
+// checkNaming verifies that cycles can be detected from the prefixes of topics.
+func checkNaming(c connect.Config) error {
+	if keepsNames(c) {
+		return nil
+	}
+	const source, target = "source.cluster.alias", "target.cluster.alias"
+	const separator = "replication.policy.separator"
+	for _, name := range []string{source, separator} {
+		if c.String(name) == "" {
+			return &connect.SettingError{Name: name,
+				Message: "must not be empty; to keep topic names, set replication.policy.class=" + policies[1]}
+		}
+	}
+	for _, name := range []string{source, target} {
+		if strings.Contains(c.String(name), c.String(separator)) {
+			return &connect.SettingError{Name: name,
+				Message: "must not contain " + separator + ", or cycles cannot be detected"}
+		}
+	}
+	if c.String(source) == c.String(target) {
+		return &connect.SettingError{Name: target, Message: "must differ from " + source}
+	}
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -43,7 +44,8 @@ func TestMain(m *testing.M) {
 }
 
 func workerConfig(broker string, logs io.Writer) worker.Config {
-	return worker.Config{Plugins: []connect.Plugin{mirror.Source(), mirror.Checkpoint()},
+	return worker.Config{
+		Plugins:       []connect.Plugin{mirror.Source(), mirror.Checkpoint(), mirror.Heartbeat()},
 		ClientOptions: []kgo.Opt{kgo.SeedBrokers(broker)},
 		Logger:        slog.New(slog.NewTextHandler(logs, &slog.HandlerOptions{Level: slog.LevelWarn}))}
 }
@@ -64,6 +66,7 @@ type site struct {
 	alias, broker string
 	client        *kgo.Client
 	admin         *kadm.Client
+	nodes         *nodetest.Cluster
 }
 
 func startSite(t *testing.T, alias string, options ...nodetest.Option) *site {
@@ -71,7 +74,10 @@ func startSite(t *testing.T, alias string, options ...nodetest.Option) *site {
 		nodetest.Setting("flush.policy", "background"),
 		nodetest.Setting("offsets.topic.num.partitions", "1"),
 		nodetest.Setting("transaction.state.log.num.partitions", "1"))
-	return siteAt(t, alias, nodetest.Start(t, options...).Addr(1))
+	nodes := nodetest.Start(t, options...)
+	s := siteAt(t, alias, nodes.Addr(1))
+	s.nodes = nodes
+	return s
 }
 
 func siteAt(t *testing.T, alias, broker string) *site {
@@ -204,6 +210,23 @@ func (s *site) groupsFrom(source *site, more ...string) []string {
 type connector struct {
 	stop    func()
 	failure atomic.Value
+	logged  sync.Map // log lines
+}
+
+func (c *connector) Write(line []byte) (int, error) {
+	c.logged.Store(string(line), true)
+	return len(line), nil
+}
+
+func (s *site) awaitLog(c *connector, pattern string) {
+	s.Helper()
+	want := regexp.MustCompile(pattern)
+	s.await("the log message "+pattern, func() (found bool) {
+		for line := range c.logged.Range {
+			found = found || want.MatchString(line.(string))
+		}
+		return found
+	})
 }
 
 func (s *site) run(settings []string) *connector {
@@ -211,7 +234,8 @@ func (s *site) run(settings []string) *connector {
 	var running sync.WaitGroup
 	c := &connector{stop: func() { cancel(); running.Wait() }}
 	running.Go(func() {
-		err := worker.RunConnector(ctx, workerConfig(s.broker, s.Output()), settingsOf(settings...),
+		config := workerConfig(s.broker, io.MultiWriter(c, s.Output()))
+		err := worker.RunConnector(ctx, config, settingsOf(settings...),
 			func(p worker.Progress) { c.failure.Store(p.Error) })
 		if err != nil {
 			s.Error(err)

@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/mirror/internal/cluster"
+	"odradek/connect/mirror/internal/route"
 	"odradek/internal/base/truncation"
 )
 
@@ -20,181 +22,257 @@ const (
 	batchRecordsMax = 1024
 	// fetchesMax bounds the fetch responses in flight or in memory.
 	fetchesMax = 8
+	// fetchBytesMax leaves room for a large batch in kgo's limit of 100 MiB for a response.
+	fetchBytesMax = 64 << 20
 	// fetchWait is the maximum wait of a fetch. It also bounds the delay before a new partition is
 	// fetched, because the current fetch must return first.
 	fetchWait = 500 * time.Millisecond
-	// originHeader is added to each copied record under identity naming. Its value is the source's
-	// cluster ID. To prevent cycles, a record is never copied to a cluster named in one of its origin
-	// headers.
-	originHeader = "__mirror.origin"
 )
+
+// errPositionLost restarts a partition at once, which finds the cause.
+var errPositionLost = fmt.Errorf("the offset is outside the log: %w", kerr.OffsetNotAvailable)
 
 var bytesSchema = &data.Schema{Type: data.TypeBytes, Optional: true}
 
 // source is a task of the Source connector.
 type source struct {
 	*link
-	partitions map[connect.TopicPartition]*partition
-	discovery  discovery
-	settings   topicSettings
-	progress   progress
-	origin     connect.Header
+	// consumer is a second client of the source, so that lookups do not wait behind its fetches.
+	consumer    *cluster.Cluster
+	partitions  map[connect.TopicPartition]*partition
+	discovery   discovery
+	settings    topicSettings
+	progress    progress
+	inbound     inboundMaps
+	origin      connect.Header
+	javaOffsets func() (nextOffsets, error) // valid during a refresh
+	// previous is the last run of the previous fetch, which the next may continue.
+	previous run
 
 	// The current batch. Its memory is reused by the next Poll.
 	batch   connect.Batch
 	headers []connect.Header
+	hops    []byte
 	spans   []span
 }
 
+// run holds the polled records of one partition.
+type run struct {
+	partition *partition
+	records   []*kgo.Record
+	// With identity naming, verdicts has an entry for each record, and target caches lookups.
+	verdicts []route.Verdict
+	target   *cluster.Log
+}
+
 func openSource(ctx context.Context, task *connect.Task) (connect.Source, error) {
-	s := &source{partitions: map[connect.TopicPartition]*partition{}}
-	for _, o := range task.Offsets {
-		if o.Partition["cluster"] != task.Config.String("source.cluster.alias") {
+	if !task.Config.Bool("enabled") {
+		return idle{}, nil
+	}
+	ctx, cancel := withAdminTimeout(ctx, task)
+	defer cancel()
+	l, err := openLink(ctx, task)
+	if err != nil {
+		return nil, err
+	}
+	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
+		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
+		origin: connect.Header{Key: route.OriginHeader, Value: []byte(l.source.ID)},
+		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
+			retryAt: time.Now(), failed: failedParts{}}}
+	if err = s.loadOffsets(); err == nil {
+		err = s.progress.open(ctx, l)
+	}
+	if err == nil {
+		// cannot fail: the setting is an Int
+		bytes, _ := strconv.Atoi(clientSetting(task.Config, consumerPrefixes, "fetch.max.bytes"))
+		fetchBytes := int32(min(bytes, fetchBytesMax))
+		s.consumer, err = dialConfigured(ctx, task, sourcePrefixes,
+			kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+			kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+			kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
+			kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait))
+	}
+	if err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return s, nil
+}
+
+func (s *source) loadOffsets() error {
+	known := map[string]bool{}
+	for _, o := range s.task.Offsets {
+		if o.Partition["cluster"] != s.names.sourceAlias {
 			continue
 		}
 		p, err := parseOffset(o)
 		if err != nil {
-			return nil, fmt.Errorf("stored offset of %v: %w", o.Partition, err)
+			return connect.Halt(fmt.Errorf("stored offset of %v: %w", o.Partition, err))
 		}
-		if owns(task, p.Topic, p.Partition) {
-			s.partitions[p.TopicPartition] = p
+		if id, _ := o.Offset["cluster_id"].(string); p.own && changed(id, s.source.ID) {
+			return connect.Halt(fmt.Errorf("the offsets belong to the source cluster %s, not to %s; "+
+				"correct source.cluster.bootstrap.servers, or to copy the new cluster from the start, %s",
+				id, s.source.ID, offsetsCommand(s.task, "reset", "")))
+		}
+		if p.Topic == heartbeatTopic && p.targetID == s.target.Topics[heartbeatTopic].ID.String() {
+			s.names.prefixHeartbeats = false // version 0.3 has started this mirror without a prefix
+		}
+		if owns(s.task, p.Topic, p.Partition) {
+			s.partitions[p.TopicPartition], known[p.Topic] = p, true
 		}
 	}
-	ctx, cancel := withAdminTimeout(ctx, task)
-	defer cancel()
-	fetchBytes := int32(task.Config.Int("source.consumer.fetch.max.bytes"))
-	var err error
-	s.link, err = openLink(ctx, task, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
-		kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait))
-	if err != nil {
-		return nil, err
+	if clientSetting(s.task.Config, consumerPrefixes, "auto.offset.reset") == "latest" {
+		s.addPartitions()
+		for _, p := range s.partitions {
+			p.skipsBacklog = !known[p.Topic]
+		}
 	}
-	s.origin = connect.Header{Key: originHeader, Value: []byte(s.source.id)}
-	s.discovery = discovery{schedule: newSchedule(task.Config, "refresh.topics"), retryAt: time.Now()}
-	s.settings = newTopicSettings(s.link)
-	if err := s.progress.open(ctx, s.link); err != nil {
-		return nil, errors.Join(err, s.link.Close())
-	}
-	return s, nil
+	return nil
 }
 
 // Poll implements connect.Source.
 func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 	clear(s.batch.Records)
 	clear(s.headers)
-	s.batch = connect.Batch{Records: s.batch.Records[:0], Position: s.position}
-	s.headers, s.spans = s.headers[:0], nil
+	s.batch = connect.Batch{Records: s.batch.Records[:0], Position: s.describeRecord, Part: s.part}
+	s.headers, s.hops, s.spans = s.headers[:0], s.hops[:0], nil
+	for p := range s.progress.overwritten {
+		if p.stopped == "" {
+			s.pause(p, targetLoss(p.offsets.Target.Next))
+		}
+	}
 	err := s.progress.write()
 	switch {
 	case err != nil:
 	case s.discovery.due():
 		err = s.refresh(ctx)
 	case s.settings.due():
-		err = s.settings.sync(ctx)
-	default:
+		err = s.settings.sync(ctx, s.replacedTopics)
+	}
+	// Fetch even after a refresh, which with a slow broker may always be due.
+	if err == nil && len(s.batch.Offsets) == 0 {
 		err = s.fetch(ctx)
 	}
 	if err != nil {
 		return connect.Batch{}, err
 	}
-	s.progress.enqueue(s.spans)
+	s.progress.enqueue(s.batch, s.spans)
 	return s.batch, nil
 }
 
 func (s *source) fetch(ctx context.Context) error {
-	wait, cancel := context.WithTimeout(ctx, pollTimeout)
-	defer cancel()
-	for _, fetch := range s.source.client.PollRecords(wait, batchRecordsMax) {
-		for _, topic := range fetch.Topics {
-			for _, fetched := range topic.Partitions {
-				p := s.partitions[connect.TopicPartition{Topic: topic.Topic, Partition: fetched.Partition}]
-				if p == nil {
-					if fetched.Err != nil && wait.Err() == nil {
-						return fmt.Errorf("fetch from the source cluster: %w", fetched.Err)
-					}
-					continue
-				}
-				if err := s.checkFetch(p, topic.TopicID, fetched); err != nil {
-					return err
-				}
-				s.copyRecords(p, fetched.Records)
-			}
+	connections := s.connections()
+	runs, err := s.pollRuns(ctx)
+	if err != nil {
+		return err
+	}
+	s.previous = run{}
+	for i, err := range cluster.Each(runs, func(r *run) error {
+		if err := s.recheck(ctx, r.partition, connections); err != nil || !s.names.identity {
+			return err
+		}
+		return s.classify(ctx, r)
+	}) {
+		if s.previous = *runs[i]; err != nil {
+			s.pause(runs[i].partition, err)
+		} else {
+			s.copyRecords(runs[i])
 		}
 	}
 	return ctx.Err()
 }
 
+// pollRuns returns at most one run for each partition.
+func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
+	wait, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	polled := map[*partition]*run{}
+	fetches := s.consumer.Client.PollRecords(wait, batchRecordsMax)
+	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
+		p := s.partitions[connect.TopicPartition{Topic: f.Topic, Partition: f.Partition}]
+		if p == nil || !p.consuming {
+			if f.Topic == "" && f.Err != nil && wait.Err() == nil {
+				err = fmt.Errorf("fetch from the source cluster: %w", f.Err)
+			}
+		} else if err := s.checkFetch(p, f.FetchPartition); err != nil {
+			s.pause(p, err)
+		} else if r := polled[p]; r != nil {
+			r.records = slices.Concat(r.records, f.Records)
+		} else if len(f.Records) > 0 {
+			polled[p] = &run{partition: p, records: f.Records}
+			if runs = append(runs, polled[p]); s.previous.partition == p {
+				polled[p].target = s.previous.target
+			}
+		}
+	})
+	return runs, err
+}
+
 // checkFetch verifies that a response continues the log that has been copied so far.
-func (s *source) checkFetch(p *partition, id kadm.TopicID, fetched kgo.FetchPartition) error {
+func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
 	if truncation.Harmless(fetched.Err, p.next) {
 		return nil
 	}
 	if loss, ok := errors.AsType[*kgo.ErrDataLoss](fetched.Err); ok {
-		return p.discontinuity("the source log was truncated to offset %d", loss.ResetTo)
+		return sourceTruncation(loss.ResetTo)
 	}
 	switch err := fetched.Err; {
 	case errors.Is(err, kerr.OffsetOutOfRange):
-		return p.discontinuity("the source log was truncated, or records were deleted before they " +
-			"were copied")
+		return errPositionLost
 	case kerr.IsRetriable(err): // the topic may have been deleted
 		s.discovery.retry()
 	case err != nil:
-		return fmt.Errorf("fetch %s from the source cluster: %w", p.TopicPartition, err)
+		return readError("source", err)
 	}
 	if p.fetched || len(fetched.Records) == 0 {
 		return nil
 	}
 	// Check the first fetch: the log may have changed since refresh checked it, and kgo silently
 	// clamps a start offset to the log's range.
-	p.fetched = true
+	p.fetched, p.checkedConnections = true, 0
 	first := fetched.Records[0].Offset
-	return errors.Join(p.checkIDs(id, p.mapID.Target),
-		p.checkRange(min(fetched.LogStartOffset, first), first))
+	if p.next > first || p.next < min(fetched.LogStartOffset, first) {
+		return errPositionLost
+	}
+	return nil
 }
 
-func (s *source) copyRecords(p *partition, records []*kgo.Record) {
-	if len(records) == 0 {
-		return
-	}
-	for _, r := range records {
-		if r.Attrs.IsControl() || s.names.identity && slices.ContainsFunc(r.Headers, s.originIsTarget) {
+func (s *source) copyRecords(polled *run) {
+	p, verdict := polled.partition, route.Copy
+	for i, r := range polled.records {
+		if polled.verdicts != nil {
+			verdict = polled.verdicts[i]
+		}
+		if r.Attrs.IsControl() || verdict == route.Echo {
 			continue
 		}
 		if n := len(s.spans); n == 0 || !s.spans[n-1].extend(p, r.Offset) {
 			s.spans = append(s.spans, span{partition: p, start: r.Offset, count: 1})
 		}
+		at := r.Timestamp
+		if r.Attrs.TimestampType() < 0 { // the oldest message format has no timestamps
+			at = time.UnixMilli(-1)
+		} else if at.IsZero() { // the year 1, which the worker would replace with the current time
+			at = at.Add(time.Nanosecond)
+		}
+		s.spans[len(s.spans)-1].millis = at.UnixMilli()
 		s.batch.Records = append(s.batch.Records, connect.Record{
-			Topic: p.targetTopic, Partition: p.Partition, HasPartition: true, Time: r.Timestamp,
-			Key: bytesValue(r.Key), Value: bytesValue(r.Value), Headers: s.copyHeaders(r.Headers),
+			Topic: p.targetTopic, Partition: p.Partition, HasPartition: true, Time: at,
+			Key: bytesValue(r.Key), Value: bytesValue(r.Value), Headers: s.copyHeaders(p, r, verdict),
 		})
 	}
-	last := records[len(records)-1]
+	last := polled.records[len(polled.records)-1]
 	p.next, p.epoch = last.Offset+1, last.LeaderEpoch
+	p.witness = sourceWitness{p.next, cluster.Checksum(last)}
 	s.storePosition(p, connect.NoOffset)
 }
 
 // storePosition adds a partition's position to the batch. targetMin is the target partition's end
 // offset if the partition is just starting, and NoOffset otherwise.
 func (s *source) storePosition(p *partition, targetMin int64) {
-	s.batch.Offsets = append(s.batch.Offsets, p.stored(s.names.sourceAlias))
-	s.spans = append(s.spans, span{partition: p, start: p.next, targetMin: targetMin})
-}
-
-func (s *source) originIsTarget(h kgo.RecordHeader) bool {
-	return h.Key == originHeader && string(h.Value) == s.target.id
-}
-
-func (s *source) copyHeaders(headers []kgo.RecordHeader) []connect.Header {
-	start := len(s.headers)
-	for _, h := range headers {
-		s.headers = append(s.headers, connect.Header(h))
-	}
-	if s.names.identity {
-		s.headers = append(s.headers, s.origin)
-	}
-	return slices.Clip(s.headers[start:])
+	s.batch.Offsets = append(s.batch.Offsets, p.stored(s.names.sourceAlias, s.source.ID))
+	s.spans = append(s.spans,
+		span{partition: p, start: p.next, targetMin: targetMin, witness: p.witness})
 }
 
 func bytesValue(b []byte) data.Value {
@@ -204,14 +282,27 @@ func bytesValue(b []byte) data.Value {
 	return data.Value{Schema: bytesSchema, Data: b}
 }
 
-func (s *source) position(record int) string {
+// locate returns the source of a record in the current batch, or nil.
+func (s *source) locate(record int) (_ *partition, offset int64) {
 	for _, span := range s.spans {
 		if record < span.count {
-			return fmt.Sprintf("%s offset %d", span.partition.TopicPartition, span.start+int64(record))
+			return span.partition, span.start + int64(record)
 		}
 		record -= span.count
 	}
+	return nil, 0
+}
+
+func (s *source) describeRecord(record int) string {
+	if p, offset := s.locate(record); p != nil {
+		return fmt.Sprintf("%s offset %d", p.TopicPartition, offset)
+	}
 	return ""
+}
+
+func (s *source) part(record int) string {
+	p, _ := s.locate(record)
+	return topicPart(p.Topic)
 }
 
 // Committed implements connect.CommitObserver.
@@ -221,4 +312,7 @@ func (s *source) Committed(_ context.Context, commit connect.Commit) error {
 }
 
 // Close implements connect.Source.
-func (s *source) Close() error { return errors.Join(s.progress.flush(), s.link.Close()) }
+func (s *source) Close() error {
+	s.consumer.Close()
+	return errors.Join(s.progress.flush(), s.link.Close())
+}

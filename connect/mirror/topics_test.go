@@ -1,13 +1,16 @@
 package mirror_test
 
 import (
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
 	"odradek/node/nodetest"
 )
 
@@ -108,30 +111,6 @@ func TestActiveActiveWithIdentityNaming(t *testing.T) {
 	}
 }
 
-func TestDiscontinuityFailsTheTask(t *testing.T) {
-	suite.LongOnly(t)
-	t.Parallel()
-	for want, change := range map[string]func(east, west *site){
-		"source topic was deleted and recreated": func(east, _ *site) { east.recreate("t") },
-		"target topic was recreated":             func(_, west *site) { west.recreate("east.t") },
-		"offsets 2 to 3 were deleted": func(east, _ *site) {
-			east.produce("t", 0, "c d e")
-			east.deleteRecords("t", 4)
-		},
-	} {
-		t.Run(want, func(t *testing.T) {
-			t.Parallel()
-			east, west := startSite(t, "east", nodetest.Topic("t", 1)), startSite(t, "west")
-			east.produce("t", 0, "a b")
-			first := west.run(west.topicsFrom(east))
-			west.expect("east.t", 0, "a b")
-			first.stop()
-			change(east, west)
-			west.awaitFailure(west.run(west.topicsFrom(east)), want)
-		})
-	}
-}
-
 func TestTopicRecreatedWhileMirrored(t *testing.T) {
 	t.Parallel()
 	east, west := startSite(t, "east", nodetest.Topic("t", 1)), startSite(t, "west")
@@ -154,4 +133,82 @@ func TestTopicsWithDifferentSizeLimits(t *testing.T) {
 	west.run(west.topicsFrom(east, "producer.override.max.request.size=3000000"))
 	west.expect("east.small", 0, small)
 	west.expect("east.large", 0, large)
+}
+
+func TestSelectionOfTopics(t *testing.T) {
+	t.Parallel()
+	const workers = "odradek-connect-configs"
+	east := startSite(t, "east", nodetest.Topic(workers, 2, "retention.ms=1"),
+		nodetest.Topic("connection-status", 1), nodetest.Topic("mm2-x.internal", 1))
+	west := startSite(t, "west", nodetest.Topic(workers, 1))
+	east.produce("connection-status", 0, "a")
+	east.run(east.linkTo(west, "MirrorHeartbeatConnector"))
+	running := west.run(west.topicsFrom(east, identity, "topics.exclude=scratch",
+		"topics=connection-status,mm2.*,scratch,typo,"+workers))
+	west.expect("connection-status", 0, "a")
+	for _, message := range []string{workers + ".*internal", "scratch.*exclude", "typo.*not exist"} {
+		west.awaitLog(running, "not copied.*"+message)
+	}
+	beat := west.awaitRecords("east.heartbeats", 0, 1)[0]
+	want := fmt.Sprintf("0004%x0004%x 0000%016x", "west", "east", beat.Timestamp.UnixMilli())
+	if got := fmt.Sprintf("%x %x", beat.Key, beat.Value); got != want {
+		t.Errorf("heartbeat %s, want %s", got, want)
+	}
+	topics, err := west.admin.ListTopics(west.ctx)
+	if err != nil || topics.Has("mm2-x.internal") || len(topics[workers].Partitions) != 1 ||
+		west.setting(workers, "retention.ms") == "1" {
+		t.Errorf("an internal topic was created or changed: %v %v", topics.Names(), err)
+	}
+}
+
+func TestEveryTimestampIsKept(t *testing.T) {
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1, "retention.ms=-1"),
+		nodetest.Setting("log.message.timestamp.after.max.ms", fmt.Sprint(int64(math.MaxInt64))))
+	west := startSite(t, "west", nodetest.Topic("east.t", 1),
+		nodetest.Setting("log.message.timestamp.type", "LogAppendTime"),
+		nodetest.Setting("log.message.timestamp.before.max.ms", "600000"))
+	want := []int64{-1, math.MaxInt64, 0, math.MinInt64, 1767225600e6, time.Time{}.UnixMilli(), 5}
+	var records []*kgo.Record
+	for _, millis := range want {
+		records = append(records, &kgo.Record{Topic: "t", Timestamp: time.UnixMilli(millis).Add(1)})
+	}
+	east.must(east.client.ProduceSync(east.ctx, records...).FirstErr())
+	west.run(west.topicsFrom(east, "producer.override.compression.type=zstd"))
+	for i, r := range west.awaitRecords("east.t", 0, len(want)) {
+		if r.Timestamp.UnixMilli() != want[i] {
+			t.Errorf("timestamp %d became %d", want[i], r.Timestamp.UnixMilli())
+		}
+	}
+}
+
+func TestStartWithoutOffsets(t *testing.T) {
+	t.Parallel()
+	const offsets = "mm2-offsets.east.internal"
+	east := startSite(t, "east", nodetest.Topic("java", 1), nodetest.Topic("t", 1),
+		nodetest.Setting("log.retention.bytes", "7000000"))
+	west := startSite(t, "west", nodetest.Topic("east.java", 1), nodetest.Topic(offsets, 2))
+	east.produce("java", 0, "a b c")
+	east.produce("t", 0, "backlog")
+	west.produce("east.java", 0, "a b")
+	for alias, value := range map[string]string{"east": `{"offset":1}`, "north": `{"offset":0}`} {
+		key := `["MirrorSourceConnector",{"cluster":"` + alias + `","partition":0,"topic":"java"}]`
+		west.must(west.client.ProduceSync(west.ctx,
+			&kgo.Record{Topic: offsets, Partition: 1, Key: []byte(key), Value: []byte(value)}).FirstErr())
+	}
+	member := west.newClient(kgo.ConsumerGroup("east-mm2"), kgo.GroupProtocol("connect"),
+		kgo.ConsumeTopics(offsets))
+	west.must(member.PollFetches(west.ctx).Err())
+	running := west.run(west.topicsFrom(east, "mirrormaker.group.id=east-mm2",
+		"consumer.auto.offset.reset=latest", "use.defaults.from=source"))
+	west.awaitLog(running, "a Java MirrorMaker is running")
+	member.LeaveGroup()
+	west.expect("east.java", 0, "a b c")
+	east.must(east.admin.UpdatePartitions(east.ctx, 2, "t"))
+	east.produce("t", 1, "added")
+	west.expect("east.t", 1, "added")
+	east.produce("t", 0, "new")
+	west.expect("east.t", 0, "new")
+	west.await("the source's default",
+		func() bool { return west.setting("east.t", "retention.bytes") == "7000000" })
 }

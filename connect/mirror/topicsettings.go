@@ -1,105 +1,112 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-)
 
-// timestampType is never copied: only CreateTime preserves the source's timestamps.
-const timestampType = "message.timestamp.type"
+	"odradek/connect/mirror/internal/cluster"
+)
 
 // topicSettings copies the settings that source topics override.
 type topicSettings struct {
 	*link
 	schedule
-	exclude patterns
+	exclude        patterns
+	sourceDefaults bool
 	// synced holds each source topic's overrides as of its last successful synchronization.
 	synced map[string]map[string]string
 }
 
 func newTopicSettings(l *link) topicSettings {
 	return topicSettings{link: l, schedule: newSchedule(l.task.Config, "sync.topic.configs"),
-		exclude: patternsOf(l.task.Config, "config.properties.exclude"),
-		synced:  map[string]map[string]string{}}
+		exclude:        patternsOf(l.task.Config, "config.properties.exclude"),
+		sourceDefaults: l.task.Config.String("use.defaults.from") == "source",
+		synced:         map[string]map[string]string{}}
 }
 
-func (t *topicSettings) overrides(described kadm.ResourceConfig) map[string]string {
+// copied returns those of the settings that are not excluded.
+func (t *topicSettings) copied(settings map[string]string) map[string]string {
 	values := map[string]string{}
-	for _, c := range described.Configs {
-		if c.Source == kmsg.ConfigSourceDynamicTopicConfig && c.Value != nil &&
-			c.Key != timestampType && !t.exclude.match(c.Key) {
-			values[c.Key] = *c.Value
+	for name, value := range settings {
+		if !strings.HasPrefix(name, timestampSettings) && !t.exclude.match(name) {
+			values[name] = value
 		}
 	}
 	return values
 }
 
-func (t *topicSettings) describe(
-	ctx context.Context, c *cluster, topic string,
-) (map[string]string, error) {
-	all, err := c.admin.DescribeTopicConfigs(ctx, topic)
-	described, missing := all.On(topic, nil)
-	if err = cmp.Or(err, missing, described.Err); err != nil {
-		return nil, fmt.Errorf("describe the settings of topic %s: %w", topic, err)
-	}
-	return t.overrides(described), nil
-}
-
 func (t *topicSettings) createTarget(ctx context.Context, topic kadm.TopicDetail) error {
-	overrides, err := t.describe(ctx, t.source, topic.Topic)
-	if err != nil {
-		return err
+	described := t.source.Describe(ctx, []string{topic.Topic})[topic.Topic]
+	if described.Err != nil {
+		return fmt.Errorf("describe the source topic's settings: %w; grant DescribeConfigs on it, or "+
+			"create topic %s in the target", described.Err, t.names.target(topic.Topic))
 	}
+	t.synced[topic.Topic] = t.copied(described.Overrides)
 	settings := map[string]*string{timestampType: new("CreateTime")}
-	for name, value := range overrides {
+	for name, value := range t.synced[topic.Topic] {
 		settings[name] = &value
 	}
-	t.synced[topic.Topic] = overrides
-	err = t.target.createTopic(ctx, t.names.target(topic.Topic), len(topic.Partitions),
-		t.task.Config.Int("replication.factor"), settings)
-	if errors.Is(err, kerr.InvalidConfig) {
-		return fmt.Errorf("%w; add the setting to config.properties.exclude", err)
+	if t.sourceDefaults {
+		t.next = time.Time{} // only the created topic shows which of the defaults differ
 	}
-	return err
+	switch err := t.target.CreateTopic(ctx, t.names.target(topic.Topic), len(topic.Partitions),
+		t.task.Config.Int("replication.factor"), settings); {
+	case errors.Is(err, kerr.InvalidConfig):
+		return fmt.Errorf("%w; append the setting to config.properties.exclude=%s", err,
+			t.task.Config.String("config.properties.exclude"))
+	case errors.Is(err, kerr.InvalidReplicationFactor):
+		return fmt.Errorf("%w; lower replication.factor", err)
+	case err != nil:
+		return fmt.Errorf("%w; correct that, or add %s to topics.exclude", err, topic.Topic)
+	}
+	return nil
 }
 
 // sync updates the mirrors of the topics whose settings have changed. A setting that cannot be
-// copied is logged and retried, and does not hold up records.
-func (t *topicSettings) sync(ctx context.Context) error {
+// copied is logged and retried, and does not hold up records. It skips the topics that replaced
+// returns: the retention of a recreated topic must not delete the copies of its predecessor.
+func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]error) error {
 	ctx, cancel := withAdminTimeout(ctx, t.task)
 	defer cancel()
-	sources, targets, err := t.listTopics(ctx)
-	if err != nil {
+	if err := t.listTopics(ctx); err != nil {
 		return err
 	}
+	sources, targets := t.source.Topics, t.target.Topics
 	maps.DeleteFunc(t.synced, func(name string, _ map[string]string) bool {
 		return !sources.Has(name)
 	})
 	var topics []string
+	stopped := replaced()
 	for name := range sources {
-		if t.names.selects(name) && owns(t.task, name, 0) && targets.Has(t.names.target(name)) {
+		if t.names.selects(name) && owns(t.task, name, 0) && targets.Has(t.names.target(name)) &&
+			stopped[name] == nil {
 			topics = append(topics, name)
 		}
 	}
 	// If a topic may be mirrored in both directions and its settings differ, it is unknown which side
 	// is newer. In that case, copy settings only after this task has seen them change in the source.
 	bidirectional := t.names.identity && sources.Has(mapTopic)
-	all, failures := t.source.admin.DescribeTopicConfigs(ctx, topics...)
-	for _, described := range all {
-		wanted, err := t.overrides(described), described.Err
-		previous, known := t.synced[described.Name]
-		if err == nil && (known && !maps.Equal(previous, wanted) || !known && !bidirectional) {
-			err = t.alterTarget(ctx, t.names.target(described.Name), wanted)
+	var failures error
+	for name, described := range t.source.Describe(ctx, topics) {
+		wanted, err := t.copied(described.Overrides), described.Err
+		if t.sourceDefaults {
+			wanted = t.copied(described.All)
 		}
-		if failures = errors.Join(failures, err); err == nil {
-			t.synced[described.Name] = wanted
+		previous, known := t.synced[name]
+		if err == nil && (known && !maps.Equal(previous, wanted) || !known && !bidirectional) {
+			err = t.alterTarget(ctx, t.names.target(name), wanted, described)
+		}
+		if err != nil {
+			failures = errors.Join(failures, fmt.Errorf("topic %s: %w", name, err))
+		} else {
+			t.synced[name] = wanted
 		}
 	}
 	if failures != nil && !errors.Is(ctx.Err(), context.Canceled) {
@@ -110,24 +117,24 @@ func (t *topicSettings) sync(ctx context.Context) error {
 }
 
 func (t *topicSettings) alterTarget(
-	ctx context.Context, topic string, wanted map[string]string,
+	ctx context.Context, topic string, wanted map[string]string, source cluster.Settings,
 ) error {
-	current, err := t.describe(ctx, t.target, topic)
-	if err != nil || maps.Equal(current, wanted) {
-		return err
+	current := t.target.Describe(ctx, []string{topic})[topic]
+	if current.Err != nil {
+		return current.Err
 	}
 	var changes []kadm.AlterConfig
 	for name, value := range wanted {
-		changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: name, Value: &value})
-		delete(current, name)
+		_, overridden := source.Overrides[name]
+		effective, known := current.All[name]
+		if known && effective != value || overridden && current.Overrides[name] != value {
+			changes = append(changes, kadm.AlterConfig{Op: kadm.SetConfig, Name: name, Value: &value})
+		}
 	}
-	for name := range current {
-		changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name})
+	for name := range t.copied(current.Overrides) {
+		if _, kept := wanted[name]; !kept {
+			changes = append(changes, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name})
+		}
 	}
-	all, err := t.target.admin.AlterTopicConfigs(ctx, changes, topic)
-	altered, missing := all.On(topic, nil)
-	if err = cmp.Or(err, missing, altered.Err); err != nil {
-		return fmt.Errorf("alter topic %s: %w %s", topic, err, altered.ErrMessage)
-	}
-	return nil
+	return t.target.Alter(ctx, topic, changes)
 }

@@ -3,10 +3,13 @@ package mirror
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
+	"odradek/connect/mirror/internal/cluster"
 )
 
 // checkpoint is a group's position in a target partition.
@@ -22,50 +25,96 @@ type translator struct {
 	// forward is read from the target. With identity naming, reverse is read from the source, and
 	// has the maps of a mirror in the opposite direction.
 	forward, reverse mapReader
-	sources, targets kadm.TopicDetails
-	targetStarts     kadm.ListedOffsets
+	mirrors          map[connect.TopicPartition]*mirrored
 }
 
-// refresh reads the current topics and offset maps.
-func (t *translator) refresh(ctx context.Context) (err error) {
-	if t.sources, t.targets, err = t.listTopics(ctx); err != nil {
+// mirrored is a source partition that has an offset map.
+type mirrored struct {
+	connect.TopicPartition
+	id          mapID
+	targetStart int64
+	// err is the reason why offsets cannot be translated.
+	err error
+	// The latest check of the map's witnesses.
+	checkedConnections int64
+	checked            witnesses
+}
+
+// refresh reads the current topics and offset maps, and checks the maps against the logs.
+func (t *translator) refresh(ctx context.Context) error {
+	if err := t.listTopics(ctx); err != nil {
 		return err
 	}
-	if err := t.forward.catchUp(ctx, t.target, t.targets); err != nil {
+	if err := t.forward.catchUp(ctx, t.target); err != nil {
 		return err
 	}
 	if t.names.identity {
-		if err := t.reverse.catchUp(ctx, t.source, t.sources); err != nil {
+		if err := t.reverse.catchUp(ctx, t.source); err != nil {
 			return err
 		}
 	}
-	var mirrors []string
-	for name := range t.sources {
-		if t.names.selects(name) && t.targets.Has(t.names.target(name)) {
-			mirrors = append(mirrors, t.names.target(name))
+	previous := t.mirrors
+	t.mirrors = map[connect.TopicPartition]*mirrored{}
+	var all []*mirrored
+	for name, topic := range t.source.Topics {
+		if !t.names.selects(name) {
+			continue
+		}
+		for index := range topic.Partitions {
+			m := &mirrored{TopicPartition: connect.TopicPartition{Topic: name, Partition: index},
+				id: mapID{topic.ID, t.target.Topics[t.names.target(name)].ID, index}}
+			if known := previous[m.TopicPartition]; known != nil && known.id == m.id {
+				m = known
+			}
+			if t.forward.maps[m.id] != nil {
+				t.mirrors[m.TopicPartition], all = m, append(all, m)
+			}
 		}
 	}
-	if t.targetStarts = nil; len(mirrors) > 0 {
-		t.targetStarts, err = t.target.admin.ListStartOffsets(ctx, mirrors...)
+	for i, err := range cluster.Each(all, func(m *mirrored) error { return t.check(ctx, m) }) {
+		all[i].err = err
 	}
-	if partial, ok := errors.AsType[*kadm.ShardErrors](err); ok && !partial.AllFailed {
-		return nil // offline partitions are translated in a later round
+	return nil
+}
+
+// check verifies that a map still describes both logs.
+func (t *translator) check(ctx context.Context, m *mirrored) error {
+	offsets := t.forward.maps[m.id]
+	if _, diverged := errors.AsType[divergence](m.err); diverged && m.checked == offsets.witnesses &&
+		m.checked != (witnesses{}) {
+		return m.err
+	}
+	source, target := t.logs(m.TopicPartition)
+	start, end, err := target.Bounds(ctx)
+	if m.targetStart = start; err != nil {
+		return readError("target", err)
+	}
+	last, _ := offsets.Last()
+	connections := t.source.Connections() + t.target.Connections()
+	if m.err == nil && m.checkedConnections == connections && last.TargetEnd <= end {
+		return nil
+	}
+	m.checkedConnections, m.checked = connections, offsets.witnesses
+	if err = offsets.checkTarget(ctx, target, end); err == nil {
+		err = offsets.Source.check(ctx, source)
+	}
+	if _, diverged := errors.AsType[divergence](err); diverged {
+		return fmt.Errorf("cannot translate offsets: %w; follow the MirrorSourceConnector's error", err)
+	} else if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return nil // this connector does not require Read on the source's topics
 	}
 	return err
 }
 
 // translate converts a group's source offset to a checkpoint. It returns false if the partition is
-// not mirrored.
+// not mirrored, or its map is not valid.
 func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
-	source, exists := t.sources[o.Topic]
-	target := t.targets[t.names.target(o.Topic)]
-	forward := t.forward.maps[mapID{source.ID, target.ID, o.Partition}]
-	start, listed := listedOffset(t.targetStarts, target.Topic, o.Partition)
-	if !exists || !listed || forward == nil || o.At < 0 {
+	m := t.mirrors[connect.TopicPartition{Topic: o.Topic, Partition: o.Partition}]
+	if m == nil || m.err != nil || o.At < 0 {
 		return checkpoint{}, false
 	}
-	offset := forward.Downstream(o.At)
-	if reverse := t.reverse.maps[mapID{target.ID, source.ID, o.Partition}]; reverse != nil {
+	offset := t.forward.maps[m.id].Downstream(o.At)
+	if reverse := t.reverse.maps[m.id.opposite()]; reverse != nil {
 		// The target also has records that were produced there and mirrored to the source. The two logs
 		// interleave the records differently, so use the earlier of the two translations to skip no
 		// unread record.
@@ -73,6 +122,6 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 	}
 	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
 	// default to the end of the log.
-	return checkpoint{connect.TopicPartition{Topic: target.Topic, Partition: o.Partition},
-		o.At, max(offset, start), o.Metadata}, true
+	return checkpoint{connect.TopicPartition{Topic: t.names.target(o.Topic), Partition: o.Partition},
+		o.At, max(offset, m.targetStart), o.Metadata}, true
 }

@@ -20,5 +20,6 @@ func builtinPlugins() []connect.Plugin {
 		s3.Sink(),
 		mirror.Source(),
 		mirror.Checkpoint(),
+		mirror.Heartbeat(),
 	}
 }

@@ -85,6 +85,14 @@ func (m *Map) mergeCheapest() {
 	m.mark(b.Start)
 }
 
+// Clear removes all segments.
+func (m *Map) Clear() {
+	for _, s := range m.segments {
+		m.mark(s.Start)
+	}
+	m.segments = nil
+}
+
 func (m *Map) mark(start int64) {
 	if at, found := slices.BinarySearch(m.changed, start); !found {
 		m.changed = slices.Insert(m.changed, at, start)

@@ -1,0 +1,128 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect"
+	"odradek/connect/mirror/internal/cluster"
+)
+
+// offsetsCommand explains how to run a subcommand of `odradek connect offsets`.
+func offsetsCommand(task *connect.Task, verb, arguments string) string {
+	return fmt.Sprintf("stop the connector and run `odradek connect offsets %s %s%s` (add --run if "+
+		"it uses `connect run`)", verb, task.Connector, arguments)
+}
+
+// divergence means that a log no longer has records that were read from it or written to it. The
+// evidence can disappear as the log grows and expires, so it is stored with the offset.
+type divergence string
+
+func (d divergence) Error() string { return string(d) }
+
+// sourceWitness identifies the history of a source log by the record before the offset Next. A
+// restored log keeps its topic ID and reuses leader epochs, so those cannot. The zero value matches
+// every log.
+type sourceWitness struct {
+	Next     int64
+	Checksum uint32
+}
+
+func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
+	if w.Next == 0 {
+		return nil
+	}
+	r, err := log.Lookup(ctx, w.Next-1)
+	if errors.Is(err, cluster.ErrPastEnd) || r != nil && cluster.Checksum(r) != w.Checksum {
+		return divergence(fmt.Sprintf("the source log was truncated or restored, and no longer has "+
+			"the record that was read at offset %d", w.Next-1))
+	}
+	return readError("source", err)
+}
+
+// targetWitness is the same for a target log. It uses the timestamp, which transforms keep.
+type targetWitness struct{ Next, Millis int64 }
+
+func (w targetWitness) check(ctx context.Context, log *cluster.Log) error {
+	if w.Next == 0 {
+		return nil
+	}
+	r, err := lookupTarget(ctx, log, w.Next-1)
+	if errors.Is(err, cluster.ErrPastEnd) || r != nil && (!r.Attrs.IsTransactional() ||
+		r.Attrs.TimestampType() == 0 && r.Timestamp.UnixMilli() != w.Millis) {
+		return targetLoss(w.Next)
+	}
+	return readError("target", err)
+}
+
+// lookupTarget is Lookup. Without the permission to read, it checks only the length of the log.
+func lookupTarget(ctx context.Context, log *cluster.Log, offset int64) (*kgo.Record, error) {
+	r, err := log.Lookup(ctx, offset)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return nil, log.AssumeRemoved(ctx, offset)
+	}
+	return r, err
+}
+
+func targetLoss(next int64) divergence {
+	return divergence(fmt.Sprintf("the target log was truncated or restored, and no longer has the "+
+		"copy at its offset %d (reset the consumer groups that are past the loss)", next-1))
+}
+
+func sourceTruncation(end int64) divergence {
+	return divergence(fmt.Sprintf("the source log was truncated to offset %d", end))
+}
+
+func readError(side string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("read the %s partition: %w; check its leader and ACLs", side, err)
+}
+
+// discontinuity returns the error for a partition that needs an operator.
+func (s *source) discontinuity(p *partition, cause, choice string) error {
+	return connect.Halt(fmt.Errorf("cannot continue %s at offset %d: %s; add the topic to "+
+		`topics.exclude, or %s with {"offsets":[{"partition":{"cluster":%q,"topic":%q,"partition":%d},`+
+		`"offset":%s`, p.TopicPartition, p.next, cause, offsetsCommand(s.task, "alter", " FILE"),
+		s.names.sourceAlias, p.Topic, p.Partition, choice))
+}
+
+// The endings of a discontinuity's message.
+const (
+	fromEarliest = `{"offset":-1}}]} to copy from the earliest record`
+	fromChosen   = `{"offset":N}}]} to copy the source records after offset N; -1 copies all again`
+)
+
+// idText returns "" for the zero ID, which brokers before Kafka 2.8 report.
+func idText(id kadm.TopicID) string {
+	if id == (kadm.TopicID{}) {
+		return ""
+	}
+	return id.String()
+}
+
+func changed(stored, current string) bool {
+	return stored != "" && current != "" && stored != current
+}
+
+// checkIDs returns an error if a partition's offset belongs to other topics.
+func (s *source) checkIDs(p *partition) error {
+	var cause string
+	switch source, target := s.logs(p.TopicPartition); {
+	case changed(p.sourceID, idText(source.ID)):
+		cause = "the source topic was deleted and recreated"
+	case changed(p.targetID, idText(target.ID)):
+		cause = "the target topic was recreated, or its name has changed"
+	case p.targetID != "" && !s.target.Topics.Has(target.Topic):
+		cause = "the target topic " + target.Topic + " was deleted, or is not authorized"
+	default:
+		return nil
+	}
+	return s.discontinuity(p, cause, fromEarliest+"; do so for each partition of the topic")
+}

@@ -1,0 +1,93 @@
+package mirror_test
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/suite"
+	"odradek/node/nodetest"
+)
+
+// republish writes a record again in a transaction, as a stream processor may.
+func (s *site) republish(topic string, r *kgo.Record) {
+	producer := s.newClient(kgo.TransactionalID("application"))
+	s.must(producer.BeginTransaction())
+	s.must(producer.ProduceSync(s.ctx, &kgo.Record{Topic: topic, Value: r.Value, Headers: r.Headers,
+		Timestamp: r.Timestamp}).FirstErr())
+	s.must(producer.EndTransaction(s.ctx, kgo.TryCommit))
+}
+
+func TestDerivedRecordsGoAroundARingOnce(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	a := startSite(t, "a", nodetest.Topic("t", 1), nodetest.Topic("u", 1))
+	b, c := startSite(t, "b"), startSite(t, "c")
+	b.run(b.topicsFrom(a, identity))
+	c.run(c.topicsFrom(b, identity))
+	closing := a.run(a.topicsFrom(c, identity))
+	a.produce("t", 0, "order")
+	order := c.expect("t", 0, "order")[0]
+	c.produce("t", 0, "1")
+	a.expect("t", 0, "order 1")
+	closing.stop()
+	c.republish("t", order)
+	c.republish("u", order)
+	a.run(a.topicsFrom(c, identity))
+	b.expect("u", 0, "order")
+	b.expect("t", 0, "order 1 order")
+	b.produce("t", 0, "2") // any echo would arrive before it
+	c.expect("t", 0, "order 1 order 2")
+	a.expect("t", 0, "order 1 order 2")
+}
+
+func TestFailback(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("restored", 1), nodetest.Topic("recreated", 1),
+		nodetest.Topic("purged", 1))
+	west := startSite(t, "west")
+	east.produce("restored", 0, "a")
+	east.produce("purged", 0, "a b")
+	restore := east.backUp()
+	east.produce("restored", 0, "b c")
+	east.produce("recreated", 0, "a")
+	forward := west.run(west.topicsFrom(east, identity))
+	west.expect("restored", 0, "a b c")
+	west.expect("recreated", 0, "a")
+	west.expect("purged", 0, "a b")
+	forward.stop()
+	west.produce("restored", 0, "d")
+
+	restore()
+	east.produce("restored", 0, "new")
+	east.recreate("recreated")
+	east.deleteRecords("purged", 2)
+	east.run(east.topicsFrom(west, identity))
+	east.expect("restored", 0, "a new b c d")
+	east.expect("recreated", 0, "v w x y z a")
+	east.expect("purged", 0, "a b")
+}
+
+// With a routing transform, a mirror writes the same headers as version 0.3.
+func TestCopiesWithOnlyAnOrigin(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1), nodetest.Topic("u", 1))
+	west := startSite(t, "west", nodetest.Topic("u", 1))
+	east.produce("t", 0, "order")
+	east.produce("u", 0, "local")
+	west.run(west.topicsFrom(east, identity, "topics=t", "transforms=r", "transforms.r.regex=none",
+		"transforms.r.type=RegexRouter", "transforms.r.replacement=none"))
+	order := west.expect("t", 0, "order")[0]
+	if len(order.Headers) != 1 {
+		t.Fatalf("headers: %s", order.Headers)
+	}
+	west.republish("u", order)
+	west.produce("t", 0, "w")
+	east.run(east.topicsFrom(west, identity))
+	east.expect("u", 0, "local order")
+	east.expect("t", 0, "order w")
+	east.produce("t", 0, "e")
+	west.expect("t", 0, "order w e")
+}

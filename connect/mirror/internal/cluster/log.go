@@ -1,0 +1,201 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"sort"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
+)
+
+const (
+	scanBytes   = 1 << 20
+	lookupBytes = 16 << 10
+	// throttlesMax bounds the attempts of a fetch, whose quota the mirror's consumer may have used up.
+	throttlesMax = 5
+	// The special timestamps of ListOffsets.
+	earliest, latest = -2, -1
+)
+
+// ErrPastEnd means that a log ends before the requested offset.
+var ErrPastEnd = errors.New("the offset is past the end of the log")
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Checksum covers a record's timestamp, key and value. It is part of stored formats.
+func Checksum(r *kgo.Record) uint32 {
+	sum := crc32.Update(uint32(r.Timestamp.UnixMilli()), castagnoli, r.Key)
+	return crc32.Update(sum, castagnoli, r.Value)
+}
+
+// Log reads a partition from the leader that the latest Refresh found. It does not retry.
+type Log struct {
+	Topic     string
+	ID        kadm.TopicID
+	Partition int32
+
+	cluster *Cluster
+	// window holds the records in [from, to), from the latest Lookup.
+	window   []*kgo.Record
+	from, to int64
+}
+
+// Log returns a partition of one of the Topics.
+func (c *Cluster) Log(topic string, partition int32) *Log {
+	return &Log{Topic: topic, ID: c.Topics[topic].ID, Partition: partition, cluster: c}
+}
+
+// Start returns the log start offset.
+func (l *Log) Start(ctx context.Context) (int64, error) { return l.listOffset(ctx, earliest) }
+
+// End returns the high watermark.
+func (l *Log) End(ctx context.Context) (int64, error) { return l.listOffset(ctx, latest) }
+
+// Bounds returns Start and End.
+func (l *Log) Bounds(ctx context.Context) (start, end int64, err error) {
+	if start, err = l.Start(ctx); err == nil {
+		end, err = l.End(ctx)
+	}
+	return start, end, err
+}
+
+// Lookup returns the record or transaction marker at an offset, even if it was aborted. It returns
+// nil if retention or compaction has removed it. Lookups in ascending order share fetches.
+func (l *Log) Lookup(ctx context.Context, offset int64) (*kgo.Record, error) {
+	if offset < l.from || offset >= l.to {
+		if err := l.moveWindow(ctx, offset); err != nil {
+			return nil, err
+		}
+	}
+	i, found := sort.Find(len(l.window),
+		func(i int) int { return cmp.Compare(offset, l.window[i].Offset) })
+	if !found {
+		return nil, nil
+	}
+	return l.window[i], nil
+}
+
+// AssumeRemoved makes Lookup return nil for all of the present log, without fetching. It returns
+// ErrPastEnd if that does not include offset.
+func (l *Log) AssumeRemoved(ctx context.Context, offset int64) error {
+	end, err := l.End(ctx)
+	if l.window, l.from, l.to = nil, 0, end; err == nil && offset >= end {
+		return ErrPastEnd
+	}
+	return err
+}
+
+func (l *Log) moveWindow(ctx context.Context, offset int64) error {
+	fetched, next, err := l.fetch(ctx, offset, lookupBytes, false)
+	if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
+		return err
+	}
+	if next <= offset {
+		// A new leader's high watermark can lag. Unlike Fetch, ListOffsets then returns an error.
+		start, end, err := l.Bounds(ctx)
+		switch {
+		case err != nil:
+			return err
+		case offset >= end:
+			return ErrPastEnd
+		case offset >= max(start, fetched.HighWatermark): // the log has grown since the fetch
+			return kerr.OffsetNotAvailable
+		}
+		next = max(start, offset+1)
+	}
+	l.window, l.from, l.to = fetched.Records, offset, next
+	return nil
+}
+
+// Scan visits the committed records from an offset to the end of the log. It fails with a
+// retriable error if it reaches an open transaction.
+func (l *Log) Scan(ctx context.Context, from int64, visit func(*kgo.Record)) error {
+	start, end, err := l.Bounds(ctx)
+	if err != nil {
+		return err
+	}
+	for from = max(from, start); from < end; {
+		fetched, next, err := l.fetch(ctx, from, scanBytes, true)
+		if err != nil {
+			return err
+		} else if next <= from {
+			return fmt.Errorf("an open transaction at offset %d: %w", from, kerr.UnstableOffsetCommit)
+		}
+		fetched.EachRecord(visit)
+		from = next
+	}
+	return nil
+}
+
+func (l *Log) fetch(
+	ctx context.Context, offset int64, bytes int32, committed bool,
+) (_ kgo.FetchPartition, next int64, _ error) {
+	request, wanted := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = l.Partition, offset, bytes
+	request.ReplicaID, request.SessionEpoch, request.MaxBytes = -1, -1, math.MaxInt32
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.Topic, TopicID: l.ID,
+		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
+	options := kgo.ProcessFetchPartitionOpts{Offset: offset, KeepControlRecords: !committed}
+	if committed {
+		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+	}
+	for range throttlesMax {
+		received, err := l.request(ctx, request)
+		if err != nil {
+			return kgo.FetchPartition{}, 0, err
+		}
+		response := received.(*kmsg.FetchResponse)
+		if topics := response.Topics; len(topics) == 1 && len(topics[0].Partitions) == 1 {
+			fetched, next := kgo.ProcessFetchPartition(options, &topics[0].Partitions[0],
+				l.cluster.Client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil)
+			return fetched, next, fetched.Err
+		} else if response.ErrorCode != 0 {
+			return kgo.FetchPartition{}, 0, kerr.ErrorForCode(response.ErrorCode)
+		}
+		wait.Sleep(ctx, time.Duration(response.ThrottleMillis)*time.Millisecond)
+	}
+	return kgo.FetchPartition{}, 0, kerr.ThrottlingQuotaExceeded
+}
+
+func (l *Log) listOffset(ctx context.Context, timestamp int64) (int64, error) {
+	request, wanted := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
+	wanted.Partition, wanted.Timestamp = l.Partition, timestamp
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.Topic,
+		Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}}}
+	response, err := l.request(ctx, request)
+	if err != nil {
+		return 0, err
+	}
+	for _, topic := range response.(*kmsg.ListOffsetsResponse).Topics {
+		for _, listed := range topic.Partitions {
+			if listed.ErrorCode != 0 || listed.Offset >= 0 {
+				return listed.Offset, kerr.ErrorForCode(listed.ErrorCode)
+			}
+		}
+	}
+	return 0, kerr.OffsetNotAvailable
+}
+
+func (l *Log) request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+	partition, exists := l.cluster.Topics[l.Topic].Partitions[l.Partition]
+	if !exists {
+		return nil, kerr.UnknownTopicOrPartition
+	} else if partition.Leader < 0 {
+		return nil, kerr.LeaderNotAvailable
+	}
+	response, err := l.cluster.request(ctx, partition.Leader, request)
+	if err != nil {
+		return nil, fmt.Errorf("broker %d: %w: %w", partition.Leader, err, kerr.NetworkException)
+	}
+	return response, nil
+}

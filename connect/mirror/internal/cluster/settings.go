@@ -1,0 +1,66 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Settings are the settings of a topic. Overrides are those that are not the broker's defaults.
+type Settings struct {
+	All, Overrides map[string]string
+	Err            error
+}
+
+// Describe returns the named settings of each topic, or all if there are no names.
+func (c *Cluster) Describe(
+	ctx context.Context, topics []string, names ...string,
+) map[string]Settings {
+	if len(topics) == 0 {
+		return nil
+	}
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	for _, topic := range topics {
+		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: names})
+	}
+	response, err := request.RequestWith(ctx, c.Client)
+	described := map[string]Settings{}
+	for _, topic := range topics {
+		described[topic] = Settings{Err: cmp.Or[error](err, kerr.UnknownTopicOrPartition)}
+	}
+	if err != nil {
+		return described
+	}
+	for _, topic := range response.Resources {
+		s := Settings{map[string]string{}, map[string]string{}, kerr.ErrorForCode(topic.ErrorCode)}
+		for _, setting := range topic.Configs {
+			if setting.Value == nil {
+				continue
+			}
+			s.All[setting.Name] = *setting.Value
+			if setting.Source == kmsg.ConfigSourceDynamicTopicConfig {
+				s.Overrides[setting.Name] = *setting.Value
+			}
+		}
+		described[topic.ResourceName] = s
+	}
+	return described
+}
+
+// Alter changes settings of a topic.
+func (c *Cluster) Alter(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
+	if len(changes) == 0 {
+		return nil
+	}
+	all, err := c.Admin.AlterTopicConfigs(ctx, changes, topic)
+	altered, missing := all.On(topic, nil)
+	if err = cmp.Or(err, missing, altered.Err); err != nil {
+		return fmt.Errorf("alter topic %s: %w %s", topic, err, altered.ErrMessage)
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package route
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/mirror/internal/cluster"
+)
+
+// Verdict is what a mirror does with a record.
+type Verdict uint8
+
+// The verdicts.
+const (
+	Copy    Verdict = iota
+	Derived         // copy it without the route headers, which are another record's
+	Echo            // the target has had it
+)
+
+// Filter classifies the records of one source partition, in order.
+type Filter struct {
+	Stream
+	TargetCluster string
+	// Rerouted is set if a transform chooses the target topic. Every copy that has been in the target
+	// cluster is then an echo.
+	Rerouted bool
+	// RefillEnd is the source's end offset at a time when the target was empty. No earlier record is
+	// an echo.
+	RefillEnd int64
+	Seen      Seen
+}
+
+// Evidence answers a Filter's queries about the target partition.
+type Evidence struct {
+	// Lookup is cluster.Log.Lookup.
+	Lookup func(offset int64) (*kgo.Record, error)
+	// Feeds reports whether a mirror may have copied it to the source partition.
+	Feeds func() (bool, error)
+}
+
+// suspect is a copy that has been in the target partition.
+type suspect struct {
+	hop
+	verdict *Verdict
+}
+
+// Classify returns a verdict for each record. After an error, the Filter is unchanged.
+func (f *Filter) Classify(records []*kgo.Record, target Evidence) ([]Verdict, error) {
+	verdicts, seen := make([]Verdict, len(records)), slices.Clone(f.Seen)
+	var suspects []suspect
+	for i, r := range records {
+		switch p := f.pathOf(r.Headers); {
+		case p.origins == 0:
+		case !f.isCopy(r, &p, &seen):
+			verdicts[i] = Derived
+		case r.Offset < f.RefillEnd:
+		case p.departed:
+			suspects = append(slices.Grow(suspects, len(records)-i), suspect{p.departure, &verdicts[i]})
+		case p.bareOrigin == p.origins && !f.Rerouted:
+			if feeds, err := target.Feeds(); err != nil {
+				return nil, err
+			} else if feeds {
+				verdicts[i] = Echo
+			}
+		case p.bareOrigin > 0:
+			verdicts[i] = Echo
+		}
+	}
+	if err := target.findEchoes(suspects); err != nil {
+		return nil, err
+	}
+	f.Seen = seen
+	return verdicts, nil
+}
+
+// isCopy reports whether r was written by a mirror, and not by an application.
+func (f *Filter) isCopy(r *kgo.Record, p *path, seen *Seen) bool {
+	switch {
+	case !p.hasLast:
+		return r.Attrs.IsTransactional()
+	case p.last.To != f.From:
+		// Another tool may have carried it here, unchanged.
+		return p.departed && p.departure.checksum == cluster.Checksum(r)
+	}
+	return r.Attrs.IsTransactional() && seen.advance(mark{p.last.ID, p.last.offset})
+}
+
+// findEchoes marks the suspects whose originals the target still has, or has removed by retention
+// or compaction. It has lost the others in a restore or a truncation.
+func (e Evidence) findEchoes(suspects []suspect) error {
+	if len(suspects) == 0 {
+		return nil
+	}
+	// Logs lose their ends, so if the last original is there, so are the others of its stream.
+	last := suspects[len(suspects)-1]
+	original, err := e.Lookup(last.offset)
+	if err != nil && !errors.Is(err, cluster.ErrPastEnd) {
+		return err
+	}
+	intact, end := original != nil && last.describes(original), int64(math.MaxInt64)
+	for _, s := range suspects {
+		if intact && s.ID == last.ID && s.offset <= last.offset {
+			*s.verdict = Echo
+		} else if s.offset < end {
+			switch original, err := e.Lookup(s.offset); {
+			case errors.Is(err, cluster.ErrPastEnd):
+				end = s.offset
+			case err != nil:
+				return err
+			case original == nil || s.describes(original):
+				*s.verdict = Echo
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package route
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/mirror/internal/cluster"
+)
+
+func copyOf(r *kgo.Record, s Stream) *kgo.Record {
+	return &kgo.Record{Value: r.Value,
+		Attrs: kgo.NewRecordAttrs(kgo.RecordAttrsOpts{Transactional: true}),
+		Headers: []kgo.RecordHeader{{Key: OriginHeader, Value: []byte("east")},
+			{Key: HopHeader, Value: s.AppendHop(nil, r)}}}
+}
+
+func evidenceOf(log ...*kgo.Record) Evidence {
+	return Evidence{Feeds: func() (bool, error) { return true, nil },
+		Lookup: func(offset int64) (*kgo.Record, error) {
+			if offset >= int64(len(log)) {
+				return nil, cluster.ErrPastEnd
+			}
+			return log[offset], nil
+		}}
+}
+
+func TestClassify(t *testing.T) {
+	a, b := &kgo.Record{Value: []byte("a")}, &kgo.Record{Value: []byte("b"), Offset: 1}
+	first := Stream{From: 1, To: 2, ID: 1}
+	for name, c := range map[string]struct {
+		second *kgo.Record // it follows a copy of a
+		target Evidence
+		want   Verdict
+	}{
+		"next copy":           {copyOf(b, first), evidenceOf(a, b), Echo},
+		"expired":             {copyOf(b, first), evidenceOf(nil, nil), Echo},
+		"rewound mirror":      {copyOf(a, Stream{1, 2, 2}), evidenceOf(a), Echo},
+		"via another tool":    {copyOf(b, Stream{1, 3, 2}), evidenceOf(a, b), Echo},
+		"identical retry":     {copyOf(a, first), evidenceOf(a), Derived},
+		"not transactional":   {&kgo.Record{Headers: copyOf(b, first).Headers}, evidenceOf(a), Derived},
+		"other topic":         {copyOf(b, Stream{3, 4, 2}), evidenceOf(a, b), Derived},
+		"third cluster":       {copyOf(b, Stream{3, 2, 2}), evidenceOf(a, b), Copy},
+		"truncated":           {copyOf(b, first), evidenceOf(a), Copy},
+		"overwritten":         {copyOf(b, first), evidenceOf(a, a), Copy},
+		"equal failback copy": {copyOf(b, first), evidenceOf(a, copyOf(b, Stream{2, 1, 3})), Copy},
+	} {
+		f := Filter{Stream: Stream{From: 2, To: 1}, TargetCluster: "east"}
+		records := []*kgo.Record{copyOf(a, first), c.second}
+		offline := Evidence{
+			Lookup: func(int64) (*kgo.Record, error) { return nil, errors.New("offline") }}
+		if _, err := f.Classify(records, offline); err == nil {
+			t.Errorf("%s: classified without the target", name)
+		}
+		if got, err := f.Classify(records, c.target); !slices.Equal(got, []Verdict{Echo, c.want}) {
+			t.Errorf("%s: got %v %v, want an echo and %v", name, got, err, c.want)
+		}
+	}
+}
+
+func FuzzHeadersAndSeen(f *testing.F) {
+	f.Add(Stream{1, 2, 3}.AppendHop(nil, &kgo.Record{}), "3:7 ff:1")
+	f.Fuzz(func(t *testing.T, header []byte, seen string) {
+		r := copyOf(&kgo.Record{}, Stream{})
+		filter := Filter{Stream: Stream{2, 1, 1}, Seen: ParseSeen(seen)}
+		r.Headers[1].Value = header
+		_, err := filter.Classify([]*kgo.Record{r}, evidenceOf())
+		if err != nil || !slices.Equal(ParseSeen(filter.Seen.String()), filter.Seen) {
+			t.Errorf("%v: %v", filter.Seen, err)
+		}
+	})
+}

@@ -1,0 +1,112 @@
+package route
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/mirror/internal/cluster"
+)
+
+// A mirror appends both headers to a copy. Version 0.3 writes and reads only the first.
+const (
+	OriginHeader = "__mirror.origin" // the source's cluster ID
+	HopHeader    = "__mirror.hop"
+)
+
+const (
+	hopFixedBytes = 17
+	hopBytesMax   = hopFixedBytes + binary.MaxVarintLen64
+)
+
+// Tag identifies a partition. A recreated topic has new tags.
+type Tag uint32
+
+// TagOf returns the tag of a log. Brokers without topic IDs fall back on the names.
+func TagOf(clusterID string, l *cluster.Log) Tag {
+	identity := l.ID[:]
+	if l.ID == (kadm.TopicID{}) {
+		identity = fmt.Appendf(nil, "%s/%s", clusterID, l.Topic)
+	}
+	return Tag(crc32.ChecksumIEEE(identity) + uint32(l.Partition))
+}
+
+// Stream is a sequence of copies with increasing source offsets. A mirror chooses a new ID when its
+// offset is changed.
+type Stream struct {
+	From, To Tag
+	ID       uint32
+}
+
+// hop is the value of a HopHeader, in unpadded URL-safe base64:
+//
+//	From (32 bits) | To (32) | ID (32) | checksum (32) | headers (8) | offset (uvarint)
+type hop struct {
+	Stream
+	// The original's checksum, count of headers and offset.
+	checksum uint32
+	headers  uint8
+	offset   int64
+}
+
+// AppendHop appends the value of the HopHeader for a copy of r.
+func (s Stream) AppendHop(dst []byte, r *kgo.Record) []byte {
+	raw := make([]byte, 0, hopBytesMax)
+	for _, field := range [...]uint32{uint32(s.From), uint32(s.To), s.ID, cluster.Checksum(r)} {
+		raw = binary.BigEndian.AppendUint32(raw, field)
+	}
+	raw = binary.AppendUvarint(append(raw, uint8(len(r.Headers))), uint64(r.Offset))
+	return base64.RawURLEncoding.AppendEncode(dst, raw)
+}
+
+func parseHop(text []byte) (hop, bool) {
+	raw, err := base64.RawURLEncoding.AppendDecode(make([]byte, 0, hopBytesMax), text)
+	if err != nil || len(raw) <= hopFixedBytes {
+		return hop{}, false
+	}
+	field := func(i int) uint32 { return binary.BigEndian.Uint32(raw[4*i:]) }
+	offset, size := binary.Uvarint(raw[hopFixedBytes:])
+	h := hop{Stream{Tag(field(0)), Tag(field(1)), field(2)}, field(3), raw[16], int64(offset)}
+	return h, size > 0 && h.offset >= 0
+}
+
+// describes reports whether r is the original. The count of headers distinguishes it from an equal
+// record that a failback has written at the same offset.
+func (h hop) describes(r *kgo.Record) bool {
+	return uint8(len(r.Headers)) == h.headers && cluster.Checksum(r) == h.checksum
+}
+
+// path summarizes a record's headers.
+type path struct {
+	origins int
+	// last is the last hop, unless its mirror wrote only an origin.
+	last    hop
+	hasLast bool
+	// departure is the latest hop out of the target partition.
+	departure hop
+	departed  bool
+	// bareOrigin counts the origins up to the latest that names the target cluster and has no hop.
+	bareOrigin int
+}
+
+func (f *Filter) pathOf(headers []kgo.RecordHeader) (p path) {
+	for i, header := range headers {
+		if header.Key != OriginHeader {
+			continue
+		}
+		p.origins++
+		if p.hasLast = i+1 < len(headers) && headers[i+1].Key == HopHeader; p.hasLast {
+			p.last, p.hasLast = parseHop(headers[i+1].Value)
+		}
+		if p.hasLast && p.last.From == f.To && !f.Rerouted {
+			p.departure, p.departed = p.last, true
+		} else if (!p.hasLast || f.Rerouted) && string(header.Value) == f.TargetCluster {
+			p.bareOrigin = p.origins
+		}
+	}
+	return p
+}

@@ -1,0 +1,73 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/connect/mirror/internal/cluster"
+)
+
+// These topic settings are never copied, but chosen so that the target keeps every timestamp.
+const (
+	timestampSettings = "message.timestamp."
+	timestampType     = timestampSettings + "type"
+	timestampBefore   = timestampSettings + "before.max.ms"
+	timestampAfter    = timestampSettings + "after.max.ms"
+)
+
+// admitTimestamps makes the mirrors of topics accept and keep the source's timestamps. It returns
+// an error for each topic that must not be copied now.
+func (l *link) admitTimestamps(ctx context.Context, topics []string) map[string]error {
+	if !l.task.Config.Bool("preserve.timestamps") {
+		return nil
+	}
+	sources := l.source.Describe(ctx, topics, timestampAfter)
+	targets := l.target.Describe(ctx, l.names.targets(topics),
+		timestampType, timestampBefore, timestampAfter)
+	problems := map[string]error{}
+	for _, topic := range topics {
+		name := l.names.target(topic)
+		target := targets[name]
+		if target.Err != nil && !errors.Is(target.Err, kerr.TopicAuthorizationFailed) {
+			problems[topic] = fmt.Errorf("describe the settings of topic %s: %w", name, target.Err)
+			continue
+		}
+		changes := timestampChanges(sources[topic], target)
+		// A limit that cannot be raised needs no error here, because the broker rejects the record.
+		if len(changes) > 0 && l.target.Alter(ctx, name, changes) == nil {
+			problems[topic] = errTargetPending
+		} else if target.All[timestampType] == "LogAppendTime" {
+			problems[topic] = fmt.Errorf("the target topic %s would replace the timestamps; set its %s "+
+				"to CreateTime, or the connector's preserve.timestamps to false", name, timestampType)
+		}
+	}
+	return problems
+}
+
+func timestampChanges(source, target cluster.Settings) (changes []kadm.AlterConfig) {
+	if target.All[timestampType] == "LogAppendTime" && target.Overrides[timestampType] == "" {
+		changes = append(changes, kadm.AlterConfig{Name: timestampType, Value: new("CreateTime")})
+	}
+	unlimited := strconv.FormatInt(math.MaxInt64, 10)
+	raise := func(name, limit string) {
+		current, currentErr := strconv.ParseInt(target.All[name], 10, 64)
+		wanted, wantedErr := strconv.ParseInt(limit, 10, 64)
+		if currentErr == nil && wantedErr == nil && current < wanted {
+			changes = append(changes, kadm.AlterConfig{Name: name, Value: &limit})
+		}
+	}
+	if target.Overrides[timestampBefore] == "" { // a backlog is older than any limit of the source
+		raise(timestampBefore, unlimited)
+	}
+	if source.Err == nil {
+		raise(timestampAfter, cmp.Or(source.All[timestampAfter], unlimited))
+	}
+	return changes
+}
