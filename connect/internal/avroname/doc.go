@@ -1,2 +1,2 @@
-// Package avroname implements Debezium's modes for adjusting schema and field names to Avro's rules.
+// Package avroname implements Debezium's modes that adjust schema and field names to Avro's rules.
 package avroname

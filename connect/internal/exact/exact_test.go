@@ -11,7 +11,8 @@ import (
 
 func TestNoteAppliesOnlyToTheValueSent(t *testing.T) {
 	decimals := &data.Schema{Type: data.TypeArray, Value: &data.Schema{Type: data.TypeBytes,
-		Name: data.DecimalName, Optional: true, Parameters: []data.Parameter{{Name: "scale", Value: "2"}}}}
+		Name: data.DecimalName, Optional: true,
+		Parameters: []data.Parameter{{Name: "scale", Value: "2"}}}}
 	for _, c := range []struct {
 		sent          data.Value
 		same, changed any

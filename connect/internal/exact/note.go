@@ -59,7 +59,7 @@ func checksum(v data.Value, format data.JSONFormat) uint32 {
 type Notes []Note
 
 // Find returns the note with the text of the field at path, provided that the field's current value
-// v is the one that the source sent. v may be null, as for NaN. It is ignored for OldKey and NewKey.
+// v is the one that the source sent. v may be null, as for NaN. OldKey and NewKey ignore it.
 func (notes Notes) Find(v data.Value, path ...string) (Note, bool) {
 	for _, n := range notes {
 		if !n.Unchanged && slices.Equal(n.Path, path) && (path[0] == OldKey || path[0] == NewKey ||

@@ -42,6 +42,7 @@ func (w *writer) open(ctx context.Context) error {
 	sink, err := w.Spec.Plugin.OpenSink(ctx, &task)
 	if err == nil {
 		w.sink, w.pipeline = sink, w.Spec.New()
+		w.pipeline.Logger = w.Task.Logger
 		w.checkpointer, _ = sink.(connect.Checkpointer)
 	}
 	return err

@@ -85,6 +85,7 @@ func (p *poller) open(ctx context.Context) error {
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
 		p.source, p.pipeline = source, p.Spec.New()
+		p.pipeline.Logger = p.Task.Logger
 		p.observer, _ = source.(connect.CommitObserver)
 	}
 	return err
