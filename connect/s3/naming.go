@@ -146,7 +146,7 @@ func (n *naming) setPartitioner(c connect.Config) (err error) {
 			return invalid("partition.duration.ms", "must be positive for TimeBasedPartitioner")
 		}
 	}
-	if n.path, err = datepattern.Compile(strings.Trim(format, "/")); err != nil {
+	if n.path, err = datepattern.CompileJoda(strings.Trim(format, "/")); err != nil {
 		return invalid("path.format", err.Error())
 	}
 	if textField.MatchString(quotedText.ReplaceAllString(format, " ")) &&

@@ -36,7 +36,13 @@ type part struct {
 func (p part) numeric() bool { return p.width > 0 && p.layout == "" }
 
 // Compile parses a pattern.
-func Compile(text string) (Pattern, error) {
+func Compile(text string) (Pattern, error) { return compile(text, letters) }
+
+// CompileJoda parses a pattern for Format only. It also accepts Joda-Time's ISO week (w), its year
+// (x) and day (e), and the hours 1-24 (k) and 0-11 (K).
+func CompileJoda(text string) (Pattern, error) { return compile(text, letters+"wxekK") }
+
+func compile(text, letters string) (Pattern, error) {
 	var parts []part
 	quoted := false
 	for text != "" {
@@ -85,11 +91,24 @@ func (p Pattern) Format(t time.Time) string {
 
 func (p part) number(t time.Time) int {
 	switch p.letter {
-	case 'y':
-		if p.width == 2 {
-			return t.Year() % 100
+	case 'y', 'x':
+		year := t.Year()
+		if p.letter == 'x' {
+			year, _ = t.ISOWeek()
 		}
-		return t.Year()
+		if p.width == 2 {
+			return year % 100
+		}
+		return year
+	case 'w':
+		_, week := t.ISOWeek()
+		return week
+	case 'e':
+		return (int(t.Weekday())+6)%7 + 1
+	case 'k':
+		return (t.Hour()+23)%24 + 1
+	case 'K':
+		return t.Hour() % 12
 	case 'M':
 		return int(t.Month())
 	case 'd':
