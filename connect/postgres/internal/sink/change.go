@@ -6,6 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 )
 
 // columnsMax is PostgreSQL's limit for a table.
@@ -22,34 +23,32 @@ const (
 	patchRow // an upsert that lacks unchanged TOAST values
 	deleteRow
 	truncateTable
-	saveRow // this and the next two implement key changes; see keychange.go
+	checkIdentity // finds a row whose identity columns differ from the values
+	saveRow       // this and the next two implement key changes; see keychange.go
 	loadRow
 	releaseRow
 )
 
-// cell is one field of a record and, once the table is known, its column.
-type cell struct {
-	name string
-	data.Value
-	column *column
-	// literal means that Data is a string in PostgreSQL's own format.
-	literal bool
-	// omitted means that the record has no such field.
-	omitted bool
-}
-
 // change is the table change that a record describes. Its slices are reused for the next record.
 type change struct {
 	action      action
-	table       tableName
+	origin      origin
 	op          string     // the "op" field of a Debezium envelope, or ""
 	source      data.Value // the "source" field of a Debezium envelope
 	key, values []cell
+	// recordKey has the fields of the record's key, whatever primary.key.mode selects.
+	recordKey []cell
+	notes     exact.Notes
+	// captured means that the record describes a change in a database, even if it was unwrapped.
+	captured bool
+	// regular means that the record's fields are the columns of a source table. With whole, no
+	// unchanged TOAST value can be omitted from them.
+	regular, whole bool
 }
 
 // parse interprets a change event, a flat record or a tombstone.
 func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
-	*c = change{action: o.mode, key: c.key[:0], values: c.values[:0]}
+	*c = change{action: o.mode, key: c.key[:0], values: c.values[:0], recordKey: c.recordKey[:0]}
 	row := r.Value
 	op, enveloped := operation(row)
 	if enveloped {
@@ -59,9 +58,9 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 	}
 	// A tombstone has no "source" field, so it is skipped if the table name depends on that field. The
 	// delete event before it has already deleted the row.
-	tombstone := r.Value.Data == nil
+	tombstone, format := r.Value.Data == nil, o.formatOf(r.Topic)
 	switch {
-	case o.deletes && (op == "d" || tombstone && !o.names.usesSource):
+	case o.deletes && (op == "d" || tombstone && !format.usesSource):
 		c.action = deleteRow
 	case o.truncates && op == "t":
 		c.action = truncateTable
@@ -71,26 +70,101 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 	case enveloped && op != "c" && op != "u" && op != "r":
 		return badRecord("the change event has the unknown op %.20q", op)
 	}
-	if c.table, err = o.names.name(r.Topic, c.source); err != nil || c.action == truncateTable {
+	c.classify(r, row)
+	if c.origin, err = format.origin(r.Topic, c.source); err != nil || c.action == truncateTable {
 		return err
+	}
+	if c.notes, err = exact.Read(r.Headers); err != nil {
+		return recordError{err}
 	}
 	if err := c.parseKey(r, row, o); err != nil || c.action == deleteRow {
 		return err
 	}
-	if c.values, err = appendFields(c.values, row); err != nil {
+	return c.parseValues(r.Topic, row, o)
+}
+
+func (c *change) classify(r *connect.SinkRecord, row data.Value) {
+	named := func(v data.Value, suffix string) bool {
+		return v.Schema != nil && strings.HasSuffix(v.Schema.Name, suffix)
+	}
+	c.regular = named(row, ".Value") ||
+		c.op != "" && (row.Schema != nil || stringField(c.source, "connector") != "")
+	c.whole = c.op == "r" || c.op == "c" && findHeader(r, oldKeyHeader) == nil
+	c.captured = c.regular || c.op != "" || named(r.Key, ".Key") ||
+		findHeader(r, "__debezium.context.connectorName") != nil
+}
+
+func findHeader(r *connect.SinkRecord, key string) *connect.Header {
+	for i := range r.Headers {
+		if r.Headers[i].Key == key {
+			return &r.Headers[i]
+		}
+	}
+	return nil
+}
+
+// mismatch classifies a conflict between a record's names and the target. For a captured table it
+// stops the topic, because skipping the record would mean skipping all that follow.
+func (c *change) mismatch(err error) error {
+	if c.captured {
 		return err
+	}
+	return recordError{err}
+}
+
+func (c *change) has(field string) bool {
+	is := func(v cell) bool { return v.name == field }
+	return slices.ContainsFunc(c.key, is) || slices.ContainsFunc(c.values, is)
+}
+
+// rowPath locates the row for exact.Notes.
+func (c *change) rowPath() []string {
+	if c.op == "" {
+		return []string{exact.Value}
+	}
+	return []string{exact.Value, "after"}
+}
+
+func (c *change) parseValues(topic string, row data.Value, o *options) (err error) {
+	if _, isString := row.Data.(string); isString && o.stringColumn != "" {
+		c.values = append(c.values, cell{name: o.stringColumn, Value: row})
+	} else if c.values, err = appendFields(c.values, row); err != nil {
+		return err
+	}
+	if c.notes != nil {
+		for i := range c.values {
+			c.values[i].annotate(c.notes, append(c.rowPath(), c.values[i].name)...)
+		}
+		for _, name := range c.notes.Unchanged(row, c.rowPath()...) {
+			c.values = slices.DeleteFunc(c.values, func(v cell) bool { return v.name == name })
+			c.values = append(c.values, cell{name: name, omitted: true})
+		}
 	}
 	c.values = slices.DeleteFunc(c.values, func(v cell) bool {
 		return slices.ContainsFunc(c.key, func(k cell) bool { return k.name == v.name }) ||
-			listed(o.exclude, r.Topic, v.name) || o.include != nil && !listed(o.include, r.Topic, v.name)
+			listed(o.exclude, topic, v.name) || o.include != nil && !listed(o.include, topic, v.name)
 	})
+	o.reinterpret(c.values)
 	return nil
+}
+
+// reinterpret applies replace.null.with.default and timestamp.fields.list.
+func (o *options) reinterpret(cells []cell) {
+	for i := range cells {
+		v := &cells[i]
+		if o.replaceNull && v.null() && v.Schema != nil {
+			v.Data = v.Schema.Default
+		}
+		if slices.Contains(o.timestampFields, v.name) && (v.Schema == nil || v.Schema.Name == "") {
+			v.Schema = o.timestampSchema
+		}
+	}
 }
 
 // addOmitted adds a cell for each TOASTable column that the event lacks. The source omits an
 // unchanged TOAST value if the column's type has no placeholder.
 func (c *change) addOmitted(t *table) {
-	if c.op == "" || len(c.key)+len(c.values) == len(t.columns) {
+	if len(c.key)+len(c.values) == len(t.columns) {
 		return
 	}
 	for _, column := range t.columns {
@@ -133,6 +207,11 @@ func (c *change) parseKey(r *connect.SinkRecord, row data.Value, o *options) (er
 	from := r.Key
 	if o.keyMode == "record_value" {
 		from = row
+	} else if o.keyMode == "record_header" {
+		from = headerFields(r.Headers)
+	}
+	if o.keyMode != "none" && isObject(r.Key) {
+		c.recordKey, _ = appendFields(c.recordKey, r.Key) // an oversized key is not tracked
 	}
 	switch {
 	case o.keyMode == "none":
@@ -159,12 +238,35 @@ func (c *change) parseKey(r *connect.SinkRecord, row data.Value, o *options) (er
 	if err == nil && len(c.key) == 0 {
 		return badRecord("the record has no key, which primary.key.mode=%s requires", o.keyMode)
 	}
-	for _, k := range c.key {
-		if k.Data == nil || o.placeholder.Matches(k.Data) {
+	for i := range c.key {
+		k := &c.key[i]
+		switch {
+		case c.notes == nil:
+		case o.keyMode == "record_value":
+			k.annotate(c.notes, append(c.rowPath(), k.name)...)
+		case isObject(from):
+			k.annotate(c.notes, exact.Key, k.name)
+		default:
+			k.annotate(c.notes, exact.Key)
+		}
+		if k.null() || o.placeholder.Matches(k.Data) {
 			return badRecord("the key field %.80q is null, missing or unavailable", k.name)
 		}
 	}
+	o.reinterpret(c.key)
 	return err
+}
+
+// headerFields returns the headers as strings, without those that a source adds for itself.
+func headerFields(headers []connect.Header) data.Value {
+	var fields data.Map
+	for _, h := range slices.Backward(headers) {
+		if _, seen := fields.Get(h.Key); !seen && h.Value != nil && h.Key != exact.Header &&
+			!strings.HasPrefix(h.Key, "__debezium.") {
+			fields = slices.Insert(fields, 0, data.Entry{Key: h.Key, Value: string(h.Value)})
+		}
+	}
+	return data.Value{Data: fields}
 }
 
 func appendFields(cells []cell, row data.Value) ([]cell, error) {

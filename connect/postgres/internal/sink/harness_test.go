@@ -1,11 +1,13 @@
 package sink
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
@@ -26,6 +28,7 @@ func TestMain(m *testing.M) {
 		}
 		defer server.Close()
 	}
+	restoreGrace = 0
 	m.Run()
 }
 
@@ -89,13 +92,15 @@ const (
 	withSchemas = "key.converter.schemas.enable=true value.converter.schemas.enable=true "
 )
 
-// runningSink is an open sink that is assigned t-0 and uses JSON converters.
+// runningSink is an open sink that has one partition, by default t-0, and uses JSON converters.
 type runningSink struct {
 	database
 	sink     *sink
 	pipeline *pipeline.Pipeline
 	next     int64
 	rejected []string
+	settings string
+	group    connect.SinkOffset // the last one committed
 }
 
 var partition = connect.TopicPartition{Topic: "t"}
@@ -105,6 +110,15 @@ func (d database) open(settings string) *runningSink {
 }
 
 func (d database) openAt(settings string, topicID byte, groupOffset int64) *runningSink {
+	d.Helper()
+	r := d.connect(settings)
+	d.must(r.resume(
+		connect.SinkOffset{TopicPartition: partition, TopicID: [16]byte{topicID}, Offset: groupOffset}))
+	return r
+}
+
+// connect returns a sink that is yet to be resumed.
+func (d database) connect(settings string) *runningSink {
 	d.Helper()
 	values := properties(`name=test connector.class=postgres-sink topics=t
 		key.converter=org.apache.kafka.connect.json.JsonConverter key.converter.schemas.enable=false
@@ -119,7 +133,7 @@ func (d database) openAt(settings string, topicID byte, groupOffset int64) *runn
 	opened, err := open(d.Context(), task)
 	d.must(err)
 	d.Cleanup(func() { opened.Close() })
-	r := &runningSink{database: d, sink: opened.(*sink), pipeline: spec.New()}
+	r := &runningSink{database: d, sink: opened.(*sink), pipeline: spec.New(), settings: settings}
 	task.Reject = func(record connect.SinkRecord, cause error) error {
 		err := fmt.Errorf("%s: %w", record.Origin, cause)
 		if r.rejected = append(r.rejected, err.Error()); spec.Errors.Tolerate {
@@ -127,11 +141,56 @@ func (d database) openAt(settings string, topicID byte, groupOffset int64) *runn
 		}
 		return err
 	}
-	at := []connect.SinkOffset{
-		{TopicPartition: partition, TopicID: [16]byte{topicID}, Offset: groupOffset}}
-	d.must(r.sink.Resume(d.Context(), at))
-	r.next = max(at[0].Offset, 0)
+	task.Commit = func(offsets []connect.SinkOffset) error {
+		r.group = offsets[0]
+		return nil
+	}
 	return r
+}
+
+func (r *runningSink) resume(group connect.SinkOffset) error {
+	at := []connect.SinkOffset{group}
+	err := r.sink.Resume(r.Context(), at)
+	r.group, r.next = group, max(at[0].Offset, 0)
+	return err
+}
+
+// restart replaces the sink with one that resumes from the group's offset.
+func (r *runningSink) restart() (*runningSink, error) {
+	r.sink.Close()
+	next := r.connect(r.settings)
+	return next, next.resume(r.group)
+}
+
+// checkpoint does the sink's periodic work at once, and commits its offset.
+func (r *runningSink) checkpoint() error {
+	r.sink.audited, r.sink.retrier.next = time.Time{}, time.Time{}
+	consumed := r.group
+	consumed.Offset = r.next
+	offsets, err := r.sink.Checkpoint(r.Context(), []connect.SinkOffset{consumed}, false)
+	if len(offsets) > 0 {
+		r.group = offsets[0]
+	}
+	return err
+}
+
+// expectStop checks that err stops one topic, and whether it needs an operator.
+func (r *runningSink) expectStop(err error, halts bool, part string) {
+	r.Helper()
+	expectError(r.T, err, part)
+	if _, halted := errors.AsType[*connect.HaltError](err); !causedByTopic(err) || halted != halts {
+		r.Errorf("wrong kind of error: %#v", err)
+	}
+}
+
+// followAdvice runs the statement in an error message.
+func (d database) followAdvice(err error) {
+	d.Helper()
+	parts := strings.Split(fmt.Sprint(err), "`")
+	if len(parts) != 3 {
+		d.Fatalf("no statement in %v", err)
+	}
+	d.rows(parts[1])
 }
 
 // message is a record in JSON. An empty key or value stands for null. The topic defaults to "t".
@@ -141,7 +200,7 @@ func (r *runningSink) try(messages ...message) error {
 	r.Helper()
 	records := make([]connect.SinkRecord, len(messages))
 	for i, m := range messages {
-		records[i].Origin = connect.Origin{TopicPartition: partition, Offset: r.next,
+		records[i].Origin = connect.Origin{TopicPartition: r.group.TopicPartition, Offset: r.next,
 			Key: append([]byte(nil), m.key...), Value: append([]byte(nil), m.value...),
 			Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
 		r.next++

@@ -12,6 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
@@ -23,9 +24,9 @@ import (
 const (
 	newKeyHeader, oldKeyHeader = "__debezium.newkey", "__debezium.oldkey"
 
-	keyChangesTable  = "odradek_connect_key_changes"
-	createKeyChanges = "CREATE TABLE IF NOT EXISTS " + keyChangesTable + " (id text PRIMARY KEY, " +
-		"old_row json NOT NULL, saved timestamptz NOT NULL DEFAULT now(), UNIQUE (saved, id))"
+	// amendSavedRow adds the values of a waiting change to the saved row.
+	amendSavedRow = "INSERT INTO " + keyChangesTable + ` AS k VALUES ($1, $2) ON CONFLICT (id)
+		DO UPDATE SET old_row = (k.old_row::jsonb || excluded.old_row::jsonb)::json`
 	expireKeyChanges = "DELETE FROM " + keyChangesTable + " WHERE saved < now() - interval '30 days'"
 )
 
@@ -63,13 +64,13 @@ func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkR
 	if c.action == deleteRow {
 		s.action, header = saveRow, newKeyHeader
 	}
-	i := slices.IndexFunc(r.Headers, func(h connect.Header) bool { return h.Key == header })
-	if i < 0 || w.keyMode != "record_key" || c.action == truncateTable ||
+	h := findHeader(r, header)
+	if h == nil || w.keyMode != "record_key" ||
 		!slices.ContainsFunc(t.columns, func(c *column) bool { return c.toastable }) {
 		return nil
 	}
 	if s.action == releaseRow {
-		s.key = parseOldKey(r.Headers[i].Value, c.key)
+		s.key = parseOldKey(h.Value, c.key, c.notes)
 		if s.key == nil && slices.ContainsFunc(c.values, w.unavailable) {
 			return badRecord("the header %s is not a JSON object with the key's fields, so unchanged "+
 				"TOAST values cannot be found; set REPLICA IDENTITY FULL on the source table", header)
@@ -78,7 +79,11 @@ func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkR
 		}
 		c.addOmitted(t)
 	}
-	if err := w.encode(s); err != nil {
+	if err := w.encode(ctx, s); err != nil {
+		return err
+	}
+	waiting, err := w.findWaiting(ctx, s, r)
+	if err != nil {
 		return err
 	}
 	lsn, _ := c.source.Field("lsn")
@@ -90,7 +95,14 @@ func (w *writer) followKeyChange(ctx context.Context, t *table, r *connect.SinkR
 			return err
 		}
 	}
-	return w.queue(ctx, s, r)
+	if err := w.queue(ctx, s, r); err != nil || s.action != saveRow || waiting == nil ||
+		len(waiting.Values) == 0 {
+		return err
+	}
+	if err := w.send(ctx); err != nil {
+		return err
+	}
+	return w.run(ctx, amendSavedRow, s.values[0].Data, toJSON(waiting.Values))
 }
 
 // restore replaces the placeholders of the current change with the values of the old row.
@@ -109,27 +121,31 @@ func (w *writer) restore(ctx context.Context, load statement, r *connect.SinkRec
 	text := result.Rows[0][0]
 	if text == nil {
 		if text = result.Rows[0][1]; text == nil {
-			return nil // no old row: the change becomes a patchRow, for which send logs a warning
+			w.warn("a key changed, but the row with its unchanged TOAST values is missing", load.table, r)
+			return nil
 		}
 		if w.deletes {
 			w.warn("a key change arrived before its delete event, so its TOAST values may be stale",
 				load.table, r)
 		}
 	}
-	var old map[string]any
+	var old map[string]*string
 	if err := json.Unmarshal(text, &old); err != nil {
 		return fmt.Errorf("read %s: %w", keyChangesTable, err)
 	}
 	for i, v := range w.change.values {
 		if value, ok := old[v.column.name]; ok && w.unavailable(v) {
-			w.change.values[i] = cell{Value: data.Value{Data: value}, column: v.column, literal: true}
+			w.change.values[i] = cell{name: v.name, column: v.column}
+			if value != nil {
+				w.change.values[i].exact = &exact.Note{Text: *value}
+			}
 		}
 	}
 	return nil
 }
 
 // parseOldKey returns a copy of key with the values from header, or nil if header is invalid.
-func parseOldKey(header []byte, key []cell) []cell {
+func parseOldKey(header []byte, key []cell, notes exact.Notes) []cell {
 	var fields map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(header))
 	decoder.UseNumber()
@@ -141,7 +157,9 @@ func parseOldKey(header []byte, key []cell) []cell {
 	}
 	old := slices.Clone(key)
 	for i := range old {
-		if old[i].Data = fromJSON(fields[old[i].name], old[i].Data); old[i].Data == nil {
+		k := &old[i]
+		k.Data, k.exact = fromJSON(fields[k.name], k.Data), nil
+		if k.annotate(notes, exact.OldKey, k.name); k.null() {
 			return nil
 		}
 	}

@@ -2,6 +2,7 @@ package sink
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,16 +24,23 @@ func (n tableName) String() string { return connection.Quote(n.schema, n.table) 
 // nameFormat is a parsed collection.name.format. It is split into schema and table before
 // substitution, so a dot in a record cannot choose the schema.
 type nameFormat struct {
-	schema, table []string // literals and variables
-	usesSource    bool
+	schema, table         []string // literals and variables
+	text                  string
+	usesSource, normalize bool
 }
 
 var formatToken = regexp.MustCompile(`\$\{(topic|source\.\w+)\}|[^$.]+|\$\{?|\.`)
 
-func parseNameFormat(text string) (f nameFormat, err error) {
+var notAlphanumeric = regexp.MustCompile(`\W`)
+
+func parseNameFormat(text string, normalize bool) (f nameFormat, err error) {
+	f.text, f.normalize = text, normalize
 	f.table, f.usesSource = formatToken.FindAllString(text, -1), strings.Contains(text, "${source.")
 	if slices.Contains(f.table, "${") {
 		return f, errors.New("the supported variables are ${topic} and ${source.FIELD}")
+	}
+	if normalize {
+		return f, nil
 	}
 	if dot := slices.Index(f.table, "."); dot > 0 {
 		f.schema, f.table = f.table[:dot], f.table[dot+1:]
@@ -43,20 +51,44 @@ func parseNameFormat(text string) (f nameFormat, err error) {
 	return f, nil
 }
 
-func (f nameFormat) name(topic string, source data.Value) (n tableName, err error) {
-	if n.schema, err = expand(f.schema, topic, source); err == nil {
-		n.table, err = expand(f.table, topic, source)
+func (o *options) formatOf(topic string) nameFormat {
+	if f, mapped := o.namesByTopic[topic]; mapped {
+		return f
 	}
-	return n, err
+	return o.names
+}
+
+// origin returns the origin of a record with a topic and, for a change event, a source field.
+func (f nameFormat) origin(topic string, source data.Value) (o origin, err error) {
+	o = origin{Format: f.text, Topic: topic, Schema: stringField(source, "schema"),
+		Table: stringField(source, "table")}
+	if o.Schema == "" {
+		o.Schema = stringField(source, "db") // MySQL's term
+	}
+	if o.Name, err = expand(f.table, topic, source); err != nil || f.schema == nil {
+		return o, err
+	}
+	schema, err := expand(f.schema, topic, source)
+	o.Name = schema + "." + o.Name
+	return o, err
+}
+
+// name returns the table of a record for which origin has succeeded.
+func (f nameFormat) name(topic string, source data.Value) (n tableName) {
+	topic = strings.ReplaceAll(topic, ".", "_")
+	n.schema, _ = expand(f.schema, topic, source)
+	if n.table, _ = expand(f.table, topic, source); f.normalize {
+		n.table = notAlphanumeric.ReplaceAllString(n.table, "_")
+	}
+	return n
 }
 
 func expand(tokens []string, topic string, source data.Value) (name string, err error) {
 	for _, token := range tokens {
 		if token == "${topic}" {
-			token = strings.ReplaceAll(topic, ".", "_")
+			token = topic
 		} else if rest, ok := strings.CutPrefix(token, "${source."); ok {
-			field, _ := source.Field(strings.TrimSuffix(rest, "}"))
-			if token, _ = field.Data.(string); token == "" {
+			if token = stringField(source, strings.TrimSuffix(rest, "}")); token == "" {
 				return "", badRecord("collection.name.format uses ${source.%s, which the record lacks", rest)
 			}
 		}
@@ -65,10 +97,16 @@ func expand(tokens []string, topic string, source data.Value) (name string, err 
 	return name, nil
 }
 
+func stringField(v data.Value, name string) string {
+	field, _ := v.Field(name)
+	text, _ := field.Data.(string)
+	return text
+}
+
 func checkIdentifier(name, remedy string) error {
 	if name == "" || len(name) > identifierBytesMax || !utf8.ValidString(name) ||
 		strings.Contains(name, "\x00") {
-		return badRecord("the name %.80q must be 1 to %d bytes of UTF-8 without NUL; %s",
+		return fmt.Errorf("the name %.80q must be 1 to %d bytes of UTF-8 without NUL; %s",
 			name, identifierBytesMax, remedy)
 	}
 	return nil
@@ -76,10 +114,10 @@ func checkIdentifier(name, remedy string) error {
 
 // check rejects invalid names, the system catalogs and the sink's own tables.
 func (n tableName) check() error {
-	const remedy = "change collection.name.format or rename the topic with a transform"
+	const remedy = "name another table in topics.to.tables.mapping or collection.name.format"
 	if schema := fold(n.schema); strings.HasPrefix(schema, "pg_") || schema == "information_schema" ||
-		fold(n.table) == offsetsTable || fold(n.table) == keyChangesTable {
-		return badRecord("the table %s is reserved; %s", n, remedy)
+		slices.ContainsFunc(ownTables, func(t ownTable) bool { return t.name == fold(n.table) }) {
+		return fmt.Errorf("the table %s is reserved; %s", n, remedy)
 	}
 	return errors.Join(checkIdentifier(n.schema, remedy), checkIdentifier(n.table, remedy))
 }

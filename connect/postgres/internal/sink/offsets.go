@@ -3,6 +3,7 @@ package sink
 import (
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"strconv"
 
@@ -12,19 +13,9 @@ import (
 )
 
 const (
-	offsetsTable  = "odradek_connect_offsets"
-	createOffsets = "CREATE TABLE IF NOT EXISTS " + offsetsTable + " (connector text, topic text, " +
-		"partition integer, topic_id text NOT NULL, next_offset bigint NOT NULL, " +
-		"PRIMARY KEY (connector, topic, partition))"
-
-	setOffset = "INSERT INTO " + offsetsTable + ` AS stored VALUES ($1, $2, $3, $4, $5)
-		ON CONFLICT (connector, topic, partition) DO UPDATE SET topic_id = $4, next_offset = `
-	// resumeOffset returns a partition's stored offset. If there is none, it stores the group's
-	// offset. If the stored offset belongs to a deleted topic of the same name, it is reset to -1.
-	// Because the statement is a write, it waits for any commit of the previous task that is still in
-	// flight.
-	resumeOffset = setOffset + `CASE WHEN stored.topic_id IN ($4, '') OR $4 = ''
-		THEN stored.next_offset ELSE -1 END RETURNING next_offset`
+	upsertOffset = "INSERT INTO " + offsetsTable + ` AS stored VALUES ($1, $2, $3, $4, $5)
+		ON CONFLICT (connector, topic, partition) DO UPDATE SET `
+	setOffset     = upsertOffset + "topic_id = $4, next_offset = $5"
 	advanceOffset = "UPDATE " + offsetsTable + ` SET next_offset = $6
 		WHERE (connector, topic, partition, topic_id, next_offset) = ($1, $2, $3, $4, $5)`
 )
@@ -32,49 +23,47 @@ const (
 // positions maps partitions to the offset of their next record.
 type positions map[connect.TopicPartition]int64
 
+// progress is the state of an assigned partition.
+type progress struct {
+	// Offset is the one in the offsets table, and Metadata the one that the group has.
+	connect.SinkOffset
+	// start is the mark's Start.
+	start int64
+	// replaying means that the database has no trace of records that the connector has consumed.
+	replaying bool
+	// adopted means that earlier records were consumed, but no route shows where they went.
+	adopted bool
+}
+
 // offsetStore tracks the rows of the offsets table for one assignment.
 type offsetStore struct {
 	*session
-	connector string
-	stored    map[connect.TopicPartition]connect.SinkOffset
+	stored map[connect.TopicPartition]*progress
+	// rewound means that a stored offset was moved back, and the worker's positions are invalid.
+	rewound bool
 }
 
-// offsetRow returns the columns of the offsets table. An unknown topic ID is empty.
-func offsetRow(connector string, o connect.SinkOffset) []any {
-	id := ""
-	if o.TopicID != [16]byte{} {
-		id = base64.RawURLEncoding.EncodeToString(o.TopicID[:])
+// topicID returns the stored form of a topic ID, which is empty if the ID is unknown.
+func topicID(o connect.SinkOffset) string {
+	if o.TopicID == [16]byte{} {
+		return ""
 	}
-	return []any{connector, o.Topic, o.Partition, id, o.Offset}
+	return base64.RawURLEncoding.EncodeToString(o.TopicID[:])
 }
 
-func (s *offsetStore) resume(ctx context.Context, offsets []connect.SinkOffset) error {
-	var batch pgconn.Batch
-	for _, o := range offsets {
-		batch.ExecParams(resumeOffset, texts(offsetRow(s.connector, o)...), nil, nil, nil)
-	}
-	results, err := s.conn.ExecBatch(ctx, &batch).ReadAll()
-	if err != nil {
-		return fmt.Errorf("read %s: %w", offsetsTable, err)
-	}
-	s.stored = map[connect.TopicPartition]connect.SinkOffset{}
-	for i, result := range results {
-		if offsets[i].Offset, err = strconv.ParseInt(string(result.Rows[0][0]), 10, 64); err != nil {
-			return fmt.Errorf("read %s: %w", offsetsTable, err)
-		}
-		s.stored[offsets[i].TopicPartition] = offsets[i]
-	}
-	return nil
+// offsetRow returns the columns of the offsets table.
+func (s *session) offsetRow(o connect.SinkOffset) []any {
+	return []any{s.task.Connector, o.Topic, o.Partition, topicID(o), o.Offset}
 }
 
 // begin starts a transaction that advances the offsets. It fails if another task has changed them.
 func (s *offsetStore) begin(ctx context.Context, next positions) error {
 	var batch pgconn.Batch
 	var partitions []connect.TopicPartition
-	batch.ExecParams("BEGIN ISOLATION LEVEL READ COMMITTED", nil, nil, nil, nil)
+	batch.ExecParams(begin, nil, nil, nil, nil)
 	for partition, offset := range next {
 		partitions = append(partitions, partition)
-		arguments := append(offsetRow(s.connector, s.stored[partition]), offset)
+		arguments := append(s.offsetRow(s.stored[partition].SinkOffset), offset)
 		batch.ExecParams(advanceOffset, texts(arguments...), nil, nil, nil)
 	}
 	results, err := s.conn.ExecBatch(ctx, &batch).ReadAll()
@@ -83,39 +72,111 @@ func (s *offsetStore) begin(ctx context.Context, next positions) error {
 	}
 	for i, partition := range partitions {
 		if results[i+1].CommandTag.RowsAffected() != 1 {
-			return fmt.Errorf("another task or an operator changed the offset of %s in %s; "+
-				"this task continues from there after a restart", partition, offsetsTable)
+			return offsetChanged(partition)
 		}
 	}
 	return nil
 }
 
+func offsetChanged(p connect.TopicPartition) error {
+	return fmt.Errorf("a restore, another task or an operator changed the offset of %s in %s; "+
+		"this task continues from there after a restart", p, offsetsTable)
+}
+
 func (s *offsetStore) committed(next positions) {
 	for partition, offset := range next {
-		o := s.stored[partition]
-		o.Offset = offset
-		s.stored[partition] = o
+		s.stored[partition].Offset = offset
 	}
 }
 
-// alterOffsets implements Plugin.AlterSinkOffsets, in one transaction.
-func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.SinkOffset) error {
-	o, err := parseOptions(task.Config)
+// verify fails if the offsets table differs from what this task has stored.
+func (s *offsetStore) verify(ctx context.Context) error {
+	rows, err := s.query(ctx, "SELECT topic, partition, topic_id, next_offset FROM "+offsetsTable+
+		" WHERE connector = $1", s.task.Connector)
 	if err != nil {
-		return err
+		return fmt.Errorf("read %s: %w", offsetsTable, err)
 	}
-	s, err := openSession(ctx, o, task.Access)
+	found := map[connect.TopicPartition]row{}
+	for _, r := range rows {
+		found[r.partition()] = r
+	}
+	for partition, p := range s.stored {
+		if r := found[partition]; r == nil || r[2] != topicID(p.SinkOffset) || r.integer(3) != p.Offset {
+			return offsetChanged(partition)
+		}
+	}
+	return nil
+}
+
+// partition reads the first two columns.
+func (r row) partition() connect.TopicPartition {
+	return connect.TopicPartition{Topic: r[0], Partition: int32(r.integer(1))}
+}
+
+func (r row) integer(i int) int64 {
+	n, _ := strconv.ParseInt(r[i], 10, 64) // the column is an integer, or NULL and read as 0
+	return n
+}
+
+// marked returns a group offset with the partition's mark.
+func (p *progress) marked(offset int64) connect.SinkOffset {
+	if p.start == startPending {
+		p.start = offset
+	}
+	if p.Metadata == "" {
+		p.Metadata = toJSON(mark{Start: &p.start})
+	}
+	o := p.SinkOffset
+	o.Offset = offset
+	return o
+}
+
+// commitMarks commits the mark of each partition before its first record is written.
+func (s *offsetStore) commitMarks(records []connect.SinkRecord) error {
+	var marks []connect.SinkOffset
+	for i := range records {
+		o := &records[i].Origin
+		if i > 0 && o.TopicPartition == records[i-1].Origin.TopicPartition {
+			continue
+		}
+		if p := s.stored[o.TopicPartition]; p.Metadata == "" {
+			marks = append(marks, p.marked(o.Offset))
+		}
+	}
+	if marks == nil {
+		return nil
+	}
+	return s.task.Commit(marks)
+}
+
+func toJSON(value any) string {
+	text, _ := json.Marshal(value) // cannot fail for this package's types
+	return string(text)
+}
+
+// alterOffsets implements Plugin.AlterSinkOffsets. It also deletes the partitions' routes, which
+// accepts their tables as they are now.
+func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.SinkOffset) error {
+	s, err := openSession(ctx, task)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	var batch pgconn.Batch
+	if err := s.setUp(ctx); err != nil {
+		return err
+	}
+	var batch pgconn.Batch // one transaction
 	if offsets == nil {
-		batch.ExecParams("DELETE FROM "+offsetsTable+" WHERE connector = $1",
-			texts(task.Connector), nil, nil, nil)
+		for _, table := range []string{offsetsTable, routesTable, waitingTable} {
+			batch.ExecParams("DELETE FROM "+table+" WHERE connector = $1",
+				texts(task.Connector), nil, nil, nil)
+		}
 	}
 	for _, offset := range offsets {
-		batch.ExecParams(setOffset+"$5", texts(offsetRow(task.Connector, offset)...), nil, nil, nil)
+		row := texts(s.offsetRow(offset)...)
+		batch.ExecParams(setOffset, row, nil, nil, nil)
+		batch.ExecParams("DELETE FROM "+routesTable+" WHERE (connector, topic) = ($1, $2) "+
+			"AND (partition = $3 OR topic_id <> $4)", row[:4], nil, nil, nil)
 	}
 	return s.conn.ExecBatch(ctx, &batch).Close()
 }

@@ -11,48 +11,63 @@ import (
 	"odradek/connect/postgres/internal/connection"
 )
 
-// ddlLock serializes DDL between tasks, because IF NOT EXISTS is not safe under concurrency. The
-// number is "odradek" in ASCII.
-const ddlLock = "SELECT pg_advisory_xact_lock(x'6f64726164656b'::bigint); "
+const (
+	begin = "BEGIN ISOLATION LEVEL READ COMMITTED; "
+	// ddlLock serializes DDL and new routes between tasks, because IF NOT EXISTS is not safe under
+	// concurrency. The number is "odradek" in ASCII.
+	ddlLock = "SELECT pg_advisory_xact_lock(x'6f64726164656b'::bigint); "
+	// inspectSession also limits how long a locked table delays the others.
+	inspectSession = `SELECT current_schema(), current_setting('transaction_read_only')::bool,
+		CASE current_setting('lock_timeout') WHEN '0' THEN set_config('lock_timeout', '5s', false) END`
+)
 
-// session is a connection and its current schema.
+// session is a task's connection.
 type session struct {
+	*options
+	task   *connect.Task
 	conn   *pgconn.PgConn
 	schema string
+	// statements maps SQL to the name of its prepared statement.
+	statements map[string]string
+	// temporary means that routesTable or waitingTable lasts only as long as the session.
+	temporary bool
 }
 
-// openSession connects and creates the sink's own tables if they are missing.
-func openSession(ctx context.Context, o *options, access connect.Access) (*session, error) {
-	conn, err := connection.Open(ctx, o.connection, access)
+// openSession connects to the first host that accepts writes.
+func openSession(ctx context.Context, task *connect.Task) (*session, error) {
+	o, err := parseOptions(task.Config)
 	if err != nil {
 		return nil, err
 	}
-	s := &session{conn: conn}
-	if err := s.setUp(ctx); err != nil {
-		return nil, errors.Join(err, s.close())
+	s := &session{options: o, task: task, statements: map[string]string{}}
+	var failures []error
+	for _, host := range o.hosts {
+		if err = s.connect(ctx, host); err == nil {
+			return s, nil
+		}
+		failures = append(failures, err)
 	}
-	return s, nil
+	return nil, errors.Join(failures...)
 }
 
-func (s *session) setUp(ctx context.Context) error {
-	rows, err := s.query(ctx, "SELECT current_schema(), to_regclass($1), to_regclass($2)",
-		offsetsTable, keyChangesTable)
-	if err != nil {
+func (s *session) connect(ctx context.Context, host connection.Options) (err error) {
+	if s.conn, err = connection.Open(ctx, host, s.task.Access); err != nil {
 		return err
 	}
-	if s.schema = string(rows[0][0]); s.schema == "" {
-		return errors.New("the user has no usable schema; create one, grant USAGE on it, " +
+	rows, err := s.query(ctx, inspectSession)
+	switch {
+	case err != nil:
+	case rows[0].flag(1):
+		err = fmt.Errorf("the database at %s port %d is read-only; name the primary in connection.url",
+			host.Host, host.Port)
+	case rows[0][0] == "":
+		err = errors.New("the user has no usable schema; create one, grant USAGE on it, " +
 			"or correct currentSchema in connection.url")
+	default:
+		s.schema = rows[0][0]
+		return nil
 	}
-	for i, create := range []string{createOffsets, createKeyChanges} {
-		if rows[0][i+1] != nil {
-			continue // even CREATE IF NOT EXISTS would require the CREATE privilege
-		}
-		if err := s.exec(ctx, ddlLock+create); err != nil {
-			return fmt.Errorf("%w; grant CREATE on the schema %q, or run: %s", err, s.schema, create)
-		}
-	}
-	return nil
+	return errors.Join(err, s.close())
 }
 
 // exec runs statements that have no parameters.
@@ -60,9 +75,61 @@ func (s *session) exec(ctx context.Context, sql string) error {
 	return s.conn.Exec(ctx, sql).Close()
 }
 
-func (s *session) query(ctx context.Context, sql string, arguments ...any) ([][][]byte, error) {
-	result := s.conn.ExecParams(ctx, sql, texts(arguments...), nil, nil, nil).Read()
-	return result.Rows, result.Err
+// row is a result row, in which NULL is empty.
+type row []string
+
+func (r row) flag(i int) bool { return r[i] == "t" }
+
+func (s *session) query(ctx context.Context, sql string, arguments ...any) ([]row, error) {
+	name, err := s.prepareSQL(ctx, sql, nil)
+	if err != nil {
+		return nil, err
+	}
+	result := s.conn.ExecPrepared(ctx, name, texts(arguments...), nil, nil).Read()
+	rows := make([]row, len(result.Rows))
+	for i, values := range result.Rows {
+		for _, value := range values {
+			rows[i] = append(rows[i], string(value))
+		}
+	}
+	return rows, result.Err
+}
+
+// run is query without a result.
+func (s *session) run(ctx context.Context, sql string, arguments ...any) error {
+	_, err := s.query(ctx, sql, arguments...)
+	return err
+}
+
+// exists reports whether a query returns a row.
+func (s *session) exists(ctx context.Context, sql string, arguments ...any) (bool, error) {
+	rows, err := s.query(ctx, sql+" LIMIT 1", arguments...)
+	return len(rows) > 0, err
+}
+
+// prepareSQL returns the name of a prepared statement.
+func (s *session) prepareSQL(ctx context.Context, sql string, oids []uint32) (string, error) {
+	key := fmt.Sprint(sql, oids)
+	name, prepared := s.statements[key]
+	if !prepared {
+		name = fmt.Sprint("s", len(s.statements))
+		if _, err := s.conn.Prepare(ctx, name, sql, oids); err != nil {
+			return "", err
+		}
+		s.statements[key] = name
+	}
+	return name, nil
+}
+
+// transact runs f in a transaction, which commits unless f fails.
+func (s *session) transact(ctx context.Context, f func() error) error {
+	if err := s.exec(ctx, begin); err != nil {
+		return err
+	}
+	if err := f(); err != nil {
+		return errors.Join(err, s.exec(ctx, "ROLLBACK"))
+	}
+	return s.exec(ctx, "COMMIT")
 }
 
 func texts(arguments ...any) [][]byte {

@@ -19,12 +19,14 @@ func TestInvalidSettings(t *testing.T) {
 		" connection.user=":                    "a user name",
 		" insert.mode=upsert":                  "insert.mode: upsert and update need a key",
 		" delete.enabled=true":                 "requires primary.key.mode=record_key",
-		" pk.mode=kafka pk.fields=a":           "pk.fields: must name three",
-		" pk.mode=kafka primary.key.mode=none": "pk.mode: contradicts primary.key.mode",
-		" table.name.format=${key}":            "table.name.format: the supported variables",
+		" pk.mode=kafka pk.fields=a":           "key.fields: must name three",
+		" pk.mode=kafka primary.key.mode=none": "is the same setting as pk.mode",
+		" table.name.format=${key}":            "name.format: the supported variables",
 		" collection.name.format=a.b.c":        "expected TABLE or SCHEMA.TABLE",
-		" batch.size=0":                        "batch.size: must be from 1",
-		" db.timezone=CET":                     "db.timezone: unsupported value",
+		" batch.size=-1":                       "batch.size: must not be negative",
+		" db.timezone=Mars":                    "the name of a time zone",
+		" column.naming.strategy=a.B":          "ReplaceField",
+		" hibernate.default_schema=a":          "put the schema in",
 	} {
 		_, err := Plugin().Configure(properties(valid + suffix))
 		if expectError(t, err, want); err != nil && strings.Contains(err.Error(), "secret") {
@@ -33,10 +35,20 @@ func TestInvalidSettings(t *testing.T) {
 	}
 }
 
+func TestJavaSettings(t *testing.T) {
+	config, err := Plugin().Configure(properties(`connection.url=jdbc:postgresql://db.invalid/shop
+		connection.user=u table.name.format=shop.public."T" insert.mode=MULTI max.retries=3
+		hibernate.dialect=x connection.pool.max_size=1 database.time_zone=Asia/Seoul dialect.name=
+		table.naming.strategy=io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy`))
+	if err != nil || len(config.Ignored()) != 4 {
+		t.Error(config.Ignored(), err)
+	}
+}
+
 func FuzzNameFormat(f *testing.F) {
 	f.Add("${source.schema}.copy_${topic}$")
 	f.Fuzz(func(t *testing.T, text string) {
-		format, err := parseNameFormat(text)
+		format, err := parseNameFormat(text, false)
 		joined := strings.Join(format.schema, "") + "." + strings.Join(format.table, "")
 		if err == nil && strings.TrimPrefix(joined, ".") != text {
 			t.Errorf("parsed as %q", joined)

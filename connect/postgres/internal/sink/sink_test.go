@@ -42,6 +42,22 @@ func TestModes(t *testing.T) {
 			[]message{flat(1, ""), flat(1, `{"a":1,"b":null}`),
 				flat(2, `{"a":0.12345678901234567890123,"b":{"c":[1]}}`)},
 			`[1 1 NULL] [2 0.12345678901234567890123 {"c": [1]}]`},
+		{"key in a header", simpleTable, "pk.mode=record_header string.output.value.column.name=v",
+			[]message{{value: `"a"`, header: "id", headerValue: "3"}}, "[3 a]"},
+		{"time zone and timestamp fields", "CREATE TABLE t (a timestamp, b timestamp)",
+			"db.timezone=Asia/Tokyo timestamp.fields.list=b timestamp.precision.mode=nanoseconds",
+			[]message{{value: `{"a":"2026-01-01T01:00:00+01:00","b":1000}`}},
+			"[2026-01-01 09:00:00 1970-01-01 00:00:00.000001]"},
+		{"schema in the topic", simpleTable, "", []message{{topic: "public.t", value: `{"id":1}`}},
+			"[1 NULL]"},
+		{"normalized name", simpleTable + "CREATE VIEW a_b_c AS TABLE t", "table.name.normalize=true",
+			[]message{{topic: "a.b-c", value: `{"id":1}`}}, "[1 NULL]"},
+		{"deferrable key", "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, v text)", replicate,
+			[]message{flat(1, `{"v":"a"}`), flat(1, `{"v":"b"}`)}, "[1 b]"},
+		{"generated key", "CREATE TABLE t (id int PRIMARY KEY GENERATED ALWAYS AS (v / 2) STORED, v int)",
+			replicate, []message{flat(1, `{"v":2}`), flat(1, `{"v":3}`)}, "[1 3]"},
+		{"fields that differ by case", simpleTable, "auto.evolve=true",
+			[]message{{value: `{"id":1,"V":"upper","v":"lower"}`}}, "[1 lower upper]"},
 		{"added column with a default", "CREATE TABLE t AS SELECT 1", withSchemas + "auto.evolve=true",
 			[]message{{value: `{"payload":{"v":"x"},"schema":{"type":"struct",
 				"fields":[{"field":"v","type":"string","default":"it's \\"}]}}`}}, `[1 it's \] [NULL x]`},
@@ -65,7 +81,7 @@ func TestNamesAndValuesStayData(t *testing.T) {
 		"is reserved":     {topic: offsetsTable, value: `{"next_offset":0}`},
 		"1 to 63 bytes":   {topic: strings.Repeat("t", 64), value: `{"v":1}`},
 		"without NUL":     {value: `{"a\u0000":1}`},
-		"the same column": {value: `{"id":1,"ID":2}`},
+		"the same column": {value: `{"Id":1,"ID":2}`},
 		"system column":   {value: `{"xmin":1}`},
 	} {
 		s.rejected = nil
@@ -182,7 +198,9 @@ func TestUnchangedToastValues(t *testing.T) {
 	deletion, tombstone, creation := event("d", 1, "null"), flat(1, ""), event("c", 2, unchanged)
 	deletion.header, deletion.headerValue = newKeyHeader, creation.key
 	creation.header, creation.headerValue = oldKeyHeader, deletion.key
-	sparse := creation
+	sparse, unwrapped, unwrappedDeletion := creation, creation, deletion
+	unwrappedDeletion.value = ""
+	unwrapped.value = `{"n":2}`
 	sparse.value = event("c", 2, "{}").value
 	for name, c := range map[string]struct {
 		batches     [][]message
@@ -191,6 +209,7 @@ func TestUnchangedToastValues(t *testing.T) {
 		"update":       {[][]message{{event("u", 1, unchanged)}}, `[1 2 big \x01]`, "[0]"},
 		"key change":   {[][]message{{deletion, tombstone, creation}}, `[2 2 big \x01]`, "[0]"},
 		"create first": {[][]message{{creation}, {deletion, tombstone}}, `[2 2 big \x01]`, "[1]"},
+		"unwrapped":    {[][]message{{unwrappedDeletion, unwrapped}}, `[2 2 big \x01]`, "[0]"},
 		"omitted fields": {
 			[][]message{{deletion, sparse, event("u", 2, `{"n":2}`)}}, `[2 2 big \x01]`, "[0]"},
 		"restart and reuse of the old key": {

@@ -16,13 +16,13 @@ type statement struct {
 	key, values []cell
 }
 
-// appendShape appends the statement's shape: its action, key length and column indexes. Statements
+// appendShape appends the statement's shape: its action, key length and column numbers. Statements
 // on one table that have the same shape have the same SQL.
 func (s statement) appendShape(dst []byte) []byte {
 	dst = binary.AppendUvarint(append(dst, byte(s.action)), uint64(len(s.key)))
 	for _, cells := range [][]cell{s.key, s.values} {
 		for i := range cells {
-			dst = binary.AppendUvarint(dst, uint64(cells[i].column.index))
+			dst = binary.AppendUvarint(dst, uint64(cells[i].column.number))
 		}
 	}
 	return dst
@@ -33,7 +33,7 @@ func (s statement) parameterTypes() (oids []uint32, err error) {
 	fields := map[*column]string{}
 	for _, v := range slices.Concat(s.key, s.values) {
 		if other, taken := fields[v.column]; taken {
-			return nil, badRecord("the fields %q and %q match the same column of %s; "+
+			return nil, fmt.Errorf("the fields %q and %q match the same column of %s; "+
 				"set quote.identifiers=true", other, v.name, s.table.name)
 		}
 		fields[v.column], oids = v.name, append(oids, v.column.oid)
@@ -42,22 +42,24 @@ func (s statement) parameterTypes() (oids []uint32, err error) {
 }
 
 func (s statement) sql() string {
-	var names, parameters, conditions, assignments []string
+	var keys, names, parameters, conditions, assignments, differences []string
 	for i, v := range slices.Concat(s.key, s.values) {
 		name, parameter := connection.Quote(v.column.name), fmt.Sprint("$", i+1)
-		names, parameters = append(names, name), append(parameters, parameter)
+		if !v.column.generated {
+			names, parameters = append(names, name), append(parameters, parameter)
+		}
 		if i < len(s.key) {
-			conditions = append(conditions, name+" = "+parameter)
+			keys, conditions = append(keys, name), append(conditions, name+" = "+parameter)
 		} else if !v.column.alwaysIdentity {
 			assignments = append(assignments, name+" = "+parameter)
+		} else {
+			differences = append(differences, name+" <> "+parameter)
 		}
 	}
-	list := func(items []string) string { return strings.Join(items, ", ") }
-	name, where := s.table.name.String(), " WHERE "+strings.Join(conditions, " AND ")
-	insert := "INSERT INTO " + name + " (" + list(names) + ") OVERRIDING SYSTEM VALUE SELECT " +
-		list(parameters)
-	if len(names) == 0 {
-		insert = "INSERT INTO " + name + " DEFAULT VALUES"
+	name, where := s.table.name, " WHERE "+strings.Join(conditions, " AND ")
+	insert := insertSQL(name, names, parameters)
+	if key, _ := s.table.keyOn(s.key); key.deferrable && s.action == upsertRow {
+		s.action = patchRow // ON CONFLICT does not support deferrable keys
 	}
 	update, onConflict := "SELECT FROM "+name+where, "NOTHING"
 	if len(assignments) > 0 {
@@ -68,7 +70,7 @@ func (s statement) sql() string {
 	case insertRow:
 		return insert
 	case upsertRow:
-		return insert + " ON CONFLICT (" + list(names[:len(s.key)]) + ") DO " + onConflict
+		return insert + " ON CONFLICT (" + list(keys) + ") DO " + onConflict
 	case updateRow:
 		return update
 	// avoid ON CONFLICT, which checks NOT NULL on omitted columns even for an existing row
@@ -76,9 +78,18 @@ func (s statement) sql() string {
 		return "WITH found AS (" + update + ") " + insert + " WHERE NOT EXISTS (TABLE found)"
 	case deleteRow:
 		return "DELETE FROM " + name + where
-	case truncateTable:
-		return "TRUNCATE " + name
+	case checkIdentity:
+		return "SELECT FROM " + name + where + " AND (" + strings.Join(differences, " OR ") + ")"
 	default:
 		return s.keyChangeSQL(where)
 	}
 }
+
+func insertSQL(table string, names, values []string) string {
+	if len(names) > 0 {
+		table += " (" + list(names) + ") OVERRIDING SYSTEM VALUE"
+	}
+	return "INSERT INTO " + table + " SELECT " + list(values)
+}
+
+func list(items []string) string { return strings.Join(items, ", ") }

@@ -1,7 +1,9 @@
 package sink
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,17 +16,25 @@ import (
 const (
 	// pipelineBytesMax bounds the parameters that are queued before they are sent.
 	pipelineBytesMax = 1 << 20
-	// statementsMax bounds the prepared statements, and with them the cached tables.
+	// statementsMax bounds the prepared statements and the cached tables, and routesMax the routes.
 	statementsMax   = 1000
+	routesMax       = 100_000
 	warningInterval = 10 * time.Second
+
+	checkImmediately = "SET CONSTRAINTS ALL IMMEDIATE"
 )
 
 // writer pipelines the statements of a transaction.
 type writer struct {
-	catalog
-	task     *connect.Task
-	prepared int
-	warned   time.Time
+	*offsetStore
+	tables map[string]*table
+	routes map[routeKey]*route
+	last   *route // of the current record
+	warned time.Time
+
+	// locked means that the transaction holds ddlLock, and careful that it uses savepoints.
+	locked, careful bool
+	waiting         map[string]*backlog
 
 	batch      pgconn.Batch
 	queued     []queued
@@ -38,62 +48,119 @@ type writer struct {
 
 // queued describes a statement whose result is outstanding.
 type queued struct {
-	action action
-	table  *table
-	record *connect.SinkRecord
+	action   action
+	route    *route
+	record   *connect.SinkRecord
+	captured bool
 }
 
-func newWriter(s *session, o *options, task *connect.Task) *writer {
-	// text must start non-nil: parameters are slices of it, and a nil one would send an empty string
-	// as NULL.
-	return &writer{catalog: catalog{session: s, options: o, tables: map[tableName]*table{}},
-		task: task, text: []byte{}}
+func newWriter(s *session) *writer {
+	offsets := &offsetStore{session: s, stored: map[connect.TopicPartition]*progress{}}
+	return &writer{offsetStore: offsets,
+		tables: map[string]*table{}, routes: map[routeKey]*route{}, waiting: map[string]*backlog{},
+		text: []byte{}} // parameters are slices of text, and a nil one would be NULL
 }
 
-// commit writes records in the open transaction and commits it.
-func (w *writer) commit(ctx context.Context, records []connect.SinkRecord) error {
-	for i := range records {
-		err := w.write(ctx, &records[i])
-		if err == nil && (w.queuedSize >= pipelineBytesMax || w.prepared >= statementsMax) {
+// commit writes records and offsets in one transaction.
+func (w *writer) commit(ctx context.Context, records []connect.SinkRecord, next positions) error {
+	err := w.begin(ctx, next)
+	if err == nil && w.locked {
+		err = w.exec(ctx, ddlLock)
+	}
+	if err == nil && w.careful {
+		err = w.exec(ctx, checkImmediately)
+	}
+	if err == nil {
+		err = w.loadBacklogs(ctx)
+	}
+	for i := 0; i < len(records) && err == nil; i++ {
+		err = blame(&records[i], w.write(ctx, &records[i]))
+		if err == nil && w.queuedSize >= pipelineBytesMax {
 			err = w.send(ctx)
 		}
-		if err == nil && w.prepared >= statementsMax {
-			err = w.clearCache(ctx)
-		}
-		if err != nil {
-			return err
+		full := len(w.statements)+len(w.tables) >= statementsMax || len(w.routes) >= routesMax
+		if err == nil && full {
+			if err = w.complete(ctx); err == nil {
+				err = w.deallocate(ctx)
+			}
 		}
 	}
+	if err == nil {
+		err = w.complete(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if err = w.exec(ctx, "COMMIT"); hasState(err, foreignKey, unique, exclusion) && !w.careful {
+		return errNeedsSavepoints // to find the record that violates a deferred constraint
+	}
+	return err
+}
+
+func (w *writer) complete(ctx context.Context) error {
 	if err := w.send(ctx); err != nil {
 		return err
 	}
-	return w.exec(ctx, "COMMIT")
+	return w.verifyTables(ctx)
 }
 
 // rollBack ends a failed transaction. It clears the cache, which may reflect rolled-back DDL.
 func (w *writer) rollBack(ctx context.Context) error {
 	w.clearQueue()
-	if err := w.exec(ctx, "ROLLBACK"); err != nil {
-		return err
-	}
-	return w.clearCache(ctx)
+	w.clearCache()
+	return w.exec(ctx, "ROLLBACK")
 }
 
 func (w *writer) clearQueue() { w.batch, w.queued, w.queuedSize = pgconn.Batch{}, w.queued[:0], 0 }
 
-func (w *writer) clearCache(ctx context.Context) error {
+func (w *writer) clearCache() {
 	clear(w.tables)
-	w.prepared = 0
+	clear(w.routes)
+	w.last = nil
+}
+
+func (w *writer) deallocate(ctx context.Context) error {
+	w.clearCache()
+	clear(w.statements)
 	return w.exec(ctx, "DEALLOCATE ALL")
 }
 
+// write queues the statements of a record, after widening any column that is too narrow for it.
 func (w *writer) write(ctx context.Context, r *connect.SinkRecord) error {
+	for {
+		err := w.writeOnce(ctx, r)
+		if err == nil {
+			return nil
+		}
+		m, misfit := errors.AsType[misfitError](err)
+		if !misfit || m.Wider == "" || !w.canWiden(m.table, m.column) {
+			return err
+		}
+		if err := w.widen(ctx, m.table, m.widening()); err != nil {
+			return err
+		}
+	}
+}
+
+func (w *writer) writeOnce(ctx context.Context, r *connect.SinkRecord) error {
 	c := &w.change
 	if err := c.parse(r, w.options); err != nil || c.action == skip {
 		return err
 	}
-	t, err := w.bind(ctx, c)
-	if t == nil {
+	route, err := w.route(ctx, r.Origin.TopicPartition)
+	if err != nil {
+		return err
+	}
+	t := route.table
+	switch {
+	case !t.exists() && !w.create:
+		return fmt.Errorf("the table %s does not exist; create it or set schema.evolution=basic", t.name)
+	case !t.exists() && (c.action == deleteRow || c.action == truncateTable):
+		return nil
+	case c.action == truncateTable:
+		return w.truncate(ctx, route)
+	}
+	if err := w.bind(ctx, route); err != nil {
 		return err
 	}
 	if err := w.followKeyChange(ctx, t, r); err != nil {
@@ -106,81 +173,101 @@ func (w *writer) write(ctx context.Context, r *connect.SinkRecord) error {
 	if len(available) < len(c.values) && c.action == upsertRow {
 		c.action = patchRow
 	}
+	var identities []cell
+	for i := range available {
+		if available[i].column.alwaysIdentity && c.action != insertRow {
+			identities = append(identities, available[i])
+		}
+	}
+	if identities != nil {
+		if err := w.queue(ctx, statement{checkIdentity, t, c.key, identities}, r); err != nil {
+			return err
+		}
+	}
 	return w.queue(ctx, statement{c.action, t, c.key, available}, r)
 }
 
 func (w *writer) unavailable(v cell) bool { return v.omitted || w.placeholder.Matches(v.Data) }
 
+// queue adds a statement to the pipeline, unless it may have to wait for a constraint.
 func (w *writer) queue(ctx context.Context, s statement, r *connect.SinkRecord) error {
 	name, err := w.prepare(ctx, s)
 	if err != nil {
 		return err
 	}
+	q := queued{s.action, w.last, r, w.change.captured}
+	if s.action <= deleteRow {
+		earlier, err := w.findWaiting(ctx, s, r)
+		if err != nil {
+			return err
+		}
+		if earlier != nil || w.careful || w.guards(s) {
+			return w.applyOrWait(ctx, s, name, q, earlier)
+		}
+	}
 	w.batch.ExecPrepared(name, w.parameters, nil, nil)
-	w.queued = append(w.queued, queued{s.action, s.table, r})
+	w.queued = append(w.queued, q)
 	w.queuedSize += len(w.text) + 4*len(w.parameters)
 	return nil
 }
 
 // prepare returns the name of a prepared statement and sets w.parameters for it.
 func (w *writer) prepare(ctx context.Context, s statement) (string, error) {
+	t := s.table
 	w.shape = s.appendShape(w.shape[:0])
-	name, ok := s.table.statements[string(w.shape)]
+	name, ok := t.statements[string(w.shape)]
 	if !ok {
 		oids, err := s.parameterTypes()
 		if err != nil {
-			return "", err
+			return "", w.change.mismatch(err)
 		}
-		w.prepared++
-		name = fmt.Sprint("s", w.prepared)
-		if _, err := w.conn.Prepare(ctx, name, s.sql(), oids); err != nil {
-			return "", fmt.Errorf("write to %s: %w", s.table.name, err)
+		if _, unique := t.keyOn(s.key); !unique && w.mode == upsertRow && !t.isView() {
+			return "", fmt.Errorf("write to %s: upserts need a primary key or unique index on the "+
+				"record's key %q; change the table's key, or primary.key.fields", t.name, names(s.key))
 		}
-		s.table.statements[string(w.shape)] = name
+		if name, err = w.prepareSQL(ctx, s.sql(), oids); err != nil {
+			return "", fmt.Errorf("write to %s: %w", t.name, err)
+		}
+		t.statements[string(w.shape)] = name
 	}
-	return name, w.encode(s)
-}
-
-func (w *writer) encode(s statement) error {
-	w.text, w.parameters = w.text[:0], w.parameters[:0]
-	for _, cells := range [][]cell{s.key, s.values} {
-		for _, v := range cells {
-			if v.Data == nil {
-				w.parameters = append(w.parameters, nil)
-				continue
-			}
-			columnType := v.column.Type
-			if v.literal {
-				columnType = textColumn.Type
-			}
-			text, err := w.encoder.Append(w.text, v.Value, columnType)
-			if err != nil {
-				return badRecord("column %q of %s: %w", v.column.name, s.table.name, err)
-			}
-			w.text, w.parameters = text, append(w.parameters, text[len(w.text):])
-		}
-	}
-	return nil
+	return name, w.encode(ctx, s)
 }
 
 // send executes the queued statements in one round trip.
-func (w *writer) send(ctx context.Context) error {
+func (w *writer) send(ctx context.Context) (err error) {
 	if len(w.queued) == 0 {
 		return nil
 	}
 	defer w.clearQueue()
 	results, done := w.conn.ExecBatch(ctx, &w.batch), 0
 	for ; done < len(w.queued) && results.NextResult(); done++ {
-		tag, err := results.ResultReader().Close()
+		var tag pgconn.CommandTag
+		if tag, err = results.ResultReader().Close(); err == nil {
+			err = w.checkResult(w.queued[done], tag.RowsAffected())
+		}
 		if err != nil {
 			break
 		}
-		if q := w.queued[done]; q.action == patchRow && tag.RowsAffected() > 0 {
-			w.warn("inserted a row without its unchanged TOAST values", q.table, q.record)
-		}
 	}
-	if err := results.Close(); err != nil {
-		return fmt.Errorf("write to %s: %w", w.queued[min(done, len(w.queued)-1)].table.name, err)
+	if err = cmp.Or(err, results.Close()); err == nil {
+		return nil
+	}
+	q := w.queued[min(done, len(w.queued)-1)]
+	if w.mayWait(err, q) {
+		return errNeedsSavepoints
+	}
+	return blame(q.record, fmt.Errorf("write to %s: %w", q.route.table.name, err))
+}
+
+func (w *writer) checkResult(q queued, rows int64) error {
+	switch t := q.route.table; {
+	case q.action == patchRow && rows > 0:
+		w.warn("inserted a row without its unchanged TOAST values", t, q.record)
+	case q.action == checkIdentity && rows > 0:
+		return errors.New("the record changes a column that is GENERATED ALWAYS AS IDENTITY; " +
+			"alter the column with SET GENERATED BY DEFAULT, or list it in field.exclude.list")
+	case rows > 1 && t.keys != nil:
+		return errAmbiguousKey
 	}
 	return nil
 }
@@ -189,6 +276,6 @@ func (w *writer) warn(message string, t *table, r *connect.SinkRecord) {
 	if time.Since(w.warned) >= warningInterval {
 		w.warned = time.Now()
 		w.task.Logger.Warn(message+"; set REPLICA IDENTITY FULL on the source table",
-			"table", t.name.String(), "record", r.Origin.String())
+			"table", t.name, "record", r.Origin.String())
 	}
 }

@@ -1,11 +1,6 @@
 package sqlvalue
 
-import (
-	"fmt"
-	"strconv"
-
-	"odradek/connect/data"
-)
+import "odradek/connect/data"
 
 const (
 	debeziumTime, debeziumData = "io.debezium.time.", "io.debezium.data."
@@ -84,9 +79,6 @@ func TypeFor(v data.Value) Type {
 	if t.Name = logicalTypeOf(s).name; t.Name == "" {
 		t.Name = physicalTypes[s.Type]
 	}
-	if n, _ := strconv.Atoi(s.Parameter("length")); t.Name == "varbit" && n > 0 && n <= bitsMax {
-		t.Name, t.Modifier = "bit", n
-	}
 	if s.Type == data.TypeArray {
 		if element := TypeFor(data.Value{Schema: s.Value}); !element.Array && element.Name != "jsonb" {
 			return Type{element.Name, element.Modifier, true}
@@ -95,23 +87,22 @@ func TypeFor(v data.Value) Type {
 	return t
 }
 
-// SQL returns the declaration of a type from TypeFor.
+// SQL returns the declaration of the type without its modifier.
 func (t Type) SQL() string {
-	sql := t.Name
-	if t.Modifier >= 0 {
-		sql += fmt.Sprintf("(%d)", t.Modifier)
-	}
 	if t.Array {
-		sql += "[]"
+		return t.Name + "[]"
 	}
-	return sql
+	return t.Name
+}
+
+// countsMilliseconds reports whether Debezium sends a column of this type in milliseconds.
+func (t Type) countsMilliseconds() bool {
+	return t.Modifier >= 0 && t.Modifier <= 3 &&
+		(t.Name == "time" || t.Name == "timestamp" || t.Name == "timestamptz")
 }
 
 // scale returns the number of decimal places, if the type fixes it.
 func (t Type) scale() (int, bool) {
-	if t.Name == "money" {
-		return 2, true
-	}
 	// the scale is a signed 11-bit field
 	return ((t.Modifier-4)&0x7ff ^ 0x400) - 0x400, t.Modifier >= 4
 }

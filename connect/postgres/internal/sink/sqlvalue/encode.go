@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"odradek/connect/data"
 )
@@ -24,10 +25,18 @@ type Encoder struct {
 	// Base64Decimals reads a schemaless string for a numeric column as an unscaled integer in base64.
 	// It is a setting because the format cannot be detected: "1234" is valid in both formats.
 	Base64Decimals bool
+	// Zone is the time zone in which a timestamp column stores an instant. Nil means UTC.
+	Zone *time.Location
 }
 
 // Append appends the non-null value v in the text input format of type t.
 func (e Encoder) Append(dst []byte, v data.Value, t Type) ([]byte, error) {
+	if e.Zone != nil && t.Name == "timestamp" {
+		if at, ok := instant(v); ok {
+			_, offset := at.In(e.Zone).Zone()
+			return appendTime(dst, at.Add(time.Duration(offset)*time.Second), timestampLayout), nil
+		}
+	}
 	if n, ok := integer(v.Data); ok {
 		return appendInteger(dst, n, v.Schema, t), nil
 	}
@@ -120,6 +129,9 @@ func appendBytes(dst, v []byte, s *data.Schema, t Type) ([]byte, error) {
 	if scale, ok := s.Scale(); ok {
 		return appendDecimal(dst, v, scale)
 	}
+	if (t.Name == "text" || t.Name == "varchar") && logicalTypeOf(s).name == "varbit" {
+		t = Type{Name: "varbit", Modifier: -1}
+	}
 	switch t.Name {
 	case "bytea":
 		return hex.AppendEncode(append(dst, `\x`...), v), nil
@@ -132,12 +144,27 @@ func appendBytes(dst, v []byte, s *data.Schema, t Type) ([]byte, error) {
 		bigEndian := slices.Clone(v)
 		slices.Reverse(bigEndian)
 		bits := strings.TrimLeft(new(big.Int).SetBytes(bigEndian).Text(2), "0")
-		if t.Name == "bit" {
-			dst = append(dst, strings.Repeat("0", max(0, t.Modifier-len(bits)))...)
-		}
+		dst = append(dst, strings.Repeat("0", max(0, bitLength(s, t)-len(bits)))...)
 		return append(dst, bits...), nil
 	}
 	return append(dst, v...), nil // include.unknown.datatypes sends a value's text as bytes
+}
+
+// bitLength returns the length to which a bit string is padded, since Debezium omits leading zeros.
+// Its schema is the same for bit(n) and varbit(n), so only a varbit(n) column implies the latter.
+func bitLength(s *data.Schema, t Type) int {
+	if t.Name == "varbit" && t.Modifier >= 0 {
+		return 0
+	}
+	if s != nil {
+		if n, err := strconv.Atoi(s.Parameter("length")); err == nil {
+			if n < 0 || n > bitsMax {
+				return 0
+			}
+			return n
+		}
+	}
+	return t.Modifier
 }
 
 func appendDecimal(dst, unscaled []byte, scale int) ([]byte, error) {

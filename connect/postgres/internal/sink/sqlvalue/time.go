@@ -18,16 +18,29 @@ const (
 	yearMax = 5874897
 )
 
+// timestampLayout is what follows the year.
+const timestampLayout = "-01-02 15:04:05.999999999"
+
+// instant returns the point in time of Kafka's Timestamp or of a string with a time zone.
+func instant(v data.Value) (time.Time, bool) {
+	if text, ok := v.Data.(string); ok && logicalTypeOf(v.Schema).name != "timestamp" {
+		at, err := time.Parse(time.RFC3339Nano, text)
+		return at, err == nil
+	}
+	n, ok := v.Data.(int64)
+	return time.UnixMilli(n), ok && v.Schema != nil && v.Schema.Name == data.TimestampName &&
+		n < timestampInfinity && n > timestampMinusInfinity
+}
+
 // appendInteger appends a number, or a time if the column has a temporal type.
 func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
 	perSecond := int64(1e6)
 	switch t.Name {
 	case "int2", "int4", "int8", "numeric":
 		return strconv.AppendInt(dst, n, 10)
-	case "time", "timestamp", "timestamptz":
-		if t.Modifier >= 0 && t.Modifier <= 3 {
-			perSecond = 1e3
-		}
+	}
+	if t.countsMilliseconds() {
+		perSecond = 1e3
 	}
 	logical := logicalTypeOf(s)
 	perSecond = cmp.Or(logical.perSecond, perSecond)
@@ -43,7 +56,7 @@ func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
 		if n >= timestampInfinity || n <= timestampMinusInfinity {
 			return appendInfinity(dst, n > 0)
 		}
-		return appendTime(dst, time.Unix(seconds, nanos), "-01-02 15:04:05.999999999")
+		return appendTime(dst, time.Unix(seconds, nanos), timestampLayout)
 	case "time", "timetz", "interval":
 		if n < 0 {
 			dst, seconds, nanos = append(dst, '-'), -seconds, -nanos

@@ -1,0 +1,127 @@
+package sink
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// A route stores the identity of its table: the OID, which changes when the table is replaced, and
+// the file, which changes when it is truncated or rewritten. Restoring a dump changes both without
+// harm, because it restores the offsets too. It shows in a row that has another transaction's ID.
+const (
+	// identity describes the pg_class row c. A view or foreign table has a constant identity.
+	identity = `CASE WHEN c.relkind IN ('r', 'p') THEN c.oid ELSE 1 END AS current_relation,
+		coalesce(pg_relation_filenode(c.oid), (SELECT min(pg_relation_filenode(inhrelid))
+			FROM pg_inherits WHERE inhparent = c.oid), 0) AS current_file`
+	transactionID = "txid_current() % 4294967296"
+	restored      = "(written IS DISTINCT FROM xmin::text::bigint)"
+	currentTable  = "(SELECT " + identity + " FROM pg_class c WHERE c.oid = to_regclass(target))"
+
+	// A relation of 0 marks a route whose rows are known to be lost.
+	setIdentity = "UPDATE " + routesTable + " SET written = " + transactionID +
+		", (relation, file) = " + currentTable + " WHERE relation <> 0 AND "
+	// sameTable selects the routes of every connector to the table $1.
+	sameTable = "target = $1 AND relation = to_regclass($1) AND NOT " + restored
+	markLost  = "UPDATE " + routesTable + " SET relation = 0, written = " + transactionID + " WHERE "
+
+	// findChanges lists the routes whose table has changed. A lost table is "dormant" if it may have
+	// been retired on purpose: it is missing, and was renamed or is one of a partition's several.
+	findChanges = `SELECT topic, partition, target, CASE
+			WHEN relation <> 0 AND ` + restored + ` THEN 'restored'
+			WHEN relation = current_relation THEN 'rewritten'
+			WHEN current_relation IS NULL AND (EXISTS (SELECT FROM pg_class WHERE oid = relation) OR
+				EXISTS (SELECT FROM ` + routesTable + ` o WHERE o.target <> r.target AND
+					(o.connector, o.topic, o.partition) = ($1, r.topic, r.partition))) THEN 'dormant'
+			ELSE 'lost' END
+		FROM (` + visibleRoutes + ") r LEFT JOIN LATERAL " + currentTable + " t ON true WHERE " +
+		restored + " OR (relation, file) IS DISTINCT FROM (current_relation, current_file)"
+	// visibleRoutes omits the names for which to_regclass would fail.
+	visibleRoutes = "SELECT xmin, * FROM " + routesTable + ` WHERE connector = $1 AND target <> ''
+		AND NOT EXISTS (SELECT FROM pg_namespace WHERE NOT has_schema_privilege(oid, 'USAGE')
+			AND nspname = (parse_ident(nullif(target, '')))[1]) OFFSET 0`
+)
+
+// auditError aborts a transaction that has met a table whose identity has changed.
+type auditError struct{ target string }
+
+func (e auditError) Error() string { return "the table " + e.target + " keeps being replaced" }
+
+// audit compares the routes with their tables. It rewinds the assigned partitions that have lost
+// their rows, and then returns errRewound. needed names a table for which a record has arrived.
+func (s *offsetStore) audit(ctx context.Context, needed string) (result error) {
+	if !s.detectsLoss {
+		return nil
+	}
+	changes, err := s.query(ctx, findChanges, s.task.Connector)
+	outdated := func(r row) bool { return r[3] == "restored" || r[3] == "rewritten" }
+	if slices.ContainsFunc(changes, outdated) {
+		if err = s.transact(ctx, func() error { return s.updateIdentities(ctx) }); err == nil {
+			changes, err = s.query(ctx, findChanges, s.task.Connector)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("compare %s with the tables: %w", routesTable, err)
+	}
+	for _, r := range changes {
+		p := s.stored[r.partition()]
+		if p != nil && (r[3] == "lost" || r[3] == "dormant" && r[2] == needed) {
+			if err := s.rewind(ctx, p, r[2]); err != nil {
+				return err
+			}
+			result = errRewound
+		}
+	}
+	return result
+}
+
+// updateIdentities accepts restored and rewritten tables. It marks a truncated table for all tasks,
+// because the table is no longer empty once one of them has replayed.
+func (s *offsetStore) updateIdentities(ctx context.Context) error {
+	if err := s.exec(ctx, ddlLock); err != nil {
+		return err
+	}
+	changes, err := s.query(ctx, "SELECT DISTINCT target, state, has_table_privilege("+
+		"to_regclass(target), 'SELECT') AND NOT row_security_active(to_regclass(target)), "+
+		"to_regclass(target) FROM ("+findChanges+") c (topic, partition, target, state)",
+		s.task.Connector)
+	for i := 0; i < len(changes) && err == nil; i++ {
+		switch r := changes[i]; r[1] {
+		case "restored":
+			err = s.run(ctx, setIdentity+"target = $1 AND "+restored, r[0])
+		case "rewritten":
+			if r.flag(2) {
+				err = s.run(ctx, markLost+sameTable+" AND NOT EXISTS (SELECT FROM "+r[3]+")", r[0])
+			}
+			if err == nil {
+				err = s.run(ctx, setIdentity+sameTable, r[0])
+			}
+		}
+	}
+	return err
+}
+
+// rewind arranges the replay of a partition whose table has lost its rows. After an error, the
+// session must be closed.
+func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) error {
+	loss := "the table " + target + " was dropped, replaced or truncated (if that is routine, " +
+		"set table.loss.detection.enabled=false)"
+	offset, err := s.replayOffset(p.start)
+	if s.mode != upsertRow {
+		return s.halt(p.TopicPartition, fmt.Errorf("%s, and only upserts are replayed", loss))
+	} else if err != nil {
+		return s.halt(p.TopicPartition, fmt.Errorf("%s, and %w", loss, err))
+	}
+	s.task.Logger.Warn(loss+"; replaying",
+		"partition", p.TopicPartition, "from", offset, "to", p.Offset)
+	if err := s.begin(ctx, positions{p.TopicPartition: offset}); err != nil {
+		return err
+	}
+	if err := s.run(ctx, "DELETE FROM "+routesTable+
+		" WHERE (connector, topic, partition) = ($1, $2, $3)",
+		s.task.Connector, p.Topic, p.Partition); err != nil {
+		return err
+	}
+	p.Offset, s.rewound = offset, true
+	return s.exec(ctx, "COMMIT")
+}

@@ -1,0 +1,102 @@
+package sink
+
+import (
+	"context"
+	"strings"
+
+	"odradek/connect/data"
+	"odradek/connect/internal/exact"
+	"odradek/connect/postgres/internal/sink/sqlvalue"
+)
+
+// cell is one field of a record and, once the table is known, its column.
+type cell struct {
+	name string
+	data.Value
+	column *column
+	// exact, if set, has the value in PostgreSQL's own format.
+	exact *exact.Note
+	// omitted means that the record has no such field.
+	omitted bool
+}
+
+func (c *cell) null() bool { return c.Data == nil && c.exact == nil }
+
+// annotate attaches the source's note for the field at path, if there is one.
+func (c *cell) annotate(notes exact.Notes, path ...string) {
+	if note, found := notes.Find(c.Value, path...); found {
+		c.exact = &note
+	}
+}
+
+// newType returns the type of a new column for the cell.
+func (c *cell) newType() sqlvalue.Type {
+	if c.Schema == nil && c.Data == nil {
+		return sqlvalue.Type{Name: "numeric", Modifier: -1} // NaN or infinity
+	}
+	return sqlvalue.TypeFor(c.Value)
+}
+
+// usesExact reports whether the column takes the source's text. A column of another kind, such as
+// bigint for an interval, takes the record's value in all of its rows.
+func (c *cell) usesExact() bool {
+	if c.exact == nil || c.Data == nil {
+		return c.exact != nil
+	}
+	t, source := c.column.Type, sqlvalue.Type{Name: c.exact.Type}
+	if _, array := c.Data.([]any); array != t.Array {
+		return false
+	}
+	switch t.Name {
+	case source.Name:
+		return true
+	case "text", "varchar", "bpchar":
+		return c.Schema != nil
+	case "bytea", "json", "jsonb":
+		return false
+	}
+	return t.IsNumber() == source.IsNumber() && (!strings.HasPrefix(t.Name, "int") || t.Array)
+}
+
+// encode sets w.parameters to the texts of a statement's cells.
+func (w *writer) encode(ctx context.Context, s statement) (err error) {
+	w.text, w.parameters = w.text[:0], w.parameters[:0]
+	for _, cells := range [][]cell{s.key, s.values} {
+		for i := range cells {
+			v, start := &cells[i], len(w.text)
+			if v.null() {
+				w.parameters = append(w.parameters, nil)
+				continue
+			}
+			var text []byte
+			if v.usesExact() {
+				text = append(w.text, v.exact.Text...)
+			} else if text, err = w.encoder.Append(w.text, v.Value, v.column.Type); err != nil {
+				return badRecord("column %q of %s: %w", v.column.name, s.table.name, err)
+			}
+			w.text, w.parameters = text, append(w.parameters, text[start:])
+			if err := w.checkFit(ctx, s.table, v, text[start:]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkFit returns a misfitError if the column must be widened or would change the value silently.
+func (w *writer) checkFit(ctx context.Context, t *table, v *cell, text []byte) error {
+	c := v.column
+	m := sqlvalue.Check(text, v.Value, c.Type)
+	if m == nil && c.RestrictsFields() {
+		value := "$1::" + c.SQL()
+		if cut, err := w.exists(ctx, "SELECT WHERE "+value+"::text <> ("+value+"::"+c.declared+")::text",
+			string(text)); !cut {
+			return err
+		}
+		m = &sqlvalue.Misfit{Loss: "the smaller units", Wider: "interval"}
+	}
+	if m == nil || m.Rejected && !w.canWiden(t, c) || !m.Rejected && w.rounds {
+		return nil
+	}
+	return misfitError{m, t, c}
+}

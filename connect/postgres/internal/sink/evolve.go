@@ -1,0 +1,264 @@
+package sink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/connect/data"
+	"odradek/connect/internal/exact"
+	"odradek/connect/postgres/internal/connection"
+	"odradek/connect/postgres/internal/sink/sqlvalue"
+)
+
+// errNeedsDDLLock restarts a transaction so that it takes ddlLock before any table lock. In the
+// other order, it would deadlock with a task that holds ddlLock and waits to alter that table.
+var errNeedsDDLLock = errors.New("the transaction needs the DDL lock")
+
+// bind sets the column of each cell of the current change, after creating or altering the table
+// in the current transaction if necessary.
+func (w *writer) bind(ctx context.Context, r *route) error {
+	c, t := &w.change, r.table
+	if !t.exists() {
+		if err := w.createTable(ctx, r); err != nil {
+			return err
+		}
+	}
+	missing := w.match(t)
+	newShape := r.updateShapes(c)
+	if newShape {
+		if err := w.checkHistory(ctx, r); err != nil {
+			return err
+		}
+	}
+	if len(missing) > 0 && w.evolve && !slices.ContainsFunc(c.key, unbound) {
+		for _, v := range missing {
+			if err := w.addColumn(ctx, t, v); err != nil {
+				return err
+			}
+		}
+		missing, newShape = w.match(t), true
+	}
+	if len(missing) > 0 {
+		return c.mismatch(fmt.Errorf("the table %s has no column %.80q; add it or, unless it is part "+
+			"of the key, set schema.evolution=basic or field.exclude.list", t.name, missing[0].name))
+	}
+	if newShape && w.updateHistory(r) || !r.saved {
+		if err := w.save(ctx, r); err != nil {
+			return err
+		}
+	}
+	c.values = slices.DeleteFunc(c.values,
+		func(v cell) bool { return unbound(v) || v.column.generated })
+	return nil
+}
+
+func unbound(c cell) bool { return c.column == nil }
+
+// match sets the column of each cell of the change, and returns the cells without a column, key
+// cells first. A null without a schema is not returned, because its type is unknown; its column is
+// added once a non-null value arrives.
+func (w *writer) match(t *table) (missing []cell) {
+	for _, cells := range [][]cell{w.change.key, w.change.values} {
+		for i := range cells {
+			v := &cells[i]
+			if v.column = w.columnOf(t, v.name); v.column == nil && (!v.null() || v.Schema != nil) {
+				missing = append(missing, *v)
+			}
+		}
+	}
+	return missing
+}
+
+// columnOf returns the column for a field of the current change, or nil.
+func (w *writer) columnOf(t *table, field string) *column {
+	if w.lowerCase {
+		return t.byName[fold(field)]
+	}
+	if c := t.byName[field]; c != nil || w.keepCase {
+		return c
+	}
+	if lower := fold(field); !w.change.has(lower) {
+		return t.byName[lower]
+	}
+	return nil
+}
+
+// createTable creates a table for the current change. Columns outside the key allow NULL.
+func (w *writer) createTable(ctx context.Context, r *route) error {
+	var names, clauses []string
+	for _, v := range w.match(r.table) {
+		name, err := w.newColumnName(v)
+		if err != nil {
+			return err
+		}
+		names, clauses = append(names, name), append(clauses, name+" "+v.newType().SQL())
+	}
+	if names == nil {
+		return badRecord("the record has no field from which to create the table %s", r.table.name)
+	}
+	if keys := len(w.change.key); keys > 0 {
+		clauses = append(clauses, "PRIMARY KEY ("+strings.Join(names[:keys], ", ")+")")
+	}
+	r.history = history{}
+	err := w.define(ctx, r.table, "CREATE TABLE "+r.table.name+" ("+strings.Join(clauses, ", ")+")")
+	if err == nil && w.stored[r.TopicPartition].adopted {
+		w.task.Logger.Warn("created a table that lacks the records before the consumer group's "+
+			"offset; to write them, reset the connector's offsets", "table", r.table.name)
+	}
+	return err
+}
+
+// addColumn adds a column without a lasting default, which would invent values for later rows.
+func (w *writer) addColumn(ctx context.Context, t *table, v cell) error {
+	name, err := w.newColumnName(v)
+	if err != nil {
+		return err
+	}
+	ddl := "ALTER TABLE " + t.name + " ADD " + name + " " + v.newType().SQL()
+	initial, certain, err := w.initialValue(v)
+	if err != nil {
+		return badRecord("the default of the field %q: %w", v.name, err)
+	} else if initial != nil {
+		quoted, err := w.query(ctx, "SELECT quote_literal($1::text)", string(initial))
+		if err != nil {
+			return err
+		}
+		ddl += " DEFAULT " + quoted[0][0] + // DDL takes no parameters
+			"; ALTER TABLE " + t.name + " ALTER " + name + " DROP DEFAULT"
+	}
+	if err = w.define(ctx, t, ddl); err == nil && !certain {
+		w.task.Logger.Warn("the source did not send the values of an added column for existing rows; "+
+			"take an incremental snapshot of the table",
+			"table", t.name, "column", v.name, "filled_with_default", initial != nil)
+	}
+	return err
+}
+
+// initialValue returns the text that an added column gets in existing rows, or nil for NULL.
+func (w *writer) initialValue(v cell) (text []byte, certain bool, err error) {
+	s, captured := v.Schema, w.change.captured
+	if s == nil || captured && w.last.merged {
+		return nil, s == nil, nil
+	}
+	for _, p := range s.Parameters {
+		if p.Name == exact.Initial {
+			return []byte(p.Value), true, nil
+		}
+	}
+	switch {
+	case s.Default == nil:
+		return nil, s.Optional || !captured, nil
+	case captured && s.Optional: // the column may have got its default after it was added
+	case (captured || s.Name != "") && sqlvalue.HasZeroDefault(s):
+	default:
+		text, err = w.encoder.Append([]byte{}, data.Value{Schema: s, Data: s.Default}, v.newType())
+	}
+	return text, !captured, err
+}
+
+func (w *writer) newColumnName(v cell) (string, error) {
+	if w.lowerCase {
+		v.name = fold(v.name)
+	}
+	if err := checkIdentifier(v.name, "rename the field with ReplaceField"); err != nil {
+		return "", w.change.mismatch(err)
+	}
+	return connection.Quote(v.name), nil
+}
+
+// misfitError is a value that its column would change or reject.
+type misfitError struct {
+	*sqlvalue.Misfit
+	table  *table
+	column *column
+}
+
+func (e misfitError) Error() string {
+	remedy := "change the column's type"
+	if e.Wider != "" {
+		remedy = "run `" + e.widening() + "`"
+	}
+	return fmt.Sprintf("the column %q of %s has the type %s, which would lose %s; %s, "+
+		"or accept the loss with rounding.enabled=true",
+		e.column.name, e.table.name, e.column.declared, e.Loss, remedy)
+}
+
+func (e misfitError) widening() string {
+	wider := sqlvalue.Type{Name: e.Wider, Array: e.column.Array}.SQL()
+	ddl := retyping(e.table, e.column, wider)
+	if strings.HasPrefix(e.column.Name, "float") { // a direct cast would add or drop digits
+		ddl += " USING " + connection.Quote(e.column.name) + "::text::" + wider
+	}
+	return ddl
+}
+
+func retyping(t *table, c *column, to string) string {
+	return "ALTER TABLE " + t.name + " ALTER " + connection.Quote(c.name) + " TYPE " + to + c.collation
+}
+
+// canWiden excludes domains, whose constraints a new type would remove.
+func (w *writer) canWiden(t *table, c *column) bool { return w.evolve && !c.domain && !t.isView() }
+
+func (w *writer) widen(ctx context.Context, t *table, ddl string) error {
+	err := w.define(ctx, t, ddl)
+	if causedByRecord(err) {
+		return errors.New(err.Error()) // existing rows are at fault, not the record
+	} else if err == nil {
+		w.task.Logger.Info("widening a column", "statement", ddl)
+		w.match(t)
+	}
+	return err
+}
+
+// define runs DDL after the queued statements, and records the table's new identity.
+func (w *writer) define(ctx context.Context, t *table, ddl string) error {
+	if !w.locked {
+		return errNeedsDDLLock
+	}
+	if err := w.send(ctx); err != nil {
+		return err
+	}
+	if err := w.exec(ctx, ddl); hasState(err, duplicateColumn) {
+		return w.change.mismatch(fmt.Errorf("%.300s: %w; rename the field with ReplaceField", ddl, err))
+	} else if err != nil {
+		return fmt.Errorf("%.300s: %w", ddl, err)
+	}
+	if err := w.run(ctx, setIdentity+sameTable, t.name); err != nil {
+		return err
+	}
+	return w.describe(ctx, t)
+}
+
+// truncate applies a truncate event.
+func (w *writer) truncate(ctx context.Context, r *route) error {
+	t := r.table
+	routes, err := w.routesTo(ctx, t)
+	if err != nil {
+		return err
+	}
+	for _, other := range routes {
+		if !w.merges && r.mergesWith(other.routeKey) {
+			return fmt.Errorf("truncating %s would also delete the rows of another source table, from "+
+				"the topic %s; set truncate.enabled=false to skip the event, or "+
+				"table.merging.enabled=true to apply it", t.name, other.Topic)
+		}
+	}
+	if err := w.discardWaiting(ctx, t); err != nil {
+		return err
+	}
+	if t.references == nil {
+		return w.define(ctx, t, "TRUNCATE "+t.name)
+	}
+	// TRUNCATE fails for a table that a foreign key refers to, even if no row does.
+	cause, err := w.attempt(ctx, func() error {
+		return w.applyJointly(ctx, []*rowChange{{table: t, Action: "delete", Guarded: true}}, false)
+	})
+	if cause != nil {
+		return fmt.Errorf("truncate %s: %v; it is retried until the referring rows are gone; "+
+			"if they stay, %s", t.name, cause, disableForeignKeys)
+	}
+	return err
+}

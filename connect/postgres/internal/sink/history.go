@@ -1,0 +1,205 @@
+package sink
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"odradek/connect/data"
+	"odradek/connect/postgres/internal/connection"
+	"odradek/connect/postgres/internal/sink/sqlvalue"
+)
+
+// history is the source table's definition as of a route's last record. Change events carry no
+// DDL, so comparing them with it is the only way to notice a migration.
+type history struct {
+	// Key lists the fields of the record key, if they identify the target's rows.
+	Key    []string             `json:",omitempty"`
+	Fields map[string]pastField `json:",omitempty"`
+}
+
+type pastField struct {
+	// Type is empty without schemas.
+	Type string `json:",omitempty"`
+	// Column is the number of the field's column, or 0 if it has none yet.
+	Column  int  `json:",omitempty"`
+	Dropped bool `json:",omitempty"`
+}
+
+// shape is the names and schemas of cells. Most records have the shape of their predecessor.
+type shape struct {
+	fields  []data.Field
+	variant int
+}
+
+// update reports whether the shape has changed.
+func (s *shape) update(cells []cell, variant int) bool {
+	same := len(cells) == len(s.fields) && variant <= s.variant
+	for i := 0; same && i < len(cells); i++ {
+		same = cells[i].name == s.fields[i].Name && cells[i].Schema == s.fields[i].Schema
+	}
+	if !same {
+		s.fields, s.variant = s.fields[:0], variant
+		for _, c := range cells {
+			s.fields = append(s.fields, data.Field{Name: c.name, Schema: c.Schema})
+		}
+	}
+	return !same
+}
+
+// updateShapes reports whether a change must be compared with the history.
+func (r *route) updateShapes(c *change) bool {
+	changed := r.keyShape.update(c.recordKey, 0)
+	if c.regular && c.action != deleteRow {
+		variant := 1
+		if c.whole {
+			variant++ // it reveals more than an update of the same shape
+		}
+		changed = r.rowShape.update(c.values, variant) || changed
+	}
+	return changed
+}
+
+// checkHistory follows a migration of the source table, or stops if its meaning is unknown.
+func (w *writer) checkHistory(ctx context.Context, r *route) error {
+	c, t := &w.change, r.table
+	if key := names(c.recordKey); r.history.Key != nil && !slices.Equal(key, r.history.Key) &&
+		(c.captured || w.keyFields == nil) && key != nil {
+		if _, unique := t.keyOn(c.key); !unique || !slices.Equal(key, names(c.key)) {
+			return c.mismatch(fmt.Errorf("the record key changed from %q to %q; make those columns the "+
+				"primary key of %s, and list them in primary.key.fields if it is set",
+				r.history.Key, key, t.name))
+		} else if w.waiting[t.name] != nil {
+			return fmt.Errorf("the key of %s changed while rows with the old key are in %s; "+
+				"resolve or delete them", t.name, waitingTable)
+		}
+	}
+	if !c.regular || c.action == deleteRow {
+		return nil
+	}
+	for _, v := range slices.Concat(c.key, c.values) {
+		v.column = w.columnOf(t, v.name) // an earlier field may have altered the table
+		if err := w.checkField(ctx, r, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *writer) checkField(ctx context.Context, r *route, v cell) error {
+	t := r.table
+	past, known := r.history.Fields[v.name]
+	switch {
+	case isMetadata(v.name):
+	case unbound(v) && (!known || past.Dropped):
+		return w.checkRename(ctx, r, v.name)
+	case unbound(v) && past.Column != 0:
+		return fmt.Errorf("the table %s no longer has a column for the field %q; if the column was "+
+			"renamed, rename the field with ReplaceField, and otherwise add the column again or set "+
+			"field.exclude.list", t.name, v.name)
+	case unbound(v) || v.column.generated:
+	case past.Dropped && past.Column == v.column.number:
+		return fmt.Errorf("the source dropped the column %q and added it again, but %s has the old "+
+			"values; drop or rename the column there too", v.name, t.name)
+	case v.Schema != nil && past.Type == v.column.SQL():
+		return w.followType(ctx, t, v)
+	}
+	return nil
+}
+
+// isMetadata reports whether a field is one that transforms add to some records, such as __deleted.
+func isMetadata(field string) bool { return strings.HasPrefix(field, "__") }
+
+// checkRename stops if a new field may be the new name of a column that has values.
+func (w *writer) checkRename(ctx context.Context, r *route, field string) error {
+	t, cells := r.table, slices.Concat(w.change.key, w.change.values)
+	for _, c := range t.columns {
+		written := r.history.Fields == nil && !c.hasDefault && !r.merged
+		for name, past := range r.history.Fields {
+			written = written || !past.Dropped && w.columnOf(t, name) == c
+		}
+		if !written || isMetadata(c.name) ||
+			slices.ContainsFunc(cells, func(v cell) bool { return v.column == c }) {
+			continue
+		}
+		if err := w.send(ctx); err != nil {
+			return err
+		}
+		old := connection.Quote(c.name)
+		if filled, err := w.exists(ctx, "SELECT FROM "+t.name+" WHERE "+old+" IS NOT NULL"); err != nil {
+			return err
+		} else if filled {
+			return fmt.Errorf("the record has the new field %q and lacks %s; if the source renamed that "+
+				"column, run `ALTER TABLE %s RENAME %[2]s TO %[4]s`, and otherwise add the new column",
+				field, old, t.name, connection.Quote(field))
+		}
+	}
+	return nil
+}
+
+// followType handles a field whose column has the type that the field had until now.
+func (w *writer) followType(ctx context.Context, t *table, v cell) error {
+	from, to := v.column.SQL(), v.newType().SQL()
+	ddl := retyping(t, v.column, to)
+	switch {
+	case from == to || sqlvalue.Widens(to, from) || w.rounds:
+		return nil
+	case sqlvalue.Widens(from, to) && w.canWiden(t, v.column):
+		return w.widen(ctx, t, ddl)
+	case v.column.IsNumber() && v.newType().IsNumber():
+		return nil // each value is checked
+	}
+	return fmt.Errorf("the field %q changed from %s to %s; run `%s` with the USING clause and the "+
+		"time zone of the source's migration", v.name, from, to, ddl)
+}
+
+// updateHistory records the current change's fields, and reports whether the history has changed.
+func (w *writer) updateHistory(r *route) bool {
+	c, old := &w.change, r.history
+	key := names(c.key)
+	if slices.Equal(key, names(c.recordKey)) && (w.mode != insertRow || w.deletes) {
+		r.history.Key = key
+	}
+	if c.regular && c.action != deleteRow {
+		r.history.Fields = w.currentFields(r)
+	}
+	return !slices.Equal(old.Key, r.history.Key) || !maps.Equal(old.Fields, r.history.Fields)
+}
+
+func (w *writer) currentFields(r *route) map[string]pastField {
+	c, fields := &w.change, map[string]pastField{}
+	for _, v := range slices.Concat(c.key, c.values) {
+		f := pastField{Type: r.history.Fields[v.name].Type}
+		if v.Schema != nil {
+			f.Type = v.newType().SQL()
+		}
+		if !unbound(v) {
+			f.Column = v.column.number
+		}
+		fields[v.name] = f
+	}
+	for name, f := range r.history.Fields {
+		column := w.columnOf(r.table, name)
+		if _, present := fields[name]; present || column == nil || isMetadata(name) {
+			continue
+		}
+		if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
+			f.Dropped, f.Column = true, column.number
+			w.task.Logger.Warn("the source no longer sends a column; existing rows keep their values "+
+				"until you drop it", "table", r.table.name, "column", column.name)
+		}
+		fields[name] = f
+	}
+	return fields
+}
+
+// names returns the sorted names of cells.
+func names(cells []cell) (all []string) {
+	for _, c := range cells {
+		all = append(all, c.name)
+	}
+	slices.Sort(all)
+	return all
+}

@@ -1,0 +1,230 @@
+package sink
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/pipeline"
+	"odradek/connect/postgres/internal/source"
+)
+
+// replica feeds a sink with the events of postgres-source.
+type replica struct {
+	*runningSink
+	origin  database
+	source  connect.Source
+	encoder *pipeline.Pipeline
+	pending []connect.Origin
+}
+
+func newReplica(t *testing.T, sourceSetup, targetSetup, sourceSettings string) *replica {
+	r := &replica{origin: newDatabase(t, sourceSetup+
+		"; CREATE TABLE zz (id serial PRIMARY KEY); INSERT INTO zz DEFAULT VALUES")}
+	r.runningSink = newDatabase(t, targetSetup).open(replicate + withSchemas +
+		"schema.evolution=basic table.name.format=${source.table} errors.tolerance=all")
+	spec, err := pipeline.Parse(source.Plugin(), properties(fmt.Sprintf(`name=source topic.prefix=db
+		database.hostname=127.0.0.1 database.port=%d database.user=%s database.password=%s
+		database.dbname=%s slot.name=%[4]s %s`,
+		server.Port, server.User, server.Password, r.origin.name, sourceSettings)), nil)
+	r.must(err)
+	task, err := connect.Plugin{}.NewTask(spec.Name, nil)
+	r.must(err)
+	task.Config, r.encoder = spec.Config, spec.New()
+	r.source, err = spec.Plugin.OpenSource(t.Context(), task)
+	r.must(err)
+	t.Cleanup(func() { r.source.Close() })
+	r.poll()
+	r.must(r.deliver())
+	return r
+}
+
+// poll reads events up to the next one of the table zz.
+func (r *replica) poll() {
+	ctx, cancel := context.WithTimeout(r.Context(), time.Minute)
+	defer cancel()
+	for done := false; !done; {
+		batch, err := r.source.Poll(ctx)
+		r.must(err)
+		for _, record := range batch.Records {
+			key, value, _, err := r.encoder.Encode(&record)
+			r.must(err)
+			r.pending = append(r.pending, connect.Origin{TopicPartition: partition,
+				Offset: r.next + int64(len(r.pending)), Key: slices.Clone(key),
+				Value: slices.Clone(value), Headers: record.Headers})
+			done = done || strings.HasSuffix(record.Topic, ".zz")
+		}
+	}
+}
+
+// deliver writes the pending events, and keeps those from the first failure on.
+func (r *replica) deliver() error {
+	for ; len(r.pending) > 0; r.pending, r.next = r.pending[1:], r.next+1 {
+		records := []connect.SinkRecord{{Origin: r.pending[0]}}
+		_, err := r.pipeline.Decode(&records[0])
+		r.must(err)
+		if err := r.sink.Write(r.Context(), records); err != nil {
+			return err
+		}
+	}
+	if r.rejected != nil {
+		return fmt.Errorf("rejected %q", r.rejected)
+	}
+	return nil
+}
+
+func (r *replica) change(sql string) error {
+	r.origin.rows(sql + "; INSERT INTO zz DEFAULT VALUES")
+	r.poll()
+	return r.deliver()
+}
+
+func (r *replica) expectSame(sql string) {
+	r.Helper()
+	want := fmt.Sprint(r.origin.rows(sql))
+	r.expect(sql, want[1:len(want)-1])
+}
+
+// Each line has a type and its values.
+const (
+	knownTypes = `bool|t|f
+int2|-32768
+int4|2147483647
+int8|-9223372036854775808
+oid|4294967295
+float4|0.1|NaN|-Infinity|1e-45|-0
+float8|0.30000000000000004|NaN|Infinity|1e308|-0
+numeric|1.500|NaN|-Infinity|1e40|-0.000000000000000000001
+numeric(6,2)|-1.50|NaN
+numeric(3,-2)|12300
+money|-92233720368547758.08|1.5
+text||é "\,{}|NULL
+varchar(3)|a  |abc
+char(3)|a
+"char"|a
+name|a
+bytea||\x00ff
+bit(1)|0|1
+bit(9)|000000101|100000000|000000000
+varbit||0|0010|1000000001
+varbit(9)||001|11|111111111
+date|2026-03-01|infinity|-infinity|0044-03-15 BC|5874897-12-31
+time|24:00|01:02:03.000004
+time(2)|01:02:03.45
+timetz|01:02:03.4+05:30|24:00-12|01:00+00
+timestamp|2026-03-01 01:02:03.000004|-infinity|4713-01-01 BC|294276-12-31 23:59:59.999999
+timestamp(1)|1969-12-31 23:59:59.9|infinity|20000-01-01
+timestamptz|2026-03-01 01:02:03.4+05|infinity|0001-01-01 BC|294276-01-01
+interval|1 year 2 mons -3 days 04:05:06.7|1 day|-100:00:00.000001|178000000 years|0
+interval year to month|14 mons
+uuid|a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11
+json|{"a":1,  "a":1.0}|null
+jsonb|[1.50,"x"]|"s"
+xml|<a>b</a>
+inet|10.0.0.1/8|::1
+cidr|10.0.0.0/8
+macaddr|08:00:2b:01:02:03
+macaddr8|08:00:2b:01:02:03:04:05
+point|(1.5,-1e300)
+tsvector|a:1A b
+int4range|[1,5)|empty
+int8range|(,5)
+numrange|(1.50,2]
+daterange|[2026-01-01,infinity)
+tsrange|[2026-01-01,)
+tstzrange|[2026-01-01 00:00+02,)
+int4multirange|{[1,2),[5,6)}
+int8multirange|{}
+nummultirange|{[1.0,2)}
+datemultirange|{[2026-01-01,)}
+tsmultirange|{[2026-01-01,)}
+tstzmultirange|{[2026-01-01,)}`
+	otherTypes = `box|(1,1),(0,0)
+circle|<(0,0),1>
+line|{1,2,3}
+lseg|[(0,0),(1,1)]
+path|[(0,0),(1,1)]
+polygon|((0,0),(1,1),(1,0))
+tsquery|a & b
+jsonpath|$.a
+pg_lsn|1/A
+pg_snapshot|1:3:2
+txid_snapshot|1:3:
+tid|(1,2)
+xid|5
+xid8|5
+cid|5
+regclass|pg_class
+regtype|int4`
+)
+
+func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
+	for name, c := range map[string]struct{ types, settings string }{
+		"created": {knownTypes, ""}, "existing": {knownTypes, ""},
+		"unknown to Debezium": {otherTypes, "include.unknown.datatypes=true"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			create := "CREATE TABLE t (id int PRIMARY KEY"
+			fill := "INSERT INTO t SELECT generate_series(1, 5);"
+			var queries []string
+			for i, line := range strings.Split(c.types, "\n") {
+				parts := strings.Split(line, "|")
+				create += fmt.Sprintf(", v%d %s, a%[1]d %s[]", i, parts[0])
+				for id, value := range parts[1:] {
+					fill += fmt.Sprintf("UPDATE t SET v%d = '%s', a%[1]d = ARRAY['%s'::%s, NULL] WHERE id = %d;",
+						i, value, parts[0], id+1)
+				}
+				query := fmt.Sprintf("SELECT '%s', v%d, a%[2]d FROM t ORDER BY id", parts[0], i)
+				if cast := map[string]string{"money": "numeric", "bit(1)": "int"}[parts[0]]; cast != "" {
+					query = fmt.Sprintf("SELECT v%d::%s, a%[1]d::%s[] FROM t ORDER BY id", i, cast)
+				}
+				queries = append(queries, query)
+			}
+			target := create + ")"
+			if name == "created" {
+				target = ""
+			}
+			r := newReplica(t, create+");"+fill, target, c.settings)
+			r.must(r.change("CREATE TEMP TABLE c AS TABLE t; UPDATE c SET id = -id; INSERT INTO t TABLE c"))
+			for _, query := range queries {
+				r.expectSame(query)
+			}
+		})
+	}
+}
+
+func TestSourceMigrations(t *testing.T) {
+	r := newReplica(t, `CREATE TABLE t (id interval PRIMARY KEY, n int, f float4, d date, v text,
+		a float8[]); INSERT INTO t SELECT '1 mon', 7, 0.1, '2026-03-01', 'v', array_agg(random())
+		FROM generate_series(1, 1000)`, "", "")
+	for i, c := range []struct{ migration, values, stop, remedy string }{
+		{"ALTER d TYPE timestamp, ALTER f TYPE float8", "1, 0.1, '2026-03-01 17:30'", "", ""},
+		{"ALTER n TYPE text; UPDATE t SET id = id + '1 year'", "'007'", "", ""},
+		{"ADD z int NOT NULL DEFAULT 0, ADD c timestamptz DEFAULT now(); " +
+			"ALTER TABLE t ALTER z SET DEFAULT 2", "'a'", "", ""},
+		{"RENAME v TO w", "'b'", "renamed that column", ""},
+		{"ALTER d TYPE timestamptz", "'c'", "time zone of the source's migration", ""},
+		{"DROP w; INSERT INTO t VALUES ('0', 'd'); ALTER TABLE t ADD w text", "'e'",
+			"added it again", "ALTER TABLE t DROP w"},
+		{"DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)", "'f'", "the record key changed",
+			"ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)"},
+	} {
+		err := r.change(fmt.Sprintf("ALTER TABLE t %s; INSERT INTO t VALUES ('%d days', %s)",
+			c.migration, i+1, c.values))
+		if c.stop != "" {
+			r.expectStop(err, false, c.stop)
+			r.runningSink = r.expectRestartAt(r.next)
+			if r.expectStop(r.deliver(), false, c.stop); c.remedy == "" {
+				r.followAdvice(err)
+			}
+			r.rows(c.remedy)
+			err = r.deliver()
+		}
+		r.must(err)
+		r.expectSame("SELECT to_jsonb(t) - 'a', md5(a::text) FROM t ORDER BY id")
+	}
+}

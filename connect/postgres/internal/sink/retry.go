@@ -1,0 +1,172 @@
+package sink
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	retryDelayMin, retryDelayMax = 500 * time.Millisecond, 10 * time.Second
+	// retryFanOut is the number of parts into which changes are split after failing together.
+	retryFanOut = 32
+
+	// oldestWaiting lists the oldest waiting change of each table, and whether it is overdue.
+	oldestWaiting = `SELECT DISTINCT ON (target) target, record, cause,
+		since < now() - interval '10 seconds'
+		FROM ` + waitingTable + " WHERE connector = $1 ORDER BY target, since"
+	lockWaiting = "SELECT id, change FROM " + waitingTable +
+		" WHERE (connector, target) = ($1, $2) ORDER BY since FOR UPDATE SKIP LOCKED"
+	deleteWaiting = "DELETE FROM " + waitingTable + ` WHERE connector = $1 AND (target, id) IN
+		(SELECT r->>0, r->>1 FROM jsonb_array_elements($2) r)`
+)
+
+// retrier applies the waiting changes of all tasks, since they may depend on each other.
+type retrier struct {
+	*writer
+	next  time.Time
+	delay time.Duration
+	// reversed alternates the order, so that a chain of dependencies resolves in either direction.
+	reversed bool
+	applied  [][2]string // table and ID
+	reported []string
+}
+
+// retry takes at most a third of the task's time, and backs off while nothing changes.
+func (r *retrier) retry(ctx context.Context) error {
+	began := time.Now()
+	if began.Before(r.next) {
+		return nil
+	}
+	oldest, err := r.query(ctx, oldestWaiting, r.task.Connector)
+	if len(oldest) > 0 {
+		r.applied, r.reversed = nil, !r.reversed
+		err = r.transact(ctx, func() error { return r.retryTables(ctx, oldest) })
+		if err == nil || hasState(err, rolledBack, lockTimeout) {
+			oldest, err = r.query(ctx, oldestWaiting, r.task.Connector)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("apply the rows in %s: %w", waitingTable, err)
+	}
+	if r.delay = min(2*r.delay, retryDelayMax); r.applied != nil || len(oldest) == 0 || r.delay == 0 {
+		r.delay = retryDelayMin
+	}
+	r.next = time.Now().Add(max(r.delay, 2*time.Since(began)))
+	r.report(oldest)
+	return nil
+}
+
+func (r *retrier) report(oldest []row) {
+	previous := r.reported
+	r.reported = nil
+	for _, o := range oldest {
+		if part := "table " + o[0]; o.flag(3) {
+			r.reported = append(r.reported, part)
+			r.task.FailPart(part, fmt.Errorf("the row of %s is waiting in %s: %s; it is applied once the "+
+				"constraint allows it; to discard it, delete it there", o[1], waitingTable, o[2]))
+		}
+	}
+	for _, part := range previous {
+		if !slices.Contains(r.reported, part) {
+			r.task.RecoverPart(part)
+		}
+	}
+}
+
+func (r *retrier) retryTables(ctx context.Context, targets []row) error {
+	if alone, err := r.exists(ctx,
+		"SELECT WHERE pg_try_advisory_xact_lock(hashtext($1), hashtext($2))",
+		waitingTable, r.task.Connector); !alone {
+		return err
+	}
+	if err := r.exec(ctx, checkImmediately); err != nil {
+		return err
+	}
+	var blocked []*rowChange
+	for _, target := range targets {
+		changes, err := r.load(ctx, target[0])
+		if err == nil {
+			changes, err = r.applyParts(ctx, changes)
+		}
+		if err == nil {
+			changes, err = r.applyCycles(ctx, changes)
+		}
+		if blocked = append(blocked, changes...); err != nil {
+			return err
+		}
+	}
+	if len(targets) > 1 {
+		if _, err := r.applyCycles(ctx, blocked); err != nil {
+			return err
+		}
+	}
+	if r.applied == nil {
+		return nil
+	}
+	return r.run(ctx, deleteWaiting, r.task.Connector, toJSON(r.applied))
+}
+
+func (r *retrier) load(ctx context.Context, target string) (changes []*rowChange, _ error) {
+	t := &table{name: target}
+	if err := r.describe(ctx, t); err != nil || !t.exists() {
+		return nil, err
+	}
+	rows, err := r.query(ctx, lockWaiting, r.task.Connector, target)
+	for _, row := range rows {
+		c := &rowChange{table: t, id: row[0]}
+		if json.Unmarshal([]byte(row[1]), c) == nil { // otherwise it stays, and is reported
+			changes = append(changes, c)
+		}
+	}
+	if r.reversed {
+		slices.Reverse(changes)
+	}
+	return changes, err
+}
+
+// applyParts applies what it can, and returns the other changes.
+func (r *retrier) applyParts(ctx context.Context, changes []*rowChange) ([]*rowChange, error) {
+	changes, err := r.applyAll(ctx, changes, false)
+	if err != nil || len(changes) < 2 {
+		return changes, err
+	}
+	var blocked []*rowChange
+	for part := range slices.Chunk(changes, 1+len(changes)/retryFanOut) {
+		if part, err = r.applyParts(ctx, part); err != nil {
+			return nil, err
+		}
+		blocked = append(blocked, part...)
+	}
+	return blocked, nil
+}
+
+// applyCycles tries changes that may be blocking each other.
+func (r *retrier) applyCycles(ctx context.Context, changes []*rowChange) ([]*rowChange, error) {
+	var err error
+	for _, reinsert := range []bool{false, true} {
+		if len(changes) > 1 && err == nil {
+			changes, err = r.applyAll(ctx, changes, reinsert)
+		}
+	}
+	return changes, err
+}
+
+// applyAll applies all changes, or returns them all.
+func (r *retrier) applyAll(ctx context.Context, changes []*rowChange, reinsert bool) (
+	[]*rowChange, error,
+) {
+	if len(changes) == 0 {
+		return nil, nil
+	}
+	cause, err := r.attempt(ctx, func() error { return r.applyJointly(ctx, changes, reinsert) })
+	if cause != nil || err != nil {
+		return changes, err
+	}
+	for _, c := range changes {
+		r.applied = append(r.applied, [2]string{c.table.name, c.id})
+	}
+	return nil, nil
+}
