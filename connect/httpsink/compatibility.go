@@ -46,7 +46,13 @@ var unimplementedSettings = slices.Concat(
 		reporter.result.topic.key.format reporter.result.topic.key.format.
 		reporter.error.topic.key.format reporter.error.topic.key.format.
 		reporter.result.topic.value.format. reporter.error.topic.value.format.`),
+	ignored("It belongs to Confluent Cloud; the sink reads from the worker's cluster.",
+		"kafka.auth.mode kafka.service.account.id schema.context.name"),
 	[]connect.Setting{
+		{Name: "kafka.api.", Prefix: true, Type: connect.Password, Ignored: true,
+			Doc: "The worker has its own credentials."},
+		{Name: "input.data.format", Values: []string{"JSON", "STRING"}, Ignored: true,
+			Doc: "value.converter decides. By default, text is sent unchanged."},
 		{Name: "connection.disallow.", Prefix: true, Values: []string{"false"},
 			Unsupported: "addresses are not filtered; confine the worker with --allow-host instead"},
 		{Name: "oauth2.jwt.enabled", Default: "false",

@@ -27,6 +27,8 @@ func unimplementedSettings() []connect.Setting {
 		{"s3.prefix s3.key.prefix s3.bucket.prefix", "Confluent's sink ignores it too; see topics.dir."},
 		{"max.retries s3.retries s3.max.retries",
 			"Confluent's sink ignores it too; see s3.part.retries."},
+		{`behavior.on.malformed.documents key.ignore schema.ignore auto.create auto.evolve batch.size
+			parquet.block.size parquet.page.size`, "It belongs to another sink."},
 		{"s3.ssl.enabled", "The scheme of store.url selects TLS."},
 	} {
 		for name := range strings.FieldsSeq(group.names) {
