@@ -56,7 +56,7 @@ func Run(seed uint64, log bool) testbed.Report {
 	if r.random.OneIn(2) {
 		r.createInternalTopics()
 	}
-	if r.latest = r.random.OneIn(4); r.latest {
+	if r.latest = seed%4 == 0; r.latest {
 		for i := range topicCount {
 			r.bed.CreateTopics([]gateway.TopicSpec{{Name: topicName(i), Partitions: partitionCount}})
 		}

@@ -103,7 +103,7 @@ func (s *appendingSink) Write(_ context.Context, records []connect.SinkRecord) e
 // request changes the target atomically. The request or its response may be delayed or lost.
 func (s *appendingSink) request(change func() error) error {
 	const oneIn = 40
-	if s.host.Reach("before-write", oneIn); s.injectFault("sink.request-lost", oneIn) {
+	if s.host.Reach("before-write", oneIn); s.injectFault("sink.request-lost", oneIn/3) {
 		return errExternal
 	}
 	if s.restores != s.restoresAtOpen {
@@ -140,8 +140,10 @@ func (s *tableSink) Resume(ctx context.Context, offsets []connect.SinkOffset) er
 		maps.DeleteFunc(s.target.offsets, func(l log, _ int64) bool { // one row per partition
 			return l.TopicPartition == o.TopicPartition && l.topicID != o.TopicID
 		})
-		offsets[i].Offset = s.target.offsets[s.logs[o.TopicPartition]]
-		s.stored[o.TopicPartition] = offsets[i].Offset
+		next, found := s.target.offsets[s.logs[o.TopicPartition]]
+		if offsets[i].Offset, s.stored[o.TopicPartition] = next, next; !found {
+			offsets[i].Offset = connect.NoOffset
+		}
 	}
 	return s.appendingSink.Resume(ctx, offsets)
 }

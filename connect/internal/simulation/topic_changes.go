@@ -38,16 +38,23 @@ func (r *run) runApplication(g gateway.Gateway) error {
 			a.request("delete-topic", changingTopic, func() error { return g.DeleteTopics(a.deleted) })
 			a.create()
 		case 2, 3:
-			a.topic.Partitions = min(a.topic.Partitions+1, changingPartitionsMax)
-			a.request("add-partitions", changingTopic,
-				func() error { return g.CreatePartitions(changingTopic, a.topic.Partitions) })
+			a.addPartition()
 		}
 	}
+	a.addPartition() // only the last incarnation can be checked for skipped records
+	a.produce()
 	a.create()
 	r.changing = a.topic
 	return nil
 }
 
+func (a *application) addPartition() {
+	a.topic.Partitions = min(a.topic.Partitions+1, changingPartitionsMax)
+	a.request("add-partitions", changingTopic,
+		func() error { return a.gateway.CreatePartitions(changingTopic, a.topic.Partitions) })
+}
+
+// create creates the topic unless it exists, and updates a.topic.
 func (a *application) create() {
 	spec := gateway.TopicSpec{Name: changingTopic, Partitions: int32(1 + a.below(2))}
 	a.request("create-topic", changingTopic, func() error {
