@@ -68,6 +68,28 @@ func TestConnectRunResumesFromCommittedOffsets(t *testing.T) {
 	stopConnect(t, confined)
 }
 
+func TestConnectRunContinuesBesideAHaltedConnector(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b, dir := startTestBroker(t), t.TempDir()
+	defer b.stop(t)
+	b.runLine(t, "odradek topics create lines")
+	appendText(t, dir, "in", "")
+	source := appendText(t, dir, "in.properties",
+		"name=in\nconnector.class=file-source\nfile=DIR/in\ntopic=lines")
+	sink := appendText(t, dir, "out.properties", "name=out\nconnector.class=file-sink\nfile=DIR/out\n"+
+		"topics=lines\nconsumer.override.auto.offset.reset=none")
+	p := startConnect(t, b, "run", source, sink)
+	p.awaitLog(t, `(ERROR) task halted`)
+	appendText(t, dir, "in", "one\n")
+	p.awaitLog(t, `(in): 1 record`)
+	p.awaitLog(t, `(out): .* running, 1 halted`)
+	p.cancel()
+	if status := <-p.status; status != 1 {
+		t.Errorf("exit status %d: %s", status, p.log)
+	}
+}
+
 // TestConnectWorker runs testdata/connect against a worker with TLS and a password. In a script,
 // API expands to the worker's connection flags, and "await TEXT" repeats a command until it prints
 // TEXT.

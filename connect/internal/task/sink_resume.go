@@ -167,8 +167,7 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 	case chosen >= logStart:
 		s.stamps[i].delivered = max(delivered, chosen)
 	case chosen < 0 && s.Spec.Common.String(resetSetting) == "none":
-		return 0, s.haltPartition(p, "%w or missing, and %s is none",
-			gateway.ErrOffsetOutOfRange, resetSetting)
+		return 0, s.haltPartition(p, "%w or missing", gateway.ErrOffsetOutOfRange)
 	case chosen < 0:
 		if delivered > 0 && logStart > 0 {
 			s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: the target has lost its offset, and "+
@@ -214,7 +213,7 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 		return s.gapError(p, from, to)
 	case policy == "none":
 		return s.haltPartition(p, "%w: the records from offset %d to %d were deleted before they "+
-			"were consumed, and %s is none", gateway.ErrOffsetOutOfRange, from, to-1, resetSetting)
+			"were consumed", gateway.ErrOffsetOutOfRange, from, to-1)
 	case policy == "latest":
 		to = bounds[gateway.LastStableOffset]
 	}
@@ -237,6 +236,10 @@ func (s *sinkSession) truncatedError(o gateway.Offset) error {
 
 // haltPartition returns the error that halts a topic until p has another offset.
 func (s *sinkSession) haltPartition(p gateway.TopicPartition, format string, args ...any) error {
-	return &connect.TopicError{Topic: p.Topic, Err: connect.Halt(
-		fmt.Errorf("%v: %w; %s", p, fmt.Errorf(format, args...), s.offsetsRemedy()))}
+	remedy := s.offsetsRemedy()
+	if s.Spec.Common.String(resetSetting) != "earliest" {
+		remedy += "; to start over from the first record, also set " + resetSetting + "=earliest"
+	}
+	return &connect.TopicError{Topic: p.Topic,
+		Err: connect.Halt(fmt.Errorf("%v: %w; %s", p, fmt.Errorf(format, args...), remedy))}
 }

@@ -28,7 +28,9 @@ func clearTextWorker(t *testing.T) (*connectapi.Client, chan string) {
 		"/connectors":           `{"db": {"info": {"config": {"pin": "s3cret"}}}}`,
 		"/connectors/db/config": `{"name": "db", "connector.class": "C", "host": "a", "pin": "s3cret"}`,
 		"/connectors/db/status": `{"connector": {"state": "RUNNING"},
-			"tasks": [{"id": 0, "state": "FAILED", "trace": "wrong PIN s3cret\n\tat C.start"}]}`,
+			"tasks": [{"id": 0, "state": "FAILED", "trace": "wrong PIN s3cret\n\tat C.start"},
+			{"id": 1, "state": "FAILED", "trace": "topic a: gap", "records": 1, "losses": 77,
+				"failed_parts": [{"name": "topic a", "error": "gap", "halted": true}]}]}`,
 		"/connectors/db/offsets": `{"offsets": [{"partition": {"url": "x://u:s3cret@a"},
 			"offset": {"lsn": 9007199254740993}}]}`,
 		"/connector-plugins/C/config": `[{"name": "pin", "type": "PASSWORD"}]`,
@@ -51,6 +53,12 @@ func (v *visitor) withWorker(worker *connectapi.Client) *visitor {
 	v.router = web.NewRouter(web.Options{Timeout: time.Minute})
 	connectors.Register(v.router, connectors.Options{Worker: worker})
 	return v
+}
+
+func TestConnectorShowsFailedPartsAndLosses(t *testing.T) {
+	worker, _ := clearTextWorker(t)
+	v := visit(t, nodetest.Start(t).Addrs()).withWorker(worker)
+	v.get("/connectors/db").expect(200, "Task 1 failed in part", "topic a (halted): gap", "77")
 }
 
 func TestConnectorSecretsStayHidden(t *testing.T) {

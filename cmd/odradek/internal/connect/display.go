@@ -58,7 +58,7 @@ func (d *display) update(p worker.Progress) {
 	last := d.reported[p.Connector]
 	due := d.console.Now().Sub(last.at) >= reportInterval || last.Records == 0 && p.Records > 0
 	if p != last.Progress && (due ||
-		p.Running != last.Running || p.FailedParts != last.FailedParts) {
+		p.Running != last.Running || p.FailedParts != last.FailedParts || p.Halted != last.Halted) {
 		d.report(p, describe(p))
 	}
 }
