@@ -9,7 +9,9 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -213,6 +215,34 @@ func (s *PostgresServer) Restart(settings ...string) error {
 	s.settings = append(s.settings, settings...)
 	exited := func(err error) bool { return errors.Is(err, process.ErrExited) }
 	return wait.Retry(context.Background(), pollInterval, restartTimeout, exited, s.start)
+}
+
+// Copy kills the server, copies its files as a disk snapshot does, and starts both. With
+// primary_conninfo among the additional settings, the copy is a standby without replication slots.
+func (s *PostgresServer) Copy(settings ...string) (_ *PostgresServer, err error) {
+	ports, err := freePorts(1)
+	if err != nil {
+		return nil, err
+	}
+	s.Kill()
+	c := *s
+	c.Port, c.settings = ports[0], slices.Concat(s.settings, settings)
+	if c.dir, err = os.MkdirTemp("", "odradek-postgres-"); err != nil {
+		return nil, err
+	}
+	script := `cp -Rp "$0/data" . && rm data/postmaster.pid`
+	if strings.Contains(strings.Join(settings, " "), "primary_conninfo=") {
+		script += " && rm -rf data/pg_replslot/* && touch data/standby.signal"
+	}
+	command := exec.Command("sh", "-c", script, s.dir)
+	command.Dir, command.SysProcAttr = c.dir, &syscall.SysProcAttr{Credential: s.owner}
+	if err = errors.Join(c.chown(c.dir), command.Run(), s.Restart()); err == nil {
+		err = c.start()
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return &c, nil
 }
 
 // Close stops the server and deletes its data.
