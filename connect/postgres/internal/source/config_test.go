@@ -21,7 +21,7 @@ func TestInvalidSettingsAreRejectedByName(t *testing.T) {
 		"table.include.list=(?!a)b", "table.exclude.list=a table.include.list=b",
 		"message.key.columns=public.t", "skipped.operations=none,d", "heartbeat.interval.ms=-1",
 		"status.update.interval.ms=0", "unavailable.value.placeholder=hex:ff",
-		"money.fraction.digits=-1", "signal.data.collection=public.signals",
+		"money.fraction.digits=-1", "incremental.snapshot.chunk.size=0",
 	} {
 		name, _, _ := strings.Cut(settings, "=")
 		_, err := configure(strings.Fields(settings)...)

@@ -5,14 +5,18 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 	"odradek/connect/data"
@@ -52,8 +56,13 @@ type harness struct {
 	settings map[string]string
 	log      bytes.Buffer
 
+	deployment string
+	suspended  []string
+	client     []kgo.Opt
+	parts      *sync.Map // the cause of each failed part
+
 	source  *source
-	offsets []connect.SourceOffset // the last committed offsets
+	offsets []connect.SourceOffset // the committed offsets, starting with that of the server
 }
 
 func newHarness(t testing.TB, setup string, settings ...string) *harness {
@@ -74,12 +83,15 @@ func newHarnessOn(
 		"database.hostname": "127.0.0.1", "database.port": strconv.Itoa(server.Port),
 		"database.user": server.User, "database.password": server.Password,
 		"database.dbname": h.name, "database.sslmode": "disable"}
+	h.deployment = "first"
 	h.set(settings...)
 	_, err := server.Query(ctx, "postgres", "CREATE DATABASE "+h.name)
 	h.check(err)
 	h.admin = h.session()
 	t.Cleanup(func() {
-		h.close()
+		if h.close(); t.Failed() {
+			t.Log(&h.log)
+		}
 		// Drop the slot to make room for other tests. Ignore a failure: the exiting backend may still
 		// hold the slot.
 		_, _ = server.Query(ctx, "postgres", "SELECT pg_drop_replication_slot('"+h.name+"')")
@@ -159,6 +171,15 @@ func (h *harness) tryOpen(settings ...string) error {
 	h.check(err)
 	task.Offsets, task.Access = h.offsets, connect.UnrestrictedAccess()
 	task.Logger = slog.New(slog.NewTextHandler(&h.log, nil))
+	task.Deployment, task.Suspended, task.ClientOptions = h.deployment, h.suspended, h.client
+	parts := new(sync.Map)
+	h.parts, task.OnPart = parts, func(part string, cause error) {
+		if cause == nil {
+			parts.Delete(part)
+		} else {
+			parts.Store(part, cause)
+		}
+	}
 	opened, err := open(h.ctx, task)
 	h.source, _ = opened.(*source)
 	return err
@@ -188,14 +209,53 @@ func (h *harness) next() []connect.Record {
 	h.Helper()
 	batch := h.poll()
 	if batch.Offsets != nil {
-		h.offsets = batch.Offsets
+		h.store(batch.Offsets)
 		h.check(h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
 	}
 	return batch.Records
 }
 
-// drain commits and visits all records up to the current end of the WAL.
+func (h *harness) store(offsets []connect.SourceOffset) {
+	kept := slices.DeleteFunc(slices.Clone(h.offsets), func(old connect.SourceOffset) bool {
+		return slices.ContainsFunc(offsets,
+			func(o connect.SourceOffset) bool { return maps.Equal(o.Partition, old.Partition) })
+	})
+	h.offsets = slices.DeleteFunc(slices.Concat(offsets, kept),
+		func(o connect.SourceOffset) bool { return o.Offset == nil })
+}
+
+// faults lists the failed parts with their causes.
+func (h *harness) faults() (text string) {
+	for part, cause := range h.parts.Range {
+		text += fmt.Sprintln(part, cause)
+	}
+	return text
+}
+
+// survey makes the source inspect the catalog and retry its jobs now.
+func (h *harness) survey() {
+	h.Helper()
+	h.check(h.source.survey(h.ctx))
+	for _, t := range h.source.tracked {
+		t.retryAt = time.Time{}
+	}
+}
+
+// drain commits and visits all records up to the current end of the WAL, and those of all snapshots
+// that can finish.
 func (h *harness) drain(visit func(connect.Record)) {
+	h.Helper()
+	h.drainStream(visit)
+	for slices.ContainsFunc(h.source.queue, func(t *table) bool {
+		return h.source.snapshotState(t).State == "RUNNING" && t.current.Published
+	}) {
+		for _, r := range h.next() {
+			visit(r)
+		}
+	}
+}
+
+func (h *harness) drainStream(visit func(connect.Record)) {
 	h.Helper()
 	end := h.sql("SELECT pg_logical_emit_message(true, 'end', '') - '0/0'")
 	for reached := false; !reached; {

@@ -3,10 +3,13 @@ package source
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
+	"strings"
 
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/replication"
+	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // position is a point in the replication stream: after every transaction whose commit record starts
@@ -47,8 +50,26 @@ func parsePosition(offset map[string]any) (position, error) {
 			`and "changes" must be a non-negative integer`)
 	}
 	snapshot := offset["snapshot"] != nil && offset["snapshot"] != false &&
+		!strings.EqualFold(fmt.Sprint(offset["snapshot"]), "incremental") &&
 		offset["snapshot_completed"] != true && offset["last_snapshot_record"] != true
 	return position{replication.LSN(lsn), changes, snapshot}, nil
+}
+
+func invalidOffset(cause error) error {
+	return connect.Halt(fmt.Errorf("%w; alter or reset the connector's offsets", cause))
+}
+
+// offset returns the offset after the current batch, apart from the states of the tables.
+func (s *source) offset() connect.SourceOffset {
+	offset := s.position.offset()
+	s.origin.addTo(offset, s.position)
+	if len(s.held) > 0 {
+		offset[heldField] = int64(s.earliest(true))
+	}
+	if s.signals.topic != nil {
+		offset[cursorField] = s.signals.cursor.String()
+	}
+	return connect.SourceOffset{Partition: partition(s.events.Prefix), Offset: offset}
 }
 
 func partition(prefix string) map[string]any { return map[string]any{"server": prefix} }
@@ -56,7 +77,12 @@ func partition(prefix string) map[string]any { return map[string]any{"server": p
 // checkOffsets validates the offsets that an operator sets.
 func checkOffsets(values connect.Config, offsets []connect.SourceOffset) error {
 	for _, o := range offsets {
-		if o.Offset != nil && !maps.Equal(o.Partition, partition(values.String("topic.prefix"))) {
+		if table, err := tracking.Decode(o); err != nil {
+			return err
+		} else if table != nil {
+			continue
+		}
+		if o.Offset != nil && !maps.Equal(o.Partition, partition(topicPrefix(values))) {
 			return errors.New(`the partition must be {"server": the value of topic.prefix}`)
 		}
 		if _, err := parsePosition(o.Offset); err != nil {

@@ -75,7 +75,7 @@ func (h *harness) checkTLS() {
 	h.next() // a read timeout must not break the TLS session
 	h.sql("INSERT INTO items VALUES (3)")
 	h.expect("items c {id:3,v:null}")
-	h.equal(h.sql("SELECT count(*) FROM pg_stat_ssl WHERE client_dn = '/CN=postgres'"), "2")
+	h.equal(h.sql("SELECT count(*) >= 2 FROM pg_stat_ssl WHERE client_dn = '/CN=postgres'"), "t")
 }
 
 // A server that is shutting down waits until its clients have confirmed all WAL.

@@ -53,7 +53,7 @@ func TestGapsAreNeverSkipped(t *testing.T) {
 	h.offsets[0].Offset = offset
 	h.dropSlot()
 	h.sql("INSERT INTO items VALUES (1)")
-	h.contains(h.tryOpen(), "does not exist; "+resetRemedy)
+	h.contains(h.tryOpen(), "does not exist; reset the connector's offsets")
 	h.sql("SELECT pg_create_logical_replication_slot('@', 'pgoutput')")
 	h.contains(h.tryOpen(), "is ahead")
 	h.offsets = nil
@@ -68,9 +68,11 @@ func TestZombieIsTerminatedButAnotherConnectorIsNot(t *testing.T) {
 	zombie := *h
 	defer zombie.close()
 	h.source = nil
-	h.contains(h.tryOpen("topic.prefix=another"), "set a unique slot.name")
+	h.deployment = "second"
+	h.contains(h.tryOpen(), "set a unique slot.name")
+	h.deployment = "first"
 	h.equal(h.slotHas("active"), true)
-	h.open("topic.prefix=db")
+	h.open()
 	h.expect(threeReads...)
 	h.sql("TRUNCATE items") // the zombie's snapshot no longer locks the table
 	zombie.pollUntilError()

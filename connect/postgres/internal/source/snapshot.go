@@ -4,22 +4,29 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
-// snapshot reads the tables as of lsn: it sees exactly the transactions that committed before lsn.
+// snapshot is a blocking snapshot. It sees exactly the transactions that committed before lsn.
 // It reads one row ahead to detect the last row of each table. TCP flow control suspends the query
 // between polls.
 type snapshot struct {
 	lsn   replication.LSN
 	time  time.Time
-	scans []scan
+	scans []*scan
+
+	conn      *pgconn.PgConn
+	stop      func() // ends yieldLocks
+	yielded   atomic.Bool
+	abandoned bool
 
 	current  int                  // index in scans for the next row
 	previous int                  // index in scans for the last row added to a batch, or -1
@@ -28,37 +35,59 @@ type snapshot struct {
 	rows     int64
 }
 
+// beginSnapshot locks and plans the tables that await a blocking snapshot.
 func (s *source) beginSnapshot(ctx context.Context, exported string, lsn replication.LSN) error {
-	err := s.exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; "+
-		"SET TRANSACTION SNAPSHOT '"+strings.ReplaceAll(exported, "'", "''")+"'")
-	if err != nil {
-		return fmt.Errorf("import the slot's snapshot: %w", err)
-	}
-	scans, err := s.planScans(ctx, true)
+	conn, err := s.connect(ctx, false)
 	if err != nil {
 		return err
 	}
-	// A table that was rewritten before planScans locked it would appear empty.
-	tables, err := catalog.ReadTables(ctx, s.conn, s.publication)
+	snap := &snapshot{conn: conn, lsn: lsn, time: time.Now(), previous: -1}
+	snap.stop = s.background(func(ctx context.Context) {
+		s.yieldLocks(ctx, conn.PID(), &snap.yielded)
+	})
+	s.snapshot = snap
+	err = conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '"+
+		strings.ReplaceAll(exported, "'", "''")+"'; "+limitLockWaits+"; SAVEPOINT planned").Close()
 	if err != nil {
-		return fmt.Errorf("list the tables: %w", err)
+		return fmt.Errorf("import the slot's snapshot: %w", err)
 	}
-	for _, t := range tables {
-		if t.Rewritten && s.captures(t.Name, t.Root) {
-			return fmt.Errorf("table %s was rewritten as the snapshot began; restart the task", t.Name)
+	for _, t := range s.sortedTables() {
+		if t.awaitsBlocking() {
+			if err := s.addToSnapshot(ctx, t); err != nil {
+				return err
+			}
 		}
 	}
-	s.snapshot = &snapshot{lsn: lsn, time: time.Now(), scans: scans, previous: -1}
-	s.logger.Info("snapshot started", "tables", len(scans), "lsn", lsn.String())
+	s.logger.Info("snapshot started", "tables", len(snap.scans), "lsn", lsn.String())
 	return nil
+}
+
+func (s *source) addToSnapshot(ctx context.Context, t *table) error {
+	snap, job := s.snapshot, t.Jobs[0]
+	planned, err := s.planScan(ctx, snap.conn, t, job)
+	if err == nil {
+		// A table that was rewritten before planScan locked it would appear empty.
+		var rewritten bool
+		if rewritten, err = catalog.Rewritten(ctx, snap.conn, t.OID); rewritten {
+			err = errTableChanged
+		}
+	}
+	if err != nil {
+		if snap.conn.Exec(ctx, "ROLLBACK TO planned").Close() != nil {
+			return s.scanError(t, err)
+		}
+		job.Blocking, s.touched[t.Name] = false, true
+		return s.failJob(t, err, afterFailure)
+	}
+	snap.scans, t.blocking, job.Rows = append(snap.scans, planned), planned, 0
+	return snap.conn.Exec(ctx, "RELEASE planned; SAVEPOINT planned").Close()
 }
 
 func (s *source) readSnapshot(ctx context.Context) error {
 	snap := s.snapshot
-	if snap.rows == 0 {
-		s.position.snapshot = true
-		s.batch.Begin(0, snap.time)
-		if err := snap.advance(ctx, s.conn); err != nil {
+	s.batch.Begin(0, snap.time)
+	if snap.result == nil {
+		if err := s.nextRow(ctx); err != nil {
 			return err
 		}
 	}
@@ -66,60 +95,106 @@ func (s *source) readSnapshot(ctx context.Context) error {
 		if s.batchIsFull() {
 			return nil
 		}
-		scan := snap.current
-		s.batchBytes += snap.copyRow()
-		if err := snap.advance(ctx, s.conn); err != nil {
+		index, scan, size, start := snap.current, snap.scans[snap.current], 0, len(s.batch.Records)
+		snap.cells, size = replication.AppendCells(snap.cells[:0], snap.result.Values())
+		s.batchBytes += size + rowBytes + cellBytes*len(snap.cells)
+		scan.sent++
+		if err := s.nextRow(ctx); err != nil {
 			return err
 		}
-		err := s.batch.Read(snap.scans[scan].table, snap.cells, snap.lsn, snap.marker(scan))
-		if err != nil {
-			return err
+		if err := s.batch.Read(scan.events, snap.cells, snap.lsn, snap.marker(index)); err != nil {
+			if err := s.skipScan(ctx, index, err); err != nil {
+				return err
+			}
 		}
-		snap.previous = scan
+		s.attribute(scan.table, scan.OID, start)
+		snap.previous = index
 		snap.rows++
 	}
-	s.logger.Info("snapshot finished", "rows", snap.rows)
-	s.snapshot, s.position.snapshot, s.nextHeartbeat = nil, false, time.Time{}
+	if !snap.abandoned {
+		s.logger.Info("snapshot finished", "rows", snap.rows)
+	}
+	s.endSnapshot()
+	s.position.snapshot, s.urgent = false, true
 	// Restore the stream's transaction: the stream may have paused just after a Begin message.
 	s.batch.Begin(s.transaction.xid, s.transaction.time)
-	return s.exec(ctx, "COMMIT")
+	return nil
 }
 
-// advance moves to the next row of any table.
-func (s *snapshot) advance(ctx context.Context, conn *pgconn.PgConn) error {
-	for ; s.current < len(s.scans); s.current++ {
-		if s.result == nil {
-			s.result = conn.ExecParams(ctx, s.scans[s.current].query, nil, nil, nil, nil)
+// nextRow moves to the next row of any table, and finishes the jobs of the tables that it leaves.
+func (s *source) nextRow(ctx context.Context) error {
+	for snap := s.snapshot; snap.current < len(snap.scans); snap.current++ {
+		scan := snap.scans[snap.current]
+		if scan.table.Held != nil { // since the snapshot began; its rows must follow the held changes
+			continue
 		}
-		if s.result.NextRow() {
+		if snap.result == nil {
+			snap.result = snap.conn.ExecParams(ctx, scan.Query, nil, nil, nil, nil)
+		}
+		if scan.table.blocking != nil && snap.result.NextRow() {
 			return nil
 		}
-		if _, err := s.result.Close(); err != nil {
-			return fmt.Errorf("snapshot table %s: %w", s.scans[s.current].table.Name, err)
+		_, err := snap.result.Close()
+		switch snap.result = nil; {
+		case err != nil && snap.yielded.Load() && s.snapshotMode != "initial_only":
+			s.abandonSnapshot()
+			return nil
+		case err != nil && snap.conn.Exec(ctx, "ROLLBACK TO planned").Close() != nil:
+			return s.scanError(scan.table, err)
+		case err != nil:
+			if err := s.failScan(scan, err); err != nil {
+				return err
+			}
+		case scan.table.blocking != nil:
+			scan.job.Rows = scan.sent
+			s.finishJob(scan.table, scan.job)
 		}
-		s.result = nil
 	}
 	return nil
 }
 
-// copyRow copies the next row to s.cells with one allocation, and returns its estimated size.
-func (s *snapshot) copyRow() (size int) {
-	values := s.result.Values()
-	for _, value := range values {
-		size += len(value)
+// skipScan gives up a table with a row that cannot be decoded.
+func (s *source) skipScan(ctx context.Context, index int, cause error) error {
+	scan := s.snapshot.scans[index]
+	s.enqueue(scan.table, *scan.job) // it has been finished if that was the last row
+	if err := s.failScan(scan, cause); err != nil || s.snapshot.current != index {
+		return err
 	}
-	var text strings.Builder
-	text.Grow(size)
-	s.cells = s.cells[:0]
-	for _, value := range values {
-		cell := replication.Cell{Kind: replication.Null}
-		if value != nil {
-			text.Write(value)
-			cell = replication.Cell{Kind: replication.Text, Text: text.String()[text.Len()-len(value):]}
+	return s.nextRow(ctx)
+}
+
+// failScan leaves a table to a later incremental snapshot.
+func (s *source) failScan(scan *scan, cause error) error {
+	t := scan.table
+	for _, job := range t.Jobs {
+		job.Blocking = false
+	}
+	if t.blocking, s.touched[t.Name] = nil, true; scan.sent == 0 {
+		return s.failJob(t, cause, afterFailure)
+	}
+	return s.failJob(t, s.partialReadError(t, cause), afterPartialRead)
+}
+
+// abandonSnapshot leaves the unfinished tables to incremental snapshots, after yieldLocks.
+func (s *source) abandonSnapshot() {
+	snap := s.snapshot
+	s.logger.Warn("the snapshot released its locks for another session, and continues incrementally",
+		"repeated", snap.scans[snap.current].table.Name.String())
+	for _, scan := range snap.scans[snap.current:] {
+		scan.job.Blocking, s.touched[scan.table.Name] = false, true
+	}
+	snap.current, snap.abandoned = len(snap.scans), true
+}
+
+func (s *source) endSnapshot() {
+	if snap := s.snapshot; snap != nil {
+		for _, scan := range snap.scans {
+			scan.table.blocking = nil
 		}
-		s.cells = append(s.cells, cell)
+		snap.stop()
+		connection.Close(snap.conn)
+		s.snapshot = nil
 	}
-	return size + rowBytes + cellBytes*len(values)
 }
 
 // marker returns the event.Marker of the row just read from the given scan. s must already have

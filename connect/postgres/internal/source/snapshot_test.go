@@ -18,8 +18,6 @@ func TestSnapshotExcludesExactlyWhatIsStreamed(t *testing.T) {
 	h.open()
 	h.expectNext(threeReads[:2]...)
 	h.sql("UPDATE items SET v = 'new' WHERE id = 3; INSERT INTO later VALUES (2)")
-	rewrite := h.session().Exec(h.ctx, "SET lock_timeout = 1; ALTER TABLE later ALTER id TYPE int8")
-	h.contains(rewrite.Close(), "lock timeout")
 	h.expect(threeReads[2], "later r {id:1}", "items u {id:3,v:new}", "later c {id:2}")
 	h.open()
 	h.expect()
@@ -105,4 +103,36 @@ func TestReplicaConverges(t *testing.T) {
 	h.drain(apply)
 	h.equal(fmt.Sprint(replica),
 		h.sql("SELECT 'map[' || string_agg(id || ':' || n, ' ' ORDER BY id) || ']' FROM t"))
+}
+
+func TestSnapshotYieldsToAMigration(t *testing.T) {
+	h := newHarness(t, threeItems+createParts, "max.batch.size=2")
+	h.open()
+	h.expectNext(threeReads[:2]...)
+	h.sql("ALTER TABLE parts ADD n serial") // while the source is not being polled
+	h.survey()
+	h.expect(threeReads[2], "one r {id:1,n:1}")
+}
+
+func TestSnapshotContinuesPastABadTableAndKeepsFinishedOnes(t *testing.T) {
+	h := newHarness(t, threeItems+`CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1);
+		CREATE TABLE bad (id int PRIMARY KEY, a int[]); INSERT INTO bad VALUES (1, '{{1}}'), (2, NULL)`)
+	h.open("max.batch.size=1")
+	h.expectNext("a r {id:1}")
+	h.open()
+	h.expect(threeReads...)
+	h.contains(h.faults(), "decode column public.bad.a")
+	h.open("column.exclude.list=public.bad.a")
+	h.expect("bad r {id:1}", "bad r {id:2}")
+}
+
+func TestSnapshotQueryAndList(t *testing.T) {
+	h := newHarness(t, threeItems+createParts, "snapshot.include.collection.list=public.items",
+		"snapshot.select.statement.overrides=public.items", "max.batch.size=1",
+		"snapshot.select.statement.overrides.public.items=SELECT id FROM items WHERE id > 1;")
+	h.open()
+	h.expectNext("items r {id:2}")
+	h.sql("INSERT INTO items VALUES (0); UPDATE parts SET id = id") // which no snapshot will send
+	h.open()
+	h.expectQuiet("items c {id:0,v:null}", "one u {id:1}", "items r {id:2}", "items r {id:3}")
 }

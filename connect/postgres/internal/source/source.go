@@ -2,6 +2,8 @@ package source
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/publication"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/internal/base/wait"
 )
@@ -26,55 +29,88 @@ const (
 
 type source struct {
 	config
-	logger      *slog.Logger
-	access      connect.Access
-	application string // application_name, the same for every instance of this connector
+	task   *connect.Task
+	logger *slog.Logger
+	access connect.Access
+	// application is the application_name of every instance of this connector in this deployment.
+	application string
+	lifetime    context.Context
 
-	conn     *pgconn.PgConn      // for the catalog and the snapshot
-	stream   *replication.Stream // nil once initial_only has finished
-	snapshot *snapshot           // nil unless one is pending or in progress
+	conn          *pgconn.PgConn      // for the catalog and for chunks
+	stream        *replication.Stream // nil once initial_only has finished
+	snapshot      *snapshot           // nil unless one is pending or in progress
+	publisher     publication.Manager
+	signals       signals
+	stopHeartbeat func()
 
 	types       catalog.Types
-	relations   map[uint32]*event.Table // by OID; the value is nil for a table that is not captured
+	relations   map[uint32]*relation // by OID
 	transaction transaction
+	registry
 
 	batch      *event.Builder
 	batchBytes int
+	spans      []span
 
+	origin        origin
 	position      position  // after the last record in batch
 	returned      position  // the last offset that Poll returned
 	nextHeartbeat time.Time // earliest time to return an offset without records
+	urgent        bool      // the offset has changed in more than its position
+	// batches and commits count the batches that Poll has returned and the worker has committed.
+	batches, commits int64
+
+	healthy  bool              // no call has failed
+	faults   map[string]string // the reported cause of each failed part
+	warnings map[string]bool
 }
 
 // Poll implements connect.Source.
-func (s *source) Poll(ctx context.Context) (_ connect.Batch, err error) {
+func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 	s.batch.Reset()
-	s.batchBytes = 0
-	switch {
-	case s.snapshotIsNext():
-		err = s.readSnapshot(ctx)
-	case s.finishedAt(s.position):
-		wait.Sleep(ctx, idleTimeout)
-	default:
-		err = s.readStream(ctx)
-	}
+	s.batchBytes, s.spans = 0, s.spans[:0]
+	err := s.fill(ctx)
 	if ctx.Err() != nil {
-		err = ctx.Err()
-	}
-	if err != nil {
+		return connect.Batch{}, ctx.Err()
+	} else if err != nil {
+		s.healthy = false
 		return connect.Batch{}, err
 	}
-	now := time.Now()
-	if len(s.batch.Records) == 0 && (s.position == s.returned || now.Before(s.nextHeartbeat)) {
+	now, tables := time.Now(), s.tableOffsets()
+	if len(s.batch.Records)+len(tables) == 0 && !s.urgent &&
+		(s.position == s.returned || now.Before(s.nextHeartbeat)) {
 		return connect.Batch{}, nil
 	}
-	s.returned, s.nextHeartbeat = s.position, now.Add(s.heartbeat)
-	offset := connect.SourceOffset{Partition: partition(s.events.Prefix), Offset: s.position.offset()}
+	s.returned, s.nextHeartbeat, s.urgent = s.position, now.Add(s.heartbeat), false
+	s.batches++
 	return connect.Batch{
 		Records:  s.batch.Records,
-		Offsets:  []connect.SourceOffset{offset},
+		Offsets:  append([]connect.SourceOffset{s.offset()}, tables...),
 		Position: s.batch.Position,
+		Part:     s.partOf,
 	}, nil
+}
+
+func (s *source) fill(ctx context.Context) error {
+	if s.finishedAt(s.position) {
+		wait.Sleep(ctx, idleTimeout)
+		return nil
+	}
+	if time.Now().After(s.nextSurvey) {
+		if err := s.survey(ctx); err != nil {
+			return err
+		}
+	}
+	if err := s.readSignals(ctx); err != nil {
+		return err
+	}
+	if s.snapshotIsNext() {
+		return s.readSnapshot(ctx)
+	}
+	if err := s.runJobs(ctx); err != nil || len(s.batch.Records) > 0 {
+		return err
+	}
+	return s.readStream(ctx)
 }
 
 // Committed implements connect.CommitObserver.
@@ -87,23 +123,37 @@ func (s *source) Committed(ctx context.Context, commit connect.Commit) error {
 		return err
 	}
 	if s.finishedAt(committed) {
-		s.stream.Close()
-		s.stream = nil
-		// Ignore cancellation: a stopping task may never run again, and the slot would then retain WAL.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
-		defer cancel()
 		return s.dropSlot(ctx)
 	}
-	s.stream.Confirm(committed.lsn)
+	if held, isHeld := commit.Offsets[0].Offset[heldField].(int64); isHeld {
+		committed.lsn = replication.LSN(held)
+	}
+	s.confirm(committed.lsn)
+	if s.commits++; s.adopting {
+		s.adopting, s.nextSurvey = false, time.Time{}
+	}
+	s.respond()
 	return nil
 }
 
-// Close implements connect.Source.
-func (s *source) Close() error {
-	if s.stream != nil {
-		s.stream.Close()
+func (s *source) confirm(lsn replication.LSN) {
+	if s.confirms {
+		s.stream.Confirm(lsn)
 	}
-	return connection.Close(s.conn)
+}
+
+// Close implements connect.Source.
+func (s *source) Close() (err error) {
+	s.endSnapshot()
+	s.signals.close()
+	if s.stopHeartbeat != nil {
+		s.stopHeartbeat()
+	}
+	if s.dropOnStop && s.healthy && s.stream != nil && len(s.task.Suspended)+len(s.held) == 0 {
+		err = s.dropSlot(s.lifetime)
+	}
+	s.closeStream()
+	return errors.Join(err, connection.Close(s.conn))
 }
 
 func (s *source) snapshotIsNext() bool {
@@ -118,6 +168,20 @@ func (s *source) batchIsFull() bool {
 	return len(s.batch.Records) >= s.batchRecords || s.batchBytes >= maxBatchBytes
 }
 
-func (s *source) exec(ctx context.Context, sql string) error {
-	return s.conn.Exec(ctx, sql).Close()
+// report fails a part of the task or, with a nil cause, recovers it.
+func (s *source) report(part string, cause error) {
+	if last, failed := s.faults[part]; cause == nil && failed {
+		delete(s.faults, part)
+		s.task.RecoverPart(part)
+	} else if cause != nil && cause.Error() != last {
+		s.faults[part] = cause.Error()
+		s.task.FailPart(part, cause)
+	}
+}
+
+func (s *source) warnOnce(message string, args ...any) {
+	if key := fmt.Sprint(message, args); !s.warnings[key] {
+		s.warnings[key] = true
+		s.logger.Warn(message, args...)
+	}
 }

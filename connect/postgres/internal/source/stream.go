@@ -1,7 +1,9 @@
 package source
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -20,13 +22,27 @@ type transaction struct {
 	xid     uint32
 	time    time.Time
 	changes int64
+
+	overlaps     map[uint32]*overlaps // by OID
+	overlapBytes int
+}
+
+func (s *source) replicate(
+	ctx context.Context, sender *pgconn.PgConn, from replication.LSN,
+) (*replication.Stream, error) {
+	stream, err := replication.Start(ctx, sender, replication.Options{Slot: s.slot, From: from,
+		Publication: s.publication, StatusInterval: s.statusInterval, Logger: s.logger})
+	if err != nil {
+		return nil, fmt.Errorf("start replication from slot %s: %w", s.slot, err)
+	}
+	return stream, nil
 }
 
 func (s *source) startStream(ctx context.Context, sender *pgconn.PgConn) (err error) {
-	s.stream, err = replication.Start(ctx, sender, replication.Options{Slot: s.slot,
-		Publication: s.publication, From: s.position.lsn, StatusInterval: s.statusInterval})
-	if err != nil {
-		return fmt.Errorf("start replication from slot %s: %w", s.slot, err)
+	from := s.earliest(false)
+	s.transaction, s.relations = transaction{}, map[uint32]*relation{}
+	if s.stream, err = s.replicate(s.lifetime, sender, from); err != nil {
+		return err
 	}
 	// Check the slot again. Another client could have advanced it before this stream acquired it, and
 	// the server would silently start from the later position.
@@ -34,27 +50,37 @@ func (s *source) startStream(ctx context.Context, sender *pgconn.PgConn) (err er
 	if err != nil {
 		return err
 	}
-	if replication.LSN(slot.Confirmed) > s.position.lsn {
+	if replication.LSN(slot.Confirmed) > from {
 		return fmt.Errorf("another client advanced replication slot %s; set a unique slot.name", s.slot)
 	}
-	if s.position == s.returned { // still at the stored offset, which may not have been confirmed yet
-		s.stream.Confirm(s.position.lsn)
-		s.batch.Commit(s.position.lsn)
-	}
-	s.logger.Info("replication started", "slot", s.slot, "lsn", s.position.lsn.String())
+	s.logger.Info("replication started", "slot", s.slot, "lsn", from.String())
 	return nil
 }
 
+func (s *source) closeStream() {
+	if s.stream != nil {
+		s.stream.Close()
+		s.stream = nil
+	}
+}
+
+func (s *source) streamError(err error) error {
+	if errors.Is(err, replication.ErrNoPublication) {
+		return s.publicationGap(err)
+	}
+	return fmt.Errorf("read replication slot %s: %w", s.slot, err)
+}
+
 func (s *source) readStream(ctx context.Context) error {
-	// While an interrupted snapshot waits to be repeated, emit only removals. The new snapshot will
-	// send the inserted and updated rows, but cannot remove rows that were already sent.
-	s.batch.RemovalsOnly = s.position.snapshot
+	chunk := s.chunk()
 	s.stream.SetDeadline(time.Now().Add(idleTimeout))
 	for lingering := false; !s.batchIsFull() && !s.snapshotIsNext(); {
+		if chunk != nil && s.transaction.commit == 0 && s.position.lsn >= chunk.End {
+			break
+		}
 		m, err := s.stream.Receive()
 		if err != nil {
-			return fmt.Errorf("read replication slot %s: %w", s.slot,
-				advise(err, undefinedObject, s.publicationRemedy()))
+			return s.streamError(err)
 		}
 		if m == nil {
 			break
@@ -75,13 +101,16 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 	case replication.Keepalive:
 		if s.transaction.commit == 0 {
 			s.position.advance(m.LSN, 0)
+			s.releaseCaughtUp(m.LSN)
 		}
 		if m.ReplyRequested { // return an offset now: a stopping server waits until all WAL is confirmed
 			s.nextHeartbeat = time.Time{}
 		}
 	case replication.Begin:
 		s.transaction = transaction{commit: m.LSN, xid: m.XID, time: m.Time}
-		s.position.advance(m.LSN, 0)
+		if s.position.advance(m.LSN, 0); m.LSN == s.position.lsn {
+			s.origin.anchor = replication.AnchorOf(m)
+		}
 		s.batch.Begin(m.XID, m.Time)
 	case replication.Origin:
 		s.batch.Origin(m.Label, m.LSN)
@@ -89,10 +118,9 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 		s.transaction = transaction{}
 		s.position.advance(m.LSN, 0)
 		s.batch.Commit(m.LSN)
+		s.releaseCaughtUp(m.LSN)
 	case replication.Relation:
-		if s.relations[m.Tables[0]], err = s.describeRelation(ctx, m); err != nil {
-			return fmt.Errorf("describe table %s: %w", m.Name, err)
-		}
+		s.defineRelation(m)
 	case replication.Logical:
 		if s.transaction.commit == 0 {
 			s.batch.Begin(0, m.Time)
@@ -101,11 +129,12 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 			s.batch.Message(m)
 		}
 	case replication.Insert, replication.Update, replication.Delete, replication.Truncate:
-		if s.countChange(m) {
-			return s.addChange(m)
+		unsent := s.countChange(m)
+		for i := 0; i < len(m.Tables) && err == nil; i++ {
+			err = s.addChange(ctx, m.Tables[i], m, unsent)
 		}
 	}
-	return nil
+	return err
 }
 
 // countChange moves the position past a change. It returns false if an earlier task sent it.
@@ -118,18 +147,72 @@ func (s *source) countChange(m *replication.Message) bool {
 	return s.position.advance(s.transaction.commit, s.transaction.changes)
 }
 
-func (s *source) addChange(m *replication.Message) error {
-	for _, oid := range m.Tables {
-		table, described := s.relations[oid]
-		if !described {
-			return fmt.Errorf("the change at LSN %s precedes the definition of table %d", m.LSN, oid)
-		}
-		if table == nil {
-			continue
-		}
-		if err := s.batch.Change(table, m); err != nil {
+// addChange handles a change of one table. unsent is the result of countChange.
+func (s *source) addChange(
+	ctx context.Context, oid uint32, m *replication.Message, unsent bool,
+) error {
+	r := s.relations[oid]
+	if r == nil {
+		return fmt.Errorf("the change at LSN %s precedes the definition of table %d", m.LSN, oid)
+	}
+	if !r.resolved {
+		if err := s.resolveRelation(ctx, r); err != nil {
 			return err
 		}
+	}
+	if r.table != nil {
+		if err := s.deliver(ctx, r, m, s.admits(r.table, unsent)); err != nil {
+			return err
+		}
+	}
+	if r.signals && unsent && m.Kind == replication.Insert {
+		return s.obeyRow(ctx, m.New)
+	}
+	return nil
+}
+
+// deliver adds the records of a change if it is admitted. It returns only the errors that are not
+// the table's own.
+func (s *source) deliver(
+	ctx context.Context, r *relation, m *replication.Message, admitted bool,
+) error {
+	t := r.table
+	// Until a table without a key has had its snapshot, a change would duplicate a row of it.
+	if t.stopped || t.Unsent && t.OID == r.oid && t.keyless() && t.needsBlocking() {
+		return nil
+	}
+	err := s.describeRelation(ctx, r)
+	if err != nil && (catalog.Code(err) != "" || s.conn.IsClosed() || ctx.Err() != nil) {
+		return fmt.Errorf("describe table %s: %w", r.name, err)
+	}
+	if !admitted {
+		if r.deferrable() {
+			s.transaction.followOverlaps(r, m)
+		}
+		return nil
+	}
+	if err = cmp.Or(t.conflict, err); err == nil {
+		err = s.emit(r, m)
+	}
+	if err == nil && r.deferrable() {
+		err = s.restoreSurvivor(r, m)
+	}
+	if err != nil {
+		s.reject(t, r.oid, err)
+	}
+	return nil
+}
+
+func (s *source) emit(r *relation, m *replication.Message) error {
+	t, start := r.table, len(s.batch.Records)
+	// While an interrupted snapshot waits to be repeated, emit only removals. The new snapshot will
+	// send the inserted and updated rows, but cannot remove rows that were already sent.
+	s.batch.RemovalsOnly = s.position.snapshot && t.blocking != nil && !t.blocking.partial
+	if err := s.batch.Change(r.events, m); err != nil {
+		return err
+	}
+	if s.attribute(t, r.oid, start); len(t.Jobs) > 0 {
+		s.observe(r, m, len(s.batch.Records) == start)
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func TestSchemaChangesApplyFromTheirPlaceInTheLog(t *testing.T) {
 		UPDATE items SET v = '9' WHERE key = 1;
 		INSERT INTO dropped VALUES (1, '{ok}'); DELETE FROM dropped;
 		DROP TABLE dropped; DROP TYPE mood`)
-	h.open("tombstones.on.delete=false")
+	h.open("tombstones.on.delete=false", "incremental.snapshot.automatic=false")
 	h.expect("items c {id:1,v:null}", "items u {id:1,v:7}", "items c {id:2,v:8,n:null}",
 		"items u {key:1,v:9,n:5.0}", "dropped c {id:1,m:{ok}}", "dropped d {id:1}")
 }
@@ -78,7 +78,8 @@ func TestValuesOutsideTheirSchema(t *testing.T) {
 	h.expect("t c {id:1,n:null,m:[ok,null]}")
 	h.contains(&h.log, "set decimal.handling.mode=string")
 	h.sql("INSERT INTO t VALUES (2, 2, '{{ok}}')")
-	h.contains(h.pollUntilError(), "decode column public.t.m at LSN")
+	h.expect()
+	h.contains(h.faults(), "decode column public.t.m at LSN")
 	h.open("column.exclude.list=public.t.m")
 	h.expect("t c {id:2,n:2.0}")
 }

@@ -1,54 +1,13 @@
 package source
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/replication"
 )
-
-// describeRelation returns the table of a Relation message, or nil if it is not captured. The
-// message has the columns at the time of the change; the catalog, which may be newer, adds
-// constraints and defaults.
-func (s *source) describeRelation(
-	ctx context.Context, m *replication.Message,
-) (*event.Table, error) {
-	root, err := catalog.ReadRoot(ctx, s.conn, m.Tables[0])
-	if err != nil {
-		return nil, err
-	}
-	if root = cmp.Or(root, m.Name); !s.captures(m.Name, root) {
-		return nil, nil
-	}
-	current, err := catalog.ReadColumns(ctx, s.conn, m.Tables[0])
-	if err != nil {
-		return nil, err
-	}
-	for i := range m.Columns {
-		c := &m.Columns[i]
-		var now catalog.Column
-		if j := slices.IndexFunc(current, named(c.Name)); j >= 0 {
-			now = current[j]
-		} else if len(current) == len(m.Columns) && current[i].Type == c.Type &&
-			!slices.ContainsFunc(m.Columns, named(current[i].Name)) {
-			now = current[i] // renamed since the change
-		}
-		c.NotNull, c.Default, c.PrimaryOrder = now.NotNull, now.Default, now.PrimaryOrder
-		switch unknownOrder := len(current) + i + 1; {
-		case m.Identity == 'd' && c.Identity:
-			c.NotNull, c.PrimaryOrder = true, cmp.Or(now.PrimaryOrder, unknownOrder)
-		case m.Identity == 'i' && c.Identity:
-			c.NotNull, c.IndexOrder = true, cmp.Or(now.IndexOrder, unknownOrder)
-		case m.Identity == 'd':
-			c.PrimaryOrder = 0
-		}
-	}
-	return s.describe(ctx, m.Name, root, m.Columns)
-}
 
 func named(name string) func(catalog.Column) bool {
 	return func(c catalog.Column) bool { return c.Name == name }

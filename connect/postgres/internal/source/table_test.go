@@ -11,7 +11,8 @@ func TestOddIdentifiers(t *testing.T) {
 	h := newHarness(t, `CREATE SCHEMA "It's.a"; CREATE TABLE `+table+
 		` ("select" int PRIMARY KEY, "A b'$1" int); INSERT INTO `+table+` VALUES (1, 2);
 		CREATE TABLE "a b" (id int PRIMARY KEY); CREATE TABLE a_b (id int PRIMARY KEY)`)
-	h.contains(h.tryOpen(`publication.name=P', "q\`, "slot.name=1"+h.name), "would share topic")
+	h.open(`publication.name=P', "q\`, "slot.name=1"+h.name)
+	h.contains(h.faults(), "would share topic")
 	h.open("schema.exclude.list=public")
 	h.sql("INSERT INTO " + table + " VALUES (3, 4)")
 	h.expect("db.It_s.a.x__--__ r {select:1,A b'$1:2}", "db.It_s.a.x__--__ c {select:3,A b'$1:4}")
@@ -27,7 +28,8 @@ func TestKeysAreEqualInSnapshotAndStream(t *testing.T) {
 		INSERT INTO covering VALUES (1, 2, 3); INSERT INTO custom VALUES (1, 2, 3);
 		INSERT INTO hidden VALUES (1, 2); INSERT INTO indexed VALUES (1, 2)`,
 		"message.key.columns=public.custom:c,b", "column.include.list=.*[bc]")
-	h.contains(h.tryOpen(), `ALTER TABLE "public"."custom" REPLICA IDENTITY FULL`)
+	h.open()
+	h.contains(h.faults(), `ALTER TABLE "public"."custom" REPLICA IDENTITY FULL`)
 	h.sql("ALTER TABLE custom REPLICA IDENTITY FULL")
 	h.open("tombstones.on.delete=false")
 	var read, deleted []string
@@ -48,7 +50,12 @@ func TestKeysAreEqualInSnapshotAndStream(t *testing.T) {
 	h.equal(deleted, read)
 }
 
-func TestGeneratedKeyIsRejected(t *testing.T) {
+func TestGeneratedKeyIsPublishedOrRejected(t *testing.T) {
 	h := newHarness(t, "CREATE TABLE t (a int, id int GENERATED ALWAYS AS (a) STORED PRIMARY KEY)")
-	h.contains(h.tryOpen(), `key column "id" is generated`)
+	if h.open(); h.source.latest.ServerVersion < 18_00_00 {
+		h.contains(h.faults(), "a key column of public.t is generated")
+		return
+	}
+	h.sql("INSERT INTO t VALUES (1); DELETE FROM t")
+	h.expect("t c {a:1,id:1}", "t d {id:1}", "t tombstone {id:1}")
 }

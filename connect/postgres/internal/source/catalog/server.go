@@ -10,14 +10,18 @@ import (
 type Server struct {
 	Version         int // such as 150004
 	WALLevel        string
-	SenderTimeoutMS int64 // 0 if disabled
+	SenderTimeoutMS int64  // 0 if disabled
+	Database        uint32 // the OID of the session's database
+	Standby         bool
 }
 
 // ReadServer returns the server's settings.
 func ReadServer(ctx context.Context, conn *pgconn.PgConn) (Server, error) {
 	return first(Query[Server](ctx, conn, `
 		SELECT current_setting('server_version_num')::int AS version,
-			current_setting('wal_level') AS walLevel, setting::int AS senderTimeoutMS
+			current_setting('wal_level') AS walLevel, setting::int AS senderTimeoutMS,
+			(SELECT oid::int8 FROM pg_database WHERE datname = current_database()) AS database,
+			pg_is_in_recovery() AS standby
 		FROM pg_settings WHERE name = 'wal_sender_timeout'`))
 }
 
@@ -29,27 +33,58 @@ type Slot struct {
 	Lost             bool // the server has removed WAL that the slot needs
 	PID              int  // of the backend that holds the slot, or 0
 	Application      string
+	Failover         bool
 }
 
 // ReadSlot returns the named slot.
 func ReadSlot(ctx context.Context, conn *pgconn.PgConn, name string) (Slot, error) {
 	return first(Query[Slot](ctx, conn, `
 		SELECT true AS exists, plugin, database, confirmed_flush_lsn - '0/0' AS confirmed,
-			wal_status = 'lost' AS lost, active_pid AS pid, application_name AS application
-		FROM pg_replication_slots LEFT JOIN pg_stat_activity ON pid = active_pid
+			wal_status = 'lost' AS lost, active_pid AS pid, application_name AS application,
+			to_jsonb(s) -> 'failover' AS failover
+		FROM pg_replication_slots s LEFT JOIN pg_stat_activity ON pid = active_pid
 		WHERE slot_name = $1`, name))
 }
 
 // Publication is a set of tables whose changes pgoutput sends.
 type Publication struct {
-	Exists, AllTables, ViaRoot bool
-	Comment                    string
+	OID                uint32 // 0 if it does not exist
+	AllTables, ViaRoot bool
+	Generated          bool   // stored generated columns are sent
+	Operations         string // the letters of skipped.operations that are sent, such as "cudt"
+	Owner              uint32
+	Owned              bool   // the session's role may alter it
+	XID                uint32 // the last transaction that set its name, owner or options
+	Comment            string
+	ServerVersion      int
 }
 
 // ReadPublication returns the named publication.
 func ReadPublication(ctx context.Context, conn *pgconn.PgConn, name string) (Publication, error) {
 	return first(Query[Publication](ctx, conn, `
-		SELECT true AS exists, puballtables AS allTables, pubviaroot AS viaRoot,
-			obj_description(oid, 'pg_publication') AS comment
-		FROM pg_publication WHERE pubname = $1`, name))
+		SELECT oid::int8, puballtables AS allTables, pubviaroot AS viaRoot,
+			to_jsonb(p) ->> 'pubgencols' = 's' AS generated,
+			concat(left('c', pubinsert::int), left('u', pubupdate::int), left('d', pubdelete::int),
+				left('t', pubtruncate::int)) AS operations,
+			pubowner::int8 AS owner, pg_has_role(pubowner, 'USAGE') AND NOT pg_is_in_recovery() AS owned,
+			p.xmin::text::int8 AS xid, obj_description(oid, 'pg_publication') AS comment,
+			current_setting('server_version_num')::int AS serverVersion
+		FROM (SELECT) one LEFT JOIN pg_publication p ON pubname = $1`, name))
+}
+
+// WAL describes the end of the write-ahead log.
+type WAL struct {
+	// Inserted is after every visible transaction. A stream receives nothing after Flushed.
+	Inserted, Flushed uint64
+	WriterDelayMS     int64
+}
+
+// ReadWAL returns the end of the WAL, or on a standby, of the part that has been replayed.
+func ReadWAL(ctx context.Context, conn *pgconn.PgConn) (WAL, error) {
+	return first(Query[WAL](ctx, conn, `
+		SELECT CASE WHEN standby THEN replayed ELSE pg_current_wal_insert_lsn() END - '0/0' AS inserted,
+			CASE WHEN standby THEN replayed ELSE pg_current_wal_flush_lsn() END - '0/0' AS flushed,
+			(extract(epoch FROM current_setting('wal_writer_delay')::interval) * 1000)::int
+				AS writerDelayMS
+		FROM pg_is_in_recovery() standby, pg_last_wal_replay_lsn() replayed`))
 }

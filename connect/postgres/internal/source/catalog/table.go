@@ -2,6 +2,8 @@ package catalog
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -17,63 +19,107 @@ func (n Name) String() string { return n.Schema + "." + n.Table }
 // SQL returns the quoted name.
 func (n Name) SQL() string { return connection.Quote(n.Schema, n.Table) }
 
-// Table is a table that a publication can contain.
+// Table is a user's table or partition.
 type Table struct {
 	Name
-	OID         uint32
-	Root        Name // the root of its partition tree, or its own name
-	Partitioned bool
-	// HasIdentity reports that UPDATE and DELETE work while the table is published. A partitioned
-	// table needs a primary key, because new partitions inherit no other replica identity.
-	HasIdentity bool
-	// Rewritten reports that the table's file is newer than the transaction's snapshot.
-	Rewritten bool
+	OID                   uint32
+	Parent                *Table // nil unless it is a partition
+	Root                  Name   // the root of its partition tree, or its own name
+	Partitioned, Unlogged bool
+	// Leaves are the tables that store its rows: its partitions, or only itself.
+	Leaves []*Table
 
-	Listed      bool     // the publication names the table
-	Published   bool     // changes are sent under this table's name
-	ColumnNames []string // the published columns, or nil for all
-	RowFilter   string   // an SQL condition, or empty
+	// HasIdentity reports that the table has a replica identity. A partitioned table needs a primary
+	// key, because new partitions inherit no other replica identity.
+	HasIdentity   bool
+	Identity      string // as in pg_class.relreplident
+	IdentityIndex string // the index of REPLICA IDENTITY USING INDEX
+	// IdentityGenerated is Virtual if the replica identity has such a column, or else Stored if it
+	// has such a column.
+	IdentityGenerated string
+	HasStored         bool // any column is Stored
+	Key               Key
+
+	Storage
+	// Original reports that the table has not been renamed, attached or rewritten since its creation.
+	Original bool
+
+	// Membership has the OIDs of the catalog rows that put the table in the publication. A table that
+	// leaves and returns has different ones.
+	Membership []uint32
+	Listed     bool // the publication names the table
+	Published  bool // changes are sent under this table's name
+}
+
+// Kinds of generated columns, as in pg_attribute.attgenerated.
+const (
+	Stored  = "s"
+	Virtual = "v"
+)
+
+// Key is a primary key. The zero value means none.
+type Key struct {
+	Names      []string `json:"names,omitempty"`
+	Numbers    []int    `json:"numbers,omitempty"`
+	Deferrable bool     `json:"deferrable,omitempty"`
+	XID        uint32   `json:"xid,omitempty"` // the transaction that defined it
+}
+
+// Storage has values that change when a table's rows can change without a trace in the stream.
+type Storage struct {
+	File       uint32 `json:"file"`
+	Definition int64  `json:"definition"`           // changes with any column
+	Attachment int64  `json:"attachment,omitempty"` // changes when it or an ancestor is attached
 }
 
 // Target returns the SQL for the table with its partitions, but without inheriting tables.
-func (t Table) Target() string {
+func (t *Table) Target() string {
 	if t.Partitioned {
 		return t.SQL()
 	}
 	return "ONLY " + t.SQL()
 }
 
-// ReadTables returns all permanent user tables, sorted by name. The fields from Listed onward refer
-// to the given publication.
-func ReadTables(ctx context.Context, conn *pgconn.PgConn, publication string) ([]Table, error) {
-	// Columns attnames and rowfilter are read through to_jsonb, because PostgreSQL 14 lacks them.
-	return Query[Table](ctx, conn, `
-		WITH published AS MATERIALIZED (SELECT * FROM pg_publication_tables WHERE pubname = $1)
-		SELECT n.nspname AS schema, c.relname AS table, c.oid::int8, c.relkind = 'p' AS partitioned,
-			json_build_object('schema', rn.nspname, 'table', r.relname) AS root,
-			c.relkind = 'r' AND c.relreplident = 'f' OR EXISTS (
-				SELECT FROM pg_index WHERE indrelid = c.oid AND indisvalid AND indimmediate AND CASE
-					WHEN c.relkind = 'p' OR c.relreplident = 'd' THEN indisprimary
-					WHEN c.relreplident = 'i' THEN indisreplident END) AS hasIdentity,
-			c.relfilenode <> pg_relation_filenode(c.oid) AS rewritten,
-			EXISTS (SELECT FROM pg_publication_rel JOIN pg_publication b ON b.oid = prpubid
-				WHERE prrelid = c.oid AND b.pubname = $1) AS listed,
-			p.pubname IS NOT NULL AS published,
-			to_jsonb(p) -> 'attnames' AS columnNames, to_jsonb(p) -> 'rowfilter' AS rowFilter
-		FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-			JOIN pg_class r ON r.oid = coalesce(pg_partition_root(c.oid)::oid, c.oid)
-			JOIN pg_namespace rn ON rn.oid = r.relnamespace
-			LEFT JOIN published p ON p.schemaname = n.nspname AND p.tablename = c.relname
-		WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND c.oid >= 16384
-		ORDER BY 1, 2`, publication)
+// Covered reports whether the publication sends the table's changes, under any name.
+func (t *Table) Covered() bool { return t != nil && len(t.Membership) > 0 && !t.Unlogged }
+
+// Names lists the first few tables for a message.
+func Names(tables []*Table) string {
+	const namesMax = 10
+	var list []string
+	for _, t := range tables[:min(len(tables), namesMax)] {
+		list = append(list, t.String())
+	}
+	if more := len(tables) - len(list); more > 0 {
+		list = append(list, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(list, ", ")
 }
 
-// ReadRoot returns the root of a partition, or the zero Name for any other table.
-func ReadRoot(ctx context.Context, conn *pgconn.PgConn, table uint32) (Name, error) {
-	return first(Query[Name](ctx, conn, `
-		SELECT nspname AS schema, relname AS table
-		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-		WHERE c.oid = pg_partition_root($1::oid) AND c.oid <> $1`, table))
+// Selection is the part of a table that a publication sends.
+type Selection struct {
+	Columns   []string
+	RowFilter string // an SQL condition, or empty
+}
+
+// ReadSelection returns what a publication sends of one of its tables.
+func ReadSelection(
+	ctx context.Context, conn *pgconn.PgConn, p Publication, t *Table,
+) (Selection, error) {
+	listing := "SELECT pg_get_expr(prqual, prrelid), prattrs::int2[]"
+	if p.ServerVersion < 15_00_00 || !t.Listed {
+		listing = "SELECT NULL::text, NULL::int2[]"
+	}
+	selection, err := first(Query[Selection](ctx, conn, `
+		SELECT rowFilter, ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = $2 AND
+			coalesce(attnum = ANY (numbers), attgenerated = '' OR attgenerated = 's' AND $3)) AS columns
+		FROM (SELECT) one LEFT JOIN (`+listing+` FROM pg_publication_rel
+			WHERE prpubid = $1 AND prrelid = $2) r(rowFilter, numbers) ON true`,
+		p.OID, t.OID, p.Generated))
+	if len(t.Membership) > 1 && !t.Parent.Covered() { // its schema is published, without a filter
+		selection.RowFilter = ""
+	}
+	return selection, err
 }
 
 // Column is a column of a table.
@@ -90,12 +136,13 @@ type Column struct {
 	PrimaryOrder, IndexOrder int
 }
 
-// ReadColumns returns a table's columns, or none if it has been dropped.
+// ReadColumns returns a table's columns, or none if it has been dropped. It does not pass the table
+// to pg_get_expr, which would wait for a lock.
 func ReadColumns(ctx context.Context, conn *pgconn.PgConn, table uint32) ([]Column, error) {
 	return Query[Column](ctx, conn, `
 		SELECT attname AS name, atttypid::int8 AS type, atttypmod AS modifier,
 			attnotnull AS "notNull", attgenerated <> '' AS generated,
-			pg_get_expr(adbin, adrelid) AS default, primaryOrder, indexOrder,
+			CASE attgenerated WHEN '' THEN pg_get_expr(adbin, 0) END AS default, primaryOrder, indexOrder,
 			CASE relreplident WHEN 'f' THEN true WHEN 'd' THEN primaryOrder > 0
 				WHEN 'i' THEN indexOrder > 0 END AS identity
 		FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
@@ -105,4 +152,38 @@ func ReadColumns(ctx context.Context, conn *pgconn.PgConn, table uint32) ([]Colu
 				FROM pg_index, unnest(indkey) WITH ORDINALITY k(member, n)
 				WHERE indrelid = attrelid AND member = attnum AND n <= indnkeyatts) keys
 		WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, table)
+}
+
+// Outline has the facts about a table that a Relation message lacks.
+type Outline struct {
+	Exists bool
+	Root   Name   // the zero value unless it is a partition
+	KeyXID uint32 // as in Key
+}
+
+// ReadOutline returns the current outline of a table.
+func ReadOutline(ctx context.Context, conn *pgconn.PgConn, table uint32) (Outline, error) {
+	return first(Query[Outline](ctx, conn, `
+		SELECT true AS exists, (SELECT json_build_object('schema', nspname, 'table', relname)
+				FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+				WHERE c.oid = pg_partition_root($1::oid)::oid AND c.oid <> $1) AS root,
+			(SELECT xmin::text::int8 FROM pg_constraint WHERE conrelid = $1 AND contype = 'p') AS keyXID
+		FROM pg_class WHERE oid = $1`, table))
+}
+
+// Rewritten reports whether a table, or a partition of it, has a file that is newer than the
+// transaction's snapshot.
+func Rewritten(ctx context.Context, conn *pgconn.PgConn, table uint32) (bool, error) {
+	rows, err := Query[struct{}](ctx, conn, `
+		SELECT FROM pg_class WHERE relfilenode <> pg_relation_filenode(oid)
+			AND oid = ANY ($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid)))`, table)
+	return len(rows) > 0, err
+}
+
+// ReadBounds returns the SQL condition for the rows of a partition.
+func ReadBounds(ctx context.Context, conn *pgconn.PgConn, partition uint32) (string, error) {
+	row, err := first(Query[struct{ Bounds string }](ctx, conn, `
+		SELECT coalesce((SELECT coalesce(pg_get_partition_constraintdef(oid), 'true')
+			FROM pg_class WHERE oid = $1 AND relispartition), 'false') AS bounds`, partition))
+	return row.Bounds, err
 }

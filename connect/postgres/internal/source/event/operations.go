@@ -18,12 +18,13 @@ const (
 	FirstInTable
 	LastInTable
 	Last
+	Incremental
 )
 
 // The values of source.snapshot.
 var (
 	markers = [...]any{
-		"true", "first", "first_in_data_collection", "last_in_data_collection", "last"}
+		"true", "first", "first_in_data_collection", "last_in_data_collection", "last", "incremental"}
 	streamed any = "false"
 )
 
@@ -74,7 +75,7 @@ func (b *Builder) delete(t *Table, row []any, headers []connect.Header) {
 }
 
 func (b *Builder) update(t *Table, m *replication.Message) error {
-	fillUnchanged(m)
+	m.FillUnchanged()
 	after, err := b.decode(t, m.New, false)
 	if err != nil {
 		return err

@@ -44,15 +44,6 @@ func (b *Builder) decode(t *Table, cells []replication.Cell, old bool) (_ []any,
 	return values, nil
 }
 
-// fillUnchanged takes unchanged TOAST values from the old row if it has them.
-func fillUnchanged(m *replication.Message) {
-	for i := range min(len(m.Old), len(m.New)) {
-		if m.New[i].Kind == replication.Unchanged && m.Old[i].Kind == replication.Text {
-			m.New[i] = m.Old[i]
-		}
-	}
-}
-
 // keyChanged reports whether an update changed the key. A key column counts as changed only if both
 // its text and its decoded value differ. Neither comparison suffices alone: a decoded NaN differs
 // from itself, and 1.0 differs from 1.00 as text. Only the text counts if decoding merges

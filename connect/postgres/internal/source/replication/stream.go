@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"strings"
@@ -22,12 +23,16 @@ import (
 
 const readBufferBytes = 256 << 10
 
+// ErrNoPublication means that the stream has reached a change that it cannot decode.
+var ErrNoPublication = errors.New("the publication did not exist at the time of a change")
+
 // Options describes a stream.
 type Options struct {
 	Slot, Publication string
 	// From excludes the transactions whose commit record starts before it.
 	From           LSN
 	StatusInterval time.Duration
+	Logger         *slog.Logger // receives the server's notices
 }
 
 // Stream is a connection that holds a slot.
@@ -35,6 +40,7 @@ type Stream struct {
 	conn      net.Conn
 	frontend  *pgproto3.Frontend
 	message   Message
+	logger    *slog.Logger
 	confirmed atomic.Uint64
 	advanced  chan struct{}
 	cancel    context.CancelFunc
@@ -50,7 +56,7 @@ func Start(ctx context.Context, conn *pgconn.PgConn, o Options) (*Stream, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &Stream{conn: hijacked.Conn, advanced: make(chan struct{}, 1)}
+	s := &Stream{conn: hijacked.Conn, logger: o.Logger, advanced: make(chan struct{}, 1)}
 	s.frontend = pgproto3.NewFrontend(bufio.NewReaderSize(s.conn, readBufferBytes), s.conn)
 	ctx, s.cancel = context.WithCancel(ctx)
 	s.running.Go(func() {
@@ -74,14 +80,14 @@ func (s *Stream) request(o Options) error {
 	if err := s.frontend.Flush(); err != nil {
 		return err
 	}
-	_, err := await[*pgproto3.CopyBothResponse](s.frontend)
+	_, err := await[*pgproto3.CopyBothResponse](s)
 	return err
 }
 
-// await returns the next message of type T, skipping notices.
-func await[T pgproto3.BackendMessage](frontend *pgproto3.Frontend) (none T, _ error) {
+// await returns the next message of type T.
+func await[T pgproto3.BackendMessage](s *Stream) (none T, _ error) {
 	for {
-		message, err := frontend.Receive()
+		message, err := s.frontend.Receive()
 		if err != nil {
 			return none, err
 		}
@@ -89,7 +95,15 @@ func await[T pgproto3.BackendMessage](frontend *pgproto3.Frontend) (none T, _ er
 		case T:
 			return message, nil
 		case *pgproto3.ErrorResponse:
+			if message.Routine == "get_publication_oid" || message.Routine == "GetPublicationByName" {
+				return none, ErrNoPublication
+			}
 			return none, pgconn.ErrorResponseToPgError(message)
+		case *pgproto3.NoticeResponse:
+			if message.Routine == "LoadPublications" { // since PostgreSQL 18, which skips the change
+				return none, ErrNoPublication
+			}
+			s.logger.Warn("the server sent a notice", "message", message.Message, "detail", message.Detail)
 		case *pgproto3.CopyDone, *pgproto3.CommandComplete:
 			return none, errors.New("the server is shutting down")
 		}
@@ -103,7 +117,7 @@ func (s *Stream) SetDeadline(t time.Time) {
 
 // Receive returns the next message, which is valid until the next call, or nil at the deadline.
 func (s *Stream) Receive() (*Message, error) {
-	payload, err := await[*pgproto3.CopyData](s.frontend)
+	payload, err := await[*pgproto3.CopyData](s)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil, nil
 	} else if err != nil {

@@ -1,0 +1,35 @@
+package catalog
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// SQLSTATE codes.
+const (
+	InsufficientPrivilege = "42501"
+	UndefinedTable        = "42P01"
+	UndefinedObject       = "42704"
+	DuplicateObject       = "42710"
+	TooManyConnections    = "53300"
+	LimitExceeded         = "53400"
+	LockNotAvailable      = "55P03"
+)
+
+// Code returns the SQLSTATE of a server error, or else an empty string.
+func Code(err error) string {
+	if cause, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return cause.Code
+	}
+	return ""
+}
+
+// Advise adds a remedy to a server error with the given SQLSTATE.
+func Advise(err error, code, remedy string) error {
+	if Code(err) == code {
+		return fmt.Errorf("%w; %s", err, remedy)
+	}
+	return err
+}

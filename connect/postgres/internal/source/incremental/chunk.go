@@ -1,0 +1,133 @@
+package incremental
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/replication"
+)
+
+// ambiguous is the index of a key that several rows of a chunk have.
+const ambiguous = -1
+
+// Chunk holds rows until the stream has passed the transactions that its query could see.
+type Chunk struct {
+	// Rows has nil in place of each row that a change has superseded.
+	Rows [][]replication.Cell
+	// End is the position that the stream must reach.
+	End replication.LSN
+
+	plan      Plan
+	index     map[string]int
+	last      []string // the order columns of the last row
+	final     bool
+	rereads   int // how many keys of Job.Reread it covers
+	snapshot  string
+	flushedAt time.Time // when every commit before End has been flushed
+}
+
+// Change is a change of the table. Where its old row has a value, its new row must have one too.
+type Change struct {
+	*replication.Message
+	XID     uint32
+	Columns []catalog.Column
+	// Skipped reports that the settings may have suppressed the event for the new row.
+	Skipped bool
+}
+
+// complete reports whether consumers received the whole new row.
+func (c Change) complete() bool {
+	return !c.Skipped && !slices.ContainsFunc(c.New,
+		func(cell replication.Cell) bool { return cell.Kind == replication.Unchanged })
+}
+
+// fill reads rows up to chunkBytesMax, and reports whether those were all.
+func (c *Chunk) fill(result *pgconn.ResultReader) (size int, complete bool, err error) {
+	complete = true
+	for result.NextRow() {
+		row, bytes := replication.AppendCells(nil, result.Values())
+		order := Values(row, c.plan.Order)
+		if size >= chunkBytesMax && c.rereads == 0 && !slices.Equal(order, c.last) {
+			complete = false
+			break
+		}
+		key, at := KeyOf(row, c.plan.Key), len(c.Rows)
+		if _, taken := c.index[key]; taken {
+			at = ambiguous
+		}
+		c.Rows, c.last, c.index[key] = append(c.Rows, row), order, at
+		size += bytes + rowBytes
+	}
+	_, err = result.Close()
+	return size, complete, err
+}
+
+// Due reports whether the chunk can be sent at a position of the stream.
+//
+// An idle server need not flush its last WAL records, so the stream may never reach End. It flushes
+// every commit within three times wal_writer_delay, however, and then the flushed part suffices.
+func (c *Chunk) Due(ctx context.Context, conn *pgconn.PgConn, at replication.LSN) (bool, error) {
+	if at < c.End && !c.flushedAt.IsZero() && time.Now().After(c.flushedAt) {
+		wal, err := catalog.ReadWAL(ctx, conn)
+		if err != nil {
+			return false, err
+		}
+		c.End, c.flushedAt = min(c.End, replication.LSN(wal.Flushed)), time.Time{}
+	}
+	return at >= c.End, nil
+}
+
+// apply returns false if the chunk must be read again. The result is right whether or not the query
+// saw the change, because all later changes that it saw will be applied too.
+func (c *Chunk) apply(change Change) bool {
+	if change.Kind == replication.Truncate ||
+		!slices.EqualFunc(change.Columns, c.plan.Columns, func(a, b catalog.Column) bool {
+			return a.Name == b.Name && a.Type == b.Type && a.Modifier == b.Modifier &&
+				a.Identity == b.Identity
+		}) {
+		return false
+	}
+	before, after := KeyOf(change.Old, c.plan.Key), KeyOf(change.New, c.plan.Key)
+	inPlace := before == "" || before == after
+	for _, key := range []string{before, after} {
+		switch at, found := c.index[key]; {
+		case !found:
+		case at == ambiguous || c.Rows[at] == nil && change.Skipped:
+			return false
+		case !inPlace || change.complete():
+			c.Rows[at] = nil
+		case c.Rows[at] != nil:
+			for i, cell := range change.New {
+				if cell.Kind != replication.Unchanged {
+					c.Rows[at][i] = cell
+				}
+			}
+		}
+	}
+	return true
+}
+
+// Values returns a copy of the text of some columns.
+func Values(row []replication.Cell, columns []int) []string {
+	values := make([]string, len(columns))
+	for i, column := range columns {
+		values[i] = strings.Clone(row[column].Text)
+	}
+	return values
+}
+
+// KeyOf encodes some columns as a map key, which is empty without a row.
+func KeyOf(row []replication.Cell, columns []int) string {
+	var key strings.Builder
+	for i := 0; i < len(columns) && len(row) > 0; i++ {
+		key.WriteByte(row[columns[i]].Kind)
+		key.WriteString(row[columns[i]].Text)
+		key.WriteByte(0) // which no text contains
+	}
+	return key.String()
+}

@@ -1,0 +1,73 @@
+package publication
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/connect/postgres/internal/source/catalog"
+)
+
+const (
+	publishGenerated = "publish_generated_columns = stored"
+	// generatedVersion is the first that can publish generated columns, and that requires it for those
+	// in a replica identity.
+	generatedVersion = 18_00_00
+)
+
+// choose returns the wanted tables that are safe to list, and adds the others to faults. It prefers
+// a root table to its partitions, because the root also covers future partitions.
+func choose(
+	s catalog.Survey, wanted func(*catalog.Table) bool, faults map[catalog.Name]error,
+) (safe []*catalog.Table) {
+	decided := map[catalog.Name]bool{}
+	decide := func(t *catalog.Table) {
+		if decided[t.Name], faults[t.Name] = true, hazard(s, t); faults[t.Name] == nil {
+			safe = append(safe, t)
+		}
+	}
+	for _, t := range s.Tables {
+		if t.Partitioned && t.Parent == nil && !t.Unlogged && wanted(t) &&
+			(s.ViaRoot || hazard(s, t) == nil) {
+			decide(t)
+		}
+	}
+	for _, t := range s.Tables {
+		if !t.Partitioned && !t.Unlogged && !decided[t.Root] && wanted(t) {
+			decide(t)
+		}
+	}
+	return safe
+}
+
+// hazard is like Hazard, but assumes that the manager publishes generated columns where it may.
+func hazard(s catalog.Survey, t *catalog.Table) error {
+	s.Generated = s.Generated || managed(s.Publication)
+	return Hazard(s.Publication, t)
+}
+
+// Hazard returns why publishing a table makes its updates and deletes fail, or nil.
+func Hazard(p catalog.Publication, table *catalog.Table) error {
+	const effect = "so publishing it makes UPDATE and DELETE fail"
+	for _, t := range append([]*catalog.Table{table}, table.Leaves...) {
+		switch {
+		case !t.HasIdentity && t.Partitioned:
+			return fmt.Errorf("no replica identity in %s, %s; add a primary key that is not deferrable, "+
+				"or exclude the table", t, effect)
+		case !t.HasIdentity:
+			return fmt.Errorf("no replica identity in %s, %s; add a primary key that is not deferrable, "+
+				"run ALTER TABLE %s REPLICA IDENTITY FULL, or exclude the table", t, effect, t.SQL())
+		case p.ServerVersion >= generatedVersion && (t.IdentityGenerated == catalog.Virtual ||
+			t.IdentityGenerated == catalog.Stored && !p.Generated):
+			return fmt.Errorf("the replica identity of %s has an unpublished generated column, %s; use a "+
+				"key of ordinary columns as the replica identity, or exclude the table", t, effect)
+		}
+	}
+	return nil
+}
+
+// needGenerated reports whether any of the tables is safe only with publishGenerated.
+func needGenerated(s catalog.Survey, tables ...*catalog.Table) bool {
+	stored := func(t *catalog.Table) bool { return t.IdentityGenerated == catalog.Stored }
+	return s.ServerVersion >= generatedVersion && slices.ContainsFunc(tables,
+		func(t *catalog.Table) bool { return stored(t) || slices.ContainsFunc(t.Leaves, stored) })
+}

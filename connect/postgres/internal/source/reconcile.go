@@ -1,0 +1,154 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/incremental"
+	"odradek/connect/postgres/internal/source/publication"
+	"odradek/connect/postgres/internal/source/tracking"
+)
+
+// reconcile reads the catalog, updates the registry, and queues the snapshots that the differences
+// require. altered reports that this task has just changed the publication.
+func (s *source) reconcile(ctx context.Context, altered bool) (err error) {
+	if s.latest, err = catalog.ReadSurvey(ctx, s.conn, s.publication); err != nil {
+		return err
+	}
+	reverted, err := s.checkPublication(s.latest.Publication)
+	if err != nil {
+		return err
+	}
+	for _, t := range s.tracked {
+		t.current = nil
+	}
+	present := slices.DeleteFunc(slices.Clone(s.latest.Tables), func(c *catalog.Table) bool {
+		sendable := c.Published ||
+			!c.Covered() && (s.latest.ViaRoot && c.Parent == nil || !s.latest.ViaRoot && !c.Partitioned)
+		return c.Unlogged || !sendable || !s.selects(c)
+	})
+	streamed := s.streamedFromCreation(present)
+	predecessor := publication.Predecessor(s.latest.Publication)
+	for _, c := range present {
+		t := s.tracked[c.Name]
+		if t == nil {
+			t = s.track(&tracking.Table{Name: c.Name})
+		}
+		t.current, t.Lapsed = c, t.Lapsed || reverted && !altered && c.Published
+		oid, formerKeys := t.OID, len(t.FormerKeys)
+		seamless := altered || slices.Contains(t.Membership, predecessor)
+		for _, finding := range t.Update(c, s.latest, seamless) {
+			if s.captures(t.Name, t.Root) {
+				s.resolve(t, finding, streamed[c])
+			}
+		}
+		if t.OID != oid || len(t.FormerKeys) != formerKeys {
+			s.invalidate(t.Name)
+		}
+	}
+	for _, t := range s.tracked {
+		s.expire(t)
+	}
+	return nil
+}
+
+// streamedFromCreation returns the new tables all of whose rows are in the stream: those created in
+// a partitioned table or a schema that was already published and captured as a whole.
+func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Table]bool {
+	type family struct {
+		name       catalog.Name
+		membership uint32
+	}
+	familyOf := func(c *catalog.Table, membership uint32) family {
+		if c.Parent == nil {
+			return family{catalog.Name{Schema: c.Schema}, membership}
+		}
+		return family{c.Root, membership}
+	}
+	known, streamed := map[family]bool{}, map[*catalog.Table]bool{}
+	for _, c := range present {
+		if t := s.tracked[c.Name]; t != nil && t.OID == c.OID && t.Root == c.Root {
+			for _, oid := range t.Membership {
+				known[familyOf(c, oid)] = true
+			}
+		}
+	}
+	for _, c := range present {
+		streamed[c] = c.Original && !c.Partitioned &&
+			slices.ContainsFunc(c.Membership, func(oid uint32) bool { return known[familyOf(c, oid)] })
+	}
+	return streamed
+}
+
+// resolve queues a snapshot for a finding, and reports what no snapshot will repair.
+func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
+	job := incremental.Job{Reason: string(f.Kind), Partition: f.Partition}
+	allowed := s.automatic && s.snapshotIncludes(t)
+	wanted := allowed && s.snapshotMode != "no_data"
+	switch fresh := f.Kind == tracking.New || f.Kind == tracking.Replaced; {
+	case f.Kind == tracking.New && s.origin.selection != s.selection(): // it may be of any age
+		if s.snapshotMode == "no_data" || !s.snapshotIncludes(t) || s.adopting && t.current.Published {
+			return
+		}
+		wanted = wanted || s.position.snapshot
+		t.Unsent = wanted
+	case fresh:
+		// The rows of a table that has just been created are changes, which no_data must not lose.
+		wanted = wanted || allowed && t.current.Original
+		job.Truncate = f.Kind == tracking.Replaced && wanted && !s.events.Skipped.Truncate
+		if f.Kind == tracking.Replaced && !job.Truncate {
+			s.logger.Warn("a table was replaced, and rows that only the old one had get no delete event; "+
+				"skipped.operations=none sends a truncate event in such a case", "table", t.Name.String())
+		}
+		if t.Unsent = false; streamed && !job.Truncate {
+			return
+		}
+		t.Unsent = wanted
+	case t.Unsent && t.blocking == nil:
+		job.Partition, wanted = 0, true // restart the job that will send all rows
+	case f.Kind == tracking.Lapsed:
+		s.task.ReportLoss(t.part(), errors.New(job.Reason+"; rows deleted then get no event"))
+	case f.Kind == tracking.Rekeyed:
+		s.logger.Warn("the primary key has changed, and earlier records keep the old key",
+			"table", t.Name.String(), "key", fmt.Sprint(t.Key.Names))
+	}
+	// Without a key, consumers could not tell a repeated row from a new one.
+	if wanted && (t.Unsent || f.Kind == tracking.Attached || !t.keyless()) {
+		s.enqueue(t, job)
+		return
+	}
+	s.logger.Warn("existing rows may be missing or outdated; to send them, run "+s.snapshotCommand(t),
+		"table", t.Name.String(), "cause", job.Reason)
+}
+
+func (s *source) snapshotIncludes(t *table) bool {
+	return s.captures(t.Name, t.Root) && s.snapshotTables.allows(t.Name.String(), t.Root.String())
+}
+
+func (s *source) snapshotCommand(t *table) string {
+	return fmt.Sprintf("`odradek connect snapshot %s %s`", s.task.Connector, t.Name)
+}
+
+// expire discards the state that the stream no longer needs. The entry of a dropped table stays, so
+// that a successor is recognized, unless it was a partition.
+func (s *source) expire(t *table) {
+	s.touched[t.Name] = true
+	passed := func(lsn uint64) bool { return t.Held == nil && uint64(s.position.lsn) >= lsn }
+	t.FormerKeys = slices.DeleteFunc(t.FormerKeys,
+		func(f tracking.FormerKey) bool { return passed(f.Until) })
+	switch {
+	case t.current != nil:
+	case !s.captures(t.Name, t.Root):
+		s.untrack(t)
+	case t.Gone == 0:
+		s.logger.Info("a table was dropped, renamed or detached; its rows get no delete event",
+			"table", t.Name.String())
+		t.Gone, t.Leaves = s.latest.LSN, nil
+		s.cancelJobs(t)
+	case passed(t.Gone) && (t.OID == 0 || t.Root != t.Name):
+		s.untrack(t)
+	}
+}

@@ -1,0 +1,84 @@
+package signal
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// discoveryInterval bounds the time to notice that a topic has been created.
+	discoveryInterval = 3 * time.Second
+	recordsPerPoll    = 100
+)
+
+// Topic reads the records with one key from a topic, which need not exist.
+type Topic struct {
+	*kgo.Client
+	name, key string
+}
+
+// OpenTopic starts reading at an offset of each partition.
+func OpenTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*Topic, error) {
+	client, err := kgo.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
+		kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.KeepRetryableFetchErrors(), kgo.DefaultProduceTopic(name),
+		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(discoveryInterval))...)
+	if err != nil {
+		return nil, err
+	}
+	return &Topic{client, name, key}, nil
+}
+
+// Poll returns the records that have arrived, and any permanent error, without waiting.
+func (t *Topic) Poll() (records []*kgo.Record, failure error) {
+	//lint:ignore SA1012 a nil context makes the call return immediately
+	fetches := t.PollRecords(nil, recordsPerPoll)
+	fetches.EachError(func(_ string, _ int32, err error) {
+		if errors.Is(err, kerr.UnknownTopicID) { // it has been deleted, and may be created again
+			t.PurgeTopicsFromClient(t.name)
+			t.AddConsumeTopics(t.name)
+		} else if cause, ok := errors.AsType[*kerr.Error](err); ok && !cause.Retriable {
+			failure = err
+		}
+	})
+	fetches.EachRecord(func(r *kgo.Record) {
+		if key := string(r.Key); key == t.key || key == `"`+t.key+`"` {
+			records = append(records, r)
+		}
+	})
+	return records, failure
+}
+
+// Cursor identifies the records of a signal topic that have been processed. A topic is read from
+// its beginning, and timestamps reveal the records of a recreated one.
+type Cursor struct {
+	// Since excludes the records before a time, in milliseconds.
+	Since int64 `json:"since,omitempty"`
+	// Partitions has the last offset and the highest timestamp of each partition.
+	Partitions map[int32][2]int64 `json:"partitions,omitempty"`
+}
+
+// Advance moves the cursor past a record, and returns false if it was already.
+func (c *Cursor) Advance(r *kgo.Record) bool {
+	last, known := c.Partitions[r.Partition]
+	millis := r.Timestamp.UnixMilli()
+	if millis < c.Since || known && r.Offset <= last[0] && millis <= last[1] {
+		return false
+	}
+	if c.Partitions == nil {
+		c.Partitions = map[int32][2]int64{}
+	}
+	c.Partitions[r.Partition] = [2]int64{r.Offset, max(millis, last[1])}
+	return true
+}
+
+// String returns the cursor as JSON.
+func (c *Cursor) String() string {
+	text, _ := json.Marshal(c) // cannot fail for these types
+	return string(text)
+}
