@@ -26,5 +26,6 @@ through the REST API.`,
 	}
 	return cmdline.Group(command, runCommand(c), workerCommand(c), listCommand(c), statusCommand(c),
 		configCommand(c), createCommand(c), updateCommand(c), pauseCommand(c), resumeCommand(c),
-		stopCommand(c), restartCommand(c), offsetsCommand(c), deleteCommand(c), pluginsCommand(c))
+		stopCommand(c), restartCommand(c), offsetsCommand(c), snapshotCommand(c), deleteCommand(c),
+		pluginsCommand(c))
 }
