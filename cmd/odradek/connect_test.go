@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -121,4 +123,71 @@ func TestConnectWorker(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestConnectTakesAWorkerFile(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b, dir := startTestBroker(t), clitest.WriteCertificates(t)
+	defer b.stop(t)
+	appendText(t, dir, "secrets", "brokers="+b.address)
+	file := appendText(t, dir, "worker.properties", `bootstrap.servers=${file:DIR/secrets:brokers}
+		group.id=shop
+		offset.storage.topic=positions
+		value.converter=org.apache.kafka.connect.json.JsonConverter
+		value.converter.schemas.enable=false
+		listeners=HTTPS://127.0.0.1:0
+		listeners.https.ssl.keystore.location=DIR/node.pem`)
+	source := appendText(t, dir, "in.properties",
+		"name=in\nconnector.class=file-source\nfile=DIR/in\ntopic=t\nconfig.action.reload=none")
+	expect := func(line, want string) {
+		if got := b.runLine(t, line); !strings.Contains(got, want) {
+			t.Fatalf("%s: got %q, want %q", line, got, want)
+		}
+	}
+	appendText(t, dir, "in", "one\n")
+	run := startCommand(t, "connect", "run", file, source)
+	run.awaitLog(t, `(in): 1 record`)
+	stopConnect(t, run)
+	expect("odradek connect offsets show in --run --worker-config "+file, "position=4")
+
+	w := startCommand(t, "connect", "worker", file, "--allow-dir", dir)
+	defer stopConnect(t, w)
+	api := " --tls-ca " + dir + "/ca.pem --url " + w.awaitLog(t, `(https://[\d.:]+)`)
+	appendText(t, dir, "in", "two\n")
+	expect("odradek connect create "+source+api, "no effect here: config.action.reload")
+	w.awaitLog(t, `moved the offsets.*to=(positions)`)
+	expect("odradek consume t --committed --follow --max 2", "\"one\"\n\"two\"\n")
+}
+
+func TestConnectRunsAMirrorMakerFile(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	a, b := startTestBroker(t), startTestBroker(t)
+	defer a.stop(t)
+	defer b.stop(t)
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // a cluster that never responds
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.runLine(t, "odradek topics create t")
+	a.runLine(t, "printf 'one' | odradek produce t")
+	file := appendText(t, t.TempDir(), "mm2.properties", fmt.Sprintf(`clusters=down,a,b
+		down.bootstrap.servers=%s
+		a.bootstrap.servers=%s
+		b.bootstrap.servers=%s
+		a->b.enabled=true
+		a->down.enabled=true
+		emit.heartbeats.enabled=false
+		replication.factor=1
+		checkpoints.topic.replication.factor=1`, silent.Addr(), a.address, b.address))
+	run := startCommand(t, "connect", "run", file)
+	run.awaitLog(t, `(mm2-a-b-source): [1-9]`)
+	silent.Close()
+	stopConnect(t, run)
+	got := b.runLine(t, "odradek consume a.t") +
+		a.runLine(t, "odradek connect offsets show mm2-a-b-source --run --worker-config "+file)
+	if !strings.HasPrefix(got, "one\n") || !strings.Contains(got, "topic=t") {
+		t.Errorf("got %q", got)
+	}
 }

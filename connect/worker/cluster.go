@@ -7,18 +7,23 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"log/slog"
+	"math/rand/v2"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
+	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/internal/gateway/franz"
 )
 
 const (
-	connectInterval = 500 * time.Millisecond
+	retryDelayMin   = 500 * time.Millisecond
+	retryDelayMax   = 10 * time.Second
 	warningInterval = 30 * time.Second
 )
 
@@ -52,6 +57,9 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 		return nil, err
 	}
 	err = c.await(config, func() error {
+		if err := c.checkGroup(ctx, config); err != nil {
+			return err
+		}
 		_, err := c.store.List()
 		return err
 	})
@@ -67,16 +75,23 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 
 // await repeats a step of the startup until it succeeds or fails permanently.
 func (c *cluster) await(config *Config, attempt func() error) error {
-	for warned := (time.Time{}); ; {
+	return retry(c.gateway, config.Logger, attempt)
+}
+
+// retry implements await. Its delays are random, because attempts can fence each other.
+func retry(clock gateway.Clock, logger *slog.Logger, attempt func() error) error {
+	for failures, warned := 1, (time.Time{}); ; failures++ {
 		err := attempt()
-		if !gateway.Retriable(err) || errors.Is(err, control.ErrInvalid) {
+		if !gateway.Retriable(err) || errors.Is(err, control.ErrInvalid) ||
+			errors.As(err, new(*connect.HaltError)) {
 			return err
 		}
 		if time.Since(warned) > warningInterval {
-			config.Logger.Warn("waiting for the cluster", "error", err)
+			logger.Warn("waiting for the cluster", "error", err)
 			warned = time.Now()
 		}
-		if err := c.gateway.Sleep(connectInterval); err != nil {
+		delay := rand.N(wait.Backoff(failures, retryDelayMin, retryDelayMax))
+		if err := clock.Sleep(delay); err != nil {
 			return err
 		}
 	}
@@ -93,6 +108,23 @@ func (c *cluster) deployment(ctx context.Context, config *Config) (id string, er
 		return gateway.Classify(cmp.Or(err, topic.Err))
 	})
 	return id, err
+}
+
+// checkGroup rejects the group of Java workers even while it is empty, because they could not
+// rejoin it while it has other members.
+func (c *cluster) checkGroup(ctx context.Context, config *Config) error {
+	if config.foreground {
+		return nil
+	}
+	described, err := c.admin.DescribeGroups(ctx, config.Group)
+	if described[config.Group].ProtocolType == "connect" {
+		return fmt.Errorf("group %q belongs to Java workers: %w", config.Group, herder.ErrForeign)
+	} else if err != nil {
+		// Prefer the gateway's error, which tells whether a failure to connect is permanent.
+		_, cause := c.gateway.CountMembers(config.Group)
+		return cmp.Or(cause, err)
+	}
+	return nil
 }
 
 // checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"cmp"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,7 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
+	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/javaconfig"
 )
 
 // Config configures a worker. Plugins and ClientOptions are required.
@@ -47,10 +50,20 @@ type Config struct {
 	// SecretVariables are the variables that ${env:NAME} may read. A * matches any characters.
 	SecretVariables []string
 
+	// Properties are the settings of a Kafka Connect worker, with references resolved. They supply
+	// the defaults of the fields above and of connectors' settings. RunConnector appends "-run" to
+	// group.id, and uses the storage topics only to take connectors over. The caller applies the
+	// settings of connections and listeners.
+	Properties map[string]string
+
 	// Logger defaults to slog.Default.
 	Logger *slog.Logger
 
 	foreground bool
+	properties javaconfig.Worker
+	// The peers are the groups from which a connector is taken over.
+	peerWorkers []herder.Layout
+	peerRuns    []string
 }
 
 const (
@@ -61,15 +74,51 @@ const (
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func (c *Config) setDefaults() {
+	if file := c.properties; !c.foreground {
+		c.Group = cmp.Or(c.Group, file.Group, groupDefault)
+		c.ConfigTopic = cmp.Or(c.ConfigTopic, file.ConfigTopic)
+		c.OffsetTopic = cmp.Or(c.OffsetTopic, file.OffsetTopic)
+		c.StatusTopic = cmp.Or(c.StatusTopic, file.StatusTopic)
+		c.peerRuns = slices.Compact([]string{c.Group + handover.RunSuffix, foregroundGroup})
+	}
+	c.ReplicationFactor = cmp.Or(c.ReplicationFactor, c.properties.ReplicationFactor)
 	host, _ := os.Hostname() // if this fails, check requires an explicit ID
 	c.ID = cmp.Or(c.ID, host)
-	c.Group = cmp.Or(c.Group, groupDefault)
 	c.ConfigTopic = cmp.Or(c.ConfigTopic, c.Group+"-configs")
 	c.OffsetTopic = cmp.Or(c.OffsetTopic, c.Group+"-offsets")
 	c.StatusTopic = cmp.Or(c.StatusTopic, c.Group+"-status")
-	c.SessionTimeout = cmp.Or(c.SessionTimeout, sessionTimeoutDefault)
+	c.SessionTimeout = cmp.Or(c.SessionTimeout, c.properties.SessionTimeout, sessionTimeoutDefault)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
 	c.ClientOptions = slices.Clip(c.ClientOptions) // tasks append to it concurrently
+}
+
+// setRunDefaults is setDefaults for a run of one connector.
+func (c *Config) setRunDefaults(connector string) {
+	if c.Group == "" {
+		c.Group = cmp.Or(c.properties.Group, groupDefault) + handover.RunSuffix
+		c.peerRuns = []string{foregroundGroup} // adding a properties file must not lose the offsets
+	}
+	group, paired := strings.CutSuffix(c.Group, handover.RunSuffix)
+	if paired || c.properties.OffsetTopic != "" {
+		workers := Config{Group: cmp.Or(c.properties.Group, group), properties: c.properties}
+		workers.setDefaults()
+		c.peerWorkers = []herder.Layout{workers.layout()}
+	}
+	c.foreground, c.ID = true, rand.Text()
+	c.OffsetTopic = cmp.Or(c.OffsetTopic, handover.RunLayout(c.Group, connector).OffsetTopic)
+	c.setDefaults()
+}
+
+// peers returns the places from which a connector is taken over.
+func (c *Config) peers(connector string) []herder.Layout {
+	all := slices.Clone(c.peerWorkers)
+	for _, group := range c.peerRuns {
+		if group != c.Group {
+			all = append(all, handover.RunLayout(group, connector),
+				handover.SeparateLayout(group, connector))
+		}
+	}
+	return all
 }
 
 func (c *Config) check() error {
@@ -100,16 +149,17 @@ func (c *Config) check() error {
 	return nil
 }
 
-// isInternal reports whether a topic stores the state of this group or of a default group.
+// isInternal reports whether a topic stores the state of this group, a peer or a default group.
 // topics.regex must not match such a topic by accident, because configs can contain passwords.
 func (c *Config) isInternal(topic string) bool {
-	for _, group := range []string{c.Group, groupDefault, foregroundGroup} {
+	for _, group := range append([]string{c.Group, groupDefault, foregroundGroup}, c.peerRuns...) {
 		if topic == group+"-configs" || topic == group+"-status" ||
 			strings.HasPrefix(topic, group+"-offsets") {
 			return true
 		}
 	}
-	return topic == c.ConfigTopic || topic == c.OffsetTopic || topic == c.StatusTopic
+	has := func(l herder.Layout) bool { return slices.Contains(l.Topics(), topic) }
+	return has(c.layout()) || slices.ContainsFunc(c.peerWorkers, has)
 }
 
 func (c *Config) layout() herder.Layout {

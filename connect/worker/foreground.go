@@ -1,33 +1,29 @@
 package worker
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/pipeline"
 )
 
 const (
-	foregroundGroup = groupDefault + "-run"
-	// takeoverTimeout is how long a run waits for the previous run of its connector to commit and
-	// exit. That run may be dead.
-	takeoverTimeout  = 2 * time.Second
+	foregroundGroup  = groupDefault + handover.RunSuffix
 	progressInterval = 250 * time.Millisecond
 )
 
-var notInTopicName = regexp.MustCompile(`[^a-zA-Z0-9]`)
-
-// ErrReplaced is wrapped in the error that RunConnector returns when a later run takes over.
-var ErrReplaced = errors.New("another run has taken over; to run both, give them different names")
+// ErrReplaced is wrapped in the error that RunConnector returns when a later run, a worker or a
+// change of the offsets takes over.
+var ErrReplaced = errors.New("another run has taken over, or a worker or " +
+	"`connect offsets --run`; to run two connectors, give them different names")
 
 // Progress is the state of a RunConnector call. The counts cover only that call.
 type Progress struct {
@@ -49,29 +45,27 @@ type Progress struct {
 // fences this run and continues from its offsets. Settings are not stored, and Config.ID is
 // ignored. Once all tasks have halted, it returns a *connect.HaltError.
 //
+// The offsets follow a connector between the workers of group G and the runs of group G-run. The
+// run halts if those workers have not stopped the connector.
+//
 // progress, if not nil, is called a few times per second and at the end. It must not block.
 func RunConnector(
 	ctx context.Context, config Config, settings map[string]string, progress func(Progress),
 ) error {
-	config.Group, config.ID = cmp.Or(config.Group, foregroundGroup), rand.Text()
-	// Give each connector its own offset topic. In a shared topic, the open transaction of a killed
-	// run would delay the start of all other runs.
-	name := notInTopicName.ReplaceAllString(settings["name"], "-")
-	config.OffsetTopic = cmp.Or(config.OffsetTopic,
-		config.Group+"-offsets-"+name[:min(len(name), nameBytesMax)])
-	w, err := New(config)
+	w, err := newRun(config, settings["name"])
 	if err != nil {
 		return err
 	}
-	w.config.foreground = true
 	p, err := w.parse(settings)
 	if err != nil {
 		return err
 	}
-	spec := p.spec(map[string]string{"run": config.ID})
-	if err := w.takeOver(ctx, p.Name, spec); err != nil {
+	spec := w.runSpec(p)
+	c, err := w.takeOver(ctx, p, spec)
+	if err != nil {
 		return unlessStopped(ctx, err)
 	}
+	c.close()
 	hc := herder.Config{Only: p.Name, OnlySpec: spec}
 	if progress != nil {
 		var latest herder.Snapshot
@@ -93,25 +87,61 @@ func RunConnector(
 	return err
 }
 
-// takeOver stores the spec of this run. The spec contains the run's random ID, so it counts as a
-// reconfiguration, which revokes the tasks of all earlier runs.
-func (w *Worker) takeOver(ctx context.Context, name string, spec herder.Spec) error {
+// newRun returns a worker for the foreground runs of one connector.
+func newRun(config Config, connector string) (*Worker, error) {
+	w, err := newOffline(config)
+	if err != nil {
+		return nil, err
+	}
+	w.config.setRunDefaults(connector)
+	return w, w.config.check()
+}
+
+// runSpec returns what a run stores. Of its settings, those are the ones that locate the offsets.
+func (w *Worker) runSpec(p parsed) herder.Spec {
+	spec := p.spec(map[string]string{handover.RunKey: w.config.ID, "connector.class": p.Plugin.Name})
+	if !spec.Source {
+		spec.Config[pipeline.GroupSetting] = p.Group(p.Name)
+	}
+	return spec
+}
+
+// takeOver stores the spec of this run, and takes the connector over from earlier runs and from
+// workers. A spec without tasks prepares a change of the offsets. The caller closes the result.
+func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*cluster, error) {
 	c, err := openCluster(ctx, &w.config)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer c.close()
-	if w.deployment, err = c.deployment(ctx, &w.config); err != nil {
+	var topic string
+	err = c.await(&w.config, func() (err error) {
+		topic, err = handover.Register(c.gateway, c.store, w.config.layout(), p.Name, spec)
 		return err
-	}
-	return c.await(&w.config, func() error {
-		_, _, err := c.store.Put(name, control.Running,
-			func(map[string]string) (herder.Spec, error) { return spec, nil })
-		if err != nil {
-			return err
-		}
-		return c.store.AwaitExit(name, takeoverTimeout)
 	})
+	if err == nil && topic != w.config.OffsetTopic {
+		c.close()
+		w.config.OffsetTopic = topic
+		if c, err = openCluster(ctx, &w.config); err != nil {
+			return nil, err
+		}
+	}
+	if err == nil {
+		w.deployment, err = c.deployment(ctx, &w.config)
+	}
+	if err == nil {
+		claim := w.newClaim(c.gateway, p.Name, spec.Source)
+		claim.Peers = append(claim.Peers, handover.Successors(spec)...)
+		claim.CheckImport, claim.Altering = p.checkOffsets, spec.Tasks == 0
+		err = c.await(&w.config, claim.Take)
+	}
+	if errors.Is(err, herder.ErrReplaced) {
+		err = fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)
+	}
+	if err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
 }
 
 func summarize(p parsed, s herder.Snapshot) Progress {

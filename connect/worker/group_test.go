@@ -182,7 +182,7 @@ func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
 	for group, want := range map[string]string{
 		"java1":         `topic "java1-configs" has a record at offset 0`,
 		"java2":         `topic "java2-status" has 5 partitions`,
-		"java3":         `group "java3" has members that are not Odradek workers`,
+		"java3":         `group "java3" belongs to Java workers`,
 		"lossy":         `"lossy-offsets" has cleanup.policy=delete`,
 		foregroundGroup: "between workers and foreground runs",
 	} {

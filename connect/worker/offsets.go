@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -8,6 +9,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 )
@@ -28,15 +30,16 @@ func (o operations) Offsets(ctx context.Context, name string) ([]control.Offset,
 			}
 			return c.sinkOffsets(ctx, group)
 		}
-		stored, err := offsets.Read(c.gateway, o.config.OffsetTopic, name, offsetsTimeout)
-		if err != nil {
-			return nil, err
-		}
-		for _, offset := range stored.All() {
-			all = append(all, control.Offset(offset))
-		}
-		return all, nil
+		return o.sourceOffsets(c, name)
 	})
+}
+
+func (w *Worker) sourceOffsets(c *cluster, name string) (all []control.Offset, _ error) {
+	stored, err := w.newClaim(c.gateway, name, true).Offsets()
+	for _, offset := range stored {
+		all = append(all, control.Offset(offset))
+	}
+	return all, err
 }
 
 func (o operations) AlterOffsets(ctx context.Context, name string, changes []control.Offset) error {
@@ -55,6 +58,13 @@ func (o operations) changeOffsets(
 	ctx context.Context, name string, changes []control.Offset,
 ) error {
 	return o.slow().execute(ctx, func(c *cluster) error {
+		found, err := c.store.Get(name)
+		if err == nil && found.Source && found.State == control.Stopped {
+			err = o.claimStopped(c, found)
+		}
+		if err != nil {
+			return err
+		}
 		return c.store.AlterOffsets(name, func(spec herder.Spec) ([]herder.Write, error) {
 			p, err := o.parse(spec.Config)
 			if err != nil {
@@ -63,46 +73,57 @@ func (o operations) changeOffsets(
 			if spec.Source {
 				return o.sourceOffsetWrites(c, p, changes)
 			}
-			// A caller that disconnects must not leave the change half done.
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), offsetsTimeout)
-			defer cancel()
-			return nil, o.changeSinkOffsets(ctx, c, p, changes)
+			return nil, o.changeSinkOffsets(ctx, c, p, p.Group(name), changes)
 		})
 	})
 }
 
-func (o operations) sourceOffsetWrites(
+// claimStopped takes a stopped source over, so that a change applies to the offsets that are shown.
+func (w *Worker) claimStopped(c *cluster, found control.Connector) error {
+	claim := w.newClaim(c.gateway, found.Name, true)
+	if needed, err := claim.Needed(); !needed {
+		return err
+	}
+	p, err := w.parse(found.Config)
+	if err = cmp.Or(err, c.store.Fence(found.Name)); err != nil {
+		return err
+	}
+	claim.CheckImport, claim.Altering = p.checkOffsets, true
+	return claim.Take()
+}
+
+func (w *Worker) sourceOffsetWrites(
 	c *cluster, p parsed, changes []control.Offset,
-) (writes []herder.Write, err error) {
-	stored, err := offsets.ReadFinal(c.gateway, o.config.OffsetTopic, p.Name, offsetsTimeout)
+) ([]herder.Write, error) {
+	stored, err := offsets.ReadFinal(c.gateway, w.config.OffsetTopic, p.Name, offsetsTimeout)
 	if err != nil {
 		return nil, err
 	}
-	var all []connect.SourceOffset
+	// A reset is not checked: it is the remedy for offsets that the plugin rejects.
+	if changes == nil {
+		return handover.Writes(c.gateway, stored, handover.Deletions(stored), offsets.Place{})
+	}
+	all := forPlugin(changes)
+	writes, err := handover.Writes(c.gateway, stored, all, offsets.Place{})
+	if err = cmp.Or(err, p.checkOffsets(all)); err != nil {
+		return nil, control.Errorf(control.ErrInvalid, "invalid offsets: %v", err)
+	}
+	return writes, nil
+}
+
+func (p parsed) checkOffsets(all []connect.SourceOffset) error {
+	if p.Plugin.CheckOffsets == nil {
+		return nil
+	}
+	return p.call(func() error { return p.Plugin.CheckOffsets(p.Config, all) })
+}
+
+func forPlugin(changes []control.Offset) (all []connect.SourceOffset) {
 	for _, change := range changes {
 		all = append(all, connect.SourceOffset{
 			Partition: withNumbers(change.Partition), Offset: withNumbers(change.Offset)})
 	}
-	if changes == nil {
-		for _, offset := range stored.All() {
-			all = append(all, connect.SourceOffset{Partition: offset.Partition})
-		}
-	}
-	for _, offset := range all {
-		partition, record, err := stored.Encode(offset)
-		if err != nil {
-			return nil, control.Errorf(control.ErrInvalid, "invalid offsets: %v", err)
-		}
-		record.Timestamp = time.Now().UnixMilli()
-		writes = append(writes, herder.Write{Partition: partition, Record: record})
-	}
-	// A reset is not checked: it is the remedy for offsets that the plugin rejects.
-	if check := p.Plugin.CheckOffsets; check != nil && changes != nil {
-		if err := p.call(func() error { return check(p.Config, all) }); err != nil {
-			return nil, control.Errorf(control.ErrInvalid, "invalid offsets: %v", err)
-		}
-	}
-	return writes, nil
+	return all
 }
 
 // withNumbers converts each json.Number to the int64 or float64 that plugins expect.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
+	"odradek/internal/gateway/franz"
 )
 
 // checkBootstrapOverrides halts a connector whose clients are directed to another cluster. It only
@@ -21,7 +22,7 @@ func (w *Worker) checkBootstrapOverrides(ctx context.Context, p parsed) error {
 	if len(overrides) == 0 {
 		return nil
 	}
-	client, err := kgo.NewClient(w.config.ClientOptions...)
+	client, err := franz.NewClient(w.config.ClientOptions...)
 	if err != nil {
 		return err
 	}

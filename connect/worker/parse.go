@@ -3,7 +3,9 @@ package worker
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -11,6 +13,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/connectapi/redact"
 )
@@ -44,17 +47,36 @@ func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
 		func(name string) bool { return pipeline.Secret(plugin, name) })
 	if err == nil {
 		err = recovered(func() (err error) {
-			p.Spec, err = pipeline.Parse(plugin, resolved, nil)
+			p.Spec, err = pipeline.Parse(plugin, resolved, w.config.properties.Defaults)
 			return err
 		})
 	}
-	if err != nil {
-		return p, invalidConfig(problems(err, p.scrubber))
+	if all := w.applyProperties(settings, problems(err, p.scrubber)); len(all) > 0 {
+		return p, invalidConfig(all)
 	}
 	if !validName(settings["name"]) {
 		return p, invalidConfig([]control.Problem{{Setting: "name", Message: nameRule}})
 	}
 	return p, nil
+}
+
+// applyProperties marks the problems of inherited settings, and adds the forbidden overrides.
+func (w *Worker) applyProperties(
+	settings map[string]string, all []control.Problem,
+) []control.Problem {
+	for i, p := range all {
+		_, hasDefault := w.config.properties.Defaults[p.Setting]
+		if _, given := settings[p.Setting]; hasDefault && !given {
+			all[i].Message += " (the value is from the worker's properties)"
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if w.config.properties.ForbidOverrides && javaconfig.IsOverride(name) {
+			all = append(all, control.Problem{Setting: name,
+				Message: "requires connector.client.config.override.policy=All on the worker"})
+		}
+	}
+	return all
 }
 
 func (p parsed) spec(stored map[string]string) herder.Spec {

@@ -26,7 +26,7 @@ const (
 // sinkGroup returns a sink's consumer group. The default one does not require valid settings.
 func (w *Worker) sinkGroup(name string, settings map[string]string) (string, error) {
 	if _, given := settings[pipeline.GroupSetting]; !given {
-		return pipeline.SinkGroup(name, ""), nil
+		return pipeline.SinkGroup(name, w.config.properties.Defaults[pipeline.GroupSetting]), nil
 	}
 	p, err := w.parse(settings)
 	if err != nil {
@@ -46,19 +46,21 @@ func (c *cluster) sinkOffsets(ctx context.Context, group string) (all []control.
 	return all, groupError("read offsets", group, err, fetched.Error())
 }
 
-func (o operations) changeSinkOffsets(
-	ctx context.Context, c *cluster, p parsed, changes []control.Offset,
+func (w *Worker) changeSinkOffsets(
+	ctx context.Context, c *cluster, p parsed, group string, changes []control.Offset,
 ) error {
+	// A caller that disconnects must not leave the change half done.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), offsetsTimeout)
+	defer cancel()
 	all, err := c.parseSinkOffsets(changes)
 	if err != nil {
 		return err
 	}
-	group := p.Group(p.Name)
-	if err := c.removeTasks(ctx, group, o.config.Group+":"); err != nil {
+	if err := c.removeTasks(ctx, group, w.config.Group+":"+p.Name+":"); err != nil {
 		return err
 	}
 	if alter := p.Plugin.AlterSinkOffsets; alter != nil {
-		if err := p.call(func() error { return alter(ctx, new(o.newTask(p, 0, 1)), all) }); err != nil {
+		if err := p.call(func() error { return alter(ctx, new(w.newTask(p, 0, 1)), all) }); err != nil {
 			return fmt.Errorf("change the offsets in the sink's target: %w", err)
 		}
 	}
@@ -106,7 +108,7 @@ func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string)
 	for _, m := range described[group].Members {
 		if m.InstanceID == nil || !strings.HasPrefix(*m.InstanceID, instancePrefix) {
 			return control.Errorf(control.ErrConflict, "group %q has member %q, which is not a task "+
-				"of these workers; stop it first", group, m.MemberID)
+				"of this connector; stop it first", group, m.MemberID)
 		}
 		instances = append(instances, *m.InstanceID)
 	}

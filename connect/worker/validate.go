@@ -35,6 +35,16 @@ func Ignored(config Config, settings map[string]string) []string {
 	return w.operations.Ignored(settings)
 }
 
+// ValidateProperties checks Config.Properties, and returns the sorted keys that have no effect.
+// The defaults of connectors' settings are checked with each connector that inherits them.
+func ValidateProperties(properties map[string]string) (ignored []string, _ error) {
+	w, err := newOffline(Config{Properties: properties})
+	if err != nil {
+		return nil, err
+	}
+	return w.config.properties.Ignored, nil
+}
+
 // Settings returns the settings of a connector.class, including those that the worker interprets.
 func Settings(plugins []connect.Plugin, class string) ([]connect.Setting, error) {
 	plugin, err := pipeline.Find(plugins, class)

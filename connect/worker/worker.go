@@ -10,6 +10,7 @@ import (
 	"odradek/connect/internal/bridge"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/secrets"
 	"odradek/connect/internal/task"
 	"odradek/internal/connectapi"
@@ -25,6 +26,7 @@ type Worker struct {
 	// deployment is Task.Deployment. It is set before any task or operation runs.
 	deployment string
 	notices    sync.Map // the last notice about ignored settings, by connector
+	searched   sync.Map // the connectors for which warnOfOtherGroups has searched
 
 	started atomic.Bool
 	member  atomic.Bool
@@ -36,17 +38,25 @@ type Worker struct {
 
 // New validates the config. It does not connect.
 func New(config Config) (*Worker, error) {
-	config.setDefaults()
-	if err := config.check(); err != nil {
+	w, err := newOffline(config)
+	if err != nil {
 		return nil, err
 	}
-	return newOffline(config)
+	w.config.setDefaults()
+	if err := w.config.check(); err != nil {
+		return nil, err
+	}
+	return w, nil
 }
 
 // newOffline returns a worker that can validate connectors, even if config is incomplete.
 func newOffline(config Config) (*Worker, error) {
 	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
 	if err != nil {
+		return nil, err
+	}
+	config.properties, err = javaconfig.ParseWorker(config.Properties)
+	if err = errors.Join(err, resolver.Declare(config.Properties)); err != nil {
 		return nil, err
 	}
 	w := &Worker{config: config, resolver: resolver, stopped: make(chan struct{}),
@@ -129,6 +139,10 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	if err := w.checkBootstrapOverrides(ctx, p); err != nil {
 		return unlessStopped(ctx, err)
 	}
+	if err := w.claimForTask(ctx, t, p); err != nil {
+		return unlessStopped(ctx, err)
+	}
+	p.Spec = w.warnOfOtherGroups(*p.Spec)
 	return p.call(func() error {
 		return bridge.Run(ctx, task.Config{
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,

@@ -29,8 +29,11 @@ func ParseDefinition(text string, isJSON bool) (d CreateRequest, err error) {
 	d.Name = cmp.Or(strings.TrimSpace(d.Name), inner)
 	switch hasClass := d.Config["connector.class"] != ""; {
 	case !hasClass && d.Config["bootstrap.servers"] != "":
-		return d, errors.New("this file configures a worker, not a connector; pass it with " +
-			"--command-config, and move its converter settings to the connector's file")
+		return d, errors.New("this file configures a worker, not a connector; pass it to " +
+			"`odradek connect worker` or `odradek connect run`, as properties")
+	case !hasClass && d.Config["clusters"] != "":
+		return d, errors.New("this file configures MirrorMaker, not one connector; pass it to " +
+			"`odradek connect run`")
 	case !hasClass:
 		return d, errors.New("connector.class is required; `odradek connect plugins` lists the classes")
 	case strings.ContainsAny(d.Config["connector.class"], `"'`):

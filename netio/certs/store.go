@@ -60,6 +60,15 @@ func Open(node *config.Node, layers config.Layers, log func(message error)) (*St
 	return s, nil
 }
 
+// LoadServer returns the configuration for a listener whose files are read only once.
+func LoadServer(settings config.TLS) (*tls.Config, error) {
+	p, err := loadListener(settings)
+	if err != nil {
+		return nil, err
+	}
+	return p.server, nil
+}
+
 func loadListener(settings config.TLS) (*Profile, error) {
 	read, err := readSources(settings, readFile)
 	if err != nil {

@@ -40,6 +40,7 @@ var Classes = []Class{
 		func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
 	fixedClass[int16]("Short"), fixedClass[int32]("Integer"), fixedClass[int64]("Long"),
 	fixedClass[float32]("Float"), fixedClass[float64]("Double"), fixedClass[bool]("Boolean"),
+	delegatingClass("BinaryDataConverter"), delegatingClass("ByteBufferConverter"),
 }
 
 var (

@@ -19,6 +19,7 @@ func fixedClass[T int16 | int32 | int64 | float32 | float64 | bool](name string)
 		New: func(connect.Config) (Converter, error) { return c, nil }}
 }
 
+// Append implements Converter.
 func (c fixedConverter[T]) Append(dst []byte, v data.Value) ([]byte, error) {
 	switch v.Data.(type) {
 	case nil:
@@ -30,6 +31,7 @@ func (c fixedConverter[T]) Append(dst []byte, v data.Value) ([]byte, error) {
 		"transform, or use another converter", data.TypeOf(v.Data), c.schema.Type)
 }
 
+// Decode implements Converter.
 func (c fixedConverter[T]) Decode(raw []byte) (data.Value, error) {
 	var value T
 	switch size := binary.Size(value); {

@@ -56,7 +56,7 @@ func (h *Herder) storeHalts() error {
 		if len(o.newHalts) == 0 || o.revoked {
 			continue
 		}
-		err := h.view.transact(gateway.Generation{}, func(t *transaction) error {
+		err := h.view.transact(h.config.Only, gateway.Generation{}, func(t *transaction) error {
 			if c := h.view.connector(key.Connector).clone(); !h.view.obsolete(key) {
 				for _, added := range o.newHalts {
 					c.addHalt(added)

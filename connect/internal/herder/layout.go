@@ -9,7 +9,9 @@ import (
 
 // ErrForeign means that a group or topic belongs to other software or to another group.
 const ErrForeign gateway.PermanentError = "choose another group and other config and status " +
-	"topics; they cannot be shared with Java workers, or between workers and foreground runs"
+	"topics (--group, or group.id, config.storage.topic and status.storage.topic); they cannot " +
+	"be shared with Java workers, or between workers and foreground runs. " +
+	"Keep offset.storage.topic to continue from its offsets"
 
 const (
 	replicationFactorDefault = 3
@@ -48,6 +50,14 @@ func (l Layout) statusPartition() gateway.TopicPartition {
 
 func (l Layout) transactionalID(connector string, index int) string {
 	return l.Group + ":" + connector + ":" + strconv.Itoa(index)
+}
+
+// writerID returns the transactional ID that guards a connector's record in the config topic.
+func (l Layout) writerID(connector string) string {
+	if l.Foreground {
+		return l.Group + ":" + connector + ":config"
+	}
+	return l.Group + ":configs"
 }
 
 // createTopics creates the missing topics, unless an existing one is unsuitable.

@@ -26,7 +26,7 @@ func (h *Herder) lead() error {
 		h.view.changed = false
 		return failure
 	}
-	return errors.Join(failure, h.view.transact(h.group.generation, func(t *transaction) error {
+	err := h.view.transact(h.config.Only, h.group.generation, func(t *transaction) error {
 		if h.replaced() {
 			return ErrReplaced
 		}
@@ -43,7 +43,8 @@ func (h *Herder) lead() error {
 			t.put(c)
 		}
 		return nil
-	}))
+	})
+	return errors.Join(failure, err)
 }
 
 // fenceRevoked fences revoked tasks, after giving those on live workers time to commit and exit.

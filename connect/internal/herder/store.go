@@ -65,7 +65,7 @@ func (s *Store) Put(
 			return err
 		}
 		if created = !c.exists(); created {
-			if s.view.connectors.Len() >= connectorsMax {
+			if s.view.connectors.Len() >= connectorsMax && !s.view.Foreground {
 				return control.Errorf(control.ErrInvalid,
 					"the group has the maximum of %d connectors; use another group", connectorsMax)
 			}
@@ -162,7 +162,7 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 	if err := stopped.checkExists(); err != nil {
 		return err
 	}
-	if stopped.Target != control.Stopped {
+	if len(stopped.Slots) > 0 {
 		return control.Errorf(control.ErrInvalid, "Connectors must be in the STOPPED state before "+
 			"their offsets can be modified. Stop connector %s first.", name)
 	}
@@ -200,7 +200,7 @@ func (s *Store) update(name string, change func(*connector, int64) error, also [
 				return rejection{err}
 			}
 		}
-		return v.transact(gateway.Generation{}, func(t *transaction) error {
+		return v.transact(name, gateway.Generation{}, func(t *transaction) error {
 			c := v.connector(name).clone()
 			if slices.Contains(c.Requests, sent) {
 				return nil

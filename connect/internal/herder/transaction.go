@@ -17,7 +17,8 @@ const (
 
 // transaction is an exclusive write to the config topic. Beginning a transaction fences the
 // previous one, on any worker. A successful commit therefore proves that no other writer changed
-// the topic after the transaction read it.
+// the topic after the transaction read it. Foreground runs are independent of each other, so their
+// transactions are exclusive only for one connector.
 type transaction struct {
 	view     *view
 	producer gateway.Producer
@@ -27,24 +28,20 @@ type transaction struct {
 // transact brings the view up to date, calls write, and commits. If generation is set, the commit
 // fails unless it is still the group's current generation. The view must have caught up once
 // (view.complete), which verifies that the topic does not belong to another group or program.
-func (v *view) transact(generation gateway.Generation, write func(*transaction) error) error {
+func (v *view) transact(
+	connector string, generation gateway.Generation, write func(*transaction) error,
+) error {
 	producer, err := v.gateway.NewProducer(
-		gateway.ProducerConfig{TransactionalID: v.Group + ":configs", Timeout: writeTimeout})
+		gateway.ProducerConfig{TransactionalID: v.writerID(connector), Timeout: writeTimeout})
 	if err != nil {
 		return err
 	}
 	defer producer.Close()
-	// Write a marker to find the log end offset. A deposed leader can return a stale offset from
-	// ListOffsets, but cannot acknowledge a write.
-	producer.Send(v.configPartition(), v.marker())
-	ends := producer.Flush()
-	if len(ends) == 0 {
-		return fmt.Errorf("write topic %q: %w", v.ConfigTopic, producer.Commit(generation, nil).Err)
-	}
-	t := &transaction{view: v, producer: producer, epoch: ends[0].Offset}
-	if err := v.readTo(t.epoch-1, 0); err != nil {
+	ends, err := v.begin(producer)
+	if err != nil {
 		return err
 	}
+	t := &transaction{view: v, producer: producer, epoch: ends[0].Offset}
 	if err := write(t); err != nil {
 		return err
 	}
@@ -57,6 +54,32 @@ func (v *view) transact(generation gateway.Generation, write func(*transaction) 
 	}
 	// Read the change back. Once this worker can read it, every worker can.
 	return v.readTo(v.configEnd(result), 0)
+}
+
+// begin opens a transaction, reads what earlier writers have committed, and returns the offset
+// after the transaction's first record. It writes a marker to find the log end offset: a deposed
+// leader can return a stale offset from ListOffsets, but cannot acknowledge a write.
+func (v *view) begin(producer gateway.Producer) ([]gateway.Offset, error) {
+	if v.Foreground {
+		// Read outside the transaction. Otherwise each run would wait for all earlier ones in turn.
+		producer.Send(v.configPartition(), v.marker())
+		result := producer.Commit(gateway.Generation{}, nil)
+		if result.Outcome != gateway.Committed {
+			return nil, fmt.Errorf("write topic %q: %w", v.ConfigTopic, result.Err)
+		}
+		if err := v.readTo(v.configEnd(result), 0); err != nil {
+			return nil, err
+		}
+	}
+	producer.Send(v.configPartition(), v.marker())
+	ends := producer.Flush()
+	if len(ends) == 0 {
+		return nil, fmt.Errorf("write topic %q: %w", v.ConfigTopic,
+			producer.Commit(gateway.Generation{}, nil).Err)
+	} else if v.Foreground {
+		return ends, nil
+	}
+	return ends, v.readTo(ends[0].Offset-1, 0)
 }
 
 func (t *transaction) put(c connector) {

@@ -23,7 +23,7 @@ var workerTuning = slices.Concat(
 		worker.unsync.backoff.ms inter.worker.* task.shutdown.graceful.timeout.ms rest.advertised.*`),
 	ignored("The API has one listener, fixed headers and no cross-origin access.",
 		"admin.listeners* access.control.* response.http.headers.config"),
-	ignored("It configures other software.", "log4j.* zookeeper.connect schema.registry.url cluster"))
+	ignored("It configures other software.", "log4j.* zookeeper.* schema.registry.url cluster"))
 
 const replicationFactors = `config.storage.replication.factor offset.storage.replication.factor
 	status.storage.replication.factor`
@@ -41,7 +41,8 @@ var workerSettings = slices.Concat(
 	like(connect.Setting{}, connectionKeys+`
 		listeners listeners.https.* rest.host.name rest.port rest.extension.classes`),
 	ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
-		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable`),
+		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable schemas.enable
+		replication.factor`),
 	workerTuning, clientTuning, misplaced, perClient("", clientTuning, misplaced, clientBehavior))
 
 // Worker holds the settings of a worker properties file. Missing ones are zero.

@@ -18,6 +18,7 @@ type Snapshot struct {
 	topic, connector string
 	partitions       int32
 	entries          map[string]entry // keyed by the result of encodeKey
+	custody          custody
 }
 
 // location is the partition and exact key of a stored offset. Another writer may have encoded the
@@ -40,6 +41,13 @@ type entry struct {
 func Read(g gateway.Gateway, topic, connector string, timeout time.Duration) (*Snapshot, error) {
 	return read(g, topic, connector, timeout, func(p []gateway.TopicPartition) ([]int64, error) {
 		return g.ListOffsets(gateway.HighWatermark, p)
+	})
+}
+
+// Peek is like Read, but omits everything from the first open transaction on, instead of waiting.
+func Peek(g gateway.Gateway, topic, connector string, timeout time.Duration) (*Snapshot, error) {
+	return read(g, topic, connector, timeout, func(p []gateway.TopicPartition) ([]int64, error) {
+		return g.ListOffsets(gateway.LastStableOffset, p)
 	})
 }
 
@@ -77,7 +85,8 @@ func read(g gateway.Gateway, topic, connector string, timeout time.Duration, fin
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{topic, connector, described[0].Partitions, map[string]entry{}}
+	s := &Snapshot{topic: topic, connector: connector, partitions: described[0].Partitions,
+		entries: map[string]entry{}}
 	if s.partitions == 0 {
 		return nil, fmt.Errorf("offset topic %s does not exist; a worker creates it at startup", topic)
 	}
@@ -158,6 +167,7 @@ func (s *Snapshot) scan(
 func (s *Snapshot) add(at location, r gateway.Record) {
 	partition, ok := decodeKey([]byte(at.key), s.connector)
 	if !ok {
+		s.addCustody(at, r)
 		return
 	}
 	e := entry{location: at, timestamp: r.Timestamp}
@@ -179,8 +189,13 @@ func (s *Snapshot) All() (all []connect.SourceOffset) {
 	return all
 }
 
-// Check returns an error if an offset is malformed.
+// Check returns an error if an offset is malformed, or if the offsets have moved elsewhere.
 func (s *Snapshot) Check() error {
+	if to, moved := s.MovedTo(); moved {
+		return fmt.Errorf("%w: the connector's offsets have moved to topic %s of group %s, and "+
+			"cannot be taken back from there; grant access to that group's topics, or stop the "+
+			"connector, then alter or reset its offsets", gateway.ErrInvalid, to.OffsetTopic, to.Group)
+	}
 	for _, key := range slices.Sorted(maps.Keys(s.entries)) {
 		if s.entries[key].err != nil {
 			return fmt.Errorf("offset %s in topic %s: %w: not a JSON object; stop the connector, "+

@@ -185,3 +185,18 @@ func TestTopicCreationGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestBinaryDataConverterDelegatesAllButBytes(t *testing.T) {
+	const delegate = "; value.converter.delegate.converter.type"
+	spec, err := Parse(connect.Plugin{}, pairs("value.converter=BinaryData"+delegate+
+		"=org.apache.kafka.connect.json.JsonConverter"+delegate+".schemas.enable=false"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, value := range map[string]any{`x`: []byte("x"), `"x"`: "x"} {
+		_, got, _, err := spec.New().Encode(&connect.Record{Value: data.Value{Data: value}})
+		if string(got) != want {
+			t.Errorf("%T: got %s, %v", value, got, err)
+		}
+	}
+}

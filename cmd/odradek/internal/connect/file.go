@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -19,24 +20,44 @@ type definition struct {
 
 // readDefinitions reads one connector from each file. "-" is standard input.
 func readDefinitions(in io.Reader, paths []string) (all []definition, _ error) {
-	files := map[string]string{}
+	names := connectorNames{}
 	for _, path := range paths {
 		text, file, err := textfile.Read(in, path, textfile.ConfigBytesMax)
 		if err != nil {
 			return nil, err
 		}
-		request, err := connectapi.ParseDefinition(text, strings.EqualFold(filepath.Ext(path), ".json"))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
+		d, err := parseDefinition(text, file)
+		if err = cmp.Or(err, names.add(d)); err != nil {
+			return nil, err
 		}
-		if other, taken := files[request.Name]; taken {
-			return nil, fmt.Errorf("%s and %s both define the connector %s; give each its own name",
-				other, file, request.Name)
-		}
-		files[request.Name] = file
-		all = append(all, definition{request, file})
+		all = append(all, d)
 	}
 	return all, nil
+}
+
+func parseDefinition(text, file string) (definition, error) {
+	request, err := connectapi.ParseDefinition(text, strings.EqualFold(filepath.Ext(file), ".json"))
+	if err != nil {
+		return definition{}, fmt.Errorf("%s: %w", file, err)
+	}
+	return definition{request, file}, nil
+}
+
+// connectorNames has the file of each connector.
+type connectorNames map[string]string
+
+func (n connectorNames) add(d definition) error {
+	if other, taken := n[d.Name]; taken {
+		return fmt.Errorf("%s and %s both define the connector %s; give each its own name",
+			other, d.file, d.Name)
+	}
+	n[d.Name] = d.file
+	return nil
+}
+
+// perLine puts a file's name before each line of an error.
+func perLine(file string, err error) string {
+	return file + ": " + strings.ReplaceAll(err.Error(), "\n", "\n"+file+": ")
 }
 
 // printIgnored names the settings of a file that have no effect.

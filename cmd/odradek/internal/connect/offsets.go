@@ -17,14 +17,14 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 		showExample  = "odradek connect offsets show orders --json > offsets.json"
 		alterExample = "odradek connect offsets alter orders offsets.json"
 	)
-	show := withRemote(c, &cobra.Command{
+	show := withOffsets(c, &cobra.Command{
 		Use:     "show CONNECTOR [flags]",
 		Short:   "Show the committed offsets of a connector",
 		Long:    `Show the committed offsets of a connector. --json prints the input of "alter".`,
 		Example: cmdline.Examples(showExample),
 		Args:    cmdline.Args(1, 1, "the connector"),
 	}, showOffsets)
-	alter := withRemote(c, &cobra.Command{
+	alter := withOffsets(c, &cobra.Command{
 		Use:   "alter CONNECTOR FILE [flags]",
 		Short: "Change offsets of a stopped connector",
 		Long: `Change offsets of a stopped connector. FILE, or - for standard input, has the format of
@@ -32,14 +32,15 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 		Example: cmdline.Examples(alterExample),
 		Args:    cmdline.Args(2, 2, "the connector and a JSON file of offsets"),
 	}, alterOffsets)
-	reset := withRemote(c, &cobra.Command{
-		Use:     "reset CONNECTOR [flags]",
-		Short:   "Delete all offsets of a stopped connector",
-		Long:    "Delete all offsets of a stopped connector. Once resumed, it copies everything again.",
-		Example: cmdline.Examples("odradek connect offsets reset orders"),
-		Args:    cmdline.Args(1, 1, "the connector"),
-	}, func(ctx context.Context, r *remote, args []string) error {
-		return r.confirm(args[0], "offsets reset", r.ResetOffsets(ctx, args[0]))
+	reset := withOffsets(c, &cobra.Command{
+		Use:   "reset CONNECTOR [flags]",
+		Short: "Delete all offsets of a stopped connector",
+		Long:  "Delete all offsets of a stopped connector. Once resumed, it copies everything again.",
+		Example: cmdline.Examples("odradek connect offsets reset orders",
+			"odradek connect offsets reset orders.json --run"),
+		Args: cmdline.Args(1, 1, "the connector"),
+	}, func(ctx context.Context, r offsetsTarget, _ []string) error {
+		return r.confirm(r.name, "offsets reset", r.store.ResetOffsets(ctx, r.name))
 	})
 	return cmdline.Group(&cobra.Command{
 		Use:   "offsets",
@@ -49,8 +50,8 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 	}, show, alter, reset)
 }
 
-func showOffsets(ctx context.Context, r *remote, args []string) error {
-	offsets, err := r.Offsets(ctx, args[0])
+func showOffsets(ctx context.Context, r offsetsTarget, _ []string) error {
+	offsets, err := r.store.Offsets(ctx, r.name)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func showOffsets(ctx context.Context, r *remote, args []string) error {
 	return r.print(rows)
 }
 
-func alterOffsets(ctx context.Context, r *remote, args []string) error {
+func alterOffsets(ctx context.Context, r offsetsTarget, args []string) error {
 	text, file, err := textfile.Read(r.console.In, args[1], textfile.ConfigBytesMax)
 	if err != nil {
 		return err
@@ -73,5 +74,5 @@ func alterOffsets(ctx context.Context, r *remote, args []string) error {
 	if err := connectapi.Decode([]byte(text), &offsets); err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	return r.confirm(args[0], "offsets altered", r.AlterOffsets(ctx, args[0], offsets))
+	return r.confirm(r.name, "offsets altered", r.store.AlterOffsets(ctx, r.name, offsets))
 }

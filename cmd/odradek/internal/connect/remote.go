@@ -22,10 +22,11 @@ import (
 // remote holds the flags and the client of a command that calls a worker's REST API.
 type remote struct {
 	connectapi.Client
-	console *console.Console
-	flags   connection.WorkerFlags
-	timeout time.Duration
-	asJSON  *bool
+	console    *console.Console
+	flags      connection.WorkerFlags
+	timeout    time.Duration
+	asJSON     *bool
+	hasRunFlag bool
 }
 
 // action is the body of a command that calls the REST API.
@@ -33,6 +34,12 @@ type action func(ctx context.Context, r *remote, args []string) error
 
 // withRemote adds the flags for connecting to a worker to command, and makes it run body.
 func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.Command {
+	newRemote(c, command, body)
+	return command
+}
+
+// newRemote implements withRemote.
+func newRemote(c *console.Console, command *cobra.Command, body action) *remote {
 	r := &remote{console: c, asJSON: console.JSONFlag(command)}
 	flags := command.Flags()
 	flags.StringVar(&r.flags.URL, "url", "", "`URL` of any worker\n(default $"+
@@ -64,7 +71,7 @@ func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.
 		}
 		return r.explain(err)
 	}
-	return command
+	return r
 }
 
 // explain adds a hint to the errors that all commands share.
@@ -72,6 +79,9 @@ func (r *remote) explain(err error) error {
 	if failure, ok := errors.AsType[*url.Error](err); ok {
 		hint := "start one with `odradek connect worker`, or pass --url; " +
 			"connectors that run in the foreground have no API"
+		if r.hasRunFlag {
+			hint += ", so pass --run for those"
+		}
 		if failure.Timeout() {
 			hint = "check the worker's log; a requested change may still take effect"
 		} else if strings.Contains(failure.Err.Error(), "certificate") {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -23,7 +25,9 @@ func runCommand(c *console.Console) *cobra.Command {
 		Use:   "run FILE... [flags]",
 		Short: "Run connectors in the foreground",
 		Long: `Run one connector per file, until interrupted. A file is Kafka Connect's JSON, with or
-without the {"name", "config"} wrapper, or properties; - is standard input.
+without the {"name", "config"} wrapper, or properties; - is standard input. One file may be a
+worker's, such as connect-standalone.properties. A MirrorMaker 2 file runs its flows in the
+clusters that it names.
 
 Offsets are stored in the cluster under the connector's name, so the next run continues where this
 one stopped. A failed task is logged and restarts with backoff. Connectors may use every file, host
@@ -31,42 +35,29 @@ and environment variable; with any --allow flag, they may use only what those fl
 		Example: cmdline.Examples(
 			"odradek connect run orders.json copy.properties",
 			"odradek connect run orders.json --check",
+			"odradek connect run connect-standalone.properties orders.json",
+			"odradek connect run mm2.properties --clusters backup",
 		),
 		Args: cmdline.Args(1, -1, "a connector's JSON or properties file"),
 	}
-	f := addRuntimeFlags(c, command, "odradek-connect-run",
-		"`NAME` prefix of the topics that store\noffsets")
+	f := addRunFlags(c, command)
 	check := command.Flags().Bool("check", false, "only validate the files; connect to nothing")
 	asJSON := command.Flags().Bool("json", false, "print progress and log as JSON lines")
+	targets := command.Flags().StringSlice("clusters", nil,
+		"run only the MirrorMaker flows to the cluster\n`ALIAS`; repeatable")
 	command.RunE = func(command *cobra.Command, paths []string) error {
-		config, err := f.workerConfig()
+		jobs, err := f.validJobs(paths, *targets)
 		if err != nil {
 			return err
+		} else if *check {
+			return f.printChecked(jobs, *asJSON)
 		}
-		given := command.Flags().Changed
-		if !given("allow-dir") && !given("allow-host") && !given("allow-env") {
-			config.Access = connect.UnrestrictedAccess()
-			config.SecretDirs, config.SecretVariables = []string{"/"}, []string{"*"}
-		}
-		definitions, err := readDefinitions(c.In, paths)
-		if err = cmp.Or(err, validate(config, definitions)); err != nil {
-			return err
-		}
-		if *check {
-			rows := &console.Table{Columns: []string{"connector", "class", "valid"}}
-			for _, d := range definitions {
-				rows.Add(d.Name, d.Config["connector.class"], true)
-				printIgnored(c, d.file, worker.Ignored(config, d.Config))
-			}
-			return c.Print(rows, *asJSON)
-		}
-		if config.ClientOptions, err = f.clientOptions(command.Context()); err != nil {
+		if err := f.connectJobs(command.Context(), jobs); err != nil {
 			return err
 		}
 		screen := newDisplay(c, *asJSON)
 		log, closeLog := f.openLog(screen, *asJSON)
-		config.Logger = slog.New(log)
-		err = runAll(command.Context(), config, definitions, screen.update)
+		err = runAll(command.Context(), jobs, slog.New(log), screen.update)
 		closeLog()
 		screen.finish()
 		return err
@@ -74,17 +65,47 @@ and environment variable; with any --allow flag, they may use only what those fl
 	return command
 }
 
+func addRunFlags(c *console.Console, command *cobra.Command) *runtimeFlags {
+	return addRuntimeFlags(c, command, "odradek-connect-run",
+		"`NAME` prefix of the topics that store\noffsets")
+}
+
+func (f *runtimeFlags) validJobs(paths, targets []string) ([]job, error) {
+	if err := f.readWorkerFile(f.workerFile); err != nil {
+		return nil, err
+	}
+	jobs, err := f.readJobs(paths)
+	if err != nil {
+		return nil, err
+	} else if len(jobs) == 0 {
+		return nil, &clierr.Error{Message: "this file configures a worker, not a connector",
+			Hint: "add the files of connectors, or pass it to `odradek connect worker`"}
+	}
+	jobs, err = selectTargets(jobs, targets)
+	return jobs, cmp.Or(err, validate(jobs))
+}
+
+func (f *runtimeFlags) printChecked(jobs []job, asJSON bool) error {
+	for _, file := range slices.Sorted(maps.Keys(f.ignored)) {
+		printIgnored(f.Console, file, f.ignored[file])
+	}
+	rows := &console.Table{Columns: []string{"connector", "class", "valid"}}
+	for _, j := range jobs {
+		rows.Add(j.Name, j.Config["connector.class"], true)
+		printIgnored(f.Console, j.file, worker.Ignored(j.worker, j.Config))
+	}
+	return f.Console.Print(rows, asJSON)
+}
+
 // validate reports every problem of every file, one per line.
-func validate(config worker.Config, definitions []definition) error {
+func validate(jobs []job) error {
 	var lines []string
-	for _, d := range definitions {
-		if d.InitialState != "" && !strings.EqualFold(d.InitialState, connectapi.Running) {
-			lines = append(lines, d.file+": initial_state requires a worker; remove it")
+	for _, j := range jobs {
+		if j.InitialState != "" && !strings.EqualFold(j.InitialState, connectapi.Running) {
+			lines = append(lines, j.file+": initial_state requires a worker; remove it")
 		}
-		if err := worker.Validate(config, d.Config); err != nil {
-			for line := range strings.SplitSeq(err.Error(), "\n") {
-				lines = append(lines, d.file+": "+line)
-			}
+		if err := worker.Validate(j.worker, j.Config); err != nil {
+			lines = append(lines, perLine(j.file, err))
 		}
 	}
 	if len(lines) == 0 {
@@ -96,16 +117,19 @@ func validate(config worker.Config, definitions []definition) error {
 
 // runAll runs the connectors until ctx is done, all have halted, or one fails in another way.
 func runAll(
-	ctx context.Context, config worker.Config, definitions []definition, show func(worker.Progress),
+	ctx context.Context, jobs []job, logger *slog.Logger, show func(worker.Progress),
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	failures := make([]error, len(definitions))
+	failures := make([]error, len(jobs))
 	var running sync.WaitGroup
-	for i, d := range definitions {
+	for i, j := range jobs {
+		if j.worker.Logger = logger; j.flow != nil {
+			j.worker.Logger = logger.With("cluster", j.flow.Target)
+		}
 		running.Go(func() {
-			err := worker.RunConnector(ctx, config, d.Config, show)
-			if failures[i] = clierr.Wrap(d.file, err); !errors.As(err, new(*connect.HaltError)) {
+			err := worker.RunConnector(ctx, j.worker, j.Config, show)
+			if failures[i] = clierr.Wrap(j.file, err); !errors.As(err, new(*connect.HaltError)) {
 				cancel()
 			}
 		})

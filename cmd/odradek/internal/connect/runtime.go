@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/env"
+	"odradek/internal/connectapi"
 	"odradek/internal/logging"
 )
 
@@ -28,13 +30,21 @@ type runtimeFlags struct {
 	group                  string
 	dirs, hosts, variables []string
 	level                  slog.Level
+	workerFile             string
+
+	given     func(flag string) bool
+	servesAPI bool
+	ignored   map[string][]string // the keys without effect in worker and MirrorMaker files
 }
 
 func addRuntimeFlags(
 	c *console.Console, command *cobra.Command, group, usage string,
 ) *runtimeFlags {
-	f := &runtimeFlags{Connector: connection.Register(c, command)}
+	f := &runtimeFlags{Connector: connection.Register(c, command), ignored: map[string][]string{}}
 	flags := command.Flags()
+	f.given = flags.Changed
+	flags.StringVar(&f.workerFile, "worker-config", "",
+		"Kafka Connect worker properties `FILE`; flags\ntake precedence")
 	flags.StringVar(&f.group, "group", group, usage)
 	flags.StringArrayVar(&f.dirs, "allow-dir", nil,
 		"let connectors and ${file:...} use the files below `DIR`;\nrepeatable")
@@ -53,8 +63,12 @@ func (f *runtimeFlags) workerConfig() (worker.Config, error) {
 	if err != nil {
 		return worker.Config{}, clierr.Usagef("%v", err)
 	}
-	return worker.Config{Plugins: builtinPlugins(), Group: f.group, Access: access,
-		SecretDirs: f.dirs, SecretVariables: f.variables}, nil
+	config := worker.Config{Plugins: builtinPlugins(), Properties: f.Properties, Access: access,
+		SecretDirs: f.dirs, SecretVariables: f.variables}
+	if f.given("group") {
+		config.Group = f.group
+	}
+	return config, nil
 }
 
 // clientOptions checks that the cluster is reachable and returns the client options.
@@ -68,12 +82,18 @@ func (f *runtimeFlags) clientOptions(ctx context.Context) ([]kgo.Opt, error) {
 }
 
 // openLog returns a log that never blocks a task, and a function that flushes and closes it.
+// The log starts with the settings that have no effect.
 func (f *runtimeFlags) openLog(out io.Writer, asJSON bool) (log *logging.Handler, closeLog func()) {
 	queue := logging.NewQueue(out, func(lines int) {
 		log.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
 	})
 	log = logging.New(queue, logging.Options{JSON: asJSON, Now: f.Console.Now})
 	log.SetLevel(env.Level(f.level))
+	for _, file := range slices.Sorted(maps.Keys(f.ignored)) {
+		if notice := connectapi.IgnoredNotice(f.ignored[file]); notice != "" {
+			slog.New(log).Info(notice, "file", file)
+		}
+	}
 	return log, func() {
 		log.Flush()
 		queue.Close(logCloseTimeout)

@@ -33,18 +33,21 @@ type workerFlags struct {
 
 func workerCommand(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
-		Use:   "worker [flags]",
+		Use:   "worker [FILE] [flags]",
 		Short: "Run a worker with Kafka Connect's REST API",
 		Long: `Run a worker with Kafka Connect's REST API, until interrupted.
 
 Workers with the same --group share their connectors and take over each other's tasks. They keep
 all state in topics. Connectors can use only the directories, HTTP hosts and environment variables
-that the --allow flags name. Listening on an address other than loopback requires --api-users.`,
+that the --allow flags name. Listening on an address other than loopback requires --api-users.
+
+FILE is a worker properties file, such as connect-distributed.properties. Flags take precedence.`,
 		Example: cmdline.Examples(
 			"odradek connect worker --allow-dir /var/log/shop --allow-env 'SHOP_*'",
 			"odradek connect worker --listen :8083 --api-users users.properties --api-cert worker.pem",
+			"odradek connect worker connect-distributed.properties",
 		),
-		Args: cmdline.Args(0, 0, ""),
+		Args: cmdline.Args(0, 1, "a worker properties file"),
 	}
 	f := workerFlags{runtimeFlags: addRuntimeFlags(c, command, "odradek-connect",
 		"`NAME` of the worker group, and prefix of its\ntopics")}
@@ -59,7 +62,15 @@ that the --allow flags name. Listening on an address other than loopback require
 	flags.Int16Var(&f.replicationFactor, "replication-factor", 0,
 		"create the group's topics with `N` replicas\n(default up to 3)")
 	flags.BoolVar(&f.asJSON, "json", false, "log one JSON object per line")
-	command.RunE = func(command *cobra.Command, _ []string) error { return f.serve(command.Context()) }
+	f.servesAPI = true
+	command.RunE = func(command *cobra.Command, paths []string) error {
+		for _, path := range append(paths, f.workerFile) {
+			if err := f.readWorkerFile(path); err != nil {
+				return err
+			}
+		}
+		return f.serve(command.Context())
+	}
 	return command
 }
 
@@ -68,9 +79,14 @@ func (f *workerFlags) serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	config.ID, config.SessionTimeout = f.id, f.sessionTimeout
-	config.ReplicationFactor = f.replicationFactor
+	config.ID, config.ReplicationFactor = f.id, f.replicationFactor
+	if f.given("session-timeout") {
+		config.SessionTimeout = f.sessionTimeout
+	}
 	api, err := f.loadAPI()
+	if err == nil {
+		err = f.applyListener(&api)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -28,6 +29,8 @@ type Connector struct {
 	Bootstrap string
 	Timeout   time.Duration
 	flags     securityFlags
+	// Properties are resolved client properties. They override --command-config and the environment.
+	Properties map[string]string
 	// Security, if nil, is loaded from the flags when the first client is created.
 	Security *Security
 }
@@ -48,7 +51,7 @@ func Register(c *console.Console, command *cobra.Command) *Connector {
 // Seeds returns the bootstrap addresses from the flag, the environment, the properties file or the
 // default, in that order of precedence.
 func (k *Connector) Seeds() ([]string, error) {
-	text := k.Bootstrap
+	text := cmp.Or(k.Bootstrap, k.Properties["bootstrap.servers"])
 	if text == "" {
 		text = k.Console.Getenv(BootstrapVariable)
 	}
@@ -61,6 +64,9 @@ func (k *Connector) Seeds() ([]string, error) {
 	var seeds []string
 	for _, seed := range strings.Split(text, ",") {
 		seed = strings.TrimSpace(seed)
+		if _, address, hasProtocol := strings.Cut(seed, "://"); hasProtocol && k.Properties != nil {
+			seed = address // Java clients ignore a prefix such as PLAINTEXT://
+		}
 		if seed == "" {
 			continue
 		}
@@ -83,7 +89,7 @@ func (k *Connector) Seeds() ([]string, error) {
 // Load reads the security settings on first use and returns the bootstrap addresses.
 func (k *Connector) Load(ctx context.Context) (seeds []string, err error) {
 	if k.Security == nil {
-		if k.Security, err = k.flags.load(ctx, k.Console); err != nil {
+		if k.Security, err = k.flags.load(ctx, k.Console, k.Properties); err != nil {
 			return nil, err
 		}
 	}
@@ -97,18 +103,7 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 	if err != nil {
 		return nil, err
 	}
-	if k.Security.SASL != nil {
-		options = append([]kgo.Opt{kgo.SASL(k.Security.SASL)}, options...)
-	}
-	options = append([]kgo.Opt{
-		kgo.SeedBrokers(seeds...),
-		kgo.ClientID("odradek"),
-		kgo.SoftwareNameAndVersion("odradek", "1"),
-		kgo.Dialer(k.DialTransport),
-		kgo.RetryTimeout(k.Timeout),
-		kgo.DisableClientMetrics(),
-	}, options...)
-	client, err := kgo.NewClient(options...)
+	client, err := kgo.NewClient(append(k.options(seeds), options...)...)
 	if err != nil {
 		return nil, clierr.Usagef("%v", err)
 	}
@@ -127,6 +122,36 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 		return nil, &clierr.UnreachableError{Seeds: seeds, Cause: err}
 	}
 	return client, nil
+}
+
+// OptionsFor returns the client options for another cluster, which only its properties describe.
+// It does not connect.
+func (k *Connector) OptionsFor(
+	ctx context.Context, properties map[string]string,
+) ([]kgo.Opt, error) {
+	// The flags and the environment have the credentials of a different cluster.
+	isolated := &console.Console{Getenv: func(string) string { return "" }}
+	other := &Connector{Console: isolated, Timeout: k.Timeout, Properties: properties}
+	seeds, err := other.Load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return other.options(seeds), nil
+}
+
+func (k *Connector) options(seeds []string) []kgo.Opt {
+	options := []kgo.Opt{
+		kgo.SeedBrokers(seeds...),
+		kgo.ClientID("odradek"),
+		kgo.SoftwareNameAndVersion("odradek", "1"),
+		kgo.Dialer(k.DialTransport),
+		kgo.RetryTimeout(k.Timeout),
+		kgo.DisableClientMetrics(),
+	}
+	if k.Security.SASL != nil {
+		options = append(options, kgo.SASL(k.Security.SASL))
+	}
+	return options
 }
 
 // WithAdmin runs body with an admin client. The context is done when the command is interrupted or

@@ -3,6 +3,7 @@ package connection
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -19,21 +20,25 @@ var librdkafkaNames = map[string]string{
 	"sasl.mechanisms":          "sasl.mechanism",
 }
 
-// readClientProperties reads a Java or librdkafka properties file. An empty path yields the zero
-// value.
-func readClientProperties(path string) (clientconfig.Properties, error) {
+// readClientProperties reads a Java or librdkafka properties file, unless path is empty, and then
+// applies overrides.
+func readClientProperties(
+	path string, overrides map[string]string,
+) (clientconfig.Properties, error) {
 	if path == "" {
-		return clientconfig.Properties{}, nil
+		return parseClientProperties("", overrides)
 	}
 	text, _, err := textfile.Read(nil, path, textfile.ConfigBytesMax)
 	if err != nil {
 		return clientconfig.Properties{}, err
 	}
-	p, err := parseClientProperties(text)
+	p, err := parseClientProperties(text, overrides)
 	return p, clierr.Wrap(path, err)
 }
 
-func parseClientProperties(text string) (p clientconfig.Properties, err error) {
+func parseClientProperties(
+	text string, overrides map[string]string,
+) (p clientconfig.Properties, err error) {
 	properties, err := config.ParseProperties(text)
 	if err != nil {
 		return p, err
@@ -46,6 +51,7 @@ func parseClientProperties(text string) (p clientconfig.Properties, err error) {
 	if err := resolveClientSettings(values); err != nil {
 		return p, err
 	}
+	maps.Copy(values, overrides)
 	return clientconfig.Parse(values, textfile.ReadSecret)
 }
 

@@ -69,9 +69,11 @@ type Security struct {
 }
 
 // load reads the files that the flags name, and prompts for a missing password.
-func (f *securityFlags) load(ctx context.Context, c *console.Console) (*Security, error) {
+func (f *securityFlags) load(
+	ctx context.Context, c *console.Console, overrides map[string]string,
+) (*Security, error) {
 	path := cmp.Or(f.propertiesFile, c.Getenv(commandConfigVariable))
-	file, err := readClientProperties(path)
+	file, err := readClientProperties(path, overrides)
 	if err != nil {
 		return nil, err
 	}

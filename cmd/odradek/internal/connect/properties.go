@@ -1,0 +1,100 @@
+package connect
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/connect/worker"
+	"odradek/core/metadata/config"
+	"odradek/diskio/providers"
+	"odradek/internal/connectapi"
+	"odradek/internal/connectapi/mm2"
+)
+
+// configuresWorker reports whether properties without a connector.class are those of a worker.
+func configuresWorker(values map[string]string) bool {
+	typical := []string{"bootstrap.servers", "group.id", "offset.storage.file.filename",
+		"key.converter", "value.converter", config.Providers}
+	return values["name"] == "" &&
+		slices.ContainsFunc(typical, func(key string) bool { return values[key] != "" })
+}
+
+// readWorkerFile reads a worker properties file, unless path is empty.
+func (f *runtimeFlags) readWorkerFile(path string) error {
+	if path == "" {
+		return nil
+	}
+	text, file, err := textfile.Read(f.Console.In, path, textfile.ConfigBytesMax)
+	if err != nil {
+		return err
+	}
+	values, err := connectapi.ParseProperties(text)
+	if err != nil {
+		return clierr.Wrap(file, err)
+	}
+	if values["connector.class"] != "" || looksLikeJSON(text) || mm2.Recognize(values) {
+		return &clierr.Error{Message: file + " is not a worker properties file",
+			Hint: "pass a connector's file or mm2.properties to `odradek connect run`"}
+	}
+	return f.useWorkerFile(file, values)
+}
+
+func looksLikeJSON(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), "{") }
+
+// useWorkerFile validates a worker's properties, and makes them the defaults of the flags.
+func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err error) {
+	if f.Properties != nil {
+		return clierr.Usagef("%s is a second worker properties file; pass only one", file)
+	}
+	if f.Properties, err = resolve(values, values); err != nil {
+		return clierr.Wrap(file, err)
+	}
+	ignored, err := worker.ValidateProperties(f.Properties)
+	if err != nil {
+		return &clierr.Error{Message: perLine(file, err),
+			Hint: "docs/connect-workers.md lists the settings of a worker"}
+	}
+	for _, key := range listenerKeys {
+		if f.Properties[key] != "" && !f.servesAPI {
+			ignored = append(ignored, key)
+		}
+	}
+	f.ignored[file] = ignored
+	return nil
+}
+
+// resolve expands the references in values, with the providers that file declares and the built-in
+// ones. The operator wrote the file, so the --allow flags do not apply.
+func resolve(values, file map[string]string) (map[string]string, error) {
+	declared := providerSettings(file)
+	for name, class := range map[string]string{"env": providers.EnvClass,
+		"file": providers.FileClass, "directory": providers.DirectoryClass} {
+		key := config.Providers + "." + name + ".class"
+		declared[key] = cmp.Or(declared[key], class)
+		declared[config.Providers] += "," + name
+	}
+	resolver, err := providers.New(declared)
+	if err != nil {
+		return nil, err
+	}
+	resolved := map[string]string{}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		value, err := resolver.Resolve(values[key])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", key, err)
+		}
+		resolved[key] = strings.TrimSpace(value)
+	}
+	return resolved, nil
+}
+
+func providerSettings(file map[string]string) map[string]string {
+	own := maps.Clone(file)
+	maps.DeleteFunc(own, func(key, _ string) bool { return !strings.HasPrefix(key, config.Providers) })
+	return own
+}

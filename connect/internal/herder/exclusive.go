@@ -1,0 +1,40 @@
+package herder
+
+import (
+	"odradek/connect/internal/control"
+	"odradek/internal/gateway"
+)
+
+// Used reports whether the config topic had any record when it was last read.
+func (s *Store) Used() bool { return s.view.configOffset > 0 }
+
+// Fence fences the revoked tasks of a source, as of the last read, even if it has been deleted.
+func (s *Store) Fence(name string) error { return s.view.fence(s.view.connector(name)) }
+
+// Exclusive fences a connector's revoked tasks and calls prepare. The records that prepare returns
+// commit atomically, and only if no change of the connector and no other call of Exclusive has
+// begun meanwhile. The connector need not exist. Exclusive does not retry.
+func (s *Store) Exclusive(name string, prepare func(control.Connector) ([]Write, error)) error {
+	v := &s.view
+	if err := v.catchUp(); err != nil {
+		return err
+	}
+	return v.transact(name, gateway.Generation{}, func(t *transaction) error {
+		c := v.connector(name)
+		if err := v.fence(c); err != nil {
+			return err
+		}
+		writes, err := prepare(v.describe(c))
+		if err != nil || len(writes) == 0 {
+			return err
+		}
+		if c.exists() && len(c.Slots) == 0 {
+			c.Version = t.epoch // fails an AlterOffsets that has already read the offsets
+			t.put(c)
+		}
+		for _, w := range writes {
+			t.producer.Send(w.Partition, w.Record)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,98 @@
+package worker
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/connect"
+	"odradek/connect/internal/handover"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/gateway"
+	"odradek/internal/gateway/franz"
+)
+
+// searchTimeout bounds the search for other groups, which delays the first start of a source.
+const searchTimeout = 3 * time.Second
+
+func (w *Worker) newClaim(g gateway.Gateway, name string, source bool) *handover.Claim {
+	return &handover.Claim{Gateway: g, Logger: w.config.Logger.With("connector", name),
+		Name: name, Source: source, Own: w.config.layout(), Peers: w.config.peers(name),
+		OffsetFile: w.config.properties.OffsetFile}
+}
+
+// claimForTask takes a connector over before a worker's task starts. A run does so in takeOver.
+func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) error {
+	if w.config.foreground {
+		return nil
+	}
+	g, err := franz.New(ctx, w.config.Logger, w.config.ClientOptions...)
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+	claim := w.newClaim(g, p.Name, t.Source)
+	claim.CheckImport = p.checkOffsets
+	return retry(g, claim.Logger, func() error {
+		if needed, err := claim.Needed(); !needed {
+			return err
+		}
+		if err := t.Confirm(g); err != nil {
+			return err
+		}
+		if t.Source { // abort the predecessor's transaction, which would block reading the offsets
+			producer, err := g.NewProducer(
+				gateway.ProducerConfig{TransactionalID: t.TransactionalID, Timeout: offsetsTimeout})
+			if err != nil {
+				return err
+			}
+			producer.Close()
+		}
+		return claim.Take()
+	})
+}
+
+// warnOfOtherGroups makes a source warn if it starts without offsets although an unrelated group
+// has run a source of that name. That may be a separate deployment, so its offsets are not taken.
+func (w *Worker) warnOfOtherGroups(spec pipeline.Spec) *pipeline.Spec {
+	open := spec.Plugin.OpenSource
+	if open == nil {
+		return &spec
+	}
+	spec.Plugin.OpenSource = func(ctx context.Context, t *connect.Task) (connect.Source, error) {
+		if _, done := w.searched.Swap(t.Connector, true); !done && len(t.Offsets) == 0 {
+			for _, group := range w.otherGroups(ctx, t.Connector) {
+				t.Logger.Warn("starting without offsets, although another group has run a connector "+
+					"of this name; to continue from its offsets, copy them with `odradek connect "+
+					"offsets show` and `alter`", "group", group)
+			}
+		}
+		return open(ctx, t)
+	}
+	return &spec
+}
+
+// otherGroups finds groups, other than the peers, by the transactional ID of a connector's first
+// task. It omits those that it cannot list.
+func (w *Worker) otherGroups(ctx context.Context, connector string) (groups []string) {
+	client, err := franz.NewClient(w.config.ClientOptions...)
+	if err != nil {
+		return nil
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	listed, _ := kadm.NewClient(client).ListTransactions(ctx, nil, nil)
+	for _, id := range listed.TransactionalIDs() {
+		group, matches := strings.CutSuffix(id, ":"+connector+":0")
+		isPeer := func(l herder.Layout) bool { return l.Group == group }
+		if matches && group != w.config.Group && !slices.ContainsFunc(w.config.peers(connector), isPeer) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
