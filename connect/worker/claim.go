@@ -37,7 +37,7 @@ func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) err
 	defer g.Close()
 	claim := w.newClaim(g, p.Name, t.Source)
 	claim.CheckImport = p.checkOffsets
-	return retry(g, claim.Logger, func() error {
+	return retry(g, claim.Logger, claimDelayMax, func() error {
 		if needed, err := claim.Needed(); !needed {
 			return err
 		}

@@ -23,7 +23,9 @@ import (
 
 const (
 	retryDelayMin   = 500 * time.Millisecond
-	retryDelayMax   = 10 * time.Second
+	connectDelayMax = 2 * time.Second
+	// claimDelayMax is long, because all moves from one worker group share a transactional ID.
+	claimDelayMax   = 30 * time.Second
 	warningInterval = 30 * time.Second
 )
 
@@ -75,11 +77,13 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 
 // await repeats a step of the startup until it succeeds or fails permanently.
 func (c *cluster) await(config *Config, attempt func() error) error {
-	return retry(c.gateway, config.Logger, attempt)
+	return retry(c.gateway, config.Logger, connectDelayMax, attempt)
 }
 
 // retry implements await. Its delays are random, because attempts can fence each other.
-func retry(clock gateway.Clock, logger *slog.Logger, attempt func() error) error {
+func retry(
+	clock gateway.Clock, logger *slog.Logger, delayMax time.Duration, attempt func() error,
+) error {
 	for failures, warned := 1, (time.Time{}); ; failures++ {
 		err := attempt()
 		if !gateway.Retriable(err) || errors.Is(err, control.ErrInvalid) ||
@@ -90,7 +94,7 @@ func retry(clock gateway.Clock, logger *slog.Logger, attempt func() error) error
 			logger.Warn("waiting for the cluster", "error", err)
 			warned = time.Now()
 		}
-		delay := rand.N(wait.Backoff(failures, retryDelayMin, retryDelayMax))
+		delay := rand.N(wait.Backoff(failures, retryDelayMin, delayMax))
 		if err := clock.Sleep(delay); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 		claim := w.newClaim(c.gateway, p.Name, spec.Source)
 		claim.Peers = append(claim.Peers, handover.Successors(spec)...)
 		claim.CheckImport, claim.Altering = p.checkOffsets, spec.Tasks == 0
-		err = c.await(&w.config, claim.Take)
+		err = retry(c.gateway, claim.Logger, claimDelayMax, claim.Take)
 	}
 	if errors.Is(err, herder.ErrReplaced) {
 		err = fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)

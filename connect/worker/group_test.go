@@ -176,13 +176,13 @@ func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
 	f.broker.CreateTopic("java2-status", 5, "cleanup.policy=compact")
 	f.broker.CreateTopic("lossy-offsets", 1)
 	g := f.gateway(t.Context())
-	f.joinGroup("java3", "connect", "")
+	f.joinGroup("java3", "consumer", "")
 	f.runConnector("counter name=in", nil)
 	f.produceUpTo("in", 1)
 	for group, want := range map[string]string{
 		"java1":         `topic "java1-configs" has a record at offset 0`,
 		"java2":         `topic "java2-status" has 5 partitions`,
-		"java3":         `group "java3" belongs to Java workers`,
+		"java3":         `group "java3" has members that are not Odradek workers`,
 		"lossy":         `"lossy-offsets" has cleanup.policy=delete`,
 		foregroundGroup: "between workers and foreground runs",
 	} {

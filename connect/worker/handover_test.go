@@ -12,6 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
 	"odradek/internal/base/suite"
 	"odradek/internal/gateway"
 )
@@ -197,14 +198,7 @@ func TestRunsOfSimilarNamesAreIndependent(t *testing.T) {
 
 func TestTheEmptyGroupOfJavaWorkersIsRejected(t *testing.T) {
 	f := newFixture(t)
-	member, err := f.gateway(t.Context()).NewMember(gateway.MemberConfig{Group: "java",
-		ProtocolType: "connect", Protocol: "sessioned", SessionTimeout: longSession,
-		RebalanceTimeout: longSession, HeartbeatInterval: time.Second,
-		Assign: func([]gateway.MemberMetadata) ([][]byte, error) { return [][]byte{{1}}, nil }})
-	f.check(err)
-	_, err = member.Join([]byte{1})
-	f.check(err)
-	member.Leave()
+	f.joinGroup("java", "connect", "").Leave()
 	f.fails(f.start(f.withProperties("group.id=java")).wait(), "belongs to Java workers")
 }
 
@@ -233,4 +227,21 @@ func TestRetriesKeepTheDeploymentAndRepeatNoNotice(t *testing.T) {
 	}
 	f.equal(len(seen), 2)
 	f.equal(strings.Count(strings.Join(f.log.all(), ""), "no effect here: plugin.path"), 3)
+}
+
+func TestOnlyOneOfTwoOverlappingMovesCommits(t *testing.T) {
+	f := newFixture(t)
+	var config Config
+	config.setDefaults()
+	move := func(meanwhile func() error) error {
+		store := herder.OpenStore(f.gateway(t.Context()), config.layout())
+		defer store.Close()
+		return store.Exclusive("deleted", func(control.Connector) ([]herder.Write, error) {
+			return []herder.Write{{Partition: gateway.TopicPartition{Topic: "numbers"}}}, meanwhile()
+		})
+	}
+	f.fails(move(func() error {
+		f.check(move(func() error { return nil }))
+		return nil
+	}), "has changed meanwhile")
 }

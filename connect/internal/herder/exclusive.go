@@ -13,25 +13,30 @@ func (s *Store) Fence(name string) error { return s.view.fence(s.view.connector(
 
 // Exclusive fences a connector's revoked tasks and calls prepare. The records that prepare returns
 // commit atomically, and only if no change of the connector and no other call of Exclusive has
-// begun meanwhile. The connector need not exist. Exclusive does not retry.
+// committed meanwhile. The connector need not exist. Exclusive does not retry.
 func (s *Store) Exclusive(name string, prepare func(control.Connector) ([]Write, error)) error {
 	v := &s.view
 	if err := v.catchUp(); err != nil {
 		return err
 	}
+	// Prepare before the transaction, which any other writer would fence if it took long.
+	c := v.connector(name)
+	v.unwritten = name
+	if err := v.fence(c); err != nil {
+		return err
+	}
+	writes, err := prepare(v.describe(c))
+	if err != nil || len(writes) == 0 {
+		return err
+	}
 	return v.transact(name, gateway.Generation{}, func(t *transaction) error {
-		c := v.connector(name)
-		if err := v.fence(c); err != nil {
-			return err
+		if v.unwritten != name {
+			return control.Errorf(control.ErrConflict, "connector %s has changed meanwhile; retry", name)
 		}
-		writes, err := prepare(v.describe(c))
-		if err != nil || len(writes) == 0 {
-			return err
-		}
-		if c.exists() && len(c.Slots) == 0 {
+		if c.Deleted = !c.exists(); !c.Deleted && len(c.Slots) == 0 {
 			c.Version = t.epoch // fails an AlterOffsets that has already read the offsets
-			t.put(c)
 		}
+		t.put(c) // even a tombstone fails a concurrent Exclusive
 		for _, w := range writes {
 			t.producer.Send(w.Partition, w.Record)
 		}

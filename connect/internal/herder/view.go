@@ -35,6 +35,8 @@ type view struct {
 	caughtUp                   time.Time
 	complete                   bool // the view has caught up at least once since it was opened
 	changed                    bool // set whenever a record is applied
+	// unwritten names a connector until its next record or tombstone is applied.
+	unwritten string
 }
 
 func (v *view) open() error {
@@ -152,6 +154,9 @@ func (v *view) apply(batch gateway.Batch) error {
 
 func (v *view) applyConfig(key string, value []byte) (valid bool) {
 	name, ok := strings.CutPrefix(key, connectorPrefix)
+	if ok && name == v.unwritten {
+		v.unwritten = ""
+	}
 	var c connector
 	switch {
 	case !ok:

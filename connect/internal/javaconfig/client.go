@@ -46,6 +46,7 @@ const (
 
 // clientBehavior could change the data, so only the values that match the worker are accepted.
 var clientBehavior = []connect.Setting{
+	{Name: "config.providers", Prefix: true, Ignored: true, Doc: "The worker resolves references."},
 	only("isolation.level", "sinks read only committed records; use read_committed",
 		"read_committed"),
 	only("exclude.internal.topics", "topics.regex skips internal topics; list them in topics",

@@ -21,7 +21,6 @@ const sharedConnection = "all connectors use the worker's connection; run this o
 
 // Overrides classifies the client overrides that package pipeline does not implement.
 var Overrides = perClient(override, clientTuning, misplaced, clientBehavior,
-	ignored("Only Java clients have providers of their own.", "config.providers*"),
 	[]connect.Setting{only("security.protocol", sharedConnection, "PLAINTEXT")},
 	like(connect.Setting{Unsupported: sharedConnection}, "bootstrap.controllers ssl.* sasl.*"),
 	// The worker checks that these are the addresses of its own cluster.
