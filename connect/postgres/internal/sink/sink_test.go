@@ -121,6 +121,17 @@ func TestDatabaseFaultsRejectNothing(t *testing.T) {
 	d.expect("SELECT next_offset FROM "+offsetsTable, "[-1]")
 }
 
+func TestReadOnlyHostsAreSkipped(t *testing.T) {
+	d := newDatabase(t, "")
+	host := fmt.Sprint("127.0.0.1:", server.Port)
+	task, err := Plugin().NewTask("test", map[string]string{"connection.url": strings.Replace(
+		server.URL(d.name), host, host+","+host, 1) + "&options=-cdefault_transaction_read_only=on"})
+	d.must(err)
+	if _, err = open(t.Context(), task); strings.Count(fmt.Sprint(err), "is read-only") != 2 {
+		t.Error(err)
+	}
+}
+
 func TestTableAlteredWhileRunning(t *testing.T) {
 	d := newDatabase(t, simpleTable)
 	s := d.open(replicate)

@@ -100,17 +100,18 @@ func byColumn(cells []cell, parameters [][]byte) map[string]*string {
 
 // findWaiting locks and returns the waiting change of the encoded statement's row, or nil.
 func (w *writer) findWaiting(ctx context.Context, s statement, r *connect.SinkRecord) (
-	c *rowChange, _ error,
+	*rowChange, error,
 ) {
 	if b := w.waiting[s.table.name]; b == nil || !b.ids[w.rowID(s, r)] {
 		return nil, nil
 	}
 	rows, err := w.query(ctx, "SELECT change"+oneWaiting+" FOR UPDATE",
 		w.task.Connector, s.table.name, w.rowID(s, r))
-	if len(rows) > 0 {
-		err = json.Unmarshal([]byte(rows[0][0]), &c)
+	if len(rows) == 0 {
+		return nil, err
 	}
-	return c, err
+	c := &rowChange{}
+	return c, json.Unmarshal([]byte(rows[0][0]), c)
 }
 
 // applyOrWait applies the encoded statement s together with the row's earlier change, if any.

@@ -143,11 +143,16 @@ func checkDecimal(text []byte, t Type) *Misfit {
 	if !fixed {
 		return nil
 	}
+	wholeMax := (t.Modifier-modifierOffset)>>16 - scale
+	whole, fraction, _ := bytes.Cut(text, []byte("."))
+	if len(whole) <= wholeMax && len(fraction) <= scale && !bytes.ContainsAny(text, "eE") {
+		return nil // the usual case, without allocation
+	}
 	switch digits, point, _ := significand(string(text)); {
 	case digits == "":
 	case len(digits)-point > scale:
 		return &Misfit{Loss: "decimal places", Wider: "numeric"}
-	case t.Name == "numeric" && point > (t.Modifier-modifierOffset)>>16-scale:
+	case t.Name == "numeric" && point > wholeMax:
 		return &Misfit{"digits", "numeric", true}
 	}
 	return nil
@@ -191,6 +196,11 @@ func significand(text string) (digits string, point int, valid bool) {
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
 func checkTime(text []byte, v data.Value, t Type) *Misfit {
+	if t.Modifier < 0 && logicalTypeOf(v.Schema).name == t.Name &&
+		(t.Name == "timestamptz" || data.TypeOf(v.Data) != data.TypeString) &&
+		decimalPlaces(text) <= precisionMax {
+		return nil // the usual case
+	}
 	date, clock, zone := splitTime(text)
 	if t.Name == "interval" {
 		clock = text
