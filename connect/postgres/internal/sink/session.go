@@ -39,7 +39,7 @@ func openSession(ctx context.Context, task *connect.Task) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &session{options: o, task: task, statements: map[string]string{}}
+	s := &session{options: o, task: task}
 	var failures []error
 	for _, host := range o.hosts {
 		if err = s.connect(ctx, host); err == nil {
@@ -54,6 +54,7 @@ func (s *session) connect(ctx context.Context, host connection.Options) (err err
 	if s.conn, err = connection.Open(ctx, host, s.task.Access); err != nil {
 		return err
 	}
+	s.statements = map[string]string{}
 	rows, err := s.query(ctx, inspectSession)
 	switch {
 	case err != nil:
