@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
@@ -15,8 +16,6 @@ type columnRules struct {
 	masks                            []maskRule
 	propagateColumns, propagateTypes patterns
 	includeUnknown, excludeUnknown   bool // both false if the user has not decided
-
-	reported map[[2]string]bool
 }
 
 func (p *parser) columnRules() columnRules {
@@ -28,15 +27,7 @@ func (p *parser) columnRules() columnRules {
 		propagateTypes:   list("datatype.propagate.source.type"),
 		includeUnknown:   p.Bool(unknown),
 		excludeUnknown:   p.Has(unknown) && !p.Bool(unknown),
-		reported:         map[[2]string]bool{},
 	}
-}
-
-// firstReport returns true once for each problem of a column, since tables are described often.
-func (r *columnRules) firstReport(problem, column string) bool {
-	first := !r.reported[[2]string{problem, column}]
-	r.reported[[2]string{problem, column}] = true
-	return first
 }
 
 // newTable chooses how each column appears in events. key has the indexes of the key columns.
@@ -87,10 +78,14 @@ func (s *source) newTable(
 	return s.batch.NewTable(name, described, key)
 }
 
+// reportOmitted counts an omitted column as a loss, unless the user has chosen to omit it.
 func (s *source) reportOmitted(name string, t catalog.Type) {
-	if s.firstReport("omitted", name) {
-		s.logger.Warn("omitting a column of an unknown type; set include.unknown.datatypes=true",
-			"column", name, "type", t.Name)
+	if part := "column " + name; s.excludeUnknown {
+		s.warnOnce("omitting a column of an unknown type", "column", name, "type", t.Name)
+	} else if !s.warnings[part] {
+		s.warnings[part] = true
+		s.task.ReportLoss(part, fmt.Errorf("events omit columns of the unknown type %s; set "+
+			"include.unknown.datatypes=true and take a new snapshot, or false to accept this", t.Name))
 	}
 }
 

@@ -70,3 +70,17 @@ func TestMasksKeepPlaceholders(t *testing.T) {
 	h.sql("UPDATE t SET id = 1")
 	h.expect("t u {id:1,a:unchanged,b:unchanged}")
 }
+
+func TestColumnsAreNeitherOmittedNorLeftUnmaskedSilently(t *testing.T) {
+	h := newHarness(t,
+		"CREATE TABLE t (id int PRIMARY KEY, b box, pin int); INSERT INTO t VALUES (1)")
+	h.open()
+	h.expect("t r {id:1,pin:null}")
+	h.contains(&h.log, `msg="data was lost" part="column public.t.b"`)
+	h.open("column.mask.with.4.chars=public.t.pin")
+	h.sql("UPDATE t SET pin = 1234")
+	h.expect()
+	h.contains(h.faults(), "column.exclude.list")
+	h.open("column.exclude.list=public.t.pin")
+	h.expect("t u {id:1}")
+}

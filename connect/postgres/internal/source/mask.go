@@ -68,8 +68,8 @@ func (s *source) mask(
 		if !slices.ContainsFunc(names, rule.columns.match) {
 			continue
 		}
-		if inKey && s.firstReport("masked key", names[0]) {
-			s.logger.Warn("a masked or truncated column is complete in record keys; "+
+		if inKey {
+			s.warnOnce("a masked or truncated column is complete in record keys; "+
 				"message.key.columns can choose another key", "column", names[0])
 		}
 		switch {

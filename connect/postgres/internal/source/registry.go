@@ -139,7 +139,8 @@ func (s *source) attribute(t *table, oid uint32, start int) {
 func (s *source) partOf(record int) string {
 	i, _ := slices.BinarySearchFunc(s.spans, record+1,
 		func(p span, end int) int { return p.end - end })
-	if i == len(s.spans) || s.spans[i].start > record || s.snapshotMode == "initial_only" {
+	if i == len(s.spans) || s.spans[i].start > record || s.snapshotMode == "initial_only" ||
+		s.events.TransactionTopic != "" { // a transaction cannot end without one of its tables
 		return ""
 	}
 	return s.spans[i].table.part()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
 )
@@ -116,7 +117,9 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 		s.batch.Origin(m.Label, m.LSN)
 	case replication.Commit:
 		s.transaction = transaction{}
-		s.position.advance(m.LSN, 0)
+		if !s.position.advance(m.LSN, 0) {
+			s.batch.Repeat(func() { s.batch.Commit(m.LSN) })
+		}
 		s.batch.Commit(m.LSN)
 		s.releaseCaughtUp(m.LSN)
 	case replication.Relation:
@@ -125,8 +128,10 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 		if s.transaction.commit == 0 {
 			s.batch.Begin(0, m.Time)
 		}
-		if s.countChange(m) && s.messages.allows(m.Label) {
+		if unsent, wanted := s.countChange(m), s.messages.allows(m.Label); unsent && wanted {
 			s.batch.Message(m)
+		} else if wanted {
+			s.batch.Repeat(func() { s.batch.Message(m) })
 		}
 	case replication.Insert, replication.Update, replication.Delete, replication.Truncate:
 		unsent := s.countChange(m)
@@ -186,9 +191,7 @@ func (s *source) deliver(
 		return fmt.Errorf("describe table %s: %w", r.name, err)
 	}
 	if !admitted {
-		if r.deferrable() {
-			s.transaction.followOverlaps(r, m)
-		}
+		s.recount(r, m)
 		return nil
 	}
 	if err = cmp.Or(t.conflict, err); err == nil {
@@ -200,19 +203,41 @@ func (s *source) deliver(
 	if err != nil {
 		s.reject(t, r.oid, err)
 	}
+	if t.stopped && s.events.TransactionTopic != "" { // END would omit the table's events
+		return connect.Halt(fmt.Errorf(
+			"%w; to let the other tables continue, set provide.transaction.metadata=false", err))
+	}
 	return nil
+}
+
+// recount follows a change that an earlier task has sent.
+func (s *source) recount(r *relation, m *replication.Message) {
+	var survivor []replication.Cell
+	if r.deferrable() {
+		survivor, _ = s.transaction.followOverlaps(r, m)
+	}
+	s.batch.Repeat(func() { // a change that fails had no events
+		if r.events != nil && s.build(r, m) == nil && survivor != nil {
+			_ = s.build(r, &replication.Message{Kind: replication.Insert, LSN: m.LSN, New: survivor})
+		}
+	})
 }
 
 func (s *source) emit(r *relation, m *replication.Message) error {
 	t, start := r.table, len(s.batch.Records)
-	// While an interrupted snapshot waits to be repeated, emit only removals. The new snapshot will
-	// send the inserted and updated rows, but cannot remove rows that were already sent.
-	s.batch.RemovalsOnly = s.position.snapshot && t.blocking != nil && !t.blocking.partial
-	if err := s.batch.Change(r.events, m); err != nil {
+	if err := s.build(r, m); err != nil {
 		return err
 	}
 	if s.attribute(t, r.oid, start); len(t.Jobs) > 0 {
 		s.observe(r, m, len(s.batch.Records) == start)
 	}
 	return nil
+}
+
+func (s *source) build(r *relation, m *replication.Message) error {
+	t := r.table
+	// While an interrupted snapshot waits to be repeated, emit only removals. The new snapshot will
+	// send the inserted and updated rows, but cannot remove rows that were already sent.
+	s.batch.RemovalsOnly = s.position.snapshot && t.blocking != nil && !t.blocking.partial
+	return s.batch.Change(r.events, m)
 }

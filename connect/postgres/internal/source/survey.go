@@ -10,7 +10,6 @@ import (
 
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/publication"
 )
 
@@ -138,7 +137,7 @@ func (s *source) reportFaults(faults map[catalog.Name]error) error {
 }
 
 func (s *source) findConflict(t *catalog.Table, topics map[string]catalog.Name) error {
-	topic := event.TopicName(s.events.Prefix + "." + t.String())
+	topic := s.events.Topic(t.Name)
 	if other, taken := topics[topic]; taken {
 		return fmt.Errorf("tables %s and %s would share topic %s; capture one of them "+
 			"with another connector", other.SQL(), t.SQL(), topic)

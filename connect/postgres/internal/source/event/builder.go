@@ -8,7 +8,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/replication"
 )
@@ -48,9 +47,7 @@ type Builder struct {
 	content              column.Codec
 	message, messageBody *data.Schema
 
-	topics   map[string]catalog.Name // the first table of each topic
-	tally    tally
-	repeated bool // see Wants
+	tally tally
 
 	now, committed         instant
 	xid, origin, originLSN any
@@ -71,7 +68,6 @@ func instantOf(t time.Time) instant { return instant{t.UnixMilli(), t.UnixMicro(
 // NewBuilder returns an empty builder.
 func NewBuilder(o Options) *Builder {
 	b := &Builder{Options: o, prefix: o.Prefix, database: o.Database, content: o.Modes.Raw()}
-	b.topics = map[string]catalog.Name{}
 	b.message, b.messageBody = messageSchemas(b.content.Schema)
 	if o.ContextHeaders {
 		b.headers = contextHeaders(o.Prefix)
@@ -166,9 +162,6 @@ func (b *Builder) newValue(schema *data.Schema, values ...any) data.Value {
 }
 
 func (b *Builder) add(topic string, key, value data.Value, headers []connect.Header) {
-	if b.repeated {
-		return
-	}
 	b.Records = append(b.Records,
 		connect.Record{Topic: topic, Key: key, Value: value, Headers: headers})
 	b.lsns = append(b.lsns, b.lsn)

@@ -20,17 +20,11 @@ type Naming struct {
 	Schemas, Fields avroname.Mode
 }
 
-func (b *Builder) tableTopic(name catalog.Name) string {
-	parts := []string{b.Prefix, name.Schema, name.Table}
-	if b.Naming.OmitSchema {
-		parts = []string{b.Prefix, name.Table}
+// Topic returns the topic of a table. Different tables can have the same.
+func (o *Options) Topic(name catalog.Name) string {
+	parts := []string{o.Prefix, name.Schema, name.Table}
+	if o.Naming.OmitSchema {
+		parts = []string{o.Prefix, name.Table}
 	}
-	topic := TopicName(strings.Join(parts, b.Naming.Delimiter))
-	if other, taken := b.topics[topic]; !taken {
-		b.topics[topic] = name
-	} else if other != name {
-		b.Logger.Warn("two tables share a topic; consumers must tell them apart by source.schema "+
-			"and source.table", "topic", topic, "table", name.String(), "other", other.String())
-	}
-	return topic
+	return TopicName(strings.Join(parts, o.Naming.Delimiter))
 }

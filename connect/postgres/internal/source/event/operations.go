@@ -30,7 +30,6 @@ var (
 
 // Read adds a row of the snapshot at lsn.
 func (b *Builder) Read(t *Table, cells []replication.Cell, lsn replication.LSN, m Marker) error {
-	b.repeated = false
 	b.start(lsn, len(t.Columns))
 	row, err := b.decode(t, cells, false)
 	if err == nil {

@@ -66,7 +66,7 @@ type layout struct {
 
 // NewTable returns a table whose record key consists of the columns with the given indexes.
 func (b *Builder) NewTable(name catalog.Name, columns []Column, key []int) (*Table, error) {
-	t := &Table{Name: name, Topic: b.tableTopic(name), Columns: columns,
+	t := &Table{Name: name, Topic: b.Topic(name), Columns: columns,
 		key: key, schema: name.Schema, table: name.Table, layouts: map[string]*layout{}}
 	t.namespace = b.Naming.Schemas.Schema(t.Topic)
 	fields := map[string]string{}

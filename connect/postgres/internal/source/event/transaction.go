@@ -69,10 +69,12 @@ func (b *Builder) addBoundary(status string, total, collections any) {
 		b.newValue(boundarySchema, status, b.tally.id, total, collections, b.committed.ms), nil)
 }
 
-// Wants reports whether the caller must pass the next change or commit to the builder, given
-// whether it is new or an earlier task has sent it. Transaction metadata needs the repeated changes
-// to continue its counts. They yield no records.
-func (b *Builder) Wants(isNew bool) bool {
-	b.repeated = !isNew
-	return isNew || b.TransactionTopic != ""
+// Repeat calls add for a change or a commit that an earlier task has sent, if transaction metadata
+// must continue its counts. It yields no records.
+func (b *Builder) Repeat(add func()) {
+	if b.TransactionTopic != "" {
+		n := len(b.Records)
+		add()
+		b.Records, b.lsns = b.Records[:n], b.lsns[:n]
+	}
 }
