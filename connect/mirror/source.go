@@ -88,7 +88,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 		bytes, _ := strconv.Atoi(clientSetting(task.Config, consumerPrefixes, "fetch.max.bytes"))
 		fetchBytes := int32(min(bytes, fetchBytesMax))
 		s.consumer, err = dialConfigured(ctx, task, sourcePrefixes,
-			kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.WithPools(new(recordPool)),
 			kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 			kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
 			kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait))
@@ -265,6 +265,9 @@ func (s *source) copyRecords(polled *run) {
 	p.next, p.epoch = last.Offset+1, last.LeaderEpoch
 	p.witness = sourceWitness{p.next, cluster.Checksum(last)}
 	s.storePosition(p, connect.NoOffset)
+	for _, r := range polled.records {
+		r.Recycle()
+	}
 }
 
 // storePosition adds a partition's position to the batch. targetMin is the target partition's end
