@@ -31,14 +31,16 @@ type Flow struct {
 	Connectors []map[string]string
 }
 
-// Recognize reports whether properties configure a dedicated MirrorMaker.
+// Recognize reports whether properties configure a dedicated MirrorMaker. Such files and those of
+// single connectors often have stray keys of the other kind.
 func Recognize(values map[string]string) bool {
-	for key := range values {
-		if key == "clusters" || strings.Contains(key, "->") && values["connector.class"] == "" {
-			return true
-		}
+	_, clusters := values["clusters"]
+	flows := slices.ContainsFunc(slices.Collect(maps.Keys(values)),
+		func(key string) bool { return strings.Contains(key, "->") })
+	if values["connector.class"] == "" {
+		return clusters || flows
 	}
-	return false
+	return clusters && flows && values["source.cluster.bootstrap.servers"] == ""
 }
 
 // Translate returns the flows of a file, in the order of its clusters.

@@ -19,6 +19,15 @@ func properties(text string) map[string]string {
 	return values
 }
 
+func TestRecognize(t *testing.T) {
+	for text, want := range map[string]bool{oneWay: true, oneWay + "connector.class=c": true,
+		"A->B.enabled=true": true, "clusters=A,B connector.class=c": false, "group.id=g": false} {
+		if mm2.Recognize(properties(text)) != want {
+			t.Errorf("%s: want %v", text, want)
+		}
+	}
+}
+
 func TestFlows(t *testing.T) {
 	const quiet, forward = "emit.heartbeats.enabled=false ", "mm2-A-B-source mm2-A-B-checkpoint "
 	for text, want := range map[string]string{
@@ -76,7 +85,7 @@ func FuzzTranslate(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		plan, _ := mm2.Translate(properties(text))
 		for _, flow := range plan.Flows {
-			if flow.Client["bootstrap.servers"] == "" || !mm2.Recognize(properties(text)) {
+			if flow.Client["bootstrap.servers"] == "" || flow.Source == flow.Target {
 				t.Errorf("unusable flow %v", flow)
 			}
 		}
