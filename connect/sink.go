@@ -28,7 +28,7 @@ type SinkOffset struct {
 	// Offset is the offset of the next record to consume, or NoOffset.
 	Offset int64
 	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default, of which the
-	// worker needs 70 to discard the offsets of a deleted topic. If Metadata contains TopicID in
+	// worker needs 100 to discard the offsets of a deleted topic. If Metadata contains TopicID in
 	// hexadecimal, the worker adds nothing, and Resume must compare the IDs.
 	Metadata string
 }

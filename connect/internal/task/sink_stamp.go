@@ -1,19 +1,23 @@
 package task
 
 import (
+	"encoding/binary"
 	"encoding/hex"
-	"fmt"
-	"strconv"
 	"strings"
 
 	"odradek/connect"
 )
 
-const stampPrefix = "odradek1"
+const (
+	// stampDigits encode 2 bits each. They are JSON's white space, which the sinks of version 0.3
+	// ignore after their metadata, so a task can move to such a worker.
+	stampDigits = " \t\r\n"
+	stampBytes  = 16 + 8 + 1
+)
 
-// stamp is what the worker commits before a sink's offset metadata:
+// stamp is what the worker appends to a sink's offset metadata, in stampDigits:
 //
-//	odradek1 TOPIC_ID DELIVERED TRUNCATED METADATA
+//	| topicID: 16 bytes | delivered: 8 | truncated: 1 |
 //
 // Brokers store offsets by topic name, so a late commit can apply to a recreated topic. An offset
 // that an operator or an older worker has committed has no stamp.
@@ -30,24 +34,29 @@ type stamp struct {
 // encode returns the metadata to commit. Metadata that contains the topic ID stays as it is: its
 // sink compares the ID, and workers that know no stamps can still read it.
 func (s stamp) encode(metadata string) string {
-	id := hex.EncodeToString(s.topicID[:])
-	if !s.truncated && strings.Contains(metadata, id) {
+	raw := append(binary.BigEndian.AppendUint64(s.topicID[:], uint64(s.delivered)), 0)
+	if s.truncated {
+		raw[stampBytes-1] = 1
+	} else if strings.Contains(metadata, hex.EncodeToString(s.topicID[:])) {
 		return metadata
 	}
-	return fmt.Sprintf("%s %s %d %t %s", stampPrefix, id, s.delivered, s.truncated, metadata)
+	var digits [4 * stampBytes]byte
+	for i := range digits {
+		digits[i] = stampDigits[raw[i/4]>>(i%4*2)&3]
+	}
+	return metadata + string(digits[:])
 }
 
 // decodeStamp splits committed metadata. Without a stamp, the topic ID is zero.
 func decodeStamp(committed string) (s stamp, metadata string) {
-	none := stamp{delivered: connect.NoOffset}
-	fields := strings.SplitN(committed, " ", 5)
-	if len(fields) < 5 || fields[0] != stampPrefix {
-		return none, committed
+	start := len(committed) - 4*stampBytes
+	if start < len(strings.TrimRight(committed, stampDigits)) {
+		return stamp{delivered: connect.NoOffset}, committed
 	}
-	id, badID := hex.DecodeString(fields[1])
-	delivered, badOffset := strconv.ParseInt(fields[2], 10, 64)
-	if badID != nil || badOffset != nil || len(id) != len(s.topicID) {
-		return none, committed
+	var raw [stampBytes]byte
+	for i, digit := range committed[start:] {
+		raw[i/4] |= byte(strings.IndexRune(stampDigits, digit)) << (i % 4 * 2)
 	}
-	return stamp{[16]byte(id), delivered, fields[3] == "true"}, fields[4]
+	s = stamp{[16]byte(raw[:]), int64(binary.BigEndian.Uint64(raw[16:])), raw[stampBytes-1] == 1}
+	return s, committed[:start]
 }

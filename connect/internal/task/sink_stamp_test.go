@@ -1,21 +1,26 @@
 package task
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 )
 
-func TestMetadataWithTheTopicIDIsNotStamped(t *testing.T) {
+func TestOlderWorkersCanReadTheMetadata(t *testing.T) {
 	s := stamp{topicID: [16]byte{1}}
 	intent := fmt.Sprintf(`{"topicId":"%x"}`, s.topicID)
 	if got := s.encode(intent); got != intent {
 		t.Error(got)
 	}
+	var ends []int64
+	if err := json.Unmarshal([]byte(s.encode("[3,5]")), &ends); fmt.Sprint(ends) != "[3 5]" {
+		t.Error(ends, err)
+	}
 }
 
 func FuzzStamp(f *testing.F) {
 	f.Add("", int64(-1), false)
-	f.Add("odradek1 01 2 true x y", int64(7), true)
+	f.Add("x y \n", int64(7), true)
 	f.Fuzz(func(t *testing.T, metadata string, delivered int64, truncated bool) {
 		decodeStamp(metadata)
 		want := stamp{[16]byte{1}, delivered, truncated}
