@@ -180,6 +180,7 @@ func (o *options) replayOffset(start int64) (int64, error) {
 func (s *session) halt(p connect.TopicPartition, cause error) error {
 	return &connect.TopicError{Topic: p.Topic, Err: connect.Halt(fmt.Errorf("%w; to continue, stop "+
 		"the connector and set each partition of %s to the first offset that the database lacks, "+
-		"with `odradek connect offsets alter %s FILE` (add --run for `connect run`)",
+		"with `odradek connect offsets alter %s FILE` (for `connect run`, add --run and give the "+
+		"connector's configuration file instead of its name)",
 		cause, p.Topic, s.task.Connector))}
 }
