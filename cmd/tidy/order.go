@@ -121,7 +121,7 @@ const moduleOrder = `
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, internal/base/script, internal/base/suite, tests;
-	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3;
+	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3, connect/file;
 	github.com/tidwall/btree, github.com/gofrs/flock < streams;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
 	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
@@ -129,7 +129,7 @@ const moduleOrder = `
 	github.com/minio/minio-go/v7, github.com/parquet-go/parquet-go < connect/s3, internal/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
-	github.com/bmatcuk/doublestar/v4 < connect/file;
+	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;
 	golang.org/x/net/http/httpproxy < connect/internal/httptransport;
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;

@@ -3,6 +3,7 @@ package file_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,10 +56,51 @@ func TestSourceErrors(t *testing.T) {
 	for setting, want := range map[string]string{
 		"file=.": "is a directory", "file=../*": "--allow-dir", "file=../a": "--allow-dir",
 		"file=a[": "invalid pattern", "file=~/a": "not expanded", "batch.size=0": "from 1 to",
-		"topic=a,b": "single topic",
+		"topic=a,b": "single topic", "file=": "is empty", "file=/dev/stdin": "connect run",
+		"multiline.start.pattern=(?!a)": "RE2", "multiline.timeout.ms=0": "positive",
+		"multiline.start.pattern=a multiline.continuation.pattern=b": "either",
 	} {
 		if _, err := openSource(t, setting); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", setting, err, want)
+		}
+	}
+}
+
+// TestStackTraces uses the patterns of the manual.
+func TestStackTraces(t *testing.T) {
+	const (
+		java = "java.lang.IllegalStateException: order 7\n\tat T.main(T.java:1)\n" +
+			"\tSuppressed: java.lang.Error: close\n\t\t... 8 more\n" +
+			"Caused by: java.lang.NumberFormatException: For input string: \"x\"\n\t... 8 more"
+		python = "2026-01-31 03:30:46,993 failed\nTraceback (most recent call last):\n" +
+			"  File \"t.py\", line 4, in <module>\nKeyError: 'id'\n\n" +
+			"The above exception was the direct cause of the following exception:\n\n" +
+			"Traceback (most recent call last):\n  File \"t.py\", line 5, in <module>\nValueError: order 7"
+		golang = "panic: assignment to entry in nil map\n\ngoroutine 18 [running]:\nmain.main.func1()\n" +
+			"\t./t.go:2 +0x25\ncreated by main.main in goroutine 1\n\t./t.go:2 +0x1a"
+	)
+	for settings, want := range map[string][]string{
+		`continuation.pattern=^([[:space:]]|Caused\sby:)`: {"started", java, java, "stopped"},
+		`start.pattern=^[0-9]{4}-`:                        {"banner", python, python},
+		`start.pattern=^([0-9]{4}/|panic:|fatal\serror:)`: {"2026/01/31 started", golang},
+		`start.pattern=^a multiline.max.bytes=16`:         {"a\n0123456789", "0123456789\nb", "a"},
+	} {
+		t.Chdir(t.TempDir())
+		text := strings.ReplaceAll(strings.Join(want, "\n")+"\n", "\n", "\r\n")
+		if err := os.WriteFile("a.log", []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		source, err := openSource(t, "multiline.timeout.ms=1 multiline."+settings)
+		var got []string
+		for err == nil && len(strings.Join(got, "\n")) < len(strings.Join(want, "\n")) {
+			var batch connect.Batch
+			batch, err = source.Poll(t.Context())
+			for _, r := range batch.Records {
+				got = append(got, r.Value.Data.(string))
+			}
+		}
+		if err != nil || source.Close() != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v", settings, got, err)
 		}
 	}
 }

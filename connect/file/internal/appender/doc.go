@@ -8,4 +8,7 @@
 // both the journal and the group's offset metadata, and uses the journal's offsets only while the
 // tokens match. Resetting the group's offsets clears the token, and a task on another machine
 // replaces it.
+//
+// The journal and the metadata also describe the file after the last append. Comparing the three
+// reveals which of them was restored or replaced; see resume.go.
 package appender

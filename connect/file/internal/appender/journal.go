@@ -27,7 +27,14 @@ const (
 type entry struct {
 	Position int64      `json:"position"`
 	Offsets  []progress `json:"offsets"`
-	text     []byte
+	// ID distinguishes this journal and its backups from other journals.
+	ID string `json:"id,omitempty"`
+	// Connector and Deployment own the file.
+	Connector  string `json:"connector,omitempty"`
+	Deployment string `json:"deployment,omitempty"`
+	// File is the state before a pending append, or after a completed one.
+	File version `json:"file"`
+	text []byte
 }
 
 // progress is the next offset of a partition.
@@ -38,12 +45,15 @@ type progress struct {
 	Token     string `json:"token"`
 }
 
+func (p progress) partition() connect.TopicPartition {
+	return connect.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+}
+
 type journal struct{ file *os.File }
 
 // openJournal opens and locks the journal of the file at path.
 func openJournal(access connect.Access, path string) (journal, error) {
-	dir, name := filepath.Split(path)
-	file, err := access.OpenFile(dir+"."+name+".journal", os.O_RDWR|os.O_CREATE, 0o600)
+	file, err := access.OpenFile(journalPath(path), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return journal{}, fmt.Errorf("%w; the sink needs a writable directory for its journal", err)
 	}
@@ -58,6 +68,18 @@ func openJournal(access connect.Access, path string) (journal, error) {
 		return journal{}, errors.Join(err, file.Close())
 	}
 	return journal{file}, nil
+}
+
+func journalPath(path string) string {
+	dir, name := filepath.Split(path)
+	return dir + "." + name + ".journal"
+}
+
+// isAt reports whether the locked journal is still that of the file at path.
+func (j journal) isAt(access connect.Access, path string) bool {
+	locked, err := j.file.Stat()
+	current, missing := access.Stat(journalPath(path))
+	return err == nil && missing == nil && os.SameFile(locked, current)
 }
 
 func syncDirectory(access connect.Access, path string) error {

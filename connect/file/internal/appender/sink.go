@@ -1,18 +1,15 @@
 package appender
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"odradek/connect"
-	"odradek/connect/data"
+	"odradek/connect/file/internal/lines"
 )
 
 // bufferBytes is the size at which buffered lines are appended without waiting for Flush.
@@ -22,17 +19,18 @@ type sink struct {
 	task       *connect.Task
 	path       string
 	journal    journal
-	recovered  []progress
+	last       entry // the last completed append
 	partitions map[connect.TopicPartition]*partition
 	buffer     []byte
 }
 
 type partition struct {
-	progress
-	registered bool // the group's offset metadata has the token
+	receipt
+	next       int64 // the offset after the last buffered record
+	registered bool  // the group's offset metadata has the token and the first offset
 }
 
-// Open returns a sink that appends to the file at path, after completing an interrupted append.
+// Open returns a sink that appends to the file at path.
 func Open(task *connect.Task, path string) (connect.Sink, error) {
 	s := &sink{task: task, path: path, partitions: map[connect.TopicPartition]*partition{}}
 	file, err := s.openFile()
@@ -42,9 +40,6 @@ func Open(task *connect.Task, path string) (connect.Sink, error) {
 	defer file.Close()
 	if s.journal, err = openJournal(task.Access, path); err != nil {
 		return nil, err
-	}
-	if err := s.recover(file); err != nil {
-		return nil, errors.Join(fmt.Errorf("recover %s: %w", path, err), s.Close())
 	}
 	return s, nil
 }
@@ -58,36 +53,101 @@ func (s *sink) openFile() (*os.File, error) {
 	return file, err
 }
 
-func (s *sink) recover(file *os.File) error {
-	done, err := s.journal.read(doneSlot)
+// Write implements connect.Sink.
+func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) (err error) {
+	for i := range records {
+		origin := &records[i].Origin
+		p := s.partitions[origin.TopicPartition]
+		if !p.registered {
+			p.first = origin.Offset
+			if err := s.task.Commit([]connect.SinkOffset{
+				{TopicPartition: origin.TopicPartition, Offset: origin.Offset, Metadata: p.encode()},
+			}); err != nil {
+				return err
+			}
+			p.registered = true
+		}
+		if s.buffer, err = lines.Append(s.buffer, s.task, &records[i]); err != nil {
+			return err
+		}
+		p.next = origin.Offset + 1
+		if len(s.buffer) >= bufferBytes {
+			if err := s.Flush(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Flush implements connect.Sink.
+func (s *sink) Flush(ctx context.Context) error {
+	if len(s.buffer) == 0 {
+		// An idle sink notices a restore, but does not create the file during a rotation.
+		info, err := s.task.Access.Stat(s.path)
+		if err != nil || info.Size() == 0 || info.Size() >= s.last.File.End.Position {
+			return nil
+		}
+	}
+	file, err := s.openFile()
 	if err != nil {
 		return err
 	}
-	s.recovered = done.Offsets
-	pending, err := s.journal.read(pendingSlot)
-	if err != nil || len(pending.text) == 0 || slices.Equal(pending.Offsets, done.Offsets) {
+	defer file.Close() // after Sync
+	if err := s.checkUnchanged(ctx, file); err != nil || len(s.buffer) == 0 {
 		return err
 	}
-	s.recovered = pending.Offsets
-	size, err := file.Seek(0, io.SeekEnd)
+	e := s.last
+	e.Offsets, e.text, s.buffer = s.offsets(), s.buffer, s.buffer[:0]
+	if err := s.append(ctx, file, e); err != nil {
+		return err
+	}
+	for _, p := range s.partitions {
+		if p.written != p.next {
+			p.written, p.file = p.next, s.last.File
+		}
+	}
+	return nil
+}
+
+// checkUnchanged verifies the file before an append, and takes over a replaced journal.
+func (s *sink) checkUnchanged(ctx context.Context, file *os.File) error {
+	if ok, err := s.mayFollow(ctx, file, s.last.File); err != nil {
+		return err
+	} else if !ok { // Resume decides whether that can be repaired
+		return fmt.Errorf("%s was replaced while the sink was running", s.path)
+	}
+	if s.journal.isAt(s.task.Access, s.path) {
+		return nil
+	}
+	replacement, err := openJournal(s.task.Access, s.path)
 	if err != nil {
 		return err
 	}
-	written, err := io.ReadAll(io.NewSectionReader(file, pending.Position, int64(len(pending.text))))
-	if err != nil {
-		return err
+	old := s.journal
+	s.journal = replacement
+	return errors.Join(old.file.Close(), s.journal.finish(s.last))
+}
+
+// offsets returns the journal's next offsets. It keeps those of partitions that are not assigned.
+func (s *sink) offsets() []progress {
+	offsets := slices.DeleteFunc(slices.Clone(s.last.Offsets), func(p progress) bool {
+		return s.partitions[p.partition()] != nil
+	})
+	for name, p := range s.partitions {
+		if p.registered {
+			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.token})
+		}
 	}
-	if size >= pending.Position && bytes.HasPrefix(pending.text, written) {
-		return s.complete(file, pending, len(written))
-	}
-	s.task.Logger.Warn("file changed after an interrupted append; repeating the append, "+
-		"which can duplicate lines", "file", s.path, "position", pending.Position)
-	return s.append(file, pending)
+	return offsets
 }
 
 // append writes e to the journal and then to the end of file, starting on a new line.
-func (s *sink) append(file *os.File, e entry) (err error) {
+func (s *sink) append(ctx context.Context, file *os.File, e entry) (err error) {
 	if e.Position, err = file.Seek(0, io.SeekEnd); err != nil {
+		return err
+	}
+	if e.File, err = versionOf(ctx, file, e.Position, e.File.Sequence); err != nil {
 		return err
 	}
 	last := []byte{'\n'}
@@ -100,101 +160,28 @@ func (s *sink) append(file *os.File, e entry) (err error) {
 	if err := s.journal.write(pendingSlot, e); err != nil {
 		return err
 	}
-	return s.complete(file, e, 0)
+	return s.complete(ctx, file, e, 0)
 }
 
-func (s *sink) complete(file *os.File, e entry, written int) error {
+func (s *sink) complete(ctx context.Context, file *os.File, e entry, written int) error {
 	if _, err := file.Write(e.text[written:]); err != nil {
 		return err
 	}
 	if err := file.Sync(); err != nil {
 		return err
 	}
-	if e.Position == 0 {
-		if err := syncDirectory(s.task.Access, s.path); err != nil {
-			return err
-		}
+	size, err := file.Seek(0, io.SeekEnd)
+	if err == nil && e.Position == 0 {
+		err = syncDirectory(s.task.Access, s.path)
 	}
-	return s.journal.finish(e)
-}
-
-// Resume implements connect.Resumer.
-func (s *sink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
-	recovered := map[connect.TopicPartition]progress{}
-	for _, p := range s.recovered {
-		recovered[connect.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = p
+	if err == nil {
+		e.File, err = versionOf(ctx, file, size, e.File.Sequence+1)
 	}
-	for i, o := range offsets {
-		topicID := fmt.Sprintf("%x/", o.TopicID)
-		p := &partition{progress: recovered[o.TopicPartition]}
-		if p.registered = p.Token == o.Metadata && strings.HasPrefix(p.Token, topicID); p.registered {
-			offsets[i].Offset = max(o.Offset, p.Offset)
-		} else {
-			p.progress = progress{o.Topic, o.Partition, o.Offset, topicID + rand.Text()}
-		}
-		s.partitions[o.TopicPartition] = p
-	}
-	return nil
-}
-
-// Write implements connect.Sink.
-func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) error {
-	for i := range records {
-		origin := &records[i].Origin
-		p := s.partitions[origin.TopicPartition]
-		if !p.registered {
-			if err := s.task.Commit([]connect.SinkOffset{
-				{TopicPartition: origin.TopicPartition, Offset: origin.Offset, Metadata: p.Token},
-			}); err != nil {
-				return err
-			}
-			p.registered = true
-		}
-		if line, err := appendValue(s.buffer, records[i].Value); err == nil {
-			s.buffer = append(line, '\n')
-		} else if err := s.task.Reject(records[i], err); err != nil {
-			return err
-		}
-		p.Offset = origin.Offset + 1
-		if len(s.buffer) >= bufferBytes {
-			if err := s.Flush(ctx); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// appendValue appends strings and bytes unchanged, and other values as JSON.
-func appendValue(dst []byte, value data.Value) ([]byte, error) {
-	switch v := value.Data.(type) {
-	case string:
-		return append(dst, v...), nil
-	case []byte:
-		if value.Schema == nil || value.Schema.Name != data.DecimalName {
-			return append(dst, v...), nil
-		}
-	}
-	return data.AppendJSON(dst, value)
-}
-
-// Flush implements connect.Sink.
-func (s *sink) Flush(context.Context) error {
-	if len(s.buffer) == 0 {
-		return nil
-	}
-	e := entry{text: s.buffer}
-	for _, p := range s.partitions {
-		if p.registered {
-			e.Offsets = append(e.Offsets, p.progress)
-		}
-	}
-	file, err := s.openFile()
 	if err != nil {
 		return err
 	}
-	s.buffer = s.buffer[:0]
-	return errors.Join(s.append(file, e), file.Close())
+	s.last, s.last.text = e, nil
+	return s.journal.finish(e)
 }
 
 // Checkpoint implements connect.Checkpointer.
@@ -203,7 +190,7 @@ func (s *sink) Checkpoint(
 ) ([]connect.SinkOffset, error) {
 	offsets := slices.Clone(consumed)
 	for i, o := range offsets {
-		offsets[i].Metadata = s.partitions[o.TopicPartition].Token
+		offsets[i].Metadata = s.partitions[o.TopicPartition].encode()
 	}
 	return offsets, nil
 }

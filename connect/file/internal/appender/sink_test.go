@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -15,14 +16,15 @@ import (
 // fixture runs a sink for one partition, in which each record's value equals its offset.
 type fixture struct {
 	*testing.T
-	sink  *sink
-	group connect.SinkOffset
-	next  int64
+	sink       *sink
+	group      connect.SinkOffset
+	next       int64
+	deployment string
 }
 
 func newFixture(t *testing.T) *fixture {
 	t.Chdir(t.TempDir())
-	f := &fixture{T: t, group: connect.SinkOffset{Offset: connect.NoOffset}}
+	f := &fixture{T: t, group: connect.SinkOffset{Offset: connect.NoOffset}, deployment: "a"}
 	f.restart()
 	t.Cleanup(func() { f.must(f.sink.Close()) })
 	return f
@@ -35,11 +37,17 @@ func (f *fixture) must(errs ...error) {
 }
 
 func (f *fixture) restart() {
+	f.Helper()
+	f.must(f.tryRestart())
+}
+
+func (f *fixture) tryRestart() error {
 	if f.sink != nil {
 		f.must(f.sink.Close())
 	}
 	opened, err := Open(&connect.Task{
 		Access: connect.UnrestrictedAccess(), Logger: slog.New(slog.DiscardHandler),
+		Connector: "c", Deployment: f.deployment,
 		Commit: func(offsets []connect.SinkOffset) error {
 			f.group.Offset, f.group.Metadata = offsets[0].Offset, offsets[0].Metadata
 			return nil
@@ -48,8 +56,41 @@ func (f *fixture) restart() {
 	f.must(err)
 	f.sink = opened.(*sink)
 	offsets := []connect.SinkOffset{f.group}
-	f.must(f.sink.Resume(f.Context(), offsets))
+	err = f.sink.Resume(f.Context(), offsets)
 	f.next = max(offsets[0].Offset, 0)
+	return err
+}
+
+func (f *fixture) commit() {
+	f.group.Offset = f.next
+	offsets, err := f.sink.Checkpoint(f.Context(), []connect.SinkOffset{f.group}, false)
+	f.must(err)
+	f.group = offsets[0]
+}
+
+func (f *fixture) shell(script string) {
+	f.Helper()
+	f.must(exec.Command("sh", "-ec", script).Run())
+}
+
+// expectHalt checks that each restart halts.
+func (f *fixture) expectHalt(cause string) {
+	f.Helper()
+	for range 2 {
+		if err := f.tryRestart(); !errors.As(err, new(*connect.HaltError)) ||
+			!strings.Contains(err.Error(), cause) {
+			f.Fatalf("got %v, want a halt with %q", err, cause)
+		}
+	}
+}
+
+// interrupt leaves the journal as after a crash while the records 1 and 2 were appended.
+func (f *fixture) interrupt() {
+	f.writeUntil(1, "0\n")
+	e := f.sink.last
+	e.Position, e.text = 2, []byte("1\n2\n")
+	e.Offsets = []progress{{Offset: 3, Token: e.Offsets[0].Token}}
+	f.must(f.sink.journal.write(pendingSlot, e))
 }
 
 // writeUntil flushes the records before end without committing them, and checks the file.
@@ -76,14 +117,12 @@ func TestCrashDuringAppend(t *testing.T) {
 	}{
 		{"0\n", pendingSlot + 20, whole}, {"0\n", 0, whole}, {"0\n1", 0, whole},
 		{"0\n1\n", 0, whole}, {"0\n1\n2\n", 0, whole}, {"0\n1\n2\n", doneSlot + 20, whole},
-		{"", 0, "1\n2\n3\n"}, {"0\nother", 0, "0\nother\n1\n2\n3\n"},
 		{"0\n1\n2\nother\n", 0, "0\n1\n2\nother\n3\n"},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			f := newFixture(t)
-			f.writeUntil(1, "0\n")
-			pending := entry{2, []progress{{Offset: 3, Token: f.group.Metadata}}, []byte("1\n2\n")}
-			f.must(f.sink.journal.write(pendingSlot, pending), os.WriteFile("out", []byte(c.file), 0))
+			f.interrupt()
+			f.must(os.WriteFile("out", []byte(c.file), 0))
 			if c.torn > 0 {
 				_, err := f.sink.journal.file.WriteAt([]byte{0}, c.torn)
 				f.must(err)
@@ -106,9 +145,13 @@ func TestJournalAppliesOnlyToItsOwnOffsets(t *testing.T) {
 	f.restart()
 	f.writeUntil(2, "2\n1\n")
 
-	f.group.TopicID[0]++
+	f.group.TopicID[0]++ // the topic gets its first ID
 	f.restart()
 	f.writeUntil(2, "2\n1\n1\n")
+
+	f.group.TopicID[0]++ // the topic is recreated
+	f.restart()
+	f.writeUntil(1, "2\n1\n1\n0\n")
 }
 
 func TestSecondWriterIsRejected(t *testing.T) {
@@ -116,4 +159,111 @@ func TestSecondWriterIsRejected(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "another task") {
 		t.Fatal(err)
 	}
+}
+
+func TestFileChangedAfterCrash(t *testing.T) {
+	for script, want := range map[string]string{
+		"mv out out.1": "1\n2\n3\n", `printf '1\n2' >>out; mv out out.1; gzip out.1`: "2\n3\n",
+		`printf '1\n2\n' >>out; cp out out.1; : >out`: "3\n", ": >out": "", "echo other >>out": "",
+	} {
+		t.Run(script, func(t *testing.T) {
+			f := newFixture(t)
+			f.interrupt()
+			if f.shell(script); want == "" {
+				f.expectHalt("interrupted append")
+				f.shell("rm out .out.journal")
+				want = "0\n1\n2\n3\n"
+			}
+			f.restart()
+			f.restart()
+			f.writeUntil(4, want)
+		})
+	}
+}
+
+func TestRestoredOrReplacedFiles(t *testing.T) {
+	const whole, halts = "0\n1\n2\n", ""
+	for script, want := range map[string]string{
+		"cp 1/out 1/.out.journal .": whole, "cp 0/out 0/.out.journal .": whole,
+		"cp 1/.out.journal .": whole, "rm .out.journal": whole, "echo x >.out.journal": whole,
+		"cp out x; mv x out": whole, "echo x >>out": "0\n1\nx\n2\n",
+		"mv out out.1; echo header >out": "header\n2\n", ": >out": "2\n", "rm out .out.journal": "2\n",
+		"cp 1/out .": halts, "echo something else >out": halts, "cp 1/out .; rm .out.journal": halts,
+		"echo 2 >>out; rm .out.journal": halts, "echo 2 >>out; cp 1/.out.journal .": halts,
+	} {
+		t.Run(script, func(t *testing.T) {
+			f := newFixture(t)
+			for i := range int64(2) {
+				f.shell(fmt.Sprintf("mkdir %d; cp out .out.journal %[1]d", i))
+				f.writeUntil(i+1, whole[:2*i+2])
+				f.commit()
+			}
+			if f.shell(script); want == halts {
+				f.expectHalt("move it and .out.journal away")
+				f.shell("rm out .out.journal")
+				want = "2\n"
+			}
+			f.restart()
+			f.restart()
+			f.writeUntil(3, want)
+		})
+	}
+}
+
+func TestChangesWhileRunning(t *testing.T) {
+	f := newFixture(t)
+	f.writeUntil(1, "0\n")
+	f.shell("rm .out.journal")
+	f.writeUntil(2, "0\n1\n")
+	f.restart()
+	f.writeUntil(3, "0\n1\n2\n")
+	if f.shell("echo 0 >out"); f.sink.Flush(t.Context()) == nil {
+		t.Fatal("the restore was not noticed")
+	}
+	f.expectHalt("lacks the last records")
+}
+
+func TestSecondDeployment(t *testing.T) {
+	f := newFixture(t)
+	f.writeUntil(1, "0\n")
+	f.deployment = "moved with its consumer group"
+	f.restart()
+	f.deployment, f.group = "another cluster", connect.SinkOffset{Offset: connect.NoOffset}
+	f.expectHalt("another cluster")
+	f.shell("rm .out.journal")
+	f.restart()
+	f.writeUntil(1, "0\n0\n")
+}
+
+func TestJournalKeepsUnassignedPartitions(t *testing.T) {
+	f := newFixture(t)
+	other := progress{Topic: "failed", Offset: 7, Token: "t"}
+	f.must(f.sink.journal.finish(entry{Offsets: []progress{other}}))
+	f.restart()
+	f.writeUntil(1, "0\n")
+	if f.restart(); f.sink.last.byPartition()[other.partition()] != other {
+		t.Fatal(f.sink.last)
+	}
+}
+
+func TestJournalWithoutVersionIsAdopted(t *testing.T) {
+	f := newFixture(t)
+	f.group.Offset, f.group.Metadata = 0, strings.Repeat("0", 32)+"/TOKEN"
+	f.shell("echo 0 >out")
+	f.must(f.sink.journal.finish(entry{Offsets: []progress{{Offset: 1, Token: f.group.Metadata}}}))
+	f.restart()
+	f.shell("echo x >out")
+	f.expectHalt("lacks the last records")
+	f.shell("echo 0 >out")
+	f.restart()
+	f.writeUntil(2, "0\n1\n")
+}
+
+func FuzzReceipt(f *testing.F) {
+	f.Add("00/a/b 1 2 3 4 ff")
+	f.Fuzz(func(t *testing.T, metadata string) {
+		if r := decodeReceipt(metadata); r.token != metadata && decodeReceipt(r.encode()) != r {
+			t.Fatalf("%+v changes when it is stored", r)
+		}
+	})
 }

@@ -51,8 +51,8 @@ func Detect(head []byte, fallback Encoding) Encoding {
 	return fallback
 }
 
-// width returns the size of a code unit in bytes.
-func (e Encoding) width() int {
+// Width returns the size of a code unit in bytes.
+func (e Encoding) Width() int {
 	switch e {
 	case UTF16LE, UTF16BE:
 		return 2
@@ -91,7 +91,7 @@ func (e Encoding) decode(text []byte) string {
 	if e == UTF8 {
 		return string(text)
 	}
-	width := e.width()
+	width := e.Width()
 	decoded := make([]byte, 0, len(text))
 	for ; len(text) >= width; text = text[width:] {
 		r := e.unit(text)

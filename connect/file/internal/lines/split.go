@@ -26,14 +26,14 @@ func (e Encoding) Padding(text []byte) int {
 		return 0
 	}
 	n := len(text) - len(bytes.TrimLeft(text, "\x00"))
-	return n - n%e.width()
+	return n - n%e.Width()
 }
 
 // Next returns the first line of text and the number of bytes consumed, which is 0 if the line is
 // incomplete. A line ends with LF, CRLF or CR or, if final is set, at the end of text. A line of
 // more than limit bytes is split between characters.
 func (e Encoding) Next(text []byte, limit int, final bool) (line Line, size int) {
-	width := e.width()
+	width := e.Width()
 	limit -= limit % width
 	end := e.indexTerminator(text[:min(len(text), limit+width)])
 	switch {
@@ -61,7 +61,7 @@ func (e Encoding) Next(text []byte, limit int, final bool) (line Line, size int)
 }
 
 func (e Encoding) indexTerminator(text []byte) int {
-	if width := e.width(); width > 1 {
+	if width := e.Width(); width > 1 {
 		for i := 0; i+width <= len(text); i += width {
 			if unit := e.unit(text[i:]); unit == '\n' || unit == '\r' {
 				return i

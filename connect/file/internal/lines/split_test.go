@@ -18,7 +18,7 @@ func encode(e Encoding, text string) []byte {
 		order = binary.BigEndian
 	}
 	units := map[int]any{1: []byte(text), 2: utf16.Encode([]rune(text)), 4: []rune(text)}
-	encoded, _ := binary.Append(nil, order, units[e.width()])
+	encoded, _ := binary.Append(nil, order, units[e.Width()])
 	return encoded
 }
 

@@ -2,94 +2,121 @@ package tail
 
 import (
 	"bytes"
-	"context"
-	"hash/crc64"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"odradek/connect/file/internal/content"
 	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/rotation"
 )
 
-// checksumBytes is the maximum number of bytes that each of a cursor's checksums covers.
-const checksumBytes = 1024
+// log is a path that matches the pattern, with its generations.
+type log struct {
+	origin  string
+	cursors []*cursor // oldest first
+	checked time.Time // when a scan last confirmed the cursors
+	due     time.Time // reading is useless until checked reaches this time
+	stale   bool      // the next scan must make a plan
+	// postponed is since when plans have waited for a file to settle.
+	postponed time.Time
+	failure   error
+}
 
-var checksumTable = crc64.MakeTable(crc64.ECMA)
-
-func checksum(b []byte) uint64 { return crc64.Checksum(b, checksumTable) }
+// live returns the cursor of the file at the log's path, or nil.
+func (l *log) live() *cursor {
+	if i := slices.IndexFunc(l.cursors, (*cursor).isLive); i >= 0 {
+		return l.cursors[i]
+	}
+	return nil
+}
 
 // cursor is the progress in one file.
 type cursor struct {
 	key
 	state
 
-	seen     entry     // the file at the last scan
-	changed  time.Time // when a scan last found the file changed
-	unread   bool      // a read may return lines
-	partial  bool      // the file ends with an incomplete line
-	content  *content  // nil unless the file is open
+	seen    entry     // the file at the last scan
+	changed time.Time // when a scan last found new data
+	left    time.Time // when the file left the log's path, or went missing
+	failure error
+
+	reader   *content.Reader // nil unless the file is open
+	unlinked bool            // reader has a file that is no longer at path
 	encoding lines.Encoding
+
+	compressed bool
+	verified   bool // the archive has been decompressed, so end is its true end
+	incomplete bool // the archive ends prematurely
+
+	gapEnd   int64 // unfilled space before this position has been waited for since gapSince
+	gapSince time.Time
 }
 
-// observe records the file's current size and time.
-func (c *cursor) observe(e entry, now time.Time) {
-	if c.seen != e {
-		c.seen, c.changed, c.inode, c.modified = e, now, e.id.inode, e.modified
-		c.hasData = e.size > 0
-		c.unread = c.hasData && e.size != c.archiveSize
+func (c *cursor) isLive() bool { return c.missing == 0 && c.path == c.origin }
+
+// isBlank reports whether the cursor knows no content: its file was empty or unreadable.
+func (c *cursor) isBlank() bool {
+	return c.head.Position == 0 && c.sent.Position == 0 && !c.unverified
+}
+
+// hasUnread reports whether the file is known or, if it is an archive, likely to have more data.
+func (c *cursor) hasUnread() bool {
+	return c.sent.Position < c.end.Position || c.isBlank() && c.hasData ||
+		c.compressed && c.archiveSize == 0
+}
+
+// learn records the start and the end of the file's data.
+func (c *cursor) learn(sample []byte, end content.Mark, now time.Time) {
+	if c.end != end {
+		c.end, c.changed = end, now
+	}
+	c.opening, c.hasData = opening(sample), end.Position > 0
+	if c.sent.Position == 0 || c.head.Position == 0 || c.head.Position > end.Position {
+		head := sample[:min(len(sample), content.MarkBytes)]
+		if i := bytes.IndexByte(head, '\n'); i >= 0 {
+			head = head[:i+1]
+		}
+		c.head = content.MarkAfter(0, head)
 	}
 }
 
-// advance moves the cursor to the end of text, which begins at file position start. The tail
-// checksum is computed from text alone, so text must include all the bytes that it covers.
-func (c *cursor) advance(start int64, text []byte) {
-	if c.position == 0 && len(text) > 0 {
-		c.setHead(text)
+// opening returns four hexadecimal digits for each prefix of sample whose length is a power of two.
+// Unlike a mark, they can recognize an earlier, shorter state of the file.
+func opening(sample []byte) string {
+	var sums []byte
+	for n := 2; n <= len(sample); n *= 2 {
+		sums = fmt.Appendf(sums, "%04x", uint16(content.Checksum(sample[:n])))
 	}
-	c.position = start + int64(len(text))
-	c.tail = checksum(text[max(0, len(text)-checksumBytes):])
+	return string(sums)
 }
 
-func (c *cursor) setHead(text []byte) {
-	text = text[:min(len(text), checksumBytes)]
-	if i := bytes.IndexByte(text, '\n'); i >= 0 {
-		text = text[:i+1]
+// sharedOpening returns how many bytes of sample are known to be those of the cursor's file, or 0
+// if any is known to differ.
+func (c *cursor) sharedOpening(sample []byte) int64 {
+	other := opening(sample)
+	other = other[:min(len(other), len(c.opening))]
+	if !c.hasHead(sample) || !strings.HasPrefix(c.opening, other) {
+		return 0
 	}
-	c.headLength, c.head = uint16(len(text)), checksum(text)
+	return max(c.head.Position, 1<<(len(other)/4))
 }
 
-// seek moves the cursor to position in file, or to the start of file if it is shorter than
-// position.
-func (c *cursor) seek(ctx context.Context, file *content, position int64) error {
-	length := min(position, checksumBytes)
-	head, err := file.read(ctx, make([]byte, length), 0)
-	if err != nil {
-		return err
-	}
-	tail, err := file.read(ctx, make([]byte, length), position-length)
-	if err != nil {
-		return err
-	}
-	c.state = state{origin: c.origin}
-	if position > 0 && int64(len(tail)) == length {
-		c.setHead(head)
-		c.position, c.tail, c.line = position, checksum(tail), unknownLine
-	}
-	return nil
+func (c *cursor) hasHead(sample []byte) bool {
+	return content.MarkAfter(0, sample[:min(int64(len(sample)), c.head.Position)]) == c.head
 }
 
-func (c *cursor) matchesHead(ctx context.Context, file *content) (bool, error) {
-	head, err := file.read(ctx, make([]byte, c.headLength), 0)
-	return checksum(head) == c.head, err
-}
+func (c *cursor) isArchive() bool { return rotation.Parse(c.path).Archive }
 
-// matches reports whether file has the content that the cursor has read. e is file's scan entry.
-func (c *cursor) matches(ctx context.Context, file *content, e entry) (bool, error) {
-	if same, err := c.matchesHead(ctx, file); !same || err != nil {
-		return false, err
+// advance records that the lines up to a position are in the batch.
+func (c *cursor) advance(to progress) {
+	c.progress = to
+	if (c.verified && !c.incomplete || c.compressed && c.unlinked && !c.reader.Compressed()) &&
+		c.sent == c.end {
+		c.archiveSize = c.seen.size
 	}
-	if file.compressed() && e.size == c.archiveSize && e.modified == c.modified {
-		return true, nil // avoids decompressing every finished file at startup
+	if c.missing != 0 {
+		c.unreported = c.hasUnread()
 	}
-	length := min(c.position, checksumBytes)
-	tail, err := file.read(ctx, make([]byte, length), c.position-length)
-	return checksum(tail) == c.tail, err
 }

@@ -1,9 +1,11 @@
 package tail
 
 import (
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -22,12 +24,15 @@ import (
 // fixture is a source in the working directory, with a manual clock and the committed results.
 type fixture struct {
 	rapid.TB
-	options Options
-	source  *Source
-	clock   time.Time
-	offsets map[string]connect.SourceOffset
-	lines   []string
-	log     strings.Builder
+	options   Options
+	source    *Source
+	clock     time.Time
+	offsets   map[string]connect.SourceOffset
+	lines     []string
+	log       strings.Builder
+	losses    int
+	failed    map[string]error
+	suspended []string
 }
 
 func newFixture(t rapid.TB, pattern string) *fixture {
@@ -54,13 +59,21 @@ func (f *fixture) scan() {
 	if f.source == nil {
 		access, err := connect.NewAccess([]string{"."}, nil)
 		f.must(err)
-		f.source, err = Open(&connect.Task{
+		f.source, err = open(&connect.Task{
 			Access: access, Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
-			Offsets: slices.Collect(maps.Values(f.offsets)),
-		}, f.options)
+			Offsets:   slices.Collect(maps.Values(f.offsets)),
+			Suspended: f.suspended, OnLoss: func() { f.losses++ },
+			OnPart: func(part string, cause error) {
+				if f.failed[part] = cause; cause == nil {
+					delete(f.failed, part)
+				}
+			},
+		}, f.options, func() time.Time { return f.clock })
 		f.must(err)
-		f.source.now = func() time.Time { return f.clock }
+		f.failed = map[string]error{}
 	}
+	f.clock = f.clock.Add(time.Millisecond)
+	f.source.nextScan = f.clock
 	f.must(f.source.scan(context.Background()))
 }
 
@@ -78,14 +91,32 @@ func (f *fixture) read() bool {
 	return len(batch.Offsets) > 0
 }
 
+func (f *fixture) drain() {
+	for idle := 0; idle < 2; idle++ {
+		if f.scan(); f.read() {
+			idle = 0
+		}
+	}
+}
+
+// settle reads everything, and lets the short timeouts pass.
+func (f *fixture) settle() {
+	f.drain()
+	f.clock = f.clock.Add(settleTime + time.Second)
+	f.drain()
+}
+
 // expect reads everything, and checks the lines since the last call.
 func (f *fixture) expect(want ...string) {
 	f.Helper()
-	for f.scan(); f.read(); {
-		f.scan()
-	}
+	f.drain()
 	if !slices.Equal(f.lines, want) {
-		f.Fatalf("got %.30q, want %.30q\n%s", f.lines, want, &f.log)
+		i := 0
+		for i < min(len(want), len(f.lines)) && f.lines[i] == want[i] {
+			i++
+		}
+		f.Fatalf("got %.30q, want %.30q from record %d\n%s%v",
+			f.lines[i:min(i+9, len(f.lines))], want[i:min(i+9, len(want))], i, &f.log, f.failed)
 	}
 	f.lines = nil
 }
@@ -109,15 +140,40 @@ func (f *fixture) contents(path string) string {
 
 // compress works like gzip, and calls midway at each intermediate state.
 func (f *fixture) compress(path string, midway func()) {
-	var packed bytes.Buffer
-	writer, _ := gzip.NewWriterLevel(&packed, gzip.HuffmanOnly)
-	_, _ = writer.Write([]byte(f.contents(path)))
-	f.must(writer.Close())
-	f.writeSlowly(path+".gz", packed.String(), midway)
+	f.pack(path, path+".gz", midway)
 	info, err := os.Stat(path)
 	f.must(err)
 	f.must(os.Chtimes(path+".gz", info.ModTime(), info.ModTime()))
 	f.must(os.Remove(path))
+}
+
+// pack writes an archive with a new time.
+func (f *fixture) pack(from, to string, midway func()) {
+	var packed bytes.Buffer
+	if strings.HasSuffix(to, ".zip") {
+		archive := zip.NewWriter(&packed)
+		writer, _ := archive.CreateHeader(&zip.FileHeader{Name: "log"})
+		_, _ = writer.Write([]byte(f.contents(from)))
+		f.must(archive.Close())
+	} else {
+		writer, _ := gzip.NewWriterLevel(&packed, gzip.HuffmanOnly)
+		_, _ = writer.Write([]byte(f.contents(from)))
+		f.must(writer.Close())
+	}
+	f.writeSlowly(to, packed.String(), midway)
+}
+
+func (f *fixture) writeAt(path, text string, position int) {
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	f.must(err)
+	_, err = file.WriteAt([]byte(text), int64(position))
+	f.must(errors.Join(err, file.Close()))
+	f.write(path, "", 0)
+}
+
+func (f *fixture) link(target, path string) {
+	f.must(os.MkdirAll(filepath.Dir(path), 0o700))
+	f.must(errors.Join(os.RemoveAll(path), os.Symlink(target, path)))
 }
 
 func (f *fixture) writeSlowly(path, text string, midway func()) {

@@ -1,13 +1,11 @@
 package tail
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,6 +14,8 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"odradek/connect"
+	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/rotation"
 )
 
 // maxFiles bounds the files that a pattern may match.
@@ -26,9 +26,6 @@ var (
 	errSpecial   = errors.New("not a regular file; pipes, sockets and devices are not supported")
 	errName      = errors.New("the name is not valid UTF-8; rename the file")
 	errReplaced  = errors.New("the file was replaced during a scan")
-
-	compressionSuffix = regexp.MustCompile(`\.(gz|bz2|zst|xz|lz4|zip)$`)
-	rotationSuffix    = regexp.MustCompile(`^([._-][0-9][0-9._:T-]*|\.old|\.bak)$`)
 )
 
 type fileID struct{ device, inode uint64 }
@@ -47,7 +44,7 @@ func newEntry(path string, info fs.FileInfo) entry {
 }
 
 func (s *Source) stat(path string) (entry, error) {
-	info, err := s.access.Stat(path)
+	info, err := s.task.Access.Stat(path)
 	switch {
 	case err != nil:
 		return entry{}, err
@@ -60,19 +57,28 @@ func (s *Source) stat(path string) (entry, error) {
 	default:
 		return newEntry(path, info), nil
 	}
-	return entry{}, fmt.Errorf("%s: %w", path, err)
+	return entry{}, &fs.PathError{Op: "read", Path: path, Err: err}
 }
 
 // isAbsent reports whether err shows that a path has no file to read, as opposed to a fault.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) ||
-		errors.Is(err, errDirectory) || errors.Is(err, errSpecial) ||
+		errors.Is(err, errDirectory)
+}
+
+// isIneligible reports whether err shows that a path has something that the source never reads.
+func isIneligible(err error) bool {
+	return errors.Is(err, errSpecial) || errors.Is(err, errName) || errors.Is(err, syscall.ELOOP) ||
 		errors.Is(err, connect.ErrNotAllowed)
 }
 
+func isExhausted(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
+
 // open opens the file that a scan saw, or fails with errReplaced.
-func (s *Source) open(e entry) (c *content, err error) {
-	file, err := s.access.OpenFile(e.path, os.O_RDONLY, 0)
+func (s *Source) open(e entry) (r *content.Reader, err error) {
+	file, err := s.task.Access.OpenFile(e.path, os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = errReplaced
 	}
@@ -84,34 +90,45 @@ func (s *Source) open(e entry) (c *content, err error) {
 		err = errReplaced
 	}
 	if err == nil {
-		c, err = newContent(file)
+		r, err = content.NewReader(file)
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return c, nil
+	return r, nil
 }
 
-func (s *Source) isGlob() bool { return strings.ContainsAny(s.Pattern, `*?[{`) }
+// IsGlob reports whether pattern can match more than one path.
+func IsGlob(pattern string) bool { return strings.ContainsAny(pattern, `*?[{`) }
 
 func (s *Source) matchesPattern(path string) bool {
-	return path == s.Pattern || s.isGlob() && doublestar.MatchUnvalidated(s.Pattern, path)
+	return path == s.Pattern || IsGlob(s.Pattern) && doublestar.MatchUnvalidated(s.Pattern, path)
 }
 
-// glob returns the paths that may match the pattern. A name such as "app[1].log" matches itself.
-func (s *Source) glob(ctx context.Context) ([]string, error) {
-	paths := []string{s.Pattern}
-	if !s.isGlob() {
+func (s *Source) baseDirectory() string {
+	base, _ := doublestar.SplitPattern(s.Pattern)
+	return base
+}
+
+// glob returns the paths that may match a pattern, which is relative to dir unless it is absolute.
+// A name such as "app[1].log" matches itself.
+func (s *scan) glob(dir, pattern string) ([]string, error) {
+	if filepath.IsAbs(pattern) {
+		dir = ""
+	}
+	paths := []string{filepath.Join(dir, pattern)}
+	if !IsGlob(pattern) {
 		return paths, nil
 	}
-	base, pattern := doublestar.SplitPattern(s.Pattern)
+	base, rest := doublestar.SplitPattern(pattern)
+	base = filepath.Join(dir, base)
 	options := []doublestar.GlobOption{doublestar.WithNoHidden()}
-	if strings.Contains(pattern, "**") {
+	if strings.Contains(rest, "**") {
 		options = append(options, doublestar.WithNoFollow()) // links can form cycles
 	}
-	err := doublestar.GlobWalk(tree{ctx, s, base}, pattern, func(name string, _ fs.DirEntry) error {
+	err := doublestar.GlobWalk(tree{s, base}, rest, func(name string, _ fs.DirEntry) error {
 		if len(paths) > maxFiles {
-			return fmt.Errorf("%s matches more than %d files; narrow it", s.Pattern, maxFiles)
+			return fmt.Errorf("%s matches more than %d files; narrow it", pattern, maxFiles)
 		}
 		paths = append(paths, filepath.Join(base, name))
 		return nil
@@ -119,46 +136,65 @@ func (s *Source) glob(ctx context.Context) ([]string, error) {
 	return paths, err
 }
 
-// tree is the fs.FS of the allowed files below base.
+// tree is the fs.FS of the allowed files below root.
 type tree struct {
-	ctx    context.Context
-	source *Source
-	base   string
+	scan *scan
+	root string
 }
 
 func (t tree) Stat(name string) (fs.FileInfo, error) {
-	return t.source.access.Stat(filepath.Join(t.base, name))
+	return t.scan.task.Access.Stat(filepath.Join(t.root, name))
 }
 
 func (t tree) Open(name string) (fs.File, error) {
-	if err := t.ctx.Err(); err != nil {
+	if err := t.scan.ctx.Err(); err != nil {
 		return nil, err
 	}
-	path := filepath.Join(t.base, name)
-	file, err := t.source.access.OpenFile(path, os.O_RDONLY, 0)
+	path := filepath.Join(t.root, name)
+	file, err := t.scan.task.Access.OpenFile(path, os.O_RDONLY, 0)
+	if errors.Is(err, fs.ErrPermission) && name != "." { // such as lost+found
+		t.scan.warn(path, "skipping a directory until it is readable", "error", err)
+	} else {
+		t.scan.noteFailure(path, err)
+	}
 	if err != nil {
-		t.source.warnUnreadable(path, err)
 		return nil, err
 	}
 	return file, nil
 }
 
-// originals returns the paths that path could be a rotated version of: for app.log.1.gz these are
-// app.log.1 and app.log, and for app-2026-01-31.log they include app.log.
-func originals(path string) (paths []string) {
-	dir, name := filepath.Split(path)
-	if plain := compressionSuffix.ReplaceAllString(name, ""); plain != name {
-		paths, name = append(paths, dir+plain), plain
+// directory is a listing, indexed by the names that its files may have had before rotation.
+type directory struct {
+	names      []string
+	byOriginal map[string][]member
+}
+
+// list lists dir, unless that has been done in this phase of the scan.
+func (s *scan) list(dir string) (*directory, error) {
+	if s.listed[dir] {
+		return s.directories[dir], nil
 	}
-	for _, extension := range []string{"", filepath.Ext(name)} {
-		stem := strings.TrimSuffix(name, extension)
-		for i := len(stem) - 1; i > 0; i-- {
-			if strings.IndexByte("._-", stem[i]) >= 0 && rotationSuffix.MatchString(stem[i:]) {
-				if original := dir + stem[:i] + extension; !slices.Contains(paths, original) {
-					paths = append(paths, original)
-				}
+	var names []string
+	file, err := s.task.Access.OpenFile(dir, os.O_RDONLY, 0)
+	if err == nil {
+		names, err = file.Readdirnames(0)
+		err = errors.Join(err, file.Close())
+	}
+	if errors.Is(err, fs.ErrPermission) || isIneligible(err) {
+		s.warn(dir, "cannot search a directory for rotated files", "error", err)
+	} else if err != nil && !isAbsent(err) {
+		return &directory{}, err
+	}
+	if d := s.directories[dir]; d == nil || !slices.Equal(d.names, names) {
+		d = &directory{names, map[string][]member{}}
+		for _, name := range names {
+			path := filepath.Join(dir, name)
+			for _, o := range rotation.Parse(name).Originals() {
+				d.byOriginal[o.Name] = append(d.byOriginal[o.Name], member{path, o.Certain})
 			}
 		}
+		s.directories[dir] = d
 	}
-	return paths
+	s.listed[dir] = true
+	return s.directories[dir], nil
 }

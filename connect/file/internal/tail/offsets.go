@@ -1,16 +1,21 @@
 package tail
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"odradek/connect"
+	"odradek/connect/file/internal/content"
 )
 
 const (
-	unknownLine    = -1
+	unknownLine = -1
+	// An offset may lack the field "seen", and older workers ignore it.
 	identityFormat = "%d:%d:%d:%d:%d:%d:%x:%x"
+	seenFormat     = "%d:%x:%d:%d:%d"
 )
 
 // key identifies a source partition. For a file that still exists, it is the same as in Kafka's
@@ -22,18 +27,33 @@ type key struct {
 	missing int64
 }
 
+// progress is how far a file has been read.
+type progress struct {
+	sent content.Mark
+	line int64 // the lines before sent, or unknownLine
+}
+
 // state is a source offset.
 type state struct {
-	position    int64
-	line        int64  // the lines before position, or unknownLine
-	origin      string // the path before rotation
+	progress
+	head    content.Mark // the end of the first line
+	end     content.Mark // the end of the data at the last scan
+	opening string
+
+	origin      string // the path of the log
+	target      string // where origin leads, if it has symbolic links
+	order       int64  // ascends with the generations of a log
+	history     int64  // generations without a cursor up to this modification time are not new
 	inode       uint64 // without the device number, which can change at a reboot
+	base        uint64 // the inode of the pattern's base directory
 	modified    int64
 	archiveSize int64 // the size of a compressed file, once it is fully read
-	headLength  uint16
-	head, tail  uint64
-	hasData     bool // the file was not empty at the last scan
-	unverified  bool // only position is known: an operator or Kafka's connector set it
+
+	hasData    bool // the file was not empty at the last scan
+	padded     bool // the file ends with preallocated space
+	unverified bool // only the position is known: an operator or Kafka's connector set it
+	detached   bool // the file went missing together with its directory
+	unreported bool // the file went missing, and the loss has yet to be reported
 }
 
 func (k key) encode() map[string]any {
@@ -44,17 +64,24 @@ func (k key) encode() map[string]any {
 }
 
 func (c *cursor) encodeOffset() connect.SourceOffset {
-	offset := map[string]any{"position": c.position}
+	offset := map[string]any{"position": c.sent.Position}
 	if !c.unverified {
-		offset["identity"] = fmt.Sprintf(identityFormat,
-			c.position, c.line, c.inode, c.modified, c.archiveSize, c.headLength, c.head, c.tail)
+		offset["identity"] = fmt.Sprintf(identityFormat, c.sent.Position, c.line, c.inode, c.modified,
+			c.archiveSize, c.head.Position, c.head.Sum, c.sent.Sum)
+		offset["seen"] = fmt.Sprintf(seenFormat, c.end.Position, c.end.Sum, c.order, c.history, c.base)
 	}
-	if c.position == 0 && c.hasData {
-		offset["unread"] = true
+	setIf := func(needed bool, name string, value any) {
+		if needed {
+			offset[name] = value
+		}
 	}
-	if c.origin != c.path {
-		offset["origin"] = c.origin
-	}
+	setIf(c.opening != "", "opening", c.opening)
+	setIf(c.origin != c.path, "origin", c.origin)
+	setIf(c.target != "", "target", c.target)
+	setIf(c.sent.Position == 0 && c.hasData, "unread", true)
+	setIf(c.padded, "preallocated", true)
+	setIf(c.detached, "detached", true)
+	setIf(c.unreported, "unreported", true)
 	return connect.SourceOffset{Partition: c.key.encode(), Offset: offset}
 }
 
@@ -68,16 +95,24 @@ func decodeOffset(o connect.SourceOffset) (*cursor, error) {
 	if !ok || position < 0 {
 		return nil, fmt.Errorf(`the offset of %s must be {"position": BYTES}, at least 0`, c.path)
 	}
-	c.hasData = position > 0 || o.Offset["unread"] == true
-	identity, _ := o.Offset["identity"].(string)
-	_, err := fmt.Sscanf(identity, identityFormat,
-		&c.position, &c.line, &c.inode, &c.modified, &c.archiveSize, &c.headLength, &c.head, &c.tail)
-	if err != nil || c.position != position {
-		c.state = state{position: position, unverified: true}
+	text := func(name string) string {
+		value, _ := o.Offset[name].(string)
+		return value
 	}
-	if c.origin, ok = o.Offset["origin"].(string); !ok {
-		c.origin = filepath.Clean(c.path)
+	c.hasData, c.opening = position > 0 || o.Offset["unread"] == true, text("opening")
+	c.padded = o.Offset["preallocated"] == true
+	c.detached, c.unreported = o.Offset["detached"] == true, o.Offset["unreported"] == true
+	_, err := fmt.Sscanf(text("identity"), identityFormat, &c.sent.Position, &c.line, &c.inode,
+		&c.modified, &c.archiveSize, &c.head.Position, &c.head.Sum, &c.sent.Sum)
+	if _, err := fmt.Sscanf(text("seen"), seenFormat, &c.end.Position, &c.end.Sum, &c.order,
+		&c.history, &c.base); err != nil || c.end.Position < position {
+		c.end = c.sent
 	}
+	if err != nil || c.sent.Position != position || c.head.Position < 0 {
+		c.state = state{order: c.order, history: c.history, unverified: true}
+		c.sent.Position = position
+	}
+	c.origin, c.target = cmp.Or(text("origin"), filepath.Clean(c.path)), text("target")
 	return c, nil
 }
 
@@ -91,7 +126,7 @@ func CheckOffsets(_ connect.Config, offsets []connect.SourceOffset) error {
 	return nil
 }
 
-// restore creates the cursors. Offsets of files outside the pattern stay stored but are not used.
+// restore creates the logs and their cursors.
 func (s *Source) restore(offsets []connect.SourceOffset) error {
 	restored := map[key]*cursor{}
 	for _, o := range offsets {
@@ -99,35 +134,53 @@ func (s *Source) restore(offsets []connect.SourceOffset) error {
 		if err != nil {
 			return fmt.Errorf("stored offset: %w; stop the connector and reset its offsets", err)
 		}
-		s.lastMissing = max(s.lastMissing, c.missing)
+		s.lastMissing, s.since = max(s.lastMissing, c.missing), max(s.since, c.modified)
+		c.changed, c.left = s.now(), s.now()
 		path := filepath.Clean(c.path)
 		if !s.matchesPattern(path) && !s.matchesPattern(c.origin) {
+			s.foreign[c] = true
 			continue
 		}
 		s.stored[c.key] = c.state
-		c.path, c.changed = path, s.now()
-		if other := restored[c.key]; other == nil {
-			restored[c.key], s.cursors = c, append(s.cursors, c)
-		} else if c.unverified { // an operator's offset for the same file takes precedence
-			*other = *c
+		if c.path = path; !s.matchesPattern(c.origin) {
+			c.origin, c.target = path, ""
 		}
+		if restored[c.key] == nil || c.unverified { // an operator's offset takes precedence
+			restored[c.key] = c
+		}
+	}
+	logs := map[string]*log{}
+	for _, c := range restored {
+		if logs[c.origin] == nil {
+			logs[c.origin] = &log{origin: c.origin}
+			s.logs = append(s.logs, logs[c.origin])
+		}
+		logs[c.origin].cursors = append(logs[c.origin].cursors, c)
+	}
+	for _, l := range s.logs {
+		slices.SortFunc(l.cursors, func(a, b *cursor) int {
+			return cmp.Or(cmp.Compare(a.order, b.order), cmp.Compare(a.modified, b.modified),
+				cmp.Compare(b.path, a.path))
+		})
 	}
 	return nil
 }
 
 // changedOffsets returns the offsets that have changed since the last call. A renamed file yields a
 // deletion of its old key and an offset for its new key, which commit atomically. The argument read
-// lists the cursors that were just read; unless a scan has run, no others can have changed.
-func (s *Source) changedOffsets(read []*cursor) (changes []connect.SourceOffset) {
+// lists the logs that were just read; unless a scan has run, no others can have changed.
+func (s *Source) changedOffsets(read []*log) (changes []connect.SourceOffset) {
 	if s.scanned {
-		read = s.cursors
+		read = s.logs
 	}
 	current := make(map[key]bool, len(read))
-	for _, c := range read {
-		current[c.key] = true
-		if s.stored[c.key] != c.state {
-			s.stored[c.key] = c.state
-			changes = append(changes, c.encodeOffset())
+	for _, l := range read {
+		for _, c := range l.cursors {
+			current[c.key] = true
+			if s.stored[c.key] != c.state {
+				s.stored[c.key] = c.state
+				changes = append(changes, c.encodeOffset())
+			}
 		}
 	}
 	if !s.scanned {

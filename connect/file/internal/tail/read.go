@@ -3,13 +3,13 @@ package tail
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"odradek/connect"
-	"odradek/connect/data"
+	"odradek/connect/file/internal/content"
 	"odradek/connect/file/internal/lines"
 )
 
@@ -18,161 +18,219 @@ const (
 	// line is longer.
 	batchBytes = 1 << 20
 	readBytes  = 64 << 10
-	// maxOpenFiles bounds the files that stay open so that they can be read after deletion.
-	maxOpenFiles = 512
 	// rotatedTimeout is how long a rotated file must be unchanged before its incomplete last line
-	// is sent. The writer may not have reopened its log yet.
+	// is sent, if no newer file has data. The writer may not have reopened its log yet.
 	rotatedTimeout = 30 * time.Second
-	// partialWarningDelay is how long an incomplete line is held back without a warning.
-	partialWarningDelay = 3 * time.Second
 )
 
-var (
-	stringSchema    = &data.Schema{Type: data.TypeString}
-	continuedHeader = connect.Header{Key: "file.continued", Value: []byte("true")}
-)
+var errIncomplete = fmt.Errorf("%w: %w", content.ErrCorrupt, io.ErrUnexpectedEOF)
 
 // readBatch reads the lines that the last scan found.
 func (s *Source) readBatch(ctx context.Context) connect.Batch {
 	clear(s.records)
-	s.records, s.locations = s.records[:0], s.locations[:0]
-	var size int64
-	var read []*cursor
-	for _, c := range s.cursors {
-		if s.stale {
-			break // a file was rotated: rescan before reading newer files
+	s.records, s.locations, s.recordBytes = s.records[:0], s.locations[:0], 0
+	var read []*log
+	for _, l := range s.logs {
+		if s.isFull() {
+			break
 		}
-		if c.partial && s.isFinal(c) {
-			c.unread = true
-		} else if c.partial && s.now().Sub(c.changed) >= partialWarningDelay {
-			s.warn(c.path, "holding back the last line until it ends with a newline; "+
-				"set partial.line.timeout.ms to send it without one")
-		}
-		var err error
-		for err == nil && c.unread && size < batchBytes && len(s.records) < s.BatchSize {
-			before := c.position
-			err = s.read(ctx, c)
-			size, read = size+c.position-before, append(read, c)
-		}
-		if s.warnUnreadable(c.path, err); errors.Is(err, errArchive) {
-			c.unread = false
-		} else if err != nil {
-			s.release(c)
-			c.unread, c.partial, c.seen = false, false, entry{} // the next scan rechecks the file
-		}
-		s.stale = errors.Is(err, errReplaced)
-		if c.content != nil && !c.unread && (c.content.compressed() || s.openFiles > maxOpenFiles) {
-			s.release(c)
+		if l.checked.After(l.due) && !slices.Contains(s.task.Suspended, partOf(l.origin)) {
+			s.newPass(ctx, l).run()
+			read = append(read, l)
 		}
 	}
-	return connect.Batch{Records: s.records, Offsets: s.changedOffsets(read), Position: s.describe}
-}
-
-// isFinal reports whether the end of a plain file also ends its last line.
-func (s *Source) isFinal(c *cursor) bool {
-	idle := s.now().Sub(c.changed)
-	return s.PartialTimeout > 0 && idle >= s.PartialTimeout ||
-		(c.missing != 0 || c.path != c.origin) && idle >= rotatedTimeout
-}
-
-func (s *Source) acquire(ctx context.Context, c *cursor) (err error) {
-	if c.content != nil {
-		return nil
+	return connect.Batch{
+		Records: s.records, Offsets: s.changedOffsets(read),
+		Position: func(i int) string { return s.locations[i].String() },
+		Part:     func(i int) string { return partOf(s.locations[i].cursor.origin) },
 	}
-	if c.content, err = s.open(c.seen); err != nil {
+}
+
+func (s *Source) isFull() bool {
+	return len(s.records) >= s.BatchSize || s.recordBytes >= batchBytes
+}
+
+// pass reads the files of a log in order. It reads ahead of their cursors to find the end of a
+// record, and the next pass reads an unfinished record again.
+type pass struct {
+	*Source
+	ctx      context.Context
+	log      *log
+	template connect.Record
+
+	at         progress // in the current file
+	group      lines.Group
+	groupStart location
+	ahead      []advance // the earlier files that have lines in group
+}
+
+type advance struct {
+	cursor *cursor
+	to     progress
+}
+
+func (p *pass) run() {
+	l := p.log
+	l.due = l.checked.Add(maxScanInterval)
+	for i, c := range l.cursors {
+		if !c.isReadable() {
+			continue
+		}
+		superseded := slices.ContainsFunc(l.cursors[i+1:], func(o *cursor) bool { return o.hasData })
+		err := p.readFile(c, superseded)
+		switch {
+		case errors.Is(err, errReplaced) || isExhausted(err) || p.ctx.Err() != nil:
+			p.release(c)
+			l.stale, c.seen.modified = true, 0 // newer files wait for the scan
+			return
+		case err != nil:
+			p.release(c)
+			if c.missing == 0 {
+				c.failure = err
+			}
+			if !errors.Is(err, content.ErrCorrupt) {
+				c.seen.modified = 0 // retry
+			}
+			p.discard()
+		case p.isFull():
+			l.due = time.Time{}
+			return
+		case !p.leave(c, superseded):
+			return
+		}
+	}
+	if n := len(p.ahead); n > 0 && p.hasElapsed(p.ahead[n-1].cursor.changed, p.GroupTimeout) {
+		p.emit(p.group.Take(), p.groupStart)
+	}
+}
+
+func (c *cursor) isReadable() bool {
+	return c.hasUnread() && c.failure == nil && !c.isBlank() && (c.missing == 0 || c.unlinked)
+}
+
+// hasElapsed reports whether a scan has run at least d after start. If not, it schedules a pass.
+func (p *pass) hasElapsed(start time.Time, d time.Duration) bool {
+	deadline := start.Add(d)
+	elapsed := p.log.checked.After(deadline)
+	if !elapsed && deadline.Before(p.log.due) {
+		p.log.due = deadline
+	}
+	return elapsed
+}
+
+// leave ends the reading of c's file, and reports whether newer files may follow.
+func (p *pass) leave(c *cursor, superseded bool) bool {
+	partial, closed := p.at.sent.Position < c.end.Position, c.reader.Compressed()
+	if !c.unlinked && (closed || p.openFiles > p.openLimit) {
+		p.release(c)
+	}
+	if c.incomplete && c.missing == 0 && p.group.Empty() && p.hasElapsed(c.changed, settleTime) {
+		c.failure = errIncomplete
+	}
+	if partial && !closed && c.isLive() && p.hasElapsed(c.changed, settleTime) {
+		p.warn(c.path, "holding back the last line until it ends with a newline; "+
+			"set partial.line.timeout.ms to send it without one")
+	}
+	unfinished := c.incomplete || !closed && (partial || !p.group.Empty())
+	if superseded && unfinished && !p.hasElapsed(c.changed, settleTime) {
+		// The writer may still complete the record. If it keeps writing, both files are in use.
+		p.discard()
+		return p.hasElapsed(c.left, 2*settleTime)
+	}
+	if !p.group.Empty() {
+		p.ahead = append(p.ahead, advance{c, p.at})
+	}
+	return true
+}
+
+func (p *pass) discard() {
+	p.group.Take()
+	p.ahead = nil
+}
+
+// readFile reads until the end of c's file or of the batch.
+func (p *pass) readFile(c *cursor, superseded bool) error {
+	if err := p.acquire(c); err != nil {
 		return err
 	}
-	s.openFiles++
-	head, err := c.content.read(ctx, make([]byte, 4), 0)
-	c.encoding = lines.Detect(head, s.Encoding)
-	return err
-}
-
-func (s *Source) release(c *cursor) {
-	if c.content != nil {
-		c.content.close()
-		c.content = nil
-		s.openFiles--
+	if c.reader.Compressed() && !c.verified {
+		// A corrupt archive yields wrong lines long before its checksum fails.
+		end, err := c.reader.EndAfter(p.ctx, content.Mark{}, c.encoding.Width())
+		if err != nil {
+			return err
+		}
+		if err := p.acceptArchive(c, end); err != nil {
+			return err
+		}
 	}
-}
-
-// read reads the next chunk of c's file. On success, either the cursor has advanced or c.unread is
-// false.
-func (s *Source) read(ctx context.Context, c *cursor) error {
-	if err := s.acquire(ctx, c); err != nil {
-		return err
-	}
-	before := c.position
-	if err := s.readChunk(ctx, c, readBytes); err != nil || !c.unread || c.position > before {
-		return err
-	}
-	return s.readChunk(ctx, c, s.MaxLineBytes+lines.Lookahead)
-}
-
-func (s *Source) readChunk(ctx context.Context, c *cursor, length int) error {
-	// Also reread the bytes before the position, which c.tail covers. A checksum mismatch reveals that
-	// the file was truncated since the scan.
-	overlap := int(min(c.position, checksumBytes))
-	start := c.position - int64(overlap)
-	s.buffer = slices.Grow(s.buffer[:0], overlap+length)[:overlap+length]
-	text, err := c.content.read(ctx, s.buffer, start)
-	if err != nil {
-		return err
-	}
-	if len(text) < overlap || checksum(text[:overlap]) != c.tail ||
-		c.position == 0 && checksum(text[:min(len(text), int(c.headLength))]) != c.head {
-		return errReplaced
-	}
-	atEnd, compressed := len(text) < len(s.buffer), c.content.compressed()
-	final := atEnd && c.content.err == io.EOF
-	if !compressed {
-		final = atEnd && start+int64(len(text)) == c.seen.size && s.isFinal(c)
-	}
-	used := overlap + s.appendLines(c, text[overlap:], final)
-	c.advance(start, text[:used])
-	c.unread = !atEnd || used < len(text) && len(s.records) == s.BatchSize
-	c.partial = !c.unread && used < len(text) && !compressed
-	if compressed && !c.unread && final {
-		c.archiveSize = c.seen.size
-	} else if compressed && !c.unread {
-		s.warn(c.path, "compressed file is incomplete or corrupt; waiting for it to change",
-			"error", c.content.err)
+	final := p.isFinal(c, superseded)
+	p.at = c.progress
+	for length := readBytes; p.at.sent.Position < c.end.Position && !p.isFull(); {
+		before := p.at.sent.Position
+		if err := p.readChunk(c, length, final); err != nil {
+			return err
+		}
+		if longest := p.MaxLineBytes + lines.Lookahead; p.at.sent.Position > before {
+			length = readBytes
+		} else if length < longest && before+int64(length) < c.end.Position {
+			length = longest
+		} else {
+			break
+		}
 	}
 	return nil
 }
 
-// appendLines adds the complete lines of text to the batch, and returns the bytes it used.
-func (s *Source) appendLines(c *cursor, text []byte, final bool) (used int) {
-	template := connect.Record{Topic: s.Topic}
-	if s.PathKey {
-		template.Key = data.Value{Schema: stringSchema, Data: c.origin}
+// acceptArchive records the true end of c's archive.
+func (p *pass) acceptArchive(c *cursor, end content.Mark) error {
+	info, err := c.reader.File.Stat()
+	if err != nil {
+		return err
 	}
-	if s.PathInHeader {
-		template.Headers = []connect.Header{{Key: "file.path", Value: []byte(c.origin)}}
+	if e := newEntry(c.path, info); e.size != c.seen.size && !c.reader.Incomplete() ||
+		e.size == c.seen.size && e.modified != c.modified {
+		return errReplaced // possibly by a file with the same inode
 	}
-	for len(s.records) < s.BatchSize {
-		used += c.encoding.Padding(text[used:])
-		line, size := c.encoding.Next(text[used:], s.MaxLineBytes, final)
-		if size == 0 {
-			break
-		}
-		position := c.position + int64(used)
-		s.locations = append(s.locations, location{c.path, c.line, position})
-		record := template
-		record.Value = data.Value{Schema: stringSchema, Data: line.Text}
-		if line.Continued {
-			record.Headers = append(slices.Clip(record.Headers), continuedHeader)
-			s.warn(c.path, "splitting a long line into several records; "+
-				"raise max.line.bytes to keep such lines whole", "position", position)
-		} else if c.line != unknownLine {
-			c.line++
-		}
-		if !utf8.ValidString(line.Text) {
-			s.warn(c.path, "line is not valid UTF-8; set file.encoding to convert it",
-				"position", position)
-		}
-		s.records = append(s.records, record)
-		used += size
+	lacking := c.end.Position - max(end.Position, c.sent.Position)
+	if lacking > 0 && c.archiveSize > 0 {
+		p.task.ReportLoss(partOf(c.origin), fmt.Errorf("%d bytes were written after %s had been "+
+			"compressed; delay the compression", lacking, c.path))
 	}
-	return used
+	c.end, c.verified, c.incomplete = end, true, c.reader.Incomplete()
+	if end.Position < c.sent.Position {
+		c.sent = end
+	}
+	c.advance(c.progress)
+	return nil
+}
+
+// isFinal reports whether the end of c's file also ends its last line.
+func (p *pass) isFinal(c *cursor, superseded bool) bool {
+	if c.reader.Compressed() {
+		return !c.incomplete
+	}
+	return p.PartialTimeout > 0 && p.hasElapsed(c.changed, p.PartialTimeout) ||
+		superseded && p.hasElapsed(c.changed, settleTime) ||
+		!c.isLive() && p.hasElapsed(c.changed, rotatedTimeout) && p.hasElapsed(c.left, rotatedTimeout)
+}
+
+func (p *pass) readChunk(c *cursor, length int, final bool) error {
+	overlap := int(min(p.at.sent.Position, content.MarkBytes))
+	start := p.at.sent.Position - int64(overlap)
+	length = int(min(int64(overlap+length), c.end.Position-start))
+	p.buffer = slices.Grow(p.buffer[:0], length)[:length]
+	text, err := c.reader.Read(p.ctx, p.buffer, start)
+	// The marks on both sides reveal a truncation since the scan.
+	intact := len(text) == length && content.MarkAfter(start, text[:overlap]) == p.at.sent
+	if intact && !c.reader.Compressed() {
+		intact, err = c.reader.Has(p.ctx, c.end)
+	}
+	if err == nil && !intact {
+		err = errReplaced
+	}
+	if err == nil {
+		p.split(c, start, text, final && start+int64(length) == c.end.Position)
+		err = p.ctx.Err()
+	}
+	return err
 }

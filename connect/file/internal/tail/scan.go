@@ -1,223 +1,222 @@
 package tail
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
-	"io/fs"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
-)
 
-const (
-	// missingTimeout is how long the offset of a deleted file is kept. A scan can miss a file that
-	// is being renamed, and a writer can still append to a deleted one.
-	missingTimeout = time.Minute
-	// copyCheckBytes is how much of a new file is compared with the file it may be a copy of.
-	copyCheckBytes = 64 << 10
+	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/rotation"
 )
 
 // scan holds the state of one pass that matches cursors to files.
 type scan struct {
 	*Source
-	ctx context.Context
+	ctx       context.Context
+	start     time.Time
+	baseInode uint64 // 0 if the base directory is absent
+	full      bool   // every log gets a plan
+	exhausted bool   // the process is out of file descriptors
 
-	files     map[string]entry
-	byInode   map[uint64][]entry
-	rotations map[string][]entry // keyed by each path that originals returns
-	listed    map[string]bool    // the directories already listed
-	wanted    map[string]string  // the paths to read, each with its origin
-	owners    map[string]*cursor
-	occupied  map[string]bool // paths whose cursor was lost in this scan
-	taken     map[fileID]bool // files with a cursor; a file with several names gets only one
+	matched map[string]bool    // the paths that match the pattern
+	unowned map[string]entry   // those of them that had no cursor
+	byInode map[uint64][]entry // the same, and the files of the searched directories
+
+	listed, searched map[string]bool // directories
+
+	owners  map[fileID]string // the path of each file that has a cursor, or gets one in a plan
+	claimed map[*cursor]bool  // the cursors that have a file in a plan
+	held    map[string]bool   // paths that must not become new logs in this scan
+	strays  *strays
 }
 
 func (s *Source) scan(ctx context.Context) error {
-	paths, err := s.glob(ctx)
-	if err != nil {
-		return err
-	}
 	sc := &scan{
-		Source: s, ctx: ctx, files: map[string]entry{}, byInode: map[uint64][]entry{},
-		rotations: map[string][]entry{}, listed: map[string]bool{}, wanted: map[string]string{},
-		owners: map[string]*cursor{}, occupied: map[string]bool{}, taken: map[fileID]bool{},
+		Source: s, ctx: ctx, start: s.now(), matched: map[string]bool{}, unowned: map[string]entry{},
+		byInode: map[uint64][]entry{}, listed: map[string]bool{}, searched: map[string]bool{},
+		owners: map[fileID]string{}, claimed: map[*cursor]bool{}, held: map[string]bool{},
 	}
-	s.scanned, s.stale = true, false
-	var lost []*cursor
-	for _, c := range s.cursors {
-		if c.missing != 0 || !sc.keep(c) {
-			lost = append(lost, c)
-		}
-	}
-	for _, path := range paths {
-		sc.wanted[path] = path
-		s.warnUnreadable(path, sc.add(path))
-	}
-	sc.relocate(lost)
-	sc.adoptNewFiles()
-	if len(s.cursors) == 0 {
-		s.warn(s.Pattern, "no readable file matches; waiting for one")
-	}
-	// Oldest first, so that the rest of a rotated file precedes its replacement.
-	slices.SortStableFunc(s.cursors, func(a, b *cursor) int {
-		return cmp.Or(cmp.Compare(a.modified, b.modified), cmp.Compare(b.missing, a.missing),
-			cmp.Compare(len(b.path), len(a.path)))
-	})
-	return ctx.Err()
-}
-
-// add records the file at path as a candidate for a cursor, unless it already has one.
-func (s *scan) add(path string) error {
-	if _, known := s.files[path]; known || s.owners[path] != nil {
-		return nil
-	}
-	e, err := s.stat(path)
-	if err != nil {
+	s.scanned, s.unreadable = true, map[string]error{}
+	s.collectFailures() // those of reads, which this scan may retry
+	if err := sc.findMatches(); err != nil {
 		return err
 	}
-	s.files[path] = e
-	s.byInode[e.id.inode] = append(s.byInode[e.id.inode], e)
-	for _, original := range originals(path) {
-		s.rotations[original] = append(s.rotations[original], e)
+	if !sc.start.Before(s.nextFullScan) {
+		s.nextFullScan = sc.start.Add(maxScanInterval + time.Duration(len(s.logs))*fullScanDelay)
+		sc.full, s.directories = true, map[string]*directory{}
 	}
+	sc.updateLogs()
+	sc.addLogs()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	sc.reviewMissing()
+	sc.manageDescriptors()
+	s.reportFailures()
+	s.logs = slices.DeleteFunc(s.logs, func(l *log) bool {
+		return len(l.cursors) == 0 && l.postponed.IsZero()
+	})
+	slices.SortStableFunc(s.logs, compareAge)
 	return nil
 }
 
-// addDirectory adds the files of dir, because a rotated file need not match the pattern.
-func (s *scan) addDirectory(dir string) {
-	if s.listed[dir] {
-		return
+// compareAge orders logs oldest first, for writers that start a new name each day.
+func compareAge(a, b *log) int {
+	if len(a.cursors) == 0 || len(b.cursors) == 0 {
+		return len(a.cursors) - len(b.cursors)
 	}
-	s.listed[dir] = true
-	children, err := fs.ReadDir(tree{s.ctx, s.Source, dir}, ".")
-	s.warnUnreadable(dir, err)
-	for _, child := range children {
-		_ = s.add(filepath.Join(dir, child.Name())) // ignore errors: most files are unrelated
-	}
+	x, y := a.cursors[len(a.cursors)-1], b.cursors[len(b.cursors)-1]
+	return cmp.Or(cmp.Compare(x.modified, y.modified), shorterFirst(a.origin, b.origin))
 }
 
-func (s *scan) isFree(e entry) bool { return !s.taken[e.id] && s.owners[e.path] == nil }
+// shorterFirst puts the path of a log before those of its generations.
+func shorterFirst(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) }
 
-func (s *scan) assign(c *cursor, e entry) {
-	if c.content != nil && (c.seen.id != e.id || c.content.compressed() && c.seen != e) {
-		s.release(c)
+func (s *scan) findMatches() error {
+	if info, err := s.task.Access.Stat(s.baseDirectory()); err == nil {
+		s.baseInode = newEntry("", info).id.inode
 	}
-	c.key = key{path: e.path}
-	c.observe(e, s.now())
-	s.owners[e.path], s.taken[e.id] = c, true
-}
-
-// keep leaves c at its path, and returns true, if the file there still has c's content or if an
-// error prevents the check.
-func (s *scan) keep(c *cursor) bool {
-	e, err := s.stat(c.path)
-	same := err == nil && e == c.seen
-	switch {
-	case isAbsent(err):
-		return false
-	case err != nil || same:
-	case c.unverified:
-		same, err = s.inspect(e, func(f *content) (bool, error) {
-			return true, c.seek(s.ctx, f, c.position)
-		})
-	case c.position > 0 && e.id.inode == c.inode:
-		same, err = s.holds(e, c)
+	paths, err := s.glob("", s.Pattern)
+	owned, known := map[key]bool{}, map[fileID]entry{}
+	for c := range s.cursors {
+		if c.missing == 0 {
+			owned[c.key], known[c.seen.id] = true, c.seen
+		}
 	}
-	if err != nil && !errors.Is(err, errReplaced) {
-		s.warnUnreadable(c.path, err)
-		s.owners[c.path], s.taken[e.id] = c, true
-		return true
-	}
-	if same = same && s.isFree(e); same {
-		s.assign(c, e)
-	}
-	return same
-}
-
-// inspect applies a test to the content of e. A file in an unsupported format fails every test.
-func (s *scan) inspect(e entry, test func(*content) (bool, error)) (bool, error) {
-	file, err := s.open(e)
-	if errors.Is(err, errArchive) {
-		return false, nil
-	} else if err != nil {
-		return false, err
-	}
-	defer file.close()
-	passed, err := test(file)
-	return passed && err == nil, err
-}
-
-func (s *scan) holds(e entry, c *cursor) (bool, error) {
-	return s.inspect(e, func(f *content) (bool, error) { return c.matches(s.ctx, f, e) })
-}
-
-// adoptNewFiles creates cursors for the wanted files that have none.
-func (s *scan) adoptNewFiles() {
-	// An original has a shorter name than its copies, and must be adopted before them.
-	for _, path := range slices.SortedFunc(maps.Keys(s.files), func(a, b string) int {
-		return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
-	}) {
-		e, origin := s.files[path], s.wanted[path]
-		if origin == "" || !s.isFree(e) {
+	for _, path := range paths {
+		if s.matched[path] = true; owned[key{path: path}] {
 			continue
 		}
-		copied := false
-		for _, original := range originals(path) {
-			if owner := s.owners[original]; owner != nil {
-				copied = copied || s.mayBeCopy(e, owner)
-				if filepath.Ext(original) != filepath.Ext(path) { // app-2.log may be a live file
-					origin = owner.origin
-				}
+		e, err := s.stat(path)
+		if s.noteFailure(path, err); err == nil {
+			s.unowned[path], s.byInode[e.id.inode] = e, append(s.byInode[e.id.inode], e)
+			if owner := known[e.id]; owner.size != e.size || owner.modified != e.modified {
+				s.full = true // only a plan shows which log a new file belongs to
 			}
 		}
-		if !copied {
-			s.adopt(e, origin)
-		} else if s.now().Sub(time.Unix(0, e.modified)) > missingTimeout {
-			s.warn(path, "not reading a rotated file while it is a copy of the current one")
-		}
+	}
+	return err
+}
+
+func (s *scan) noteFailure(path string, err error) {
+	if err != nil && !isAbsent(err) {
+		s.unreadable[path], s.exhausted = err, s.exhausted || isExhausted(err)
 	}
 }
 
-// adopt creates a cursor at the start of e. It records the first line, so that the first read can
-// detect a truncation since this scan.
-func (s *scan) adopt(e entry, origin string) {
-	c := &cursor{state: state{origin: origin}}
-	s.cursors = append(s.cursors, c)
-	s.assign(c, e)
-	_, err := s.inspect(e, func(f *content) (bool, error) {
-		head, err := f.read(s.ctx, make([]byte, checksumBytes), 0)
-		c.setHead(head)
-		return true, err
-	})
-	s.warnUnreadable(e.path, err)
+// updateLogs makes and applies a plan for each known log that has changed.
+func (s *scan) updateLogs() {
+	var changed []*log
+	for _, l := range s.logs {
+		for _, c := range l.cursors {
+			l.stale = s.hasChanged(l, c) || l.stale
+		}
+		if _, vacant := s.unowned[l.origin]; s.full || l.stale || vacant {
+			changed = append(changed, l)
+			continue
+		}
+		l.checked = s.start
+		for _, c := range l.cursors {
+			if c.missing == 0 {
+				s.owners[c.seen.id] = c.path
+			}
+		}
+	}
+	slices.SortFunc(changed, func(a, b *log) int { return shorterFirst(a.origin, b.origin) })
+	var plans []*plan
+	for _, l := range changed {
+		plans = append(plans, s.newPlan(l))
+	}
+	s.strays = &strays{plans: plans}
+	decide(plans...)
+	s.commit(plans)
 }
 
-// mayBeCopy reports whether e may be a copy of c's file, made by a rotation that is about to
-// truncate or delete the original. The cursor will then move to the copy, so reading the copy now
-// would duplicate lines.
-func (s *scan) mayBeCopy(e entry, c *cursor) bool {
-	if e.size == 0 {
-		return false // it is checked again when it grows
+// addLogs creates logs for the matching files that belong to no known log.
+func (s *scan) addLogs() {
+	s.strays = &strays{}
+	for _, l := range s.logs {
+		s.held[l.origin] = true
 	}
-	var start []byte
-	readable, err := s.inspect(e, func(f *content) (_ bool, err error) {
-		start, err = f.read(s.ctx, make([]byte, copyCheckBytes), 0)
-		return true, err
-	})
-	if !readable {
-		s.warnUnreadable(e.path, err)
-		return err != nil
-	}
-	copied, err := s.inspect(c.seen, func(f *content) (bool, error) {
-		original, err := f.read(s.ctx, make([]byte, len(start)), 0)
-		if err != nil || bytes.Equal(original, start) {
-			return true, err
+	var plans []*plan
+	for _, path := range slices.SortedFunc(maps.Keys(s.unowned), shorterFirst) {
+		id := s.unowned[path].id
+		if s.held[path] || s.owners[id] != "" || s.exhausted {
+			continue
 		}
-		intact, err := c.matches(s.ctx, f, c.seen) // false if truncated during this scan
-		return !intact, err
-	})
-	return copied || err != nil
+		p := s.newPlan(&log{origin: path})
+		if p.live == nil || p.live.id != id {
+			p.abort(errReplaced)
+		}
+		decide(p)
+		plans, s.logs = append(plans, p), append(s.logs, p.log)
+	}
+	s.commit(plans)
+}
+
+// hasChanged reports whether the file at c's path differs from the last scan.
+func (s *scan) hasChanged(l *log, c *cursor) bool {
+	var e entry
+	if c.missing == 0 {
+		e, _ = s.stat(c.path) // the plan handles an error
+	}
+	if c.reader != nil && (c.unlinked || e.id != c.seen.id) {
+		s.followDescriptor(l, c)
+	}
+	if c.missing == 0 && e == c.seen && c.padded && c.failure == nil {
+		// A write through a memory mapping need not change the modification time.
+		if filled, _ := s.inspect(e, func(r *content.Reader) (bool, error) {
+			return r.HasDataAt(s.ctx, c.end.Position)
+		}); filled {
+			c.seen.modified = 0
+		}
+	}
+	return c.missing == 0 && e != c.seen
+}
+
+// followDescriptor finds new data in an open file that has left its path.
+func (s *scan) followDescriptor(l *log, c *cursor) {
+	if c.reader.Compressed() {
+		return
+	}
+	info, err := c.reader.File.Stat()
+	if err != nil || info.Size() == c.end.Position || !s.isOpenAndIntact(c) {
+		return
+	}
+	f := &file{entry: newEntry(c.path, info), Name: rotation.Parse(c.origin)}
+	if c.isBlank() && !c.isLive() || s.measure(f, c.reader) != nil {
+		return // an empty generation may have become a copy
+	}
+	c.learn(f.sample, f.end, s.start)
+	c.encoding, l.due = f.encoding, time.Time{}
+}
+
+// isOpenAndIntact reports whether c can read on without a path.
+func (s *scan) isOpenAndIntact(c *cursor) bool {
+	if c.reader == nil || c.reader.Compressed() {
+		return c.reader != nil
+	}
+	intact, _ := c.reader.Has(s.ctx, c.head, c.sent, c.end) // false after an error
+	return intact
+}
+
+// manageDescriptors keeps files open while they may have lines to lose.
+func (s *scan) manageDescriptors() {
+	if s.exhausted && s.openFiles > 1 {
+		s.openLimit = s.openFiles / 2
+	}
+	for c := range s.cursors {
+		recent := s.start.Sub(c.changed) < lingerTime || s.start.Sub(c.left) < lingerTime
+		needed := c.hasUnread() || c.unlinked && recent || !c.compressed && (c.isLive() || recent)
+		switch {
+		case !needed || s.openFiles > s.openLimit && !c.unlinked && !c.verified:
+			s.release(c)
+		case c.missing == 0 && c.failure == nil && c.seen.path != "" && s.openFiles < s.openLimit:
+			if !c.isBlank() || c.isLive() {
+				_ = s.acquire(c) // a read would report the error
+			}
+		}
+	}
 }

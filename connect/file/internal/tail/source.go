@@ -5,13 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"path/filepath"
+	"syscall"
 	"time"
 
-	"github.com/bmatcuk/doublestar/v4"
-
 	"odradek/connect"
+	"odradek/connect/file/internal/content"
 	"odradek/connect/file/internal/lines"
 	"odradek/internal/base/wait"
 )
@@ -21,77 +20,83 @@ const (
 	minScanInterval = 100 * time.Millisecond
 	maxScanInterval = 5 * time.Second
 	scanCostFactor  = 20
+	// Logs that seem unchanged get a plan every maxScanInterval, plus this much for each log.
+	fullScanDelay = 4 * time.Millisecond
 
-	maxWarnings = 4 * maxFiles
+	// maxOpenFiles bounds the files that stay open so that they can be read after deletion.
+	maxOpenFiles = 512
+	maxWarnings  = 4 * maxFiles
 )
 
 // Options are the settings of a Source.
 type Options struct {
 	Pattern, Topic        string
+	RotatedPaths          []string // patterns of further directories and files with generations
 	BatchSize             int
 	MaxLineBytes          int
 	Encoding              lines.Encoding
 	PartialTimeout        time.Duration // 0 waits indefinitely
+	Grouping              lines.Grouping
+	GroupTimeout          time.Duration
 	PathKey, PathInHeader bool
 }
 
 // Source implements connect.Source. It produces a record for each line of the matching files.
 type Source struct {
 	Options
-	access connect.Access
-	logger *slog.Logger
-	now    func() time.Time
+	task *connect.Task
+	now  func() time.Time
 
-	cursors     []*cursor
+	logs        []*log
+	foreign     map[*cursor]bool // offsets outside the pattern, kept in case their files moved into it
 	stored      map[key]state
 	lastMissing int64
-	openFiles   int
-	scanned     bool // a scan has run since the last batch
-	stale       bool // a file was replaced since the last scan
-	nextScan    time.Time
-	warned      map[[2]string]bool
+	since       int64 // a new log's generations are read if they were modified after this time
 
-	buffer    []byte
-	records   []connect.Record
-	locations []location
-}
+	scanned                bool // a scan has run since the last batch
+	nextScan, nextFullScan time.Time
+	directories            map[string]*directory
+	archiveEnds            map[entry]content.Mark
+	openFiles, openLimit   int
 
-// location is where a record starts.
-type location struct {
-	path           string
-	line, position int64
+	warned     map[[2]string]bool
+	unreadable map[string]error  // paths without a cursor at which the last scan failed
+	failed     map[string]string // the cause that the worker knows for each path
+
+	buffer      []byte
+	records     []connect.Record
+	locations   []location
+	recordBytes int
 }
 
 // Open returns a source that continues from the task's offsets. The files need not exist yet.
 func Open(task *connect.Task, options Options) (*Source, error) {
-	options.Pattern = filepath.Clean(options.Pattern)
-	s := &Source{
-		Options: options, access: task.Access, logger: task.Logger, now: time.Now,
-		stored: map[key]state{}, warned: map[[2]string]bool{},
-	}
-	if err := s.checkPattern(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return s, s.restore(task.Offsets)
+	return open(task, options, time.Now)
 }
 
-func (s *Source) checkPattern() error {
-	if s.isGlob() {
-		base, _ := doublestar.SplitPattern(s.Pattern)
-		_, err := s.access.Stat(base)
-		return err
+func open(task *connect.Task, options Options, now func() time.Time) (*Source, error) {
+	options.Pattern = filepath.Clean(options.Pattern)
+	s := &Source{
+		Options: options, task: task, now: now, foreign: map[*cursor]bool{}, stored: map[key]state{},
+		archiveEnds: map[entry]content.Mark{}, warned: map[[2]string]bool{}, failed: map[string]string{},
 	}
-	e, err := s.stat(s.Pattern)
-	if err != nil {
-		return err
+	_, err := task.Access.Stat(s.baseDirectory())
+	if !IsGlob(s.Pattern) {
+		_, err = s.stat(s.Pattern)
 	}
-	file, err := s.open(e)
-	if err == nil {
-		file.close()
-	} else if !errors.Is(err, errReplaced) {
-		return fmt.Errorf("cannot read %s: %w", s.Pattern, err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	return nil
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return nil, err
+	}
+	s.openLimit = int(min(limit.Cur/4, maxOpenFiles))
+	err = s.restore(task.Offsets)
+	if s.since == 0 || s.since > now().UnixNano() {
+		s.since = now().UnixNano()
+	}
+	return s, err
 }
 
 // Poll implements connect.Source.
@@ -113,20 +118,40 @@ func (s *Source) Poll(ctx context.Context) (connect.Batch, error) {
 	}
 }
 
-func (s *Source) describe(i int) string {
-	l := s.locations[i]
-	if l.line == unknownLine {
-		return fmt.Sprintf("%s byte %d", l.path, l.position)
-	}
-	return fmt.Sprintf("%s line %d", l.path, l.line+1)
-}
-
 // Close implements connect.Source.
 func (s *Source) Close() error {
-	for _, c := range s.cursors {
+	for c := range s.cursors {
 		s.release(c)
 	}
 	return nil
+}
+
+// cursors iterates over the cursors of all logs.
+func (s *Source) cursors(yield func(*cursor) bool) {
+	for _, l := range s.logs {
+		for _, c := range l.cursors {
+			if !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+func (s *Source) acquire(c *cursor) (err error) {
+	if c.reader == nil {
+		if c.reader, err = s.open(c.seen); err == nil {
+			s.openFiles++
+		}
+	}
+	return err
+}
+
+func (s *Source) release(c *cursor) {
+	if c.reader != nil {
+		c.reader.Close()
+		c.reader, c.unlinked = nil, false
+		s.openFiles--
+	}
 }
 
 // warn logs a message once for each path.
@@ -136,16 +161,46 @@ func (s *Source) warn(path, message string, attributes ...any) {
 	}
 	if id := [2]string{path, message}; !s.warned[id] {
 		s.warned[id] = true
-		s.logger.Warn(message, append([]any{"file", path}, attributes...)...)
+		s.task.Logger.Warn(message, append([]any{"file", path}, attributes...)...)
 	}
 }
 
-// warnUnreadable logs err unless it is nil or routine. One bad file does not stop the others.
-func (s *Source) warnUnreadable(path string, err error) {
-	for _, routine := range []error{nil, fs.ErrNotExist, errDirectory, errReplaced, context.Canceled} {
-		if errors.Is(err, routine) {
-			return
+func partOf(path string) string { return "file " + path }
+
+func (s *Source) collectFailures() {
+	for _, l := range s.logs {
+		if l.failure != nil {
+			s.unreadable[l.origin] = l.failure
 		}
 	}
-	s.warn(path, "skipping a file until it is readable", "error", err)
+	for c := range s.cursors {
+		if c.failure != nil {
+			s.unreadable[c.path] = c.failure
+		}
+	}
+}
+
+// reportFailures reports the files that have failed or recovered since the last call.
+func (s *Source) reportFailures() {
+	s.collectFailures()
+	for path, err := range s.unreadable {
+		if s.failed[path] == err.Error() {
+			continue
+		}
+		s.failed[path] = err.Error()
+		if inner, ok := errors.AsType[*fs.PathError](err); ok && inner.Path == path {
+			err = inner.Err
+		}
+		remedy := "repair it or move it away"
+		if isExhausted(err) {
+			remedy = "raise the process's limit (ulimit -n)"
+		}
+		s.task.FailPart(partOf(path), fmt.Errorf("cannot read %s: %w; %s", path, err, remedy))
+	}
+	for path := range s.failed {
+		if s.unreadable[path] == nil {
+			delete(s.failed, path)
+			s.task.RecoverPart(partOf(path))
+		}
+	}
 }

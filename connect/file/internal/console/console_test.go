@@ -1,0 +1,40 @@
+package console
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"odradek/connect"
+)
+
+func TestUncommittedInputIsReadAgain(t *testing.T) {
+	input := NewInput(iotest.HalfReader(strings.NewReader("1\n2\r\n3")))
+	task := &connect.Task{Connector: "a", Logger: slog.New(slog.DiscardHandler),
+		Offsets: []connect.SourceOffset{
+			{Partition: partition, Offset: map[string]any{"position": int64(2), "stream": "earlier"}}}}
+	var output strings.Builder
+	for _, commits := range []bool{false, true, false, true, true} {
+		source, err := input.Open(task, Options{BatchSize: 1, MaxLineBytes: 16})
+		if err != nil {
+			t.Fatal(err)
+		}
+		batch, err := source.Poll(t.Context())
+		if err == nil {
+			err = NewSink(task, &output).Write(t.Context(), []connect.SinkRecord{{Record: batch.Records[0]}})
+		}
+		if err != nil || source.Close() != nil {
+			t.Fatal(err)
+		}
+		if commits {
+			task.Offsets = batch.Offsets
+		}
+	}
+	if got := output.String(); got != "1\n1\n2\n2\n3\n" {
+		t.Errorf("got %q", got)
+	}
+	if _, err := input.Open(&connect.Task{Connector: "b"}, Options{}); err == nil {
+		t.Error("a second connector shares the input")
+	}
+}

@@ -1,0 +1,63 @@
+package tail
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"odradek/internal/base/suite"
+)
+
+// TestLogrotate scans continuously while the real program rotates, so that its steps also fall
+// within scans.
+func TestLogrotate(t *testing.T) {
+	suite.LongOnly(t)
+	if _, err := exec.LookPath("logrotate"); err != nil {
+		t.Skip(err)
+	}
+	for _, directives := range []string{
+		"create", "nocreate\ncompress", "create\ncompress\ndelaycompress", "copytruncate",
+		"copytruncate\ncompress", "create\nextension .log\ncompress", "renamecopy",
+		"create\ncompress\nolddir old\ncreateolddir",
+	} {
+		for _, pattern := range []string{"d/a.log", "d/*"} {
+			t.Run(directives+","+pattern, func(t *testing.T) { checkLogrotate(t, directives, pattern) })
+		}
+	}
+}
+
+func checkLogrotate(t *testing.T, directives, pattern string) {
+	const rotations, linesEach = 15, 50
+	dir := t.TempDir()
+	t.Chdir(dir)
+	f := newFixture(t, pattern)
+	defer f.stop()
+	f.options.BatchSize, f.options.RotatedPaths = 20, []string{"old"}
+	f.write("config", fmt.Sprintf("%q {\nrotate 20\n%s\n}\n", dir+"/d/a.log", directives), 0)
+	f.run("sh mkdir -m 700 d && touch d/a.log; expect", false)
+	writer := exec.CommandContext(t.Context(), "sh", "-ec", fmt.Sprintf(`for i in $(seq %d); do
+		echo header >>d/a.log; sleep 0.01; seq -f $i.%%g %d >>d/a.log; logrotate -f -s state config
+		done`, rotations, linesEach))
+	writer.Stderr = os.Stderr
+	done := make(chan error, 1)
+	go func() { done <- writer.Run() }()
+	for i := 0; len(done) == 0; i++ {
+		f.clock = time.Now()
+		f.scan()
+		if f.read(); i%7 == 0 {
+			f.stop()
+		}
+	}
+	f.must(<-done)
+	var want []string
+	for i := range rotations {
+		want = append(want, "header")
+		for j := range linesEach {
+			want = append(want, fmt.Sprint(i+1, ".", j+1))
+		}
+	}
+	f.run("wait; lost 0", false)
+	f.expect(want...)
+}
