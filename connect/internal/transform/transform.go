@@ -57,6 +57,7 @@ var Classes = slices.Concat(
 		{debeziumPackage + "UnwrapFromEnvelope", unwrapSettings, newUnwrapFromEnvelope},
 		{debeziumPackage + "ExtractChangedRecordState", changedSettings, newChangedState},
 		{debeziumPackage + "outbox.EventRouter", outboxSettings, newOutbox},
+		{debeziumPackage + "openlineage.OpenLineage", nil, newLineage},
 		logicalRouterClass("ByLogicalTableRouter", "__dbz__physicalTableIdentifier"),
 		logicalRouterClass("ToLogicalTopicRouter", "__dbz__sourceIdentifier"),
 		{confluentPackage + "ExtractTopic$Header", extractTopicSettings, newTopicFromHeader},
@@ -98,6 +99,13 @@ func unlessNull(f func(data.Value) (data.Value, error)) valueFunc {
 		}
 		return f(v)
 	}
+}
+
+// newLineage accepts a transform that only reports to another system, and changes no record.
+func newLineage(connect.Config) (Func, error) {
+	return func(*connect.Record, int64) (bool, error) {
+		return true, Warning("OpenLineage has no effect: the worker does not report lineage")
+	}, nil
 }
 
 func invalid(setting, message string) error {
