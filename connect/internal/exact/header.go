@@ -69,9 +69,12 @@ func (notes Notes) Write(headers []connect.Header) []connect.Header {
 	if headers = slices.DeleteFunc(headers, isHeader); len(notes) == 0 {
 		return headers
 	}
-	text := appendArray(make([]byte, 0, 96*len(notes)), notes, appendNote)
+	text := notes.Append(make([]byte, 0, 96*len(notes)))
 	return append(headers, connect.Header{Key: Header, Value: text})
 }
+
+// Append appends the value of the header.
+func (notes Notes) Append(dst []byte) []byte { return appendArray(dst, notes, appendNote) }
 
 func appendNote(dst []byte, n Note) []byte {
 	dst = appendArray(append(dst, `{"path":`...), n.Path, jsontext.AppendString)

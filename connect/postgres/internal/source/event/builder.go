@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/replication"
 )
@@ -59,6 +60,11 @@ type Builder struct {
 	losses      []loss            // of the current change
 	values      arena[any]
 	structs     arena[data.Struct]
+
+	notes       exact.Notes // scratch space for withNotes
+	paths       arena[string]
+	noteHeaders arena[connect.Header]
+	noteText    []byte
 }
 
 type instant struct{ ms, us, ns any }
@@ -81,6 +87,9 @@ func (b *Builder) Reset() {
 	b.Records, b.lsns = b.Records[:0], b.lsns[:0]
 	b.values.reset()
 	b.structs.reset()
+	b.paths.reset()
+	b.noteHeaders.reset()
+	b.noteText = b.noteText[:0]
 }
 
 // Position describes where Records[i] came from.

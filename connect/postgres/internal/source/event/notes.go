@@ -38,11 +38,12 @@ func (b *Builder) lose(t *Table, l loss) {
 
 // withNotes returns a record's headers with a note for each loss in its key, value and key header.
 func (b *Builder) withNotes(headers []connect.Header, t *Table, has rows) []connect.Header {
-	var notes exact.Notes
+	notes := b.notes[:0]
 	for _, l := range b.losses {
 		c := &t.Columns[l.column]
 		add := func(path ...string) {
-			n := exact.NewNote(path, c.Type, l.text, data.Value{Schema: &c.Schema, Data: l.sent})
+			kept := append(b.paths.take(len(path))[:0], path...)
+			n := exact.NewNote(kept, c.Type, l.text, data.Value{Schema: &c.Schema, Data: l.sent})
 			n.Unchanged = l.unchanged
 			notes = append(notes, n)
 		}
@@ -60,8 +61,11 @@ func (b *Builder) withNotes(headers []connect.Header, t *Table, has rows) []conn
 			add(headers[0].Key, c.field)
 		}
 	}
-	if notes == nil {
+	if b.notes = notes; len(notes) == 0 {
 		return headers
 	}
-	return notes.Write(headers)
+	start := len(b.noteText)
+	b.noteText = notes.Append(b.noteText)
+	return append(append(b.noteHeaders.take(len(headers) + 1)[:0], headers...),
+		connect.Header{Key: exact.Header, Value: slices.Clip(b.noteText[start:])})
 }
