@@ -122,7 +122,7 @@ func (p *parser) converter(setting, stage string) converter {
 		func(c convert.Class) []string { return []string{c.Name} })
 	c := converter{stage: stage, class: class.Name}
 	if err != nil && registryFormat.MatchString(p.common.String(setting)) {
-		err = errors.New("Avro, Protobuf and JSON Schema need a schema registry, which is not " +
+		err = errors.New("schema registry formats (Avro, Protobuf and JSON Schema) are not " +
 			"supported; use JsonConverter if the topic's other clients can use JSON, or " +
 			"ByteArrayConverter to copy records without decoding them")
 	}
