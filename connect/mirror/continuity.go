@@ -15,8 +15,9 @@ import (
 
 // offsetsCommand explains how to run a subcommand of `odradek connect offsets`.
 func offsetsCommand(task *connect.Task, verb, arguments string) string {
-	return fmt.Sprintf("stop the connector and run `odradek connect offsets %s %s%s` (add --run if "+
-		"it uses `connect run`)", verb, task.Connector, arguments)
+	return fmt.Sprintf("stop the connector and run `odradek connect offsets %s %s%s` (for `connect "+
+		"run`, add --run, and pass the connector's file instead of its name, or an mm2.properties "+
+		"file as --worker-config)", verb, task.Connector, arguments)
 }
 
 // divergence means that a log no longer has records that were read from it or written to it. The
@@ -88,8 +89,9 @@ func readError(side string, err error) error {
 // discontinuity returns the error for a partition that needs an operator.
 func (s *source) discontinuity(p *partition, cause, choice string) error {
 	return connect.Halt(fmt.Errorf("cannot continue %s at offset %d: %s; add the topic to "+
-		`topics.exclude, or %s with {"offsets":[{"partition":{"cluster":%q,"topic":%q,"partition":%d},`+
-		`"offset":%s`, p.TopicPartition, p.next, cause, offsetsCommand(s.task, "alter", " FILE"),
+		`topics.exclude, or %s, where FILE has `+
+		`{"offsets":[{"partition":{"cluster":%q,"topic":%q,"partition":%d},"offset":%s`,
+		p.TopicPartition, p.next, cause, offsetsCommand(s.task, "alter", " FILE"),
 		s.names.sourceAlias, p.Topic, p.Partition, choice))
 }
 

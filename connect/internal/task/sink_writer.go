@@ -77,6 +77,9 @@ func (w *writer) decode(p gateway.TopicPartition, in *gateway.Record) {
 	r := &w.records[len(w.records)-1]
 	r.Origin = connect.Origin{TopicPartition: connect.TopicPartition(p), Offset: in.Offset,
 		Key: in.Key, Value: in.Value, Time: time.UnixMilli(in.Timestamp).UTC()}
+	if r.Origin.Time.IsZero() { // the year 1, which transforms would take for no timestamp
+		r.Origin.Time = r.Origin.Time.Add(time.Nanosecond)
+	}
 	if len(in.Headers) > 0 {
 		r.Origin.Headers = make([]connect.Header, len(in.Headers))
 		for i, h := range in.Headers {

@@ -24,6 +24,19 @@ var connectorKey = anyOf(`enabled tasks.max transforms predicates admin.timeout.
 	sync.(topic.configs|topic.acls|group.offsets).(enabled|interval.seconds)
 	preserve.timestamps mirrormaker.(group.id|offsets.topics)`)
 
+// owners lists the settings that only some kinds of connector use. The others do not receive them,
+// because they would report them as having no effect.
+var owners = map[string]*regexp.Regexp{
+	"Source": anyOf(`replication.factor offset-syncs.* offset.lag.max config.propert* refresh.topics.*
+		sync.topic.* use.defaults.from preserve.timestamps mirrormaker.*
+		(source.)?consumer.(isolation.level|auto.offset.reset|fetch.max.bytes)`),
+	"Checkpoint": anyOf(`groups* checkpoints.*
+		(refresh.groups|emit.checkpoints|sync.group.offsets).*`),
+	"Heartbeat": anyOf(`emit.heartbeats.* heartbeats.topic.*`),
+	"Source Checkpoint": anyOf(`topics* replication.policy.* heartbeats.replication.enabled
+		(source.)?consumer.*`),
+}
+
 // producerKey matches the producer properties that a connector can override.
 var producerKey = anyOf(`max.request.size compression.type`)
 

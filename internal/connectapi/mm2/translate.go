@@ -132,6 +132,11 @@ func (f *file) connector(source, target, kind string) map[string]string {
 	}
 	add("", f.under(source+"->"+target+".", anyKey))
 	delete(config, "enabled")
+	for kinds, keys := range owners {
+		if !strings.Contains(kinds, kind) {
+			maps.DeleteFunc(config, func(key, _ string) bool { return keys.MatchString(key) })
+		}
+	}
 	for _, list := range []string{"topics", "groups", "config.properties"} {
 		if _, replaced := config[list+".exclude"]; replaced {
 			delete(config, list+".blacklist")
@@ -169,9 +174,11 @@ func (f *file) get(key string) string {
 	return strings.TrimSpace(f.values[key])
 }
 
+// flag reads a boolean. MirrorMaker takes all but "true" for false, even "true # comment"; that is
+// an error here unless the value starts with "false".
 func (f *file) flag(key string, fallback bool) bool {
 	value := strings.ToLower(f.get(key))
-	if value != "" && value != "true" && value != "false" {
+	if value != "" && value != "true" && !strings.HasPrefix(value, "false") {
 		f.err = cmp.Or(f.err, errors.New(key+" must be true or false, without quotes or a comment"))
 	}
 	return value == "true" || value == "" && fallback

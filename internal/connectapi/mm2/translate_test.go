@@ -31,15 +31,16 @@ func TestRecognize(t *testing.T) {
 func TestFlows(t *testing.T) {
 	const quiet, forward = "emit.heartbeats.enabled=false ", "mm2-A-B-source mm2-A-B-checkpoint "
 	for text, want := range map[string]string{
-		"":                          forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
-		quiet + "enabled=true":      forward + "[]",
-		quiet + "B->A.enabled=TRUE": forward + "mm2-B-A-source mm2-B-A-checkpoint []",
-		quiet + "B.group.id=g":      "g-A-B-source g-A-B-checkpoint []",
-		quiet + "a->B.topics=t x=1": forward + "[a->B.topics x]",
-		"A->B.enabled=false":        "no flow is enabled",
-		"B->A.enabled=yes":          "B->A.enabled must be true or false",
-		"clusters=A,B,C":            "C.bootstrap.servers is required",
-		"clusters=A;B":              "clusters must list",
+		"":                           forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
+		quiet + "enabled=true":       forward + "[]",
+		quiet + "B->A.enabled=TRUE":  forward + "mm2-B-A-source mm2-B-A-checkpoint []",
+		quiet + "B.group.id=g":       "g-A-B-source g-A-B-checkpoint []",
+		quiet + "a->B.topics=t x=1":  forward + "[a->B.topics x]",
+		"A->B.enabled=false":         "no flow is enabled",
+		"B->A.enabled=false#passive": "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
+		"B->A.enabled=yes":           "B->A.enabled must be true or false",
+		"clusters=A,B,C":             "C.bootstrap.servers is required",
+		"clusters=A;B":               "clusters must list",
 	} {
 		plan, err := mm2.Translate(properties(oneWay + text))
 		var got string
@@ -58,6 +59,7 @@ func TestPrecedence(t *testing.T) {
 	for _, c := range [][3]string{
 		{"topics=top A.topics=cluster", "topics", "top"},
 		{"topics=top A->B.topics=flow B->A.topics=back", "topics", "flow"},
+		{"sync.group.offsets.enabled=true", "sync.group.offsets.enabled", ""},
 		{"topics.blacklist=old", "topics.blacklist", "old"},
 		{"A->B.topics.blacklist=old topics.exclude=new", "topics.blacklist", ""},
 		{"source.cluster.alias=", "source.cluster.alias", ""},
