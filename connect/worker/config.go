@@ -18,6 +18,7 @@ import (
 	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
+	"odradek/internal/connectapi"
 )
 
 // Config configures a worker. Plugins and ClientOptions are required.
@@ -159,7 +160,8 @@ func (c *Config) isInternal(topic string) bool {
 		}
 	}
 	has := func(l herder.Layout) bool { return slices.Contains(l.Topics(), topic) }
-	return has(c.layout()) || slices.ContainsFunc(c.peerWorkers, has)
+	return has(c.layout()) || slices.ContainsFunc(c.peerWorkers, has) ||
+		topic == connectapi.SnapshotTopic
 }
 
 func (c *Config) layout() herder.Layout {

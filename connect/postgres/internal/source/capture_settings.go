@@ -93,7 +93,7 @@ var captureSettings = slices.Concat([]connect.Setting{
 		snapshot.scan.all.columns.force incremental.snapshot.allow.schema.changes`),
 	withoutEffect("Only for the custom modes, which are not supported.",
 		`snapshot.custom.class snapshot.mode.custom.name snapshot.query.mode.custom.name`),
-	withoutEffect("Incremental snapshots are always available, and write nothing to the database.",
+	withoutEffect("Incremental snapshots are always available, and write to no table.",
 		`read.only incremental.snapshot.watermarking.strategy incremental.snapshot.enabled`),
 	withoutEffect("Signals are read continuously, from the database and the worker's cluster.",
 		`signal.kafka. signal.consumer. signal.poll.interval.ms signal.file`),

@@ -93,7 +93,7 @@ func (s *source) chunk() *incremental.Chunk {
 }
 
 // runJobs reads a chunk, sends one that is due, or begins a blocking snapshot.
-func (s *source) runJobs(ctx context.Context) error {
+func (s *source) runJobs(ctx context.Context) (sent bool, _ error) {
 	s.queue = slices.DeleteFunc(s.queue, func(t *table) bool { return len(t.Jobs) == 0 })
 	for i := 0; i < len(s.queue) && s.chunk() == nil && s.snapshot == nil; i++ {
 		var err error
@@ -103,17 +103,17 @@ func (s *source) runJobs(ctx context.Context) error {
 			err = s.readChunk(ctx, t)
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
 	}
 	if s.chunk() == nil || s.transaction.commit != 0 {
-		return nil
+		return false, nil
 	}
-	due, err := s.chunk().Due(ctx, s.conn, s.position.lsn)
+	due, err := s.watermark.Reached(ctx, s.conn, s.position.lsn)
 	if !due {
-		return err
+		return false, err
 	}
-	return s.sendChunk(s.reading)
+	return true, s.sendChunk(s.reading)
 }
 
 func (t *table) awaitsBlocking() bool {
@@ -148,7 +148,8 @@ func (s *source) beginLateSnapshot(ctx context.Context) error {
 func (s *source) readChunk(ctx context.Context, t *table) error {
 	job := t.Jobs[0]
 	if t.run == nil || t.run.Job != job {
-		t.run, t.loggedAt = &incremental.Run{Job: job, ChunkRows: s.chunkRows}, time.Now()
+		t.run = &incremental.Run{Job: job, ChunkRows: s.chunkRows, Watermark: &s.watermark}
+		t.loggedAt = time.Now()
 		s.logger.Info("incremental snapshot running",
 			"table", t.Name.String(), "reason", job.Reason, "rows", job.Rows)
 	}

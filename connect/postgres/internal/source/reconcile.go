@@ -101,7 +101,7 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 		job.Truncate = f.Kind == tracking.Replaced && wanted && !s.events.Skipped.Truncate
 		if f.Kind == tracking.Replaced && !job.Truncate {
 			s.logger.Warn("a table was replaced, and rows that only the old one had get no delete event; "+
-				"skipped.operations=none sends a truncate event in such a case", "table", t.Name.String())
+				"to remove them from a copy, empty it and run "+s.snapshotCommand(t), "table", t.Name.String())
 		}
 		if t.Unsent = false; streamed && !job.Truncate {
 			return

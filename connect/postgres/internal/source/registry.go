@@ -14,12 +14,13 @@ import (
 
 // registry holds the captured tables.
 type registry struct {
-	tracked map[catalog.Name]*table
-	touched map[catalog.Name]bool   // their state may differ from the stored one
-	stored  map[catalog.Name]string // the last state that Poll returned
-	held    []*table                // those with Held set
-	queue   []*table                // those that may have jobs
-	reading *table                  // the one whose run may have a chunk
+	tracked   map[catalog.Name]*table
+	touched   map[catalog.Name]bool   // their state may differ from the stored one
+	stored    map[catalog.Name]string // the last state that Poll returned
+	held      []*table                // those with Held set
+	queue     []*table                // those that may have jobs
+	reading   *table                  // the one whose run may have a chunk
+	watermark incremental.Watermark
 
 	latest     catalog.Survey
 	nextSurvey time.Time

@@ -107,7 +107,7 @@ func (s *source) fill(ctx context.Context) error {
 	if s.snapshotIsNext() {
 		return s.readSnapshot(ctx)
 	}
-	if err := s.runJobs(ctx); err != nil || len(s.batch.Records) > 0 {
+	if sent, err := s.runJobs(ctx); sent || err != nil {
 		return err
 	}
 	return s.readStream(ctx)

@@ -76,7 +76,7 @@ func (s *source) readStream(ctx context.Context) error {
 	chunk := s.chunk()
 	s.stream.SetDeadline(time.Now().Add(idleTimeout))
 	for lingering := false; !s.batchIsFull() && !s.snapshotIsNext(); {
-		if chunk != nil && s.transaction.commit == 0 && s.position.lsn >= chunk.End {
+		if chunk != nil && s.transaction.commit == 0 && s.position.lsn >= s.watermark.LSN {
 			break
 		}
 		m, err := s.stream.Receive()

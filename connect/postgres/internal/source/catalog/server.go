@@ -72,19 +72,10 @@ func ReadPublication(ctx context.Context, conn *pgconn.PgConn, name string) (Pub
 		FROM (SELECT) one LEFT JOIN pg_publication p ON pubname = $1`, name))
 }
 
-// WAL describes the end of the write-ahead log.
-type WAL struct {
-	// Inserted is after every visible transaction. A stream receives nothing after Flushed.
-	Inserted, Flushed uint64
-	WriterDelayMS     int64
-}
-
-// ReadWAL returns the end of the WAL, or on a standby, of the part that has been replayed.
-func ReadWAL(ctx context.Context, conn *pgconn.PgConn) (WAL, error) {
-	return first(Query[WAL](ctx, conn, `
-		SELECT CASE WHEN standby THEN replayed ELSE pg_current_wal_insert_lsn() END - '0/0' AS inserted,
-			CASE WHEN standby THEN replayed ELSE pg_current_wal_flush_lsn() END - '0/0' AS flushed,
-			(extract(epoch FROM current_setting('wal_writer_delay')::interval) * 1000)::int
-				AS writerDelayMS
-		FROM pg_is_in_recovery() standby, pg_last_wal_replay_lsn() replayed`))
+// ReadWALEnd returns an LSN after every visible transaction. The WAL may not be flushed that far.
+func ReadWALEnd(ctx context.Context, conn *pgconn.PgConn) (uint64, error) {
+	row, err := first(Query[struct{ LSN uint64 }](ctx, conn, `
+		SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()
+			ELSE pg_current_wal_insert_lsn() END - '0/0' AS lsn`))
+	return row.LSN, err
 }

@@ -72,8 +72,8 @@ func ReadSurvey(ctx context.Context, conn *pgconn.PgConn, publication string) (S
 			return Survey{}, err
 		}
 		if after.XID == before.XID {
-			wal, err := ReadWAL(ctx, conn)
-			return Survey{after, link(rows), wal.Inserted}, err
+			lsn, err := ReadWALEnd(ctx, conn)
+			return Survey{after, link(rows), lsn}, err
 		}
 	}
 }

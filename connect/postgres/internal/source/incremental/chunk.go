@@ -1,10 +1,8 @@
 package incremental
 
 import (
-	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -19,16 +17,12 @@ const ambiguous = -1
 type Chunk struct {
 	// Rows has nil in place of each row that a change has superseded.
 	Rows [][]replication.Cell
-	// End is the position that the stream must reach.
-	End replication.LSN
 
-	plan      Plan
-	index     map[string]int
-	last      []string // the order columns of the last row
-	final     bool
-	rereads   int // how many keys of Job.Reread it covers
-	snapshot  string
-	flushedAt time.Time // when every commit before End has been flushed
+	plan    Plan
+	index   map[string]int
+	last    []string // the order columns of the last row
+	final   bool
+	rereads int // how many keys of Job.Reread it covers
 }
 
 // Change is a change of the table. Where its old row has a value, its new row must have one too.
@@ -65,21 +59,6 @@ func (c *Chunk) fill(result *pgconn.ResultReader) (size int, complete bool, err 
 	}
 	_, err = result.Close()
 	return size, complete, err
-}
-
-// Due reports whether the chunk can be sent at a position of the stream.
-//
-// An idle server need not flush its last WAL records, so the stream may never reach End. It flushes
-// every commit within three times wal_writer_delay, however, and then the flushed part suffices.
-func (c *Chunk) Due(ctx context.Context, conn *pgconn.PgConn, at replication.LSN) (bool, error) {
-	if at < c.End && !c.flushedAt.IsZero() && time.Now().After(c.flushedAt) {
-		wal, err := catalog.ReadWAL(ctx, conn)
-		if err != nil {
-			return false, err
-		}
-		c.End, c.flushedAt = min(c.End, replication.LSN(wal.Flushed)), time.Time{}
-	}
-	return at >= c.End, nil
 }
 
 // apply returns false if the chunk must be read again. The result is right whether or not the query

@@ -1,5 +1,5 @@
 // Package incremental reads a table in chunks while its changes are being streamed. It writes
-// nothing to the database.
+// to no table.
 //
 // A row of a chunk must never overwrite a newer change. Three rules ensure that:
 //   - A chunk is read only when every transaction whose changes were sent is visible. A commit

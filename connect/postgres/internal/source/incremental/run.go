@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/replication"
 )
 
 const (
@@ -29,37 +27,13 @@ type Run struct {
 	Chunk *Chunk
 	// ChunkRows is incremental.snapshot.chunk.size.
 	ChunkRows int
+	// Watermark is shared by the runs of a task.
+	Watermark *Watermark
 
 	began   bool
 	writers []uint32 // transactions that must be visible before the next chunk is read
 	horizon uint64   // on a standby, so must all transactions before this one
 	rowsMax int      // less than ChunkRows while rows are large
-	// passed is a database snapshot all of whose transactions the stream has passed.
-	passed string
-}
-
-// visibility is the result of pg_current_snapshot.
-type visibility struct {
-	Text       string
-	Xmin, Xmax uint64
-	Running    []uint64
-	Standby    bool
-}
-
-func readVisibility(ctx context.Context, conn *pgconn.PgConn) (visibility, error) {
-	rows, err := catalog.Query[visibility](ctx, conn, `
-		SELECT s::text AS text, pg_snapshot_xmin(s)::text::int8 AS xmin,
-			pg_snapshot_xmax(s)::text::int8 AS xmax, pg_is_in_recovery() AS standby,
-			ARRAY(SELECT pg_snapshot_xip(s)::text::int8) AS running FROM pg_current_snapshot() s`)
-	if err != nil {
-		return visibility{}, err
-	}
-	return rows[0], nil
-}
-
-func (v visibility) ended(xid uint32) bool {
-	return int32(xid-uint32(v.Xmax)) < 0 &&
-		!slices.ContainsFunc(v.Running, func(running uint64) bool { return uint32(running) == xid })
 }
 
 // Ready reports whether the next chunk may be read. A run first waits for the table's open writers:
@@ -99,25 +73,19 @@ func (r *Run) Ready(ctx context.Context, conn *pgconn.PgConn, t *catalog.Table) 
 // While Truncate is set, the chunk is empty and only marks the place for that event.
 func (r *Run) Read(ctx context.Context, conn *pgconn.PgConn, p Plan) error {
 	c := &Chunk{plan: p, index: map[string]int{}}
-	if !r.Truncate {
-		if err := r.readRows(ctx, conn, c); err != nil {
-			return err
-		}
+	// Reading can write WAL, such as hint bits. Unless a transaction ends meanwhile, an update before
+	// the query spares the wait for that WAL.
+	err := r.Watermark.update(ctx, conn)
+	if err == nil && !r.Truncate {
+		err = r.readRows(ctx, conn, c)
 	}
-	v, err := readVisibility(ctx, conn)
-	if err != nil {
-		return err
+	if err == nil {
+		err = r.Watermark.update(ctx, conn)
 	}
-	if c.snapshot = v.Text; v.Text != r.passed || v.Standby {
-		wal, err := catalog.ReadWAL(ctx, conn)
-		if err != nil {
-			return err
-		}
-		c.End = replication.LSN(wal.Inserted)
-		c.flushedAt = time.Now().Add(3 * time.Duration(wal.WriterDelayMS) * time.Millisecond)
+	if err == nil {
+		r.Chunk = c
 	}
-	r.Chunk = c
-	return nil
+	return err
 }
 
 func (r *Run) readRows(ctx context.Context, conn *pgconn.PgConn, c *Chunk) error {
@@ -155,7 +123,7 @@ func (r *Run) readRows(ctx context.Context, conn *pgconn.PgConn, c *Chunk) error
 // Sent records that the rows of Chunk have been sent.
 func (r *Run) Sent(rows int) {
 	c := r.Chunk
-	r.Chunk, r.passed, r.Truncate = nil, c.snapshot, false
+	r.Chunk, r.Truncate = nil, false
 	r.Rows += int64(rows)
 	r.Reread, r.Scanned = r.Reread[c.rereads:], r.Scanned || c.final
 	if c.rereads == 0 && c.last != nil {
