@@ -22,11 +22,10 @@ type batch struct {
 	lastDirectory directory
 	lastObjects   []*object
 
-	// replayEnd is positive if the bucket already has this range, up to that offset. The records
-	// are then compared with the objects instead of buffered.
-	replayEnd int64
-	manifest  string // the key of its intent's manifest, if any
-	err       error  // why publishing failed
+	surveyed bool    // its partition has no survey, which saves a lookup for each record
+	replay   *replay // set if the bucket already has this range
+	manifest string  // the key of its intent's manifest, if any
+	err      error   // why publishing failed
 }
 
 // object holds one view of the records of a batch that belong in one directory.
@@ -42,6 +41,9 @@ type object struct {
 	etag     string
 	existing *label // of the object that already has its key
 }
+
+// replays reports whether b is a replay that has yet to end at offset.
+func (b *batch) replays(offset int64) bool { return b.replay != nil && offset < b.replay.End }
 
 // find returns the objects of a directory, or nil.
 func (b *batch) find(d directory) []*object {
@@ -62,8 +64,11 @@ func (b *batch) addDirectory(d directory, stem string, views []view, offset int6
 // add appends the current record of the objects' views, and returns the bytes that it buffered.
 func (b *batch) add(objects []*object, offset int64) (bytes int) {
 	for _, o := range objects {
+		if b.replay != nil && b.replay.byContents {
+			o.view.encoded = o.view.Normalize(o.view.encoded, o.view.schema)
+		}
 		o.Add(o.view.encoded)
-		if o.Schema, o.last = o.view.schema, offset; b.replayEnd > 0 {
+		if o.Schema, o.last = o.view.schema, offset; b.replay != nil {
 			o.Discard()
 		} else {
 			bytes += len(o.view.encoded)

@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -105,7 +106,8 @@ func openStore(ctx context.Context, task *connect.Task) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &store{bucket: c.String("s3.bucket.name"), logger: task.Logger}
+	s := &store{bucket: c.String("s3.bucket.name"), logger: task.Logger,
+		writer: fmt.Sprintf("%.8x", sha256.Sum256([]byte(task.Connector)))}
 	s.unconditional.Store(!c.Bool("enable.conditional.writes"))
 	if s.transport, err = newTransport(c, access); err != nil {
 		return nil, err

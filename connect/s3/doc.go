@@ -8,8 +8,10 @@
 // continues after the range. A task never has to reproduce an object, so clocks and changes of
 // configuration cause neither duplicates nor gaps.
 //
-// The sink never replaces an object. If it consumes an archived range again, it compares the
-// records with the checksums of the objects, and either skips them or halts the topic.
+// The sink never replaces an object. If a partition starts at an offset that the sink has not
+// committed, a survey lists its objects. A range that is already archived becomes a replay, which
+// compares the records with the objects, and either skips them or halts the topic.
 //
-// Read sink.go first, then publish.go, intent.go and replay.go. See docs/connectors/s3.md.
+// Read sink.go first, then publish.go, intent.go, survey.go and replay.go. See
+// docs/connectors/s3.md.
 package s3

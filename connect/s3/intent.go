@@ -23,11 +23,13 @@ type intent struct {
 	upload
 	Group    []upload `json:"group,omitempty"`
 	Manifest string   `json:"manifest,omitempty"`
+	// Rewound is set if the archive may have later ranges, so that the next sink needs a survey.
+	Rewound bool `json:"rewound,omitempty"`
 }
 
 // encodeIntent returns the offset metadata of a batch, and writes its manifest if it needs one.
 func (s *sink) encodeIntent(ctx context.Context, b *batch) (string, error) {
-	in := intent{upload: b.objects[0].upload}
+	in := intent{upload: b.objects[0].upload, Rewound: s.surveys[b.partition] != nil}
 	if len(b.objects) > 1 {
 		in.upload = upload{Bucket: in.Bucket, label: label{offsetRange: b.offsetRange}}
 		for _, o := range b.objects {
@@ -49,7 +51,8 @@ func (s *sink) encodeIntent(ctx context.Context, b *batch) (string, error) {
 func (s *sink) retireManifest(
 	ctx context.Context, p connect.TopicPartition, offset int64, bucket, key string,
 ) error {
-	if err := s.commitAt(p, offset); err != nil {
+	o := connect.SinkOffset{TopicPartition: p, Offset: offset, Metadata: s.offsetMetadata(p, offset)}
+	if err := s.task.Commit([]connect.SinkOffset{o}); err != nil {
 		return err
 	}
 	s.store.removeManifest(ctx, bucket, key)
@@ -59,15 +62,18 @@ func (s *sink) retireManifest(
 // Resume resolves the uploads that the previous owners of the partitions had begun.
 func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	for i, o := range offsets {
-		s.topicIDs[o.Topic], offsets[i].Metadata = fmt.Sprintf("%x", o.TopicID), ""
+		s.topicIDs[o.Topic] = fmt.Sprintf("%x", o.TopicID)
+		if o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
+			s.surveys[o.TopicPartition] = &survey{position: o.Offset}
+		}
 		var in intent
-		if json.Unmarshal([]byte(o.Metadata), &in) != nil || in.Bucket == "" {
-			continue
+		if json.Unmarshal([]byte(o.Metadata), &in) == nil && in.Bucket != "" {
+			if err := s.resolve(ctx, in, &offsets[i]); err != nil {
+				return topicError(o.Topic, fmt.Errorf("resume %v (to abandon the upload, alter the "+
+					"connector's offsets): %w", o.TopicPartition, err))
+			}
 		}
-		if err := s.resolve(ctx, in, &offsets[i]); err != nil {
-			return topicError(o.Topic, fmt.Errorf("resume %v (to abandon the upload, alter the "+
-				"connector's offsets): %w", o.TopicPartition, err))
-		}
+		offsets[i].Metadata = s.offsetMetadata(o.TopicPartition, offsets[i].Offset)
 	}
 	return nil
 }
@@ -88,6 +94,9 @@ func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) er
 		return err
 	}); err != nil {
 		return err
+	}
+	if o.Offset == in.Start && !in.Rewound {
+		delete(s.surveys, o.TopicPartition)
 	}
 	present, missing := slices.Index(uploaded, true), slices.Index(uploaded, false)
 	switch {

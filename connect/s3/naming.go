@@ -5,10 +5,12 @@ import (
 	"io/fs"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 	_ "time/tzdata" // for hosts without time zone files
 	"unicode"
+	"unique"
 
 	"odradek/connect"
 	"odradek/connect/internal/datepattern"
@@ -226,4 +228,30 @@ func (n *naming) stem(d directory, at time.Time, first connect.Origin) (string, 
 			maxStemBytes)
 	}
 	return stem, nil
+}
+
+// topicPrefix returns the start of a stem, up to and including the topic's directory.
+func (n *naming) topicPrefix(stem string) string {
+	topic, _, _ := strings.Cut(stem[len(n.prefix):], "/")
+	return n.prefix + topic + "/"
+}
+
+// parseKey splits a key whose file name is one that stem could produce for topic.
+func (n *naming) parseKey(key, topic string) (p connect.TopicPartition, o listedObject, ok bool) {
+	name := key[strings.LastIndexByte(key, '/')+1:]
+	numbers, ok := strings.CutPrefix(name, url.QueryEscape(topic)+n.delimiter)
+	number, rest, _ := strings.Cut(numbers, n.delimiter)
+	suffix := strings.TrimLeft(rest, "0123456789")
+	partition, badPartition := strconv.ParseInt(number, 10, 32)
+	offset, badOffset := strconv.ParseInt(strings.TrimSuffix(rest, suffix), 10, 64)
+	if !ok || badPartition != nil || badOffset != nil {
+		return p, o, false
+	}
+	p = connect.TopicPartition{Topic: topic, Partition: int32(partition)}
+	o = listedObject{offset, unique.Make(strings.TrimSuffix(key, rest)), unique.Make(suffix)}
+	return p, o, n.stemOf(o)+suffix == key
+}
+
+func (n *naming) stemOf(o listedObject) string {
+	return fmt.Sprintf("%s%0*d", o.prefix.Value(), n.offsetWidth, o.offset)
 }

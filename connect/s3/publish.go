@@ -23,13 +23,13 @@ func (s *sink) publish(ctx context.Context, batches ...*batch) error {
 		s.buffered -= b.bytes
 	}
 	s.eachObject(batches, func(b *batch, o *object) (err error) {
-		o.Bucket, o.label = s.store.bucket, label{b.offsetRange, o.Checksum()}
+		o.Bucket, o.label = s.store.bucket, label{offsetRange: b.offsetRange, Digest: o.Checksum()}
 		o.Key, o.existing, err = s.store.locate(ctx, o.stem, o.view.extension, b.TopicID)
 		return err
 	})
 	pending := slices.DeleteFunc(slices.Clone(batches), func(b *batch) (archived bool) {
 		if b.err == nil {
-			archived, b.err = s.checkExisting(b)
+			archived, b.err = s.checkExisting(ctx, b)
 		}
 		return archived
 	})
@@ -96,10 +96,6 @@ func (s *sink) commitIntents(ctx context.Context, batches []*batch) error {
 		return nil
 	}
 	return s.task.Commit(offsets)
-}
-
-func (s *sink) commitAt(p connect.TopicPartition, offset int64) error {
-	return s.task.Commit([]connect.SinkOffset{{TopicPartition: p, Offset: offset}})
 }
 
 // eachObject calls f concurrently for the objects of each batch, until that batch has failed.

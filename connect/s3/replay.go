@@ -12,60 +12,104 @@ import (
 // replayTimeout is how long a replay may lack records before its partition shows as failed.
 const replayTimeout = time.Minute
 
-const conflictRemedy = "set another topics.dir, or move the partition's objects from this one " +
-	"on out of the way and restart the connector, or alter its offsets to skip the archived records"
+// replay is an archived range whose records are consumed again, to be compared instead of written.
+type replay struct {
+	label
+	stem       string // of the object that has the first of those records
+	archiveEnd int64  // the offset after the partition's last archived range, or 0 if unknown
+	byContents bool   // no stored checksum covers exactly those records
+}
 
-// detectReplay checks whether the bucket already has the range that a new batch starts.
-func (s *sink) detectReplay(ctx context.Context, b *batch) error {
-	if b.records > 0 || s.pastArchive[b.partition] {
+func (r *replay) remedy() string {
+	return fmt.Sprintf("to write the records again, set another topics.dir, or remove the "+
+		"partition's objects from offset %d on and restart the connector; to skip them, which loses "+
+		"any that are new after a restore, alter the partition's offset to %d or later",
+		r.Start, max(r.End, r.archiveEnd))
+}
+
+// detectReplay makes a new batch a replay if a survey has found its range, or if its key is taken.
+func (s *sink) detectReplay(ctx context.Context, b *batch, found *replay) error {
+	if o := b.objects[0]; found == nil && !s.pastArchive[b.partition] {
+		s.keepAlive()
+		_, existing, err := s.store.locate(ctx, o.stem, o.view.extension, b.TopicID)
+		if err != nil {
+			return topicError(b.partition.Topic, err)
+		} else if existing != nil {
+			found = &replay{label: *existing, stem: o.stem}
+		}
+	}
+	if s.pastArchive[b.partition] = found == nil; found == nil {
 		return nil
 	}
-	s.keepAlive()
-	o := b.objects[0]
-	key, existing, err := s.store.locate(ctx, o.stem, o.view.extension, b.TopicID)
-	if s.pastArchive[b.partition] = existing == nil; existing != nil {
-		b.replayEnd = max(existing.End, b.Start+1)
-		s.store.warnOnce("records are already archived, and are compared instead of written; the "+
-			"offsets were reset or another connector uses this topics.dir", "key", key)
+	b.replay, found.byContents = found, found.Digest == "" || found.Start != b.Start
+	for _, o := range b.objects {
+		o.stem = found.stem
 	}
-	return topicError(b.partition.Topic, err)
+	s.store.warnOnce("records are already archived, and are compared instead of written; the "+
+		"offsets were reset or another connector uses this topics.dir", "object", found.stem)
+	return nil
 }
 
 func (s *sink) checkReplayProgress(b *batch) {
 	if s.now().Sub(b.writtenAt) > replayTimeout {
 		s.task.FailPart("partition "+b.partition.String(), fmt.Errorf("%s has offsets up to %d, "+
-			"which the partition has not delivered; if the topic was restored from a backup, %s",
-			b.objects[0].stem, b.replayEnd-1, conflictRemedy))
+			"which the partition has not delivered, as after a restore from a backup; %s",
+			b.replay.stem, b.replay.End-1, b.replay.remedy()))
 	}
 }
 
 // checkExisting compares a batch with the objects that already have its keys. It reports whether
 // they are all there with the same records, and returns an error if it cannot be written either.
-func (s *sink) checkExisting(b *batch) (archived bool, err error) {
+func (s *sink) checkExisting(ctx context.Context, b *batch) (archived bool, err error) {
 	taken := slices.IndexFunc(b.objects, func(o *object) bool { return o.existing != nil })
-	if taken < 0 && b.replayEnd == 0 {
+	if taken < 0 && b.replay == nil {
 		return false, nil
 	}
-	if !slices.ContainsFunc(b.objects, func(o *object) bool { return !o.equals(o.existing) }) {
+	if archived, err = s.isArchived(ctx, b); err != nil {
+		return false, err
+	} else if archived {
 		s.task.RecoverPart("partition " + b.partition.String())
 		delete(s.pastArchive, b.partition)
 		return true, nil
 	}
-	if err := s.commitAt(b.partition, b.Start); err != nil { // also fences a zombie
+	// An offset without metadata makes the next sink survey the archive. The commit also fails if
+	// this task has been fenced, in which case its successor wrote the object.
+	start := connect.SinkOffset{TopicPartition: b.partition, Offset: b.Start}
+	if err := s.task.Commit([]connect.SinkOffset{start}); err != nil {
 		return false, err
 	}
-	switch o := b.objects[max(taken, 0)]; {
-	case taken < 0 || taken == 0 && b.replayEnd == 0:
-		// The next sink starts at this object, and compares it with the range that it has.
-		err = fmt.Errorf("%v was written or removed by someone else; if two connectors archive "+
-			"this topic, give each its own topics.dir", o.upload)
-	case o.existing.Digest == "":
-		err = connect.Halt(fmt.Errorf("%v already exists, and has no checksum to compare its "+
-			"records with; %s", o.upload, conflictRemedy))
-	default:
-		err = connect.Halt(fmt.Errorf("%v already exists, and the archive of offsets %d to %d "+
-			"differs from what the connector would write now; %s",
-			o.upload, o.existing.Start, o.existing.End-1, conflictRemedy))
+	if r := b.replay; r != nil {
+		err = connect.Halt(fmt.Errorf("the archive of offsets %d to %d differs from what the "+
+			"connector would write now (see s3://%s/%s*); %s",
+			r.Start, r.End-1, s.store.bucket, r.stem, r.remedy()))
+	} else {
+		err = fmt.Errorf("%v already exists; if two connectors archive this topic, give each its "+
+			"own topics.dir", b.objects[taken].upload)
 	}
 	return false, &connect.TopicError{Topic: b.partition.Topic, Err: err}
+}
+
+// isArchived reports whether the bucket has the records of each object of a batch.
+func (s *sink) isArchived(ctx context.Context, b *batch) (bool, error) {
+	if b.replay == nil || !b.replay.byContents {
+		return !slices.ContainsFunc(b.objects, func(o *object) bool { return !o.equals(o.existing) }), nil
+	}
+	for _, o := range b.objects {
+		if o.existing == nil || o.existing.End != b.End {
+			return false, nil
+		}
+		s.keepAlive()
+		records, err := s.store.read(ctx, o.upload)
+		if err == nil {
+			records, err = o.view.Decode(records)
+		}
+		if err != nil {
+			return false, &connect.TopicError{Topic: b.partition.Topic,
+				Err: fmt.Errorf("%w; %s", o.wrap("compare the records of", err), b.replay.remedy())}
+		}
+		if !o.IsSuffixOf(records) || o.existing.Start == b.Start && len(records) != o.Bytes {
+			return false, nil
+		}
+	}
+	return true, nil
 }

@@ -128,6 +128,8 @@ func TestStateOfTheReleasedVersion(t *testing.T) {
 		u.Bucket, u.Key, u.UploadID, topicID)
 	check(t, f.open("flush.size=1").consume(0, 3))
 	f.committed[0] = connect.SinkOffset{}
-	expectError(t, f.open("").consume(0, 3), true, "no checksum")
+	err = f.open("").consume(0, 3, func(r *connect.SinkRecord) { r.Value.Data = int64(7) })
+	expectError(t, err, true, "offsets 0 to 1 differs")
+	f.archive("", 3)
 	f.expect("t+0+0.json:[0 1] t+0+2.json:[2]")
 }

@@ -26,7 +26,8 @@ type sink struct {
 	topicIDs map[string]string
 	batches  map[connect.TopicPartition]*batch
 	buffered int // bytes in batches
-	// pastArchive has the partitions whose position is known to be after their archived ranges.
+	surveys  map[connect.TopicPartition]*survey
+	// pastArchive has the partitions whose last batch was not a replay.
 	pastArchive map[connect.TopicPartition]bool
 }
 
@@ -41,6 +42,7 @@ func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {
 		onNull:      c.String("behavior.on.null.values"),
 		topicIDs:    map[string]string{},
 		batches:     map[connect.TopicPartition]*batch{},
+		surveys:     map[connect.TopicPartition]*survey{},
 		pastArchive: map[connect.TopicPartition]bool{},
 	}
 	if s.views, err = newViews(c); err != nil {
@@ -87,13 +89,19 @@ func (s *sink) write(
 		return s.task.Reject(*r, err)
 	}
 	b := s.batches[r.Origin.TopicPartition]
-	if b != nil && !s.fits(b, dir, at, r.Origin.Offset) {
+	var archived *replay
+	if len(s.surveys) > 0 && (b == nil || !b.surveyed && !b.replays(r.Origin.Offset)) {
+		if archived, err = s.findArchived(ctx, &r.Origin, dir, at); err != nil {
+			return topicError(r.Origin.Topic, err)
+		}
+	}
+	if b != nil && (archived != nil || !s.fits(b, dir, at, r.Origin.Offset)) {
 		if err := s.publish(ctx, b); err != nil {
 			return err
 		}
 		b = nil
 	}
-	if b != nil && b.replayEnd > 0 && s.naming.extractor == "Wallclock" {
+	if b != nil && b.replay != nil && s.naming.extractor == "Wallclock" {
 		dir, at, _ = s.naming.place(r, b.firstTime) // a replay may outlast its period
 	}
 	if b == nil || b.find(dir) == nil {
@@ -105,15 +113,17 @@ func (s *sink) write(
 			b = s.startBatch(r.Origin, at, now)
 		}
 		b.addDirectory(dir, stem, views, r.Origin.Offset)
-		if err := s.detectReplay(ctx, b); err != nil {
+	}
+	if b.records == 0 {
+		if err := s.detectReplay(ctx, b, archived); err != nil {
 			return err
 		}
 	}
 	objects := b.find(dir)
 	s.buffered += b.add(objects, r.Origin.Offset)
 	switch b.writtenAt = now; {
-	case b.replayEnd > b.End:
-	case b.replayEnd > 0 || b.records >= s.maxRecords || objects[0].Bytes >= s.maxBytes:
+	case b.replays(b.End):
+	case b.replay != nil || b.records >= s.maxRecords || objects[0].Bytes >= s.maxBytes:
 		return s.publish(ctx, b)
 	case s.buffered > s.maxBuffered:
 		return s.publish(ctx, slices.MaxFunc(slices.Collect(maps.Values(s.batches)),
@@ -126,8 +136,8 @@ func (s *sink) write(
 func (s *sink) fits(b *batch, dir directory, at time.Time, offset int64) bool {
 	if offset < b.End { // the log was truncated
 		return false
-	} else if b.replayEnd > 0 {
-		return offset < b.replayEnd
+	} else if b.replay != nil {
+		return b.replays(offset)
 	}
 	objects := b.find(dir)
 	for _, o := range objects {
@@ -142,7 +152,8 @@ func (s *sink) fits(b *batch, dir directory, at time.Time, offset int64) bool {
 func (s *sink) startBatch(first connect.Origin, at, now time.Time) *batch {
 	b := &batch{offsetRange: offsetRange{TopicID: s.topicIDs[first.Topic], Start: first.Offset},
 		partition: first.TopicPartition, firstTime: at, directories: map[directory][]*object{},
-		scheduled: s.naming.periodStart(now, s.schedule)}
+		scheduled: s.naming.periodStart(now, s.schedule),
+		surveyed:  s.surveys[first.TopicPartition] == nil}
 	s.batches[b.partition] = b
 	return b
 }
@@ -157,17 +168,17 @@ func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset, cl
 	var due []*batch
 	durable, period := slices.Clone(consumed), s.naming.periodStart(s.now(), s.schedule)
 	for i := range durable {
-		durable[i].Metadata = ""
 		switch b := s.batches[durable[i].TopicPartition]; {
 		case b == nil:
-		case b.replayEnd > 0 && durable[i].Offset < b.replayEnd:
+		case b.replays(durable[i].Offset):
 			s.checkReplayProgress(b)
 			durable[i].Offset = b.Start
-		case b.replayEnd > 0 || closing || b.scheduled != period:
+		case b.replay != nil || closing || b.scheduled != period:
 			due = append(due, b)
 		default:
 			durable[i].Offset = b.Start
 		}
+		durable[i].Metadata = s.offsetMetadata(durable[i].TopicPartition, durable[i].Offset)
 	}
 	for batches := range slices.Chunk(due, maxUploads) {
 		if err := s.publish(ctx, batches...); err != nil {
@@ -182,7 +193,7 @@ func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset, cl
 func (s *sink) saveOtherTopics(ctx context.Context, cause error) error {
 	if failed, ok := errors.AsType[*connect.TopicError](cause); ok {
 		others := slices.DeleteFunc(slices.Collect(maps.Values(s.batches)),
-			func(b *batch) bool { return b.partition.Topic == failed.Topic || b.replayEnd > 0 })
+			func(b *batch) bool { return b.partition.Topic == failed.Topic || b.replay != nil })
 		for batches := range slices.Chunk(others, maxUploads) {
 			_ = s.publish(ctx, batches...) // the next sink retries them
 		}

@@ -50,7 +50,8 @@ func TestOffsetsWaitForTheScheduledUpload(t *testing.T) {
 	f.now = f.now.Add(10 * time.Minute)
 	check(t, s.checkpoint(false))
 	f.expect("t+0+0.json:[0 1] t+0+2.json:[2] t+1+0.json:[0]")
-	if after := f.committed[0]; before.Offset != 2 || after.Offset != 3 || after.Metadata != "" {
+	if after := f.committed[0]; before.Offset != 2 || after.Offset != 3 ||
+		after.Metadata != "s3-sink 3" {
 		t.Errorf("committed %#v, then %#v", before, after)
 	}
 }
@@ -116,7 +117,7 @@ func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
 // different object keys and ranges finishes the partition. The first task then fails, or continues
 // as a zombie.
 func TestTakeover(t *testing.T) {
-	const steps = (1 + 2*4) * 2 // a probe and 2 objects of 4 requests, paused before and after
+	const steps = (2 + 2*4) * 2 // a listing, a probe and 2 objects of 4 requests
 	for step := range steps {
 		for _, zombie := range []bool{false, true} {
 			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie, 1) })
@@ -124,7 +125,7 @@ func TestTakeover(t *testing.T) {
 	}
 	// A batch of 2 objects, and one so large that it needs a manifest.
 	for objects, stride := range map[int]int{2: suite.Size(3, 1), 24: suite.Size(171, 38)} {
-		for step := 0; step < (1+objects*4)*2; step += stride {
+		for step := 0; step < (2+objects*4)*2; step += stride {
 			t.Run(fmt.Sprint(objects, step), func(t *testing.T) {
 				testTakeover(t, step, step%4 < 2, objects)
 			})

@@ -16,13 +16,14 @@ import (
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+
+	"odradek/connect/s3/internal/objectformat"
 )
 
 const (
 	// These headers hold an object's label.
 	rangeHeader, digestHeader = "X-Amz-Meta-Kafka-Range", "X-Amz-Meta-Kafka-Digest"
-	// maxManifestBytes is more than the manifest of the largest batch needs.
-	maxManifestBytes = 256 << 20
+	writerHeader              = "X-Amz-Meta-Kafka-Connector"
 )
 
 // offsetRange is the offsets [Start, End) of a partition.
@@ -37,9 +38,12 @@ type offsetRange struct {
 type label struct {
 	offsetRange
 	Digest string `json:"digest,omitempty"`
+	writer string // of an existing object; see store.writer
 }
 
-func (l label) equals(other *label) bool { return other != nil && l == *other }
+func (l label) equals(other *label) bool {
+	return other != nil && l.offsetRange == other.offsetRange && l.Digest == other.Digest
+}
 
 // upload is a multipart upload with one part.
 type upload struct {
@@ -64,6 +68,7 @@ type store struct {
 	client    *minio.Core
 	transport *http.Transport
 	bucket    string
+	writer    string // a hash of the connector's name
 	logger    *slog.Logger
 
 	unconditional atomic.Bool
@@ -96,7 +101,8 @@ func (s *store) stat(ctx context.Context, u upload) (*label, error) {
 		return nil, u.wrap("read the metadata of", err)
 	}
 	topicID, offsets, _ := strings.Cut(info.Metadata.Get(rangeHeader), "/")
-	l := &label{offsetRange{TopicID: topicID}, info.Metadata.Get(digestHeader)}
+	l := &label{offsetRange{TopicID: topicID},
+		info.Metadata.Get(digestHeader), info.Metadata.Get(writerHeader)}
 	_, _ = fmt.Sscanf(offsets, "%d-%d", &l.Start, &l.End) // another program's object has no range
 	return l, nil
 }
@@ -121,6 +127,7 @@ func (s *store) begin(ctx context.Context, u upload, tags map[string]string) (st
 	options := s.putOptions()
 	options.UserMetadata[rangeHeader] = fmt.Sprintf("%s/%d-%d", u.TopicID, u.Start, u.End)
 	options.UserMetadata[digestHeader], options.UserTags = u.Digest, tags
+	options.UserMetadata[writerHeader] = s.writer
 	id, err := s.client.NewMultipartUpload(ctx, u.Bucket, u.Key, options)
 	if status := responseOf(err).StatusCode; tags != nil && s.tagsOptional &&
 		(status/100 == 4 || status == http.StatusNotImplemented) {
@@ -216,13 +223,23 @@ func (s *store) putManifest(ctx context.Context, key string, body []byte) error 
 
 // readManifest fills in an intent from its manifest.
 func (s *store) readManifest(ctx context.Context, in *intent) error {
-	body, _, _, err := s.client.GetObject(ctx, in.Bucket, in.Manifest,
-		minio.GetObjectOptions{ServerSideEncryption: s.customerKey})
+	u := upload{Bucket: in.Bucket, Key: in.Manifest}
+	body, err := s.read(ctx, u)
 	if err == nil {
-		defer body.Close()
-		err = json.NewDecoder(io.LimitReader(body, maxManifestBytes)).Decode(in)
+		err = json.Unmarshal(body, in)
 	}
-	return upload{Bucket: in.Bucket, Key: in.Manifest}.wrap("read the manifest", err)
+	return u.wrap("read the manifest", err)
+}
+
+// read returns the contents of an object.
+func (s *store) read(ctx context.Context, u upload) ([]byte, error) {
+	body, _, _, err := s.client.GetObject(ctx, u.Bucket, u.Key,
+		minio.GetObjectOptions{ServerSideEncryption: s.customerKey})
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	return io.ReadAll(io.LimitReader(body, objectformat.MaxBytes))
 }
 
 func (s *store) removeManifest(ctx context.Context, bucket, key string) {

@@ -11,6 +11,9 @@ import (
 // chunkBytes is the size at which a Buffer starts another chunk instead of growing the last one.
 const chunkBytes = 64 << 10
 
+// MaxBytes bounds an object that is read back, before and after decoding.
+const MaxBytes = 1<<31 - 1
+
 // Format is a file format. It is not safe for concurrent use.
 type Format interface {
 	// Extension returns the suffix of object names, such as ".json.gz".
@@ -21,6 +24,10 @@ type Format interface {
 	Compatible(a, b *data.Schema) bool
 	// Encode returns the contents of an object.
 	Encode(*Buffer) ([]byte, error)
+	// Decode returns the concatenated records of an object, each in the form of Normalize.
+	Decode(object []byte) ([]byte, error)
+	// Normalize converts a result of Append to the form that Decode returns.
+	Normalize(record []byte, schema *data.Schema) []byte
 }
 
 // Buffer holds the records of one object.
@@ -49,6 +56,11 @@ func (b *Buffer) Add(record []byte) {
 // Checksum identifies all added records, whatever the compression. Objects store it, so the results
 // of Format.Append must not change between versions.
 func (b *Buffer) Checksum() string { return fmt.Sprintf("%d/%d/%08x", b.Records, b.Bytes, b.crc()) }
+
+// IsSuffixOf reports whether records ends with the added records, judging by their checksum.
+func (b *Buffer) IsSuffixOf(records []byte) bool {
+	return len(records) >= b.Bytes && crc32.ChecksumIEEE(records[len(records)-b.Bytes:]) == b.crc()
+}
 
 // Discard frees the records, but keeps them in the Checksum.
 func (b *Buffer) Discard() { b.discarded, b.chunks = b.crc(), nil }

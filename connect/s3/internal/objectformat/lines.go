@@ -80,3 +80,23 @@ func (l *Lines) Encode(b *Buffer) (_ []byte, err error) {
 	err = l.compressor.Close()
 	return out.Bytes(), err
 }
+
+// Decode implements Format.
+func (l *Lines) Decode(object []byte) (_ []byte, err error) {
+	var r io.Reader
+	switch l.Compression {
+	case "gzip":
+		r, err = gzip.NewReader(bytes.NewReader(object))
+	case "zstd": // without concurrency, the reader need not be closed
+		r, err = zstd.NewReader(bytes.NewReader(object), zstd.WithDecoderConcurrency(1))
+	default:
+		return object, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(r, MaxBytes))
+}
+
+// Normalize implements Format.
+func (*Lines) Normalize(record []byte, _ *data.Schema) []byte { return record }

@@ -3,6 +3,7 @@ package objectformat
 import (
 	"bytes"
 	"errors"
+	"io"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
@@ -97,4 +98,31 @@ func (p *Parquet) Encode(b *Buffer) ([]byte, error) {
 	}
 	err := w.Close()
 	return out.Bytes(), err
+}
+
+// Decode implements Format.
+func (*Parquet) Decode(object []byte) (records []byte, err error) {
+	file, err := parquet.OpenFile(bytes.NewReader(object), int64(len(object)))
+	if err != nil {
+		return nil, err
+	}
+	r := parquet.NewReader(file)
+	defer r.Close()
+	var rows [rowsPerWrite]parquet.Row
+	for n := 0; err == nil && len(records) < MaxBytes; {
+		n, err = r.ReadRows(rows[:])
+		for _, row := range rows[:n] {
+			records = appendRow(records, row)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return records, err
+}
+
+// Normalize implements Format. It puts the cells of a row in column order.
+func (p *Parquet) Normalize(record []byte, schema *data.Schema) []byte {
+	row, _ := readRow(nil, record, p.table(schema).kinds)
+	return appendRow(nil, row)
 }

@@ -43,12 +43,14 @@ const copies = 3000
 
 func encode(t *testing.T, codec string, rows ...*data.Struct) *bytes.Reader {
 	p, buffer := Parquet{Codec: codec}, Buffer{Schema: rows[0].Schema}
+	var records []byte
 	for _, r := range slices.Repeat(rows, copies) {
 		record, err := p.Append(nil, data.Value{Schema: r.Schema, Data: r})
 		if err != nil {
 			t.Fatal(err)
 		}
 		buffer.Add(record)
+		records = append(records, p.Normalize(record, r.Schema)...)
 	}
 	file, err := p.Encode(&buffer)
 	if err == nil && *keep != "" {
@@ -56,6 +58,9 @@ func encode(t *testing.T, codec string, rows ...*data.Struct) *bytes.Reader {
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+	if decoded, err := p.Decode(file); err != nil || !bytes.Equal(decoded, records) {
+		t.Errorf("the decoded records differ: %v", err)
 	}
 	return bytes.NewReader(file)
 }

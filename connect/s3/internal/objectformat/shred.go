@@ -148,3 +148,19 @@ func readRow(dst []parquet.Value, rows []byte, kinds []parquet.Kind) ([]parquet.
 	}
 	return dst, rows
 }
+
+// appendRow is the inverse of readRow.
+func appendRow(dst []byte, row parquet.Row) []byte {
+	s := shredder{out: dst}
+	for _, v := range row {
+		l := levels{repetition: byte(v.RepetitionLevel()), definition: byte(v.DefinitionLevel())}
+		if v.IsNull() {
+			s.cell(v.Column(), l, -1)
+			continue
+		}
+		plain := v.Bytes()
+		s.cell(v.Column(), l, len(plain))
+		s.out = append(s.out, plain...)
+	}
+	return append(s.out, endOfRow)
+}

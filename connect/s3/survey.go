@@ -1,0 +1,176 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+	"unique"
+
+	"github.com/minio/minio-go/v7"
+
+	"odradek/connect"
+)
+
+// maxCandidates is how many of the objects that start at or before an offset are checked for it.
+// The nearest ones may belong to another connector, or to an earlier topic of the same name.
+const maxCandidates = 16
+
+// keysPerPage is the size of a response to a listing.
+const keysPerPage = 1000
+
+// survey lists the existing objects of a partition whose position may be within its archive,
+// because no sink of this version has committed it. It ends once the partition has passed them all.
+type survey struct {
+	position int64 // when the sink was opened
+	listed   bool
+	objects  []listedObject // in offset order; those that have been passed are removed
+
+	newest     listedObject
+	newestTime time.Time
+	archiveEnd int64 // the end of the newest object's range, if this connector wrote it
+}
+
+// listedObject is a key, split at its offset. It is compact, since there may be millions.
+type listedObject struct {
+	offset         int64
+	prefix, suffix unique.Handle[string]
+}
+
+// offsetMetadata marks an offset that is past the archive, so that the next sink needs no survey.
+// It repeats the offset, because some tools keep the metadata when they change that.
+func (s *sink) offsetMetadata(p connect.TopicPartition, offset int64) string {
+	if s.surveys[p] != nil {
+		return ""
+	}
+	return fmt.Sprint("s3-sink ", offset)
+}
+
+// findArchived returns the archived range that contains a record, or nil.
+func (s *sink) findArchived(
+	ctx context.Context, r *connect.Origin, dir directory, at time.Time,
+) (*replay, error) {
+	v := s.surveys[r.TopicPartition]
+	if v == nil || len(v.objects) > 0 && v.objects[0].offset > r.Offset {
+		return nil, nil
+	}
+	stem, err := s.naming.stem(dir, at, *r)
+	if err != nil {
+		return nil, nil // the caller rejects the record
+	}
+	if !v.listed {
+		if err := s.surveyTopic(ctx, r.Topic, s.naming.topicPrefix(stem)); err != nil {
+			return nil, err
+		}
+	}
+	for _, o := range slices.Backward(v.pass(r.Offset)) {
+		l, err := s.labelOf(ctx, o, r.Topic)
+		if err != nil {
+			return nil, err
+		} else if l == nil {
+			continue
+		}
+		own := l.writer == s.store.writer || s.couldWrite(o, stem)
+		if own && l.End > r.Offset {
+			return &replay{label: *l, stem: s.naming.stemOf(o), archiveEnd: v.archiveEnd}, nil
+		} else if own {
+			break
+		} else if l.End > r.Offset {
+			s.store.warnOnce("writing records that another connector or version 0.3 has archived in "+
+				"another directory or format", "key", s.naming.stemOf(o)+o.suffix.Value())
+		}
+	}
+	if len(v.objects) == 0 {
+		delete(s.surveys, r.TopicPartition)
+	}
+	return nil, nil
+}
+
+// couldWrite reports whether o is in the directory of stem, and in one of the sink's formats.
+func (s *sink) couldWrite(o listedObject, stem string) bool {
+	return path.Dir(o.prefix.Value()) == path.Dir(stem) && slices.ContainsFunc(s.views,
+		func(v view) bool { return strings.HasSuffix(o.suffix.Value(), v.extension) })
+}
+
+// labelOf returns the label of a listed object, or nil unless it has records of the topic.
+func (s *sink) labelOf(ctx context.Context, o listedObject, topic string) (*label, error) {
+	s.keepAlive()
+	key := s.naming.stemOf(o) + o.suffix.Value()
+	l, err := s.store.stat(ctx, upload{Bucket: s.store.bucket, Key: key})
+	switch status := responseOf(err).StatusCode; {
+	case status == http.StatusBadRequest || status == http.StatusForbidden: // another key or owner
+		s.store.warnOnce("cannot check whether an object has the same records", "error", err)
+		return nil, nil
+	case l == nil || l.TopicID != s.topicIDs[topic]:
+		return nil, err
+	}
+	return l, nil
+}
+
+// surveyTopic fills in the surveys of a topic's partitions from one listing of prefix.
+func (s *sink) surveyTopic(ctx context.Context, topic, prefix string) error {
+	options, count := minio.ListObjectsOptions{Prefix: prefix, Recursive: true}, 0
+	for info := range s.store.client.ListObjectsIter(ctx, s.store.bucket, options) {
+		if info.Err != nil {
+			return upload{Bucket: s.store.bucket, Key: prefix}.wrap("list", info.Err)
+		}
+		if p, o, ok := s.naming.parseKey(info.Key, topic); ok && s.surveys[p] != nil {
+			s.surveys[p].add(o, info.LastModified)
+		}
+		if count++; count%keysPerPage == 0 && s.task.KeepAlive != nil {
+			if err := s.task.KeepAlive(); err != nil {
+				return err
+			}
+		}
+	}
+	for p, v := range s.surveys {
+		if p.Topic != topic {
+			continue
+		}
+		if v.listed = true; len(v.objects) == 0 {
+			continue
+		}
+		switch newest, err := s.labelOf(ctx, v.newest, topic); {
+		case err != nil:
+			return err
+		case newest == nil: // an earlier topic or another program wrote this archive
+			v.objects = nil
+		case newest.writer == s.store.writer:
+			v.archiveEnd = newest.End
+		}
+		v.trim()
+	}
+	return ctx.Err() // a cancelled listing ends without an error
+}
+
+func (v *survey) add(o listedObject, modified time.Time) {
+	if cmp.Or(modified.Compare(v.newestTime), cmp.Compare(o.offset, v.newest.offset)) >= 0 {
+		v.newest, v.newestTime = o, modified
+	}
+	if len(v.objects) == cap(v.objects) {
+		v.trim()
+		v.objects = slices.Grow(v.objects, len(v.objects))
+	}
+	v.objects = append(v.objects, o)
+}
+
+// trim sorts the objects, and drops those that are too far before the position to contain it.
+func (v *survey) trim() {
+	slices.SortFunc(v.objects, func(a, b listedObject) int { return cmp.Compare(a.offset, b.offset) })
+	candidates := v.pass(v.position)
+	v.objects = slices.Concat(candidates, v.objects)
+}
+
+// pass removes the objects that start at or before offset, and returns the nearest of them.
+func (v *survey) pass(offset int64) (candidates []listedObject) {
+	n := 0
+	for n < len(v.objects) && v.objects[n].offset <= offset {
+		n++
+	}
+	candidates, v.objects = v.objects[max(n-maxCandidates, 0):n], v.objects[n:]
+	return candidates
+}

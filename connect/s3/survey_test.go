@@ -1,0 +1,103 @@
+package s3
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"odradek/connect"
+)
+
+// archive runs a sink until partition 0 is archived up to end.
+func (f *fixture) archive(settings string, end int64) {
+	f.Helper()
+	s := f.open(settings)
+	check(f, errors.Join(s.consume(0, end), s.checkpoint(true)))
+}
+
+func TestRewindOnAnotherDay(t *testing.T) {
+	for _, format := range []string{"", "s3.compression.type=gzip", "s3.compression.type=zstd",
+		"format.class=ParquetFormat"} {
+		f, settings := newFixture(t), format+" partitioner.class=DailyPartitioner flush.size="
+		f.archive(settings+"3", 6)
+		f.now = f.now.Add(24 * time.Hour)
+		f.committed[0].Offset = 1
+		f.archive(settings+"2", 4) // stops within the second object
+		f.archive(settings+"2", 8)
+		f.expectEachOnce(8)
+	}
+}
+
+func TestRewindRestoresADeletedObject(t *testing.T) {
+	f := newFixture(t)
+	f.archive("flush.size=3", 9)
+	check(t, f.reader.client.RemoveObject(t.Context(), f.reader.bucket,
+		f.settings["topics.dir"]+"/t/partition=0/t+0+0000000003.json", minio.RemoveObjectOptions{}))
+	f.committed[0] = connect.SinkOffset{}
+	check(t, f.open("flush.size=2").consume(0, 5)) // leaves an intent
+	f.archive("", 10)
+	f.expectEachOnce(10)
+}
+
+func TestRewindWithOtherContentsHalts(t *testing.T) {
+	f := newFixture(t)
+	f.archive("flush.size=3", 6)
+	f.committed[0].Offset = 1
+	err := f.open("").consume(0, 6, func(r *connect.SinkRecord) { r.Value.Data = int64(7) })
+	expectError(t, err, true, "offset to 6")
+	expectError(t, f.open("format.class=ParquetFormat").consume(0, 6), true, "offset to 6")
+	f.committed[0].Offset = 6
+	f.archive("", 7)
+	f.expectEachOnce(7)
+}
+
+func TestAnotherConnectorWritesItsOwnFormat(t *testing.T) {
+	f := newFixture(t)
+	other := *f
+	f.archive("", 2)
+	s := other.open("flush.size=2 s3.compression.type=gzip")
+	s.store.writer = "other"
+	check(t, s.consume(0, 2))
+	f.expect("t+0+0.json:[0 1] t+0+0.json.gz:[0 1]")
+}
+
+func TestRestartsListNothing(t *testing.T) {
+	f := newFixture(t)
+	f.archive("flush.size=3", 9)
+	f.topicID, f.committed[0] = 1, connect.SinkOffset{} // the old topic's objects need no survey
+	f.archive("", 1)
+	settings := "flush.size=1 store.url=" +
+		f.deny(func(r *http.Request) bool { return r.URL.Query().Has("prefix") })
+	check(t, f.open(settings).consume(0, 2)) // leaves an intent
+	f.archive(settings, 3)
+	f.committed[0].Offset = 0
+	expectError(t, f.open(settings).consume(0, 1), false, "list s3://")
+}
+
+func TestSurveyKeepsOnlyTheNearestEarlierObjects(t *testing.T) {
+	v := survey{position: 990}
+	for i := range int64(1000) {
+		v.add(listedObject{offset: i * 7 % 1000}, time.Time{})
+	}
+	capacity := cap(v.objects)
+	if v.trim(); capacity > 100 || len(v.objects) != maxCandidates+9 || v.newest.offset != 999 ||
+		v.objects[maxCandidates-1].offset != 990 {
+		t.Errorf("got %v with a capacity of %d", v.objects, capacity)
+	}
+}
+
+func FuzzParseKey(f *testing.F) {
+	f.Add("a/t-1-007.keys.json")
+	f.Add("a/t-1-2-007.json")
+	f.Fuzz(func(t *testing.T, key string) {
+		n := naming{delimiter: "-", offsetWidth: 3}
+		if _, o, ok := n.parseKey(key, "t"); ok &&
+			(n.stemOf(o)+o.suffix.Value() != key || strings.Contains(o.suffix.Value(), "/")) {
+			t.Errorf("%q has the stem %q", key, n.stemOf(o))
+		}
+	})
+}
