@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
@@ -132,4 +134,17 @@ func TestStateOfTheReleasedVersion(t *testing.T) {
 	expectError(t, err, true, "offsets 0 to 1 differs")
 	f.archive("", 3)
 	f.expect("t+0+0.json:[0 1] t+0+2.json:[2]")
+}
+
+func TestLostResponseToACompletion(t *testing.T) {
+	f := newFixture(t)
+	var lost atomic.Bool
+	f.archive("s3.part.retries=1 store.url="+f.serve(func(w http.ResponseWriter, r *http.Request) {
+		if isCompletion(r) && !lost.Swap(true) {
+			defer w.WriteHeader(http.StatusBadGateway)
+			w = httptest.NewRecorder()
+		}
+		f.backend.ServeHTTP(w, r)
+	}), 2)
+	f.expectEachOnce(2)
 }

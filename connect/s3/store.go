@@ -162,6 +162,12 @@ func (s *store) complete(ctx context.Context, u upload, etag string) error {
 	}
 	_, err := s.client.CompleteMultipartUpload(ctx, u.Bucket, u.Key, u.UploadID,
 		[]minio.CompletePart{{PartNumber: 1, ETag: etag}}, options)
+	if isMissing(err) || responseOf(err).StatusCode == http.StatusPreconditionFailed {
+		// The client retries a request whose response was lost, so the object may be this upload's.
+		if existing, _ := s.stat(ctx, u); u.equals(existing) {
+			return nil
+		}
+	}
 	switch response := responseOf(err); {
 	case !conditional:
 	case response.StatusCode == http.StatusNotImplemented || response.Code == "NotImplemented":
