@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/data"
 	"odradek/connect/s3/internal/objectformat"
 )
 
@@ -12,9 +13,10 @@ type batch struct {
 	offsetRange
 	partition      connect.TopicPartition
 	records, bytes int
-	firstTime      time.Time // by timestamp.extractor
-	writtenAt      time.Time // when the last record was added
-	scheduled      int64     // the rotate.schedule.interval.ms period of its first record
+	schema         *data.Schema // of the last value
+	firstTime      time.Time    // by timestamp.extractor
+	writtenAt      time.Time    // when the last record was added
+	scheduled      int64        // the rotate.schedule.interval.ms period of its first record
 
 	objects     []*object
 	directories map[directory][]*object // one object per view

@@ -19,7 +19,6 @@ func unimplementedSettings() []connect.Setting {
 		{"s3.send.digest", "Each upload has a checksum."},
 		{"max.files.scan.limit", "The sink recovers from its offsets, without a scan."},
 		{"report.null.values.to.dlq", "Only behavior.on.null.values=fail makes dead letters."},
-		{"schema.compatibility", "Each record keeps its own schema; none is projected to another."},
 		{`avro.codec enhanced.avro.schema.support connect.meta.data allow.optional.map.keys
 			schemas.cache.config schemas.cache.size schema.cache.size`, "No format uses Avro."},
 		{`schema.generator.class hive.integration hive.metastore.uris hive.conf.dir hive.home

@@ -21,7 +21,7 @@ type sink struct {
 
 	maxRecords, maxBytes, maxBuffered int
 	interval, schedule                time.Duration
-	onNull                            string
+	onNull, compatibility             string
 
 	topicIDs map[string]string
 	batches  map[connect.TopicPartition]*batch
@@ -34,16 +34,17 @@ type sink struct {
 func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {
 	c := task.Config
 	s := &sink{task: task, now: time.Now,
-		maxRecords:  c.Int("flush.size"),
-		maxBytes:    c.Int("rotate.size.bytes"),
-		maxBuffered: c.Int("buffer.memory"),
-		interval:    c.Duration("rotate.interval.ms"),
-		schedule:    c.Duration("rotate.schedule.interval.ms"),
-		onNull:      c.String("behavior.on.null.values"),
-		topicIDs:    map[string]string{},
-		batches:     map[connect.TopicPartition]*batch{},
-		surveys:     map[connect.TopicPartition]*survey{},
-		pastArchive: map[connect.TopicPartition]bool{},
+		maxRecords:    c.Int("flush.size"),
+		maxBytes:      c.Int("rotate.size.bytes"),
+		maxBuffered:   c.Int("buffer.memory"),
+		interval:      c.Duration("rotate.interval.ms"),
+		schedule:      c.Duration("rotate.schedule.interval.ms"),
+		onNull:        c.String("behavior.on.null.values"),
+		compatibility: c.String("schema.compatibility"),
+		topicIDs:      map[string]string{},
+		batches:       map[connect.TopicPartition]*batch{},
+		surveys:       map[connect.TopicPartition]*survey{},
+		pastArchive:   map[connect.TopicPartition]bool{},
 	}
 	if s.views, err = newViews(c); err != nil {
 		return nil, err
@@ -89,6 +90,11 @@ func (s *sink) write(
 		return s.task.Reject(*r, err)
 	}
 	b := s.batches[r.Origin.TopicPartition]
+	if b != nil && b.replay == nil && s.compatibility != "NONE" {
+		if err := checkProjection(s.compatibility, r, b.schema); err != nil {
+			return err
+		}
+	}
 	var archived *replay
 	if len(s.surveys) > 0 && (b == nil || !b.surveyed && !b.replays(r.Origin.Offset)) {
 		if archived, err = s.findArchived(ctx, &r.Origin, dir, at); err != nil {
@@ -118,6 +124,9 @@ func (s *sink) write(
 		if err := s.detectReplay(ctx, b, archived); err != nil {
 			return err
 		}
+	}
+	if r.Value.Data != nil {
+		b.schema = r.Value.Schema
 	}
 	objects := b.find(dir)
 	s.buffered += b.add(objects, r.Origin.Offset)

@@ -213,3 +213,15 @@ func (f *fixture) deny(denied func(*http.Request) bool) string {
 		}
 	})
 }
+
+func TestProjectionHalts(t *testing.T) {
+	versions := func(r *connect.SinkRecord) {
+		r.Value.Schema = &data.Schema{Type: data.TypeInt64, Version: []int{1, 1, 2, 1}[r.Origin.Offset]}
+	}
+	f := newFixture(t)
+	for mode, want := range map[string]string{"FORWARD": "offset 2", "BACKWARD": "offset 3"} {
+		expectError(t, f.open("schema.compatibility="+mode).consume(0, 4, versions), true, want)
+	}
+	check(t, f.open("flush.size=4").consume(0, 4, versions))
+	f.expectEachOnce(4)
+}
