@@ -26,7 +26,7 @@ const (
 
 var reporterSettings = slices.Concat([]connect.Setting{
 	{Name: "reporter.bootstrap.servers",
-		Doc: "Any value enables both report topics. They are always in the worker's cluster."},
+		Doc: "Enables both report topics. It must have an address of the worker's cluster."},
 	{Name: "report.errors.as", Default: "error_string",
 		Values: []string{"error_string", "http_response"}, Doc: "The value of an error report."},
 }, topicSettings(resultPrefix, "success", "delivered"),

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
+	"odradek/connect/worker"
 	"odradek/node/nodetest"
 )
 
@@ -51,4 +52,14 @@ func TestReports(t *testing.T) {
 	if fmt.Sprint(got) != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+}
+
+func TestReportsCannotGoToAnotherCluster(t *testing.T) {
+	server := serve(t, http.NotFound)
+	config := worker.Config{Plugins: []connect.Plugin{Sink()},
+		ClientOptions: []kgo.Opt{kgo.SeedBrokers(nodetest.Start(t).Addr(1))}}
+	err := worker.RunConnector(t.Context(), config, map[string]string{
+		"name": "hook", "connector.class": "http-sink", "topics": "t", "http.api.url": server.URL,
+		"reporter.bootstrap.servers": server.Listener.Addr().String()}, nil)
+	checkError(t, err, "reporter.bootstrap.servers has no address")
 }

@@ -141,6 +141,9 @@ func (s *Spec) BootstrapOverrides() map[string]string {
 			overrides[name] = s.values[name]
 		}
 	}
+	if name := "reporter.bootstrap.servers"; s.values[name] != "" && s.Plugin.Name == "http-sink" {
+		overrides[name] = s.values[name]
+	}
 	return overrides
 }
 
