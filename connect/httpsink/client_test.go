@@ -102,6 +102,7 @@ func TestRequests(t *testing.T) {
 		`regex.patterns=^~(\d) regex.replacements=${topic}:~$1x`:      `POST / t:a,t:[ 1x ];`,
 		"batching.enabled=true behavior.on.error=log":                 "POST / a\n[ 1 ]\n;",
 		"http.authorization.type=static http.headers.authorization=S": "POST / Sa;POST / S[ 1 ];",
+		"http.read.timeout.ms=60000 request.content.type=text/csv":    "POST / a,[ 1 ];",
 		"http.proxy.host=URL": "POST " + server.URL + "/ a,[ 1 ];",
 	} {
 		got = ""

@@ -72,7 +72,8 @@ var requestSettings = []connect.Setting{
 	{Name: "reject.on.status.codes", Type: connect.List, Default: "400,413,422",
 		Doc: "The statuses that mean a record is invalid, which errors.tolerance then handles."},
 	{Name: "http.request.timeout.ms", Type: connect.Long, Default: "30000",
-		Doc: "The timeout of one attempt, including connecting."},
+		Aliases: []string{"http.read.timeout.ms"},
+		Doc:     "The timeout of one attempt, including connecting."},
 	{Name: "http.connect.timeout.ms", Type: connect.Long, Default: "10000",
 		Doc: "The timeout of connecting."},
 }

@@ -66,9 +66,11 @@ func TestRetryAfterOutlivesTheSink(t *testing.T) {
 
 func TestBackoff(t *testing.T) {
 	var seconds []float64
+	keys := map[string]bool{}
 	var previous time.Duration
 	r := &restarts{T: t}
-	r.server = serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	r.server = serve(t, func(w http.ResponseWriter, request *http.Request) {
+		keys[request.Header.Get("Idempotency-Key")] = true
 		w.Header().Set("Retry-After", []string{"40", "soon", "-1", "", ""}[len(seconds)])
 		w.WriteHeader(http.StatusServiceUnavailable)
 		gap := (r.elapsed - previous).Truncate(20 * time.Second) // removes the jitter
@@ -77,6 +79,9 @@ func TestBackoff(t *testing.T) {
 	err := r.open("retry.backoff.ms=20000 max.retries=4").Write(t.Context(), records(nil, "a"))
 	if checkError(t, err, "after 4 retries"); !slices.Equal(seconds, []float64{0, 40, 40, 60, 60}) {
 		t.Errorf("waited %v", seconds)
+	}
+	if len(keys) != 1 {
+		t.Errorf("the retries had the keys %v", keys)
 	}
 }
 

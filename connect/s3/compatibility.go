@@ -35,6 +35,8 @@ func unimplementedSettings() []connect.Setting {
 		}
 	}
 	return slices.Concat(settings, []connect.Setting{
+		{Name: "s3.credentials.provider.chain.", Prefix: true, Ignored: true,
+			Doc: "The AWS SDK's provider chain takes no settings."},
 		{Name: "directory.delim", Default: "/", Unsupported: "only / can separate directories"},
 		{Name: "s3.schema.partition.affix.type", Default: "NONE", Unsupported: "directories by " +
 			"schema name are not supported; use FieldPartitioner with a field that names the type"},

@@ -31,7 +31,8 @@ func TestRotation(t *testing.T) {
 			"partition.duration.ms=86400000 timezone=Europe/Prague",
 			"t/02-29/00/t+0+0.json:[0 1] t/03-01/00/t+0+2.json:[2 3]"},
 		{"partitioner.class=HourlyPartitioner timezone=+05:30 locale=de_DE path.format=unused " +
-			"file.delim=# filename.offset.zero.pad.width=2 schema.compatibility=FULL",
+			"file.delim=# filename.offset.zero.pad.width=2 s3.schema.compatibility=FULL " +
+			"s3.credentials.provider.chain.a=b",
 			"t/year=2024/month=03/day=01/hour=04/t#0#00.json:[0 1 2 3]"},
 	} {
 		f := newFixture(t)

@@ -40,7 +40,12 @@ func Compile(text string) (Pattern, error) { return compile(text, letters) }
 
 // CompileJoda parses a pattern for Format only. It also accepts Joda-Time's ISO week (w), its year
 // (x) and day (e), and the hours 1-24 (k) and 0-11 (K).
-func CompileJoda(text string) (Pattern, error) { return compile(text, letters+"wxekK") }
+func CompileJoda(text string) (Pattern, error) {
+	if strings.Count(text, "'")%2 == 1 && strings.HasSuffix(text, "'") {
+		text = text[:len(text)-1] // Joda-Time ignores a stray quote at the end
+	}
+	return compile(text, letters+"wxekK")
+}
 
 func compile(text, letters string) (Pattern, error) {
 	var parts []part
