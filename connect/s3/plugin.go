@@ -51,7 +51,7 @@ var objectSettings = []connect.Setting{
 		Doc: "How JsonFormat writes decimals."},
 	{Name: "schema.compatibility", Default: "NONE", Aliases: []string{"s3.schema.compatibility"},
 		Values: []string{"NONE", "BACKWARD", "FORWARD", "FULL"},
-		Doc:    "Except with NONE, a record that would need projecting to another schema halts its topic."},
+		Doc:    "Except with NONE, a record that would be projected to another schema halts its topic."},
 	{Name: "behavior.on.null.values", Default: "fail", Values: []string{"fail", "ignore", "write"},
 		Doc: "Whether a tombstone is a bad record, is skipped, or has its key written."},
 	{Name: "flush.size", Type: connect.Int, Default: "1000000",

@@ -20,11 +20,17 @@ type replay struct {
 	byContents bool   // no stored checksum covers exactly those records
 }
 
-func (r *replay) remedy() string {
-	return fmt.Sprintf("to write the records again, set another topics.dir, or remove the "+
-		"partition's objects from offset %d on and restart the connector; to skip them, which loses "+
-		"any that are new after a restore, alter the partition's offset to %d or later",
-		r.Start, max(r.End, r.archiveEnd))
+// remedy returns the ways past a replay that cannot be verified.
+func (b *batch) remedy() string {
+	r := b.replay
+	rewrite := fmt.Sprintf(
+		"move away the partition's objects from offset %d on and restart the connector", r.Start)
+	if b.Start != r.Start { // the first object has earlier records, which would not be written again
+		rewrite = fmt.Sprintf("first rewind to offset %d, if the topic still has it", r.Start)
+	}
+	return fmt.Sprintf("to write the records again, set another topics.dir, or %s; to skip them, "+
+		"which loses any that are new after a restore, alter the partition's offset to %d",
+		rewrite, max(r.End, r.archiveEnd))
 }
 
 // detectReplay makes a new batch a replay if a survey has found its range, or if its key is taken.
@@ -54,7 +60,7 @@ func (s *sink) checkReplayProgress(b *batch) {
 	if s.now().Sub(b.writtenAt) > replayTimeout {
 		s.task.FailPart("partition "+b.partition.String(), fmt.Errorf("%s has offsets up to %d, "+
 			"which the partition has not delivered, as after a restore from a backup; %s",
-			b.replay.stem, b.replay.End-1, b.replay.remedy()))
+			b.replay.stem, b.replay.End-1, b.remedy()))
 	}
 }
 
@@ -81,7 +87,7 @@ func (s *sink) checkExisting(ctx context.Context, b *batch) (archived bool, err 
 	if r := b.replay; r != nil {
 		err = connect.Halt(fmt.Errorf("the archive of offsets %d to %d differs from what the "+
 			"connector would write now (see s3://%s/%s*); %s",
-			r.Start, r.End-1, s.store.bucket, r.stem, r.remedy()))
+			r.Start, r.End-1, s.store.bucket, r.stem, b.remedy()))
 	} else {
 		err = fmt.Errorf("%v already exists; if two connectors archive this topic, give each its "+
 			"own topics.dir", b.objects[taken].upload)
@@ -105,7 +111,7 @@ func (s *sink) isArchived(ctx context.Context, b *batch) (bool, error) {
 		}
 		if err != nil {
 			return false, &connect.TopicError{Topic: b.partition.Topic,
-				Err: fmt.Errorf("%w; %s", o.wrap("compare the records of", err), b.replay.remedy())}
+				Err: fmt.Errorf("%w; %s", o.wrap("compare the records of", err), b.remedy())}
 		}
 		if !o.IsSuffixOf(records) || o.existing.Start == b.Start && len(records) != o.Bytes {
 			return false, nil

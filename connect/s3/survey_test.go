@@ -48,7 +48,7 @@ func TestRewindWithOtherContentsHalts(t *testing.T) {
 	f.archive("flush.size=3", 6)
 	f.committed[0].Offset = 1
 	err := f.open("").consume(0, 6, func(r *connect.SinkRecord) { r.Value.Data = int64(7) })
-	expectError(t, err, true, "offset to 6")
+	expectError(t, err, true, "first rewind to offset 0")
 	expectError(t, f.open("format.class=ParquetFormat").consume(0, 6), true, "offset to 6")
 	f.committed[0].Offset = 6
 	f.archive("", 7)
