@@ -19,10 +19,33 @@ import (
 // searchTimeout bounds the search for other groups, which delays the first start of a source.
 const searchTimeout = 3 * time.Second
 
-func (w *Worker) newClaim(g gateway.Gateway, name string, source bool) *handover.Claim {
-	return &handover.Claim{Gateway: g, Logger: w.config.Logger.With("connector", name),
-		Name: name, Source: source, Own: w.config.layout(), Peers: w.config.peers(name),
-		OffsetFile: w.config.properties.OffsetFile}
+// newClaim needs only the name in p.
+func (w *Worker) newClaim(g gateway.Gateway, p parsed, source bool) *handover.Claim {
+	claim := &handover.Claim{Gateway: g, Logger: w.config.Logger.With("connector", p.Name),
+		Name: p.Name, Source: source, Own: w.config.layout(), Peers: w.config.peers(p.Name),
+		OffsetFile: w.config.properties.OffsetFile, CheckImport: p.checkOffsets}
+	if p.Plugin.Name != "" {
+		claim.Spec = p.Spec
+	}
+	return claim
+}
+
+// take takes a connector over, and keeps the IDs of its topics for inheritTopics.
+func (w *Worker) take(claim *handover.Claim) error {
+	err := claim.Take()
+	if len(claim.Topics) > 0 {
+		w.movedTopics.Store(claim.Name, claim.Topics)
+	}
+	return err
+}
+
+// inheritTopics lets the first task after a move detect topics that have been recreated meanwhile.
+func (w *Worker) inheritTopics(t *herder.Task) {
+	if topics, moved := w.movedTopics.LoadAndDelete(t.Connector); moved {
+		for _, topic := range topics.([]gateway.Topic) {
+			t.UseTopic(topic)
+		}
+	}
 }
 
 // claimForTask takes a connector over before a worker's task starts. A run does so in takeOver.
@@ -35,11 +58,12 @@ func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) err
 		return err
 	}
 	defer g.Close()
-	claim := w.newClaim(g, p.Name, t.Source)
-	claim.CheckImport = p.checkOffsets
+	claim := w.newClaim(g, p, t.Source)
 	return retry(g, claim.Logger, claimDelayMax, func() error {
-		if needed, err := claim.Needed(); !needed {
+		if needed, err := claim.Needed(); err != nil {
 			return err
+		} else if !needed {
+			return claim.RecordDestination()
 		}
 		if err := t.Confirm(g); err != nil {
 			return err
@@ -52,7 +76,7 @@ func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) err
 			}
 			producer.Close()
 		}
-		return claim.Take()
+		return w.take(claim)
 	})
 }
 

@@ -62,6 +62,9 @@ func RunConnector(
 	}
 	spec := w.runSpec(p)
 	c, err := w.takeOver(ctx, p, spec)
+	if errors.As(err, new(*connect.HaltError)) { // the process may continue with other connectors
+		w.config.Logger.Error("connector halted", "connector", p.Name, "error", err)
+	}
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
@@ -102,6 +105,7 @@ func (w *Worker) runSpec(p parsed) herder.Spec {
 	spec := p.spec(map[string]string{handover.RunKey: w.config.ID, "connector.class": p.Plugin.Name})
 	if !spec.Source {
 		spec.Config[pipeline.GroupSetting] = p.Group(p.Name)
+		spec.Config["topics"] = strings.Join(p.Topics, ",")
 	}
 	return spec
 }
@@ -129,10 +133,10 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 		w.deployment, err = c.deployment(ctx, &w.config)
 	}
 	if err == nil {
-		claim := w.newClaim(c.gateway, p.Name, spec.Source)
+		claim := w.newClaim(c.gateway, p, spec.Source)
 		claim.Peers = append(claim.Peers, handover.Successors(spec)...)
-		claim.CheckImport, claim.Altering = p.checkOffsets, spec.Tasks == 0
-		err = retry(c.gateway, claim.Logger, claimDelayMax, claim.Take)
+		claim.Altering = spec.Tasks == 0
+		err = retry(c.gateway, claim.Logger, claimDelayMax, func() error { return w.take(claim) })
 	}
 	if errors.Is(err, herder.ErrReplaced) {
 		err = fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -244,4 +245,70 @@ func TestOnlyOneOfTwoOverlappingMovesCommits(t *testing.T) {
 		f.check(move(func() error { return nil }))
 		return nil
 	}), "has changed meanwhile")
+}
+
+// toTrial makes a counter write to another topic.
+const toTrial = " transforms=r transforms.r.type=RegexRouter transforms.r.regex=.* " +
+	"transforms.r.replacement=trial"
+
+// runTrial runs the source "in" with toTrial, until it has written all numbers.
+func (f *fixture) runTrial() process {
+	f.Helper()
+	var records atomic.Int64
+	run := f.runConnector("counter name=in"+toTrial, func(p Progress) { records.Store(p.Records) })
+	f.await(shards*f.limit.Load(), func() any { return records.Load() })
+	return run
+}
+
+func TestAWorkerLeavesATrialRunAlone(t *testing.T) {
+	f := newFixture(t)
+	f.limit.Store(2)
+	trial := f.runTrial()
+	f.put(f.worker("a"), "in", "counter")
+	f.produceUpTo("in", 3)
+	f.check(trial.stop())
+	f.fails(f.runConnector("counter name=in", nil).wait(), "those for its current topics")
+	f.awaitLog("connector halted")
+}
+
+func TestATrialRunLeavesTheOffsetsOfWorkersAlone(t *testing.T) {
+	f := newFixture(t)
+	run := f.runConnector("counter name=in", nil)
+	f.produceUpTo("in", 1)
+	f.check(run.stop())
+	a := f.worker("a")
+	f.put(a, "in", "counter")
+	f.produceUpTo("in", 2)
+	f.check(a.Delete(t.Context(), "in"))
+	f.await(f.opened.Load(), func() any { return f.closed.Load() })
+	f.limit.Store(4)
+	f.runTrial()
+	f.put(a, "in", "counter")
+	f.produceUpTo("in", 5)
+}
+
+func TestSinksThatShareOnlyTheirNameAreIndependent(t *testing.T) {
+	const sink = "collector name=out topics=numbers"
+	f := newFixture(t)
+	f.put(f.worker("a"), "out", sink)
+	f.produceValues("a")
+	f.awaitCollected("a")
+	f.runConnector(sink+" consumer.override.group.id=trial", nil)
+	f.awaitCollected("aa")
+}
+
+func TestAMovedSourceNoticesARecreatedTopic(t *testing.T) {
+	f := newFixture(t)
+	a, g := f.worker("a"), f.gateway(t.Context())
+	f.put(a, "in", "counter")
+	f.produceUpTo("in", 1)
+	f.await("[numbers]", func() any { return f.get(a, "in").Topics })
+	f.check(a.SetState(t.Context(), "in", control.Stopped))
+	f.check(a.stop())
+	topics, err := g.DescribeTopics([]string{"numbers"})
+	f.check(err)
+	f.check(g.DeleteTopics([][16]byte{topics[0].ID}))
+	f.limit.Store(2)
+	f.runConnector("counter name=in", nil)
+	f.awaitLog("data was lost")
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
+	"odradek/connect/internal/pipeline"
 )
 
 // offsetsTimeout bounds the reading of source offsets, and a change of sink offsets.
@@ -30,12 +31,18 @@ func (o operations) Offsets(ctx context.Context, name string) ([]control.Offset,
 			}
 			return c.sinkOffsets(ctx, group)
 		}
-		return o.sourceOffsets(c, name)
+		return o.sourceOffsets(c, found)
 	})
 }
 
-func (w *Worker) sourceOffsets(c *cluster, name string) (all []control.Offset, _ error) {
-	stored, err := w.newClaim(c.gateway, name, true).Offsets()
+func (w *Worker) sourceOffsets(
+	c *cluster, found control.Connector,
+) (all []control.Offset, _ error) {
+	p, err := w.parse(found.Config)
+	if err != nil { // the offsets can be shown without valid settings
+		p.Spec = &pipeline.Spec{Name: found.Name}
+	}
+	stored, err := w.newClaim(c.gateway, p, true).Offsets()
 	for _, offset := range stored {
 		all = append(all, control.Offset(offset))
 	}
@@ -80,15 +87,12 @@ func (o operations) changeOffsets(
 
 // claimStopped takes a stopped source over, so that a change applies to the offsets that are shown.
 func (w *Worker) claimStopped(c *cluster, found control.Connector) error {
-	claim := w.newClaim(c.gateway, found.Name, true)
-	if needed, err := claim.Needed(); !needed {
-		return err
-	}
 	p, err := w.parse(found.Config)
 	if err = cmp.Or(err, c.store.Fence(found.Name)); err != nil {
 		return err
 	}
-	claim.CheckImport, claim.Altering = p.checkOffsets, true
+	claim := w.newClaim(c.gateway, p, true)
+	claim.Altering = true
 	return claim.Take()
 }
 

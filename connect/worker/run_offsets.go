@@ -117,7 +117,7 @@ func (t runTarget) sinkGroup() string {
 
 func (t runTarget) read(ctx context.Context) ([]connect.SourceOffset, error) {
 	if t.stored.Source {
-		return t.worker.newClaim(t.cluster.gateway, t.Name, true).Offsets()
+		return t.worker.newClaim(t.cluster.gateway, t.parsed, true).Offsets()
 	}
 	all, err := t.cluster.sinkOffsets(ctx, t.sinkGroup())
 	return forPlugin(all), err

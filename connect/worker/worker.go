@@ -24,9 +24,10 @@ type Worker struct {
 	operations control.Operations
 
 	// deployment is Task.Deployment. It is set before any task or operation runs.
-	deployment string
-	notices    sync.Map // the last notice about ignored settings, by connector
-	searched   sync.Map // the connectors for which warnOfOtherGroups has searched
+	deployment  string
+	notices     sync.Map // the last notice about ignored settings, by connector
+	searched    sync.Map // the connectors for which warnOfOtherGroups has searched
+	movedTopics sync.Map // Claim.Topics by connector, until a task has inherited them
 
 	started atomic.Bool
 	member  atomic.Bool
@@ -142,6 +143,7 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	if err := w.claimForTask(ctx, t, p); err != nil {
 		return unlessStopped(ctx, err)
 	}
+	w.inheritTopics(t)
 	p.Spec = w.warnOfOtherGroups(*p.Spec)
 	return p.call(func() error {
 		return bridge.Run(ctx, task.Config{

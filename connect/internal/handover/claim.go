@@ -9,6 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
+	"odradek/connect/internal/pipeline"
 	"odradek/internal/gateway"
 )
 
@@ -23,6 +24,8 @@ type Claim struct {
 	Source  bool
 	Own     herder.Layout
 	Peers   []herder.Layout
+	// Spec is nil if the settings are unknown.
+	Spec *pipeline.Spec
 	// OffsetFile, if set, is the path of a Java standalone worker's offsets.
 	OffsetFile string
 	// CheckImport, if set, validates the offsets of a Java worker.
@@ -30,9 +33,12 @@ type Claim struct {
 	// Altering is set if an operator is about to change the offsets. That is the remedy for
 	// conflicting or unusable ones, so they are not errors.
 	Altering bool
+
+	// Topics is set by Take: the IDs that a moved source's topics had when the peer wrote to them.
+	Topics []gateway.Topic
 }
 
-// Needed reports whether Take could have any effect for a worker. It is much cheaper.
+// Needed reports whether Take could do more than RecordDestination. It is much cheaper.
 func (c *Claim) Needed() (bool, error) {
 	for _, l := range c.Peers {
 		if found, err := exist(c.Gateway, l.OffsetTopic); found || err != nil {
@@ -47,7 +53,12 @@ func (c *Claim) Needed() (bool, error) {
 // repeated after any error, and returns a *connect.HaltError if an operator must act first.
 func (c *Claim) Take() error {
 	if !c.Source {
-		return c.eachPeer(nil, c.stop)
+		return c.eachPeer(new(offsets.Snapshot), func(p place) error {
+			if c.isOtherSink(p) {
+				return nil
+			}
+			return c.stop(p)
+		})
 	}
 	own, err := offsets.ReadFinal(c.Gateway, c.Own.OffsetTopic, c.Name, readTimeout)
 	if err != nil {
@@ -55,42 +66,63 @@ func (c *Claim) Take() error {
 	}
 	if own.Held() {
 		c.logUnusedFile()
-		return c.checkConflict(own)
+		err = c.checkConflict(own)
+	} else {
+		err = c.fetchOffsets(own)
 	}
-	_, moved := own.MovedTo()
+	if err != nil || own.Destination() == c.destination(own) {
+		return err
+	}
+	return c.RecordDestination()
+}
+
+// fetchOffsets takes the offsets from the first peer that has them, or else from OffsetFile.
+func (c *Claim) fetchOffsets(own *offsets.Snapshot) error {
 	taken := false
-	err = c.eachPeer(own, func(p place) (err error) {
+	err := c.eachPeer(own, func(p place) (err error) {
 		if !taken {
-			taken, err = c.takeFrom(p)
+			taken, err = c.takeFrom(p, own)
 		}
 		return err
 	})
-	if err != nil || taken || moved { // a task does not start while its offsets are elsewhere
+	if err != nil || taken {
 		return err
 	}
-	fromFile, err := c.readFile()
-	return c.adopt(c.OffsetFile, fromFile, err)
+	if _, moved := own.MovedTo(); !moved {
+		fromFile, err := c.readFile()
+		return c.adopt(c.OffsetFile, fromFile, err)
+	} else if c.redirected(own) {
+		return c.initialize(nil) // the offsets that have left were another source's
+	}
+	return nil // the task fails until its offsets are back
 }
 
 // Offsets returns the offsets from which a source would continue. It changes nothing.
 func (c *Claim) Offsets() ([]connect.SourceOffset, error) {
-	var found *offsets.Snapshot
-	read := func(p place) (err error) {
-		if found == nil || !found.Held() {
-			found, err = offsets.Read(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
+	own := new(offsets.Snapshot)
+	readOwn := func(p place) (err error) {
+		if !own.Held() {
+			own, err = offsets.Read(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
 		}
 		return err
 	}
-	err := visit(c.Gateway, c.Own, c.Name, read)
+	err := visit(c.Gateway, c.Own, c.Name, readOwn)
 	if err == nil && c.Own.Foreground {
-		err = visit(c.Gateway, SeparateLayout(c.Own.Group, c.Name), c.Name, read)
+		err = visit(c.Gateway, SeparateLayout(c.Own.Group, c.Name), c.Name, readOwn)
 	}
-	if err == nil && (found == nil || !found.Held()) {
-		err = c.eachPeer(found, read)
+	found := own
+	if err == nil && !own.Held() {
+		err = c.eachPeer(own, func(p place) error {
+			theirs, err := offsets.Read(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
+			if err == nil && !found.Held() && !c.isOtherSource(p, own, theirs) {
+				found = theirs
+			}
+			return err
+		})
 	}
 	if err != nil {
 		return nil, err
-	} else if found != nil && found.Held() {
+	} else if found.Held() {
 		return found.All(), nil
 	}
 	return c.readFile()
@@ -100,15 +132,15 @@ func (c *Claim) Offsets() ([]connect.SourceOffset, error) {
 // those that this principal may not read.
 func (c *Claim) eachPeer(own *offsets.Snapshot, f func(place) error) error {
 	peers := c.Peers
-	if own != nil {
-		if to, moved := own.MovedTo(); moved {
-			peers = slices.Concat([]herder.Layout{layoutOf(to)}, peers)
-		}
+	if to, moved := own.MovedTo(); moved {
+		peers = slices.Concat([]herder.Layout{layoutOf(to)}, peers)
 	}
+	seen := map[string]bool{c.Own.OffsetTopic: true}
 	for _, l := range peers {
-		if l.OffsetTopic == c.Own.OffsetTopic {
+		if seen[l.OffsetTopic] {
 			continue
 		}
+		seen[l.OffsetTopic] = true
 		readable := false
 		err := visit(c.Gateway, l, c.Name, func(p place) error { readable = true; return f(p) })
 		if !readable && errors.Is(err, gateway.ErrAuthorization) {
@@ -141,45 +173,23 @@ func (c *Claim) stop(p place) error {
 }
 
 // takeFrom reports whether the peer had the offsets.
-func (c *Claim) takeFrom(p place) (bool, error) {
-	if err := c.stop(p); err != nil {
-		return false, err
+func (c *Claim) takeFrom(p place, own *offsets.Snapshot) (bool, error) {
+	// Read would wait for the open transaction of a killed task, which only stop aborts.
+	theirs, err := offsets.Peek(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
+	if err == nil && !c.isOtherSource(p, own, theirs) {
+		if err = c.stop(p); err == nil {
+			theirs, err = offsets.Read(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
+		}
 	}
-	theirs, err := offsets.Read(c.Gateway, p.OffsetTopic, c.Name, readTimeout)
-	if err != nil || !theirs.Held() {
+	switch {
+	case err != nil || !theirs.Held():
 		return false, err
-	} else if p.store == nil {
+	case c.isOtherSource(p, own, theirs):
+		c.Logger.Warn("not continuing from the offsets of a connector with the same name, because "+
+			"it has another class or writes to other topics", "group", p.Group)
+		return false, nil
+	case p.store == nil:
 		return true, c.adopt("topic "+p.OffsetTopic, theirs.All(), theirs.Check())
 	}
 	return true, c.move(p)
-}
-
-// checkConflict halts if the corresponding workers or runs have continued the same work from
-// offsets of their own, which version 0.3 allowed.
-func (c *Claim) checkConflict(own *offsets.Snapshot) error {
-	if c.Altering {
-		return nil
-	}
-	ours, theirs := "", " --run"
-	if c.Own.Foreground {
-		ours, theirs = theirs, ours
-	}
-	for _, l := range c.Peers {
-		if l.Group != c.Own.Group+RunSuffix && l.Group+RunSuffix != c.Own.Group {
-			continue
-		}
-		if found, err := exist(c.Gateway, l.OffsetTopic); !found {
-			return err
-		}
-		other, err := offsets.Peek(c.Gateway, l.OffsetTopic, c.Name, readTimeout)
-		if err != nil || !other.Supersedes(own) {
-			return unlessDenied(err)
-		}
-		return connect.Halt(fmt.Errorf("connector %[1]q has offsets in topic %[2]s, and more "+
-			"recent ones in topic %[3]s; stop it on the workers (or create it with --stopped), "+
-			"then continue from the recent ones with `odradek connect offsets show %[1]s --json%[4]s "+
-			"| odradek connect offsets alter %[1]s -%[5]s`, or alter them to any other position",
-			c.Name, c.Own.OffsetTopic, l.OffsetTopic, theirs, ours))
-	}
-	return nil
 }

@@ -31,10 +31,14 @@ func (c *Claim) move(p place) error {
 		}
 		copies, copyErr := Writes(c.Gateway, own, theirs.All(), offsets.Place{})
 		deletions, deleteErr := Writes(c.Gateway, theirs, Deletions(theirs), placeOf(c.Own))
+		if c.Spec != nil { // both places must be able to recognize the source later
+			copies = append(copies, c.destinationIn(c.Own), c.destinationIn(p.Layout))
+		}
 		moved = true
 		return append(copies, deletions...), cmp.Or(copyErr, deleteErr)
 	})
 	if err == nil && moved {
+		c.Topics = p.store.ActiveTopics(c.Name)
 		c.Logger.Info("moved the offsets", "from", p.OffsetTopic, "to", c.Own.OffsetTopic)
 	}
 	return err
@@ -52,20 +56,25 @@ func (c *Claim) adopt(origin string, all []connect.SourceOffset, problem error) 
 	} else if problem != nil || len(all) == 0 {
 		return nil
 	}
+	err := c.initialize(all)
+	if err == nil {
+		c.Logger.Info("imported the offsets; the worker that stored them must not run this "+
+			"connector again", "from", origin, "to", c.Own.OffsetTopic)
+	}
+	return err
+}
+
+// initialize stores the source's first offsets, unless another task has done so.
+func (c *Claim) initialize(all []connect.SourceOffset) error {
 	store := herder.OpenStore(c.Gateway, c.Own)
 	defer store.Close()
-	err := store.Exclusive(c.Name, func(control.Connector) ([]herder.Write, error) {
+	return store.Exclusive(c.Name, func(control.Connector) ([]herder.Write, error) {
 		own, err := offsets.ReadFinal(c.Gateway, c.Own.OffsetTopic, c.Name, readTimeout)
 		if err != nil || own.Held() {
 			return nil, err
 		}
 		return Writes(c.Gateway, own, all, offsets.Place{})
 	})
-	if err == nil {
-		c.Logger.Info("imported the offsets; the worker that stored them must not run this "+
-			"connector again", "from", origin, "to", c.Own.OffsetTopic)
-	}
-	return err
 }
 
 // readFile returns the connector's offsets in OffsetFile. As in Kafka, the file need not exist.

@@ -8,6 +8,16 @@ import (
 // Used reports whether the config topic had any record when it was last read.
 func (s *Store) Used() bool { return s.view.configOffset > 0 }
 
+// ActiveTopics returns the names and remembered IDs of a connector's topics, as of the last read.
+func (s *Store) ActiveTopics(name string) (topics []gateway.Topic) {
+	c := s.view.connector(name)
+	known := s.view.knownTopics(c)
+	for _, topic := range s.view.describe(c).Topics {
+		topics = append(topics, gateway.Topic{Name: topic, ID: known[topic]})
+	}
+	return topics
+}
+
 // Fence fences the revoked tasks of a source, as of the last read, even if it has been deleted.
 func (s *Store) Fence(name string) error { return s.view.fence(s.view.connector(name)) }
 

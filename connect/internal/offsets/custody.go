@@ -23,22 +23,45 @@ type custody struct {
 	recorded bool
 }
 
-func (s *Snapshot) custodyKey() []byte {
-	key, _ := encodeKey("", map[string]any{"odradek.custody": s.connector}) // strings always encode
+// destination is a connector's record of the topics to which its offsets apply.
+type destination struct {
+	Digest string `json:"digest"`
+}
+
+const custodyField, destinationField = "odradek.custody", "odradek.destination"
+
+// noteKey returns the key of a record about a connector's offsets. Other readers ignore it, because
+// no connector has an empty name.
+func noteKey(field, connector string) []byte {
+	key, _ := encodeKey("", map[string]any{field: connector}) // strings always encode
 	return key
 }
 
-func (s *Snapshot) addCustody(at location, r gateway.Record) {
-	if at == (location{0, string(s.custodyKey())}) {
+func (s *Snapshot) addNote(at location, r gateway.Record) {
+	switch at {
+	case location{0, string(noteKey(custodyField, s.connector))}:
 		s.custody.recorded = json.Unmarshal(r.Value, &s.custody.Place) == nil
+	case location{0, string(noteKey(destinationField, s.connector))}:
+		_ = json.Unmarshal(r.Value, &s.destination) // a malformed one counts as unknown
 	}
 }
+
+// EncodeDestination returns the record, without a timestamp, that sets Snapshot.Destination.
+func EncodeDestination(topic, connector, digest string) (gateway.TopicPartition, gateway.Record) {
+	value, _ := json.Marshal(destination{digest}) // strings always encode
+	return gateway.TopicPartition{Topic: topic},
+		gateway.Record{Key: noteKey(destinationField, connector), Value: value}
+}
+
+// Destination identifies the topics that the source last wrote to. It is empty if unknown.
+func (s *Snapshot) Destination() string { return s.destination.Digest }
 
 // EncodeCustody returns the record, without a timestamp, which states that the offsets have moved
 // to a place, or with the zero Place, that they are in this topic.
 func (s *Snapshot) EncodeCustody(place Place) (gateway.TopicPartition, gateway.Record) {
 	value, _ := json.Marshal(place) // strings and booleans always encode
-	return gateway.TopicPartition{Topic: s.topic}, gateway.Record{Key: s.custodyKey(), Value: value}
+	return gateway.TopicPartition{Topic: s.topic},
+		gateway.Record{Key: noteKey(custodyField, s.connector), Value: value}
 }
 
 // Held reports whether this topic determines the connector's position.

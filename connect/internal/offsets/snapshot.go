@@ -19,6 +19,7 @@ type Snapshot struct {
 	partitions       int32
 	entries          map[string]entry // keyed by the result of encodeKey
 	custody          custody
+	destination      destination
 }
 
 // location is the partition and exact key of a stored offset. Another writer may have encoded the
@@ -167,7 +168,7 @@ func (s *Snapshot) scan(
 func (s *Snapshot) add(at location, r gateway.Record) {
 	partition, ok := decodeKey([]byte(at.key), s.connector)
 	if !ok {
-		s.addCustody(at, r)
+		s.addNote(at, r)
 		return
 	}
 	e := entry{location: at, timestamp: r.Timestamp}
@@ -193,8 +194,9 @@ func (s *Snapshot) All() (all []connect.SourceOffset) {
 func (s *Snapshot) Check() error {
 	if to, moved := s.MovedTo(); moved {
 		return fmt.Errorf("%w: the connector's offsets have moved to topic %s of group %s, and "+
-			"cannot be taken back from there; grant access to that group's topics, or stop the "+
-			"connector, then alter or reset its offsets", gateway.ErrInvalid, to.OffsetTopic, to.Group)
+			"cannot be taken back from there; if ACLs hide that group's topics, grant access; "+
+			"otherwise stop the connector, then alter or reset its offsets",
+			gateway.ErrInvalid, to.OffsetTopic, to.Group)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.entries)) {
 		if s.entries[key].err != nil {

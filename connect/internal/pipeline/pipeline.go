@@ -43,16 +43,6 @@ func (e *Error) Unwrap() error { return e.Err }
 // New returns a pipeline with its own caches.
 func (s *Spec) New() *Pipeline { return &parse(s.Plugin, s.values).pipeline }
 
-// Reroutes reports whether the connector has a routing transform.
-func (s *Spec) Reroutes() bool {
-	for _, step := range s.New().steps {
-		if strings.HasSuffix(step.class, "Router") || strings.Contains(step.class, "ExtractTopic") {
-			return true
-		}
-	}
-	return false
-}
-
 // Encode transforms a source's record in place and, unless a transform drops it, returns its key
 // and value. They are valid until the next call. Any error is an *Error.
 func (p *Pipeline) Encode(r *connect.Record) (key, value []byte, keep bool, err error) {

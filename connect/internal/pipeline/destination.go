@@ -1,0 +1,69 @@
+package pipeline
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/core/pattern"
+)
+
+// By convention, these settings of sources and routers determine the names of topics.
+var (
+	topicSettings  = []string{"topic", "kafka.topic"}
+	prefixSettings = []string{"topic.prefix", "database.server.name"}
+	mirrorSettings = []string{"source.cluster.alias", "replication.policy.class"}
+	routerSettings = []string{"replacement", "topic.format", "topic.replacement",
+		"route.topic.replacement"}
+)
+
+// Destination returns a digest of a source's plugin and of the settings that name its topics. The
+// digest is stored, so the result for a given configuration must not change.
+func (s *Spec) Destination() string {
+	parts := s.valuesOf(slices.Concat(topicSettings, prefixSettings, mirrorSettings))
+	for _, step := range s.New().steps {
+		if !reroutes(step) {
+			continue
+		}
+		parts = append(parts, step.class)
+		for _, name := range routerSettings {
+			parts = append(parts, s.values["transforms."+step.alias+"."+name])
+		}
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Plugin.Name, parts))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// MayUse returns false if the settings rule out that a sink reads the topic, or a source writes it.
+func (s *Spec) MayUse(topic string) bool {
+	if s.Plugin.OpenSink != nil {
+		regex, _ := pattern.Compile(s.TopicsRegex) // Parse has checked it
+		return slices.Contains(s.Topics, topic) || regex.Matches(topic)
+	}
+	topics, prefixes := s.valuesOf(topicSettings), s.valuesOf(prefixSettings)
+	// The topic of Debezium's heartbeats ends with the prefix.
+	affixed := func(p string) bool {
+		return strings.HasPrefix(topic, p) || strings.HasSuffix(topic, "."+p)
+	}
+	return len(topics)+len(prefixes) == 0 || slices.Contains(topics, topic) ||
+		slices.ContainsFunc(prefixes, affixed) || s.Reroutes()
+}
+
+// valuesOf returns the non-empty values of those settings that the plugin implements.
+func (s *Spec) valuesOf(names []string) (values []string) {
+	for _, name := range names {
+		setting, _ := declaration(s.Plugin.Settings, name)
+		if setting.Name == name && !setting.Ignored && s.Config.String(name) != "" {
+			values = append(values, strings.TrimSpace(s.Config.String(name)))
+		}
+	}
+	return slices.Compact(values)
+}
+
+// Reroutes reports whether the connector has a routing transform.
+func (s *Spec) Reroutes() bool { return slices.ContainsFunc(s.New().steps, reroutes) }
+
+func reroutes(s step) bool {
+	return strings.HasSuffix(s.class, "Router") || strings.Contains(s.class, "ExtractTopic")
+}
