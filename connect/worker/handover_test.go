@@ -312,3 +312,17 @@ func TestAMovedSourceNoticesARecreatedTopic(t *testing.T) {
 	f.runConnector("counter name=in", nil)
 	f.awaitLog("data was lost")
 }
+
+func TestASourceHaltsWithAnotherOffsetTopic(t *testing.T) {
+	f := newFixture(t)
+	a := f.worker("a")
+	f.put(a, "in", "counter")
+	f.produceUpTo("in", 1)
+	f.check(a.stop())
+	a = f.start(f.withProperties("offset.storage.topic=other"))
+	f.awaitLog("offset.storage.topic has changed")
+	f.check(a.stop())
+	_, err := f.worker("a").Restart(t.Context(), "in", control.AllTasks, false)
+	f.check(err)
+	f.produceUpTo("in", 2)
+}

@@ -62,7 +62,7 @@ func (v *view) identify() error {
 
 // lacksOffsetTopic reports whether c is a source that has yet to record where its offsets are.
 func (v *view) lacksOffsetTopic(c connector) bool {
-	return c.Source && len(c.Slots) > 0 && c.OffsetTopic.Name != v.OffsetTopic
+	return c.Source && len(c.Slots) > 0 && c.OffsetTopic.Name == ""
 }
 
 // knownTopics returns the IDs that the topics had when the connector last used them.
@@ -73,6 +73,6 @@ func (v *view) knownTopics(c connector) map[string]topicID {
 			known[k.Topic] = s.TopicID
 		}
 	}
-	known[c.OffsetTopic.Name] = c.OffsetTopic.ID
+	known[v.OffsetTopic] = c.OffsetTopic.ID // differs too if the worker names another topic
 	return known
 }

@@ -93,7 +93,8 @@ func (r *sourceRunner) readOffsets() (*offsets.Snapshot, error) {
 	if err != nil {
 		return nil, err
 	} else if differ(r.Owner.TopicID(r.OffsetTopic), topics[0].ID) {
-		return nil, connect.Halt(fmt.Errorf("topic %s was deleted, and with it the source's offsets; %s",
+		return nil, connect.Halt(fmt.Errorf("topic %s was deleted, and with it the source's offsets, "+
+			"or offset.storage.topic has changed; undo such a change and restart the connector, or %s",
 			r.OffsetTopic, r.offsetsRemedy()))
 	}
 	return stored, stored.Check()
