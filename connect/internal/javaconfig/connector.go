@@ -46,6 +46,7 @@ var Leftovers = slices.Concat(
 		bootstrap.servers security.protocol sasl.* ssl.endpoint.identification.algorithm listeners
 		producer.* consumer.* admin.* rest.* connector.client.config.override.policy
 		auto.create.topics.enable schemas.enable principal.service.*`),
+	ignored("Kafka has no such setting either, and failed tasks are retried.", "errors.retry.*"),
 	ignored("It is a comment.", "_* #* //* comment* $comment description"),
 	workerTuning, clientTuning, misplaced)
 

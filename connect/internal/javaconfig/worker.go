@@ -42,7 +42,7 @@ var workerSettings = slices.Concat(
 		listeners listeners.https.* rest.host.name rest.port rest.extension.classes`),
 	ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
 		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable schemas.enable
-		replication.factor`),
+		schema.enable replication.factor worker.id debug`),
 	workerTuning, clientTuning, misplaced, perClient("", clientTuning, misplaced, clientBehavior))
 
 // Worker holds the settings of a worker properties file. Missing ones are zero.

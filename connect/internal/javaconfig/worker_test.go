@@ -18,6 +18,7 @@ func TestParseWorker(t *testing.T) {
 		"sasl.mechanism=A admin.sasl.mechanism=B":   "give sasl.mechanism the same value",
 		"producer.bootstrap.servers=other":          "give bootstrap.servers the same value",
 		"producer.interceptor.classes=Encrypt":      "cannot run here",
+		"worker.id=1 debug=true":                    "Ignored:[debug worker.id]} <nil>",
 		"groupid=g":                                 "did you mean group.id?",
 	} {
 		values := map[string]string{}

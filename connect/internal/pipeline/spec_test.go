@@ -155,7 +155,8 @@ func TestLeftoversAreIgnored(t *testing.T) {
 	leftovers := pairs("_comment=x; confluent.license=; errors.deadletterqueue.topic.name=d; " +
 		"key.converter.schemas.enable=false; value.converter.schema.registry.url=u; plugin.path=p; " +
 		"producer.override.linger.ms=5; consumer.override.group.id=g; transforms.a.type=RegexRouter; " +
-		"topic.creation.unlisted.partitions=2; predicates.p.type=RecordIsTombstone")
+		"topic.creation.unlisted.partitions=2; predicates.p.type=RecordIsTombstone; " +
+		"errors.retry.timeout.ms=1")
 	used := pairs("key.converter=String; producer.x=1; producer.override.max.request.size=2147483647")
 	spec, err := Parse(source, merge(used, leftovers), nil)
 	if err != nil {

@@ -2,6 +2,7 @@ package connect
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
+	"odradek/internal/clientconfig"
 	"odradek/internal/connectapi"
 	"odradek/internal/connectapi/mm2"
 )
@@ -55,7 +57,7 @@ func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err
 		return clierr.Wrap(file, err)
 	}
 	ignored, err := worker.ValidateProperties(f.Properties)
-	if err != nil {
+	if err = errors.Join(err, f.checkMechanism()); err != nil {
 		return &clierr.Error{Message: perLine(file, err),
 			Hint: "docs/connect-workers.md lists the settings of a worker"}
 	}
@@ -66,6 +68,17 @@ func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err
 	}
 	f.ignored[file] = ignored
 	return nil
+}
+
+// checkMechanism lets --check reject a file with which the worker could never authenticate.
+func (f *runtimeFlags) checkMechanism() error {
+	protocol, _ := config.ParseProtocol(f.Properties["security.protocol"])
+	mechanism := strings.ToUpper(f.Properties["sasl.mechanism"])
+	if !protocol.SASL() || mechanism == "" || f.given("mechanism") {
+		return nil
+	}
+	_, err := clientconfig.Credentials{Mechanism: mechanism, User: "any"}.SASL()
+	return clierr.Wrap("sasl.mechanism", err)
 }
 
 // resolve expands the references in values, with the providers that file declares and the built-in

@@ -87,7 +87,7 @@ func (f *securityFlags) load(
 	if f.user != "" && f.user != creds.User {
 		creds = clientconfig.Credentials{Mechanism: creds.Mechanism, User: f.user}
 	}
-	if path == "" || file.Protocol.SASL() {
+	if path+overrides["security.protocol"] == "" || file.Protocol.SASL() {
 		creds.User = cmp.Or(creds.User, c.Getenv(userVariable))
 	}
 	if creds.User+f.mechanism+f.passwordFile == "" && !file.Protocol.SASL() {
