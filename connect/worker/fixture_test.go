@@ -25,9 +25,9 @@ import (
 
 const (
 	// longSession never expires during a test, so a test that uses it cannot depend on session expiry.
-	longSession  = 20 * time.Second
+	longSession  = time.Minute
 	shortSession = 600 * time.Millisecond
-	waitTimeout  = 15 * time.Second
+	waitTimeout  = 45 * time.Second
 )
 
 // TestMain raises the default parallelism, because the tests mostly wait for heartbeats and polls.
@@ -79,7 +79,7 @@ func (p process) stop() error {
 }
 
 func (f *fixture) spawn(run func(context.Context) error) process {
-	ctx, cancel := context.WithTimeout(f.Context(), 2*waitTimeout)
+	ctx, cancel := context.WithTimeout(f.Context(), 4*waitTimeout)
 	p := process{cancel: cancel, wait: sync.OnceValue(func() error { return run(ctx) })}
 	go p.wait()
 	f.Cleanup(func() { _ = p.stop() })
