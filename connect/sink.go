@@ -31,6 +31,9 @@ type SinkOffset struct {
 	// worker needs 100 to discard the offsets of a deleted topic. If Metadata contains TopicID in
 	// hexadecimal, the worker adds nothing, and Resume must compare the IDs.
 	Metadata string
+	// Initial is set for Resume if auto.offset.reset=latest has just chosen Offset, so that it does
+	// not show that earlier records were written. Commits ignore it.
+	Initial bool
 }
 
 // Resumer is a Sink that needs to know its partitions, or that stores offsets in its target.

@@ -94,7 +94,7 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 		return false, err
 	}
 	for i := range all {
-		all[i].Offset, all[i].Metadata = starts[i], stamp{t.ID, connect.NoOffset, false}.encode("")
+		all[i].Offset, all[i].Metadata = starts[i], stamp{t.ID, notStarted, false}.encode("")
 	}
 	return true, s.commitToGroup(all)
 }
@@ -117,11 +117,12 @@ func (s *sinkSession) fetchPositions() (err error) {
 		} else if stamped.truncated {
 			return s.truncatedError(o)
 		}
-		stamped.topicID = id
+		initial := stamped.delivered == notStarted
+		stamped.topicID, stamped.delivered = id, max(stamped.delivered, connect.NoOffset)
 		s.index[o.TopicPartition], s.stamps = i, append(s.stamps, stamped)
 		s.positions = append(s.positions, connect.SinkOffset{
 			TopicPartition: connect.TopicPartition(o.TopicPartition),
-			TopicID:        id, Offset: o.Offset, Metadata: metadata})
+			TopicID:        id, Offset: o.Offset, Metadata: metadata, Initial: initial})
 	}
 	return nil
 }

@@ -13,6 +13,8 @@ const (
 	// ignore after their metadata, so a task can move to such a worker.
 	stampDigits = " \t\r\n"
 	stampBytes  = 16 + 8 + 1
+	// notStarted replaces stamp.delivered in the starting offsets of auto.offset.reset=latest.
+	notStarted = -2
 )
 
 // stamp is what the worker appends to a sink's offset metadata, in stampDigits:

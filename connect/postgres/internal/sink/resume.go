@@ -141,6 +141,8 @@ func (r resumption) decide(o *options) (p *progress, err error) {
 		}
 	case r.offset == noRow && r.routed && o.mode != upsertRow:
 		return nil, errors.New("the database has the partition's rows but has lost its offset")
+	case r.offset < 0 && r.group.Initial && !r.routed:
+		p.start = p.Offset
 	case r.offset == noRow && (marked || r.inherited && r.group.Offset > 0):
 		if p.Offset, err = o.replayOffset(p.start); err != nil {
 			return nil, fmt.Errorf("the database was restored or replaced, and has no offset: %w", err)
@@ -149,8 +151,6 @@ func (r resumption) decide(o *options) (p *progress, err error) {
 	case r.offset == connect.NoOffset && p.start >= 0:
 		p.Offset = p.start
 		return p, nil
-	case r.offset == connect.NoOffset && !marked: // the worker has applied its reset policy
-		p.start = p.Offset
 	default:
 		p.Offset = r.offset
 	}

@@ -63,6 +63,7 @@ func TestResumeDecisions(t *testing.T) {
 		}
 		return o
 	}
+	latest := connect.SinkOffset{Offset: 9, Initial: true}
 	for name, c := range map[string]struct {
 		resumption
 		want string // for inserts with coordinates as the key, and for upserts
@@ -72,6 +73,9 @@ func TestResumeDecisions(t *testing.T) {
 		"restore, upgrade":   {resumption{group: group(), offset: noRow, inherited: true}, "[halt 0]"},
 		"takeover, restore":  {resumption{group: group(startUnknown), offset: noRow}, "[halt 0]"},
 		"deleted offset":     {resumption{group: group(3), offset: noRow, routed: true}, "[halt 3]"},
+		"upgrade, latest":    {resumption{group: latest, offset: noRow, inherited: true}, "[9 9]"},
+		"idle, latest":       {resumption{group: latest, offset: -1, inherited: true}, "[9 9]"},
+		"empty backup":       {resumption{group: group(), offset: -1, inherited: true}, "[-1 -1]"},
 		"new topic":          {resumption{offset: 4, recreated: true}, "[halt 0]"},
 		"old topic's backup": {resumption{group: group(0), offset: 4, recreated: true}, "[halt halt]"},
 		"new topic, restore": {resumption{group: group(startDeleted), offset: noRow}, "[halt halt]"},
