@@ -29,6 +29,18 @@ func (c *cell) annotate(notes exact.Notes, path ...string) {
 	}
 }
 
+// initialText returns the value that the source gave its existing rows when it added the column.
+func (c *cell) initialText() (text string, known bool) {
+	if c.Schema != nil {
+		for _, p := range c.Schema.Parameters {
+			if p.Name == exact.Initial {
+				return p.Value, true
+			}
+		}
+	}
+	return "", false
+}
+
 // newType returns the type of a new column for the cell.
 func (c *cell) newType() sqlvalue.Type {
 	if c.Schema == nil && c.Data == nil {

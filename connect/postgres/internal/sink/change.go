@@ -35,6 +35,7 @@ type change struct {
 	origin      origin
 	op          string     // the "op" field of a Debezium envelope, or ""
 	source      data.Value // the "source" field of a Debezium envelope
+	time        int64      // the consumed record's timestamp
 	key, values []cell
 	// recordKey has the fields of the record's key, whatever primary.key.mode selects.
 	recordKey []cell
@@ -70,6 +71,7 @@ func (c *change) parse(r *connect.SinkRecord, o *options) (err error) {
 	case enveloped && op != "c" && op != "u" && op != "r":
 		return badRecord("the change event has the unknown op %.20q", op)
 	}
+	c.time = r.Origin.Time.UnixMilli()
 	c.classify(r, row)
 	if c.origin, err = format.origin(r.Topic, c.source); err != nil || c.action == truncateTable {
 		return err
@@ -114,6 +116,11 @@ func (c *change) mismatch(err error) error {
 
 func (c *change) has(field string) bool {
 	is := func(v cell) bool { return v.name == field }
+	return slices.ContainsFunc(c.key, is) || slices.ContainsFunc(c.values, is)
+}
+
+func (c *change) writes(column *column) bool {
+	is := func(v cell) bool { return v.column == column }
 	return slices.ContainsFunc(c.key, is) || slices.ContainsFunc(c.values, is)
 }
 
@@ -168,9 +175,7 @@ func (c *change) addOmitted(t *table) {
 		return
 	}
 	for _, column := range t.columns {
-		has := func(v cell) bool { return v.column == column }
-		if column.toastable && !column.generated &&
-			!slices.ContainsFunc(c.key, has) && !slices.ContainsFunc(c.values, has) {
+		if column.toastable && !column.generated && !c.writes(column) {
 			c.values = append(c.values, cell{name: column.name, column: column, omitted: true})
 		}
 	}

@@ -4,8 +4,8 @@
 // record, pipelined and in order. A batch that fails because of its data is bisected to isolate the
 // bad record. Names reach SQL only as quoted identifiers, and row values only as parameters.
 //
-// Read sink.go first. change.go interprets a record, route.go chooses its table, history.go and
-// evolve.go follow migrations, and writer.go turns it into a statement. resume.go and audit.go
-// detect a restored database and a lost table. waiting.go, retry.go and joint.go handle the rows
-// that arrive before a constraint allows them.
+// Read sink.go first. change.go interprets a record, route.go chooses its table, history.go,
+// evolve.go and lag.go follow migrations, and writer.go turns it into a statement. resume.go and
+// audit.go detect a restored database and a lost table. waiting.go, retry.go and joint.go handle
+// the rows that arrive before a constraint allows them.
 package sink

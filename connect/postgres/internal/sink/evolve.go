@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"odradek/connect/data"
-	"odradek/connect/internal/exact"
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
@@ -25,6 +24,9 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 		if err := w.createTable(ctx, r); err != nil {
 			return err
 		}
+	}
+	if err := w.loadMigrations(ctx, r); err != nil {
+		return err
 	}
 	missing := w.match(t)
 	newShape := r.updateShapes(c)
@@ -50,6 +52,7 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 			return err
 		}
 	}
+	w.addInitialValues(r)
 	c.values = slices.DeleteFunc(c.values,
 		func(v cell) bool { return unbound(v) || v.column.generated })
 	return nil
@@ -74,6 +77,13 @@ func (w *writer) match(t *table) (missing []cell) {
 
 // columnOf returns the column for a field of the current change, or nil.
 func (w *writer) columnOf(t *table, field string) *column {
+	if c := w.namedColumn(t, field); c != nil {
+		return c
+	}
+	return w.renamedColumn(w.last, field)
+}
+
+func (w *writer) namedColumn(t *table, field string) *column {
 	if w.lowerCase {
 		return t.byName[fold(field)]
 	}
@@ -129,30 +139,34 @@ func (w *writer) addColumn(ctx context.Context, t *table, v cell) error {
 		ddl += " DEFAULT " + quoted[0][0] + // DDL takes no parameters
 			"; ALTER TABLE " + t.name + " ALTER " + name + " DROP DEFAULT"
 	}
-	if err = w.define(ctx, t, ddl); err == nil && !certain {
-		w.task.Logger.Warn("the source did not send the values of an added column for existing rows; "+
-			"take an incremental snapshot of the table",
-			"table", t.name, "column", v.name, "filled_with_default", initial != nil)
+	if err := w.define(ctx, t, ddl); err != nil {
+		return err
 	}
-	return err
+	if initial != nil {
+		added := t.columns[len(t.columns)-1]
+		return w.run(ctx, fillWaiting, w.task.Connector, t.name, added.name, string(initial))
+	} else if !certain {
+		w.task.Logger.Warn("the source did not send the values of an added column for existing rows; "+
+			"they are NULL until the next snapshot of the table, which may be an incremental one",
+			"table", t.name, "column", v.name)
+	}
+	return nil
 }
 
 // initialValue returns the text that an added column gets in existing rows, or nil for NULL.
 func (w *writer) initialValue(v cell) (text []byte, certain bool, err error) {
 	s, captured := v.Schema, w.change.captured
 	if s == nil || captured && w.last.merged {
-		return nil, s == nil, nil
+		return nil, !captured, nil
 	}
-	for _, p := range s.Parameters {
-		if p.Name == exact.Initial {
-			return []byte(p.Value), true, nil
-		}
+	if text, known := v.initialText(); known {
+		return []byte(text), true, nil
 	}
 	switch {
 	case s.Default == nil:
 		return nil, s.Optional || !captured, nil
-	case captured && s.Optional: // the column may have got its default after it was added
-	case (captured || s.Name != "") && sqlvalue.HasZeroDefault(s):
+	case captured: // the column may have got its default after it was added
+	case s.Name != "" && sqlvalue.HasZeroDefault(s):
 	default:
 		text, err = w.encoder.Append([]byte{}, data.Value{Schema: s, Data: s.Default}, v.newType())
 	}

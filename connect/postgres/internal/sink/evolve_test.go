@@ -60,7 +60,7 @@ func TestValuesAreNeverNarrowed(t *testing.T) {
 	d.expect("TABLE t ORDER BY v", "[0.1] [0.100000001]")
 }
 
-func TestZeroDefaultsFillNothing(t *testing.T) {
+func TestSourceDefaultsFillNothing(t *testing.T) {
 	d := newDatabase(t, "CREATE TABLE t (); INSERT INTO t DEFAULT VALUES")
 	d.open(withSchemas + "auto.evolve=true").write(message{value: `{"schema":{"type":"struct",
 		"name":"db.t.Value","fields":[{"field":"a","type":"int32","default":0},
@@ -69,7 +69,7 @@ func TestZeroDefaultsFillNothing(t *testing.T) {
 		{"field":"d","type":"int32","default":5,"optional":true},
 		{"field":"e","type":"string","default":"M"}]},"payload":{"a":1,"b":"","c":"","d":1,"e":""}}`})
 	d.rows("INSERT INTO t DEFAULT VALUES")
-	d.expect("SELECT num_nulls(a, b, c, d), e FROM t WHERE a IS NULL ORDER BY e", "[4 M] [4 NULL]")
+	d.expect("SELECT num_nulls(a, b, c, d), e FROM t WHERE a IS NULL ORDER BY e", "[4 NULL] [4 NULL]")
 }
 
 func TestCollidingNames(t *testing.T) {

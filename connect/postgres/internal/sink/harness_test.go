@@ -98,6 +98,7 @@ type runningSink struct {
 	sink     *sink
 	pipeline *pipeline.Pipeline
 	next     int64
+	now      time.Time // the timestamp of records
 	rejected []string
 	settings string
 	group    connect.SinkOffset // the last one committed
@@ -115,6 +116,15 @@ func (d database) openAt(settings string, topicID byte, groupOffset int64) *runn
 	d.must(r.resume(
 		connect.SinkOffset{TopicPartition: partition, TopicID: [16]byte{topicID}, Offset: groupOffset}))
 	return r
+}
+
+// sibling opens another task of the connector, for another partition of t.
+func (r *runningSink) sibling(partition int32) *runningSink {
+	r.Helper()
+	other, group := r.connect(r.settings), connect.SinkOffset{TopicID: r.group.TopicID}
+	group.Topic, group.Partition = "t", partition
+	r.must(other.resume(group))
+	return other
 }
 
 // connect returns a sink that is yet to be resumed.
@@ -202,7 +212,7 @@ func (r *runningSink) try(messages ...message) error {
 	for i, m := range messages {
 		records[i].Origin = connect.Origin{TopicPartition: r.group.TopicPartition, Offset: r.next,
 			Key: append([]byte(nil), m.key...), Value: append([]byte(nil), m.value...),
-			Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
+			Time: r.now, Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
 		r.next++
 		_, err := r.pipeline.Decode(&records[i])
 		r.must(err)

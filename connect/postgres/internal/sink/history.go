@@ -3,7 +3,7 @@ package sink
 import (
 	"context"
 	"fmt"
-	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -18,6 +18,8 @@ type history struct {
 	// Key lists the fields of the record key, if they identify the target's rows.
 	Key    []string             `json:",omitempty"`
 	Fields map[string]pastField `json:",omitempty"`
+	// Relation is the OID of the table whose column numbers Fields has. A restore changes both.
+	Relation string `json:",omitempty"`
 }
 
 type pastField struct {
@@ -26,6 +28,9 @@ type pastField struct {
 	// Column is the number of the field's column, or 0 if it has none yet.
 	Column  int  `json:",omitempty"`
 	Dropped bool `json:",omitempty"`
+	// Renamed means that the column now belongs to another field.
+	Renamed bool     `json:",omitempty"`
+	Initial addition `json:",omitzero"`
 }
 
 // shape is the names and schemas of cells. Most records have the shape of their predecessor.
@@ -93,7 +98,7 @@ func (w *writer) checkField(ctx context.Context, r *route, v cell) error {
 	past, known := r.history.Fields[v.name]
 	switch {
 	case isMetadata(v.name):
-	case unbound(v) && (!known || past.Dropped):
+	case unbound(v) && (!known || past.Dropped || past.Renamed):
 		return w.checkRename(ctx, r, v.name)
 	case unbound(v) && past.Column != 0:
 		return fmt.Errorf("the table %s no longer has a column for the field %q; if the column was "+
@@ -163,15 +168,19 @@ func (w *writer) updateHistory(r *route) bool {
 		r.history.Key = key
 	}
 	if c.regular && c.action != deleteRow {
-		r.history.Fields = w.currentFields(r)
+		r.history.Fields, r.history.Relation = w.currentFields(r), r.table.relation
 	}
-	return !slices.Equal(old.Key, r.history.Key) || !maps.Equal(old.Fields, r.history.Fields)
+	return !reflect.DeepEqual(old, r.history)
 }
 
 func (w *writer) currentFields(r *route) map[string]pastField {
 	c, fields := &w.change, map[string]pastField{}
 	for _, v := range slices.Concat(c.key, c.values) {
-		f := pastField{Type: r.history.Fields[v.name].Type}
+		past := r.history.Fields[v.name]
+		f := pastField{Type: past.Type, Initial: past.Initial}
+		if text, known := v.initialText(); known && !f.Initial.Known {
+			f.Initial = addition{text, c.time, true}
+		}
 		if v.Schema != nil {
 			f.Type = v.newType().SQL()
 		}
@@ -182,10 +191,15 @@ func (w *writer) currentFields(r *route) map[string]pastField {
 	}
 	for name, f := range r.history.Fields {
 		column := w.columnOf(r.table, name)
-		if _, present := fields[name]; present || column == nil || isMetadata(name) {
+		if _, present := fields[name]; present || isMetadata(name) {
 			continue
 		}
-		if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
+		if column == nil {
+			if f.Renamed = true; r.history.Relation != r.table.relation ||
+				r.migrations.renamed[name] == "" {
+				continue
+			}
+		} else if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
 			f.Dropped, f.Column = true, column.number
 			w.task.Logger.Warn("the source no longer sends a column; existing rows keep their values "+
 				"until you drop it", "table", r.table.name, "column", column.name)

@@ -116,9 +116,7 @@ func TestSecondDeployment(t *testing.T) {
 func TestLostTablesAreReplayed(t *testing.T) {
 	d := newDatabase(t, "")
 	s := d.open(replicate + "auto.create=true truncate.enabled=true")
-	other := d.connect(s.settings)
-	d.must(other.resume(
-		connect.SinkOffset{TopicPartition: connect.TopicPartition{Topic: "t", Partition: 1}}))
+	other := s.sibling(1)
 	for _, loss := range []string{"DROP TABLE t", "TRUNCATE t", "DROP TABLE t;" + simpleTable,
 		"ALTER TABLE t RENAME TO old; CREATE TABLE t (LIKE old INCLUDING ALL)"} {
 		s.write(flat(1, "{}"))

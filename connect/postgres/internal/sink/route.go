@@ -53,9 +53,10 @@ func (k routeKey) mergesWith(other routeKey) bool {
 // route is a row of routesTable: a partition has written an origin's rows to a table.
 type route struct {
 	routeKey
-	table   *table
-	history history
-	saved   bool
+	table      *table
+	history    history
+	migrations migrations
+	saved      bool
 	// replaced and rewritten are differences between the stored and the current identity of table.
 	replaced, rewritten bool
 	// shared and merged mean that the table also has rows of other partitions, and of other topics or

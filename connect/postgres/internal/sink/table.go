@@ -105,6 +105,16 @@ func (t *table) exists() bool { return t.relation != "" }
 
 func (t *table) isView() bool { return t.relation == "1" }
 
+// numbered returns the column with a number, or nil.
+func (t *table) numbered(number int) *column {
+	for _, c := range t.columns {
+		if c.number == number {
+			return c
+		}
+	}
+	return nil
+}
+
 func (t *table) cascades() bool {
 	return slices.ContainsFunc(t.references, func(r reference) bool { return r.cascades })
 }
