@@ -40,6 +40,8 @@ type Task struct {
 	OnPart func(part string, cause error)
 	OnLoss func()
 
+	// Tolerant is set for a sink with errors.tolerance=all, whose Reject skips records.
+	Tolerant bool
 	// Reject reports a record that a sink can never write. A nil result means that errors.tolerance
 	// allows the sink to skip the record, and that its dead letter, if any, is durable. Otherwise the
 	// sink must return the error, which names the record's position. Reject uses only the record's

@@ -35,7 +35,7 @@ type writer struct {
 
 func (w *writer) open(ctx context.Context) error {
 	task := w.task
-	task.Commit = w.commit
+	task.Commit, task.Tolerant = w.commit, w.Spec.Errors.Tolerate
 	task.Reject = func(r connect.SinkRecord, cause error) error {
 		return w.reject([]deadLetter{{Origin: r.Origin, cause: cause, written: true}})
 	}

@@ -110,5 +110,8 @@ func (w *writer) checkFit(ctx context.Context, t *table, v *cell, text []byte) e
 	if m == nil || m.Rejected && !w.canWiden(t, c) || !m.Rejected && w.rounds {
 		return nil
 	}
+	if !w.change.captured && sqlvalue.FitsAsFloat(text, v.Value, c.Type) {
+		return nil
+	}
 	return misfitError{m, t, c}
 }

@@ -191,7 +191,7 @@ type misfitError struct {
 }
 
 func (e misfitError) Error() string {
-	remedy := "change the column's type"
+	remedy := "give the column a type that keeps the value, such as text"
 	if e.Wider != "" {
 		remedy = "run `" + e.widening() + "`"
 	}

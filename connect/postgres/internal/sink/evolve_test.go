@@ -21,6 +21,7 @@ func TestValuesAreNeverNarrowed(t *testing.T) {
 		{"interval day", `"P1D"`, `"P1DT1H"`, "1 day 01:00:00"},
 		{"numeric(5,2)", `"999.990"`, `"1e-3"`, "0.001"},
 		{"numeric(5,2)", "0", "1000", "1000"},
+		{"numeric(20,2)", "0.30000000000000004", "1234567890123.125", "1234567890123.125"},
 		{"numeric(5,-1)", "10", "11", "11"},
 		{"numeric(5,2)[]", "[1.5,null]", "[null,1.555]", "{NULL,1.555}"},
 		{"numeric", `"7"`, `"007"`, ""},
@@ -110,7 +111,7 @@ func TestMismatchedKeysChangeNoRow(t *testing.T) {
 	for mode, want := range map[string]string{
 		"upsert": "need a primary key", "update": "several rows"} {
 		s := d.open(replicate + "errors.tolerance=all insert.mode=" + mode)
-		s.expectStop(s.try(message{key: `{"v":"a"}`}), false, want)
+		s.expectStop(s.try(message{key: `{"v":"a"}`, value: event("d", 0, "null").value}), false, want)
 		s.expectStop(s.try(flat(1, `{"n":7}`)), false, "AS IDENTITY")
 	}
 	s := d.open(replicate + "pk.fields=id")

@@ -139,7 +139,7 @@ func (d database) connect(settings string) *runningSink {
 	d.must(err)
 	task, err := connect.Plugin{}.NewTask(spec.Name, nil)
 	d.must(err)
-	task.Config = spec.Config
+	task.Config, task.Tolerant = spec.Config, spec.Errors.Tolerate
 	opened, err := open(d.Context(), task)
 	d.must(err)
 	d.Cleanup(func() { opened.Close() })

@@ -41,6 +41,8 @@ type options struct {
 	encoder          sqlvalue.Encoder
 
 	rounds, merges, waits, detectsLoss bool
+	// These extend waits and detectsLoss to the cases that are excluded by default.
+	alwaysWaits bool
 }
 
 // problems collects the errors of settings.
@@ -67,7 +69,8 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 		qualifiedTopics: !c.Has("connection.username") && !c.Has("schema.evolution"),
 		rounds:          c.Bool("rounding.enabled"),
 		merges:          c.Bool("table.merging.enabled"),
-		waits:           c.Bool("constraint.waiting.enabled"),
+		waits:           c.String("constraint.waiting.enabled") != "false",
+		alwaysWaits:     c.Bool("constraint.waiting.enabled"),
 		detectsLoss:     c.Bool("table.loss.detection.enabled"),
 	}
 	if o.keyMode == "kafka" && len(o.keyFields) == 0 {

@@ -66,7 +66,8 @@ func (r *retrier) report(oldest []row) {
 		if part := "table " + o[0]; o.flag(3) {
 			r.reported = append(r.reported, part)
 			r.task.FailPart(part, fmt.Errorf("the row of %s is waiting in %s: %s; it is applied once the "+
-				"constraint allows it; to discard it, delete it there", o[1], waitingTable, o[2]))
+				"constraint allows it; if that will never happen, delete it there",
+				o[1], waitingTable, o[2]))
 		}
 	}
 	for _, part := range previous {

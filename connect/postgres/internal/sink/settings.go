@@ -78,7 +78,8 @@ func settings() []connect.Setting {
 		flag("table.merging.enabled", "false", "Let topics whose table names collide share the table."),
 		flag("table.loss.detection.enabled", "true",
 			"Replay or halt if a table is dropped, replaced or truncated."),
-		flag("constraint.waiting.enabled", "true",
-			"Let a row wait if it violates a foreign key or a second unique constraint."),
+		flag("constraint.waiting.enabled", "",
+			"Let a row wait if it violates a foreign key or a second unique constraint. "+
+				"If unset, only change events wait with errors.tolerance=all."),
 	}
 }

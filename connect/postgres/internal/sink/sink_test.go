@@ -42,6 +42,12 @@ func TestModes(t *testing.T) {
 			[]message{flat(1, ""), flat(1, `{"a":1,"b":null}`),
 				flat(2, `{"a":0.12345678901234567890123,"b":{"c":[1]}}`)},
 			`[1 1 NULL] [2 0.12345678901234567890123 {"c": [1]}]`},
+		{"update of several rows", "CREATE TABLE t (n serial PRIMARY KEY, id int, v text);" +
+			"INSERT INTO t (id) VALUES (1), (1)", "insert.mode=update pk.mode=record_key",
+			[]message{flat(1, `{"v":"a"}`)}, "[1 1 a] [2 1 a]"},
+		{"error of floating-point arithmetic", "CREATE TABLE t (v numeric(10,2))", "auto.evolve=true",
+			[]message{{value: `{"v":0.30000000000000004}`}, {value: `{"v":59.96999999999999}`}},
+			"[0.30] [59.97]"},
 		{"key in a header", simpleTable, "pk.mode=record_header string.output.value.column.name=v",
 			[]message{{value: `"a"`, header: "id", headerValue: "3"}}, "[3 a]"},
 		{"time zone and timestamp fields", "CREATE TABLE t (a timestamp, b timestamp)",

@@ -82,7 +82,8 @@ func (w *writer) addToBacklog(target, id string, bytes int) (full bool) {
 
 // rowID identifies the row of the encoded statement s.
 func (w *writer) rowID(s statement, r *connect.SinkRecord) string {
-	if len(s.key) == 0 {
+	_, unique := s.table.keyOn(s.key)
+	if len(s.key) == 0 || s.action == insertRow && !unique && !w.deletes {
 		return topicID(w.stored[r.Origin.TopicPartition].SinkOffset) + " " + r.Origin.String()
 	}
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(toJSON(byColumn(s.key, w.parameters)))))
@@ -139,6 +140,8 @@ func (w *writer) applyOrWait(ctx context.Context, s statement, prepared string, 
 	case cause == nil:
 		delete(w.waiting[s.table.name].ids, c.id)
 		return w.run(ctx, "DELETE"+oneWaiting, w.task.Connector, s.table.name, c.id)
+	case c.Action == "delete" && earlier != nil && earlier.Action == "delete":
+		return nil // the tombstone after a delete event, which keeps waiting
 	case !w.mayWait(cause, q) || w.repeatsKey(cause, s):
 		return fmt.Errorf("write to %s: %w", s.table.name, cause)
 	}
@@ -174,10 +177,14 @@ func (w *writer) guards(s statement) bool {
 
 // mayWait reports whether the order of records can explain an error.
 func (w *writer) mayWait(err error, q queued) bool {
-	if errors.Is(err, errCascades) || hasState(err, foreignKey, restrict) {
-		return w.waits
+	// The source has validated a change event. Any other record may be a true orphan or duplicate.
+	if !w.waits || w.task.Tolerant && !q.captured && !w.alwaysWaits {
+		return false
 	}
-	if !w.waits || !hasState(err, unique, exclusion) || w.mode == insertRow && !w.deletes {
+	if errors.Is(err, errCascades) || hasState(err, foreignKey, restrict) {
+		return true
+	}
+	if !hasState(err, unique, exclusion) || w.mode == insertRow && !w.deletes {
 		return false
 	}
 	t, topic := q.route.table, q.route.Topic

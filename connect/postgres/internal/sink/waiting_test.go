@@ -110,14 +110,34 @@ func TestOrphansWaitAndAreReported(t *testing.T) {
 
 	d.rows(fmt.Sprintf(`INSERT INTO %s SELECT 'test', '"public"."t"', generate_series(1, %d)`,
 		waitingTable, waitingRowsMax))
-	s.expectStop(s.try(flat(3, `{"p":9}`)), false, "no more rows can wait")
+	s.expectStop(s.try(event("c", 3, `{"p":9}`)), false, "no more rows can wait")
 	strict := d.open(replicate + "name=strict constraint.waiting.enabled=false errors.tolerance=all")
-	if strict.write(flat(3, `{"p":9}`)); len(strict.rejected) != 1 || s.rejected != nil {
+	if strict.write(event("c", 3, `{"p":9}`)); len(strict.rejected) != 1 || s.rejected != nil {
 		t.Error(strict.rejected, s.rejected)
 	}
 	d.open(replicate + "name=unchecked connection.url=" + server.URL(d.name) +
 		"&options=-c%20session_replication_role=replica").write(flat(3, `{"p":9}`))
 	d.expect("SELECT p FROM t WHERE id = 3", "[9]")
+}
+
+func TestToleratedOrphansAreBadRecords(t *testing.T) {
+	d := newDatabase(t, family+"INSERT INTO p VALUES (1)")
+	s := d.open(replicate + "errors.tolerance=all")
+	s.write(flat(1, `{"p":1}`), flat(2, `{"p":9}`), on("p", event("d", 1, "null")), on("p", flat(1, "")))
+	if len(s.rejected) != 1 {
+		t.Error(s.rejected)
+	}
+	s.write(flat(1, ""))
+	s.settle()
+	d.expect("TABLE p", "")
+}
+
+func TestInsertsWithOneKeyWaitSeparately(t *testing.T) {
+	d := newDatabase(t, family+"ALTER TABLE t DROP CONSTRAINT t_pkey")
+	s := d.open("pk.mode=record_key errors.tolerance=all constraint.waiting.enabled=true")
+	s.write(flat(1, `{"p":1,"v":"a"}`), flat(1, `{"p":1,"v":"b"}`), on("p", flat(1, "{}")))
+	s.settle()
+	d.expect("SELECT v FROM t ORDER BY v", "[a] [b]")
 }
 
 func TestCascadesAndTruncates(t *testing.T) {

@@ -158,6 +158,23 @@ func checkDecimal(text []byte, t Type) *Misfit {
 	return nil
 }
 
+// FitsAsFloat reports whether a decimal column would remove only the error of floating-point
+// arithmetic from v, as from 0.1 + 0.2. Like the server's cast, it takes 15 digits as significant.
+func FitsAsFloat(text []byte, v data.Value, t Type) bool {
+	const reliableDigits = 15
+	switch v.Data.(type) {
+	case float64, data.Number:
+	default:
+		return false
+	}
+	f, err := strconv.ParseFloat(string(text), 64)
+	_, point, _ := significand(string(text))
+	scale, _ := t.scale()
+	return err == nil && (t.Name == "numeric" || t.Name == "money") &&
+		point+scale < reliableDigits && checkFloat(string(text), Type{Name: "float8"}) == nil &&
+		checkDecimal(strconv.AppendFloat(nil, f, 'e', reliableDigits-1, 64), t) == nil
+}
+
 func checkFloat(text string, t Type) *Misfit {
 	const float8Digits = 17
 	digits, _, _ := significand(text)
