@@ -24,6 +24,11 @@ const (
 	// sameTable selects the routes of every connector to the table $1.
 	sameTable = "target = $1 AND relation = to_regclass($1) AND NOT " + restored
 	markLost  = "UPDATE " + routesTable + " SET relation = 0, written = " + transactionID + " WHERE "
+	// truncated distinguishes TRUNCATE, which discards the row estimate of the table $1 or of its
+	// partitions, from a rewrite of an empty table. Before PostgreSQL 14, both set it to 0.
+	truncated = `EXISTS (SELECT FROM pg_class WHERE relkind = 'r'
+		AND (oid = to_regclass($1) OR oid IN (SELECT relid FROM pg_partition_tree(to_regclass($1))))
+		AND (reltuples < 0 OR current_setting('server_version_num')::int < 140000))`
 
 	// findChanges lists the routes whose table has changed. A lost table is "dormant" if it may have
 	// been retired on purpose: it is missing, and was renamed or is one of a partition's several.
@@ -88,15 +93,33 @@ func (s *offsetStore) updateIdentities(ctx context.Context) error {
 	for i := 0; i < len(changes) && err == nil; i++ {
 		switch r := changes[i]; r[1] {
 		case "restored":
-			err = s.run(ctx, setIdentity+"target = $1 AND "+restored, r[0])
+			update := setIdentity
+			if r[3] == "" { // the dump omitted the table
+				update = markLost
+			}
+			err = s.run(ctx, update+"target = $1 AND "+restored, r[0])
 		case "rewritten":
 			if r.flag(2) {
-				err = s.run(ctx, markLost+sameTable+" AND NOT EXISTS (SELECT FROM "+r[3]+")", r[0])
+				err = s.checkEmptied(ctx, r[0], r[3])
 			}
 			if err == nil {
 				err = s.run(ctx, setIdentity+sameTable, r[0])
 			}
 		}
+	}
+	return err
+}
+
+// checkEmptied handles a table that has a new file. name is the server's own spelling of target.
+func (s *offsetStore) checkEmptied(ctx context.Context, target, name string) error {
+	if filled, err := s.exists(ctx, "SELECT FROM "+name); filled || err != nil {
+		return err
+	}
+	lost, err := s.query(ctx, markLost+sameTable+" AND history::json->>'Replica' = 'true' AND "+
+		truncated+" RETURNING 1", target)
+	if err == nil && len(lost) == 0 {
+		s.task.Logger.Warn("a table is empty after being truncated or rewritten; to write its earlier "+
+			"rows again, alter the offsets of its topic", "table", target)
 	}
 	return err
 }

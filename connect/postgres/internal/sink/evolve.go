@@ -156,8 +156,11 @@ func (w *writer) addColumn(ctx context.Context, t *table, v cell) error {
 // initialValue returns the text that an added column gets in existing rows, or nil for NULL.
 func (w *writer) initialValue(v cell) (text []byte, certain bool, err error) {
 	s, captured := v.Schema, w.change.captured
-	if s == nil || captured && w.last.merged {
-		return nil, !captured, nil
+	if s == nil { // a field that was null until now gets its column late
+		_, known := w.last.history.Fields[v.name]
+		return nil, known || w.last.history.Fields == nil, nil
+	} else if captured && w.last.merged {
+		return nil, false, nil
 	}
 	if text, known := v.initialText(); known {
 		return []byte(text), true, nil

@@ -20,6 +20,8 @@ type history struct {
 	Fields map[string]pastField `json:",omitempty"`
 	// Relation is the OID of the table whose column numbers Fields has. A restore changes both.
 	Relation string `json:",omitempty"`
+	// Replica means that truncating the table is a loss. Other tables are often staging tables.
+	Replica bool `json:",omitempty"`
 }
 
 type pastField struct {
@@ -39,7 +41,7 @@ type shape struct {
 	variant int
 }
 
-// update reports whether the shape has changed.
+// update reports whether the cells have another shape, or a higher variant.
 func (s *shape) update(cells []cell, variant int) bool {
 	same := len(cells) == len(s.fields) && variant <= s.variant
 	for i := 0; same && i < len(cells); i++ {
@@ -57,14 +59,16 @@ func (s *shape) update(cells []cell, variant int) bool {
 // updateShapes reports whether a change must be compared with the history.
 func (r *route) updateShapes(c *change) bool {
 	changed := r.keyShape.update(c.recordKey, 0)
-	if c.regular && c.action != deleteRow {
-		variant := 1
-		if c.whole {
-			variant++ // it reveals more than an update of the same shape
-		}
-		changed = r.rowShape.update(c.values, variant) || changed
+	if c.action == deleteRow {
+		return changed
 	}
-	return changed
+	cells, variant := c.values, 1
+	if !c.regular {
+		cells = nil // the fields may vary, so only the first record counts
+	} else if c.whole {
+		variant++ // it reveals more than an update of the same shape
+	}
+	return r.rowShape.update(cells, variant) || changed
 }
 
 // checkHistory follows a migration of the source table, or stops if its meaning is unknown.
@@ -163,6 +167,9 @@ func (w *writer) followType(ctx context.Context, t *table, v cell) error {
 // updateHistory records the current change's fields, and reports whether the history has changed.
 func (w *writer) updateHistory(r *route) bool {
 	c, old := &w.change, r.history
+	if c.action != deleteRow { // a tombstone does not show whether it is a change event
+		r.history.Replica = w.alwaysDetectsLoss || c.captured && w.mode == upsertRow
+	}
 	key := names(c.key)
 	if slices.Equal(key, names(c.recordKey)) && (w.mode != insertRow || w.deletes) {
 		r.history.Key = key

@@ -42,7 +42,7 @@ type options struct {
 
 	rounds, merges, waits, detectsLoss bool
 	// These extend waits and detectsLoss to the cases that are excluded by default.
-	alwaysWaits bool
+	alwaysWaits, alwaysDetectsLoss bool
 }
 
 // problems collects the errors of settings.
@@ -58,20 +58,21 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 	basic := c.String("schema.evolution") == "basic"
 	modes := map[string]action{"upsert": upsertRow, "update": updateRow}
 	o := &options{
-		mode:            cmp.Or(modes[c.String("insert.mode")], insertRow),
-		keyMode:         c.String("primary.key.mode"),
-		keyFields:       c.List("primary.key.fields"),
-		deletes:         c.Bool("delete.enabled"),
-		truncates:       c.Bool("truncate.enabled"),
-		create:          basic || c.Bool("auto.create"),
-		evolve:          basic || c.Bool("auto.evolve"),
-		batchSize:       c.Int("batch.size"),
-		qualifiedTopics: !c.Has("connection.username") && !c.Has("schema.evolution"),
-		rounds:          c.Bool("rounding.enabled"),
-		merges:          c.Bool("table.merging.enabled"),
-		waits:           c.String("constraint.waiting.enabled") != "false",
-		alwaysWaits:     c.Bool("constraint.waiting.enabled"),
-		detectsLoss:     c.Bool("table.loss.detection.enabled"),
+		mode:              cmp.Or(modes[c.String("insert.mode")], insertRow),
+		keyMode:           c.String("primary.key.mode"),
+		keyFields:         c.List("primary.key.fields"),
+		deletes:           c.Bool("delete.enabled"),
+		truncates:         c.Bool("truncate.enabled"),
+		create:            basic || c.Bool("auto.create"),
+		evolve:            basic || c.Bool("auto.evolve"),
+		batchSize:         c.Int("batch.size"),
+		qualifiedTopics:   !c.Has("connection.username") && !c.Has("schema.evolution"),
+		rounds:            c.Bool("rounding.enabled"),
+		merges:            c.Bool("table.merging.enabled"),
+		waits:             c.String("constraint.waiting.enabled") != "false",
+		alwaysWaits:       c.Bool("constraint.waiting.enabled"),
+		detectsLoss:       c.String("table.loss.detection.enabled") != "false",
+		alwaysDetectsLoss: c.Bool("table.loss.detection.enabled"),
 	}
 	if o.keyMode == "kafka" && len(o.keyFields) == 0 {
 		o.keyFields = []string{"__connect_topic", "__connect_partition", "__connect_offset"}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"odradek/connect"
 )
@@ -113,9 +114,49 @@ func TestSecondDeployment(t *testing.T) {
 	d.must(err)
 }
 
+const detectAll = "table.loss.detection.enabled=true"
+
+func TestEmptiedTables(t *testing.T) {
+	const partitioned = `CREATE TABLE t (id int PRIMARY KEY) PARTITION BY RANGE (id);
+		CREATE TABLE rest PARTITION OF t DEFAULT`
+	for _, table := range []string{simpleTable, partitioned} {
+		d := newDatabase(t, table)
+		staging, replica := d.open(replicate+"name=staging"), d.open(replicate)
+		replica.write(event("c", 1, "{}"), event("d", 1, "null"), flat(1, ""))
+		d.rows("VACUUM FULL t")
+		d.must(replica.checkpoint())
+		staging.write(flat(2, "{}"))
+		replica.write(event("c", 3, "{}"))
+		d.rows("ANALYZE t")
+		d.rows("TRUNCATE t")
+		staging.write(flat(4, "{}"))
+		d.must(staging.checkpoint())
+		expectError(t, replica.checkpoint(), errRewound.Error())
+	}
+}
+
+func TestWaitingRowDoesNotHideATruncation(t *testing.T) {
+	d := newDatabase(t, family)
+	s := d.open(replicate)
+	s.write(event("c", 1, "{}"), event("c", 2, `{"p":1}`))
+	d.rows("TRUNCATE t; INSERT INTO p VALUES (1)")
+	s.sink.retrier.next = time.Time{}
+	d.must(s.sink.retrier.retry(t.Context()))
+	expectError(t, s.checkpoint(), errRewound.Error())
+}
+
+func TestDumpWithoutTheTable(t *testing.T) {
+	d := newDatabase(t, "")
+	s := d.open(replicate + "auto.create=true")
+	s.write(flat(1, "{}"))
+	d.rows("DROP TABLE t")
+	d.backUp()()
+	s.expectRestartAt(0).write(flat(1, "{}"))
+}
+
 func TestLostTablesAreReplayed(t *testing.T) {
 	d := newDatabase(t, "")
-	s := d.open(replicate + "auto.create=true truncate.enabled=true")
+	s := d.open(replicate + "auto.create=true truncate.enabled=true " + detectAll)
 	other := s.sibling(1)
 	for _, loss := range []string{"DROP TABLE t", "TRUNCATE t", "DROP TABLE t;" + simpleTable,
 		"ALTER TABLE t RENAME TO old; CREATE TABLE t (LIKE old INCLUDING ALL)"} {
@@ -139,16 +180,18 @@ func TestLostTablesAreReplayed(t *testing.T) {
 
 func TestLostTableHaltsInserts(t *testing.T) {
 	d := newDatabase(t, simpleTable)
-	s := d.open("pk.mode=record_key")
+	s := d.open("pk.mode=record_key " + detectAll)
 	s.write(flat(1, "{}"))
 	d.must(s.checkpoint())
 	d.rows("TRUNCATE t")
 	s.expectStop(s.checkpoint(), true, "only upserts are replayed")
-	d.open("pk.mode=record_key table.loss.detection.enabled=false").write(flat(2, "{}"))
+	d.rows("INSERT INTO t VALUES (2)")
 	s, err := s.restart()
 	s.expectStop(err, true, "offsets alter test FILE")
 	d.must(alterOffsets(t.Context(), s.sink.task, []connect.SinkOffset{s.group}))
 	s.expectRestartAt(1).write(flat(3, "{}"))
+	d.rows("DROP TABLE t;" + simpleTable)
+	d.open("pk.mode=record_key table.loss.detection.enabled=false").write(flat(2, "{}"))
 }
 
 func TestRetiredTableIsNotALoss(t *testing.T) {

@@ -115,6 +115,12 @@ func (r *retrier) load(ctx context.Context, target string) (changes []*rowChange
 	if err := r.describe(ctx, t); err != nil || !t.exists() {
 		return nil, err
 	}
+	// A row that is written before the next audit would hide that the table was truncated.
+	routes, err := r.routesTo(ctx, t)
+	if err != nil || r.detectsLoss && slices.ContainsFunc(routes,
+		func(r *route) bool { return r.rewritten }) {
+		return nil, err
+	}
 	rows, err := r.query(ctx, lockWaiting, r.task.Connector, target)
 	for _, row := range rows {
 		c := &rowChange{table: t, id: row[0]}

@@ -76,8 +76,9 @@ func settings() []connect.Setting {
 
 		flag("rounding.enabled", "false", "Let columns round or truncate values."),
 		flag("table.merging.enabled", "false", "Let topics whose table names collide share the table."),
-		flag("table.loss.detection.enabled", "true",
-			"Replay or halt if a table is dropped, replaced or truncated."),
+		flag("table.loss.detection.enabled", "",
+			"Replay or halt if a table is dropped, replaced or truncated. "+
+				"If unset, truncation counts only where change events are upserted."),
 		flag("constraint.waiting.enabled", "",
 			"Let a row wait if it violates a foreign key or a second unique constraint. "+
 				"If unset, only change events wait with errors.tolerance=all."),

@@ -123,7 +123,8 @@ func TestOrphansWaitAndAreReported(t *testing.T) {
 func TestToleratedOrphansAreBadRecords(t *testing.T) {
 	d := newDatabase(t, family+"INSERT INTO p VALUES (1)")
 	s := d.open(replicate + "errors.tolerance=all")
-	s.write(flat(1, `{"p":1}`), flat(2, `{"p":9}`), on("p", event("d", 1, "null")), on("p", flat(1, "")))
+	s.write(flat(1, `{"p":1}`), flat(2, `{"p":9}`),
+		on("p", event("d", 1, "null")), on("p", flat(1, "")))
 	if len(s.rejected) != 1 {
 		t.Error(s.rejected)
 	}
