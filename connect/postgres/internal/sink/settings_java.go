@@ -43,7 +43,8 @@ func javaSettings() (all []connect.Setting) {
 		incrementing.column.name timestamp.column.name schema.pattern catalog.pattern table.whitelist
 		table.include.list decimal.handling.mode binary.handling.mode time.precision.mode plugin.name
 		database.server.name tombstones.on.delete schema.compatibility schema.ignore key.ignore
-		flush.size auto.create.tables schema.history. database.history.`)
+		flush.size auto.create.tables wal_level slot.name publication.name snapshot.mode
+		schema.history. database.history.`)
 
 	const jdbc, shared = "io.debezium.connector.jdbc.naming.", "io.debezium.sink.naming."
 	for _, name := range []string{"collection.naming.strategy", "table.naming.strategy"} {

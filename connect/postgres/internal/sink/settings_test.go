@@ -39,8 +39,9 @@ func TestJavaSettings(t *testing.T) {
 	config, err := Plugin().Configure(properties(`connection.url=jdbc:postgresql://db.invalid/shop
 		connection.user=u table.name.format=shop.public."T" insert.mode=MULTI max.retries=3
 		hibernate.dialect=x connection.pool.max_size=1 database.time_zone=Asia/Seoul dialect.name=
-		table.naming.strategy=io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy`))
-	if err != nil || len(config.Ignored()) != 4 {
+		table.naming.strategy=io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy
+		wal_level=logical`))
+	if err != nil || len(config.Ignored()) != 5 {
 		t.Error(config.Ignored(), err)
 	}
 }
