@@ -125,3 +125,18 @@ func TestDeletedTopicIsFlushedAndFailsUntilItExists(t *testing.T) {
 	f.cluster.CreateTopic("in", 1)
 	f.awaitRecovery("topic in")
 }
+
+func TestOnlyTheOffsetThatLatestChoseIsInitial(t *testing.T) {
+	f, initial := newFixture(t, nodetest.Topic("in", 1)), make(chan bool, 100)
+	plugin, _ := hookSink{resume: func(o *connect.SinkOffset) { initial <- o.Initial }}.plugin()
+	for i, want := range []string{"true", "false"} {
+		_, stop := f.start(plugin, "topics=in", "consumer.override.auto.offset.reset=latest")
+		f.equal(<-initial, want)
+		f.produce("in", 0, "1")
+		f.awaitOffset(int64(i + 1))
+		f.equal(stop(), "<nil>")
+		for len(initial) > 0 { // from a restart of the task
+			<-initial
+		}
+	}
+}
