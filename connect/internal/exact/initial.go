@@ -10,16 +10,30 @@ import (
 // got when the field's column was added.
 const Initial = "__odradek.initial"
 
-// WithoutInitial returns s without the parameter Initial. A key must not have it: it disappears
-// when the table is rewritten, which would move the key to another partition.
+// WithoutInitial returns s without the parameter Initial at any depth. A key must not have it: it
+// disappears when the table is rewritten, which would move the key to another partition.
 func WithoutInitial(s *data.Schema) *data.Schema {
-	isInitial := func(p data.Parameter) bool { return p.Name == Initial }
-	if s != nil && slices.ContainsFunc(s.Parameters, isInitial) {
-		s = new(*s)
-		s.Parameters = slices.DeleteFunc(slices.Clone(s.Parameters), isInitial)
-		if len(s.Parameters) == 0 {
-			s.Parameters = nil
+	if !hasInitial(s) {
+		return s
+	}
+	plain := *s
+	plain.Parameters, plain.Fields = nil, slices.Clone(s.Fields)
+	for _, p := range s.Parameters {
+		if p.Name != Initial {
+			plain.Parameters = append(plain.Parameters, p)
 		}
 	}
-	return s
+	for i, field := range s.Fields {
+		plain.Fields[i].Schema = WithoutInitial(field.Schema)
+	}
+	return &plain
+}
+
+func hasInitial(s *data.Schema) bool {
+	if s == nil {
+		return false
+	}
+	isInitial := func(p data.Parameter) bool { return p.Name == Initial }
+	return slices.ContainsFunc(s.Parameters, isInitial) ||
+		slices.ContainsFunc(s.Fields, func(f data.Field) bool { return hasInitial(f.Schema) })
 }

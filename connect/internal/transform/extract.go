@@ -56,10 +56,11 @@ var valueToKeySettings = []connect.Setting{replaceNull,
 
 func newValueToKey(c connect.Config) (Func, error) {
 	names, defaults := c.List("fields"), c.Bool(replaceNull.Name)
-	keySchema := cached(func(s recordSchemas) (*data.Schema, error) {
+	keySchema := cached(func(s *data.Schema) (*data.Schema, error) {
 		var fields []data.Field
 		for _, name := range names {
-			fields = append(fields, s.keyField(name))
+			schema := exact.WithoutInitial(s.Fields[s.FieldIndex(name)].Schema)
+			fields = append(fields, data.Field{Name: name, Schema: schema})
 		}
 		return withFields(&data.Schema{}, fields)
 	})
@@ -77,7 +78,7 @@ func newValueToKey(c connect.Config) (Func, error) {
 		}
 		defer copyNotesToKey(r, names)
 		if r.Value.Schema != nil {
-			schema, err := keySchema(recordSchemas{r.Key.Schema, r.Value.Schema})
+			schema, err := keySchema(r.Value.Schema)
 			r.Key = structValue(schema, values)
 			return true, err
 		}
@@ -88,21 +89,4 @@ func newValueToKey(c connect.Config) (Func, error) {
 		r.Key = data.Value{Data: key}
 		return true, nil
 	}, nil
-}
-
-type recordSchemas struct{ key, value *data.Schema }
-
-// keyField returns a field of the value for the new key. The PostgreSQL source has Debezium's
-// invented default of a serial in the key only. The new key keeps it, so that it has the same bytes
-// and partition as with Debezium.
-func (s recordSchemas) keyField(name string) data.Field {
-	field := s.value.Fields[s.value.FieldIndex(name)]
-	field.Schema = exact.WithoutInitial(field.Schema)
-	if old, _ := member(data.Value{Schema: s.key}, name, false); old.Schema != nil {
-		plain := *old.Schema
-		if plain.Default = nil; !plain.Optional && plain.Equal(field.Schema) {
-			field.Schema = old.Schema
-		}
-	}
-	return field
 }

@@ -53,23 +53,13 @@ func TestNotesFollowTheirFields(t *testing.T) {
 	}
 }
 
-func TestValueToKeyKeepsTheDefaultOfTheOldKey(t *testing.T) {
-	row := func(fallback any) data.Value {
-		id := data.Field{Name: "id", Schema: &data.Schema{Type: data.TypeInt32, Default: fallback}}
-		return structValue(&data.Schema{Type: data.TypeStruct, Fields: []data.Field{id}}, []any{int32(1)})
-	}
-	r := connect.Record{Key: row(int32(0)), Value: row(nil)}
-	if apply(t, &r, "ValueToKey fields=id"); !r.Key.Schema.Equal(row(int32(0)).Schema) {
-		t.Errorf("got %+v", r.Key.Schema.Fields[0].Schema)
-	}
-}
-
 func TestInitialValueIsNeitherInKeysNorInChangedFields(t *testing.T) {
 	field := data.Field{Name: "a", Schema: &data.Schema{Type: data.TypeString,
 		Parameters: []data.Parameter{{Name: exact.Initial, Value: "secret"}}}}
 	row := structValue(&data.Schema{Type: data.TypeStruct, Fields: []data.Field{field}}, []any{"x"})
 	for _, step := range []string{
-		"ValueToKey fields=a", "MaskField$Key fields=a", "Cast$Key spec=a:string"} {
+		"ValueToKey fields=a", "MaskField$Key fields=a", "Cast$Key spec=a:string",
+		"HoistField$Value field=w; ValueToKey fields=w; Flatten$Key"} {
 		r := connect.Record{Key: row, Value: row}
 		if apply(t, &r, step); r.Key.Schema.Fields[0].Schema.Parameters != nil {
 			t.Errorf("%s kept the parameter", step)

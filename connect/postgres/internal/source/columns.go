@@ -94,11 +94,10 @@ func newColumn(c catalog.Column, t catalog.Type, codec column.Codec) event.Colum
 		Codec: codec, Name: c.Name, Type: cmp.Or(t.Element, &t).Name, Identity: c.Identity}
 	// A nullable column gets no default, because converters would replace its NULLs with it.
 	described.Schema.Optional = !c.NotNull
-	if value, exact := codec.Default(c.Default); c.NotNull && value != nil {
-		described.KeyDefault, described.Zero = value, value
-		if exact {
-			described.Schema.Default = value
-		}
+	// Other defaults are Debezium's, even the zero that stands for now(): a transform can put any
+	// field into the key, whose schema is among the bytes that select the partition.
+	if value := codec.Default(c.Default); c.NotNull && value != nil {
+		described.Schema.Default, described.Zero = value, value
 	}
 	return described
 }

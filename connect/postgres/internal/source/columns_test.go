@@ -42,7 +42,7 @@ func TestNotesHaveWhatTheFormatLoses(t *testing.T) {
 		"c value.after.k=001 key.k=001 value.after.f= __debezium.oldkey.k=01", "c")
 }
 
-func TestSchemaHasInitialValuesButNoInventedDefaults(t *testing.T) {
+func TestSchemaHasInitialValuesAndDebeziumsDefaults(t *testing.T) {
 	h := newHarness(t, `CREATE TABLE t (n serial, at date NOT NULL DEFAULT now());
 		INSERT INTO t VALUES (1);
 		ALTER TABLE t ADD id int PRIMARY KEY DEFAULT 1, ADD a text[] DEFAULT '{"a b",c}',
@@ -56,7 +56,7 @@ func TestSchemaHasInitialValuesButNoInventedDefaults(t *testing.T) {
 				fmt.Sprint(f.Name, "|", f.Schema.Default, "|", f.Schema.Parameter(exact.Initial)))
 		}
 	})
-	h.equal(got, []string{"id|2|", "n|<nil>|", "at|<nil>|", "id|2|1", `a|<nil>|{"a b",c}`,
+	h.equal(got, []string{"id|2|", "n|0|", "at|0|", "id|2|1", `a|<nil>|{"a b",c}`,
 		"m|<nil>|1000.00", "secret|<nil>|"})
 }
 

@@ -145,12 +145,6 @@ func applyKnownDifferences(node any) {
 		o["snapshot"] = "false" // as Kafka's default converter writes it
 	case o["connector"] != nil:
 		o["txId"] = nil // a read-only snapshot has no transaction ID
-	case o["name"] == "db.public.defaults.Value":
-		for _, field := range o["fields"].([]any) {
-			if f := field.(object); f["field"] == "id" || f["field"] == "tstz" {
-				delete(f, "default") // Debezium invents a default for nextval() and now()
-			}
-		}
 	case o["type"] == "array":
 		o["items"].(object)["optional"] = true // an array of enums can contain NULL too
 	case o["optional"] == true && o["field"] != "snapshot":

@@ -93,17 +93,11 @@ func TestDefault(t *testing.T) {
 		{"int4", "1.5", "null"},
 		{"float8", "(2)::double precision", "2.0"},
 		{"bool", "true", "true"},
-		{"date", "CURRENT_DATE", "invented 0"},
-		{"interval", "'P1D'::interval", "invented 86400000000"},
-		{"uuid", "public.uuid_generate_v4()", `invented "00000000-0000-0000-0000-000000000000"`},
+		{"date", "CURRENT_DATE", "0"},
+		{"uuid", "public.uuid_generate_v4()", `"00000000-0000-0000-0000-000000000000"`},
 	} {
 		codec, _ := Modes{}.Codec(base(c[0], -1))
-		value, exact := codec.Default(c[1])
-		got := format(t, codec, value)
-		if value != nil && !exact {
-			got = "invented " + got
-		}
-		if got != c[2] {
+		if got := format(t, codec, codec.Default(c[1])); got != c[2] {
 			t.Errorf("%s DEFAULT %s: got %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
@@ -141,7 +135,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, c := range codecs {
 			decoded, _ := c.Decode(text)
-			fallback, _ := c.Default("'" + text + "'")
+			fallback := c.Default("'" + text + "'")
 			for _, value := range []any{decoded, fallback, c.Zero, c.Unavailable} {
 				format(t, c, value)
 			}

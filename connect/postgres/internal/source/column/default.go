@@ -13,23 +13,23 @@ var (
 	functionCall  = regexp.MustCompile(`^\(*(?:[\w.]+\(|CURRENT_|LOCALTIME)`)
 )
 
-// Default returns what Debezium reports for a column's default expression, or nil, and whether that
-// is the expression's value. It is not for a function call such as now(), which yields zero.
-func (c Codec) Default(expression string) (value any, exact bool) {
+// Default returns the schema default for a column's default expression, or nil. As in Debezium, a
+// function call such as now() yields the type's zero.
+func (c Codec) Default(expression string) any {
 	if t := c.Schema.Type; t == data.TypeArray || t == data.TypeMap || t == data.TypeStruct {
-		return nil, false
+		return nil
 	}
 	text := c.computed
 	if match := quotedLiteral.FindStringSubmatch(expression); match != nil {
-		text, exact = strings.ReplaceAll(match[1], "''", "'"), true
+		text = strings.ReplaceAll(match[1], "''", "'")
 	} else if match := plainLiteral.FindStringSubmatch(expression); match != nil {
-		text, exact = match[1], true
+		text = match[1]
 	} else if !functionCall.MatchString(expression) {
-		return nil, false
+		return nil
 	}
 	value, err := c.Decode(text)
 	if err != nil {
-		return nil, false // the literal is not in the type's text format, such as 1.5 for an integer
+		return nil // the literal is not in the type's text format, such as 1.5 for an integer
 	}
-	return value, exact && (c.Lossy == nil || !c.Lossy(text))
+	return value
 }

@@ -26,9 +26,6 @@ type Column struct {
 	Type     string // the name of the column's type, or of its elements' type
 	InValue  bool   // false if excluded or needed only for the key
 	Identity bool   // included in the old row of an update or delete
-	// KeyDefault is the default in the key's schema. It is Debezium's even if that is invented, as
-	// for a serial, because the bytes of a key and its schema select the partition.
-	KeyDefault any
 	// Mask and Parameters apply to the value only, as in Debezium.
 	Mask       *column.Mask
 	Parameters []data.Parameter
@@ -97,9 +94,7 @@ func (t *Table) layout(appearances []byte) *layout {
 		parent.Fields = append(parent.Fields, field(t.Columns[i].field, &schema))
 	}
 	for _, i := range t.key {
-		schema := t.Columns[i].Schema
-		schema.Default = t.Columns[i].KeyDefault
-		add(l.key, i, schema)
+		add(l.key, i, t.Columns[i].Schema)
 	}
 	for i, c := range t.Columns {
 		if c.InValue && appearances[i] != omitted {
