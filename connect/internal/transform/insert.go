@@ -57,7 +57,11 @@ func newInsertField(c connect.Config) (valueFunc, noteRule, error) {
 	in.schema = cached(func(s *data.Schema) (*data.Schema, error) {
 		return withFields(s, slices.Concat(s.Fields, in.fields))
 	})
-	return in.apply, keepNote, nil
+	var overwritten []change // in a schemaless object
+	for _, field := range in.fields {
+		overwritten = append(overwritten, change{field: field.Name})
+	}
+	return in.apply, changedNotes(overwritten...), nil
 }
 
 func (in *inserter) apply(v data.Value, r *connect.Record, offset int64) (data.Value, error) {

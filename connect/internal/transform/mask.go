@@ -15,13 +15,26 @@ var maskSettings = []connect.Setting{replaceNull,
 	{Name: "replacement", Doc: "The new value of strings and numbers, instead of empty or zero."},
 }
 
-func newMaskField(c connect.Config) (valueFunc, noteRule, error) {
+// newMaskKey keeps the defaults, because a key's schema is among the bytes that select a partition.
+func newMaskKey(c connect.Config) (valueFunc, noteRule, error) { return newMaskField(c, false) }
+
+// newMaskValue also masks the default of a required field. A sink that adds the column would
+// otherwise fill the existing rows with their real value.
+func newMaskValue(c connect.Config) (valueFunc, noteRule, error) { return newMaskField(c, true) }
+
+func newMaskField(c connect.Config, masksDefaults bool) (valueFunc, noteRule, error) {
 	replacement := c.String("replacement")
+	value := func(v data.Value) (any, error) { return mask(v, replacement) }
+	schema := func(s *data.Schema) (_ *data.Schema, err error) {
+		if masksDefaults && !s.Optional && s.Default != nil {
+			s = new(*s)
+			s.Default, err = value(data.Value{Schema: s, Data: s.Default})
+		}
+		return exact.WithoutInitial(s), err
+	}
 	var changes []change
 	for _, field := range c.List("fields") {
-		changes = append(changes, change{field: field,
-			schema: func(s *data.Schema) (*data.Schema, error) { return exact.WithoutInitial(s), nil },
-			value:  func(v data.Value) (any, error) { return mask(v, replacement) }})
+		changes = append(changes, change{field, schema, value})
 	}
 	return unlessNull(changeFields(changes, c.Bool(replaceNull.Name))), changedNotes(changes...), nil
 }

@@ -36,5 +36,5 @@ func newSetSchemaMetadata(c connect.Config) (valueFunc, noteRule, error) {
 			v = structValue(v.Schema, fieldValues(s, defaults, 0))
 		}
 		return v, err
-	}, keepNote, nil
+	}, nil, nil
 }

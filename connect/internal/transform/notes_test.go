@@ -12,7 +12,7 @@ import (
 func TestNotesFollowTheirFields(t *testing.T) {
 	// Masking changes neither i nor n, so only the rules can remove their notes.
 	zero := data.Value{Data: int64(0)}
-	row := object("i", zero.Data, "n", nil)
+	row := object("i", zero.Data, "n", nil, "null", nil)
 	record := connect.Record{Key: data.Value{Data: object("k", zero.Data)},
 		Value: data.Value{Data: object("op", "u", "source", nil, "before", row, "after", row)},
 		Headers: exact.Notes{
@@ -33,6 +33,9 @@ func TestNotesFollowTheirFields(t *testing.T) {
 		{unwrap + "ReplaceField$Value renames=i:n,n:i,u:v", "key/k n i v"},
 		{unwrap + "ReplaceField$Value include=n", "key/k n"},
 		{unwrap + "InsertField$Value static.field=i static.value=x", "key/k n u"},
+		{unwrap + "ReplaceField$Value renames=null:n", "key/k i u"},
+		{unwrap + "ReplaceField$Value renames=absent:n,null:u", "key/k i n"},
+		{unwrap + "InsertField$Value offset.field=i", "key/k n u"},
 		{unwrap + "HeaderFrom$Value fields=n,u headers=a,b operation=move", "key/k i"},
 		{unwrap + "HoistField$Value field=w", "key/k w/i w/n w/u"},
 		{unwrap + "Drop$Value", "key/k"},
@@ -64,5 +67,16 @@ func TestInitialValueIsNeitherInKeysNorInChangedFields(t *testing.T) {
 		if apply(t, &r, step); r.Key.Schema.Fields[0].Schema.Parameters != nil {
 			t.Errorf("%s kept the parameter", step)
 		}
+	}
+}
+
+func TestMaskFieldHidesTheDefaultOfAValue(t *testing.T) {
+	field := data.Field{Name: "a", Schema: &data.Schema{Type: data.TypeString, Default: "secret"}}
+	row := structValue(&data.Schema{Type: data.TypeStruct, Fields: []data.Field{field}}, []any{"x"})
+	r := connect.Record{Key: row, Value: row}
+	apply(t, &r, "MaskField$Key fields=a; MaskField$Value fields=a replacement=*")
+	key, value := r.Key.Schema.Fields[0].Schema.Default, r.Value.Schema.Fields[0].Schema.Default
+	if key != "secret" || value != "*" {
+		t.Errorf("the key's default is %v, and the value's is %v", key, value)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 var replaceSettings = []connect.Setting{replaceNull,
@@ -28,7 +29,17 @@ func newReplaceField(c connect.Config) (valueFunc, noteRule, error) {
 		}
 		s.renames[from] = to
 	}
-	return unlessNull(s.compile()), s.note, nil
+	apply := unlessNull(s.compile())
+	var input data.Map // of the current record, if it is schemaless
+	return func(v data.Value, r *connect.Record, offset int64) (data.Value, error) {
+			input, _ = v.Data.(data.Map)
+			return apply(v, r, offset)
+		}, func(n exact.Note) []string {
+			if len(n.Path) > 1 && s.overwrites(input, n.Path[1]) {
+				return nil
+			}
+			return s.note(n)
+		}, nil
 }
 
 // selection removes and renames fields.
@@ -46,6 +57,18 @@ type projection struct {
 
 func (s selection) keeps(name string) bool {
 	return !slices.Contains(s.exclude, name) && (s.include == nil || slices.Contains(s.include, name))
+}
+
+// overwrites reports whether another member of m takes the place of the named one. Of several with
+// the same new name, the last one stays.
+func (s selection) overwrites(m data.Map, name string) bool {
+	target := cmp.Or(s.renames[name], name)
+	for _, entry := range slices.Backward(m) {
+		if other, _ := entry.Key.(string); cmp.Or(s.renames[other], other) == target && s.keeps(other) {
+			return other != name
+		}
+	}
+	return false
 }
 
 func (s selection) compile() func(data.Value) (data.Value, error) {

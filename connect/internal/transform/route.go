@@ -118,7 +118,7 @@ func newExtractTopic(c connect.Config) (valueFunc, noteRule, error) {
 			topic, _ = v.Field(field)
 		}
 		return v, setTopic(r, convert.Header(topic), skip)
-	}, keepNote, nil
+	}, nil, nil
 }
 
 func newTopicFromHeader(c connect.Config) (Func, error) {

@@ -40,13 +40,14 @@ var Classes = slices.Concat(
 	keyAndValue(kafkaPackage+"HeaderFrom", headerFromSettings, newHeaderFrom),
 	keyAndValue(kafkaPackage+"HoistField", hoistSettings, newHoistField),
 	keyAndValue(kafkaPackage+"InsertField", insertSettings, newInsertField),
-	keyAndValue(kafkaPackage+"MaskField", maskSettings, newMaskField),
 	keyAndValue(kafkaPackage+"ReplaceField", replaceSettings, newReplaceField),
 	keyAndValue(kafkaPackage+"SetSchemaMetadata", metadataSettings, newSetSchemaMetadata),
 	keyAndValue(kafkaPackage+"TimestampConverter", timestampSettings, newTimestampConverter),
 	keyAndValue(confluentPackage+"Drop", dropSettings, newDrop),
 	keyAndValue(confluentPackage+"ExtractTopic", extractTopicSettings, newExtractTopic),
 	[]Class{
+		operandClass(kafkaPackage+"MaskField$Key", exact.Key, maskSettings, newMaskKey),
+		operandClass(kafkaPackage+"MaskField$Value", exact.Value, maskSettings, newMaskValue),
 		{kafkaPackage + "DropHeaders", dropHeadersSettings, newDropHeaders},
 		{kafkaPackage + "Filter", filterSettings, newFilter},
 		{kafkaPackage + "InsertHeader", insertHeaderSettings, newInsertHeader},
@@ -71,24 +72,30 @@ var replaceNull = connect.Setting{Name: "replace.null.with.default", Type: conne
 // valueFunc transforms v, which is the key or the value of r.
 type valueFunc func(v data.Value, r *connect.Record, offset int64) (data.Value, error)
 
+// valueBuilder configures a valueFunc. The rule is nil if every field keeps its name and value.
+type valueBuilder func(connect.Config) (valueFunc, noteRule, error)
+
 // keyAndValue returns the classes name$Key and name$Value.
-func keyAndValue(name string, settings []connect.Setting,
-	build func(connect.Config) (valueFunc, noteRule, error)) []Class {
-	class := func(suffix, root string, operand func(*connect.Record) *data.Value) Class {
-		return Class{name + suffix, settings, func(c connect.Config) (Func, error) {
-			f, rule, err := build(c)
-			return func(r *connect.Record, offset int64) (_ bool, err error) {
-				v := operand(r)
-				*v, err = f(*v, r, offset)
-				followNotes(r, root, rule)
-				return true, err
-			}, err
-		}}
-	}
-	return []Class{
-		class("$Key", exact.Key, func(r *connect.Record) *data.Value { return &r.Key }),
-		class("$Value", exact.Value, func(r *connect.Record) *data.Value { return &r.Value }),
-	}
+func keyAndValue(name string, settings []connect.Setting, build valueBuilder) []Class {
+	return []Class{operandClass(name+"$Key", exact.Key, settings, build),
+		operandClass(name+"$Value", exact.Value, settings, build)}
+}
+
+// operandClass returns a class that transforms the operand exact.Key or exact.Value.
+func operandClass(name, operand string, settings []connect.Setting, build valueBuilder) Class {
+	return Class{name, settings, func(c connect.Config) (Func, error) {
+		f, rule, err := build(c)
+		return func(r *connect.Record, offset int64) (_ bool, err error) {
+			v := &r.Value
+			if operand == exact.Key {
+				v = &r.Key
+			}
+			if *v, err = f(*v, r, offset); rule != nil {
+				followNotes(r, operand, rule)
+			}
+			return true, err
+		}, err
+	}}
 }
 
 // unlessNull applies f to every value but null.
