@@ -84,7 +84,8 @@ func (d fieldDropper) apply(r *connect.Record) error {
 	if json.Unmarshal(list, &names) != nil {
 		return fmt.Errorf("the header %s is not a JSON array of field names", d.header)
 	}
-	if d.fromKey {
+	// Without a schema, the fields of a key count as required: dropping them would merge rows.
+	if d.fromKey && (r.Key.Schema != nil || !d.onlyOptional) {
 		if err := d.drop(r, exact.Key, &r.Key, slices.Clone(names)); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/avroname"
+	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 )
 
 func logicalRouterClass(name, keyField string) Class {
@@ -62,7 +65,12 @@ func (l *logicalRouter) apply(r *connect.Record, _ int64) (_ bool, err error) {
 	if !matched || topic == "" {
 		return true, nil
 	}
-	if r.Key, err = l.routeKey(r.Key, r.Topic, topic); err != nil {
+	origin := r.Topic
+	if l.origin != nil {
+		origin, _ = l.origin(origin)
+	}
+	l.extendKeyHeaders(r, origin)
+	if r.Key, err = l.routeKey(r.Key, origin, topic); err != nil {
 		return false, fmt.Errorf("key: %w", err)
 	}
 	r.Topic = topic
@@ -89,9 +97,6 @@ func (l *logicalRouter) routeKey(key data.Value, origin, topic string) (data.Val
 	if err := requireObject(key); err != nil {
 		return key, err
 	}
-	if l.origin != nil {
-		origin, _ = l.origin(origin)
-	}
 	if _, taken := key.Field(l.keyField); taken {
 		return key, fmt.Errorf("it already has a field %q; change key.field.name", l.keyField)
 	}
@@ -104,6 +109,22 @@ func (l *logicalRouter) routeKey(key data.Value, origin, topic string) (data.Val
 	}
 	schema, err := l.key(routedSchema{key.Schema, topic})
 	return structValue(schema, values), err
+}
+
+// extendKeyHeaders adds the key field to the other key of a key change. A sink needs the whole old
+// key to find the row with the unchanged TOAST values.
+func (l *logicalRouter) extendKeyHeaders(r *connect.Record, origin string) {
+	for i, h := range r.Headers {
+		if l.keyField == "" || h.Key != exact.OldKey && h.Key != exact.NewKey {
+			continue
+		}
+		if members, isObject := bytes.CutSuffix(h.Value, []byte("}")); isObject &&
+			!bytes.HasPrefix(members, []byte(`{"schema":{`)) { // as JsonConverter writes headers
+			added := convert.Header(data.Value{Data: data.Map{{Key: l.keyField, Value: origin}}})
+			r.Headers = slices.Clone(r.Headers)
+			r.Headers[i].Value = slices.Concat(members, []byte(","), added[len("{"):])
+		}
+	}
 }
 
 func (l *logicalRouter) keySchema(s routedSchema) (*data.Schema, error) {

@@ -30,7 +30,7 @@ func apply(t *testing.T, r *connect.Record, chain string) (keep bool) {
 		if err == nil {
 			keep, err = f(r, 0)
 		}
-		if err != nil {
+		if _, warning := err.(Warning); err != nil && !warning {
 			t.Fatalf("%s: %v", step, err)
 		}
 	}
@@ -54,7 +54,15 @@ func TestSchemalessEvents(t *testing.T) {
 		{"c", "ExtractNewRecordState add.source.fields=ts_ms", "t {a=x} {a=x, b=new, __ts_ms=1}"},
 		{"u", "ExtractChangedRecordState header.unchanged.name=h; " +
 			"ExtractNewRecordState drop.fields.header.name=h drop.fields.from.key=true",
+			`t {a=x} {b=new} h=["a"]`},
+		{"u", "ExtractChangedRecordState header.unchanged.name=h; ExtractNewRecordState " +
+			"drop.fields.header.name=h drop.fields.from.key=true drop.fields.keep.schema.compatible=false",
 			`t {} {b=new} h=["a"]`},
+		{"c", unwrap + `InsertHeader header=__debezium.oldkey value.literal={"a":"w"};` +
+			"ByLogicalTableRouter topic.regex=t topic.replacement=all key.field.name=from",
+			`all {a=x, from=t} {a=x, b=new} __debezium.oldkey={"a":"w","from":"t"}`},
+		{"c", unwrap + "OpenLineage; TombstoneHandler", "t {a=x} {a=x, b=new}"},
+		{"d", unwrap + "TombstoneHandler", "dropped"},
 		{"c", unwrap + "ReplaceField$Value whitelist=a,b blacklist=a", "t {a=x} {b=new}"},
 		{"c", unwrap + "ExtractTopic$Value field=b; Drop$Value", "new {a=x} null"},
 		{"d", unwrap + "ExtractTopic$Value field=b skip.missing.or.null=true", "t {a=x} null"},
