@@ -16,6 +16,8 @@ type columnRules struct {
 	masks                            []maskRule
 	propagateColumns, propagateTypes patterns
 	includeUnknown, excludeUnknown   bool // both false if the user has not decided
+
+	checkedColumns string // identifies the definitions that reportUnmatchedColumns saw last
 }
 
 func (p *parser) columnRules() columnRules {
@@ -76,6 +78,48 @@ func (s *source) newTable(
 		}
 	}
 	return s.batch.NewTable(name, described, key)
+}
+
+// reportUnmatchedColumns names the entries that select or hide no column. After a typo or a rename,
+// events would otherwise reveal or lack a column unnoticed.
+func (s *source) reportUnmatchedColumns(ctx context.Context) error {
+	if s.columns.include == nil && s.columns.exclude == nil && s.masks == nil {
+		return nil
+	}
+	var definitions []byte
+	for _, t := range s.latest.Tables {
+		definitions = fmt.Append(definitions, t.Name, t.Root, t.Definition)
+	}
+	if string(definitions) == s.checkedColumns {
+		return nil
+	}
+	columns, err := catalog.ReadColumnNames(ctx, s.conn)
+	if err != nil {
+		return fmt.Errorf("list the columns: %w", err)
+	}
+	s.checkedColumns = string(definitions)
+	var names []string
+	for _, t := range s.latest.Tables {
+		for _, name := range columns[t.OID] {
+			if t.Published || t.Parent == nil { // the names that newTable can use
+				names = append(names, t.String()+"."+name)
+			}
+		}
+	}
+	check := func(setting string, list patterns) {
+		for _, pattern := range list {
+			if !slices.ContainsFunc(names, pattern.MatchString) {
+				s.warnOnce("an entry matches no column; it must match a whole schema.table.column",
+					"setting", setting, "entry", entryOf(pattern))
+			}
+		}
+	}
+	check("column.include.list", s.columns.include)
+	check("column.exclude.list", s.columns.exclude)
+	for _, rule := range s.masks {
+		check(rule.setting, rule.columns)
+	}
+	return nil
 }
 
 // reportOmitted counts an omitted column as a loss, unless the user has chosen to omit it.

@@ -65,7 +65,7 @@ func TestMasksKeepPlaceholders(t *testing.T) {
 		ALTER TABLE t ALTER a SET STORAGE EXTERNAL, ALTER b SET STORAGE EXTERNAL;
 		INSERT INTO t VALUES (1, repeat('😀', 999), repeat('x', 3000))`)
 	h.open("column.truncate.to.3.chars=public.t.[ab]", "column.mask.with.1.chars=public.t.b",
-		"unavailable.value.placeholder=unchanged")
+		"column.truncate.to.10.chars=.*", "unavailable.value.placeholder=unchanged")
 	h.expect(`t r {id:1,a:\uD83D\uDE00,b:*}`)
 	h.sql("UPDATE t SET id = 1")
 	h.expect("t u {id:1,a:unchanged,b:unchanged}")
@@ -83,4 +83,15 @@ func TestColumnsAreNeitherOmittedNorLeftUnmaskedSilently(t *testing.T) {
 	h.contains(h.faults(), "column.exclude.list")
 	h.open("column.exclude.list=public.t.pin")
 	h.expect("t u {id:1}")
+}
+
+func TestEntriesThatMatchNoColumnAreNamed(t *testing.T) {
+	h := newHarness(t, "CREATE TABLE t (id int PRIMARY KEY, card text, pin text)")
+	h.open("column.exclude.list=t.card", "column.mask.hash.MD5.with.salt.pepper=public.t.pin")
+	h.expect()
+	h.contains(&h.log, "setting=column.exclude.list entry=t.card")
+	h.equal(strings.Contains(h.log.String(), "public.t.pin"), false)
+	h.sql("ALTER TABLE t RENAME pin TO code")
+	h.check(h.source.survey(t.Context()))
+	h.contains(&h.log, "setting=column.mask.hash.* entry=public.t.pin")
 }

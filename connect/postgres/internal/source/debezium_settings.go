@@ -68,6 +68,7 @@ var unsupportedSettings = []connect.Setting{
 		"for complete TOAST values, set REPLICA IDENTITY FULL on the table", ""),
 	onlyAs("database.initial.statements", "statements could change how values are formatted; "+
 		"set parameters with ALTER ROLE ... SET", ""),
+	onlyAs("after.state.only", "use the transform ExtractNewRecordState, and false here", "false"),
 	onlyAs("source.struct.version", "the source block has only the format v2; adapt consumers", "v2"),
 	onlyAs("sourceinfo.struct.maker", "Java classes cannot be loaded; add fields with InsertField",
 		"io.debezium.connector.postgresql.PostgresSourceInfoStructMaker"),

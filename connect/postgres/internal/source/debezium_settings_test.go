@@ -25,7 +25,8 @@ func TestOlderSettings(t *testing.T) {
 
 func TestSettingsThatCannotBeIgnored(t *testing.T) {
 	for _, setting := range []string{"topic.prefix=", "topic.delimiter=/", "converters=c",
-		"database.ssl=true", "topic.naming.strategy=Mine", "column.mask.with.x.chars=a",
+		"after.state.only=true", "database.ssl=true",
+		"topic.naming.strategy=Mine", "column.mask.with.x.chars=a",
 		"column.mask.hash.MD2.with.salt.s=a", "column.truncate.to.1.chars=("} {
 		name, _, _ := strings.Cut(setting, "=")
 		_, err := configure(setting)

@@ -50,6 +50,11 @@ func (p *parser) patterns(setting, list string) (compiled patterns) {
 	return compiled
 }
 
+// entryOf returns a pattern as the user wrote it.
+func entryOf(pattern *regexp.Regexp) string {
+	return strings.TrimSuffix(strings.TrimPrefix(pattern.String(), "(?is)^(?:"), ")$")
+}
+
 func (p *parser) filter(kind string) filter {
 	include, exclude := kind+".include.list", kind+".exclude.list"
 	f := filter{p.patterns(include, p.String(include)), p.patterns(exclude, p.String(exclude))}

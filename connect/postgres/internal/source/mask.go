@@ -31,6 +31,7 @@ var (
 
 // maskRule is one of maskSettings.
 type maskRule struct {
+	setting         string // without the salt
 	columns         patterns
 	truncates       bool
 	length          int
@@ -42,7 +43,7 @@ func (p *parser) maskRules() (rules []maskRule) {
 	for _, setting := range maskSettings {
 		for _, rest := range slices.Sorted(maps.Keys(p.Prefixed(setting.Name))) {
 			name := setting.Name + rest
-			rule := maskRule{columns: p.patterns(name, p.String(name))}
+			rule := maskRule{setting: setting.Name + "*", columns: p.patterns(name, p.String(name))}
 			if m := lengthName.FindStringSubmatch(name); m != nil {
 				rule.length, _ = strconv.Atoi(m[1] + m[2]) // at most 9 digits
 				rule.truncates = m[2] != ""
@@ -56,6 +57,10 @@ func (p *parser) maskRules() (rules []maskRule) {
 			}
 			rules = append(rules, rule)
 		}
+	}
+	// Of several truncations, the shortest applies.
+	if i := slices.IndexFunc(rules, func(r maskRule) bool { return r.truncates }); i >= 0 {
+		slices.SortFunc(rules[i:], func(a, b maskRule) int { return a.length - b.length })
 	}
 	return rules
 }

@@ -45,6 +45,9 @@ func (s *source) survey(ctx context.Context) error {
 	}
 	s.origin.selection, s.nextSurvey = s.selection(), time.Now().Add(interval)
 	s.reportUnmatched()
+	if err := s.reportUnmatchedColumns(ctx); err != nil {
+		return err
+	}
 	return s.reportFaults(result.Faults)
 }
 
@@ -155,7 +158,7 @@ func (s *source) reportUnmatched() {
 	for setting, list := range map[string]patterns{"table.include.list": s.tables.include,
 		"schema.include.list": s.schemas.include, snapshotListSetting: s.snapshotTables.include} {
 		for _, pattern := range list {
-			entry := strings.TrimSuffix(strings.TrimPrefix(pattern.String(), "(?is)^(?:"), ")$")
+			entry := entryOf(pattern)
 			s.requireMatch(setting, entry, func(name catalog.Name) bool {
 				if setting == "schema.include.list" {
 					return pattern.MatchString(name.Schema)
