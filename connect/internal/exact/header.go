@@ -46,13 +46,7 @@ func readNote(s *jsontext.Scanner) (n Note) {
 		case "text":
 			n.Text = s.Quoted()
 		case "crc":
-			for more := s.Open('[', ']'); more; more = s.Next(']') {
-				sum, err := strconv.ParseUint(s.Skip(), 10, 32)
-				if err != nil {
-					s.Fail(errors.New("a checksum is not a 32-bit integer"))
-				}
-				n.sums = append(n.sums, uint32(sum))
-			}
+			n.sums = readSums(s)
 		default:
 			s.Skip()
 		}
@@ -61,6 +55,20 @@ func readNote(s *jsontext.Scanner) (n Note) {
 		s.Fail(errors.New("a note has no path"))
 	}
 	return n
+}
+
+// readSums returns the first and the last checksum of an array.
+func readSums(s *jsontext.Scanner) (sums [2]uint32) {
+	for first, more := true, s.Open('[', ']'); more; first, more = false, s.Next(']') {
+		sum, err := strconv.ParseUint(s.Skip(), 10, 32)
+		if err != nil {
+			s.Fail(errors.New("a checksum is not a 32-bit integer"))
+		}
+		if sums[1] = uint32(sum); first {
+			sums[0] = sums[1]
+		}
+	}
+	return sums
 }
 
 // Write returns a copy of headers in which notes replace any earlier ones.
@@ -83,10 +91,11 @@ func appendNote(dst []byte, n Note) []byte {
 	}
 	dst = jsontext.AppendString(append(dst, `,"type":`...), n.Type)
 	dst = jsontext.AppendString(append(dst, `,"text":`...), n.Text)
-	dst = appendArray(append(dst, `,"crc":`...), n.sums, func(dst []byte, sum uint32) []byte {
-		return strconv.AppendUint(dst, uint64(sum), 10)
-	})
-	return append(dst, '}')
+	dst = strconv.AppendUint(append(dst, `,"crc":[`...), uint64(n.sums[0]), 10)
+	if n.sums[1] != n.sums[0] {
+		dst = strconv.AppendUint(append(dst, ','), uint64(n.sums[1]), 10)
+	}
+	return append(dst, "]}"...)
 }
 
 func appendArray[T any](dst []byte, elements []T, appendElement func([]byte, T) []byte) []byte {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"hash/crc32"
 	"slices"
+	"sync"
 
 	"odradek/connect/data"
 )
@@ -27,25 +28,31 @@ type Note struct {
 	// Text is the whole value in PostgreSQL's text format.
 	Text string
 
-	sums []uint32 // of the field as sent, in each format for decimals
+	sums [2]uint32 // of the field as sent, with decimals as base64 and as numbers
 }
 
 // NewNote returns a note for a field whose value in the record is sent.
 func NewNote(path []string, typeName, text string, sent data.Value) Note {
-	n := Note{Path: path, Type: typeName, Text: text}
-	n.sums = []uint32{checksum(sent, data.JSONFormat{})}
+	sum := checksum(sent, data.JSONFormat{})
+	n := Note{Path: path, Type: typeName, Text: text, sums: [2]uint32{sum, sum}}
 	if _, array := sent.Data.([]any); array {
-		n.sums = slices.Compact(append(n.sums, checksum(sent, data.JSONFormat{NumericDecimals: true})))
+		n.sums[1] = checksum(sent, data.JSONFormat{NumericDecimals: true})
 	}
 	return n
 }
+
+// scratch holds the buffers for checksum, which runs for every note of every record.
+var scratch = sync.Pool{New: func() any { return new([]byte) }}
 
 // checksum is the same before and after the JSON converter, with or without schemas.
 func checksum(v data.Value, format data.JSONFormat) uint32 {
 	if v.Data == nil {
 		return 0
 	}
-	text, _ := format.Append(make([]byte, 0, 64), v) // an invalid value matches no note
+	buffer := scratch.Get().(*[]byte)
+	defer scratch.Put(buffer)
+	*buffer, _ = format.Append((*buffer)[:0], v) // an invalid value matches no note
+	text := *buffer
 	if _, array := v.Data.([]any); array {
 		var elements any
 		if json.Unmarshal(text, &elements) == nil {
@@ -63,7 +70,7 @@ type Notes []Note
 func (notes Notes) Find(v data.Value, path ...string) (Note, bool) {
 	for _, n := range notes {
 		if !n.Unchanged && slices.Equal(n.Path, path) && (path[0] == OldKey || path[0] == NewKey ||
-			slices.Contains(n.sums, checksum(v, data.JSONFormat{}))) {
+			slices.Contains(n.sums[:], checksum(v, data.JSONFormat{}))) {
 			return n, true
 		}
 	}
