@@ -12,6 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/internal/base/suite"
+	"odradek/internal/base/wait"
 	"odradek/node/nodetest"
 )
 
@@ -146,19 +147,18 @@ func TestDelayErrorPostponesAllTopics(t *testing.T) {
 
 func TestKeepAliveExtendsACallUntilTheTaskStops(t *testing.T) {
 	suite.LongOnly(t)
-	f, events := newFixture(t, nodetest.Topic("in", 1)), make(chan string, 1)
+	f, outlasted := newFixture(t, nodetest.Topic("in", 1)), new(atomic.Bool)
 	plugin, _ := hookSink{write: func(t *connect.Task, _ connect.SinkRecord) (err error) {
-		for i, ticks := 0, time.Tick(10*time.Millisecond); err == nil; i++ {
-			if <-ticks; i == 250 {
-				events <- "alive"
+		for began := time.Now(); err == nil; err = t.KeepAlive() {
+			if wait.Sleep(f.ctx, 10*time.Millisecond); time.Since(began) > 2500*time.Millisecond {
+				outlasted.Store(true)
 			}
-			err = t.KeepAlive()
 		}
 		return err
 	}}.plugin()
 	f.produce("in", 0, "1")
 	_, stop := f.start(plugin, "topics=in", "consumer.override.max.poll.interval.ms=2000")
-	f.expect(events, "alive")
+	f.await("a call that outlasts its timeout", outlasted.Load)
 	f.equal([]any{stop(), f.records.Load()}, "[<nil> 0]")
 }
 

@@ -46,13 +46,18 @@ func isHalted(t control.Task) bool {
 
 // halt endangers a connector, leaves it halted for a while, and restarts it.
 func (o *operator) halt(name string) {
+	o.endanger(name)
+	o.sleep(2 * actionGapMax)
+	o.incident = nil
+	o.restart(name)
+}
+
+// endanger begins an incident, and waits until the status shows it.
+func (o *operator) endanger(name string) {
 	o.incident = &incident{connector: name}
 	o.restart(name)
 	o.request("halt", name, func() error { return expectTask(o.store, name, isHalted) })
 	o.incident.shown = true
-	o.sleep(2 * actionGapMax)
-	o.incident = nil
-	o.restart(name)
 }
 
 // expectTask returns nil if a failed task of the connector matches.

@@ -22,10 +22,9 @@ const (
 // operator changes the connectors during the fault phase. Each action leaves them running.
 type operator struct {
 	*run
-	gateway  gateway.Gateway
-	store    *herder.Store
-	revision int
-	strict   map[string]bool // the connectors that tolerate no bad record
+	gateway gateway.Gateway
+	store   *herder.Store
+	strict  map[string]bool // the connectors that tolerate no bad record
 }
 
 func (r *run) spawnOperator(act func(*operator) error) (done func() bool) {
@@ -127,7 +126,9 @@ func (o *operator) delete(name string) {
 }
 
 // configure creates or replaces a connector, with a random number of tasks.
-func (o *operator) configure(name string) {
+func (o *operator) configure(name string) { o.configureTasks(name, 1+o.below(tasksMax)) }
+
+func (o *operator) configureTasks(name string, tasks int) {
 	o.revision++
 	c := map[string]string{"revision": fmt.Sprint(o.revision), "errors.tolerance": "all",
 		"errors.retry.timeout": fmt.Sprint(1000 * o.below(2)), "key.converter": "StringConverter"}
@@ -151,7 +152,7 @@ func (o *operator) configure(name string) {
 			c["consumer.override.auto.offset.reset"] = "latest"
 		}
 	}
-	spec := herder.Spec{Source: name == sourceName, Tasks: 1 + o.below(tasksMax), Config: c}
+	spec := herder.Spec{Source: name == sourceName, Tasks: tasks, Config: c}
 	o.request("configure", name, func() error {
 		_, _, err := o.store.Put(name, control.Running,
 			func(map[string]string) (herder.Spec, error) { return spec, nil })

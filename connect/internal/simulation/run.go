@@ -33,6 +33,9 @@ type run struct {
 	latest, started bool
 	broken          bool
 	incident        *incident
+	trap            *trap
+	loseWrite       bool // the next write to the target fails
+	revision        int  // of the latest configuration
 
 	// The last incarnation of changingTopic, and its records.
 	changing gateway.Topic
@@ -67,6 +70,7 @@ func Run(seed uint64, log bool) testbed.Report {
 	r.calm = true
 	r.await("the operator's last request has not completed", operatorDone)
 	r.await("the application has not finished", applicationDone)
+	r.runDirected(seed)
 	r.finish()
 	report := r.bed.Close()
 	maps.Copy(report.Reached, r.reached)
@@ -93,6 +97,7 @@ func (r *run) finish() {
 	for _, p := range r.changing.All() {
 		r.changed[p] = r.bed.Reread(p)
 	}
+	r.loseWrite = true
 	r.origin.end = max(r.available(), lateStart) + batchRecordsMax
 	if r.broken {
 		r.checkIsolation()

@@ -106,7 +106,8 @@ func (s *appendingSink) request(change func() error) error {
 	if s.host.Reach("before-write", oneIn); s.injectFault("sink.request-lost", oneIn/3) {
 		return errExternal
 	}
-	if s.restores != s.restoresAtOpen {
+	if s.restores != s.restoresAtOpen || s.loseWrite && len(s.buffer) > 0 {
+		s.loseWrite = false
 		return errExternal
 	}
 	err := change()

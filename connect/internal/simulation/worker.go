@@ -48,6 +48,9 @@ func (r *run) spawn(p *testbed.Process, t *herder.Task) (stop func()) {
 		}
 		t.Exit(nil)
 		p.Go("stop "+name, func(host testbed.Thread) {
+			for r.trap != nil && !r.trap.released {
+				host.Sleep(retryInterval)
+			}
 			host.Sleep(r.random.Between(0, 4*testbed.SessionTimeout))
 			stopNow()
 		})
@@ -80,6 +83,7 @@ type owner struct {
 	*run
 	host             testbed.Thread
 	stalled, revoked bool
+	confirms         int
 	halted           *incident // what the status showed before the latest Confirm
 }
 
@@ -95,6 +99,8 @@ func (o *owner) Confirm(clock gateway.Clock) error {
 		}
 		o.host.Sleep(o.random.Between(0, testbed.SessionTimeout))
 		o.stalled = false
+	} else if err == nil {
+		o.enterTrap()
 	}
 	return err
 }
