@@ -41,6 +41,8 @@ var captureSettings = slices.Concat([]connect.Setting{
 	{Name: "publication.name", Default: "dbz_publication", Doc: "The publication to read."},
 	choice("publication.autocreate.mode", "Whether the connector creates and extends the publication.",
 		"filtered", "all_tables", "no_tables", "disabled"),
+	{Name: "publication.guard", Type: connect.Boolean, Default: "true",
+		Doc: "Whether to install an event trigger that unpublishes a table while it has no key."},
 	{Name: "publish.via.partition.root", Type: connect.Boolean, Default: "false",
 		Doc: "Whether a new publication sends partitions under the name of their root table."},
 	{Name: "replica.identity.autoset.values", Type: connect.List,
@@ -108,7 +110,7 @@ type capture struct {
 	dropOnStop, failover, confirms bool
 
 	publication, publicationMode string
-	explicitMode, viaRoot        bool
+	explicitMode, viaRoot, guard bool
 	identities                   []identityRule
 
 	snapshotMode   string // initial, initial_only, always, when_needed or no_data
@@ -141,6 +143,7 @@ func (p *parser) capture() capture {
 		publicationMode: p.String("publication.autocreate.mode"),
 		explicitMode:    p.Has("publication.autocreate.mode"),
 		viaRoot:         p.Bool("publish.via.partition.root"),
+		guard:           p.Bool("publication.guard"),
 		identities:      p.identityRules(),
 		snapshotMode:    p.snapshotMode(),
 		snapshotTables:  filter{include: snapshotTables},

@@ -127,6 +127,9 @@ func (s *source) start(ctx context.Context, offset map[string]any) error {
 	if err := s.prepareTables(ctx, slot); err != nil {
 		return err
 	}
+	if s.guard {
+		s.publisher.Guard(ctx, s.latest.Publication)
+	}
 	sender, err := s.connect(ctx, true)
 	if err != nil {
 		return err

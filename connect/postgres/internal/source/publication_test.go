@@ -26,7 +26,8 @@ func TestTableWithoutReplicaIdentityIsNeverPublished(t *testing.T) {
 }
 
 func TestTableThatLosesItsKeyLeavesThePublicationUntilItHasOne(t *testing.T) {
-	h := started(t, threeItems+createParts+"CREATE TABLE two PARTITION OF parts DEFAULT")
+	h := started(t, threeItems+createParts+"CREATE TABLE two PARTITION OF parts DEFAULT",
+		"publication.guard=false")
 	h.sql("ALTER TABLE items DROP CONSTRAINT items_pkey; ALTER TABLE two REPLICA IDENTITY NOTHING")
 	h.survey()
 	h.sql("DELETE FROM items WHERE id > 1; UPDATE parts SET id = id")
@@ -58,7 +59,8 @@ func TestStateOfTheReleasedVersionIsAdoptedAndRepaired(t *testing.T) {
 
 func TestGeneratedColumnsStayUpdatable(t *testing.T) {
 	h := started(t, `CREATE TABLE t (id int PRIMARY KEY GENERATED ALWAYS AS IDENTITY,
-		g int GENERATED ALWAYS AS (id * 2) STORED); INSERT INTO t DEFAULT VALUES`)
+		g int GENERATED ALWAYS AS (id * 2) STORED); INSERT INTO t DEFAULT VALUES`,
+		"publication.guard=false")
 	h.sql("ALTER TABLE t REPLICA IDENTITY FULL")
 	if h.survey(); h.source.latest.ServerVersion < 18_00_00 {
 		h.sql("UPDATE t SET g = DEFAULT")

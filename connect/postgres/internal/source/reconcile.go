@@ -32,6 +32,7 @@ func (s *source) reconcile(ctx context.Context, altered bool) (err error) {
 	})
 	streamed := s.streamedFromCreation(present)
 	predecessor := publication.Predecessor(s.latest.Publication)
+	moves := publication.Moves(s.latest.Publication)
 	for _, c := range present {
 		t := s.tracked[c.Name]
 		if t == nil {
@@ -39,7 +40,9 @@ func (s *source) reconcile(ctx context.Context, altered bool) (err error) {
 		}
 		t.current, t.Lapsed = c, t.Lapsed || reverted && !altered && c.Published
 		oid, formerKeys := t.OID, len(t.FormerKeys)
-		seamless := altered || slices.Contains(t.Membership, predecessor)
+		moved := func(entry uint32) bool { return slices.Contains(t.Membership, moves[entry]) }
+		seamless := altered && c.Parent != nil || // this task may have listed it in place of its root
+			slices.Contains(t.Membership, predecessor) || slices.ContainsFunc(c.Membership, moved)
 		for _, finding := range t.Update(c, s.latest, seamless) {
 			if s.captures(t.Name, t.Root) {
 				s.resolve(t, finding, streamed[c])

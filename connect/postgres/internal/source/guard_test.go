@@ -1,0 +1,80 @@
+package source
+
+import "testing"
+
+const (
+	dropKey = "ALTER TABLE items DROP CONSTRAINT items_pkey;"
+	addKey  = "ALTER TABLE items ADD PRIMARY KEY (id);"
+)
+
+func TestGuardKeepsTablesWritableWithoutTheConnector(t *testing.T) {
+	h := started(t, `CREATE ROLE @_app; GRANT ALL ON SCHEMA public TO @_app; SET ROLE @_app;`+
+		threeItems+createParts+`CREATE DOMAIN code AS int; CREATE TABLE "a'b" (id code PRIMARY KEY);
+		CREATE TABLE child (PRIMARY KEY (v)) INHERITS (items);
+		CREATE TABLE t (id int NOT NULL); CREATE UNIQUE INDEX i ON t (id);
+		ALTER TABLE t REPLICA IDENTITY USING INDEX i`)
+	const full = "ALTER TABLE items REPLICA IDENTITY FULL, ADD g int GENERATED ALWAYS AS (id) "
+	migrations := []string{
+		dropKey,
+		dropKey + "ALTER TABLE items ADD PRIMARY KEY (id) DEFERRABLE",
+		dropKey + full + "STORED",
+		full + "STORED",
+		"ALTER TABLE items DROP v",
+		"ALTER TABLE one REPLICA IDENTITY NOTHING",
+		"DROP INDEX i",
+		"DROP DOMAIN code CASCADE",
+		`ALTER TABLE one REPLICA IDENTITY FULL; ALTER TABLE parts DROP CONSTRAINT parts_pkey;
+			CREATE TABLE two PARTITION OF parts DEFAULT`,
+		`CREATE TABLE two (id int NOT NULL); ALTER TABLE two REPLICA IDENTITY NOTHING;
+			ALTER TABLE parts ATTACH PARTITION two DEFAULT`,
+		"RESET ROLE; SET session_replication_role = replica;" + dropKey,
+		"RESET ROLE;" + dropKey + "ALTER PUBLICATION dbz_publication ADD TABLE ONLY items",
+	}
+	if h.source.latest.ServerVersion >= 18_00_00 {
+		migrations = append(migrations, full+"VIRTUAL")
+	}
+	h.close()
+	for _, migration := range migrations {
+		t.Log(migration)
+		h.sql("BEGIN;" + migration +
+			`; DELETE FROM items; DELETE FROM parts; DELETE FROM t; DELETE FROM "a'b"; ROLLBACK`)
+	}
+	h.sql("DROP INDEX CONCURRENTLY i")
+	h.sql("DELETE FROM t")
+}
+
+func TestGuardCausesASnapshotOnlyIfChangesMayBeMissing(t *testing.T) {
+	h := started(t, threeItems+createParts)
+	h.sql(dropKey + addKey + `DELETE FROM items WHERE id = 3;
+		CREATE TABLE two PARTITION OF parts DEFAULT; ALTER TABLE two REPLICA IDENTITY NOTHING`)
+	h.sql("DELETE FROM parts; DROP TABLE two")
+	h.open()
+	h.expectQuiet("items d {id:3}", "one d {id:1}")
+	for _, transactions := range [][]string{
+		{dropKey + "DELETE FROM items WHERE id = 2;" + addKey}, {dropKey, addKey},
+	} {
+		h.close()
+		h.log.Reset()
+		for _, sql := range transactions {
+			h.sql(sql)
+		}
+		h.sql("INSERT INTO items VALUES (4); DELETE FROM items WHERE id = 4")
+		h.open()
+		h.expect("items c {id:4,v:null}", "items d {id:4}", threeReads[0])
+		h.contains(&h.log, "rows deleted then get no event")
+	}
+}
+
+func TestGuardNeverFailsAMigration(t *testing.T) {
+	h := started(t, createItems+createParts+"CREATE PUBLICATION other FOR TABLE items")
+	concurrent := h.session()
+	h.check(concurrent.Exec(h.ctx, "BEGIN;"+dropKey).Close())
+	h.sql("ALTER TABLE one REPLICA IDENTITY NOTHING") // while the publication is locked
+	h.check(concurrent.Exec(h.ctx, "COMMIT").Close())
+	h.equal(h.sql("SELECT pubname FROM pg_publication_tables WHERE tablename = 'items'"), "other")
+	h.survey()
+	h.sql("DELETE FROM one; DROP FUNCTION odradek_guard.repair;" + addKey)
+	h.sql("DROP SCHEMA odradek_guard CASCADE")
+	h.open("publication.guard=false")
+	h.equal(h.sql("SELECT count(*) FROM pg_event_trigger"), "0")
+}
