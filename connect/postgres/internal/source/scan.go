@@ -19,17 +19,28 @@ import (
 // limitLockWaits keeps a migration of one table from delaying the others.
 const limitLockWaits = "SET LOCAL lock_timeout = '100ms'"
 
-var errTableChanged = errors.New("the table was replaced or rewritten as its snapshot began")
+var errTableChanged = errors.New("the table was replaced or altered after its snapshot began")
 
 // scan is the query of one job. It reads the rows and columns that the publication sends.
 type scan struct {
 	incremental.Plan
-	table   *table
-	job     *incremental.Job
-	events  *event.Table
-	all     []catalog.Column // including the unpublished ones
-	partial bool             // it may omit rows that the stream has
-	sent    int64            // rows, in a blocking snapshot
+	table    *table
+	job      *incremental.Job
+	events   *event.Table
+	all      []catalog.Column // including the unpublished ones
+	override string           // the user's query, if any
+	partial  bool             // it may omit rows that the stream has
+	sent     int64            // rows, in a blocking snapshot
+}
+
+// newScan returns a scan without a plan.
+func (s *source) newScan(t *table, job *incremental.Job) *scan {
+	c := &scan{table: t, job: job}
+	if !job.Requested || job.Blocking {
+		c.override = cmp.Or(s.overrides[t.Name.String()], s.overrides[t.Root.String()])
+	}
+	c.partial = c.override+job.Condition != "" || job.Partition != 0
+	return c
 }
 
 // planScan locks a table in conn's transaction, and returns the scan for a job.
@@ -38,18 +49,17 @@ func (s *source) planScan(
 ) (*scan, error) {
 	same, err := catalog.Query[struct{}](ctx, conn, "SELECT WHERE $1::regclass = $2::oid "+
 		"AND NOT EXISTS (SELECT FROM "+t.current.Target()+" LIMIT 0)", t.Name.SQL(), t.OID)
-	if err != nil || len(same) == 0 {
-		return nil, cmp.Or(err, errTableChanged)
+	if err != nil && catalog.Code(err) != catalog.UndefinedTable {
+		return nil, err
+	} else if len(same) == 0 {
+		return nil, errTableChanged
 	}
 	all, err := catalog.ReadColumns(ctx, conn, t.OID)
 	if err != nil {
 		return nil, err
 	}
-	override := cmp.Or(s.overrides[t.Name.String()], s.overrides[t.Root.String()])
-	if job.Requested && !job.Blocking {
-		override = ""
-	}
-	if override != "" || job.Condition != "" {
+	c := s.newScan(t, job)
+	if c.all = all; c.override != "" || job.Condition != "" {
 		if err := conn.Exec(ctx, `SET LOCAL search_path = "$user", public`).Close(); err != nil {
 			return nil, err
 		}
@@ -61,15 +71,13 @@ func (s *source) planScan(
 	if err != nil {
 		return nil, err
 	}
-	c := &scan{table: t, job: job, all: all,
-		partial: override+job.Condition != "" || job.Partition != 0}
 	if err := c.chooseColumns(selection.Columns); err != nil {
 		return nil, err
 	}
 	if c.events, err = s.describe(ctx, t.Name, t.Root, c.Columns); err != nil {
 		return nil, err
 	}
-	return c, s.buildQuery(ctx, conn, c, override, selection.RowFilter)
+	return c, s.buildQuery(ctx, conn, c, selection.RowFilter)
 }
 
 func (c *scan) chooseColumns(published []string) error {
@@ -98,9 +106,9 @@ func (c *scan) chooseColumns(published []string) error {
 }
 
 func (s *source) buildQuery(
-	ctx context.Context, conn *pgconn.PgConn, c *scan, override, rowFilter string,
+	ctx context.Context, conn *pgconn.PgConn, c *scan, rowFilter string,
 ) error {
-	t := c.table
+	t, override := c.table, c.override
 	from, where, partition := t.current.Target(), cmp.Or(rowFilter, "true"), c.job.Partition
 	available := func(string) bool { return true }
 	if override != "" {

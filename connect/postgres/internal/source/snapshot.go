@@ -1,8 +1,10 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,7 +19,8 @@ import (
 
 // snapshot is a blocking snapshot. It sees exactly the transactions that committed before lsn.
 // It reads one row ahead to detect the last row of each table. TCP flow control suspends the query
-// between polls.
+// between polls. It locks only the table that it is reading: thousands of locks would fill the
+// server's lock table, and make the statements of other sessions fail.
 type snapshot struct {
 	lsn   replication.LSN
 	time  time.Time
@@ -35,7 +38,7 @@ type snapshot struct {
 	rows     int64
 }
 
-// beginSnapshot locks and plans the tables that await a blocking snapshot.
+// beginSnapshot imports a slot's snapshot for the tables that await a blocking one.
 func (s *source) beginSnapshot(ctx context.Context, exported string, lsn replication.LSN) error {
 	conn, err := s.connect(ctx, false)
 	if err != nil {
@@ -47,40 +50,18 @@ func (s *source) beginSnapshot(ctx context.Context, exported string, lsn replica
 	})
 	s.snapshot = snap
 	err = conn.Exec(ctx, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '"+
-		strings.ReplaceAll(exported, "'", "''")+"'; "+limitLockWaits+"; SAVEPOINT planned").Close()
+		strings.ReplaceAll(exported, "'", "''")+"'; "+limitLockWaits+"; SAVEPOINT unlocked").Close()
 	if err != nil {
 		return fmt.Errorf("import the slot's snapshot: %w", err)
 	}
 	for _, t := range s.sortedTables() {
 		if t.awaitsBlocking() {
-			if err := s.addToSnapshot(ctx, t); err != nil {
-				return err
-			}
+			t.blocking, t.Jobs[0].Rows = s.newScan(t, t.Jobs[0]), 0
+			snap.scans = append(snap.scans, t.blocking)
 		}
 	}
 	s.logger.Info("snapshot started", "tables", len(snap.scans), "lsn", lsn.String())
 	return nil
-}
-
-func (s *source) addToSnapshot(ctx context.Context, t *table) error {
-	snap, job := s.snapshot, t.Jobs[0]
-	planned, err := s.planScan(ctx, snap.conn, t, job)
-	if err == nil {
-		// A table that was rewritten before planScan locked it would appear empty.
-		var rewritten bool
-		if rewritten, err = catalog.Rewritten(ctx, snap.conn, t.OID); rewritten {
-			err = errTableChanged
-		}
-	}
-	if err != nil {
-		if snap.conn.Exec(ctx, "ROLLBACK TO planned").Close() != nil {
-			return s.scanError(t, err)
-		}
-		job.Blocking, s.touched[t.Name] = false, true
-		return s.failJob(t, err, afterFailure)
-	}
-	snap.scans, t.blocking, job.Rows = append(snap.scans, planned), planned, 0
-	return snap.conn.Exec(ctx, "RELEASE planned; SAVEPOINT planned").Close()
 }
 
 func (s *source) readSnapshot(ctx context.Context) error {
@@ -128,18 +109,22 @@ func (s *source) nextRow(ctx context.Context) error {
 		if scan.table.Held != nil { // since the snapshot began; its rows must follow the held changes
 			continue
 		}
+		var err error
 		if snap.result == nil {
-			snap.result = snap.conn.ExecParams(ctx, scan.Query, nil, nil, nil, nil)
+			err = s.startScan(ctx, scan)
 		}
-		if scan.table.blocking != nil && snap.result.NextRow() {
-			return nil
+		if err == nil {
+			if scan.table.blocking != nil && snap.result.NextRow() {
+				return nil
+			}
+			_, err = snap.result.Close()
 		}
-		_, err := snap.result.Close()
+		unlockErr := snap.conn.Exec(ctx, "ROLLBACK TO unlocked").Close()
 		switch snap.result = nil; {
 		case err != nil && snap.yielded.Load() && s.snapshotMode != "initial_only":
 			s.abandonSnapshot()
 			return nil
-		case err != nil && snap.conn.Exec(ctx, "ROLLBACK TO planned").Close() != nil:
+		case err != nil && (unlockErr != nil || s.conn.IsClosed()):
 			return s.scanError(scan.table, err)
 		case err != nil:
 			if err := s.failScan(scan, err); err != nil {
@@ -153,9 +138,29 @@ func (s *source) nextRow(ctx context.Context) error {
 	return nil
 }
 
+// startScan locks a table and starts its query. It returns errTableChanged if the table is no longer
+// as the snapshot sees it: a rewritten one would appear empty.
+func (s *source) startScan(ctx context.Context, c *scan) error {
+	snap, t := s.snapshot, c.table
+	if t.current == nil || !slices.Contains(t.Jobs, c.job) {
+		return errTableChanged
+	}
+	planned, err := s.planScan(ctx, snap.conn, t, c.job)
+	if err != nil {
+		return err
+	}
+	if altered, err := catalog.Altered(ctx, snap.conn, t.OID); altered || err != nil {
+		return cmp.Or(err, errTableChanged)
+	}
+	*c = *planned
+	snap.result = snap.conn.ExecParams(ctx, c.Query, nil, nil, nil, nil)
+	return nil
+}
+
 // skipScan gives up a table with a row that cannot be decoded.
 func (s *source) skipScan(ctx context.Context, index int, cause error) error {
 	scan := s.snapshot.scans[index]
+	scan.job.Blocking = false
 	s.enqueue(scan.table, *scan.job) // it has been finished if that was the last row
 	if err := s.failScan(scan, cause); err != nil || s.snapshot.current != index {
 		return err
@@ -166,9 +171,7 @@ func (s *source) skipScan(ctx context.Context, index int, cause error) error {
 // failScan leaves a table to a later incremental snapshot.
 func (s *source) failScan(scan *scan, cause error) error {
 	t := scan.table
-	for _, job := range t.Jobs {
-		job.Blocking = false
-	}
+	scan.job.Blocking = false
 	if t.blocking, s.touched[t.Name] = nil, true; scan.sent == 0 {
 		return s.failJob(t, cause, afterFailure)
 	}

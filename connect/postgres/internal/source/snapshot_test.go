@@ -109,9 +109,28 @@ func TestSnapshotYieldsToAMigration(t *testing.T) {
 	h := newHarness(t, threeItems+createParts, "max.batch.size=2")
 	h.open()
 	h.expectNext(threeReads[:2]...)
-	h.sql("ALTER TABLE parts ADD n serial") // while the source is not being polled
-	h.survey()
-	h.expect(threeReads[2], "one r {id:1,n:1}")
+	h.sql("ALTER TABLE items ADD n int") // while the source is not being polled
+	h.expect(threeReads[2], "one r {id:1}")
+}
+
+func TestSnapshotLocksOneTableAndFollowsMigrationsOfTheOthers(t *testing.T) {
+	for migration, want := range map[string]string{
+		"ALTER TABLE t ADD n serial":  "t r {id:1,v:a,n:1}",
+		"VACUUM FULL t":               "t r {id:1,v:a}",
+		"ALTER TABLE t DROP v":        "t r {id:1}",
+		"ALTER TABLE t RENAME v TO w": "t r {id:1,w:a}",
+		"ALTER TABLE t RENAME TO u":   "u r {id:1,v:a}",
+	} {
+		h := newHarness(t, threeItems+`CREATE TABLE a (id int PRIMARY KEY);
+			CREATE TABLE t (LIKE items INCLUDING ALL); INSERT INTO t VALUES (1, 'a')`)
+		h.open("max.batch.size=2")
+		h.expectNext(threeReads[:2]...)
+		h.sql("BEGIN; LOCK a, t NOWAIT; COMMIT")
+		h.sql(migration)
+		h.expectNext(threeReads[2])
+		h.survey()
+		h.expectQuiet(want)
+	}
 }
 
 func TestSnapshotContinuesPastABadTableAndKeepsFinishedOnes(t *testing.T) {

@@ -171,12 +171,14 @@ func ReadOutline(ctx context.Context, conn *pgconn.PgConn, table uint32) (Outlin
 		FROM pg_class WHERE oid = $1`, table))
 }
 
-// Rewritten reports whether a table, or a partition of it, has a file that is newer than the
-// transaction's snapshot.
-func Rewritten(ctx context.Context, conn *pgconn.PgConn, table uint32) (bool, error) {
+// Altered reports whether, since the transaction's snapshot, a table or a partition of it has got a
+// new file, or a column has been renamed or dropped. The functions ignore the snapshot.
+func Altered(ctx context.Context, conn *pgconn.PgConn, table uint32) (bool, error) {
 	rows, err := Query[struct{}](ctx, conn, `
 		SELECT FROM pg_class WHERE relfilenode <> pg_relation_filenode(oid)
-			AND oid = ANY ($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid)))`, table)
+			AND oid = ANY ($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid)))
+		UNION ALL SELECT FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND attname <>
+			(pg_identify_object_as_address('pg_class'::regclass, $1, attnum)).object_names[3]`, table)
 	return len(rows) > 0, err
 }
 

@@ -24,6 +24,10 @@ const (
 	longLockTimeout = 1500 * time.Millisecond
 	// retryInterval separates the attempts of a statement that has failed.
 	retryInterval = 10 * time.Second
+	// initialTablesMax bounds the locks of CREATE PUBLICATION. Extend adds the other tables.
+	initialTablesMax = 2000
+
+	readOnly = "25006" // an SQLSTATE
 )
 
 // Manager changes one publication.
@@ -72,7 +76,13 @@ func (m *Manager) Create(ctx context.Context, s catalog.Survey) error {
 		return errors.New("no table matches the schema and table lists; " +
 			"table.include.list must match whole names such as public.orders")
 	}
-	err := m.exec(ctx, longLockTimeout, m.definition(s, safe), m.comment(managedComment))
+	create := func(tables []*catalog.Table) error {
+		return m.exec(ctx, longLockTimeout, m.definition(s, tables), m.comment(managedComment))
+	}
+	err := create(safe[:min(len(safe), initialTablesMax)])
+	if code := catalog.Code(err); code == catalog.InsufficientPrivilege || code == readOnly {
+		err = create(safe) // the error's remedy must have all tables
+	}
 	if catalog.Code(err) == catalog.DuplicateObject {
 		return nil
 	}
@@ -247,7 +257,6 @@ func (m *Manager) exec(ctx context.Context, lockTimeout time.Duration, statement
 	if err == nil {
 		return nil
 	}
-	const readOnly = "25006"
 	err = catalog.Advise(err, catalog.InsufficientPrivilege, "as a superuser, run "+statements[0])
 	return fmt.Errorf("set up publication %q: %w", m.Name,
 		catalog.Advise(err, readOnly, "on the primary, run "+statements[0]))
