@@ -2,7 +2,6 @@ package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -103,8 +102,7 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 		wanted = wanted || allowed && t.current.Original
 		job.Truncate = f.Kind == tracking.Replaced && wanted && !s.events.Skipped.Truncate
 		if f.Kind == tracking.Replaced && !job.Truncate {
-			s.logger.Warn("a table was replaced, and rows that only the old one had get no delete event; "+
-				"to remove them from a copy, empty it and run "+s.snapshotCommand(t), "table", t.Name.String())
+			s.reportLostDeletes(t, job.Reason+"; rows that only the old one had get no event")
 		}
 		if t.Unsent = false; streamed && !job.Truncate {
 			return
@@ -113,7 +111,7 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 	case t.Unsent && t.blocking == nil:
 		job.Partition, wanted = 0, true // restart the job that will send all rows
 	case f.Kind == tracking.Lapsed:
-		s.task.ReportLoss(t.part(), errors.New(job.Reason+"; rows deleted then get no event"))
+		s.reportLostDeletes(t, job.Reason+"; rows deleted then get no event")
 	case f.Kind == tracking.Rekeyed:
 		s.logger.Warn("the primary key has changed, and earlier records keep the old key",
 			"table", t.Name.String(), "key", fmt.Sprint(t.Key.Names))
@@ -125,6 +123,11 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 	}
 	s.logger.Warn("existing rows may be missing or outdated; to send them, run "+s.snapshotCommand(t),
 		"table", t.Name.String(), "cause", job.Reason)
+}
+
+func (s *source) reportLostDeletes(t *table, cause string) {
+	s.task.ReportLoss(t.part(), fmt.Errorf("%s; to remove them from a copy, DELETE all its rows "+
+		"and run %s", cause, s.snapshotCommand(t)))
 }
 
 func (s *source) snapshotIncludes(t *table) bool {

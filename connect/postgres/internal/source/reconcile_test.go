@@ -36,6 +36,11 @@ func TestMigrations(t *testing.T) {
 		{"ALTER TABLE t ALTER n TYPE int USING n * 100", "t r {id:4,n:100}"},
 		{"VACUUM FULL t", ""},
 		{"ALTER TABLE t ADD v text", ""},
+		{"ALTER TABLE t DROP n", ""},
+		{"ALTER TABLE t RENAME v TO n", "t r {id:4,n:null}"},
+		{"CREATE TYPE e AS ENUM ('a'); ALTER TABLE t DROP n, ADD n e DEFAULT 'a'", "t r {id:4,n:a}"},
+		{"ALTER TYPE e ADD VALUE 'b' BEFORE 'a'", ""},
+		{"ALTER TYPE e RENAME VALUE 'a' TO 'c'", "t r {id:4,n:c}"},
 		{"CREATE UNLOGGED TABLE t2" + like + "INSERT INTO t2 VALUES (5)", ""},
 		{"ALTER TABLE t2 SET LOGGED", "t2 r {id:5}"},
 		{"CREATE TABLE t3 AS SELECT 6 n; ALTER TABLE t3 REPLICA IDENTITY FULL", "t3 r {n:6}"},
@@ -68,6 +73,13 @@ func TestMigrations(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestReplacedTableWithoutATruncateEventIsALoss(t *testing.T) {
+	h := started(t, threeItems)
+	h.sql("DROP TABLE items;" + createItems + "INSERT INTO items VALUES (1, 'a')")
+	h.expectNext(threeReads[0])
+	h.contains(&h.log, "data was lost")
 }
 
 func TestChangesUnderATemporaryNameAreRepaired(t *testing.T) {

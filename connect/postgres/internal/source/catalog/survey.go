@@ -25,6 +25,9 @@ const tablesQuery = `
 		c.relfilenode::int8 AS file, h.xmin::text::int8 AS attachment, a.*,
 		c.relfilenode IN (0, c.oid) AND y.xmin = created.xmin AND y.cmin = created.cmin
 			AND (a.untouched OR NOT c.relispartition) AS original,
+		(SELECT json_object_agg(e.oid, enumlabel) FROM pg_enum e WHERE enumtypid = ANY (ARRAY(
+			SELECT unnest(ARRAY[oid, typelem, typbasetype]) FROM pg_type WHERE oid = ANY (a.userTypes)
+		)) AND a.userTypes IS NOT NULL) AS labels,
 		r.oid IS NOT NULL AS listed, pubviaroot AS viaRoot,
 		array_remove(ARRAY[r.oid, CASE WHEN puballtables THEN p.oid END, %s], NULL)::int8[] AS membership
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -37,6 +40,8 @@ const tablesQuery = `
 		LEFT JOIN pg_publication p ON pubname = $1
 		LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid,
 		LATERAL (SELECT sum(a.xmin::text::int8) AS definition,
+				json_object_agg(attname, attnum) AS columns,
+				array_agg(atttypid) FILTER (WHERE atttypid >= 16384) AS userTypes,
 				bool_or(attgenerated = 's') AS hasStored,
 				max(attgenerated::text) FILTER (WHERE c.relreplident = 'f'
 					OR attnum = ANY ((indkey::int2[])[:indnkeyatts - 1])) AS identityGenerated,

@@ -39,6 +39,8 @@ type Table struct {
 	IdentityGenerated string
 	HasStored         bool // any column is Stored
 	Key               Key
+	Columns           map[string]int    // the number of each column
+	Labels            map[uint32]string // the values of the columns' enum types, by OID
 
 	Storage
 	// Original reports that the table has not been renamed, attached or rewritten since its creation.

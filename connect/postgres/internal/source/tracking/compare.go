@@ -1,6 +1,7 @@
 package tracking
 
 import (
+	"maps"
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
@@ -41,6 +42,10 @@ func (t *Table) Update(now *catalog.Table, s catalog.Survey, seamless bool) []Fi
 	default:
 		findings = append(t.compareKey(now, s.LSN), t.compareRows(now, s)...)
 	}
+	if t.Labels = now.Labels; t.OID != now.OID || t.Columns == nil {
+		t.Columns = map[string]int{}
+	}
+	maps.Copy(t.Columns, now.Columns)
 	t.OID, t.Root, t.Gone, t.Key, t.Membership = now.OID, now.Root, 0, now.Key, nil
 	t.Generated = now.HasStored && s.Generated
 	if now.Published {
@@ -83,5 +88,18 @@ func (t *Table) compareRows(now *catalog.Table, s catalog.Survey) (findings []Fi
 			return []Finding{{Kind: Rewritten}}
 		}
 	}
+	if redefines(t.Columns, now.Columns) || redefines(t.Labels, now.Labels) {
+		return []Finding{{Kind: Rewritten}}
+	}
 	return findings
+}
+
+// redefines reports whether a key of both maps has different values in them.
+func redefines[K, V comparable](old, now map[K]V) bool {
+	for key, value := range now {
+		if former, known := old[key]; known && former != value {
+			return true
+		}
+	}
+	return false
 }

@@ -29,6 +29,10 @@ type Table struct {
 	Leaves    map[uint32]catalog.Storage `json:"leaves,omitempty"`
 	Generated bool                       `json:"generated,omitempty"` // it has published ones
 
+	// Columns has the last number of each column name, even of dropped columns, which a copy keeps.
+	Columns map[string]int    `json:"columns,omitempty"`
+	Labels  map[uint32]string `json:"labels,omitempty"`
+
 	Key catalog.Key `json:"key"`
 	// FormerKeys, oldest first, are kept until the stream has passed them.
 	FormerKeys []FormerKey `json:"formerKeys,omitempty"`
