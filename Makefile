@@ -212,6 +212,7 @@ connectors: binary
 		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
+	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
