@@ -114,7 +114,7 @@ func (s *snapshotChannel) exchange(
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
 	if err := s.consume(ctx); err != nil {
-		return nil, fmt.Errorf("create topic %s: %w", connectapi.SnapshotTopic, err)
+		return nil, clierr.Wrap("create topic "+connectapi.SnapshotTopic, err)
 	}
 	request.ID = rand.Text()
 	value, _ := json.Marshal(request) // cannot fail for these types
@@ -126,7 +126,7 @@ func (s *snapshotChannel) exchange(
 		}
 		switch {
 		case err != nil && ctx.Err() == nil:
-			return nil, fmt.Errorf("use topic %s: %w", connectapi.SnapshotTopic, err)
+			return nil, clierr.Wrap("read and write topic "+connectapi.SnapshotTopic, err)
 		case response != nil && response.Error != "":
 			return nil, errors.New(response.Error)
 		case response != nil:

@@ -166,6 +166,10 @@ func (s *source) checkServer(ctx context.Context) (catalog.Server, error) {
 		timeout := time.Duration(server.SenderTimeoutMS) * time.Millisecond
 		s.statusInterval = min(s.statusInterval, timeout/4)
 	}
+	if server.AnySynchronous && !server.Standby && s.confirms {
+		s.logger.Warn("commits may wait for this connector instead of a standby; " +
+			"replace * in synchronous_standby_names with the names of the standbys")
+	}
 	return server, nil
 }
 

@@ -13,6 +13,8 @@ type Server struct {
 	SenderTimeoutMS int64  // 0 if disabled
 	Database        uint32 // the OID of the session's database
 	Standby         bool
+	// AnySynchronous reports that every replication client can become a synchronous standby.
+	AnySynchronous bool
 }
 
 // ReadServer returns the server's settings.
@@ -21,7 +23,8 @@ func ReadServer(ctx context.Context, conn *pgconn.PgConn) (Server, error) {
 		SELECT current_setting('server_version_num')::int AS version,
 			current_setting('wal_level') AS walLevel, setting::int AS senderTimeoutMS,
 			(SELECT oid::int8 FROM pg_database WHERE datname = current_database()) AS database,
-			pg_is_in_recovery() AS standby
+			pg_is_in_recovery() AS standby,
+			current_setting('synchronous_standby_names') LIKE '%*%' AS anySynchronous
 		FROM pg_settings WHERE name = 'wal_sender_timeout'`))
 }
 

@@ -13,13 +13,16 @@ import (
 const (
 	// discoveryInterval bounds the time to notice that a topic has been created.
 	discoveryInterval = 3 * time.Second
-	recordsPerPoll    = 100
+	// deniedInterval separates the attempts to read a topic without an ACL. Brokers log each one.
+	deniedInterval = time.Minute
+	recordsPerPoll = 100
 )
 
 // Topic reads the records with one key from a topic, which need not exist.
 type Topic struct {
 	*kgo.Client
 	name, key string
+	retryAt   time.Time // set while the topic is not read for lack of an ACL
 }
 
 // OpenTopic starts reading at an offset of each partition.
@@ -31,17 +34,24 @@ func OpenTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*Topic, er
 	if err != nil {
 		return nil, err
 	}
-	return &Topic{client, name, key}, nil
+	return &Topic{Client: client, name: name, key: key}, nil
 }
 
 // Poll returns the records that have arrived, and any permanent error, without waiting.
 func (t *Topic) Poll() (records []*kgo.Record, failure error) {
+	if !t.retryAt.IsZero() && time.Now().After(t.retryAt) {
+		t.retryAt = time.Time{}
+		t.AddConsumeTopics(t.name)
+	}
 	//lint:ignore SA1012 a nil context makes the call return immediately
 	fetches := t.PollRecords(nil, recordsPerPoll)
 	fetches.EachError(func(_ string, _ int32, err error) {
 		if errors.Is(err, kerr.UnknownTopicID) { // it has been deleted, and may be created again
 			t.PurgeTopicsFromClient(t.name)
 			t.AddConsumeTopics(t.name)
+		} else if errors.Is(err, kerr.TopicAuthorizationFailed) {
+			t.PurgeTopicsFromClient(t.name)
+			t.retryAt, failure = time.Now().Add(deniedInterval), err
 		} else if cause, ok := errors.AsType[*kerr.Error](err); ok && !cause.Retriable {
 			failure = err
 		}
