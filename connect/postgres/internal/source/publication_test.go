@@ -113,8 +113,11 @@ func TestPublicationModes(t *testing.T) {
 }
 
 func TestSnapshotFollowsTheAdministratorsPublication(t *testing.T) {
-	h := newHarness(t, threeItems+createParts+
-		"CREATE PUBLICATION dbz_publication FOR TABLE items (id) WHERE (id > 2)")
+	h := newHarness(t, threeItems+createParts)
+	if h.sql("SHOW server_version_num") < "150000" {
+		t.Skip("row filters need PostgreSQL 15")
+	}
+	h.sql("CREATE PUBLICATION dbz_publication FOR TABLE items (id) WHERE (id > 2)")
 	h.open()
 	h.sql("INSERT INTO items VALUES (0, 'x'), (4, 'x'); DELETE FROM parts")
 	h.expect("items r {id:3}", "items c {id:4}")

@@ -18,8 +18,10 @@ func TestServerRestarts(t *testing.T) {
 	server := testserver.Postgres(t, "wal_level=replica", "wal_init_zero=off")
 	h := newHarnessOn(t, server, createItems)
 	h.contains(h.tryOpen(), "ALTER SYSTEM SET wal_level = logical")
-	h.restart("wal_level=logical", "max_replication_slots=1")
+	h.restart("wal_level=logical", "max_replication_slots=1",
+		"synchronous_standby_names=*", "synchronous_commit=local")
 	h.open()
+	h.contains(&h.log, "commits may wait for this connector")
 	h.expect()
 	h.contains(h.tryOpen("snapshot.mode=always"), "raise max_replication_slots")
 	h.open("snapshot.mode=initial")
@@ -34,12 +36,16 @@ func (h *harness) restart(settings ...string) {
 	h.admin = h.session()
 }
 
+// postponeSurvey leaves it to the stream to notice that the server has stopped.
+func (h *harness) postponeSurvey() { h.source.nextSurvey = time.Now().Add(hangTimeout) }
+
 func (h *harness) checkCrashRepeatsNothing() {
 	h.sql("INSERT INTO items VALUES (1)")
 	h.expect("items c {id:1,v:null}")
 	h.awaitSlot(fmt.Sprintf("confirmed_flush_lsn = '%s'", h.source.position.lsn))
 	h.sql("INSERT INTO items VALUES (2)")
 	h.restart("max_slot_wal_keep_size=0") // the slot returns to its last saved position
+	h.postponeSurvey()
 	h.contains(h.pollUntilError(), "read replication slot")
 	h.open()
 	h.expect("items c {id:2,v:null}")
@@ -87,6 +93,7 @@ func (h *harness) checkShutdownIsNotBlocked() {
 	h.check(err)
 	postmaster, err := os.FindProcess(pid)
 	h.check(err)
+	h.postponeSurvey()
 	h.check(postmaster.Signal(os.Interrupt))
 	for err == nil {
 		var batch connect.Batch

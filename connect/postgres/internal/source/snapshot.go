@@ -138,8 +138,8 @@ func (s *source) nextRow(ctx context.Context) error {
 	return nil
 }
 
-// startScan locks a table and starts its query. It returns errTableChanged if the table is no longer
-// as the snapshot sees it: a rewritten one would appear empty.
+// startScan locks a table and starts its query. It returns errTableChanged if the table is no
+// longer as the snapshot sees it: a rewritten one would appear empty.
 func (s *source) startScan(ctx context.Context, c *scan) error {
 	snap, t := s.snapshot, c.table
 	if t.current == nil || !slices.Contains(t.Jobs, c.job) {

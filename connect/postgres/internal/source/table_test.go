@@ -29,6 +29,9 @@ func TestKeysAreEqualInSnapshotAndStream(t *testing.T) {
 		INSERT INTO hidden VALUES (1, 2); INSERT INTO indexed VALUES (1, 2)`,
 		"message.key.columns=public.custom:c,b", "column.include.list=.*[bc]")
 	h.open()
+	for h.faults() == "" {
+		h.poll()
+	}
 	h.contains(h.faults(), `ALTER TABLE "public"."custom" REPLICA IDENTITY FULL`)
 	h.sql("ALTER TABLE custom REPLICA IDENTITY FULL")
 	h.open("tombstones.on.delete=false")
