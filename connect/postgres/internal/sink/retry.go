@@ -86,9 +86,16 @@ func (r *retrier) retryTables(ctx context.Context, targets []row) error {
 	if err := r.exec(ctx, checkImmediately); err != nil {
 		return err
 	}
+	tables := make([]*table, len(targets))
+	for i, target := range targets {
+		tables[i] = &table{name: target[0]}
+		if err := r.describe(ctx, tables[i]); err != nil {
+			return err
+		}
+	}
 	var blocked []*rowChange
-	for _, target := range targets {
-		changes, err := r.load(ctx, target[0])
+	for _, t := range parentsFirst(tables) {
+		changes, err := r.load(ctx, t)
 		if err == nil {
 			changes, err = r.applyParts(ctx, changes)
 		}
@@ -110,18 +117,42 @@ func (r *retrier) retryTables(ctx context.Context, targets []row) error {
 	return r.run(ctx, deleteWaiting, r.task.Connector, toJSON(r.applied))
 }
 
-func (r *retrier) load(ctx context.Context, target string) (changes []*rowChange, _ error) {
-	t := &table{name: target}
-	if err := r.describe(ctx, t); err != nil || !t.exists() {
-		return nil, err
+// parentsFirst orders the tables that exist so that one retry resolves a chain of foreign keys.
+// Those without children come last, because a foreign key may be declared on their partitions.
+func parentsFirst(tables []*table) []*table {
+	var parents, others []*table
+	pending := map[string]*table{}
+	for _, t := range tables {
+		if t.references != nil {
+			pending[t.relation] = t
+		} else if t.exists() {
+			others = append(others, t)
+		}
 	}
+	var visit func(relation string)
+	visit = func(relation string) {
+		if t := pending[relation]; t != nil {
+			delete(pending, relation)
+			for _, child := range t.references {
+				visit(child.relation)
+			}
+			parents = slices.Insert(parents, 0, t)
+		}
+	}
+	for _, t := range tables {
+		visit(t.relation)
+	}
+	return append(parents, others...)
+}
+
+func (r *retrier) load(ctx context.Context, t *table) (changes []*rowChange, _ error) {
 	// A row that is written before the next audit would hide that the table was truncated.
 	routes, err := r.routesTo(ctx, t)
 	if err != nil || r.detectsLoss && slices.ContainsFunc(routes,
 		func(r *route) bool { return r.rewritten }) {
 		return nil, err
 	}
-	rows, err := r.query(ctx, lockWaiting, r.task.Connector, target)
+	rows, err := r.query(ctx, lockWaiting, r.task.Connector, t.name)
 	for _, row := range rows {
 		c := &rowChange{table: t, id: row[0]}
 		if json.Unmarshal([]byte(row[1]), c) == nil { // otherwise it stays, and is reported

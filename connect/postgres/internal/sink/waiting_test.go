@@ -141,6 +141,17 @@ func TestInsertsWithOneKeyWaitSeparately(t *testing.T) {
 	d.expect("SELECT v FROM t ORDER BY v", "[a] [b]")
 }
 
+func TestOneRetryResolvesAChainOfTables(t *testing.T) {
+	d := newDatabase(t, family+`CREATE TABLE b (id int PRIMARY KEY REFERENCES t);
+		CREATE TABLE a (id int PRIMARY KEY REFERENCES b)`)
+	s := d.open(replicate)
+	orphan := on("a", flat(9, "{}")) // which keeps the rows from being applied in one statement
+	s.write(orphan, on("a", flat(1, "{}")), on("b", flat(1, "{}")), flat(1, `{"p":1}`),
+		on("p", flat(1, "{}")))
+	d.must(s.checkpoint())
+	d.expect("TABLE a", "[1]")
+}
+
 func TestCascadesAndTruncates(t *testing.T) {
 	d := newDatabase(t, family+"INSERT INTO p VALUES (1), (2); INSERT INTO t VALUES (1, 1)")
 	s := d.open(replicate + "truncate.enabled=true")
