@@ -53,9 +53,13 @@ func (r *replica) poll() {
 		for _, record := range batch.Records {
 			key, value, _, err := r.encoder.Encode(&record)
 			r.must(err)
+			headers := slices.Clone(record.Headers) // the next Poll reuses them
+			for i := range headers {
+				headers[i].Value = slices.Clone(headers[i].Value)
+			}
 			r.pending = append(r.pending, connect.Origin{TopicPartition: partition,
 				Offset: r.next + int64(len(r.pending)), Key: slices.Clone(key),
-				Value: slices.Clone(value), Headers: record.Headers})
+				Value: slices.Clone(value), Headers: headers})
 			done = done || strings.HasSuffix(record.Topic, ".zz")
 		}
 	}
