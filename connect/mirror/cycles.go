@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -19,6 +20,9 @@ import (
 // mapDelay allows a mirror to write its offset map after its first records.
 const mapDelay = 2 * time.Second
 
+// taskID matches the transactional ID that a worker gives to a task: GROUP:CONNECTOR:INDEX.
+var taskID = regexp.MustCompile(`^.+:.+:\d+$`)
+
 // classify finds the echoes and derived records of a run.
 func (s *source) classify(ctx context.Context, r *run) (err error) {
 	r.verdicts, err = r.partition.filter.Classify(r.records, route.Evidence{
@@ -31,6 +35,10 @@ func (s *source) classify(ctx context.Context, r *run) (err error) {
 		},
 		Feeds: sync.OnceValues(
 			func() (bool, error) { return s.inbound.feeds(ctx, s.source, r.partition.mapID) }),
+		IsApplication: func(producer int64) (bool, error) {
+			id, err := s.source.TransactionalID(ctx, producer)
+			return id != "" && !taskID.MatchString(id), readError("source", err)
+		},
 	})
 	return err
 }

@@ -9,9 +9,12 @@ import (
 	"odradek/node/nodetest"
 )
 
+// likeATask is a transactional ID that does not reveal its producer to be an application.
+const likeATask = "an:application:0"
+
 // republish writes a record again in a transaction, as a stream processor may.
-func (s *site) republish(topic string, r *kgo.Record) {
-	producer := s.newClient(kgo.TransactionalID("application"))
+func (s *site) republish(transactionalID, topic string, r *kgo.Record) {
+	producer := s.newClient(kgo.TransactionalID(transactionalID))
 	s.must(producer.BeginTransaction())
 	s.must(producer.ProduceSync(s.ctx, &kgo.Record{Topic: topic, Value: r.Value, Headers: r.Headers,
 		Timestamp: r.Timestamp}).FirstErr())
@@ -31,8 +34,8 @@ func TestDerivedRecordsGoAroundARingOnce(t *testing.T) {
 	c.produce("t", 0, "1")
 	a.expect("t", 0, "order 1")
 	closing.stop()
-	c.republish("t", order)
-	c.republish("u", order)
+	c.republish(likeATask, "t", order)
+	c.republish(likeATask, "u", order)
 	a.run(a.topicsFrom(c, identity))
 	b.expect("u", 0, "order")
 	b.expect("t", 0, "order 1 order")
@@ -83,11 +86,12 @@ func TestCopiesWithOnlyAnOrigin(t *testing.T) {
 	if len(order.Headers) != 1 {
 		t.Fatalf("headers: %s", order.Headers)
 	}
-	west.republish("u", order)
+	west.republish(likeATask, "u", order)
+	west.republish("application", "t", order)
 	west.produce("t", 0, "w")
 	east.run(east.topicsFrom(west, identity))
 	east.expect("u", 0, "local order")
-	east.expect("t", 0, "order w")
+	east.expect("t", 0, "order order w")
 	east.produce("t", 0, "e")
-	west.expect("t", 0, "order w e")
+	west.expect("t", 0, "order order w e")
 }

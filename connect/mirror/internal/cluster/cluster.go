@@ -39,6 +39,7 @@ type Cluster struct {
 	brokers     kadm.BrokerDetails
 	connections atomic.Int64
 	timedOut    sync.Map // the time of each broker's latest timeout
+	producers   producerCache
 }
 
 // Dial connects to a cluster and lists its topics.

@@ -33,12 +33,14 @@ type Filter struct {
 	Seen      Seen
 }
 
-// Evidence answers a Filter's queries about the target partition.
+// Evidence answers a Filter's queries.
 type Evidence struct {
-	// Lookup is cluster.Log.Lookup.
+	// Lookup is cluster.Log.Lookup for the target partition.
 	Lookup func(offset int64) (*kgo.Record, error)
-	// Feeds reports whether a mirror may have copied it to the source partition.
+	// Feeds reports whether a mirror may have copied the target partition to the source partition.
 	Feeds func() (bool, error)
+	// IsApplication reports whether a transactional producer in the source is known to be no mirror.
+	IsApplication func(producer int64) (bool, error)
 }
 
 // suspect is a copy that has been in the target partition.
@@ -48,19 +50,29 @@ type suspect struct {
 }
 
 // Classify returns a verdict for each record. After an error, the Filter is unchanged.
-func (f *Filter) Classify(records []*kgo.Record, target Evidence) ([]Verdict, error) {
+func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) (_ []Verdict, err error) {
 	verdicts, seen := make([]Verdict, len(records)), slices.Clone(f.Seen)
 	var suspects []suspect
+	producer, application := int64(-1), false // of the latest transactional record
 	for i, r := range records {
-		switch p := f.pathOf(r.Headers); {
-		case p.origins == 0:
-		case !f.isCopy(r, &p, &seen):
+		p, transactional := f.pathOf(r.Headers), r.Attrs.IsTransactional()
+		if p.origins == 0 {
+			continue
+		}
+		if transactional && r.ProducerID != producer {
+			producer = r.ProducerID
+			if application, err = evidence.IsApplication(producer); err != nil {
+				return nil, err
+			}
+		}
+		switch {
+		case !f.isCopy(r, &p, transactional && !application, &seen):
 			verdicts[i] = Derived
 		case r.Offset < f.RefillEnd:
 		case p.departed:
 			suspects = append(slices.Grow(suspects, len(records)-i), suspect{p.departure, &verdicts[i]})
 		case p.bareOrigin == p.origins && !f.Rerouted:
-			if feeds, err := target.Feeds(); err != nil {
+			if feeds, err := evidence.Feeds(); err != nil {
 				return nil, err
 			} else if feeds {
 				verdicts[i] = Echo
@@ -69,23 +81,24 @@ func (f *Filter) Classify(records []*kgo.Record, target Evidence) ([]Verdict, er
 			verdicts[i] = Echo
 		}
 	}
-	if err := target.findEchoes(suspects); err != nil {
+	if err := evidence.findEchoes(suspects); err != nil {
 		return nil, err
 	}
 	f.Seen = seen
 	return verdicts, nil
 }
 
-// isCopy reports whether r was written by a mirror, and not by an application.
-func (f *Filter) isCopy(r *kgo.Record, p *path, seen *Seen) bool {
+// isCopy reports whether r was written by a mirror, and not by an application. mirrorLike is set
+// if its producer may be a mirror.
+func (f *Filter) isCopy(r *kgo.Record, p *path, mirrorLike bool, seen *Seen) bool {
 	switch {
 	case !p.hasLast:
-		return r.Attrs.IsTransactional()
+		return mirrorLike
 	case p.last.To != f.From:
 		// Another tool may have carried it here, unchanged.
 		return p.departed && p.departure.checksum == cluster.Checksum(r)
 	}
-	return r.Attrs.IsTransactional() && seen.advance(mark{p.last.ID, p.last.offset})
+	return mirrorLike && seen.advance(mark{p.last.ID, p.last.offset})
 }
 
 // findEchoes marks the suspects whose originals the target still has, or has removed by retention

@@ -19,6 +19,7 @@ func copyOf(r *kgo.Record, s Stream) *kgo.Record {
 
 func evidenceOf(log ...*kgo.Record) Evidence {
 	return Evidence{Feeds: func() (bool, error) { return true, nil },
+		IsApplication: func(producer int64) (bool, error) { return producer != 0, nil },
 		Lookup: func(offset int64) (*kgo.Record, error) {
 			if offset >= int64(len(log)) {
 				return nil, cluster.ErrPastEnd
@@ -30,6 +31,8 @@ func evidenceOf(log ...*kgo.Record) Evidence {
 func TestClassify(t *testing.T) {
 	a, b := &kgo.Record{Value: []byte("a")}, &kgo.Record{Value: []byte("b"), Offset: 1}
 	first := Stream{From: 1, To: 2, ID: 1}
+	orphan := copyOf(b, first)
+	orphan.ProducerID = 1
 	for name, c := range map[string]struct {
 		second *kgo.Record // it follows a copy of a
 		target Evidence
@@ -41,6 +44,7 @@ func TestClassify(t *testing.T) {
 		"via another tool":    {copyOf(b, Stream{1, 3, 2}), evidenceOf(a, b), Echo},
 		"identical retry":     {copyOf(a, first), evidenceOf(a), Derived},
 		"not transactional":   {&kgo.Record{Headers: copyOf(b, first).Headers}, evidenceOf(a), Derived},
+		"parent not read":     {orphan, evidenceOf(a, b), Derived},
 		"other topic":         {copyOf(b, Stream{3, 4, 2}), evidenceOf(a, b), Derived},
 		"third cluster":       {copyOf(b, Stream{3, 2, 2}), evidenceOf(a, b), Copy},
 		"truncated":           {copyOf(b, first), evidenceOf(a), Copy},
@@ -49,7 +53,7 @@ func TestClassify(t *testing.T) {
 	} {
 		f := Filter{Stream: Stream{From: 2, To: 1}, TargetCluster: "east"}
 		records := []*kgo.Record{copyOf(a, first), c.second}
-		offline := Evidence{
+		offline := Evidence{IsApplication: c.target.IsApplication,
 			Lookup: func(int64) (*kgo.Record, error) { return nil, errors.New("offline") }}
 		if _, err := f.Classify(records, offline); err == nil {
 			t.Errorf("%s: classified without the target", name)
