@@ -66,10 +66,13 @@ func TestFailback(t *testing.T) {
 	east.produce("restored", 0, "new")
 	east.recreate("recreated")
 	east.deleteRecords("purged", 2)
-	east.run(east.topicsFrom(west, identity))
+	back := east.run(east.topicsFrom(west, identity))
 	east.expect("restored", 0, "a new b c d")
 	east.expect("recreated", 0, "v w x y z a")
 	east.expect("purged", 0, "a b")
+	if back.hasLogged("are repeated") {
+		t.Error("the failback warned of repeated records")
+	}
 }
 
 // With a routing transform, a mirror writes the same headers as version 0.3.

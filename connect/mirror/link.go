@@ -89,6 +89,11 @@ func (l *link) compareClusters() error {
 	return nil
 }
 
+// mayBeBidirectional reports whether another mirror may copy the same topics back to the source.
+func (l *link) mayBeBidirectional() bool {
+	return l.names.identity && l.source.Topics.Has(mapTopic)
+}
+
 // logs returns a source partition and its mirror.
 func (l *link) logs(p connect.TopicPartition) (source, target *cluster.Log) {
 	return l.source.Log(p.Topic, p.Partition), l.target.Log(l.names.target(p.Topic), p.Partition)

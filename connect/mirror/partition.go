@@ -57,6 +57,9 @@ func (p *partition) stored(alias, clusterID string) connect.SourceOffset {
 	if f := &p.filter; f.ID != 0 {
 		offset["stream"], offset["refill_end"], offset["seen"] = int64(f.ID), f.RefillEnd, f.Seen.String()
 	}
+	if p.filter.Lost != 0 {
+		offset["lost_stream"] = int64(p.filter.Lost)
+	}
 	if p.stopped != "" {
 		offset["stopped"] = string(p.stopped)
 	}
@@ -92,6 +95,8 @@ func (p *position) parseDetails(offset map[string]any) {
 	p.sourceID, _ = offset["topic_id"].(string)
 	p.targetID, p.own = offset["target_topic_id"].(string)
 	p.filter.RefillEnd, _ = offset["refill_end"].(int64)
+	lost, _ := offset["lost_stream"].(int64)
+	p.filter.Lost = uint32(lost)
 	stream, _ := offset["stream"].(int64)
 	seen, _ := offset["seen"].(string)
 	stopped, _ := offset["stopped"].(string)

@@ -218,15 +218,17 @@ func (c *connector) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+func (c *connector) hasLogged(pattern string) (found bool) {
+	want := regexp.MustCompile(pattern)
+	for line := range c.logged.Range {
+		found = found || want.MatchString(line.(string))
+	}
+	return found
+}
+
 func (s *site) awaitLog(c *connector, pattern string) {
 	s.Helper()
-	want := regexp.MustCompile(pattern)
-	s.await("the log message "+pattern, func() (found bool) {
-		for line := range c.logged.Range {
-			found = found || want.MatchString(line.(string))
-		}
-		return found
-	})
+	s.await("the log message "+pattern, func() bool { return c.hasLogged(pattern) })
 }
 
 func (s *site) run(settings []string) *connector {

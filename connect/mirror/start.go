@@ -100,9 +100,11 @@ func (t *starter) chooseOffset() error {
 			return nil
 		}
 	}
+	// The target of a failback or of an active-active pair is expected to have records.
+	opposite := !mirrored && t.mayBeBidirectional()
 	if t.next = t.sourceStart; t.p.skipsBacklog {
 		t.next = t.sourceEnd
-	} else if t.targetEnd > t.targetStart && t.sourceEnd > t.sourceStart {
+	} else if !opposite && t.targetEnd > t.targetStart && t.sourceEnd > t.sourceStart {
 		t.task.Logger.Warn("copying from the earliest record into a partition that is not empty; "+
 			"records that an earlier mirror has copied there are repeated",
 			"partition", t.p.TopicPartition, "target", t.p.targetTopic)

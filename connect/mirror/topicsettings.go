@@ -92,7 +92,7 @@ func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]err
 	}
 	// If a topic may be mirrored in both directions and its settings differ, it is unknown which side
 	// is newer. In that case, copy settings only after this task has seen them change in the source.
-	bidirectional := t.names.identity && sources.Has(mapTopic)
+	bidirectional := t.mayBeBidirectional()
 	var failures error
 	for name, described := range t.source.Describe(ctx, topics) {
 		wanted, err := t.copied(described.Overrides), described.Err

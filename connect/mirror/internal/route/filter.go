@@ -31,6 +31,9 @@ type Filter struct {
 	// an echo.
 	RefillEnd int64
 	Seen      Seen
+	// Lost is the ID of the latest stream of which the target has lost an original, or zero. Logs
+	// lose their ends, so it has also lost the later originals of that stream.
+	Lost uint32
 }
 
 // Evidence answers a Filter's queries.
@@ -81,10 +84,11 @@ func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) (_ []Verdict
 			verdicts[i] = Echo
 		}
 	}
-	if err := evidence.findEchoes(suspects); err != nil {
+	lost := f.Lost
+	if err := evidence.findEchoes(suspects, &lost); err != nil {
 		return nil, err
 	}
-	f.Seen = seen
+	f.Seen, f.Lost = seen, lost
 	return verdicts, nil
 }
 
@@ -103,7 +107,7 @@ func (f *Filter) isCopy(r *kgo.Record, p *path, mirrorLike bool, seen *Seen) boo
 
 // findEchoes marks the suspects whose originals the target still has, or has removed by retention
 // or compaction. It has lost the others in a restore or a truncation.
-func (e Evidence) findEchoes(suspects []suspect) error {
+func (e Evidence) findEchoes(suspects []suspect, lost *uint32) error {
 	if len(suspects) == 0 {
 		return nil
 	}
@@ -120,11 +124,13 @@ func (e Evidence) findEchoes(suspects []suspect) error {
 		} else if s.offset < end {
 			switch original, err := e.Lookup(s.offset); {
 			case errors.Is(err, cluster.ErrPastEnd):
-				end = s.offset
+				end, *lost = s.offset, s.ID
 			case err != nil:
 				return err
-			case original == nil || s.describes(original):
+			case original == nil && s.ID != *lost, original != nil && s.describes(original):
 				*s.verdict = Echo
+			default:
+				*lost = s.ID
 			}
 		}
 	}

@@ -64,6 +64,17 @@ func TestClassify(t *testing.T) {
 	}
 }
 
+func TestFailbackOutlastsCompaction(t *testing.T) {
+	f := Filter{Stream: Stream{From: 2, To: 1}}
+	// The restored target is empty at first. Then it grows, and is compacted.
+	for offset, target := range []Evidence{evidenceOf(), evidenceOf(nil, nil)} {
+		r := copyOf(&kgo.Record{Offset: int64(offset)}, Stream{From: 1, To: 2, ID: 1})
+		if got, err := f.Classify([]*kgo.Record{r}, target); !slices.Equal(got, []Verdict{Copy}) {
+			t.Errorf("offset %d: got %v %v", offset, got, err)
+		}
+	}
+}
+
 func FuzzHeadersAndSeen(f *testing.F) {
 	f.Add(Stream{1, 2, 3}.AppendHop(nil, &kgo.Record{}), "3:7 ff:1")
 	f.Fuzz(func(t *testing.T, header []byte, seen string) {
