@@ -32,6 +32,23 @@ func (d divergence) Error() string { return string(d) }
 type sourceWitness struct {
 	Next     int64
 	Checksum uint32
+	// No record that was read from the last Span offsets had a timestamp after MillisMax. That
+	// reveals a restore even if compaction has removed the offset before Next.
+	Span, MillisMax int64
+}
+
+func witnessOf(r *kgo.Record) sourceWitness {
+	return sourceWitness{Next: r.Offset + 1, Checksum: cluster.Checksum(r)}
+}
+
+// after returns the witness that follows w once records have been read, starting at offset from.
+func (w sourceWitness) after(from int64, records []*kgo.Record) sourceWitness {
+	next := witnessOf(records[len(records)-1])
+	next.Span, next.MillisMax = w.Span+next.Next-from, w.MillisMax
+	for _, r := range records {
+		next.MillisMax = max(next.MillisMax, r.Timestamp.UnixMilli())
+	}
+	return next
 }
 
 func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
@@ -42,6 +59,12 @@ func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
 	if errors.Is(err, cluster.ErrPastEnd) || r != nil && cluster.Checksum(r) != w.Checksum {
 		return divergence(fmt.Sprintf("the source log was truncated or restored, and no longer has "+
 			"the record that was read at offset %d", w.Next-1))
+	}
+	if r == nil && err == nil {
+		if r, err = log.FindNewer(ctx, w.MillisMax, w.Next-w.Span, w.Next); r != nil {
+			return divergence(fmt.Sprintf("the source log was truncated or restored, and now has a "+
+				"record at offset %d that was not read", r.Offset))
+		}
 	}
 	return readError("source", err)
 }

@@ -109,7 +109,7 @@ func (m *mapReader) catchUp(ctx context.Context, c *cluster.Cluster) error {
 // apply adds a record to the maps. It ignores a malformed record, because a missing segment only
 // makes translation less precise.
 func (m *mapReader) apply(r *kgo.Record) {
-	m.last = sourceWitness{r.Offset + 1, cluster.Checksum(r)}
+	m.last = witnessOf(r)
 	var key segmentKey
 	if _, err := binary.Decode(r.Key, binary.BigEndian, &key); err != nil || key.Version != 0 {
 		return

@@ -53,6 +53,7 @@ func (p *partition) stored(alias, clusterID string) connect.SourceOffset {
 		"leader_epoch": int64(p.epoch), "topic_id": p.sourceID, "target_topic_id": p.targetID}
 	if p.witness.Next > 0 {
 		offset["checksum"] = int64(p.witness.Checksum)
+		offset["span"], offset["max_timestamp"] = p.witness.Span, p.witness.MillisMax
 	}
 	if f := &p.filter; f.ID != 0 {
 		offset["stream"], offset["refill_end"], offset["seen"] = int64(f.ID), f.RefillEnd, f.Seen.String()
@@ -90,7 +91,11 @@ func (p *position) parseDetails(offset map[string]any) {
 		p.epoch = int32(epoch)
 	}
 	if checksum, ok := offset["checksum"].(int64); ok {
-		p.witness = sourceWitness{p.next, uint32(checksum)}
+		p.witness = sourceWitness{Next: p.next, Checksum: uint32(checksum)}
+		if millis, ok := offset["max_timestamp"].(int64); ok {
+			p.witness.MillisMax = millis
+			p.witness.Span, _ = offset["span"].(int64)
+		}
 	}
 	p.sourceID, _ = offset["topic_id"].(string)
 	p.targetID, p.own = offset["target_topic_id"].(string)

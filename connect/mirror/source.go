@@ -261,9 +261,8 @@ func (s *source) copyRecords(polled *run) {
 			Key: bytesValue(r.Key), Value: bytesValue(r.Value), Headers: s.copyHeaders(p, r, verdict),
 		})
 	}
-	last := polled.records[len(polled.records)-1]
-	p.next, p.epoch = last.Offset+1, last.LeaderEpoch
-	p.witness = sourceWitness{p.next, cluster.Checksum(last)}
+	p.witness = p.witness.after(p.next, polled.records)
+	p.next, p.epoch = p.witness.Next, polled.records[len(polled.records)-1].LeaderEpoch
 	s.storePosition(p, connect.NoOffset)
 	for _, r := range polled.records {
 		r.Recycle()

@@ -124,7 +124,7 @@ func (t *starter) checkSource(ctx context.Context) error {
 	// Adopt the log as it is. The lookup also verifies the permission to read.
 	r, err := t.sourceLog.Lookup(ctx, max(t.next-1, 0))
 	if r != nil && t.next > 0 {
-		t.witness = sourceWitness{t.next, cluster.Checksum(r)}
+		t.witness = witnessOf(r)
 	} else if errors.Is(err, cluster.ErrPastEnd) {
 		return nil
 	}

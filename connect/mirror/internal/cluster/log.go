@@ -117,6 +117,25 @@ func (l *Log) moveWindow(ctx context.Context, offset int64) error {
 	return nil
 }
 
+// FindNewer looks for a committed record in the offsets [from, to) with a timestamp after millis.
+// It fetches once, from the first candidate in the time index, so nil does not prove an absence.
+func (l *Log) FindNewer(ctx context.Context, millis, from, to int64) (*kgo.Record, error) {
+	if from >= to || millis == math.MaxInt64 {
+		return nil, nil
+	}
+	first, err := l.listOffset(ctx, millis+1)
+	if err != nil || first < 0 || first >= to {
+		return nil, err
+	}
+	fetched, _, err := l.fetch(ctx, max(first, from), scanBytes, true)
+	for _, r := range fetched.Records {
+		if r.Offset < to && r.Timestamp.UnixMilli() > millis {
+			return r, nil
+		}
+	}
+	return nil, err
+}
+
 // Scan visits the committed records from an offset to the end of the log. It fails with a
 // retriable error if it reaches an open transaction.
 func (l *Log) Scan(ctx context.Context, from int64, visit func(*kgo.Record)) error {
@@ -167,6 +186,7 @@ func (l *Log) fetch(
 	return kgo.FetchPartition{}, 0, kerr.ThrottlingQuotaExceeded
 }
 
+// listOffset returns -1 if all records are older than timestamp.
 func (l *Log) listOffset(ctx context.Context, timestamp int64) (int64, error) {
 	request, wanted := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
 	wanted.Partition, wanted.Timestamp = l.Partition, timestamp
@@ -178,7 +198,7 @@ func (l *Log) listOffset(ctx context.Context, timestamp int64) (int64, error) {
 	}
 	for _, topic := range response.(*kmsg.ListOffsetsResponse).Topics {
 		for _, listed := range topic.Partitions {
-			if listed.ErrorCode != 0 || listed.Offset >= 0 {
+			if listed.ErrorCode != 0 || listed.Offset >= 0 || timestamp >= 0 {
 				return listed.Offset, kerr.ErrorForCode(listed.ErrorCode)
 			}
 		}
