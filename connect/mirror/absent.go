@@ -10,8 +10,8 @@ import (
 
 const missingReason = "it does not exist in the source cluster"
 
-// reportAbsent logs, once per reason, the topics that are not copied although the config names them
-// or they have offsets. It adds those that are not authorized to problems.
+// reportAbsent logs, once per reason, the topics that are not copied although the config selects
+// them or they have offsets. It adds those that are not authorized to problems.
 func (s *source) reportAbsent(ctx context.Context, problems map[string]error) error {
 	reasons := map[string]string{}
 	for _, topic := range s.names.literals {
@@ -19,6 +19,12 @@ func (s *source) reportAbsent(ctx context.Context, problems map[string]error) er
 			if reasons[topic] = s.names.rejects(topic); reasons[topic] == "" && !s.source.Topics.Has(topic) {
 				reasons[topic] = missingReason
 			}
+		}
+	}
+	for topic := range s.names.otherWorkers {
+		if s.source.Topics.Has(topic) && s.names.include.match(topic) && !s.names.exclude.match(topic) &&
+			owns(s.task, topic, 0) {
+			reasons[topic] = s.names.rejects(topic)
 		}
 	}
 	for _, p := range s.partitions {

@@ -83,6 +83,7 @@ func (s *source) refresh(ctx context.Context) error {
 		err, selected := topics[p.Topic]
 		switch {
 		case !selected:
+			s.stopConsuming(p)
 			continue
 		case err != nil:
 			problems[topicPart(p.Topic)] = err

@@ -78,6 +78,7 @@ func (l *link) listTopics(ctx context.Context) error {
 	if err := l.target.Refresh(ctx); err != nil {
 		return fmt.Errorf("list the target cluster's topics: %w", err)
 	}
+	l.names.otherWorkers = l.otherWorkersTopics(ctx)
 	return l.compareClusters()
 }
 

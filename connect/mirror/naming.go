@@ -46,6 +46,8 @@ type naming struct {
 	literals      []string
 	allHeartbeats bool
 	isWorkerTopic func(string) bool
+	// otherWorkers is the latest result of link.otherWorkersTopics.
+	otherWorkers map[string]bool
 }
 
 // keepsNames reports whether a config has identity naming. Before MirrorMaker had a policy for it,
@@ -113,6 +115,8 @@ func (n *naming) rejects(topic string) string {
 		return "it is an internal topic of brokers, workers or mirrors"
 	case n.exclude.match(topic):
 		return "it matches topics.exclude"
+	case n.otherWorkers[topic]:
+		return "it appears to store the state of Connect workers; to copy it, add its name to topics"
 	case n.isCycle(topic):
 		return "its prefix shows that it came from the target cluster; to copy it back, use a " +
 			"connector with only this topic and another target.cluster.alias"

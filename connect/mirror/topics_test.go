@@ -161,6 +161,25 @@ func TestSelectionOfTopics(t *testing.T) {
 	}
 }
 
+func TestTopicsOfOtherWorkersAreCopiedOnlyByName(t *testing.T) {
+	t.Parallel()
+	east, west := startSite(t, "east", nodetest.Topic("java_status", 2)), startSite(t, "west")
+	for _, word := range []string{"configs", "offsets", "status"} {
+		east.nodes.CreateTopic("etl-"+word, 1, "cleanup.policy=compact")
+		west.nodes.CreateTopic("java_"+word, 1, "cleanup.policy=compact")
+		east.nodes.CreateTopic("sensor-"+word, 1)
+	}
+	east.produce("sensor-configs", 0, "a")
+	running := west.run(west.topicsFrom(east, identity, "topics=.*,etl-offsets"))
+	west.expect("sensor-configs", 0, "a")
+	west.awaitLog(running, "etl-configs.*Connect workers")
+	topics, err := west.admin.ListTopics(west.ctx)
+	if topics.Has("etl-configs") || !topics.Has("etl-offsets") ||
+		len(topics["java_status"].Partitions) != 1 {
+		t.Errorf("topics: %v %v", topics, err)
+	}
+}
+
 func TestEveryTimestampIsKept(t *testing.T) {
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("t", 1, "retention.ms=-1"),
