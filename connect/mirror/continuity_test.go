@@ -53,9 +53,11 @@ func TestBadTopicsDoNotStopTheOthers(t *testing.T) {
 	running := west.run(west.topicsFrom(east))
 	for _, message := range []string{"offsets 2 to 3 were deleted", "source topic was deleted and",
 		"target topic was recreated", "east.deleted was deleted", "large-0 offset 2",
-		"create topic east.nnn", "east.stamped would replace the timestamps"} {
+		"create topic east.nnn", "replaces the timestamps.*east.stamped"} {
 		west.awaitLog(running, message)
 	}
+	east.produce("stamped", 0, "c")
+	west.expect("east.stamped", 0, "a b c")
 	east.produce("good", 0, "c")
 	east.produce("gap", 1, "other")
 	west.expect("east.good", 0, "a b c")

@@ -174,7 +174,7 @@ func (s *source) prepareTopics(ctx context.Context) map[string]error {
 			existing = append(existing, name)
 		}
 	}
-	maps.Copy(topics, s.admitTimestamps(ctx, existing))
+	maps.Copy(topics, s.settings.admitTimestamps(ctx, existing))
 	return topics
 }
 

@@ -24,16 +24,16 @@ const (
 
 // admitTimestamps makes the mirrors of topics accept and keep the source's timestamps. It returns
 // an error for each topic that must not be copied now.
-func (l *link) admitTimestamps(ctx context.Context, topics []string) map[string]error {
-	if !l.task.Config.Bool("preserve.timestamps") {
+func (t *topicSettings) admitTimestamps(ctx context.Context, topics []string) map[string]error {
+	if !t.task.Config.Bool("preserve.timestamps") {
 		return nil
 	}
-	sources := l.source.Describe(ctx, topics, timestampAfter)
-	targets := l.target.Describe(ctx, l.names.targets(topics),
+	sources := t.source.Describe(ctx, topics, timestampAfter)
+	targets := t.target.Describe(ctx, t.names.targets(topics),
 		timestampType, timestampBefore, timestampAfter)
-	problems := map[string]error{}
+	problems, restamped := map[string]error{}, map[string]bool{}
 	for _, topic := range topics {
-		name := l.names.target(topic)
+		name := t.names.target(topic)
 		target := targets[name]
 		if target.Err != nil && !errors.Is(target.Err, kerr.TopicAuthorizationFailed) {
 			problems[topic] = fmt.Errorf("describe the settings of topic %s: %w", name, target.Err)
@@ -41,13 +41,20 @@ func (l *link) admitTimestamps(ctx context.Context, topics []string) map[string]
 		}
 		changes := timestampChanges(sources[topic], target)
 		// A limit that cannot be raised needs no error here, because the broker rejects the record.
-		if len(changes) > 0 && l.target.Alter(ctx, name, changes) == nil {
+		switch {
+		case len(changes) > 0 && t.target.Alter(ctx, name, changes) == nil:
 			problems[topic] = errTargetPending
-		} else if target.All[timestampType] == "LogAppendTime" {
+		case target.Overrides[timestampType] == "LogAppendTime": // the choice of the topic's owner
+			if restamped[name] = true; !t.restamped[name] {
+				t.task.Logger.Warn("the target topic replaces the timestamps of the copies; to keep them, "+
+					"set its "+timestampType+" to CreateTime", "topic", name)
+			}
+		case target.All[timestampType] == "LogAppendTime":
 			problems[topic] = fmt.Errorf("the target topic %s would replace the timestamps; set its %s "+
 				"to CreateTime, or the connector's preserve.timestamps to false", name, timestampType)
 		}
 	}
+	t.restamped = restamped
 	return problems
 }
 

@@ -22,6 +22,8 @@ type topicSettings struct {
 	sourceDefaults bool
 	// synced holds each source topic's overrides as of its last successful synchronization.
 	synced map[string]map[string]string
+	// restamped holds the target topics that have been logged as replacing timestamps.
+	restamped map[string]bool
 }
 
 func newTopicSettings(l *link) topicSettings {
