@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -52,14 +53,18 @@ func (c *Cluster) Describe(
 	return described
 }
 
-// Alter changes settings of a topic.
+// Alter changes settings of a topic. A setting that the broker rejects does not hold up the others.
 func (c *Cluster) Alter(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
 	if len(changes) == 0 {
 		return nil
 	}
 	all, err := c.Admin.AlterTopicConfigs(ctx, changes, topic)
 	altered, missing := all.On(topic, nil)
-	if err = cmp.Or(err, missing, altered.Err); err != nil {
+	err = cmp.Or(err, missing, altered.Err)
+	rejected := errors.Is(err, kerr.InvalidConfig) || errors.Is(err, kerr.PolicyViolation)
+	if rejected && len(changes) > 1 {
+		return errors.Join(c.Alter(ctx, topic, changes[:1]), c.Alter(ctx, topic, changes[1:]))
+	} else if err != nil {
 		return fmt.Errorf("alter topic %s: %w %s", topic, err, altered.ErrMessage)
 	}
 	return nil
