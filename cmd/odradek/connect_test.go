@@ -181,6 +181,7 @@ func TestConnectRunsAMirrorMakerFile(t *testing.T) {
 		b.bootstrap.servers=%s
 		a->b.enabled=true
 		a->down.enabled=true
+		connector.class=MirrorSourceConnector
 		emit.heartbeats.enabled=false
 		replication.factor=1
 		checkpoints.topic.replication.factor=1`, silent.Addr(), a.address, b.address))

@@ -40,6 +40,10 @@ var owners = map[string]*regexp.Regexp{
 // producerKey matches the producer properties that a connector can override.
 var producerKey = anyOf(`max.request.size compression.type`)
 
+// inventedSwitch matches keys such as replication.enabled, which people add to flows and
+// MirrorMaker ignores. Each of its own switches has at least two words before "enabled".
+var inventedSwitch = regexp.MustCompile(`^\w+\.enabled$`)
+
 var aliasKey, anyKey = anyOf(`alias`), anyOf(`*`)
 
 // anyOf compiles patterns in which "." is literal and "*" stands for any text.

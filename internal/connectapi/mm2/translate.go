@@ -123,6 +123,7 @@ func (f *file) connector(source, target, kind string) map[string]string {
 	add("", f.under("", connectorKey))
 	add("source.cluster.", f.under(source+".", aliasKey))
 	add("target.cluster.", f.under(target+".", aliasKey))
+	add("producer.override.", f.under("producer.override.", producerKey))
 	add("producer.override.", f.under(target+".producer.", producerKey))
 	if kind != "Heartbeat" {
 		connection := f.connection(source, "consumer.")
@@ -161,7 +162,8 @@ func (f *file) connection(alias, client string) map[string]string {
 func (f *file) under(prefix string, pattern *regexp.Regexp) map[string]string {
 	values := map[string]string{}
 	for key, value := range f.values {
-		if rest, ok := strings.CutPrefix(key, prefix); ok && pattern.MatchString(rest) {
+		if rest, ok := strings.CutPrefix(key, prefix); ok && pattern.MatchString(rest) &&
+			!inventedSwitch.MatchString(rest) {
 			values[rest] = value
 			delete(f.unused, key)
 		}

@@ -31,16 +31,17 @@ func TestRecognize(t *testing.T) {
 func TestFlows(t *testing.T) {
 	const quiet, forward = "emit.heartbeats.enabled=false ", "mm2-A-B-source mm2-A-B-checkpoint "
 	for text, want := range map[string]string{
-		"":                           forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
-		quiet + "enabled=true":       forward + "[]",
-		quiet + "B->A.enabled=TRUE":  forward + "mm2-B-A-source mm2-B-A-checkpoint []",
-		quiet + "B.group.id=g":       "g-A-B-source g-A-B-checkpoint []",
-		quiet + "a->B.topics=t x=1":  forward + "[a->B.topics x]",
-		"A->B.enabled=false":         "no flow is enabled",
-		"B->A.enabled=false#passive": "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
-		"B->A.enabled=yes":           "B->A.enabled must be true or false",
-		"clusters=A,B,C":             "C.bootstrap.servers is required",
-		"clusters=A;B":               "clusters must list",
+		"":                            forward + "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
+		quiet + "enabled=true":        forward + "[]",
+		quiet + "B->A.enabled=TRUE":   forward + "mm2-B-A-source mm2-B-A-checkpoint []",
+		quiet + "B.group.id=g":        "g-A-B-source g-A-B-checkpoint []",
+		quiet + "a->B.topics=t x=1":   forward + "[a->B.topics x]",
+		quiet + "A->B.x.enabled=true": forward + "[A->B.x.enabled]",
+		"A->B.enabled=false":          "no flow is enabled",
+		"B->A.enabled=false#passive":  "mm2-A-B-heartbeat mm2-B-A-heartbeat []",
+		"B->A.enabled=yes":            "B->A.enabled must be true or false",
+		"clusters=A,B,C":              "C.bootstrap.servers is required",
+		"clusters=A;B":                "clusters must list",
 	} {
 		plan, err := mm2.Translate(properties(oneWay + text))
 		var got string
@@ -70,6 +71,7 @@ func TestPrecedence(t *testing.T) {
 		{"ssl.x=top A.ssl.x=a A->B.source.cluster.ssl.x=flow", "source.consumer.ssl.x", "a"},
 		{"ssl.x=top B.ssl.x=b B.producer.ssl.x=producer", "ssl.x", "producer"},
 		{"B.producer.compression.type=lz4", "producer.override.compression.type", "lz4"},
+		{"producer.override.max.request.size=9", "producer.override.max.request.size", "9"},
 		{"offset.storage.topic=top B.offset.storage.topic=b", "mirrormaker.offsets.topics", "top"},
 	} {
 		plan, err := mm2.Translate(properties(oneWay + c[0]))

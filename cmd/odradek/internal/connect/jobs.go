@@ -63,10 +63,10 @@ func (f *runtimeFlags) readFile(path string) ([]job, error) {
 		return nil, err
 	}
 	switch values, err := connectapi.ParseProperties(text); {
-	case err != nil || looksLikeJSON(text) || values["connector.class"] != "":
+	case err != nil || looksLikeJSON(text):
 	case mm2.Recognize(values):
 		return f.mirrorJobs(file, values)
-	case configuresWorker(values):
+	case values["connector.class"] == "" && configuresWorker(values):
 		return nil, f.useWorkerFile(file, values)
 	}
 	d, err := parseDefinition(text, file)
