@@ -2,9 +2,9 @@ package httpsink
 
 import (
 	"slices"
-	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/javaconfig"
 )
 
 // isAiven reports whether c is written for Aiven's sink, which has other defaults.
@@ -64,11 +64,4 @@ var unimplementedSettings = slices.Concat(
 			Unsupported: "Java classes cannot be loaded; use https.ssl.keystore.location instead"},
 	})
 
-// ignored declares settings without effect. A name that ends with a dot is a prefix.
-func ignored(reason, names string) (settings []connect.Setting) {
-	for name := range strings.FieldsSeq(names) {
-		settings = append(settings, connect.Setting{
-			Name: name, Prefix: strings.HasSuffix(name, "."), Ignored: true, Doc: reason})
-	}
-	return settings
-}
+var ignored = javaconfig.Ignored

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/javaconfig"
 )
 
 // javaSettings are the settings of MirrorMaker 2 that are not implemented.
@@ -36,14 +37,7 @@ var javaSettings = slices.Concat(
 	},
 )
 
-// ignored declares the space-separated names. A name that ends with "." is a prefix.
-func ignored(reason, names string) (settings []connect.Setting) {
-	for name := range strings.FieldsSeq(names) {
-		settings = append(settings, connect.Setting{
-			Name: name, Prefix: strings.HasSuffix(name, "."), Ignored: true, Doc: reason})
-	}
-	return settings
-}
+var ignored = javaconfig.Ignored
 
 func defaultClass(name, class, remedy string) connect.Setting {
 	return connect.Setting{Name: name, Type: connect.Class, Default: class,

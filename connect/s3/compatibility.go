@@ -2,9 +2,9 @@ package s3
 
 import (
 	"slices"
-	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/javaconfig"
 )
 
 // unimplementedSettings returns the remaining settings of Confluent's sink, and common leftovers.
@@ -30,9 +30,7 @@ func unimplementedSettings() []connect.Setting {
 			parquet.block.size parquet.page.size`, "It belongs to another sink."},
 		{"s3.ssl.enabled", "The scheme of store.url selects TLS."},
 	} {
-		for name := range strings.FieldsSeq(group.names) {
-			settings = append(settings, connect.Setting{Name: name, Ignored: true, Doc: group.reason})
-		}
+		settings = append(settings, javaconfig.Ignored(group.reason, group.names)...)
 	}
 	return slices.Concat(settings, []connect.Setting{
 		{Name: "s3.credentials.provider.chain.", Prefix: true, Ignored: true,

@@ -11,7 +11,7 @@ import (
 var clients = []string{"producer.", "consumer.", "admin."}
 
 // clientTuning has no effect on which records are read or written.
-var clientTuning = ignored("The worker tunes and monitors its own clients.", `
+var clientTuning = Ignored("The worker tunes and monitors its own clients.", `
 	client.* connections.max.idle.ms default.api.timeout.ms request.timeout.ms retries
 	retry.backoff.ms retry.backoff.max.ms reconnect.* socket.connection.* metadata.max.*
 	metadata.recovery.* send.buffer.bytes receive.buffer.bytes security.providers confluent.*
@@ -33,7 +33,7 @@ var overridable = map[string][]string{
 	"consumer.": {"group.id", "auto.offset.reset", "max.poll.records", "max.poll.interval.ms"},
 }
 
-var misplaced = ignored("It is given for a client to which it does not apply.",
+var misplaced = Ignored("It is given for a client to which it does not apply.",
 	strings.Join(slices.Concat(overridable["producer."], overridable["consumer."]), " "))
 
 const (
@@ -66,16 +66,19 @@ var clientBehavior = []connect.Setting{
 // connectionKeys select a cluster and authenticate to it.
 const connectionKeys = "bootstrap.servers bootstrap.controllers security.protocol ssl.* sasl.*"
 
-// like returns a copy of template for each of the names. A name that ends in * is a prefix.
+// like returns a copy of template for each of the names, which have the syntax of Ignored.
 func like(template connect.Setting, names string) (all []connect.Setting) {
 	for name := range strings.FieldsSeq(names) {
 		template.Name, template.Prefix = strings.CutSuffix(name, "*")
+		template.Prefix = template.Prefix || strings.HasSuffix(name, ".")
 		all = append(all, template)
 	}
 	return all
 }
 
-func ignored(reason, names string) []connect.Setting {
+// Ignored declares settings without effect. White space separates the names, and one that ends in a
+// dot or * is a prefix.
+func Ignored(reason, names string) []connect.Setting {
 	return like(connect.Setting{Ignored: true, Doc: reason}, names)
 }
 

@@ -36,22 +36,22 @@ var Leftovers = slices.Concat(
 		{Name: "offsets.storage.topic", Unsupported: "a connector cannot have an offset topic of " +
 			"its own; move the topic's name to offset.storage.topic in the worker properties file"},
 	},
-	ignored("Plugins are compiled in, and the worker manages their tasks and transactions.", `
+	Ignored("Plugins are compiled in, and the worker manages their tasks and transactions.", `
 		connector.plugin.version tasks.max.enforce config.action.reload task.class
 		transaction.boundary.interval.ms header.converter.*`),
-	ignored("It applies only to sinks.", "topics topics.regex errors.deadletterqueue.*"),
-	ignored("It applies only to sources, or to a group that topic.creation.groups does not list.",
+	Ignored("It applies only to sinks.", "topics topics.regex errors.deadletterqueue.*"),
+	Ignored("It applies only to sources, or to a group that topic.creation.groups does not list.",
 		"topic.creation.* exactly.once.support transaction.boundary"),
-	ignored("It configures a worker, a broker or a converter, and Kafka also ignores it here.", `
+	Ignored("It configures a worker, a broker or a converter, and Kafka also ignores it here.", `
 		bootstrap.servers security.protocol sasl.* ssl.endpoint.identification.algorithm listeners
 		producer.* consumer.* admin.* rest.* connector.client.config.override.policy
 		auto.create.topics.enable schemas.enable principal.service.*`),
-	ignored("Kafka has no such setting either, and failed tasks are retried.", "errors.retry.*"),
-	ignored("It is a comment.", "_* #* //* comment* $comment description"),
+	Ignored("Kafka has no such setting either, and failed tasks are retried.", "errors.retry.*"),
+	Ignored("It is a comment.", "_* #* //* comment* $comment description"),
 	workerTuning, clientTuning, misplaced)
 
 // ConverterLeftovers are the settings of other converters, which remain when a class is replaced.
-var ConverterLeftovers = ignored("It belongs to another converter.", `
+var ConverterLeftovers = Ignored("It belongs to another converter.", `
 	plugin.version converter.type schemas.enable schemas.cache.size decimal.format converter.encoding
 	replace.null.with.default schema.registry.* basic.auth.* bearer.auth.* apicurio.*
 	auto.register.schemas use.latest.version latest.compatibility.strict normalize.schemas

@@ -13,17 +13,17 @@ import (
 const overridePolicy = "connector.client.config.override.policy"
 
 var workerTuning = slices.Concat(
-	ignored("Plugins are compiled in.", "plugin.path plugin.discovery"),
-	ignored("Offsets commit continuously, in transactions and as JSON.", `
+	Ignored("Plugins are compiled in.", "plugin.path plugin.discovery"),
+	Ignored("Offsets commit continuously, in transactions and as JSON.", `
 		offset.flush.* exactly.once.source.support internal.key.converter* internal.value.converter*`),
-	ignored("The worker chooses the layout of its topics.",
+	Ignored("The worker chooses the layout of its topics.",
 		"config.storage.* offset.storage.* status.storage.* topic.tracking.*"),
-	ignored("Workers coordinate only through the cluster.", `
+	Ignored("Workers coordinate only through the cluster.", `
 		connect.protocol rebalance.timeout.ms scheduled.rebalance.max.delay.ms worker.sync.timeout.ms
 		worker.unsync.backoff.ms inter.worker.* task.shutdown.graceful.timeout.ms rest.advertised.*`),
-	ignored("The API has one listener, fixed headers and no cross-origin access.",
+	Ignored("The API has one listener, fixed headers and no cross-origin access.",
 		"admin.listeners* access.control.* response.http.headers.config"),
-	ignored("It configures other software.", "log4j.* zookeeper.* schema.registry.url cluster"))
+	Ignored("It configures other software.", "log4j.* zookeeper.* schema.registry.url cluster"))
 
 const replicationFactors = `config.storage.replication.factor offset.storage.replication.factor
 	status.storage.replication.factor`
@@ -40,7 +40,7 @@ var workerSettings = slices.Concat(
 	// The program that starts the worker opens the connections and the listener.
 	like(connect.Setting{}, connectionKeys+`
 		listeners listeners.https.* rest.host.name rest.port rest.extension.classes`),
-	ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
+	Ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
 		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable schemas.enable
 		schema.enable replication.factor worker.id debug`),
 	workerTuning, clientTuning, misplaced, perClient("", clientTuning, misplaced, clientBehavior))
