@@ -206,13 +206,16 @@ conformance: binary
 	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
 
 # Tests the connectors against real servers with the race detector, and runs each fault of their kill
-# test once. Needs the system's PostgreSQL, PostgreSQL 18 and SeaweedFS, which .ci/servers installs.
+# test once. Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
+# .ci/servers installs.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
+	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 \
+		$(GO) test ./connect/file/internal/tail -run Logrotate -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.

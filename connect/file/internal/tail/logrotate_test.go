@@ -7,15 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testserver"
 )
 
 // TestLogrotate scans continuously while the real program rotates, so that its steps also fall
 // within scans.
 func TestLogrotate(t *testing.T) {
-	suite.LongOnly(t)
-	if _, err := exec.LookPath("logrotate"); err != nil {
-		t.Skip(err)
+	if !testserver.Enabled() {
+		t.Skip("needs logrotate; run `make connectors` or set ODRADEK_TEST_SERVERS=1")
 	}
 	for _, directives := range []string{
 		"create", "nocreate\ncompress", "create\ncompress\ndelaycompress", "copytruncate",
