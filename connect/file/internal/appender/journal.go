@@ -34,7 +34,9 @@ type entry struct {
 	Deployment string `json:"deployment,omitempty"`
 	// File is the state before a pending append, or after a completed one.
 	File version `json:"file"`
-	text []byte
+	// Start is the size that the file had before the sink first appended to it.
+	Start int64 `json:"start,omitempty"`
+	text  []byte
 }
 
 // progress is the next offset of a partition.
@@ -42,7 +44,9 @@ type progress struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Offset    int64  `json:"offset"`
-	Token     string `json:"token"`
+	// Token is stored as the whole receipt that the group had during the append, because version 0.3
+	// uses Offset only if the two are equal. byPartition reduces it to the token.
+	Token string `json:"token"`
 }
 
 func (p progress) partition() connect.TopicPartition {

@@ -11,9 +11,10 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/file/internal/content"
 )
 
-const receiptFormat = "%s %d %d %d %d %x"
+const receiptFormat = "%s %d %d %d %d %x %x"
 
 // A token is "TOPIC_ID/RANDOM/JOURNAL_ID". It may lack the last part.
 var tokenTopicID = regexp.MustCompile(`^[0-9a-f]{32}/`)
@@ -23,16 +24,18 @@ type receipt struct {
 	token          string
 	first, written int64   // the offsets [first, written) have been appended with this token
 	file           version // after the last of these appends
+	path           uint64  // the checksum of the file's path
 }
 
 func (r receipt) encode() string {
 	return fmt.Sprintf(receiptFormat,
-		r.token, r.first, r.written, r.file.Sequence, r.file.End.Position, r.file.End.Sum)
+		r.token, r.first, r.written, r.file.Sequence, r.file.End.Position, r.file.End.Sum, r.path)
 }
 
 func decodeReceipt(metadata string) (r receipt) {
 	if _, err := fmt.Sscanf(metadata, receiptFormat, &r.token, &r.first, &r.written,
-		&r.file.Sequence, &r.file.End.Position, &r.file.End.Sum); err != nil || r.file.End.Position < 0 {
+		&r.file.Sequence, &r.file.End.Position, &r.file.End.Sum, &r.path); err != nil ||
+		r.file.End.Position < 0 {
 		return receipt{token: metadata}
 	}
 	return r
@@ -49,20 +52,25 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 		return err
 	}
 	var newest receipt
-	related := false
+	related, behind := false, false
 	journaled := s.last.byPartition()
 	for _, o := range offsets {
-		r := decodeReceipt(o.Metadata)
-		related = related || s.last.issued(r, journaled[o.TopicPartition])
+		r, j := decodeReceipt(o.Metadata), journaled[o.TopicPartition]
+		related = related || s.last.issued(r, j)
+		behind = behind || r.token == j.Token && j.Offset < r.written
 		if r.file.Sequence > newest.file.Sequence {
 			newest = r
 		}
+	}
+	if s.last.ID == "" && related && !behind {
+		// Version 0.3 wrote the journal last. It does not count appends.
+		s.last.File.Sequence = newest.file.Sequence
 	}
 	if !related {
 		err = s.checkOwner(file)
 	}
 	if err == nil {
-		err = s.reconcile(ctx, file, newest.file, related)
+		err = s.reconcile(ctx, file, newest, related)
 	}
 	if err != nil {
 		return err
@@ -91,6 +99,7 @@ func (s *sink) readJournal() (err error) {
 func (e entry) byPartition() map[connect.TopicPartition]progress {
 	offsets := map[connect.TopicPartition]progress{}
 	for _, p := range e.Offsets {
+		p.Token = decodeReceipt(p.Token).token
 		offsets[p.partition()] = p
 	}
 	return offsets
@@ -120,11 +129,10 @@ func (s *sink) checkOwner(file *os.File) error {
 		s.path, owner, journalPath(s.path)))
 }
 
-// reconcile makes s.last describe the file. committed is the newest version that the group knows,
+// reconcile makes s.last describe the file. newest is the group's receipt of the last append,
 // and related is whether the group's offsets come from this journal.
-func (s *sink) reconcile(
-	ctx context.Context, file *os.File, committed version, related bool,
-) error {
+func (s *sink) reconcile(ctx context.Context, file *os.File, newest receipt, related bool) error {
+	committed := newest.file
 	hasCommitted, size, err := committed.compare(ctx, file)
 	if err != nil {
 		return err
@@ -139,6 +147,8 @@ func (s *sink) reconcile(
 	case outdated && hasCommitted && size == committed.End.Position:
 		s.last = entry{File: committed} // the group's offsets are exact
 		return nil
+	case outdated && lost && !hasCommitted && newest.path != s.pathSum():
+		s.task.Logger.Warn("the path has changed; continuing at the committed offsets", "file", s.path)
 	case outdated && size > s.last.File.End.Position+int64(len(s.last.text)):
 		return s.halt("its journal is lost or older than the file, and the file does not end with " +
 			"the last committed record")
@@ -147,7 +157,7 @@ func (s *sink) reconcile(
 	case len(s.last.text) > 0:
 		return s.recover(ctx, file, s.last)
 	}
-	if ok, err := s.mayFollow(ctx, file, s.last.File); err != nil {
+	if ok, err := s.follow(ctx, file); err != nil {
 		return err
 	} else if !ok {
 		return s.halt("it lacks the last records that were appended, as after a restore or an edit")
@@ -157,6 +167,8 @@ func (s *sink) reconcile(
 	}
 	return err
 }
+
+func (s *sink) pathSum() uint64 { return content.Checksum([]byte(s.path)) }
 
 // chooseOffsets continues each partition after its last record in the file.
 func (s *sink) chooseOffsets(offsets []connect.SinkOffset) error {
@@ -185,7 +197,7 @@ func (s *sink) chooseOffsets(offsets []connect.SinkOffset) error {
 			o.Offset, o.Metadata = p.written, p.encode()
 			rewound = append(rewound, *o)
 		}
-		p.next, p.file = p.written, s.last.File
+		p.next, p.file, p.path, p.metadata = p.written, s.last.File, s.pathSum(), o.Metadata
 	}
 	if repeats && s.last.File.End.Position > 0 {
 		s.task.Logger.Warn("the offsets were rewound, reset or have expired; appending records that "+

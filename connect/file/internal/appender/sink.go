@@ -26,8 +26,9 @@ type sink struct {
 
 type partition struct {
 	receipt
-	next       int64 // the offset after the last buffered record
-	registered bool  // the group's offset metadata has the token and the first offset
+	next       int64  // the offset after the last buffered record
+	metadata   string // the last receipt that was committed
+	registered bool   // the group's offset metadata has the token and the first offset
 }
 
 // Open returns a sink that appends to the file at path.
@@ -60,8 +61,9 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) (err err
 		p := s.partitions[origin.TopicPartition]
 		if !p.registered {
 			p.first = origin.Offset
+			p.metadata = p.encode()
 			if err := s.task.Commit([]connect.SinkOffset{
-				{TopicPartition: origin.TopicPartition, Offset: origin.Offset, Metadata: p.encode()},
+				{TopicPartition: origin.TopicPartition, Offset: origin.Offset, Metadata: p.metadata},
 			}); err != nil {
 				return err
 			}
@@ -112,7 +114,7 @@ func (s *sink) Flush(ctx context.Context) error {
 
 // checkUnchanged verifies the file before an append, and takes over a replaced journal.
 func (s *sink) checkUnchanged(ctx context.Context, file *os.File) error {
-	if ok, err := s.mayFollow(ctx, file, s.last.File); err != nil {
+	if ok, err := s.follow(ctx, file); err != nil {
 		return err
 	} else if !ok { // Resume decides whether that can be repaired
 		return fmt.Errorf("%s was replaced while the sink was running", s.path)
@@ -136,7 +138,7 @@ func (s *sink) offsets() []progress {
 	})
 	for name, p := range s.partitions {
 		if p.registered {
-			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.token})
+			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.metadata})
 		}
 	}
 	return offsets
@@ -190,7 +192,9 @@ func (s *sink) Checkpoint(
 ) ([]connect.SinkOffset, error) {
 	offsets := slices.Clone(consumed)
 	for i, o := range offsets {
-		offsets[i].Metadata = s.partitions[o.TopicPartition].encode()
+		p := s.partitions[o.TopicPartition]
+		p.metadata = p.encode()
+		offsets[i].Metadata = p.metadata
 	}
 	return offsets, nil
 }

@@ -20,11 +20,13 @@ type fixture struct {
 	group      connect.SinkOffset
 	next       int64
 	deployment string
+	path       string
 }
 
 func newFixture(t *testing.T) *fixture {
 	t.Chdir(t.TempDir())
-	f := &fixture{T: t, group: connect.SinkOffset{Offset: connect.NoOffset}, deployment: "a"}
+	f := &fixture{T: t, group: connect.SinkOffset{Offset: connect.NoOffset}, deployment: "a",
+		path: "out"}
 	f.restart()
 	t.Cleanup(func() { f.must(f.sink.Close()) })
 	return f
@@ -52,7 +54,7 @@ func (f *fixture) tryRestart() error {
 			f.group.Offset, f.group.Metadata = offsets[0].Offset, offsets[0].Metadata
 			return nil
 		},
-	}, "out")
+	}, f.path)
 	f.must(err)
 	f.sink = opened.(*sink)
 	offsets := []connect.SinkOffset{f.group}
@@ -103,7 +105,7 @@ func (f *fixture) writeUntil(end int64, want string) {
 		}}))
 	}
 	f.must(f.sink.Flush(f.Context()))
-	if got, err := os.ReadFile("out"); string(got) != want {
+	if got, err := os.ReadFile(f.path); string(got) != want {
 		f.Fatalf("got %q, %v, want %q", got, err, want)
 	}
 }
@@ -188,6 +190,7 @@ func TestRestoredOrReplacedFiles(t *testing.T) {
 		"cp 1/.out.journal .": whole, "rm .out.journal": whole, "echo x >.out.journal": whole,
 		"cp out x; mv x out": whole, "echo x >>out": "0\n1\nx\n2\n",
 		"mv out out.1; echo header >out": "header\n2\n", ": >out": "2\n", "rm out .out.journal": "2\n",
+		"mv out out.bak; cp 1/out .": halts, "mv out out.bak; cp 1/out 1/.out.journal .": whole,
 		"cp 1/out .": halts, "echo something else >out": halts, "cp 1/out .; rm .out.journal": halts,
 		"echo 2 >>out; rm .out.journal": halts, "echo 2 >>out; cp 1/.out.journal .": halts,
 	} {
@@ -259,8 +262,43 @@ func TestJournalWithoutVersionIsAdopted(t *testing.T) {
 	f.writeUntil(2, "0\n1\n")
 }
 
+func TestRepeatedHeaderIsNotARestore(t *testing.T) {
+	f := newFixture(t)
+	for i := range int64(3) {
+		f.shell("mv out out.1; echo header >out")
+		f.writeUntil(i+1, fmt.Sprintf("header\n%d\n", i))
+		f.restart()
+	}
+}
+
+func TestPathChangesToAnExistingFile(t *testing.T) {
+	f := newFixture(t)
+	f.writeUntil(1, "0\n")
+	f.commit()
+	f.shell("echo header >other")
+	f.path = "other"
+	f.restart()
+	f.restart()
+	f.writeUntil(2, "header\n1\n")
+}
+
+func TestTaskMovesToVersion03AndBack(t *testing.T) {
+	f := newFixture(t)
+	f.writeUntil(1, "0\n")
+	f.commit()
+	f.writeUntil(2, "0\n1\n")
+	e, err := f.sink.journal.read(doneSlot)
+	if f.must(err); e.Offsets[0].Token != f.group.Metadata {
+		t.Fatalf("version 0.3 would ignore %+v, since the group has %q", e, f.group.Metadata)
+	}
+	f.shell("echo 2 >>out")
+	f.must(f.sink.journal.finish(entry{Offsets: []progress{{Offset: 3, Token: f.group.Metadata}}}))
+	f.restart()
+	f.writeUntil(4, "0\n1\n2\n3\n")
+}
+
 func FuzzReceipt(f *testing.F) {
-	f.Add("00/a/b 1 2 3 4 ff")
+	f.Add("00/a/b 1 2 3 4 ff ee")
 	f.Fuzz(func(t *testing.T, metadata string) {
 		if r := decodeReceipt(metadata); r.token != metadata && decodeReceipt(r.encode()) != r {
 			t.Fatalf("%+v changes when it is stored", r)

@@ -36,23 +36,39 @@ func (v version) compare(ctx context.Context, file *os.File) (has bool, size int
 	return has, size, err
 }
 
-// mayFollow reports whether records that follow v belong at the end of file: it contains v, or it
-// has been rotated.
-func (s *sink) mayFollow(ctx context.Context, file *os.File, v version) (bool, error) {
-	has, size, err := v.compare(ctx, file)
+// follow reports whether the next records belong at the end of file: it has the last append, or it
+// has been rotated. In that case, s.last moves on to the new file.
+func (s *sink) follow(ctx context.Context, file *os.File) (bool, error) {
+	last := s.last.File
+	has, size, err := last.compare(ctx, file)
+	if last.End.Position == 0 {
+		s.last.Start = size
+	}
 	if has || err != nil {
 		return has, err
 	}
+	current, err := versionOf(ctx, file, size, last.Sequence)
+	if err != nil {
+		return false, err
+	}
 	rotated, err := s.findRotated(func(r *content.Reader, _ os.FileInfo) bool {
-		has, _ := r.Has(ctx, v.End) // an unreadable file is not the copy
-		return has
+		// A file that repeats records of its predecessor is a backup, for which that was moved aside.
+		repeats, _ := r.Has(ctx, current.End)
+		has, _ := r.Has(ctx, last.End) // an unreadable file is not the copy
+		return has && (!repeats || current.End.Position <= s.last.Start)
 	})
-	if !rotated && size == 0 {
+	if err = errors.Join(err, ctx.Err()); err != nil || !rotated && size > 0 {
+		return false, err
+	}
+	if size > 0 { // otherwise the file may still be put back
+		s.last.File = current
+	} else if !rotated {
 		s.task.Logger.Warn("file was truncated, deleted or moved, and no rotated copy was found; "+
 			"continuing in an empty file; to write the earlier records again, reset the offsets",
 			"file", s.path)
 	}
-	return rotated || size == 0, errors.Join(err, ctx.Err())
+	s.last.Start = size
+	return true, nil
 }
 
 // findRotated reports whether a generation of the file passes a test. It tries the newest first.
