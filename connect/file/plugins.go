@@ -58,6 +58,9 @@ func textConverters() map[string]string {
 
 func openSink(_ context.Context, task *connect.Task) (connect.Sink, error) {
 	path := pathOf(task.Config)
+	if path == "" {
+		task.Logger.Info("writing to standard output; set file to write to a file")
+	}
 	if stream := map[string]io.Writer{
 		"": os.Stdout, "/dev/stdout": os.Stdout, "/dev/stderr": os.Stderr, os.DevNull: io.Discard,
 	}[path]; stream != nil {

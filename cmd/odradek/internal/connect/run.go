@@ -55,7 +55,7 @@ and environment variable; with any --allow flag, they may use only what those fl
 		if err := f.connectJobs(command.Context(), jobs); err != nil {
 			return err
 		}
-		screen := newDisplay(c, *asJSON)
+		screen := newDisplay(progressConsole(c, jobs), *asJSON)
 		log, closeLog := f.openLog(screen, *asJSON)
 		err = runAll(command.Context(), jobs, slog.New(log), screen.update)
 		closeLog()

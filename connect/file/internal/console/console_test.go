@@ -1,10 +1,13 @@
 package console
 
 import (
+	"context"
 	"log/slog"
 	"strings"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
+	"time"
 
 	"odradek/connect"
 )
@@ -37,4 +40,20 @@ func TestUncommittedInputIsReadAgain(t *testing.T) {
 	if _, err := input.Open(&connect.Task{Connector: "b"}, Options{}); err == nil {
 		t.Error("a second connector shares the input")
 	}
+}
+
+func TestEmptyInputIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		task := &connect.Task{Logger: slog.New(slog.NewTextHandler(&log, nil))}
+		source, err := NewInput(strings.NewReader("")).Open(task, Options{BatchSize: 1, MaxLineBytes: 16})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		if _, err := source.Poll(ctx); err == nil || strings.Count(log.String(), "is empty") != 1 {
+			t.Errorf("got %v and the log %s", err, &log)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"sync"
 
 	"odradek/connect"
@@ -48,6 +49,7 @@ func NewInput(stream io.Reader) *Input { return &Input{stream: stream} }
 type source struct {
 	*Input
 	Options
+	logger   *slog.Logger
 	position int64
 }
 
@@ -65,7 +67,7 @@ func (in *Input) Open(task *connect.Task, options Options) (connect.Source, erro
 		return nil, taken
 	}
 	in.discardBefore(task.Offset(partition))
-	return &source{in, options, in.start}, nil
+	return &source{in, options, task.Logger, in.start}, nil
 }
 
 func (in *Input) discardBefore(offset map[string]any) {
@@ -90,6 +92,8 @@ func (s *source) Poll(ctx context.Context) (batch connect.Batch, err error) {
 			break
 		} else if err := s.fill(ctx); err != nil {
 			return batch, err
+		} else if s.err == io.EOF && s.start == 0 && len(s.text) == 0 {
+			s.logger.Warn("standard input is empty, or held the configuration; set file to a path")
 		}
 	}
 	batch.Offsets = []connect.SourceOffset{
