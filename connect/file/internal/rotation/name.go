@@ -19,6 +19,10 @@ var (
 	digits = regexp.MustCompile(`\d+`)
 	index  = regexp.MustCompile(`^[._-]\d+$`)
 	nonce  = regexp.MustCompile(`-?\d{9,}$`) // logback puts System.nanoTime before ".tmp"
+	// serial matches what can vary between generations: a UUID, a hexadecimal or decimal number, a
+	// month or a weekday.
+	serial = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{16,}|\d+|` +
+		`Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun`)
 )
 
 // Name is the parsed name of a file.
@@ -46,6 +50,9 @@ func Parse(path string) Name {
 
 // Scheme returns what the generations of one rotation scheme have in common, such as "app.log.#".
 func (n Name) Scheme() string { return digits.ReplaceAllString(n.Stem, "#") }
+
+// Shape is like Scheme, but also covers serial numbers and dates that are written with letters.
+func (n Name) Shape() string { return serial.ReplaceAllString(n.Stem, "#") }
 
 // Stamp returns the date and time in the name, if they sort as text.
 func (n Name) Stamp() string { return stamp.FindString(n.Stem) }

@@ -21,6 +21,9 @@ const (
 func (p *plan) findCopies() {
 	genuine := map[string]bool{} // the schemes that have a newer file that is not a copy
 	for i, f := range slices.Backward(p.files) {
+		if p.isUnpackedToLive(f) {
+			p.live.copyOf = f
+		}
 		if f == p.live || !p.isFree(f) || !p.isRelevant(f) {
 			continue
 		}
@@ -37,6 +40,17 @@ func (p *plan) findCopies() {
 			genuine[f.Scheme()] = true
 		}
 	}
+}
+
+// isUnpackedToLive reports whether the live file is new, and the output of decompressing f, which
+// has a cursor. Decompressors give the finished file the archive's time.
+func (p *plan) isUnpackedToLive(f *file) bool {
+	live := p.live
+	if live == nil || live.previous != nil || f.cursor == nil || !f.Archive || f.Stem != live.Stem {
+		return false
+	}
+	return p.startsWith(f, live) &&
+		(live.modified == f.modified || p.age(live) < settleTime && p.has(f, live.end))
 }
 
 // isOriginal reports whether f is a file of the last scan, and not a copy that reuses its inode.

@@ -24,7 +24,7 @@ const maxFiles = 20_000
 var (
 	errDirectory = errors.New("is a directory; use a pattern such as DIRECTORY/*.log")
 	errSpecial   = errors.New("not a regular file; pipes, sockets and devices are not supported")
-	errName      = errors.New("the name is not valid UTF-8; rename the file")
+	errName      = errors.New("the name is not valid UTF-8")
 	errReplaced  = errors.New("the file was replaced during a scan")
 )
 

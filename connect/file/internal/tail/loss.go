@@ -50,7 +50,7 @@ func (p *plan) noteGap() {
 // noteSkipped reports a new file that may be a generation, or another log.
 func (p *plan) noteSkipped(f *file) {
 	c := p.log.live()
-	if p.rotatedTo != nil && f.Scheme() == p.rotatedTo.Scheme() {
+	if p.rotatedTo != nil && f.Shape() == p.rotatedTo.Shape() {
 		p.noteLoss("%s may be a generation of %s, and is not read; name such files in "+
 			"file.rotated.paths", f.path, p.origin)
 	} else if c != nil && !p.claimed[c] && f.member {
@@ -76,10 +76,12 @@ func (p *plan) markMissing(c *cursor) bool {
 	}
 	if c.unlinked = !reused && c.failure == nil && p.isOpenAndIntact(c); !c.unlinked {
 		p.release(c)
-		c.unreported = c.hasUnread() || c.archiveSize == 0 && (c.isArchive() ||
-			c.isLive() && (!p.isWatched() || p.countAdopted() > 0))
+		mayHaveGrown := c.isLive() &&
+			(!p.isWatched() && !p.isPastItsDate(p.log, c) || p.countAdopted() > 0)
+		c.unreported = c.hasUnread() || c.archiveSize == 0 && (c.isArchive() || mayHaveGrown)
 	}
-	if f := p.live; f != nil && c.isLive() && !f.known && (reused || c.hasHead(f.sample)) {
+	if f := p.live; f != nil && c.isLive() && !c.isBlank() && !f.known &&
+		(reused || c.hasHead(f.sample)) {
 		p.task.Logger.Warn("file was truncated or replaced, and no rotated copy was found; reading it "+
 			"from its start", "file", c.path, "position", c.sent.Position)
 	}
@@ -111,7 +113,8 @@ func (s *scan) reviewMissing() {
 			failing[c.origin] = true // that file may have the lines
 		}
 	}
-	if !present && len(s.unowned) == 0 {
+	mayBeRotating := func(c *cursor) bool { return s.start.Sub(c.left) < settleTime }
+	if !present && len(s.unowned) == 0 && !slices.ContainsFunc(missing, mayBeRotating) {
 		s.warn(s.Pattern, "no readable file matches; waiting for one")
 	}
 	for _, c := range missing {

@@ -170,15 +170,18 @@ func (p *plan) addRenamed(c *cursor) {
 
 // addSiblings adds the files that are named like f, a generation with an unusual name.
 func (p *plan) addSiblings(f *file) {
-	dir, scheme := filepath.Dir(f.path), f.Scheme()
+	dir, shape := filepath.Dir(f.path), f.Shape()
 	d, err := p.list(dir)
 	p.abort(err)
+	live := rotation.Parse(cmp.Or(p.target, p.origin))
+	// If the log's own name has a number, those of the siblings may stand for other logs.
+	unnumbered := live.Scheme() == live.Stem
 	// java.util.logging rotates app.0.log to app.1.log.
-	numbered := scheme == rotation.Parse(cmp.Or(p.target, p.origin)).Scheme()
+	shifted := f.Scheme() == live.Scheme()
 	for _, name := range d.names {
-		if rotation.Parse(name).Scheme() == scheme {
+		if rotation.Parse(name).Shape() == shape {
 			if sibling := p.add(filepath.Join(dir, name)); sibling != nil && sibling != p.live {
-				sibling.certain = numbered && rotation.Compare(name, f.Stem) < 0
+				sibling.certain = unnumbered || shifted && rotation.Compare(name, f.Stem) < 0
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package tail
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -101,7 +102,9 @@ func (s *scan) findMatches() error {
 }
 
 func (s *scan) noteFailure(path string, err error) {
-	if err != nil && !isAbsent(err) {
+	if errors.Is(err, errSpecial) && path != s.Pattern {
+		s.warn(path, "skipping a pipe, socket or device")
+	} else if err != nil && !isAbsent(err) {
 		s.unreadable[path], s.exhausted = err, s.exhausted || isExhausted(err)
 	}
 }
@@ -152,6 +155,14 @@ func (s *scan) addLogs() {
 		}
 		decide(p)
 		plans, s.logs = append(plans, p), append(s.logs, p.log)
+	}
+	for _, path := range s.archivedLogs() {
+		if !s.held[path] {
+			s.held[path] = true
+			p := s.newPlan(&log{origin: path})
+			decide(p)
+			plans, s.logs = append(plans, p), append(s.logs, p.log)
+		}
 	}
 	s.commit(plans)
 }

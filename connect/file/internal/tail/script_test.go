@@ -54,6 +54,8 @@ func (f *fixture) run(script string, restart bool) {
 			f.check(fmt.Sprint(len(f.offsets)) == args[0], f.offsets)
 		case "logged":
 			f.check(strings.Contains(f.log.String(), args[0]), &f.log)
+		case "quiet":
+			f.check(!strings.Contains(f.log.String(), "WARN"), &f.log)
 		case "lost":
 			f.settle()
 			f.check(fmt.Sprint(f.losses) == args[0], &f.log)

@@ -107,7 +107,21 @@ func TestPatterns(t *testing.T) {
 		{"no history", "a", "add a.1 1|; add a 2|; expect 2; mv a.1 a.2; mv a a.1; expect"},
 		{"truncated early", "a", "add a 1|; scan; cp a a.1; set a 2|; read; expect 1 2"},
 		{"hidden", "*", "add .a.swp x|; add a 1|; expect 1"},
-		{"pipe", "*", "mkfifo p; add a 1|; expect 1; failed pipes"},
+		{"pipe", "*", "mkfifo p; add a 1|; expect 1; logged pipe"},
+		{"rotated while empty", "a", "set a; expect; mv a a.1; gzip a.1; set a; expect; quiet"},
+		{"briefly absent", "a", "add a 1|; expect 1; rm a; expect; quiet; wait; expect; logged matches"},
+		{"svlogd", "current", "add current 1|; expect 1; stop; mv current @400000006b348a0a1f.s;" +
+			"add @400000006b348b77c0.s 2|; add current 3|; expect 2 3"},
+		{"months", "a", "add a 1|; expect 1; stop; mv a a-31-Jan; add a-01-Feb 2|; add a 3|; expect 2 3"},
+		{"unusual names", "a1", "add a1 1|; expect 1; stop; mv a1 b1; add b2 2|; add a1 3|; expect 3;" +
+			"lost 1; logged b2"},
+		{"archived series", "*.log", "add 0.log x|; gzip 0.log; add 1.log 1|; expect 1; stop;" +
+			"gzip 1.log; add 2.log 2|; gzip 2.log; add 3.log 3|; pack 3.log copy.log.gz; expect 2 3; stop"},
+		{"decompressed", "*.log", "add a.log 1|2|; expect 1 2; gzip a.log; expect; add a.log 1|;" +
+			"expect; add a.log 2|; sh touch -r a.log.gz a.log; wait; expect; rm a.log.gz; expect"},
+		{"new after compression", "a", "add a 1|; expect 1; gzip a; expect; add a 1|; wait; expect 1"},
+		{"expired series", "*", "add a-20200101 1|; sh touch -t 202001010000 a-20200101;" +
+			"add a-20200109 2|; expect 1 2; stop; rm a-20200101; lost 0; stop; rm a-20200109; lost 1"},
 		{"zip", "*", "add z PK\x03\x04|; add a 1|; wait; expect 1; failed zip"},
 		{"corrupt", "*", "add z \x1f\x8b|; add a 1|; wait; expect 1; failed corrupt"},
 		{"deleted early", "a", "add a 1|; expect 1; add a 2|3; rm a; expect 2; wait; expect 3"},
@@ -151,9 +165,8 @@ func TestLossesAndBadFiles(t *testing.T) {
 		"retention in a stall":  "add a 2|; rm a; add a.1 4|; add a 5|; expect 2 4 5; lost 1",
 		"retention when empty": "mv a a.1; set a; expect; stop; rm a; rm a.1; add a.2 3|; add a.1 4|;" +
 			"expect 3 4; lost 1",
-		"short copy":    "cp a a.1; add a 2|; scan; set a 3|; expect 3; lost 1",
-		"unusual names": "stop; mv a b1; add b2 2|; add a 3|; expect 3; lost 1; logged b2",
-		"edited":        "add a x|3|; scan; set a 1|3|; expect 3; lost 1",
+		"short copy": "cp a a.1; add a 2|; scan; set a 3|; expect 3; lost 1",
+		"edited":     "add a x|3|; scan; set a 1|3|; expect 3; lost 1",
 		"written after compression": "set d/x; sh ln -f a d/x; mv a a.1; gzip a.1; expect; add d/x 2|;" +
 			"rm d/x; expect 2; stop",
 		"corrupt archive": "stop; mv a a.2; add a.1 2|; gzip a.1; cp a.1.gz d/x; at a.1.gz z 15;" +

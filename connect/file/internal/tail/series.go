@@ -1,0 +1,53 @@
+package tail
+
+import (
+	"path/filepath"
+	"time"
+
+	"odradek/connect/file/internal/rotation"
+)
+
+// series identifies logs whose names differ only in a date or number. Some writers start such a new
+// name instead of rotating.
+type series struct{ dir, scheme string }
+
+// archivedLogs returns the paths of logs that were created and compressed between two scans:
+// app-2.log, if app-1.log is known and app-2.log.gz is new. The archive need not match the pattern.
+func (s *scan) archivedLogs() (paths []string) {
+	if !s.full || !IsGlob(s.Pattern) {
+		return nil
+	}
+	known, dirs := map[series]bool{}, map[string]bool{}
+	for _, l := range s.logs {
+		dir := filepath.Dir(l.origin)
+		known[series{dir, rotation.Parse(l.origin).Scheme()}], dirs[dir] = true, true
+	}
+	for dir := range dirs {
+		d, err := s.list(dir)
+		s.noteFailure(dir, err)
+		for _, base := range d.names {
+			name := rotation.Parse(base)
+			if !name.Archive || name.Temporary || !known[series{dir, name.Scheme()}] {
+				continue
+			}
+			path, archive := filepath.Join(dir, name.Stem), filepath.Join(dir, base)
+			if s.matched[path] || s.matched[archive] || s.held[archive] || !s.matchesPattern(path) {
+				continue
+			}
+			if e, err := s.stat(archive); err == nil && e.modified > s.since && s.owners[e.id] == "" {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths
+}
+
+// isPastItsDate reports whether c's log has a date in its name, and was seen to be idle for a day.
+// Its writer has moved on, so its deletion loses no lines.
+func (s *scan) isPastItsDate(l *log, c *cursor) bool {
+	observed := s.since
+	if !l.checked.IsZero() {
+		observed = l.checked.UnixNano()
+	}
+	return time.Duration(observed-c.modified) > 24*time.Hour && rotation.Parse(c.path).Stamp() != ""
+}
