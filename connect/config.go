@@ -79,6 +79,11 @@ func (c Config) hint(unknown string) string {
 			return "did you mean " + s.Name + "?"
 		}
 	}
+	for _, s := range c.settings {
+		if strings.HasPrefix(s.Name, "transforms.") && strings.HasSuffix(s.Name, "."+unknown) {
+			return "did you mean " + s.Name + "?"
+		}
+	}
 	return "look for its equivalent in the list of settings"
 }
 

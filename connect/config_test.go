@@ -12,6 +12,7 @@ var testSettings = []connect.Setting{
 	{Name: "host", Required: true},
 	{Name: "port", Type: connect.Short, Default: "80"},
 	{Name: "wait.ms", Type: connect.Long},
+	{Name: "transforms.mask.fields"},
 	{Name: "ratio", Type: connect.Double},
 	{Name: "tls", Type: connect.Boolean},
 	{Name: "verbs", Type: connect.List, Values: []string{"GET", "PUT"}},
@@ -41,6 +42,7 @@ func TestConfigErrorsNameTheSetting(t *testing.T) {
 		{"tls", "yes", "must be true or false"},
 		{"verbs", "GET,POST", "unsupported value; use one of: GET, PUT"},
 		{"wait_ms", "1", "unsupported setting; did you mean wait.ms?"},
+		{"fields", "a", "unsupported setting; did you mean transforms.mask.fields?"},
 		{"something", "1",
 			"unsupported setting; look for its equivalent in the list of settings"},
 	} {

@@ -58,7 +58,9 @@ func parseJSON(text []byte) (d CreateRequest, err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		// Accept "tasks" and "type", which the response of GET /connectors/NAME contains.
-		if !slices.Contains([]string{"name", "config", "initial_state", "tasks", "type"}, name) {
+		isComment := strings.Contains(name, "comment") || strings.IndexAny(name, "_#/") == 0
+		if !isComment &&
+			!slices.Contains([]string{"name", "config", "initial_state", "tasks", "type"}, name) {
 			return d, fmt.Errorf(`unknown field %q; settings belong inside "config"`, name)
 		}
 	}

@@ -14,6 +14,7 @@ var definitionCases = []struct{ text, want string }{
 	{` {"name":" a ","connector.class":"c"}`, "map[connector.class:c name:a]"},
 	{`{"config": {"name":"a","connector.class":"c"},"tasks":[]}`, "map[connector.class:c name:a]"},
 	{"# x\nname = a \nconnector.class: c\t\ns=\\t", "map[connector.class:c name:a s:\t]"},
+	{`{"_comment":1,"name":"a","config":{"connector.class":"c"}}`, "map[connector.class:c name:a]"},
 	{"", "connector.class is required"},
 	{"connector.class=c", `"name" is required`},
 	{`connector.class="c"`, "contains quotes"},
