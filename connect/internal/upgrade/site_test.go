@@ -144,8 +144,10 @@ func (s *site) verify() {
 		objects, bucketErr := s.s3.ReadAll(ctx, "topics/")
 		offsets, groupErr := s.admin.FetchOffsets(ctx, "readers")
 		const lagMax = 100 // the default of offset.lag.max
-		if at := offsets["source.events"][0].At; at < int64(len(s.written)-lagMax) {
-			groupErr = errors.Join(groupErr, fmt.Errorf("the translated offset is %d", at))
+		ends, endErr := s.admin.ListEndOffsets(ctx, "source.events")
+		at, end := offsets["source.events"][0].At, ends["source.events"][0].Offset
+		if at < int64(len(s.written)-lagMax) || at > end {
+			groupErr = errors.Join(groupErr, endErr, fmt.Errorf("the translated offset is %d", at))
 		}
 		s.mutex.Lock()
 		defer s.mutex.Unlock()
