@@ -1,6 +1,9 @@
 package source
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+)
 
 const (
 	dropKey = "ALTER TABLE items DROP CONSTRAINT items_pkey;"
@@ -77,4 +80,40 @@ func TestGuardNeverFailsAMigration(t *testing.T) {
 	h.sql("DROP SCHEMA odradek_guard CASCADE")
 	h.open("publication.guard=false")
 	h.equal(h.sql("SELECT count(*) FROM pg_event_trigger"), "0")
+}
+
+func TestRowFilterSurvivesANewKey(t *testing.T) {
+	h := started(t, createItems)
+	if h.source.latest.ServerVersion < 15_00_00 {
+		t.Skip("row filters need PostgreSQL 15")
+	}
+	h.sql("ALTER PUBLICATION dbz_publication SET TABLE items WHERE (id > 2);" + dropKey)
+	h.survey()
+	h.sql(addKey)
+	h.equal(h.sql("SELECT rowfilter FROM pg_publication_tables"), "(id > 2)")
+}
+
+func TestGuardUsesOnlyItsOwnObjects(t *testing.T) {
+	const published = "SELECT count(*) FROM pg_publication_rel"
+	h := started(t, createItems+"CREATE SCHEMA odradek_guard; CREATE ROLE @_app")
+	h.contains(&h.log, "exists without an enabled event trigger")
+	h.sql("DROP SCHEMA odradek_guard")
+	h.open()
+	h.sql("CREATE FUNCTION odradek_guard.repair(oid, oid) RETURNS int RETURN 0")
+	h.equal(h.sql(dropKey+published), "0")
+	h.equal(h.sql("ALTER SCHEMA odradek_guard OWNER TO @_app;"+addKey+published), "0")
+}
+
+func TestGuardSurvivesADump(t *testing.T) {
+	h := started(t, createItems)
+	h.close()
+	dump, err := h.server.Tool("pg_dump", "--format=custom", h.server.URL(h.name)).Output()
+	h.check(err)
+	restore := h.server.Tool("pg_restore", "--clean", "--if-exists", "--dbname", h.server.URL(h.name))
+	restore.Stdin = bytes.NewReader(dump)
+	output, err := restore.CombinedOutput()
+	h.equal(string(output), "")
+	h.check(err)
+	h.equal(h.sql("SELECT count(*) FROM pg_publication_rel"), "1")
+	h.sql(dropKey + "DELETE FROM items")
 }

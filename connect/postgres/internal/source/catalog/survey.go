@@ -29,6 +29,7 @@ const tablesQuery = `
 			SELECT unnest(ARRAY[oid, typelem, typbasetype]) FROM pg_type WHERE oid = ANY (a.userTypes)
 		)) AND a.userTypes IS NOT NULL) AS labels,
 		r.oid IS NOT NULL AS listed, pubviaroot AS viaRoot,
+		coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL AS restricted,
 		array_remove(ARRAY[r.oid, CASE WHEN puballtables THEN p.oid END, %s], NULL)::int8[] AS membership
 	FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		JOIN pg_type y ON y.oid = c.reltype

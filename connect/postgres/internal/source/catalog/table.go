@@ -42,6 +42,9 @@ type Table struct {
 	Columns           map[string]int    // the number of each column
 	Labels            map[uint32]string // the values of the columns' enum types, by OID
 
+	// Restricted reports that the publication has a row filter or a column list for the table.
+	Restricted bool
+
 	Storage
 	// Original reports that the table has not been renamed, attached or rewritten since its creation.
 	Original bool

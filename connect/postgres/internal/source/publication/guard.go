@@ -21,19 +21,28 @@ func (m *Manager) Guard(ctx context.Context, p catalog.Publication) {
 	if !managed(p) || m.Mode == "disabled" {
 		return
 	}
-	missing, err := catalog.Query[struct{}](ctx, m.Conn,
-		"SELECT WHERE to_regnamespace('odradek_guard') IS NULL")
-	if len(missing) > 0 {
-		err = m.Conn.Exec(ctx, serialize+";\n"+guardSQL).Close()
+	if m.guarded(ctx) {
+		return
 	}
-	const duplicateSchema = "42P06" // another connector was first
-	if err != nil && catalog.Code(err) != duplicateSchema {
-		m.Logger.Info("the event trigger of publication.guard is not installed; set REPLICA IDENTITY "+
-			"FULL before dropping a primary key, or UPDATE and DELETE can fail", "cause", err)
-	} else if err == nil && len(missing) > 0 {
+	const duplicateSchema = "42P06"
+	switch err := m.Conn.Exec(ctx, serialize+";\n"+guardSQL).Close(); {
+	case err == nil:
 		m.Logger.Info("installed an event trigger that keeps the publication from blocking UPDATE and " +
 			"DELETE; to remove it, set publication.guard=false and run DROP SCHEMA odradek_guard CASCADE")
+	case m.guarded(ctx): // another connector was first
+	case catalog.Code(err) == duplicateSchema:
+		m.Logger.Warn("the schema odradek_guard exists without an enabled event trigger; drop the " +
+			"schema and restart the connector, or set publication.guard=false")
+	default:
+		m.Logger.Info("the event trigger of publication.guard is not installed; set REPLICA IDENTITY "+
+			"FULL before dropping a primary key, or UPDATE and DELETE can fail", "cause", err)
 	}
+}
+
+func (m *Manager) guarded(ctx context.Context) bool {
+	rows, err := catalog.Query[struct{}](ctx, m.Conn,
+		"SELECT FROM pg_event_trigger WHERE evtname = 'odradek_guard' AND evtenabled <> 'D'")
+	return err == nil && len(rows) > 0
 }
 
 // Moves maps each row of pg_publication_rel that the guard added without a gap to the row that it

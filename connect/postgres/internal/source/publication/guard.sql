@@ -4,6 +4,9 @@
 --
 -- Install it as a superuser:  psql --single-transaction --file guard.sql DATABASE
 -- Remove it:                  DROP SCHEMA odradek_guard CASCADE
+--
+-- The functions run with their owner's privileges. Their calls of each other have the exact
+-- argument types, so that a role with CREATE on the schema cannot supply a better match.
 
 CREATE SCHEMA odradek_guard;
 COMMENT ON SCHEMA odradek_guard IS
@@ -11,10 +14,10 @@ COMMENT ON SCHEMA odradek_guard IS
 
 -- Returns the tables that store a table's rows. A safe one can be published, provided that stored
 -- generated columns are published if it needs them. The rules are those of Hazard in safety.go.
-CREATE FUNCTION odradek_guard.leaves(root oid)
+CREATE FUNCTION odradek_guard.leaves(root regclass)
 RETURNS TABLE (leaf regclass, safe bool, needs_generated bool) LANGUAGE sql STABLE AS $$
   WITH RECURSIVE tree(id) AS (
-    SELECT root UNION ALL SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id
+    SELECT root::oid UNION ALL SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id
     WHERE (SELECT relispartition FROM pg_class WHERE oid = inhrelid))
   SELECT c.oid::regclass,
     (relreplident = 'f' OR indexrelid IS NOT NULL) AND generated <> 'v', generated = 's'
@@ -30,7 +33,7 @@ $$;
 
 -- Returns the same text twice only within one transaction that changed no row of the table between
 -- the calls. The file number reveals TRUNCATE.
-CREATE FUNCTION odradek_guard.stamp(root oid) RETURNS text LANGUAGE sql AS $$
+CREATE FUNCTION odradek_guard.stamp(root regclass) RETURNS text LANGUAGE sql AS $$
   SELECT concat_ws('/', pg_current_xact_id(), sum(pg_relation_filenode(leaf)::int8),
     sum(pg_stat_get_xact_tuples_inserted(leaf) + pg_stat_get_xact_tuples_updated(leaf)
       + pg_stat_get_xact_tuples_deleted(leaf)))
@@ -39,13 +42,13 @@ $$;
 
 -- Replaces the line about a table in a publication's comment, and deletes those of dropped tables.
 -- It must follow ALTER PUBLICATION, which locks the publication.
-CREATE FUNCTION odradek_guard.note(publication oid, subject oid, note text)
+CREATE FUNCTION odradek_guard.note(publication oid, subject regclass, note text)
 RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('COMMENT ON PUBLICATION %I IS %L',
     (SELECT pubname FROM pg_publication WHERE oid = publication),
     (SELECT concat_ws(E'\n', string_agg(line, E'\n' ORDER BY n),
-        'Odradek: table ' || subject || ' ' || note)
+        'Odradek: table ' || subject::oid || ' ' || note)
       FROM string_to_table(obj_description(publication, 'pg_publication'), E'\n')
           WITH ORDINALITY lines(line, n),
         CAST(substring(line, '^Odradek: table ([0-9]+) ') AS oid) id
@@ -65,7 +68,10 @@ DECLARE
 BEGIN
   SELECT * INTO p FROM pg_publication WHERE oid = publication;
   IF EXISTS (SELECT FROM odradek_guard.leaves(subject) WHERE NOT safe) THEN
-    IF entry IS NULL THEN RETURN; END IF;
+    -- The table would return without its row filter or column list, which version 14 lacks.
+    PERFORM FROM pg_publication_rel r
+    WHERE oid = entry AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NULL;
+    IF NOT FOUND THEN RETURN; END IF;
     EXECUTE format('ALTER PUBLICATION %I DROP TABLE ONLY %s', p.pubname, subject);
     FOR sibling IN SELECT leaf FROM odradek_guard.leaves(subject) WHERE safe AND NOT p.pubviaroot
       AND leaf NOT IN (SELECT prrelid FROM pg_publication_rel WHERE prpubid = publication)
@@ -122,7 +128,12 @@ BEGIN
       UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id) TABLE tree);
   END IF;
   IF changed = '{}' THEN RETURN; END IF;
-  PERFORM odradek_guard.repair(p.oid, id)
+  PERFORM FROM pg_namespace
+  WHERE nspname = 'odradek_guard' AND pg_has_role(nspowner, current_user, 'USAGE');
+  IF NOT FOUND THEN -- the schema's owner could replace the other functions
+    RAISE 'the schema odradek_guard must belong to %', current_user;
+  END IF;
+  PERFORM odradek_guard.repair(p.oid, id::regclass)
   FROM pg_publication p, obj_description(p.oid, 'pg_publication') comment,
     (SELECT unnest(changed) UNION SELECT pg_partition_ancestors(unnest(changed))::oid) tables(id)
   WHERE starts_with(comment, 'Created by the Odradek PostgreSQL source')

@@ -156,7 +156,9 @@ func (m *Manager) Repair(
 		for _, leaf := range t.Leaves {
 			cause = cmp.Or(cause, hazard(s, leaf))
 		}
-		if cause != nil {
+		if cause != nil && t.Restricted {
+			continue // Extend would add it again with all rows and columns
+		} else if cause != nil {
 			statements = m.removal(s, t)
 		} else if !s.Generated && needGenerated(s, t) {
 			statements, s.Generated = []string{m.alter("SET (" + publishGenerated + ")")}, true
