@@ -82,25 +82,21 @@ func (s *source) newTable(
 
 // reportUnmatchedColumns names the entries that select or hide no column. After a typo or a rename,
 // events would otherwise reveal or lack a column unnoticed.
-func (s *source) reportUnmatchedColumns(ctx context.Context) error {
+func (s *source) reportUnmatchedColumns() {
 	if s.columns.include == nil && s.columns.exclude == nil && s.masks == nil {
-		return nil
+		return
 	}
 	var definitions []byte
 	for _, t := range s.latest.Tables {
 		definitions = fmt.Append(definitions, t.Name, t.Root, t.Definition)
 	}
 	if string(definitions) == s.checkedColumns {
-		return nil
-	}
-	columns, err := catalog.ReadColumnNames(ctx, s.conn)
-	if err != nil {
-		return fmt.Errorf("list the columns: %w", err)
+		return
 	}
 	s.checkedColumns = string(definitions)
 	var names []string
 	for _, t := range s.latest.Tables {
-		for _, name := range columns[t.OID] {
+		for name := range t.Columns {
 			if t.Published || t.Parent == nil { // the names that newTable can use
 				names = append(names, t.String()+"."+name)
 			}
@@ -119,7 +115,6 @@ func (s *source) reportUnmatchedColumns(ctx context.Context) error {
 	for _, rule := range s.masks {
 		check(rule.setting, rule.columns)
 	}
-	return nil
 }
 
 // reportOmitted counts an omitted column as a loss, unless the user has chosen to omit it.

@@ -45,9 +45,7 @@ func (s *source) survey(ctx context.Context) error {
 	}
 	s.origin.selection, s.nextSurvey = s.selection(), time.Now().Add(interval)
 	s.reportUnmatched()
-	if err := s.reportUnmatchedColumns(ctx); err != nil {
-		return err
-	}
+	s.reportUnmatchedColumns()
 	return s.reportFaults(result.Faults)
 }
 
