@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -18,32 +19,34 @@ func (t *transaction) place() tracking.Hold {
 	return tracking.Hold{LSN: uint64(t.commit), Changes: t.changes}
 }
 
-// admits reports whether the current change of a table is to be sent. unsent reports that it is
-// after the position of the other tables.
-func (s *source) admits(t *table, unsent bool) bool {
+// previous returns the position before the current change.
+func (t *transaction) previous() tracking.Hold {
+	return tracking.Hold{LSN: uint64(t.commit), Changes: t.changes - 1}
+}
+
+// admits reports whether a table's change between two positions is to be sent. unsent reports that
+// it is after the position of the other tables.
+func (s *source) admits(t *table, unsent bool, before, after tracking.Hold) bool {
 	if t.stopped {
 		if t.Held == nil && unsent {
-			s.hold(t)
+			s.hold(t, before)
 		}
 		return false
 	} else if t.Held == nil {
 		return unsent
 	}
-	place := s.transaction.place()
-	if !t.Held.Before(place) {
+	if !t.Held.Before(after) {
 		return false
 	}
-	t.Held, s.touched[t.Name] = &place, true
+	t.Held, s.touched[t.Name] = new(after), true
 	return true
 }
 
-// hold stops a table before the current change.
-func (s *source) hold(t *table) {
+// hold stops a table at a position.
+func (s *source) hold(t *table, place tracking.Hold) {
 	if t.Held == nil {
 		s.held = append(s.held, t)
 	}
-	place := s.transaction.place()
-	place.Changes--
 	t.Held, t.stopped, t.run, s.touched[t.Name] = &place, true, nil, true
 }
 
@@ -55,7 +58,7 @@ func (s *source) reject(t *table, oid uint32, cause error) {
 	case uint64(s.transaction.commit) < t.SkipBefore:
 		s.task.ReportLoss(t.part(), fmt.Errorf("skipped a change for a snapshot: %w", cause))
 	default:
-		s.hold(t)
+		s.hold(t, s.transaction.previous())
 		s.report(t.part(), fmt.Errorf("%w; the slot retains WAL until the connector restarts with other "+
 			"settings, or %s replaces such changes with the current rows", cause, s.snapshotCommand(t)))
 	}
@@ -74,7 +77,7 @@ func (s *source) releaseCaughtUp(lsn replication.LSN) {
 	}
 	for _, t := range slices.Clone(s.held) {
 		if !t.stopped {
-			s.logger.Info("a held table has caught up", "table", t.Name.String())
+			s.logger.Info("held changes have caught up", "part", t.part())
 			s.release(t)
 		}
 	}
@@ -85,7 +88,9 @@ func (s *source) releaseCaughtUp(lsn replication.LSN) {
 func (s *source) dropVoidHolds(confirmed uint64) {
 	for _, t := range slices.Clone(s.held) {
 		if t.Held.LSN < confirmed || t.Held.LSN > uint64(s.position.lsn) {
-			t.Lapsed = true
+			if t.Lapsed = true; t == s.logical {
+				s.task.ReportLoss(t.part(), errors.New("the offset was moved while they were held back"))
+			}
 			s.release(t)
 		}
 	}

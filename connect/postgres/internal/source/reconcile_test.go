@@ -151,17 +151,22 @@ func TestDeferrableKeysConverge(t *testing.T) {
 	}
 }
 
-func TestSuspendedTableCatchesUpExactlyOnce(t *testing.T) {
-	h := started(t, createItems+"CREATE TABLE t (id int PRIMARY KEY)", "max.batch.size=1")
-	h.sql("INSERT INTO t VALUES (1), (2); INSERT INTO items VALUES (1); INSERT INTO t VALUES (3)")
-	h.sql("INSERT INTO items VALUES (2); INSERT INTO t VALUES (4)")
-	h.expectNext("t c {id:1}")
+// suspendNext acts like a worker that rejects the next record.
+func (h *harness) suspendNext() {
 	for h.suspended == nil {
 		if batch := h.poll(); len(batch.Records) > 0 {
 			h.suspended = []string{batch.Part(0)}
 		}
 	}
 	h.open()
+}
+
+func TestSuspendedTableCatchesUpExactlyOnce(t *testing.T) {
+	h := started(t, createItems+"CREATE TABLE t (id int PRIMARY KEY)", "max.batch.size=1")
+	h.sql("INSERT INTO t VALUES (1), (2); INSERT INTO items VALUES (1); INSERT INTO t VALUES (3)")
+	h.sql("INSERT INTO items VALUES (2); INSERT INTO t VALUES (4)")
+	h.expectNext("t c {id:1}")
+	h.suspendNext()
 	h.expect("items c {id:1,v:null}", "items c {id:2,v:null}")
 	h.suspended = nil
 	h.open()
@@ -182,4 +187,25 @@ func TestSnapshotRequestSkipsOnlyTheUndecodableChanges(t *testing.T) {
 	h.signal("execute", `{"data-collections": ["public.t"]}`)
 	h.expect("t d {id:1}", "t u {id:2,a:null}", "t r {id:2,a:null}")
 	h.equal(h.faults(), "")
+}
+
+func TestSuspendedMessagesCatchUpExactlyOnce(t *testing.T) {
+	for _, transactional := range []string{"true", "false"} {
+		h := started(t, createItems, "max.batch.size=1")
+		for _, prefix := range []string{"a", "b", "c"} {
+			h.sql("SELECT pg_logical_emit_message(" + transactional + ", '" + prefix + "', '')")
+		}
+		h.sql("INSERT INTO items VALUES (1)")
+		h.expectNext("db.message m {prefix:a}")
+		h.suspendNext()
+		h.expectNext("items c {id:1,v:null}")
+		h.contains(&h.log, "message.prefix.exclude.list")
+		h.suspended = nil
+		h.open()
+		h.expectNext("db.message m {prefix:b}")
+		h.open()
+		h.expect("db.message m {prefix:c}")
+		h.expect()
+		h.equal(len(h.offsets), 2) // of the server and the table
+	}
 }

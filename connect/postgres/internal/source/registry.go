@@ -21,6 +21,8 @@ type registry struct {
 	queue     []*table                // those that may have jobs
 	reading   *table                  // the one whose run may have a chunk
 	watermark incremental.Watermark
+	// logical stands for the logical messages. It has no name, and is stored only while it is held.
+	logical *table
 
 	latest     catalog.Survey
 	nextSurvey time.Time
@@ -45,8 +47,15 @@ type table struct {
 	lastRows int64 // of the last finished job
 }
 
-// The parts of a task that can fail for a table.
-func (t *table) part() string         { return "table " + t.Name.String() }
+// part names the table's changes as a part of the task.
+func (t *table) part() string {
+	if t.Name == (catalog.Name{}) {
+		return "logical messages"
+	}
+	return "table " + t.Name.String()
+}
+
+// The other parts that can fail for a table.
 func (t *table) capturePart() string  { return "capture of " + t.Name.String() }
 func (t *table) snapshotPart() string { return "snapshot of " + t.Name.String() }
 
@@ -59,6 +68,7 @@ func (t *table) keyless() bool {
 func (s *source) loadTables() error {
 	s.registry = registry{tracked: map[catalog.Name]*table{}, touched: map[catalog.Name]bool{},
 		stored: map[catalog.Name]string{}}
+	s.track(&tracking.Table{}) // s.logical, unless it is stored
 	for _, o := range s.task.Offsets {
 		state, err := tracking.Decode(o)
 		if err != nil {
@@ -77,7 +87,12 @@ func (s *source) loadTables() error {
 func (s *source) track(state *tracking.Table) *table {
 	t := &table{Table: state}
 	t.stopped = slices.Contains(s.task.Suspended, t.part())
-	if s.tracked[t.Name] = t; t.Held != nil {
+	if t.Name == (catalog.Name{}) {
+		s.logical = t
+	} else {
+		s.tracked[t.Name] = t
+	}
+	if t.Held != nil {
 		s.held = append(s.held, t)
 	}
 	if len(t.Jobs) > 0 {
@@ -107,7 +122,11 @@ func (r *registry) tableOffsets() (offsets []connect.SourceOffset) {
 	for name := range r.touched {
 		var state string
 		var offset map[string]any
-		if t := r.tracked[name]; t != nil {
+		t := r.tracked[name]
+		if name == r.logical.Name && r.logical.Held != nil {
+			t = r.logical
+		}
+		if t != nil {
 			state = t.Encode()
 			offset = map[string]any{"state": state}
 		}

@@ -12,6 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
+	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // linger is how long a batch stays open after its first record.
@@ -125,14 +126,7 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 	case replication.Relation:
 		s.defineRelation(m)
 	case replication.Logical:
-		if s.transaction.commit == 0 {
-			s.batch.Begin(0, m.Time)
-		}
-		if unsent, wanted := s.countChange(m), s.messages.allows(m.Label); unsent && wanted {
-			s.batch.Message(m)
-		} else if wanted {
-			s.batch.Repeat(func() { s.batch.Message(m) })
-		}
+		s.addMessage(m)
 	case replication.Insert, replication.Update, replication.Delete, replication.Truncate:
 		unsent := s.countChange(m)
 		for i := 0; i < len(m.Tables) && err == nil; i++ {
@@ -152,6 +146,29 @@ func (s *source) countChange(m *replication.Message) bool {
 	return s.position.advance(s.transaction.commit, s.transaction.changes)
 }
 
+// addMessage handles a logical message, which may be outside any transaction.
+func (s *source) addMessage(m *replication.Message) {
+	before := tracking.Hold{LSN: uint64(s.position.lsn), Changes: s.position.changes}
+	unsent := s.countChange(m)
+	if !s.messages.allows(m.Label) {
+		return
+	}
+	after := s.transaction.place()
+	if s.transaction.commit == 0 {
+		s.batch.Begin(0, m.Time)
+		after = tracking.Hold{LSN: uint64(m.LSN)}
+	}
+	if start := len(s.batch.Records); s.admits(s.logical, unsent, before, after) {
+		s.batch.Message(m)
+		s.attribute(s.logical, 0, start)
+	} else if s.logical.stopped {
+		s.warnOnce("the slot retains WAL until logical messages can be sent; exempt their topic from " +
+			"transforms with a predicate, or skip them with message.prefix.exclude.list")
+	} else {
+		s.batch.Repeat(func() { s.batch.Message(m) })
+	}
+}
+
 // addChange handles a change of one table. unsent is the result of countChange.
 func (s *source) addChange(
 	ctx context.Context, oid uint32, m *replication.Message, unsent bool,
@@ -166,7 +183,8 @@ func (s *source) addChange(
 		}
 	}
 	if r.table != nil {
-		if err := s.deliver(ctx, r, m, s.admits(r.table, unsent)); err != nil {
+		admitted := s.admits(r.table, unsent, s.transaction.previous(), s.transaction.place())
+		if err := s.deliver(ctx, r, m, admitted); err != nil {
 			return err
 		}
 	}
