@@ -34,6 +34,9 @@ type Task struct {
 	Suspended []string
 	// Reroutes is set for a source with a routing transform, which changes the topics of records.
 	Reroutes bool
+	// IsOutbox, if set, reports whether a transform turns a source's rows for a topic into messages.
+	// Sending such a row again repeats its message.
+	IsOutbox func(topic string) bool
 
 	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
 	// goroutine. A nil cause means that the part has recovered.

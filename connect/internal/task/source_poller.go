@@ -81,7 +81,7 @@ func newPoller(r *sourceRunner, stored *offsets.Snapshot) *poller {
 
 func (p *poller) open(ctx context.Context) error {
 	task := p.task
-	task.Offsets, task.Reroutes = p.stored.All(), p.Spec.Reroutes()
+	task.Offsets, task.Reroutes, task.IsOutbox = p.stored.All(), p.Spec.Reroutes(), p.Spec.IsOutbox
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
 		p.source, p.pipeline = source, p.Spec.New()

@@ -87,6 +87,9 @@ func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Tab
 
 // resolve queues a snapshot for a finding, and reports what no snapshot will repair.
 func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
+	if s.sparesOutbox(t, f.Kind) {
+		return
+	}
 	job := incremental.Job{Reason: string(f.Kind), Partition: f.Partition}
 	allowed := s.automatic && s.snapshotIncludes(t)
 	wanted := allowed && s.snapshotMode != "no_data"
@@ -123,6 +126,20 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 	}
 	s.logger.Warn("existing rows may be missing or outdated; to send them, run "+s.snapshotCommand(t),
 		"table", t.Name.String(), "cause", job.Reason)
+}
+
+// sparesOutbox reports whether a finding gets no snapshot because that would repeat messages.
+func (s *source) sparesOutbox(t *table, kind tracking.Kind) bool {
+	gap := kind == tracking.Lapsed || kind == tracking.Replaced && !t.current.Original
+	repeats := !t.Unsent && (gap || kind == tracking.Rewritten || kind == tracking.Rekeyed)
+	if !repeats || s.task.IsOutbox == nil || !s.task.IsOutbox(s.events.Topic(t.Name)) {
+		return false
+	}
+	if gap {
+		s.task.ReportLoss(t.part(), fmt.Errorf("%s, so outbox messages may be missing; to send all "+
+			"that the table retains, including those already sent, run %s", kind, s.snapshotCommand(t)))
+	}
+	return true
 }
 
 func (s *source) reportLostDeletes(t *table, cause string) {

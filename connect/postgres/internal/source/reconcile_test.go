@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/connect/internal/pipeline"
 )
 
 // started returns a harness whose source has finished its snapshot.
@@ -208,4 +209,22 @@ func TestSuspendedMessagesCatchUpExactlyOnce(t *testing.T) {
 		h.expect()
 		h.equal(len(h.offsets), 2) // of the server and the table
 	}
+}
+
+func TestMigrationsRepeatNoOutboxMessage(t *testing.T) {
+	h := started(t, threeItems+createParts)
+	h.set("name=test", "connector.class=postgres-source", "transforms=r,o", "predicates=p",
+		"transforms.r.type=RegexRouter", "transforms.r.regex=.*items", "transforms.r.replacement=out",
+		"transforms.o.type=EventRouter", "transforms.o.predicate=p",
+		"predicates.p.type=TopicNameMatches", "predicates.p.pattern=out")
+	spec, err := pipeline.Parse(Plugin(), h.settings, nil)
+	h.check(err)
+	h.source.task.IsOutbox = spec.IsOutbox
+	h.sql("ALTER TABLE items ADD n serial; ALTER TABLE parts ADD n serial")
+	h.survey()
+	h.expectQuiet("one r {id:1,n:1}")
+	h.sql(dropKey + "INSERT INTO items VALUES (4);" + addKey)
+	h.survey()
+	h.expect()
+	h.contains(&h.log, "outbox messages may be missing")
 }
