@@ -99,12 +99,16 @@ func (w *writer) namedColumn(t *table, field string) *column {
 // createTable creates a table for the current change. Columns outside the key allow NULL.
 func (w *writer) createTable(ctx context.Context, r *route) error {
 	var names, clauses []string
-	for _, v := range w.match(r.table) {
+	for i, v := range w.match(r.table) {
 		name, err := w.newColumnName(v)
 		if err != nil {
 			return err
 		}
-		names, clauses = append(names, name), append(clauses, name+" "+v.newType().SQL())
+		columnType := v.newType()
+		if i < len(w.change.key) && columnType.Name == "json" { // which has no equality operator
+			columnType.Name = "jsonb"
+		}
+		names, clauses = append(names, name), append(clauses, name+" "+columnType.SQL())
 	}
 	if names == nil {
 		return badRecord("the record has no field from which to create the table %s", r.table.name)

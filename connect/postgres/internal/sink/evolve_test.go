@@ -131,3 +131,11 @@ func TestLockedTableStopsItsTopic(t *testing.T) {
 	d.must(s.checkpoint())
 	s.expectStop(s.try(flat(1, "{}")), false, "lock timeout")
 }
+
+func TestJSONKeys(t *testing.T) {
+	r := newReplica(t, `CREATE EXTENSION hstore;
+		CREATE TABLE t (j jsonb, h hstore, a jsonb[] DEFAULT '{1}', PRIMARY KEY (j, h, a));
+		INSERT INTO t VALUES ('{"a":1}', 'k=>v'), ('2', ''), ('3', '')`, "", "")
+	r.must(r.change("DELETE FROM t WHERE j = '2'; UPDATE t SET h = 'x=>y' WHERE j = '3'"))
+	r.expectSame("SELECT j, h::jsonb, a FROM t ORDER BY j")
+}
