@@ -151,7 +151,7 @@ func (w *writer) addColumn(ctx context.Context, t *table, v cell) error {
 		return w.run(ctx, fillWaiting, w.task.Connector, t.name, added.name, string(initial))
 	} else if !certain {
 		w.task.Logger.Warn("the source did not send the values of an added column for existing rows; "+
-			"they are NULL until the next snapshot of the table, which may be an incremental one",
+			"they are NULL until you update them, or until the next snapshot of the table",
 			"table", t.name, "column", v.name)
 	}
 	return nil
@@ -173,7 +173,8 @@ func (w *writer) initialValue(v cell) (text []byte, certain bool, err error) {
 	case s.Default == nil:
 		return nil, s.Optional || !captured, nil
 	case captured: // the column may have got its default after it was added
-	case s.Name != "" && sqlvalue.HasZeroDefault(s):
+	case (s.Name != "" || !s.Optional) && sqlvalue.HasZeroDefault(s):
+		return nil, false, nil // it may be a serial in a change event that transforms have disguised
 	default:
 		text, err = w.encoder.Append([]byte{}, data.Value{Schema: s, Data: s.Default}, v.newType())
 	}

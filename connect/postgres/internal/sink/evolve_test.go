@@ -139,3 +139,11 @@ func TestJSONKeys(t *testing.T) {
 	r.must(r.change("DELETE FROM t WHERE j = '2'; UPDATE t SET h = 'x=>y' WHERE j = '3'"))
 	r.expectSame("SELECT j, h::jsonb, a FROM t ORDER BY j")
 }
+
+func TestZeroDefaultOfARequiredFieldFillsNothing(t *testing.T) {
+	d := newDatabase(t, "CREATE TABLE t (); INSERT INTO t DEFAULT VALUES")
+	d.open(withSchemas + "auto.evolve=true").write(message{value: `{"payload":{"a":2,"b":2},
+		"schema":{"type":"struct","fields":[{"field":"a","type":"int32","default":0},
+		{"field":"b","type":"int32","default":0,"optional":true}]}}`})
+	d.expect("TABLE t ORDER BY b", "[NULL 0] [2 2]")
+}
