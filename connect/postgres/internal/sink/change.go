@@ -24,6 +24,7 @@ const (
 	deleteRow
 	truncateTable
 	checkIdentity // finds a row whose identity columns differ from the values
+	checkCascade  // likewise for the columns whose update cascades
 	saveRow       // this and the next two implement key changes; see keychange.go
 	loadRow
 	releaseRow

@@ -12,7 +12,8 @@ import (
 	"odradek/connect/postgres/internal/connection"
 )
 
-var errCascades = errors.New("the delete would cascade to rows that the source has not deleted")
+var errCascades = errors.New("the change would cascade to rows that the source has not changed, " +
+	"which a foreign key with NO ACTION avoids")
 
 // attempt runs apply after the queued statements. If it fails, attempt undoes its effects and
 // returns the cause, and the transaction can continue.
@@ -48,6 +49,7 @@ func (w *writer) applyJointly(ctx context.Context, changes []*rowChange, reinser
 	deleted, cascades, ambiguous := []string{"0"}, []string{"false"}, []string{"false"}
 	for _, g := range groups {
 		rows := toJSON(g.rows)
+		g.reinsert = reinsert && !g.table.hasTriggers && !g.table.cascades() && !g.table.isView()
 		if g.Guarded { // the lock excludes new children, which the statement's snapshot would miss
 			if err := w.run(ctx, "SELECT FROM "+g.table.name+" t, "+g.inputFrom(1)+" WHERE "+
 				g.match()+" FOR UPDATE OF t", rows); err != nil {
@@ -55,7 +57,6 @@ func (w *writer) applyJointly(ctx context.Context, changes []*rowChange, reinser
 			}
 			cascades = append(cascades, g.cascadeChecks(groups)...)
 		}
-		g.reinsert = reinsert && !g.table.hasTriggers && !g.table.cascades() && !g.table.isView()
 		steps, arguments = append(steps, g.steps()...), append(arguments, rows)
 		if g.Action == "delete" || g.reinsert && g.Action != "insert" {
 			deleted = append(deleted, "(SELECT count(*) FROM "+g.step("deleted")+")")
@@ -187,10 +188,29 @@ func (g *group) steps() (steps []string) {
 	return steps
 }
 
-// cascadeChecks returns conditions that a deleted row has a child once all groups are applied.
+// cascading returns a FROM item with the old rows whose change cascades through r, or "".
+func (g *group) cascading(r reference) string {
+	if g.Action == "delete" && r.cascades {
+		return g.step("deleted")
+	}
+	var differences []string
+	for _, c := range r.onUpdate {
+		if i := slices.Index(g.columns, c); i >= g.keys {
+			differences = append(differences, "t."+connection.Quote(c.name)+" IS DISTINCT FROM "+g.value(i))
+		}
+	}
+	if differences == nil || g.Action == "insert" || g.reinsert {
+		return ""
+	}
+	return "(SELECT t.* FROM " + g.table.name + " t, " + g.input() + " WHERE " + g.match() +
+		" AND (" + strings.Join(differences, " OR ") + "))"
+}
+
+// cascadeChecks returns conditions that a cascade finds a child once all groups are applied.
 func (g *group) cascadeChecks(groups []*group) (checks []string) {
 	for _, r := range g.table.references {
-		if !r.cascades || !r.readable {
+		parents := g.cascading(r)
+		if parents == "" || !r.readable {
 			continue
 		}
 		untouched, written := "SELECT * FROM "+r.child+" t WHERE true", ""
@@ -209,7 +229,7 @@ func (g *group) cascadeChecks(groups []*group) (checks []string) {
 			}
 		}
 		checks = append(checks, "EXISTS (SELECT FROM "+routesTable+" WHERE relation = "+r.relation+
-			") AND EXISTS (SELECT FROM "+g.step("deleted")+" parent, ("+untouched+written+
+			") AND EXISTS (SELECT FROM "+parents+" parent, ("+untouched+written+
 			") child WHERE "+r.condition+")")
 	}
 	return checks

@@ -50,6 +50,8 @@ func (s statement) sql() string {
 		}
 		if i < len(s.key) {
 			keys, conditions = append(keys, name), append(conditions, name+" = "+parameter)
+		} else if s.action == checkCascade {
+			differences = append(differences, name+" IS DISTINCT FROM "+parameter)
 		} else if !v.column.alwaysIdentity {
 			assignments = append(assignments, name+" = "+parameter)
 		} else {
@@ -78,7 +80,7 @@ func (s statement) sql() string {
 		return "WITH found AS (" + update + ") " + insert + " WHERE NOT EXISTS (TABLE found)"
 	case deleteRow:
 		return "DELETE FROM " + name + where
-	case checkIdentity:
+	case checkIdentity, checkCascade:
 		return "SELECT FROM " + name + where + " AND (" + strings.Join(differences, " OR ") + ")"
 	default:
 		return s.keyChangeSQL(where)

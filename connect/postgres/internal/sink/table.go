@@ -48,9 +48,11 @@ const describeReferences = `SELECT conrelid, conrelid::regclass,
 		(SELECT string_agg(format('child.%I = parent.%I', c.attname, p.attname), ' AND ')
 			FROM unnest(conkey, confkey) k (child, parent), pg_attribute c, pg_attribute p
 			WHERE (c.attrelid, c.attnum, p.attrelid, p.attnum) = (conrelid, child, confrelid, parent)),
-		confdeltype IN ('c', 'n', 'd') AND current_setting('session_replication_role') <> 'replica',
-		has_table_privilege(conrelid, 'SELECT')
-	FROM pg_constraint WHERE confrelid = to_regclass($1)`
+		confdeltype IN ('c', 'n', 'd') AND role <> 'replica', has_table_privilege(conrelid, 'SELECT'),
+		CASE WHEN confupdtype IN ('c', 'n', 'd') AND role <> 'replica'
+			THEN array_to_string(confkey, ' ') END
+	FROM pg_constraint, current_setting('session_replication_role') role
+	WHERE confrelid = to_regclass($1)`
 
 type column struct {
 	name   string
@@ -61,6 +63,8 @@ type column struct {
 	cast, declared, collation string
 
 	generated, alwaysIdentity, toastable, domain, hasDefault bool
+	// cascades means that the column is in the onUpdate of a reference.
+	cascades bool
 }
 
 // uniqueKey is a unique index on the columns with the given numbers.
@@ -78,6 +82,8 @@ type reference struct {
 	condition string
 	// cascades means that deleting a parent deletes or changes its children.
 	cascades, readable bool
+	// onUpdate has the parent's columns whose update changes its children.
+	onUpdate []*column
 }
 
 // tableVersion is the result of describeVersion, or zero for a missing table.
@@ -195,7 +201,13 @@ func (s *session) describe(ctx context.Context, t *table) (err error) {
 		t.keys = append(t.keys, uniqueKey{r[0], strings.Fields(r[1]), r.flag(2)})
 	}
 	for _, r := range query(describeReferences) {
-		t.references = append(t.references, reference{r[0], r[1], r[2], r.flag(3), r.flag(4)})
+		var onUpdate []*column
+		for _, c := range t.columns {
+			if slices.Contains(strings.Fields(r[5]), fmt.Sprint(c.number)) {
+				c.cascades, onUpdate = true, append(onUpdate, c)
+			}
+		}
+		t.references = append(t.references, reference{r[0], r[1], r[2], r.flag(3), r.flag(4), onUpdate})
 	}
 	if err != nil {
 		return fmt.Errorf("describe the table %s: %w", t.name, err)

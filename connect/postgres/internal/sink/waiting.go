@@ -40,8 +40,8 @@ type rowChange struct {
 	Action string
 	// Key and Values map column names to text, or to nil for NULL.
 	Key, Values map[string]*string
-	// Guarded means that a delete must not cascade to tables that a sink writes. Their own events
-	// may be ahead, and the cascade would then remove rows that the source still has.
+	// Guarded means that a change must not cascade to tables that a sink writes. Their own events
+	// may be ahead, and the cascade would then reach rows that it did not reach in the source.
 	Guarded bool `json:",omitempty"`
 
 	table *table
@@ -166,13 +166,14 @@ func (c *rowChange) merge(earlier *rowChange) error {
 		return badRecord("a row with the same key is waiting to be inserted into %s", c.table.name)
 	case c.Action != "delete" && earlier.Values != nil:
 		maps.Copy(earlier.Values, c.Values)
-		c.Values = earlier.Values
+		c.Values, c.Guarded = earlier.Values, c.Guarded || earlier.Guarded
 	}
 	return nil
 }
 
 func (w *writer) guards(s statement) bool {
-	return s.action == deleteRow && w.waits && w.change.captured && s.table.cascades()
+	return w.waits && w.change.captured && s.table.references != nil && len(s.key) > 0 &&
+		(s.action == deleteRow && s.table.cascades() || slices.ContainsFunc(s.values, cascades))
 }
 
 // mayWait reports whether the order of records can explain an error.

@@ -53,8 +53,9 @@ func TestConstraintsConvergeInAnyOrder(t *testing.T) {
 		{"UNIQUE", "", "c"}, {"UNIQUE INITIALLY DEFERRED", "INITIALLY DEFERRED", "p"},
 		{"UNIQUE DEFERRABLE", "ON DELETE CASCADE", "c"}, {"", "ON DELETE SET NULL", "p"},
 		{"UNIQUE DEFERRABLE", "ON DELETE RESTRICT", "p"},
+		{"UNIQUE", "(u) ON UPDATE CASCADE", "c"}, {"UNIQUE", "(u) ON UPDATE SET NULL", "p"},
 	}
-	for seed := range suite.Size(5, 10) {
+	for seed := range suite.Size(1, 2) * len(variants) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			tables := fmt.Sprintf(`CREATE TABLE p (id int PRIMARY KEY, u int %s, r int);
 				CREATE TABLE c (id int PRIMARY KEY, u int %[1]s, r int REFERENCES p %s);
@@ -165,4 +166,16 @@ func TestCascadesAndTruncates(t *testing.T) {
 	s.write(event("c", 3, `{"p":9}`), truncate, on("p", truncate))
 	s.settle()
 	d.expect("TABLE p", "")
+}
+
+func TestUpdateDoesNotCascadeToAChildThatIsAhead(t *testing.T) {
+	d := newDatabase(t, `CREATE TABLE p (id int PRIMARY KEY, code text UNIQUE);
+		CREATE TABLE t (id int PRIMARY KEY, code text REFERENCES p (code) ON UPDATE CASCADE);
+		INSERT INTO p VALUES (1, 'a'); INSERT INTO t VALUES (1, 'a')`)
+	s := d.open(replicate)
+	renamed, reused := event("u", 1, `{"code":"b"}`), event("c", 2, `{"code":"a"}`)
+	s.write(renamed, reused)
+	s.write(on("p", renamed), on("p", reused))
+	s.settle()
+	d.expect("TABLE t ORDER BY id", "[1 b] [2 a]")
 }
