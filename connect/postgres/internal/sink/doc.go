@@ -5,7 +5,7 @@
 // bad record. Names reach SQL only as quoted identifiers, and row values only as parameters.
 //
 // Read sink.go first. change.go interprets a record, route.go chooses its table, history.go,
-// evolve.go and lag.go follow migrations, and writer.go turns it into a statement. resume.go and
-// audit.go detect a restored database and a lost table. waiting.go, retry.go and joint.go handle
-// the rows that arrive before a constraint allows them.
+// evolve.go, lag.go and reuse.go follow migrations, and writer.go turns it into a statement.
+// resume.go and audit.go detect a restored database and a lost table. waiting.go, retry.go and
+// joint.go handle the rows that arrive before a constraint allows them.
 package sink

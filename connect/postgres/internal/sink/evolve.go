@@ -28,6 +28,7 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 	if err := w.loadMigrations(ctx, r); err != nil {
 		return err
 	}
+	w.translateEnded(r)
 	missing := w.match(t)
 	newShape := r.updateShapes(c)
 	if newShape {
@@ -146,8 +147,11 @@ func (w *writer) addColumn(ctx context.Context, t *table, v cell) error {
 	if err := w.define(ctx, t, ddl); err != nil {
 		return err
 	}
+	added := t.columns[len(t.columns)-1]
+	if err := w.translateWaiting(ctx, w.last, v.name, added.name); err != nil {
+		return err
+	}
 	if initial != nil {
-		added := t.columns[len(t.columns)-1]
 		return w.run(ctx, fillWaiting, w.task.Connector, t.name, added.name, string(initial))
 	} else if !certain {
 		w.task.Logger.Warn("the source did not send the values of an added column for existing rows; "+

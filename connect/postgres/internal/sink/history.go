@@ -16,9 +16,10 @@ import (
 // DDL, so comparing them with it is the only way to notice a migration.
 type history struct {
 	// Key lists the fields of the record key, if they identify the target's rows.
-	Key    []string             `json:",omitempty"`
-	Fields map[string]pastField `json:",omitempty"`
-	// Relation is the OID of the table whose column numbers Fields has. A restore changes both.
+	Key     []string             `json:",omitempty"`
+	Fields  map[string]pastField `json:",omitempty"`
+	Endings endings              `json:",omitempty"`
+	// Relation is the OID of the table whose column numbers these have. A restore changes both.
 	Relation string `json:",omitempty"`
 	// Replica means that truncating the table is a loss. Other tables are often staging tables.
 	Replica bool `json:",omitempty"`
@@ -111,7 +112,8 @@ func (w *writer) checkField(ctx context.Context, r *route, v cell) error {
 	case unbound(v) || v.column.generated:
 	case past.Dropped && past.Column == v.column.number:
 		return fmt.Errorf("the source dropped the column %q and added it again, but %s has the old "+
-			"values; drop or rename the column there too", v.name, t.name)
+			"values; drop or rename the column there too and, if the topic has several partitions, "+
+			"then take a snapshot", v.name, t.name)
 	case v.Schema != nil && past.Type == v.column.SQL():
 		return w.followType(ctx, t, v)
 	}
@@ -184,6 +186,9 @@ func (w *writer) currentFields(r *route) map[string]pastField {
 	c, fields := &w.change, map[string]pastField{}
 	for _, v := range slices.Concat(c.key, c.values) {
 		past := r.history.Fields[v.name]
+		if r.migrations.ended.has(v.name, past.Column) || past.Renamed {
+			past = pastField{}
+		}
 		f := pastField{Type: past.Type, Initial: past.Initial}
 		if text, known := v.initialText(); known && !f.Initial.Known {
 			f.Initial = addition{text, c.time, true}
@@ -202,12 +207,18 @@ func (w *writer) currentFields(r *route) map[string]pastField {
 			continue
 		}
 		if column == nil {
-			if f.Renamed = true; r.history.Relation != r.table.relation ||
-				r.migrations.renamed[name] == "" {
+			if r.history.Relation != r.table.relation {
 				continue
 			}
+			w.noteEnding(r, name, f.Column)
+			if f.Renamed = true; r.migrations.renamed[name] == "" {
+				continue
+			}
+		} else if r.migrations.ended.has(name, f.Column) {
+			continue // the column belongs to a later field of that name
 		} else if !f.Dropped && (c.whole || !column.toastable || f.Type == "text") {
 			f.Dropped, f.Column = true, column.number
+			w.noteEnding(r, name, f.Column)
 			w.task.Logger.Warn("the source no longer sends a column; existing rows keep their values "+
 				"until you drop it", "table", r.table.name, "column", column.name)
 		}

@@ -32,6 +32,8 @@ type migrations struct {
 	// renamed maps fields to the present names of their columns.
 	renamed map[string]string
 	added   map[string]addition
+	// ended, oldest first, has the fields whose columns have been dropped or renamed in the target.
+	ended endings
 }
 
 // loadMigrations updates r.migrations if the table has changed.
@@ -41,14 +43,26 @@ func (w *writer) loadMigrations(ctx context.Context, r *route) error {
 		return nil
 	}
 	peers, err := w.routesTo(ctx, t)
-	m := migrations{t.definition, map[string]string{}, map[string]addition{}}
+	m := migrations{definition: t.definition,
+		renamed: map[string]string{}, added: map[string]addition{}}
+	peers = slices.DeleteFunc(peers,
+		func(peer *route) bool { return peer.Topic != r.Topic || peer.origin != r.origin })
+	for _, peer := range peers {
+		for _, e := range peer.history.Endings {
+			if c := w.namedColumn(t, e.Field); !peer.replaced && peer.history.Relation == t.relation &&
+				(c == nil || c.number != e.Column) {
+				m.ended = append(m.ended, e)
+			}
+		}
+	}
+	slices.SortFunc(m.ended, func(a, b ending) int { return a.At.compare(b.At) })
+	if r.history.Relation != t.relation {
+		r.history.Endings = nil // a restore has renumbered the columns
+	}
 	var dropped []string
 	for _, peer := range peers {
-		if peer.Topic != r.Topic || peer.origin != r.origin {
-			continue
-		}
 		for field, past := range peer.history.Fields {
-			if past.Initial.Known && !past.Renamed {
+			if past.Initial.Known && !past.Renamed && !m.ended.has(field, past.Column) {
 				m.added[field] = past.Initial
 			}
 			if past.Dropped {

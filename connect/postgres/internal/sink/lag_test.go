@@ -13,7 +13,7 @@ const unwrapping = replicate + "schema.evolution=basic value.converter.schemas.e
 // sourceRow is an unwrapped event whose fields all have the value id. The field "added" has the
 // initial value 50.
 func sourceRow(id int, fields ...string) message {
-	var schemas []any
+	schemas := []any{}
 	payload := map[string]int{}
 	for _, name := range fields {
 		schema := map[string]any{"field": name, "type": "int32"}
@@ -64,4 +64,50 @@ func TestRenumberedColumnIsNotARenamedOne(t *testing.T) {
 	d.rows("ALTER TABLE t DROP a")
 	d.backUp()()
 	s.expectStop(s.expectRestartAt(1).try(sourceRow(2, "a")), false, "no longer has a column")
+}
+
+// at sets the timestamp of the following records.
+func (r *runningSink) at(second int64) *runningSink {
+	r.now = time.Unix(second, 0)
+	return r
+}
+
+func TestLateRowsSkipAColumnThatReusesADroppedName(t *testing.T) {
+	d := newDatabase(t, "")
+	ahead, losses := d.open(unwrapping), 0
+	behind, idle := ahead.sibling(1), ahead.sibling(2)
+	idle.sink.task.OnLoss = func() { losses++ }
+	behind.at(1).write(sourceRow(1, "added"))
+	ahead.at(2).write(sourceRow(2, "added"))
+	ahead.at(5).write(sourceRow(5))
+	ahead.expectStop(ahead.at(8).try(sourceRow(8, "added")), false, "added it again")
+	d.rows("ALTER TABLE t DROP added")
+	behind.at(3).write(sourceRow(3, "added"))
+	ahead.write(sourceRow(8, "added"))
+	behind.at(4).write(sourceRow(4, "added"))
+	behind.at(6).write(sourceRow(6))
+	behind.at(7).write(sourceRow(7, "added"))
+	if idle.at(5).write(sourceRow(0, "added")); losses != 1 {
+		t.Errorf("%d losses for a record of unknown order", losses)
+	}
+	idle.at(9).write(sourceRow(9, "added"))
+	d.expect("SELECT array_agg(added ORDER BY id) FROM t", "[{50,50,50,50,50,50,50,7,8,9}]")
+}
+
+func TestLateRowsSkipAColumnThatReusesARenamedName(t *testing.T) {
+	d := newDatabase(t, `CREATE TABLE p AS SELECT generate_series(2, 9) id;
+		ALTER TABLE p ADD PRIMARY KEY (id); CREATE TABLE t (id int PRIMARY KEY REFERENCES p, a int)`)
+	ahead := d.open(unwrapping)
+	behind := ahead.sibling(1)
+	behind.at(1).write(sourceRow(1, "a")) // which waits
+	ahead.at(2).write(sourceRow(2, "a"))
+	d.followAdvice(ahead.at(4).try(sourceRow(4, "b")))
+	ahead.write(sourceRow(4, "b"))
+	ahead.at(6).write(sourceRow(6, "b", "a"))
+	behind.at(3).write(sourceRow(3, "a"))
+	behind.at(5).write(sourceRow(5, "b"))
+	behind.at(7).write(sourceRow(7, "b", "a"))
+	d.rows("INSERT INTO p VALUES (1)")
+	ahead.settle()
+	d.expect("SELECT sum(b), sum(a) FROM t", "[28 13]")
 }

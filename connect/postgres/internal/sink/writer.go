@@ -31,6 +31,8 @@ type writer struct {
 	routes map[routeKey]*route
 	last   *route // of the current record
 	warned time.Time
+	// unordered is the last ending for which a record of unknown order was reported.
+	unordered ending
 
 	// locked means that the transaction holds ddlLock, and careful that it uses savepoints.
 	locked, careful bool
