@@ -9,5 +9,8 @@
 // was passed to the open function, which is cancelled before Close. After an error, the worker
 // closes the source or sink, and later opens another at the committed offsets.
 //
+// An error is transient unless it is a [HaltError]. A sink passes a bad record to Task.Reject.
+// [TopicError], Batch.Part and [Task.FailPart] limit a failure to one part of a task.
+//
 // Read plugin.go first, then source.go or sink.go. See docs/connect.md.
 package connect

@@ -1,6 +1,9 @@
 package connect
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // HaltError is a danger to data, such as a restored database: continuing could lose, repeat or
 // corrupt records. The worker does not retry it. The task stays failed until an operator restarts
@@ -17,7 +20,7 @@ func Halt(err error) error {
 }
 
 // Error implements error.
-func (e *HaltError) Error() string { return e.Err.Error() }
+func (e *HaltError) Error() string { return fmt.Sprint(e.Err) }
 
 // Unwrap returns the cause.
 func (e *HaltError) Unwrap() error { return e.Err }
@@ -25,7 +28,7 @@ func (e *HaltError) Unwrap() error { return e.Err }
 // TopicError is a failure of a sink that affects one consumed topic only, such as a missing table.
 // The worker closes the sink and opens another without that topic's partitions. It retries the
 // topic with a backoff, in a sink that has no other topic, unless Err is a *HaltError. The error of
-// Task.Reject has the same effect.
+// Task.Reject has the same effect. A *HaltError that wraps a TopicError halts the whole task.
 type TopicError struct {
 	// Topic is the topic of the records' Origin.
 	Topic string
@@ -33,7 +36,7 @@ type TopicError struct {
 }
 
 // Error implements error.
-func (e *TopicError) Error() string { return e.Err.Error() }
+func (e *TopicError) Error() string { return fmt.Sprint(e.Err) }
 
 // Unwrap returns the cause.
 func (e *TopicError) Unwrap() error { return e.Err }
@@ -46,14 +49,15 @@ type DelayError struct {
 }
 
 // Error implements error.
-func (e *DelayError) Error() string { return e.Err.Error() }
+func (e *DelayError) Error() string { return fmt.Sprint(e.Err) }
 
 // Unwrap returns the cause.
 func (e *DelayError) Unwrap() error { return e.Err }
 
 // FailPart reports that the connector has stopped one part of its work, such as "topic orders" or
 // "file app.log", and continues with the others. The worker logs each new cause, and shows the task
-// as failed until RecoverPart is called or the source or sink is closed.
+// as failed until RecoverPart is called or the source or sink is closed. If cause is a *HaltError,
+// the part shows as halted, but the next source or sink must detect that again.
 func (t *Task) FailPart(part string, cause error) {
 	if t.OnPart != nil {
 		t.OnPart(part, cause)
@@ -68,6 +72,6 @@ func (t *Task) RecoverPart(part string) { t.FailPart(part, nil) }
 func (t *Task) ReportLoss(part string, cause error) {
 	t.Logger.Warn("data was lost", "part", part, "cause", cause)
 	if t.OnLoss != nil {
-		t.OnLoss()
+		t.OnLoss(part, cause)
 	}
 }

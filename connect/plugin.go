@@ -57,5 +57,8 @@ func (p Plugin) NewTask(connector string, values map[string]string) (*Task, erro
 		Logger:    slog.New(slog.DiscardHandler),
 		Reject:    func(_ SinkRecord, cause error) error { return cause },
 		Commit:    func([]SinkOffset) error { return nil },
+		KeepAlive: func() error { return nil },
+
+		IsInternalTopic: func(string) bool { return false },
 	}, nil
 }

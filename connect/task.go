@@ -18,30 +18,29 @@ type Task struct {
 	Access       Access
 	// ClientOptions connect a client to the worker's cluster.
 	ClientOptions []kgo.Opt
-	// IsInternal, if set, reports whether a topic in that cluster stores the state of workers. The
-	// worker rejects records for such a topic, and a connector must not change it by other means.
-	IsInternal func(topic string) bool
+	// IsInternalTopic reports whether a topic in that cluster stores the state of workers. The worker
+	// rejects records for such a topic, and a connector must not change it by other means.
+	IsInternalTopic func(topic string) bool
 	// Deployment identifies the place where the connector's offsets are stored. It is opaque, stays
 	// the same across restarts and workers, and differs in another cluster. A running task with the
 	// same Deployment, Connector and Index is a predecessor that has been fenced. It is empty if
 	// unknown.
 	Deployment string
+	// Suspended lists the parts of the task that wait while this source or sink is open. A source must
+	// not read them, and must keep their offsets; see Batch.Part. A sink's parts are named
+	// "topic NAME", and it receives none of their partitions.
+	Suspended []string
+	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
+	// goroutine. They are for the worker and for tests. RecoverPart passes a nil cause.
+	OnPart, OnLoss func(part string, cause error)
 
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset
-	// Suspended lists the parts that a source must not read, and whose offsets it must keep. See
-	// Batch.Part. For a sink, it lists the other topics of the task, which wait while this sink runs.
-	Suspended []string
 	// Reroutes is set for a source with a routing transform, which changes the topics of records.
 	Reroutes bool
 	// IsOutbox, if set, reports whether a transform turns a source's rows for a topic into messages.
 	// Sending such a row again repeats its message.
 	IsOutbox func(topic string) bool
-
-	// OnPart and OnLoss, if set, receive the calls of FailPart, RecoverPart and ReportLoss, from any
-	// goroutine. A nil cause means that the part has recovered.
-	OnPart func(part string, cause error)
-	OnLoss func()
 
 	// Tolerant is set for a sink with errors.tolerance=all, whose Reject skips records.
 	Tolerant bool
@@ -50,13 +49,14 @@ type Task struct {
 	// sink must return the error, which names the record's position. Reject uses only the record's
 	// Origin. After its error, Commit still commits offsets up to that record, and returns the error.
 	//
-	// Reject and Commit may be called only while a method of the sink other than Close is running.
+	// Reject, Commit and KeepAlive may be called only while a method of the sink other than Close is
+	// running.
 	Reject func(record SinkRecord, cause error) error
 	// Commit immediately commits offsets and metadata for a Checkpointer, and fails if the partitions
 	// have been reassigned. Use it to record an intent before a side effect. If Commit fails, the sink
 	// must return the error; the next sink learns from Resume whether the commit took effect.
 	Commit func([]SinkOffset) error
-	// KeepAlive, if set, restarts the timeout of the sink's running method. It returns an error if
+	// KeepAlive restarts the timeout of the sink's running method. It returns an error if
 	// the assignment is about to end. The sink should then Commit its progress and return that error,
 	// which is not a failure.
 	KeepAlive func() error

@@ -62,7 +62,7 @@ func openReporter(ctx context.Context, task *connect.Task) (_ *reporter, err err
 		if topic == "" || !c.Has(setting) && c.String("reporter.bootstrap.servers") == "" {
 			continue
 		}
-		if task.IsInternal != nil && task.IsInternal(topic) {
+		if task.IsInternalTopic(topic) {
 			return nil, connect.Halt(
 				fmt.Errorf("%s: %s stores the state of workers; choose another topic", setting, topic))
 		}

@@ -18,7 +18,7 @@ func TestReports(t *testing.T) {
 	seed := kgo.SeedBrokers(nodetest.Start(t).Addr(1))
 	inCluster := func(task *connect.Task) {
 		task.ClientOptions = []kgo.Opt{seed}
-		task.IsInternal = func(topic string) bool { return topic == "configs" }
+		task.IsInternalTopic = func(topic string) bool { return topic == "configs" }
 	}
 	server := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "bad") {

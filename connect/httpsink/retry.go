@@ -133,8 +133,6 @@ func (s *sink) whileCommitting(request func()) {
 
 // heartbeat commits the progress and keeps the worker from timing out the current call.
 func (s *sink) heartbeat() {
-	if s.interrupted = cmp.Or(s.commit(), s.interrupted); s.task.KeepAlive != nil {
-		s.interrupted = cmp.Or(s.interrupted, s.task.KeepAlive())
-	}
+	s.interrupted = cmp.Or(s.commit(), s.interrupted, s.task.KeepAlive())
 	s.lastHeartbeat = s.now()
 }

@@ -68,7 +68,7 @@ func newNaming(task *connect.Task) naming {
 		include:           patternsOf(c, "topics"),
 		exclude:           patternsOf(c, "topics.exclude"),
 		allHeartbeats:     c.Bool("heartbeats.replication.enabled"),
-		isWorkerTopic:     task.IsInternal,
+		isWorkerTopic:     task.IsInternalTopic,
 	}
 	n.prefixHeartbeats = n.sourceAlias != "" && n.separator != ""
 	if c.Bool("replication.policy.internal.topic.separator.enabled") {
@@ -129,7 +129,7 @@ func (n *naming) isInternal(topic string) bool {
 	return strings.HasPrefix(topic, "__") || strings.HasPrefix(topic, ".") ||
 		strings.HasPrefix(topic, "mm2") && (strings.HasSuffix(topic, ".internal") ||
 			strings.HasSuffix(topic, n.internalSeparator+"internal")) ||
-		strings.HasSuffix(topic, n.checkpointSuffix()) || n.isWorkerTopic != nil && n.isWorkerTopic(topic)
+		strings.HasSuffix(topic, n.checkpointSuffix()) || n.isWorkerTopic(topic)
 }
 
 func (n *naming) isHeartbeats(topic string) bool {

@@ -212,9 +212,7 @@ func (s *sink) saveOtherTopics(ctx context.Context, cause error) error {
 
 // keepAlive tells the worker that a call with many requests is making progress.
 func (s *sink) keepAlive() {
-	if s.task.KeepAlive != nil {
-		_ = s.task.KeepAlive() // an assignment ends with uploads, so there is no reason to stop early
-	}
+	_ = s.task.KeepAlive() // an assignment ends with uploads, so there is no reason to stop early
 }
 
 func (s *sink) Close() error {

@@ -121,7 +121,7 @@ func (s *sink) surveyTopic(ctx context.Context, topic, prefix string) error {
 		if p, o, ok := s.naming.parseKey(info.Key, topic); ok && s.surveys[p] != nil {
 			s.surveys[p].add(o, info.LastModified)
 		}
-		if count++; count%keysPerPage == 0 && s.task.KeepAlive != nil {
+		if count++; count%keysPerPage == 0 {
 			if err := s.task.KeepAlive(); err != nil {
 				return err
 			}

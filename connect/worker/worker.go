@@ -150,7 +150,7 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
 			OffsetTopic: w.config.OffsetTopic, TransactionalID: t.TransactionalID,
 			InstanceID: t.TransactionalID, SessionTimeout: w.config.SessionTimeout,
-			Redact: p.scrubber.Text, IsInternal: w.config.isInternal,
+			Redact: p.scrubber.Text,
 		})
 	})
 }
@@ -169,7 +169,7 @@ func (w *Worker) newTask(p parsed, index, count int) connect.Task {
 	return connect.Task{Connector: p.Name, Index: index, Count: count, Config: p.Config,
 		Logger: p.scrubber.Logger(w.config.Logger.With("connector", p.Name, "task", index)),
 		Access: w.config.Access, ClientOptions: w.config.ClientOptions,
-		IsInternal: w.config.isInternal, Deployment: w.deployment}
+		IsInternalTopic: w.config.isInternal, Deployment: w.deployment}
 }
 
 func unlessStopped(ctx context.Context, err error) error {

@@ -25,9 +25,6 @@ type Config struct {
 	// SessionTimeout and TransactionTimeout default to 10 s and 60 s.
 	SessionTimeout, TransactionTimeout time.Duration
 
-	// IsInternal, if set, selects the workers' topics, which no connector writes and topics.regex
-	// never matches.
-	IsInternal func(topic string) bool
 	// Redact, if set, removes secrets from the error messages in dead letters and failed parts.
 	Redact func(string) string
 	// NewThread returns the thread of a session.
@@ -37,9 +34,10 @@ type Config struct {
 func (c *Config) setDefaults() {
 	c.SessionTimeout = cmp.Or(c.SessionTimeout, 10*time.Second)
 	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, time.Minute)
-	c.Task.Config, c.Task.OnLoss = c.Spec.Config, c.Owner.CountLoss
-	if c.IsInternal == nil {
-		c.IsInternal = func(string) bool { return false }
+	c.Task.Config = c.Spec.Config
+	c.Task.OnLoss = func(string, error) { c.Owner.CountLoss() }
+	if c.Task.IsInternalTopic == nil {
+		c.Task.IsInternalTopic = func(string) bool { return false }
 	}
 	if c.Redact == nil {
 		c.Redact = func(text string) string { return text }

@@ -40,7 +40,9 @@ func newMembership(r *runner) *membership {
 	regex, _ := pattern.Compile(r.Spec.TopicsRegex) // validated
 	return &membership{runner: r, missingSince: map[string]time.Time{},
 		deletedIDs: map[string][16]byte{},
-		matches:    func(topic string) bool { return regex.Matches(topic) && !r.IsInternal(topic) }}
+		matches: func(topic string) bool {
+			return regex.Matches(topic) && !r.Task.IsInternalTopic(topic)
+		}}
 }
 
 // join obtains an assignment, unless the previous one is still valid.

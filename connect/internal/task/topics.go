@@ -65,7 +65,7 @@ func (c *Config) checkWritable(topic string) error {
 		kafka.ShareGroupStateTopic, "__remote_log_metadata":
 		return fmt.Errorf("topic %s stores the state of brokers; choose another", topic)
 	}
-	if topic == c.OffsetTopic || c.IsInternal(topic) {
+	if topic == c.OffsetTopic || c.Task.IsInternalTopic(topic) {
 		return fmt.Errorf("topic %s stores the state of workers; choose another", topic)
 	}
 	return nil

@@ -62,7 +62,7 @@ func (f *fixture) scan() {
 		f.source, err = open(&connect.Task{
 			Access: access, Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
 			Offsets:   slices.Collect(maps.Values(f.offsets)),
-			Suspended: f.suspended, OnLoss: func() { f.losses++ },
+			Suspended: f.suspended, OnLoss: func(string, error) { f.losses++ },
 			OnPart: func(part string, cause error) {
 				if f.failed[part] = cause; cause == nil {
 					delete(f.failed, part)
