@@ -1,6 +1,9 @@
 package connect
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // NoOffset is the offset of a partition for which nothing has been committed.
 const NoOffset = -1
@@ -34,6 +37,11 @@ type SinkOffset struct {
 	// Initial is set for Resume if auto.offset.reset=latest has just chosen Offset, so that it does
 	// not show that earlier records were written. Commits ignore it.
 	Initial bool
+	// Resume may set LastOffset and LastTime to the Origin of the target's last record. If the group
+	// has not committed that record and the log has another in its place, as after a restore of the
+	// cluster, the topic halts. A zero LastTime means unknown. Commits ignore both.
+	LastOffset int64
+	LastTime   time.Time
 }
 
 // Resumer is a Sink that needs to know its partitions, or that stores offsets in its target.

@@ -3,6 +3,7 @@ package bridge_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -91,6 +92,31 @@ func TestOffsetPastTheEndHaltsUntilItIsAltered(t *testing.T) {
 	f.commit(at(0))
 	f.start(plugin, "topics=in")
 	f.expect(flushed, "1")
+}
+
+func TestTargetAheadOfTheGroupMustMatchTheLog(t *testing.T) {
+	f := newFixture(t, nodetest.Topic("in", 1))
+	f.produce("in", 0, "1", "2", "3")
+	written := f.consume("in", 3)[1].Timestamp
+	target := func(last int64, skew time.Duration) (connect.Plugin, chan string) {
+		f.commit(at(1))
+		return hookSink{resume: func(o *connect.SinkOffset) {
+			o.Offset, o.LastOffset, o.LastTime = last+1, last, written.Add(skew)
+		}}.plugin()
+	}
+	for _, last := range []int64{1, 9} { // replaced, and past the end
+		plugin, _ := target(last, time.Millisecond)
+		wait, _ := f.start(plugin, "topics=in")
+		f.halts(wait(), "may lack the topic's records from offset 1")
+		f.awaitOffset(1)
+	}
+	for range 2 { // the second time, retention has deleted the record
+		plugin, flushed := target(1, 0)
+		_, stop := f.start(plugin, "topics=in")
+		f.expect(flushed, "3")
+		f.equal(stop(), "<nil>")
+		must(f.admin.DeleteRecords(f.ctx, at(2)))
+	}
 }
 
 func TestRestoredTargetHaltsOnlyIfItsRecordsAreGone(t *testing.T) {

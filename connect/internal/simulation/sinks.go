@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"odradek/connect"
 )
@@ -46,10 +47,13 @@ type target struct {
 	copies  map[position]int
 	offsets map[log]int64 // the offsets that tableSink stores with its rows
 	objects map[object][]position
+	// times are the timestamps of the records that tableSink has received, by log and offset.
+	times map[log]map[int64]time.Time
 }
 
 func newTarget(kind sinkKind) target {
-	return target{kind, map[position]int{}, map[log]int64{}, map[object][]position{}}
+	return target{kind, map[position]int{}, map[log]int64{}, map[object][]position{},
+		map[log]map[int64]time.Time{}}
 }
 
 func (t *target) add(records []position, copies int) {
@@ -145,8 +149,21 @@ func (s *tableSink) Resume(ctx context.Context, offsets []connect.SinkOffset) er
 		if offsets[i].Offset, s.stored[o.TopicPartition] = next, next; !found {
 			offsets[i].Offset = connect.NoOffset
 		}
+		offsets[i].LastOffset = next - 1
+		offsets[i].LastTime = s.target.times[s.logs[o.TopicPartition]][next-1]
 	}
 	return s.appendingSink.Resume(ctx, offsets)
+}
+
+func (s *tableSink) Write(ctx context.Context, records []connect.SinkRecord) error {
+	for _, r := range records {
+		l := s.logs[r.Origin.TopicPartition]
+		if s.target.times[l] == nil {
+			s.target.times[l] = map[int64]time.Time{}
+		}
+		s.target.times[l][r.Origin.Offset] = r.Origin.Time
+	}
+	return s.appendingSink.Write(ctx, records)
 }
 
 func (s *tableSink) Flush(context.Context) error {

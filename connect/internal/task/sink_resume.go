@@ -32,6 +32,9 @@ func (s *sinkSession) resume() error {
 	err := s.call("resuming the sink",
 		func(ctx context.Context) error { return s.writer.resume(ctx, chosen) })
 	if err == nil {
+		err = s.checkHistory(chosen)
+	}
+	if err == nil {
 		err = s.seek(chosen)
 	}
 	if err != nil {

@@ -47,6 +47,8 @@ type progress struct {
 	// Token is stored as the whole receipt that the group had during the append, because version 0.3
 	// uses Offset only if the two are equal. byPartition reduces it to the token.
 	Token string `json:"token"`
+	// Timestamp is that of the record before Offset, in milliseconds, or 0 if it is unknown.
+	Timestamp int64 `json:"timestamp,omitempty"`
 }
 
 func (p progress) partition() connect.TopicPartition {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"odradek/connect"
 	"odradek/connect/file/internal/content"
@@ -189,6 +190,9 @@ func (s *sink) chooseOffsets(offsets []connect.SinkOffset) error {
 			p.receipt = receipt{token: topicID + rand.Text() + "/" + s.last.ID}
 		case j.Token == p.token && j.Offset >= p.written:
 			o.Offset, p.written, p.registered = max(o.Offset, j.Offset), j.Offset, true
+			if p.timestamp = j.Timestamp; j.Timestamp != 0 {
+				o.LastOffset, o.LastTime = j.Offset-1, time.UnixMilli(j.Timestamp)
+			}
 		case p.written > p.first: // the file was restored together with its journal
 			if p.written = p.first; j.Token == p.token {
 				p.written = j.Offset

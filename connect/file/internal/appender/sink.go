@@ -27,6 +27,7 @@ type sink struct {
 type partition struct {
 	receipt
 	next       int64  // the offset after the last buffered record
+	timestamp  int64  // of that record; see progress
 	metadata   string // the last receipt that was committed
 	registered bool   // the group's offset metadata has the token and the first offset
 }
@@ -72,7 +73,7 @@ func (s *sink) Write(ctx context.Context, records []connect.SinkRecord) (err err
 		if s.buffer, err = lines.Append(s.buffer, s.task, &records[i]); err != nil {
 			return err
 		}
-		p.next = origin.Offset + 1
+		p.next, p.timestamp = origin.Offset+1, origin.Time.UnixMilli()
 		if len(s.buffer) >= bufferBytes {
 			if err := s.Flush(ctx); err != nil {
 				return err
@@ -138,7 +139,7 @@ func (s *sink) offsets() []progress {
 	})
 	for name, p := range s.partitions {
 		if p.registered {
-			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.metadata})
+			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.metadata, p.timestamp})
 		}
 	}
 	return offsets

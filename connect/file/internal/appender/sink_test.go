@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/connect"
 	"odradek/connect/data"
@@ -18,6 +19,7 @@ type fixture struct {
 	*testing.T
 	sink       *sink
 	group      connect.SinkOffset
+	resumed    connect.SinkOffset
 	next       int64
 	deployment string
 	path       string
@@ -59,7 +61,7 @@ func (f *fixture) tryRestart() error {
 	f.sink = opened.(*sink)
 	offsets := []connect.SinkOffset{f.group}
 	err = f.sink.Resume(f.Context(), offsets)
-	f.next = max(offsets[0].Offset, 0)
+	f.resumed, f.next = offsets[0], max(offsets[0].Offset, 0)
 	return err
 }
 
@@ -101,7 +103,7 @@ func (f *fixture) writeUntil(end int64, want string) {
 	for ; f.next < end; f.next++ {
 		f.must(f.sink.Write(f.Context(), []connect.SinkRecord{{
 			Record: connect.Record{Value: data.Value{Data: f.next}},
-			Origin: connect.Origin{Offset: f.next},
+			Origin: connect.Origin{Offset: f.next, Time: time.UnixMilli(100 + f.next)},
 		}}))
 	}
 	f.must(f.sink.Flush(f.Context()))
@@ -304,4 +306,14 @@ func FuzzReceipt(f *testing.F) {
 			t.Fatalf("%+v changes when it is stored", r)
 		}
 	})
+}
+
+func TestResumeNamesTheLastRecord(t *testing.T) {
+	f := newFixture(t)
+	f.writeUntil(2, "0\n1\n")
+	for range 2 {
+		if f.restart(); f.resumed.LastOffset != 1 || f.resumed.LastTime.UnixMilli() != 101 {
+			t.Fatalf("got offset %d at %v", f.resumed.LastOffset, f.resumed.LastTime)
+		}
+	}
 }

@@ -57,7 +57,9 @@ func (s *session) offsetRow(o connect.SinkOffset) []any {
 }
 
 // begin starts a transaction that advances the offsets. It fails if another task has changed them.
-func (s *offsetStore) begin(ctx context.Context, next positions) error {
+func (s *offsetStore) begin(
+	ctx context.Context, next positions, records ...connect.SinkRecord,
+) error {
 	var batch pgconn.Batch
 	var partitions []connect.TopicPartition
 	batch.ExecParams(begin, nil, nil, nil, nil)
@@ -66,6 +68,7 @@ func (s *offsetStore) begin(ctx context.Context, next positions) error {
 		arguments := append(s.offsetRow(s.stored[partition].SinkOffset), offset)
 		batch.ExecParams(advanceOffset, texts(arguments...), nil, nil, nil)
 	}
+	s.storeLast(&batch, records, next)
 	results, err := s.conn.ExecBatch(ctx, &batch).ReadAll()
 	if err != nil {
 		return fmt.Errorf("update %s: %w", offsetsTable, err)
@@ -167,7 +170,7 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 	}
 	var batch pgconn.Batch // one transaction
 	if offsets == nil {
-		for _, table := range []string{offsetsTable, routesTable, waitingTable} {
+		for _, table := range []string{offsetsTable, routesTable, waitingTable, lastRecordsTable} {
 			batch.ExecParams("DELETE FROM "+table+" WHERE connector = $1",
 				texts(task.Connector), nil, nil, nil)
 		}
@@ -177,6 +180,8 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 		batch.ExecParams(setOffset, row, nil, nil, nil)
 		batch.ExecParams("DELETE FROM "+routesTable+" WHERE (connector, topic) = ($1, $2) "+
 			"AND (partition = $3 OR topic_id <> $4)", row[:4], nil, nil, nil)
+		batch.ExecParams("DELETE FROM "+lastRecordsTable+
+			" WHERE (connector, topic, partition) = ($1, $2, $3)", row[:3], nil, nil, nil)
 	}
 	return s.conn.ExecBatch(ctx, &batch).Close()
 }

@@ -93,6 +93,22 @@ func TestResumeDecisions(t *testing.T) {
 	}
 }
 
+func TestResumeNamesTheLastRecordUntilOffsetsAreAltered(t *testing.T) {
+	d := newDatabase(t, simpleTable)
+	s := d.open(replicate)
+	s.write(flat(1, "{}"))
+	s.now = time.UnixMilli(77)
+	s.write(flat(2, "{}"), flat(3, "{}"))
+	for _, want := range []connect.SinkOffset{{LastOffset: 2, LastTime: s.now}, {}} {
+		got := []connect.SinkOffset{s.group}
+		d.must(d.connect(replicate).sink.Resume(t.Context(), got))
+		if got[0].LastOffset != want.LastOffset || !got[0].LastTime.Equal(want.LastTime) {
+			t.Fatalf("got offset %d at %v", got[0].LastOffset, got[0].LastTime)
+		}
+		d.must(alterOffsets(t.Context(), s.sink.task, got))
+	}
+}
+
 func TestSecondDeployment(t *testing.T) {
 	d := newDatabase(t, simpleTable)
 	deploy := func(deployment string, topicID byte) (*runningSink, error) {

@@ -29,7 +29,7 @@ type session struct {
 	schema string
 	// statements maps SQL to the name of its prepared statement.
 	statements map[string]string
-	// temporary means that routesTable or waitingTable lasts only as long as the session.
+	// temporary means that an optional ownTable lasts only as long as the session.
 	temporary bool
 }
 

@@ -9,10 +9,11 @@ import (
 
 // The sink's own tables.
 const (
-	offsetsTable    = "odradek_connect_offsets"
-	keyChangesTable = "odradek_connect_key_changes"
-	routesTable     = "odradek_connect_routes"
-	waitingTable    = "odradek_connect_waiting"
+	offsetsTable     = "odradek_connect_offsets"
+	keyChangesTable  = "odradek_connect_key_changes"
+	routesTable      = "odradek_connect_routes"
+	waitingTable     = "odradek_connect_waiting"
+	lastRecordsTable = "odradek_connect_last_records"
 )
 
 type ownTable struct {
@@ -31,6 +32,8 @@ var ownTables = []ownTable{
 		"PRIMARY KEY (connector, target, topic, partition, origin)", true},
 	{waitingTable, "connector text, target text, id text, record text, change text, cause text, " +
 		"since timestamptz DEFAULT clock_timestamp(), PRIMARY KEY (connector, target, id)", true},
+	{lastRecordsTable, "connector text, topic text, partition integer, topic_id text, " +
+		"last_offset bigint, timestamp_ms bigint, PRIMARY KEY (connector, topic, partition)", true},
 }
 
 // restoreGrace is how long a sink leaves an emptied database alone, in case a restore follows.

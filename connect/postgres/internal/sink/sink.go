@@ -49,6 +49,9 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	}
 	for i, o := range offsets {
 		offsets[i].Offset = s.writer.stored[o.TopicPartition].Offset
+		if err := s.writer.readLast(ctx, &offsets[i]); err != nil {
+			return err
+		}
 	}
 	s.writer.rewound = false
 	return s.retrier.retry(ctx)

@@ -65,7 +65,7 @@ func newWriter(s *session) *writer {
 
 // commit writes records and offsets in one transaction.
 func (w *writer) commit(ctx context.Context, records []connect.SinkRecord, next positions) error {
-	err := w.begin(ctx, next)
+	err := w.begin(ctx, next, records...)
 	if err == nil && w.locked {
 		err = w.exec(ctx, ddlLock)
 	}

@@ -1,0 +1,78 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/connect"
+	"odradek/internal/gateway"
+)
+
+// checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of
+// the group after a crash, but also after a restore of the cluster, which keeps the topic IDs and
+// gives the same offsets to other records.
+func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
+	var pending []connect.SinkOffset
+	for _, o := range chosen {
+		p := gateway.TopicPartition(o.TopicPartition)
+		group := s.positions[s.index[p]].Offset
+		if !o.LastTime.IsZero() && max(group, 0) <= o.LastOffset && o.LastOffset < o.Offset {
+			pending = append(pending, o)
+			s.reader.Assign(p, o.LastOffset)
+		}
+	}
+	for began := s.gateway.Now(); len(pending) > 0; {
+		batches, err := s.reader.Poll(waitMax)
+		if err != nil {
+			return err
+		}
+		for _, b := range batches {
+			i := slices.IndexFunc(pending, func(o connect.SinkOffset) bool {
+				return gateway.TopicPartition(o.TopicPartition) == b.TopicPartition
+			})
+			if err := s.checkLast(pending[i], b); err != nil {
+				return err
+			}
+			s.reader.Unassign(b.TopicPartition)
+			pending, began = slices.Delete(pending, i, i+1), s.gateway.Now()
+		}
+		if s.gateway.Now().Sub(began) > s.SessionTimeout {
+			o := pending[0]
+			return &connect.TopicError{Topic: o.Topic, Err: fmt.Errorf("%v: cannot read offset %d, the "+
+				"target's last record; check the brokers or, if the cluster was restored, %s",
+				o.TopicPartition, o.LastOffset, s.offsetsRemedy())}
+		}
+	}
+	return nil
+}
+
+// checkLast compares the target's last record with b, which was fetched from its offset.
+func (s *sinkSession) checkLast(o connect.SinkOffset, b gateway.Batch) error {
+	switch {
+	case errors.Is(b.Err, gateway.ErrOffsetOutOfRange):
+		starts, err := s.gateway.ListOffsets(
+			gateway.LogStartOffset, []gateway.TopicPartition{b.TopicPartition})
+		if err != nil || o.LastOffset < starts[0] {
+			return err // retention has deleted it
+		}
+		ends, err := s.gateway.ListOffsets(
+			gateway.HighWatermark, []gateway.TopicPartition{b.TopicPartition})
+		if err != nil {
+			return err
+		} else if o.LastOffset < ends[0] {
+			return errors.New(b.Err.Error()) // retriable: the log has grown, or has another leader
+		}
+	case b.Err != nil:
+		return &connect.TopicError{Topic: b.Topic, Err: b.Err}
+	case len(b.Records) > 0 && b.Records[0].Offset == o.LastOffset:
+		if b.Records[0].Timestamp == o.LastTime.UnixMilli() {
+			return nil
+		}
+	case b.GapEnd > o.LastOffset:
+		return nil // compaction may have removed it
+	}
+	return s.haltPartition(b.TopicPartition, "the target's record of offset %d is not in the log, as "+
+		"after a restore of the cluster; the target may lack the topic's records from offset %d",
+		o.LastOffset, max(s.positions[s.index[b.TopicPartition]].Offset, 0))
+}
