@@ -55,6 +55,7 @@ func TestScrubber(t *testing.T) {
 		{"password", "token\n", "bad token.", "bad *."},
 		{"password", "abcd,cdef", "abcdef", "*"},
 		{"password", "a", "a password", "* password"},
+		{"password", "s", "the topic's key 's'", "the topic's key '*'"},
 		{"url", "postgres://u:p%40ss@db/x", "u p@ss p%40ss", "u * *"},
 		{"url", "jdbc:postgresql://db/x?password=open&ssl=1", "open ssl", "* ssl"},
 		{"headers", "Authorization: Bearer abcd", "bad abcd", "bad *"},

@@ -60,6 +60,9 @@ func (s *Scrubber) Text(text string) string {
 			}
 			start += skip
 			end := start + len(form)
+			if form == "s" && inWord(text, start-2) && text[start-1] == '\'' {
+				continue // a possessive
+			}
 			if len(form) >= wordBytesMax || !inWord(text, start-1) && !inWord(text, end) {
 				for marked = max(marked, start); marked < end; marked++ {
 					hidden[marked] = true
