@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
+	"odradek/connect/internal/herder"
 	"odradek/internal/base/suite"
 )
 
@@ -130,6 +131,15 @@ func TestWorkerSurvivesItsStatusTopicButNotItsConfigTopic(t *testing.T) {
 	a := f.start(config)
 	f.put(a, "in", "counter")
 	f.awaitTasks(a, "in", "RUNNING@a:1")
+	config.setDefaults()
+	idle := herder.OpenStore(f.gateway(f.Context()), config.layout())
+	defer idle.Close()
+	records := func() any {
+		c, err := idle.Get("in")
+		f.check(err)
+		return c.Tasks[0].Records
+	}
+	f.await(0, records)
 	f.deleteTopic("odradek-connect-status")
 	f.produceUpTo("in", 1)
 	f.await(shards, func() any {
@@ -139,6 +149,7 @@ func TestWorkerSurvivesItsStatusTopicButNotItsConfigTopic(t *testing.T) {
 		}
 		return c.Tasks[0].Records
 	})
+	f.await(shards, records)
 	f.deleteTopic("odradek-connect-configs")
 	f.fails(a.wait(), "all connectors' configs")
 }

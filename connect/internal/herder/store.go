@@ -34,7 +34,7 @@ func (s *Store) Close() { s.view.close() }
 
 // List returns all connectors, sorted by name. Their configs must not be modified.
 func (s *Store) List() (all []control.Connector, err error) {
-	if err := s.view.catchUp(); err != nil {
+	if err := s.refresh(); err != nil {
 		return nil, err
 	}
 	for _, c := range s.view.connectors.Entries() {
@@ -47,11 +47,20 @@ func (s *Store) List() (all []control.Connector, err error) {
 
 // Get returns one connector.
 func (s *Store) Get(name string) (control.Connector, error) {
-	if err := s.view.catchUp(); err != nil {
+	if err := s.refresh(); err != nil {
 		return control.Connector{}, err
 	}
 	c := s.view.connector(name)
 	return s.view.describe(c), c.checkExists()
+}
+
+// refresh catches up, and reads the topics again if one has been truncated or deleted since.
+func (s *Store) refresh() error {
+	wasOpen := s.view.reader != nil
+	if err := s.view.catchUp(); !wasOpen || s.view.reader != nil || !gateway.Retriable(err) {
+		return err
+	}
+	return s.view.catchUp()
 }
 
 // Put stores the spec that edit derives from the current config, which is nil for a new connector.

@@ -87,6 +87,8 @@ func (v *view) catchUp() error {
 		return errors.New(err.Error()) // retriable: open handles a deleted topic
 	} else if err == nil && (ends[0] < v.configOffset || ends[1] < v.statusOffset) {
 		err = v.poll() // detects a recreated topic
+	} else if err == nil {
+		err = v.pollFor(0) // one may also end at the same offset
 	}
 	if err == nil {
 		err = v.readTo(ends[0], ends[1])
@@ -100,7 +102,8 @@ func (v *view) catchUp() error {
 func (v *view) readTo(configEnd, statusEnd int64) error {
 	for start := v.gateway.Now(); !v.reached(configEnd) || v.statusOffset < statusEnd; {
 		if v.gateway.Now().Sub(start) > readTimeout {
-			return fmt.Errorf("reading topics %q and %q timed out; check the brokers",
+			return fmt.Errorf("reading topics %q and %q timed out; a killed process's transaction "+
+				"can block them for about 20 s; if this lasts longer, check the brokers",
 				v.ConfigTopic, v.StatusTopic)
 		}
 		if err := v.poll(); err != nil {
@@ -119,8 +122,10 @@ func (v *view) reached(offset int64) bool {
 }
 
 // poll applies new records. It closes the view if a batch cannot be applied.
-func (v *view) poll() error {
-	batches, err := v.reader.Poll(pollInterval)
+func (v *view) poll() error { return v.pollFor(pollInterval) }
+
+func (v *view) pollFor(timeout time.Duration) error {
+	batches, err := v.reader.Poll(timeout)
 	for _, batch := range batches {
 		if err := v.apply(batch); err != nil {
 			v.close()
