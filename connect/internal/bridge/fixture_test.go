@@ -33,6 +33,24 @@ type fixture struct {
 	records, rejected atomic.Int64
 	failures, losses  atomic.Int64
 	parts, topicIDs   sync.Map // by name
+	warnings          sync.Map // a set of log lines
+}
+
+// Write receives a line of the tasks' log.
+func (f *fixture) Write(line []byte) (int, error) {
+	if text := string(line); strings.Contains(text, "level=WARN") {
+		f.warnings.Store(text, nil)
+	}
+	return f.Output().Write(line)
+}
+
+func (f *fixture) warned(text string) bool {
+	for line := range f.warnings.Range {
+		if strings.Contains(line.(string), text) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f *fixture) Confirm(gateway.Clock) error { return nil }
@@ -85,7 +103,7 @@ func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop f
 		OffsetTopic: "offsets", TransactionalID: "c-0", InstanceID: "c-0",
 		SessionTimeout: 2 * time.Second,
 		Task: connect.Task{Connector: "c", Count: 1,
-			Logger:        slog.New(slog.NewTextHandler(f.Output(), nil)),
+			Logger:        slog.New(slog.NewTextHandler(f, nil)),
 			ClientOptions: []kgo.Opt{kgo.SeedBrokers(f.cluster.Addrs()...)}}}
 	f.parts.Clear()
 	ctx, cancel := context.WithCancel(f.ctx)

@@ -60,6 +60,20 @@ func TestOffsetIsAdoptedAndThenTiedToItsTopic(t *testing.T) {
 	f.equal(f.losses.Load(), "1")
 }
 
+func TestExpiredOffsetsReplayWithAWarning(t *testing.T) {
+	f := newFixture(t, nodetest.Topic("in", 1))
+	plugin, flushed := newChannelSink()
+	f.produce("in", 0, "1")
+	for _, warned := range []string{"false", "true"} {
+		_, stop := f.start(plugin, "topics=in")
+		f.expect(flushed, "1")
+		f.awaitOffset(1)
+		f.equal(stop(), "<nil>")
+		f.equal(f.warned("is read again"), warned)
+		must(f.admin.DeleteGroup(f.ctx, "connect-c"))
+	}
+}
+
 func TestLatestSkipsOnlyWhatPrecedesTheFirstStart(t *testing.T) {
 	f := newFixture(t, nodetest.Topic("in", 1))
 	plugin, flushed := newChannelSink()

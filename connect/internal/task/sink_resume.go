@@ -176,6 +176,8 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 		if delivered > 0 && logStart > 0 {
 			s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: the target has lost its offset, and "+
 				"the records before offset %d have been deleted", p, logStart))
+		} else if group < 0 {
+			s.warnOfReplay(p, logStart)
 		}
 		s.stamps[i].delivered = connect.NoOffset
 		return logStart, nil
@@ -186,6 +188,17 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 		return group, nil // the sink has missed no record
 	}
 	return chosen, nil
+}
+
+// warnOfReplay logs that p has no offset, if the connector has read its topic before. Only
+// partition 0 shows that, because any other may be new.
+func (s *sinkSession) warnOfReplay(p gateway.TopicPartition, logStart int64) {
+	known := s.Owner.TopicID(p.Topic)
+	if p.Partition == 0 && known != [16]byte{} && known == s.group.topic(p.Topic).ID {
+		s.Task.Logger.Warn("a topic that was read before has no committed offset, and is read again "+
+			"from its first record; if the offsets have expired, raise offsets.retention.minutes",
+			"partition", p, "offset", logStart)
+	}
 }
 
 // recoverPartition handles the error of b. It applies the reset policy if records were deleted
