@@ -76,7 +76,7 @@ func TestLateRowsSkipAColumnThatReusesADroppedName(t *testing.T) {
 	d := newDatabase(t, "")
 	ahead, losses := d.open(unwrapping), 0
 	behind, idle := ahead.sibling(1), ahead.sibling(2)
-	idle.sink.task.OnLoss = func() { losses++ }
+	idle.sink.task.OnLoss = func(string, error) { losses++ }
 	behind.at(1).write(sourceRow(1, "added"))
 	ahead.at(2).write(sourceRow(2, "added"))
 	ahead.at(5).write(sourceRow(5))
