@@ -174,6 +174,7 @@ func (s *source) prepareTopics(ctx context.Context) map[string]error {
 			existing = append(existing, name)
 		}
 	}
+	s.describeCompaction(ctx, existing)
 	maps.Copy(topics, s.settings.admitTimestamps(ctx, existing))
 	return topics
 }

@@ -22,6 +22,9 @@ type position struct {
 	witness            sourceWitness
 	filter             route.Filter
 	stopped            divergence
+	// caughtUpMillis is the time of the latest record that ended the log when it was read. It is zero
+	// during the first copy.
+	caughtUpMillis int64
 }
 
 // partition is the state of one source partition.
@@ -61,6 +64,9 @@ func (p *partition) stored(alias, clusterID string) connect.SourceOffset {
 	if p.filter.Lost != 0 {
 		offset["lost_stream"] = int64(p.filter.Lost)
 	}
+	if p.caughtUpMillis != 0 {
+		offset["caught_up"] = p.caughtUpMillis
+	}
 	if p.stopped != "" {
 		offset["stopped"] = string(p.stopped)
 	}
@@ -97,6 +103,7 @@ func (p *position) parseDetails(offset map[string]any) {
 			p.witness.Span, _ = offset["span"].(int64)
 		}
 	}
+	p.caughtUpMillis, _ = offset["caught_up"].(int64)
 	p.sourceID, _ = offset["topic_id"].(string)
 	p.targetID, p.own = offset["target_topic_id"].(string)
 	p.filter.RefillEnd, _ = offset["refill_end"].(int64)

@@ -48,6 +48,8 @@ type source struct {
 	javaOffsets func() (nextOffsets, error) // valid during a refresh
 	// previous is the last run of the previous fetch, which the next may continue.
 	previous run
+	// tombstoneMillis has the delete.retention.ms of each compacted topic.
+	tombstoneMillis map[string]int64
 
 	// The current batch. Its memory is reused by the next Poll.
 	batch   connect.Batch
@@ -60,6 +62,8 @@ type source struct {
 type run struct {
 	partition *partition
 	records   []*kgo.Record
+	end       int64 // the last stable offset at the time of the fetch
+	loss      error // see checkTombstones
 	// With identity naming, verdicts has an entry for each record, and target caches lookups.
 	verdicts []route.Verdict
 	target   *cluster.Log
@@ -168,7 +172,10 @@ func (s *source) fetch(ctx context.Context) error {
 	}
 	s.previous = run{}
 	for i, err := range cluster.Each(runs, func(r *run) error {
-		if err := s.recheck(ctx, r.partition, connections); err != nil || !s.names.identity {
+		if err := s.recheck(ctx, r.partition, connections); err != nil {
+			return err
+		}
+		if err := s.checkTombstones(ctx, r); err != nil || !s.names.identity {
 			return err
 		}
 		return s.classify(ctx, r)
@@ -199,7 +206,7 @@ func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
 		} else if r := polled[p]; r != nil {
 			r.records = slices.Concat(r.records, f.Records)
 		} else if len(f.Records) > 0 {
-			polled[p] = &run{partition: p, records: f.Records}
+			polled[p] = &run{partition: p, records: f.Records, end: f.LastStableOffset}
 			if runs = append(runs, polled[p]); s.previous.partition == p {
 				polled[p].target = s.previous.target
 			}
@@ -263,6 +270,7 @@ func (s *source) copyRecords(polled *run) {
 	}
 	p.witness = p.witness.after(p.next, polled.records)
 	p.next, p.epoch = p.witness.Next, polled.records[len(polled.records)-1].LeaderEpoch
+	s.trackLag(polled)
 	s.storePosition(p, connect.NoOffset)
 	for _, r := range polled.records {
 		r.Recycle()

@@ -1,0 +1,57 @@
+package mirror_test
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/suite"
+)
+
+func TestExpiredTombstonesAreReported(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east, west := startSite(t, "east"), startSite(t, "west")
+	put := func(client *kgo.Client, topic, key string, value []byte) {
+		east.must(client.ProduceSync(east.ctx,
+			&kgo.Record{Topic: topic, Key: []byte(key), Value: value}).FirstErr())
+	}
+	retentions := map[string]string{"expired": "1", "new": "1", "aborted": "1", "kept": "86400000"}
+	for topic, millis := range retentions {
+		segment := "segment.ms=1"
+		if topic == "aborted" {
+			segment = "segment.ms=86400000"
+		}
+		east.nodes.CreateTopic(topic, 1, "cleanup.policy=compact", segment,
+			"min.cleanable.dirty.ratio=0", "delete.retention.ms="+millis)
+		west.nodes.CreateTopic("east."+topic, 1)
+		put(east.client, topic, "a", []byte("a"))
+	}
+	const unsynced = "sync.topic.configs.enabled=false"
+	running := west.run(west.topicsFrom(east, unsynced, "topics.exclude=new"))
+	for _, topic := range []string{"expired", "aborted", "kept"} {
+		west.expect("east."+topic, 0, "a")
+	}
+	running.stop()
+
+	aborter := east.newClient(kgo.TransactionalID("aborter"))
+	east.must(aborter.BeginTransaction())
+	put(aborter, "aborted", "a", nil)
+	east.must(aborter.EndTransaction(east.ctx, kgo.TryAbort))
+	for topic, removed := range map[string]int64{"expired": 2, "new": 2, "kept": 1} {
+		put(east.client, topic, "a", []byte("b"))
+		put(east.client, topic, "a", nil)
+		east.await("the compaction of "+topic, func() bool {
+			put(east.client, topic, "hot", []byte("hot"))
+			return east.read(topic, 0)[0].Offset > removed
+		})
+	}
+	running = west.run(west.topicsFrom(east, unsynced))
+	for topic := range retentions {
+		put(east.client, topic, "last", []byte("last"))
+		west.awaitRecords("east."+topic, 0, 2)
+		if got := running.hasLogged("data was lost.*east." + topic); got != (topic == "expired") {
+			t.Errorf("topic %s: reported a loss: %v", topic, got)
+		}
+	}
+}
