@@ -213,6 +213,11 @@ func (c *connection) send(formatter *kmsg.RequestFormatter, q kmsg.Request) *cal
 	c.next++
 	c.frame = formatter.AppendRequest(c.frame[:0], q, sent.correlation)
 	c.pending = append(c.pending, sent)
+	if c.frame == nil {
+		c.conn.Close()
+		c.end(errors.New("a string in the request is too long"))
+		return sent
+	}
 	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // Send copies the frame
 	return sent
 }

@@ -2,6 +2,8 @@ package wire
 
 import (
 	"fmt"
+	"reflect"
+	"strings"
 
 	"odradek/core/assert"
 
@@ -55,9 +57,9 @@ func readKmsg(request kmsg.Request, body []byte) (err error) {
 	return request.ReadFrom(body)
 }
 
-// AppendKmsgResponse appends a complete response frame in the given version. kmsg does not check
-// that strings fit their length field (32,767 bytes in non-flexible versions), so callers must
-// truncate client input that they quote in a message.
+// AppendKmsgResponse appends a complete response frame in the given version. An error message may
+// quote client input, and is truncated to TextBytesMax. If any other string is longer, the response
+// cannot be encoded: the result is nil, and the caller closes the connection.
 func AppendKmsgResponse(
 	dst []byte, response kmsg.Response, version int16, correlationID int32,
 ) []byte {
@@ -65,7 +67,32 @@ func AppendKmsgResponse(
 	dst = BeginFrame(dst)
 	dst = AppendResponseHeader(dst, response.Key(), version, correlationID)
 	response.SetVersion(version)
-	dst = response.AppendTo(dst)
-	EndFrame(dst, start, 0)
-	return dst
+	frame := response.AppendTo(dst)
+	if frame == nil {
+		truncateMessages(reflect.ValueOf(response))
+		if frame = response.AppendTo(dst); frame == nil {
+			return nil
+		}
+	}
+	EndFrame(frame, start, 0)
+	return frame
+}
+
+// truncateMessages limits the messages for people in a response, at any depth, to TextBytesMax.
+func truncateMessages(v reflect.Value) {
+	switch v = reflect.Indirect(v); v.Kind() {
+	case reflect.Slice:
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() == reflect.Struct; i++ {
+			truncateMessages(v.Index(i))
+		}
+	case reflect.Struct:
+		for field, value := range v.Fields() {
+			isMessage := strings.HasSuffix(field.Name, "ErrorMessage") || field.Name == "StatusDetail"
+			if text := reflect.Indirect(value); !isMessage {
+				truncateMessages(value)
+			} else if text.Kind() == reflect.String && text.Len() > TextBytesMax {
+				text.SetString(string(DecodeText([]byte(text.String()))))
+			}
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -265,4 +266,21 @@ func FuzzParseKmsg(f *testing.F) {
 			t.Fatalf("%s: %s", reflect.TypeOf(request), diff)
 		}
 	})
+}
+
+func TestResponseWithALongString(t *testing.T) {
+	long := strings.Repeat("é", TextBytesMax)
+	for _, version := range []int16{4, 7} { // classic and flexible
+		response := &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{
+			{Topic: "a"}, {Topic: "b", ErrorMessage: new(long)}}}
+		got := AppendKmsgResponse(nil, response, version, 1)
+		response.Topics[1].ErrorMessage = new(long[:TextBytesMax-1])
+		if got == nil || !bytes.Equal(got, AppendKmsgResponse(nil, response, version, 1)) {
+			t.Errorf("v%d: the message was not truncated after its last whole character", version)
+		}
+		response.Topics[0].Topic = long
+		if AppendKmsgResponse(nil, response, version, 1) != nil {
+			t.Errorf("v%d: a name that is too long was encoded", version)
+		}
+	}
 }

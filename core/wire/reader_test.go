@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -40,34 +41,39 @@ func TestUvarint(t *testing.T) {
 // Every parser limits compact strings to the classic maximum, because request strings end up in
 // records and responses.
 func TestOverlongStringsAreRejected(t *testing.T) {
+	longest := strings.Repeat("x", TextBytesMax)
+	encode := func(q kmsg.Request, text string) []byte { // kmsg cannot encode a longer string
+		return bytes.Replace(q.AppendTo(nil),
+			appendText(nil, true, longest), appendText(nil, true, text), 1)
+	}
 	parsers := map[string]func(text string) error{
 		"kmsg": func(text string) error {
 			q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-			q.Version, q.RackID = 1, &text
-			_, err := ParseKmsg(q.Key(), q.Version, q.AppendTo(nil))
+			q.Version, q.RackID = 1, &longest
+			_, err := ParseKmsg(q.Key(), q.Version, encode(q, text))
 			return err
 		},
 		"OffsetCommit": func(text string) error {
 			q := kmsg.NewPtrOffsetCommitRequest()
-			q.Version, q.InstanceID = 9, &text
-			return ParseOffsetCommit(kmsg.NewPtrOffsetCommitRequest(), q.Version, q.AppendTo(nil))
+			q.Version, q.InstanceID = 9, &longest
+			return ParseOffsetCommit(kmsg.NewPtrOffsetCommitRequest(), q.Version, encode(q, text))
 		},
 		"Produce": func(text string) error {
 			q := kmsg.NewPtrProduceRequest()
-			q.Version, q.Topics = 9, []kmsg.ProduceRequestTopic{{Topic: text}}
-			return new(ProduceRequest).Parse(q.Version, q.AppendTo(nil))
+			q.Version, q.Topics = 9, []kmsg.ProduceRequestTopic{{Topic: longest}}
+			return new(ProduceRequest).Parse(q.Version, encode(q, text))
 		},
 		"Fetch": func(text string) error {
 			q := kmsg.NewPtrFetchRequest()
-			q.Version, q.Rack = 12, text
-			return new(FetchRequest).Parse(q.Version, q.AppendTo(nil))
+			q.Version, q.Rack = 12, longest
+			return new(FetchRequest).Parse(q.Version, encode(q, text))
 		},
 	}
 	for name, parse := range parsers {
-		if err := parse(strings.Repeat("x", TextBytesMax)); err != nil {
+		if err := parse(longest); err != nil {
 			t.Errorf("%s: as long as may be: %v", name, err)
 		}
-		if err := parse(strings.Repeat("x", TextBytesMax+1)); !errors.Is(err, ErrMalformed) {
+		if err := parse(longest + "x"); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: a byte more: %v", name, err)
 		}
 	}

@@ -54,6 +54,9 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	}
 	response := kmsg.NewPtrEnvelopeResponse()
 	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
+	if frame == nil {
+		return nil
+	}
 	response.ResponseData = frame[4:]
 	if c != nil {
 		response.UnknownTags.Set(metadataTag,

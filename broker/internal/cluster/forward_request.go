@@ -43,7 +43,12 @@ func (m *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Calle
 		}
 		return response, tags, err
 	}
-	reply, err := leader.Ask(t, newEnvelope(caller, q, version, legacy), deadline)
+	wrapped := newEnvelope(caller, q, version, legacy)
+	if wrapped == nil {
+		return controller.ErrorResponse(caller, q, kafka.ErrInvalidRequest, kmsg.StringPtr(
+			"A string in the request is too long.")), tags, nil
+	}
+	reply, err := leader.Ask(t, wrapped, deadline)
 	if err != nil {
 		return nil, tags, err
 	}
@@ -77,14 +82,18 @@ func isNotController(response kmsg.Response) bool {
 	return false
 }
 
-// newEnvelope wraps q, encoded in the given version.
+// newEnvelope wraps q, encoded in the given version. It returns nil if a string is too long.
 func newEnvelope(caller *kafka.Caller, q kmsg.Request, version int16,
 	legacy bool) *kmsg.EnvelopeRequest {
 	defer q.SetVersion(q.GetVersion())
 	q.SetVersion(version)
 	e := kmsg.NewPtrEnvelopeRequest()
 	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(caller.ClientID))
-	e.RequestData = format.AppendRequest(nil, q, 0)[4:]
+	frame := format.AppendRequest(nil, q, 0)
+	if frame == nil {
+		return nil
+	}
+	e.RequestData = frame[4:]
 	e.RequestPrincipal = encodePrincipal(caller)
 	e.ClientHostAddress = encodeClientHost(caller.Host, legacy)
 	return e

@@ -32,6 +32,10 @@ func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID
 	}
 	k.Session.setThrottle(response)
 	s.Scratch = wire.AppendKmsgResponse(s.Scratch[:0], response, version, correlationID)
+	if s.Scratch == nil {
+		k.Disconnect()
+		return
+	}
 	s.RespondScratch(k)
 }
 

@@ -74,7 +74,6 @@ func (c *Conn) Send(request kmsg.Request) error {
 }
 
 func (c *Conn) queue(request kmsg.Request) {
-	// The formatter writes the length at the start of its argument, so it needs an empty slice.
 	frame := c.format.AppendRequest(c.queued[len(c.queued):], request, c.correlationID)
 	c.queued = append(c.queued, frame...)
 	c.correlationID++

@@ -1,6 +1,7 @@
 package badinput
 
 import (
+	"bytes"
 	"encoding/binary"
 	"reflect"
 	"slices"
@@ -78,10 +79,11 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 		expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "that is truncated")
 		return
 	}
-	if op.OneIn(3) && lengthen(op, request, api.Flexible(request.GetVersion())) {
-		expectClose(p.Actor, t, p.DrawBroker(op), request, rpc.Frame(request),
-			"with an oversized string")
-		return
+	if op.OneIn(3) {
+		if frame := lengthen(op, request, api.Flexible(request.GetVersion())); frame != nil {
+			expectClose(p.Actor, t, p.DrawBroker(op), request, frame, "with an oversized string")
+			return
+		}
 	}
 	conn := p.Client.Any(t)
 	if conn == nil {
@@ -124,9 +126,9 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 }
 
 // lengthen fills a request's strings with nonexistent names and gives one string the maximum
-// length. If the request uses compact strings, that string may instead be one byte too long, in
-// which case lengthen returns true.
-func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bool) {
+// length. If the request uses compact strings, lengthen may return a frame in which that string is
+// one byte too long, which kmsg cannot encode.
+func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (frame []byte) {
 	// Set valid timeouts, or the broker rejects these requests before validating their strings.
 	switch q := request.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
@@ -136,16 +138,18 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (tooLong bo
 	}
 	texts := fillStrings(op, reflect.ValueOf(request).Elem())
 	if len(texts) == 0 {
-		return false
+		return nil
 	}
-	length := wire.TextBytesMax
-	if tooLong = compact && op.OneIn(2); tooLong {
-		length++
+	tooLong, longest := compact && op.OneIn(2), strings.Repeat("x", wire.TextBytesMax)
+	texts[op.Below(uint64(len(texts)))].SetString(longest)
+	encode := func(s string) []byte {
+		return append(binary.AppendUvarint(nil, uint64(len(s)+1)), s...)
 	}
-	texts[op.Below(uint64(len(texts)))].SetString(strings.Repeat("x", length))
-	// Check the frame's length too: the request's version may not encode the chosen field, and then
-	// the request is valid.
-	return tooLong && len(rpc.Frame(request)) > length
+	before, after, found := bytes.Cut(rpc.Frame(request), encode(longest))
+	if !tooLong || !found { // the request's version may not have the chosen field
+		return nil
+	}
+	return slices.Concat(before, encode(longest+"x"), after)
 }
 
 // fillStrings sets the string fields in part of a request and returns them. About half of the
