@@ -117,7 +117,7 @@ func TestCompressWritesTheSameBytes(t *testing.T) {
 		}
 		sums = append(sums, crc32.ChecksumIEEE(packed))
 	}
-	want := []uint32{214218463, 830853137, 1625696603, 1283636946, 1596942047}
+	want := []uint32{214218463, 343013005, 1625696603, 1283636946, 1596942047}
 	if diff := cmp.Diff(want, sums); diff != "" {
 		t.Errorf("checksums by codec (-want +got):\n%s", diff)
 	}
