@@ -15,7 +15,8 @@ var (
 	prefixSettings = []string{"topic.prefix", "database.server.name"}
 	mirrorSettings = []string{"source.cluster.alias", "replication.policy.class"}
 	routerSettings = []string{"replacement", "topic.format", "topic.replacement",
-		"route.topic.replacement"}
+		"route.topic.replacement", "regex", "topic.regex", "route.topic.regex", "route.by.field",
+		"timestamp.format", "field"}
 )
 
 // Destination returns a digest of a source's plugin and of the settings that name its topics. The

@@ -33,3 +33,18 @@ func TestDestination(t *testing.T) {
 		}
 	}
 }
+
+func TestDestinationDependsOnWhatARouterMatches(t *testing.T) {
+	digests := map[string]bool{}
+	for _, regex := range []string{"a(.*)", "b(.*)"} {
+		spec, err := Parse(connect.Plugin{Name: "source"}, pairs("transforms=r; "+
+			"transforms.r.type=RegexRouter; transforms.r.replacement=$1; transforms.r.regex="+regex), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		digests[spec.Destination()] = true
+	}
+	if len(digests) != 2 {
+		t.Error("two routers that write to different topics have one digest")
+	}
+}
