@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/pattern"
@@ -17,6 +18,7 @@ var (
 	routerSettings = []string{"replacement", "topic.format", "topic.replacement",
 		"route.topic.replacement", "regex", "topic.regex", "route.topic.regex", "route.by.field",
 		"timestamp.format", "field"}
+	predicateArguments = []string{"name", "pattern"}
 )
 
 // Destination returns a digest of a source's plugin and of the settings that name its topics. The
@@ -27,10 +29,8 @@ func (s *Spec) Destination() string {
 		if !reroutes(step) {
 			continue
 		}
-		parts = append(parts, step.class)
-		for _, name := range routerSettings {
-			parts = append(parts, s.values["transforms."+step.alias+"."+name])
-		}
+		parts = slices.Concat(parts, step.describe(routerSettings),
+			step.predicate.describe(predicateArguments), []string{strconv.FormatBool(step.negate)})
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Plugin.Name, parts))
 	return fmt.Sprintf("%x", sum[:8])
@@ -66,5 +66,23 @@ func (s *Spec) valuesOf(names []string) (values []string) {
 func (s *Spec) Reroutes() bool { return slices.ContainsFunc(s.New().steps, reroutes) }
 
 func reroutes(s step) bool {
-	return strings.HasSuffix(s.class, "Router") || strings.Contains(s.class, "ExtractTopic")
+	return strings.HasSuffix(s.class, "Router") || strings.Contains(s.class, "ExtractTopic") ||
+		s.value("route.by.field") != ""
+}
+
+// describe returns the class, followed by the values of the named settings.
+func (in instance) describe(names []string) []string {
+	parts := []string{in.class}
+	for _, name := range names {
+		parts = append(parts, in.value(name))
+	}
+	return parts
+}
+
+// value returns the value or default of a setting, or "" if the class does not have it.
+func (in instance) value(name string) string {
+	if _, declared := declaration(in.settings, name); !declared {
+		return ""
+	}
+	return in.config.String(name)
 }

@@ -34,17 +34,32 @@ func TestDestination(t *testing.T) {
 	}
 }
 
-func TestDestinationDependsOnWhatARouterMatches(t *testing.T) {
-	digests := map[string]bool{}
-	for _, regex := range []string{"a(.*)", "b(.*)"} {
-		spec, err := Parse(connect.Plugin{Name: "source"}, pairs("transforms=r; "+
-			"transforms.r.type=RegexRouter; transforms.r.replacement=$1; transforms.r.regex="+regex), nil)
+// The digests are stored, and differ exactly where the topics can differ.
+func TestDestinationOfRouters(t *testing.T) {
+	const (
+		regex = "RegexRouter; transforms.r.replacement=$1; transforms.r.regex="
+		when  = regex + "a(.*); transforms.r.predicate=p; predicates=p; " +
+			"predicates.p.type=HasHeaderKey; predicates.p.name="
+	)
+	for _, c := range []struct{ want, router string }{
+		{"72899cbf30662ccc", regex + "a(.*)"},
+		{"68358c3f0a4b103f", regex + "b(.*)"},
+		{"9b878f960c893fcb", when + "x"},
+		{"c5e92153ec8f406b", when + "y"},
+		{"a326510d174f0c05", when + "y; transforms.r.negate=true"},
+		{"b54333a1fa19c9dc", "EventRouter"},
+		{"b54333a1fa19c9dc", "EventRouter; transforms.r.route.by.field=aggregatetype"},
+		{"25ca8309c3285653", "ExtractNewRecordState"},
+		{"1871fecbf088a8ab", "ExtractNewRecordState; transforms.r.route.by.field=a"},
+		{"edbb51e6b70335dc", "ExtractNewRecordState; transforms.r.route.by.field=b"},
+	} {
+		values := pairs("transforms=r; transforms.r.type=" + c.router)
+		spec, err := Parse(connect.Plugin{Name: "source"}, values, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		digests[spec.Destination()] = true
-	}
-	if len(digests) != 2 {
-		t.Error("two routers that write to different topics have one digest")
+		if got := spec.Destination(); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.router, got, c.want)
+		}
 	}
 }

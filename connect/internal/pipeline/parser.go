@@ -148,11 +148,11 @@ func (p *parser) aliases(setting string) []string {
 }
 
 func (p *parser) transforms() {
-	predicates := map[string]transform.Func{}
+	predicates := map[string]instance{}
 	for _, alias := range p.aliases("predicates") {
 		prefix := "predicates." + alias + "."
 		p.configure(prefix, predicateSettings)
-		_, predicates[alias] = p.instantiate(prefix, transform.Predicates)
+		predicates[alias] = p.instantiate(prefix, transform.Predicates)
 	}
 	for _, alias := range p.aliases("transforms") {
 		prefix := "transforms." + alias + "."
@@ -160,7 +160,7 @@ func (p *parser) transforms() {
 		name := strings.TrimSpace(config.String("predicate"))
 		predicate, listed := predicates[name]
 		s := step{alias: alias, predicate: predicate, negate: config.Bool("negate")}
-		s.class, s.apply = p.instantiate(prefix, transform.Classes)
+		s.instance = p.instantiate(prefix, transform.Classes)
 		if !listed && (name != "" || s.negate) {
 			p.report(prefix+"predicate", "must be an alias that is listed in predicates")
 		}
@@ -168,16 +168,17 @@ func (p *parser) transforms() {
 	}
 }
 
-func (p *parser) instantiate(prefix string, classes []transform.Class) (string, transform.Func) {
+func (p *parser) instantiate(prefix string, classes []transform.Class) instance {
 	class, err := lookup(classes, p.values[prefix+"type"], "",
 		func(c transform.Class) []string { return []string{c.Name} })
-	var f transform.Func
+	in := instance{class: class.Name}
 	if err != nil {
 		p.report(prefix+"type", err.Error())
 		deletePrefix(p.unclaimed, prefix)
 	} else if config, valid := p.configure(prefix, class.Settings); valid {
-		f, err = class.New(config)
+		in.settings, in.config = class.Settings, config
+		in.apply, err = class.New(config)
 		p.reportAll(prefix, err)
 	}
-	return class.Name, f
+	return in
 }

@@ -89,16 +89,25 @@ func (p *Pipeline) transform(r *connect.Record, offset int64) (bool, error) {
 	return true, nil
 }
 
+// instance is a configured transform or predicate.
+type instance struct {
+	class    string
+	settings []connect.Setting
+	config   connect.Config
+	apply    transform.Func
+}
+
 type step struct {
-	alias, class     string
-	apply, predicate transform.Func
-	negate           bool
-	warned           []transform.Warning
+	instance
+	alias     string
+	predicate instance
+	negate    bool
+	warned    []transform.Warning
 }
 
 func (s *step) run(r *connect.Record, offset int64) (keep bool, err error) {
-	if s.predicate != nil {
-		if matches, err := s.predicate(r, offset); err != nil || matches == s.negate {
+	if s.predicate.apply != nil {
+		if matches, err := s.predicate.apply(r, offset); err != nil || matches == s.negate {
 			return true, err
 		}
 	}
