@@ -78,7 +78,7 @@ func AppendKmsgResponse(
 	return frame
 }
 
-// truncateMessages limits the messages for people in a response, at any depth, to TextBytesMax.
+// truncateMessages limits the error messages in a response, at any depth, to TextBytesMax.
 func truncateMessages(v reflect.Value) {
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Slice:
@@ -87,7 +87,7 @@ func truncateMessages(v reflect.Value) {
 		}
 	case reflect.Struct:
 		for field, value := range v.Fields() {
-			isMessage := strings.HasSuffix(field.Name, "ErrorMessage") || field.Name == "StatusDetail"
+			isMessage := strings.HasSuffix(field.Name, "ErrorMessage")
 			if text := reflect.Indirect(value); !isMessage {
 				truncateMessages(value)
 			} else if text.Kind() == reflect.String && text.Len() > TextBytesMax {

@@ -63,7 +63,9 @@ func newFrame(s *statement, version int16, scope *scope, correlation int32) (*fr
 	if produce, ok := request.(*kmsg.ProduceRequest); ok && produce.Acks == 0 {
 		out.expectReply = false
 	}
-	out.body = request.AppendTo(nil)
+	if out.body = request.AppendTo([]byte{}); out.body == nil {
+		return nil, fmt.Errorf("version %d: a string is too long to encode", version)
+	}
 	for _, e := range s.edits {
 		if err := out.apply(e, scope); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.name, err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -141,6 +142,7 @@ func (c *Conn) Send(r kmsg.Request, expectResponse bool) *Call {
 		return call
 	}
 	c.frame = c.encode(r, call.correlation)
+	assert.That(c.frame != nil, "a request with an oversized string is sent with SendRaw")
 	if len(c.pending) == 0 {
 		c.waitingSince = c.options.World.Loop.Now()
 	}

@@ -55,6 +55,8 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	response := kmsg.NewPtrEnvelopeResponse()
 	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
 	if frame == nil {
+		m.World.Log.Warn("dropping a forwarded request: a string in the response exceeds 32,767 bytes",
+			"request", kmsg.NameForKey(header.Key))
 		return nil
 	}
 	response.ResponseData = frame[4:]

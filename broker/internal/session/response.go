@@ -33,6 +33,8 @@ func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID
 	k.Session.setThrottle(response)
 	s.Scratch = wire.AppendKmsgResponse(s.Scratch[:0], response, version, correlationID)
 	if s.Scratch == nil {
+		s.World.Log.Warn("closing a connection: a string in the response exceeds 32,767 bytes",
+			"request", kmsg.NameForKey(response.Key()), "client_id", k.Session.Caller.ClientID)
 		k.Disconnect()
 		return
 	}

@@ -69,14 +69,20 @@ func (c *Conn) RoundTrip(request kmsg.Request, response kmsg.Response) error {
 
 // Send writes a request without waiting for its response.
 func (c *Conn) Send(request kmsg.Request) error {
-	c.queue(request)
+	if err := c.queue(request); err != nil {
+		return err
+	}
 	return c.flush()
 }
 
-func (c *Conn) queue(request kmsg.Request) {
+func (c *Conn) queue(request kmsg.Request) error {
 	frame := c.format.AppendRequest(c.queued[len(c.queued):], request, c.correlationID)
+	if frame == nil {
+		return errors.New("a string in the request is longer than 32,767 bytes")
+	}
 	c.queued = append(c.queued, frame...)
 	c.correlationID++
+	return nil
 }
 
 func (c *Conn) flush() error {

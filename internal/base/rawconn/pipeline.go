@@ -74,12 +74,14 @@ func (p *Pipeline) Send(request kmsg.Request, handle Handler) error {
 // Queue is like Send, but may defer the write until a later call. Small requests then share a
 // system call, which would otherwise cost the client more than the request costs the broker.
 func (p *Pipeline) Queue(request kmsg.Request, handle Handler) error {
+	if err := p.conn.queue(request); err != nil {
+		return err
+	}
 	select {
 	case p.pending <- handle:
 	case <-p.done:
 		return p.err
 	}
-	p.conn.queue(request)
 	if len(p.pending) < cap(p.pending) && len(p.conn.queued) < queuedBytesMax {
 		return nil
 	}

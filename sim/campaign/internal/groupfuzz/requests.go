@@ -261,7 +261,8 @@ func (f *fuzzer) commit(op *chance.Stream, m *groupMember) kmsg.Request {
 			at := kmsg.NewOffsetCommitRequestTopicPartition()
 			at.Partition, at.Offset = p, int64(op.Below(100))
 			if op.OneIn(8) {
-				long := strings.Repeat([]string{"x", "\U0001F40C"}[op.Below(2)], 1000<<op.Below(6))
+				letter := []string{"x", "\U0001F40C"}[op.Below(2)]
+				long := strings.Repeat(letter, min(1000<<op.Below(6), wire.TextBytesMax/len(letter)))
 				at.Metadata = &long
 			}
 			part.Partitions = append(part.Partitions, at)

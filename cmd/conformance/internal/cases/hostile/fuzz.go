@@ -188,7 +188,7 @@ func (f *fuzzer) text() string {
 	texts := []string{
 		"", ".", "..", "odd/../../x", "odd\x00", "\xff\xfe", "-1", "1", "01", "9223372036854775807",
 		strings.Repeat("o", 249), strings.Repeat("o", 250), strings.Repeat("ö", 10_000),
-		strings.Repeat("o", math.MaxInt16), strings.Repeat("o", math.MaxInt16+1),
+		strings.Repeat("o", math.MaxInt16), strings.Repeat("o", math.MaxInt16-1),
 		"consumer", "range", "uniform", "cleanup.policy", "compact,delete", "retention.ms",
 		"segment.bytes", "consumer.session.timeout.ms",
 	}
