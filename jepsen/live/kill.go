@@ -238,7 +238,8 @@ func (r *killRun) setUp(ctx context.Context) error {
 	return err
 }
 
-// createTopic creates a workload topic with small segments.
+// createTopic creates a workload topic with small segments, and waits until its leaders serve it.
+// Before that they may return UNKNOWN_TOPIC_ID, which is a violation for the consumers.
 func createTopic(ctx context.Context, admin *kadm.Client, partitions int32,
 	name string) (*topic, error) {
 	bytes := segmentBytes
@@ -246,6 +247,16 @@ func createTopic(ctx context.Context, admin *kadm.Client, partitions int32,
 		map[string]*string{"segment.bytes": &bytes}, name)
 	if err != nil {
 		return nil, fmt.Errorf("create topic %s: %w", name, err)
+	}
+	err = wait.For(ctx, retryBackoff, stepTimeout, func() error {
+		ends, err := admin.ListEndOffsets(ctx, name)
+		if err = cmp.Or(err, ends.Error()); err == nil && len(ends[name]) != int(partitions) {
+			return kerr.LeaderNotAvailable
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("wait for the leaders of topic %s: %w", name, err)
 	}
 	return &topic{name: created.Topic, id: kafka.TopicID(created.ID), partitions: partitions}, nil
 }
