@@ -2,31 +2,49 @@ package connection
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/safety"
 )
 
 // Change is an operation that may need confirmation.
 type Change struct {
-	// Risks are shown to the user, who must accept them.
-	Risks []string
-	// Apply is nil for a dry run, or if there is nothing to do.
+	safety.Impact
+	// Preview, if set, is called instead of Apply in a dry run, to print the expected result.
+	Preview func() error
+	// Apply is nil if there is nothing to do.
 	Apply func(ctx context.Context) error
+}
+
+// Approve is like guard.Approve, but names the cluster in the prompt.
+func (k *Connector) Approve(ctx context.Context, guard *safety.Guard, impact safety.Impact) (
+	bool, error) {
+	seeds, err := k.Seeds()
+	if err != nil {
+		return false, err
+	}
+	impact.Target = "the cluster at " + strings.Join(seeds, ",")
+	return guard.Approve(ctx, impact)
 }
 
 // WithChange is like WithClients, but confirms and applies the change that prepare returns. Time
 // spent at the prompt does not count towards the timeout.
-func (k *Connector) WithChange(command *cobra.Command, yes bool,
+func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 	prepare func(ctx context.Context, client *kgo.Client) (Change, error)) error {
 	return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
 		change, err := prepare(ctx, client)
-		if err != nil {
+		if err != nil || change.Apply == nil {
 			return err
 		}
-		err = k.Console.Confirm(command.Context(), yes || change.Apply == nil, change.Risks...)
-		if err != nil || change.Apply == nil {
+		approved, err := k.Approve(command.Context(), guard, change.Impact)
+		if err == nil && !approved && change.Preview != nil {
+			return change.Preview()
+		}
+		if !approved {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(command.Context(), 3*k.Timeout)

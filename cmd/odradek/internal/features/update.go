@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/app/admin"
 )
 
@@ -46,16 +47,15 @@ rejects a downgrade that could lose metadata.` + updateOutputHelp,
 
 type update struct {
 	*connection.Connector
-	downgrade, dryRun bool
-	asJSON            *bool
-	levels            map[string]int16
+	downgrade bool
+	asJSON    *bool
+	levels    map[string]int16
 }
 
 func (o *update) register(command *cobra.Command) *cobra.Command {
 	command.Args = cmdline.Args(1, -1, "FEATURE=LEVEL")
-	command.Flags().BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
 	o.asJSON = console.JSONFlag(command)
-	yes := console.YesFlag(command)
+	guard := safety.New(command, o.Console)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		o.levels = map[string]int16{}
 		for _, arg := range args {
@@ -70,7 +70,7 @@ func (o *update) register(command *cobra.Command) *cobra.Command {
 			}
 			o.levels[name] = level
 		}
-		return o.WithChange(command, *yes, o.prepare)
+		return o.WithChange(command, guard, o.prepare)
 	}
 	return command
 }
@@ -95,10 +95,7 @@ func (o *update) prepare(ctx context.Context, client *kgo.Client) (c connection.
 	if err := request.Apply(ctx, client); err != nil {
 		return c, err
 	}
-	if o.dryRun {
-		fmt.Fprintln(o.Console.Err, "dry run: the controller would accept the change")
-		return c, o.Console.Print(rows, *o.asJSON)
-	}
+	c.Preview = func() error { return o.Console.Print(rows, *o.asJSON) }
 	c.Apply = func(ctx context.Context) error {
 		request.ValidateOnly = false
 		if err := request.Apply(ctx, client); err != nil {

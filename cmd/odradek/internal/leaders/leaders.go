@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
@@ -30,9 +31,10 @@ func Command(c *console.Console) *cobra.Command {
 
 type elect struct {
 	*connection.Connector
-	selected        admin.Assignment
-	unclean, dryRun bool
-	asJSON          *bool
+	selected admin.Assignment
+	unclean  bool
+	guard    *safety.Guard
+	asJSON   *bool
 }
 
 func electCommand(k *connection.Connector) *cobra.Command {
@@ -53,15 +55,14 @@ Piped output is tab-separated: topic, partition, previous leader, replicas, resu
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
-	o := &elect{Connector: k, asJSON: console.JSONFlag(command)}
-	selected, yes := selection.TopicsOrAll(command), console.YesFlag(command)
+	o := &elect{Connector: k, asJSON: console.JSONFlag(command), guard: safety.New(command, k.Console)}
+	selected := selection.TopicsOrAll(command)
 	command.Flags().BoolVar(&o.unclean, "unclean", false, "elect out-of-sync replicas; can lose data")
-	command.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the elections without running them")
 	command.RunE = func(command *cobra.Command, _ []string) (err error) {
 		if o.selected, err = selected(); err != nil {
 			return err
 		}
-		return k.WithChange(command, *yes, o.prepare)
+		return k.WithChange(command, o.guard, o.prepare)
 	}
 	return command
 }
@@ -86,9 +87,7 @@ func (o *elect) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 		c.Risks = []string{"an unclean election can permanently lose acknowledged records of " +
 			admin.Abbreviate(elections)}
 	}
-	if o.dryRun {
-		return c, o.print(elections)
-	}
+	c.Preview = func() error { return o.print(elections) }
 	c.Apply = func(ctx context.Context) error {
 		if err := admin.ElectLeaders(ctx, adm, how, elections); err != nil {
 			return err
@@ -105,7 +104,7 @@ func (o *elect) print(elections []admin.Election) error {
 	for _, e := range elections {
 		result := "not needed"
 		switch {
-		case o.dryRun:
+		case o.guard.DryRun():
 			result = "dry run"
 		case e.Elected:
 			result = "elected"

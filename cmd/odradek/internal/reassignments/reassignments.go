@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
@@ -81,14 +82,14 @@ possibly in a different order. If no reassignment remains, the replication throt
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
-	asJSON, yes := console.JSONFlag(command), console.YesFlag(command)
+	asJSON, guard := console.JSONFlag(command), safety.New(command, k.Console)
 	parseSelection, keep := selection.TopicsOrAll(command), keepThrottleFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		selected, err := parseSelection()
 		if err != nil {
 			return err
 		}
-		return k.WithChange(command, *yes, func(ctx context.Context, client *kgo.Client) (
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			c connection.Change, err error) {
 			if _, err := selection.Expand(ctx, kadm.NewClient(client), selected); err != nil {
 				return c, err

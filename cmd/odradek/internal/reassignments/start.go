@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/internal/app/admin"
@@ -33,7 +34,6 @@ type start struct {
 	replicas     []int32
 	rollbackFile string
 	limit        units.ByteSize
-	dryRun       bool
 	asJSON       *bool
 }
 
@@ -57,7 +57,8 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
 	o := &start{Connector: k, asJSON: console.JSONFlag(command)}
-	flags, topics, yes := command.Flags(), selection.TopicFlag(command), console.YesFlag(command)
+	flags, topics := command.Flags(), selection.TopicFlag(command)
+	guard := safety.New(command, k.Console)
 	file := flags.String("file", "", "read the plan from `FILE`, or from stdin for -")
 	flags.Int32SliceVar(&o.replicas, "replicas", nil, "comma-separated broker `IDS` for --topic")
 	flags.StringVar(&o.rollbackFile, "rollback-file", "",
@@ -65,7 +66,6 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 	flags.Var(&o.limit, "limit", "replication throttle per node and second, such as 50MiB")
 	// hide the defaults in the help
 	flags.Lookup("limit").DefValue, flags.Lookup("replicas").DefValue = "0", "0"
-	flags.BoolVar(&o.dryRun, "dry-run", false, "check the plan without starting it")
 	command.RunE = func(command *cobra.Command, _ []string) (err error) {
 		switch {
 		case *file != "" && len(*topics)+len(o.replicas) == 0:
@@ -78,7 +78,7 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 		if err != nil {
 			return err
 		}
-		return k.WithChange(command, *yes, o.prepare)
+		return k.WithChange(command, guard, o.prepare)
 	}
 	return command
 }
@@ -117,11 +117,8 @@ func (o *start) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 	for i, p := range o.plan {
 		rows.Add(p.Topic, p.Partition, review.Rollback[i].Replicas, p.Replicas)
 	}
-	if c.Risks = review.Risks; o.dryRun {
-		fmt.Fprintln(o.Console.Err, "dry run: nothing was changed")
-	} else {
-		c.Apply = func(ctx context.Context) error { return o.apply(ctx, client, review.Rollback) }
-	}
+	c.Risks = review.Risks
+	c.Apply = func(ctx context.Context) error { return o.apply(ctx, client, review.Rollback) }
 	return c, o.Console.Print(rows, *o.asJSON)
 }
 

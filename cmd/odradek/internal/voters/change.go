@@ -2,7 +2,6 @@ package voters
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/app/admin"
 )
 
@@ -56,8 +56,7 @@ controller.quorum.auto.join.enable. To also unregister a broker, use "odradek cl
 }
 
 func register(k *connection.Connector, plan planner, command *cobra.Command) *cobra.Command {
-	asJSON, yes := console.JSONFlag(command), console.YesFlag(command)
-	dryRun := command.Flags().Bool("dry-run", false, "check the change without applying it")
+	asJSON, guard := console.JSONFlag(command), safety.New(command, k.Console)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		id, err := cmdline.ParseNodeID(args[0])
 		if err != nil {
@@ -67,7 +66,7 @@ func register(k *connection.Connector, plan planner, command *cobra.Command) *co
 		if err != nil {
 			return err
 		}
-		return k.WithChange(command, *yes, func(ctx context.Context, client *kgo.Client) (
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			c connection.Change, err error) {
 			q, err := admin.ReadQuorum(ctx, client)
 			if err != nil {
@@ -80,10 +79,7 @@ func register(k *connection.Connector, plan planner, command *cobra.Command) *co
 			if change.Member.Voter || admin.FailuresTolerated(change.After) < 1 {
 				c.Risks = []string{"the quorum will have " + summary(change.After)}
 			}
-			if *dryRun {
-				fmt.Fprintln(k.Console.Err, "dry run: nothing was changed")
-				return c, k.Console.Print(resultTable(change), *asJSON)
-			}
+			c.Preview = func() error { return k.Console.Print(resultTable(change), *asJSON) }
 			c.Apply = func(ctx context.Context) error {
 				if err := change.Apply(ctx, client); err != nil {
 					return err
