@@ -36,8 +36,8 @@ func TestBenchCommitted(t *testing.T) {
 }
 
 func TestInvalidSizeFlag(t *testing.T) {
-	_, output, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2MB")
-	if status == clierr.ExitOK || !strings.Contains(output, `"2MB" is not a size`) {
+	_, output, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2M")
+	if status == clierr.ExitOK || !strings.Contains(output, `"2M" is ambiguous`) {
 		t.Errorf("status %d, %s", status, output)
 	}
 }

@@ -102,6 +102,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupInside, jepsen.Command(c)),
 		inGroup(groupInside, bench.Command(c)),
 	)
+	cmdline.AcceptUnits(root)
 	root.SetOut(c.Out)
 	root.SetErr(c.Err)
 	root.SetIn(c.In)

@@ -125,7 +125,7 @@ func listLogOffsets(
 	l.end, endErr = adm.ListEndOffsets(ctx, topics...)
 	l.byTime = l.end
 	if rule.Kind == ResetToTime {
-		l.byTime, l.err = adm.ListOffsetsAfterMilli(ctx, rule.Value, topics...)
+		l.byTime, l.err = adm.ListOffsetsAfterMilli(ctx, max(0, rule.Value), topics...)
 	}
 	l.err = cmp.Or(startErr, endErr, l.err)
 	return l

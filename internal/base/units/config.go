@@ -1,41 +1,72 @@
 package units
 
 import (
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 )
 
+const bytesPerSecond = "bytes per second"
+
+var (
+	rateConfig = regexp.MustCompile(`\.(bytes\.per\.second|throttled\.rate)$`)
+	sizeConfig = regexp.MustCompile(`\.(bytes|bytes\.between\.snapshots|(buffer|receive)\.size)$`)
+	// unlimitedConfig matches the configs for which -1 means no limit.
+	unlimitedConfig = regexp.MustCompile(`^(log\.)?(local\.)?retention\.[a-z]+$`)
+)
+
 // ConfigUnit returns the unit that the suffix of a Kafka config name implies, in the plural, or "".
 // length is the duration of a time unit, and zero for other units.
 func ConfigUnit(name string) (unit string, length time.Duration) {
-	switch suffix := name[strings.LastIndexByte(name, '.')+1:]; suffix {
-	case "bytes":
-		return suffix, 0
-	case "ms":
+	switch suffix := name[strings.LastIndexByte(name, '.')+1:]; {
+	case suffix == "ms":
 		return "milliseconds", time.Millisecond
-	case "seconds":
-		return suffix, time.Second
-	case "minutes":
-		return suffix, time.Minute
-	case "hours":
-		return suffix, time.Hour
+	case suffix == "seconds", suffix == "minutes", suffix == "hours":
+		return suffix, timeUnit(suffix)
+	case rateConfig.MatchString(name):
+		return bytesPerSecond, 0
+	case sizeConfig.MatchString(name):
+		return "bytes", 0
 	}
 	return "", 0
 }
 
-// ConfigNumber converts a value such as 7d or 1GiB to the unit of the named config. ok is false for
-// a plain number and for a value that cannot be converted.
-func ConfigNumber(name, value string) (number int64, unit string, ok bool) {
+// ConfigValue converts a value such as 7d, 1GiB or "unlimited" to the number that brokers expect
+// for the named config. Plain numbers, config provider references and the values of configs without
+// a unit are left for the broker to validate.
+func ConfigValue(name, value string) (string, error) {
 	unit, length := ConfigUnit(name)
-	if _, err := strconv.ParseFloat(value, 64); err == nil || unit == "" {
-		return 0, unit, false
+	plain := Ungroup(normalize(value))
+	if unit == "" || plain == "" || strings.Contains(value, "${") {
+		return value, nil
 	}
-	if length == 0 {
-		var size ByteSize
-		err := size.Set(value)
-		return int64(size), unit, err == nil
+	if _, err := strconv.ParseFloat(plain, 64); err == nil {
+		return plain, nil
 	}
-	d, err := ParseDuration(value)
-	return int64(d / length), unit, err == nil && d%length == 0
+	if strings.EqualFold(plain, "unlimited") && unlimitedConfig.MatchString(name) {
+		return "-1", nil
+	}
+	n, err := configNumber(plain, unit, length)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	return strconv.FormatInt(n, 10), nil
+}
+
+func configNumber(value, unit string, length time.Duration) (int64, error) {
+	if length > 0 {
+		d, err := ParseDuration(value)
+		if d%length != 0 {
+			err = fmt.Errorf("%.60q is not a whole number of %s", value, unit)
+		}
+		return int64(d / length), err
+	}
+	parse := ParseSize
+	if unit == bytesPerSecond {
+		parse = ParseByteRate
+	}
+	size, err := parse(value)
+	return int64(size), err
 }

@@ -1,2 +1,6 @@
 // Package units formats and parses sizes, counts, rates, durations and timestamps.
+//
+// Every flag and console form uses these parsers. They never guess: the error for an ambiguous
+// value lists its unambiguous spellings, so callers show that error instead of their own. The
+// syntax is documented in docs/cli.md.
 package units

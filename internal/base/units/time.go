@@ -8,105 +8,121 @@ import (
 	"time"
 )
 
-// QuantileMicros returns a quantile, from 0 to 1, of sorted durations in microseconds. times must
-// not be empty.
-func QuantileMicros(times []time.Duration, quantile float64) int64 {
-	return times[min(len(times)-1, int(quantile*float64(len(times))))].Microseconds()
-}
+// A Unix time is plausible from 1990 to 2286. The range spans less than a factor of 1,000, so at
+// most one unit fits a number, and it excludes dates without separators, such as 202601311800.
+const (
+	plausibleMillisMin = 631_152_000_000
+	plausibleMillisMax = 9_999_999_999_999
+)
 
-// durationMax keeps parsed durations well below the 292 years that time.Duration can hold.
-const durationMax = 100 * 365 * 24 * time.Hour
+var (
+	unixSyntax = regexp.MustCompile(`^(` + decimal + `|[\d,]{1,30}) ?(s|ms|us|ns|)$`)
+	// dateSyntax captures the date, the time of day, and the zone with its sign, hours and minutes.
+	dateSyntax = regexp.MustCompile(`(?i)^(\d{4}-\d\d-\d\d)(?:[T ](\d\d?:\d\d(?::[\d.,]+)?))?` +
+		` ?(Z|(?:UTC|GMT)?(?:([-+])([01]?\d|2[0-3])(?::?([0-5]\d))?)?)$`)
+)
 
-// isoDuration matches the ISO 8601 durations that Kafka's tools accept: P7D, PT1H30M, PT0.5S.
-var isoDuration = regexp.MustCompile(
-	`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
-
-// ParseDuration parses a non-negative duration such as 90s, 1h30m, 7d or, in ISO 8601, PT1H30M.
-func ParseDuration(text string) (time.Duration, error) {
-	invalid := fmt.Errorf("%q is not a duration such as 15m, 1h30m, 7d or PT1H30M", text)
-	days, clock := "", strings.ToLower(text)
-	if parts := isoDuration.FindStringSubmatch(strings.ToUpper(text)); parts != nil {
-		days, clock = parts[1], ""
-		for i, unit := range []string{"h", "m", "s"} {
-			if parts[2+i] != "" {
-				clock += parts[2+i] + unit
-			}
-		}
-	} else if before, after, hasDays := strings.Cut(clock, "d"); hasDays {
-		days, clock = before, after
-	}
-	if days == "" && clock == "" {
-		return 0, invalid
-	}
-	var total time.Duration
-	if days != "" {
-		n, err := strconv.ParseUint(days, 10, 16)
-		if err != nil {
-			return 0, invalid
-		}
-		total = time.Duration(n) * 24 * time.Hour
-	}
-	if clock != "" {
-		d, err := time.ParseDuration(clock)
-		if err != nil || d < 0 || clock[0] == '+' || clock[0] == '-' {
-			return 0, invalid
-		}
-		total += d
-	}
-	if total < 0 || total > durationMax {
-		return 0, invalid
-	}
-	return total, nil
-}
-
-// RoundDuration rounds d to 0.1 ms.
-func RoundDuration(d time.Duration) time.Duration { return d.Round(100 * time.Microsecond) }
-
-// Timestamp is a Unix time in milliseconds. A negative value means no timestamp.
-type Timestamp int64
-
-// String formats the timestamp in UTC, or returns "-" if there is none.
-func (m Timestamp) String() string {
-	if m < 0 {
-		return "-"
-	}
-	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02T15:04:05.000Z")
-}
-
-// Elapsed formats a duration with a precision that suits its length.
-func Elapsed(d time.Duration) string {
-	switch {
-	case d < time.Second:
-		return d.Round(time.Millisecond).String()
-	case d < time.Minute:
-		return d.Round(100 * time.Millisecond).String()
-	}
-	return d.Round(time.Second).String()
-}
-
-// ParseTime returns a Unix time in milliseconds. It accepts such a number, a date, a date and time
-// (UTC by default), or a time relative to now, such as -15m, -2h or -7d.
+// ParseTime is ParseTimeIn for UTC.
 func ParseTime(text string, now time.Time) (int64, error) {
-	if age, isAge := strings.CutPrefix(text, "-"); isAge {
-		if days, isDays := strings.CutSuffix(age, "d"); isDays {
-			if n, err := strconv.Atoi(days); err == nil && n >= 0 {
-				return now.AddDate(0, 0, -n).UnixMilli(), nil
-			}
-		}
-		if d, err := time.ParseDuration(age); err == nil && d >= 0 {
-			return now.Add(-d).UnixMilli(), nil
-		}
-	} else if n, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return n, nil
+	return ParseTimeIn(text, now, time.UTC)
+}
+
+// ParseTimeIn returns a Unix time in milliseconds. It accepts a Unix time, a date, a date and time
+// (in location, unless it has a zone), "now", or an age such as -7d or "2h ago". Times before 1970
+// yield 0, because negative timestamps have other meanings in ListOffsets.
+func ParseTimeIn(text string, now time.Time, location *time.Location) (int64, error) {
+	text = normalize(text)
+	if text == "now" {
+		return now.UnixMilli(), nil
 	}
-	for _, layout := range []string{
-		time.RFC3339Nano, "2006-01-02T15:04:05.999", "2006-01-02 15:04:05.999", "2006-01-02T15:04",
-		"2006-01-02 15:04", "2006-01-02",
-	} {
-		if at, err := time.Parse(layout, text); err == nil {
-			return at.UnixMilli(), nil
+	if age := strings.TrimSuffix(strings.TrimPrefix(text, "-"), " ago"); age != text {
+		d, err := ParseDuration(age)
+		if err != nil {
+			return 0, fmt.Errorf("%.60q is not a time: %w", text, err)
 		}
+		return max(0, now.Add(-d).UnixMilli()), nil
 	}
-	return 0, fmt.Errorf("%q is not a time: expected a date such as 2026-01-31T18:00:00Z, Unix "+
+	if parts := unixSyntax.FindStringSubmatch(text); parts != nil {
+		return parseUnix(text, Ungroup(parts[1]), parts[2])
+	}
+	if parts := dateSyntax.FindStringSubmatch(text); parts != nil {
+		at, err := parseDate(parts, location)
+		return max(0, at.UnixMilli()), err
+	}
+	return 0, invalidTime(text)
+}
+
+func invalidTime(text string) error {
+	if _, err := ParseDuration(text); err == nil && text[0] != '+' {
+		return fmt.Errorf("%.60q is a duration, not a time: write -%.60[1]s for that long ago", text)
+	}
+	return fmt.Errorf("%.60q is not a time: expected a date such as 2026-01-31T18:00:00Z, Unix "+
 		"milliseconds, or a relative time such as -15m, -2h or -7d", text)
+}
+
+// parseUnix parses a Unix time, by default in milliseconds. It must be plausible, unless it is 0 or
+// has the unit ms, which can therefore express any timestamp.
+func parseUnix(text, number, unit string) (int64, error) {
+	plain, err := strconv.ParseInt(number, 10, 64)
+	if err == nil && (unit == "ms" || unit == "" && (plain == 0 || isPlausible(plain))) {
+		return plain, nil
+	}
+	for _, candidate := range []string{"s", "ms", "us", "ns"} {
+		nanos, ok := scale(number, int64(timeUnit(candidate)))
+		switch millis := nanos / 1e6; {
+		case !ok || !isPlausible(millis):
+		case candidate == unit:
+			return millis, nil
+		default:
+			return 0, fmt.Errorf("%.60q is ambiguous as a Unix time: write %s%s or %s",
+				text, number, candidate, Timestamp(millis))
+		}
+	}
+	if err == nil && unit == "" {
+		return 0, fmt.Errorf("%.60q is ambiguous as a Unix time: write a date such as 2026-01-31, "+
+			"or %dms if you mean %s", text, plain, Timestamp(plain))
+	}
+	return 0, invalidTime(text)
+}
+
+func isPlausible(millis int64) bool {
+	return plausibleMillisMin <= millis && millis <= plausibleMillisMax
+}
+
+// parseDate converts a match of dateSyntax.
+func parseDate(parts []string, location *time.Location) (time.Time, error) {
+	text, date, clock, zone, sign := parts[0], parts[1], parts[2], parts[3], parts[4]
+	layout := [...]string{"", "15:04", "15:04:05"}[strings.Count(clock, ":")]
+	wall, err := time.Parse(time.DateOnly+"T"+layout, date+"T"+clock)
+	if err != nil || clock == "" && sign != "" { // 2026-01-31-18:00 hardly names a zone
+		return time.Time{}, invalidTime(text)
+	}
+	if zone == "" {
+		return localInstant(text, wall, location)
+	}
+	// The syntax guarantees a valid duration.
+	offset, _ := time.ParseDuration(sign + "0" + parts[5] + "h0" + parts[6] + "m")
+	return wall.Add(-offset), nil
+}
+
+// localInstant returns the instant at which clocks in location show wall. It fails if a change of
+// the UTC offset skips or repeats that time.
+func localInstant(text string, wall time.Time, location *time.Location) (time.Time, error) {
+	var found []time.Time
+	for _, shift := range []time.Duration{-day, day} {
+		_, offset := wall.Add(shift).In(location).Zone()
+		at := wall.Add(-time.Duration(offset) * time.Second).In(location)
+		if _, actual := at.Zone(); actual == offset {
+			found = append(found, at)
+		}
+	}
+	switch {
+	case len(found) == 0:
+		return time.Time{}, fmt.Errorf("%.60q does not exist in %s, where clocks skip it: add a UTC "+
+			"offset, such as %s", text, location, wall.In(location).Format("-07:00"))
+	case !found[0].Equal(found[len(found)-1]):
+		return time.Time{}, fmt.Errorf("%.60q is ambiguous in %s, where it occurs twice: write %s or %s",
+			text, location, found[0].Format(time.RFC3339Nano), found[1].Format(time.RFC3339Nano))
+	}
+	return found[0], nil
 }

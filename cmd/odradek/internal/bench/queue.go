@@ -65,7 +65,7 @@ anonymous memory. The topic ` + queueTopic + ` and the groups are deleted afterw
 	flags.Int32SliceVar(&b.backlogs, "backlog", []int32{300_000, 3_000_000},
 		"drain backlogs of these `COUNTS` of records")
 	flags.IntVar(&b.batch, "batch", 100, "`N` records per fetch and per batch of the backlog")
-	flags.IntVar(&b.rate, "rate", 1000, "measure latency at `N` records per second")
+	flags.IntVar(&b.rate, "rate", 1000, "measure latency at `RATE` records per second")
 	flags.IntVar(&b.partitions, "partitions", 8, "create the topic with `N` partitions")
 	flags.IntVar(&b.pid, "pid", 0, "report the CPU and memory use of the local broker process `PID`")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure each phase for at most `TIME`")

@@ -74,7 +74,7 @@ Quotas apply per broker.`,
 	flags.StringVar(&b.limitText, "limit", "10MB/s", "quota `RATE` for both produce and fetch")
 	flags.Var(&b.greedy.batch, "batch", "maximum batch `SIZE` of the greedy client")
 	flags.IntVar(&b.greedy.connections, "connections", 4, "give the greedy client `N` connections")
-	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `N` records per second")
+	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `RATE` records per second")
 	flags.IntVar(&b.rounds, "rounds", 5, "measure `N` rounds")
 	flags.DurationVar(&b.greedy.time, "time", 4*time.Second, "measure each phase for this `TIME`")
 	asJSON := console.JSONFlag(command)

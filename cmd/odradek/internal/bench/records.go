@@ -62,7 +62,7 @@ For a local broker on Linux, --pid adds its CPU time. The topic is deleted after
 	flags.IntVar(&b.inFlight, "in-flight", 2, "keep `N` Produce requests in flight per connection")
 	flags.Var(&b.bytes, "bytes", "total `SIZE` to write, such as 10GiB")
 	flags.Var(&b.batch, "batch", "maximum batch `SIZE`; each request has one batch")
-	flags.IntVar(&b.record, "record", 1024, "write records with values of `N` bytes")
+	flags.IntVar(&b.record, "record", 1024, "write records with values of this `SIZE`")
 	flags.DurationVar(&b.time, "time", 5*time.Second, "read for this `TIME`")
 	flags.IntVar(&b.pid, "pid", 0, "report the resource usage of the broker with this `PID`")
 	asJSON := console.JSONFlag(command)

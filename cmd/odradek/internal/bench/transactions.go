@@ -64,9 +64,9 @@ transaction.version 2, which Apache Kafka supports since 4.0.`,
 	flags := command.Flags()
 	flags.IntVar(&b.producers, "producers", 8, "run `N` producers, each with its own transactional ID")
 	flags.IntVar(&b.records, "records", 10, "`N` records in each transaction")
-	flags.IntVar(&b.bytes, "bytes", 100, "`N` bytes in each record")
+	flags.IntVar(&b.bytes, "bytes", 100, "`SIZE` of each record")
 	flags.IntVar(&b.rate, "rate", 0,
-		"start at most `N` transactions per second in total (default: unlimited)")
+		"start at most `RATE` transactions per second in total (default: unlimited)")
 	flags.BoolVar(&b.light, "light", false, "send the requests without a client library")
 	flags.Int32Var(&b.partitions, "partitions", 8, "create the topic with `N` partitions if it does "+
 		"not exist")

@@ -100,7 +100,7 @@ func (o *reassignOptions) register(command *cobra.Command) {
 	flags.BoolVar(&o.execute, "execute", false, "perform the reassignment")
 	flags.IntVar(&o.inFlightMax, "at-once", 10, "reassign `N` partitions at a time")
 	flags.Var(&o.limit, "limit",
-		"replication throttle per node and second, such as 50MiB;\n"+
+		"maximum replication `RATE` per node, such as 50MiB/s;\n"+
 			"--limit 0 removes an existing throttle")
 	// hide the default in the help: omitting the flag differs from --limit 0
 	flags.Lookup("limit").DefValue = "0"

@@ -41,7 +41,7 @@ that of the largest.`,
 	flags := command.Flags()
 	flags.IntSliceVar(&b.counts, "partitions", []int{4000},
 		"measure with these `COUNTS` of idle partitions, after measuring with none")
-	flags.IntVar(&b.rate, "rate", 1000, "produce `N` records per second")
+	flags.IntVar(&b.rate, "rate", 1000, "produce `RATE` records per second")
 	flags.DurationVar(&b.length, "time", 5*time.Second, "run each measurement for this `TIME`")
 	flags.DurationVar(&b.settle, "settle", 5*time.Second, "wait this `TIME` after adding partitions")
 	return newCommand(c, command, b)

@@ -19,6 +19,9 @@ func FlagError(command *cobra.Command, err error) error {
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		f := invalid.GetFlag()
+		if _, ok := f.Value.(unitValue); ok {
+			return clierr.Usagef("--%s: %v", f.Name, invalid.Unwrap())
+		}
 		return clierr.Usagef("--%s: %q is not %s", f.Name, invalid.GetValue(),
 			describeType(f.Value.Type()))
 	}
@@ -49,12 +52,8 @@ func FlagError(command *cobra.Command, err error) error {
 // describeType describes the values that a pflag type accepts.
 func describeType(flagType string) string {
 	switch flagType {
-	case "duration":
-		return "a duration such as 500ms, 10s or 2m"
 	case "bool":
 		return "true or false"
-	case "size":
-		return "a size such as 4096, 64KiB or 10GiB"
 	case "int32Slice":
 		return "a list of integers such as 0,3"
 	}

@@ -110,7 +110,7 @@ func (o *consume) run(command *cobra.Command) error {
 	if o.follow && o.untilEnd {
 		return clierr.Usagef("--follow and --until-end are mutually exclusive")
 	}
-	from, err := position.Parse(o.offset, o.Console.Now())
+	from, err := position.Parse("--offset", o.offset, o.Console.Now())
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package groups
 
 import (
-	"strings"
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -77,14 +76,6 @@ func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 	if text == "current" {
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
 	}
-	from, err := position.Parse(text, now)
-	if err != nil {
-		if at, isTime := strings.CutPrefix(text, "@"); isTime {
-			_, err := units.ParseTime(at, now)
-			return admin.ResetRule{}, clierr.Usagef("--to: %v", err)
-		}
-		return admin.ResetRule{}, clierr.Usagef("--to: invalid value %q: expected an offset, earliest, "+
-			"latest, current, -N or @TIME", text)
-	}
-	return from.ResetRule(), nil
+	from, err := position.Parse("--to", text, now)
+	return from.ResetRule(), err
 }

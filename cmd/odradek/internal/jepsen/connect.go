@@ -55,7 +55,7 @@ run keeps the brokers' data and the logs.`,
 		"inject faults for `TIME`, and each at least once")
 	flags.DurationVar(&o.Interval, "interval", time.Second, "wait `TIME` on average between rounds")
 	flags.StringSliceVar(&o.Faults, "faults", nil, "inject only the faults in `LIST`")
-	flags.IntVar(&o.Rate, "rate", 100, "run `N` database transactions per second")
+	flags.IntVar(&o.Rate, "rate", 100, "run `RATE` database transactions per second")
 	flags.IntVar(&o.Scale, "scale", 1, "start with `N` times 100,000 rows")
 	flags.IntVar(&o.Workers, "workers", 3, "run `N` workers")
 	o.asJSON = console.JSONFlag(command)

@@ -44,7 +44,7 @@ job was delivered again after a confirmed accept. A failed run keeps its data an
 	flags := command.Flags()
 	flags.DurationVar(&o.Duration, "time", 5*time.Minute, "produce jobs and inject faults for `TIME`")
 	flags.DurationVar(&o.Interval, "interval", 8*time.Second, "make a round last `TIME` on average")
-	flags.IntVar(&o.Rate, "rate", 50, "produce `N` jobs per second")
+	flags.IntVar(&o.Rate, "rate", 50, "produce `RATE` jobs per second")
 	flags.IntVar(&o.Workers, "workers", 4, "run `N` worker processes")
 	flags.IntVar(&o.Nodes, "nodes", 3, "run a cluster of `N` brokers")
 	flags.StringArrayVar(&o.settings, "set", nil,

@@ -67,7 +67,7 @@ its data and logs.`,
 		"inject faults for `TIME`, and each at least once")
 	flags.DurationVar(&o.Interval, "interval", time.Second, "wait `TIME` on average between rounds")
 	flags.StringSliceVar(&o.Faults, "faults", nil, "inject only the faults in `LIST`")
-	flags.IntVar(&o.Rate, "rate", 200, "produce `N` orders per second")
+	flags.IntVar(&o.Rate, "rate", 200, "produce `RATE` orders per second")
 	flags.IntVar(&o.Instances, "instances", 3, "run `N` instances of the application")
 	flags.IntVar(&o.Nodes, "nodes", 3, "run a cluster of `N` brokers")
 	flags.StringVar(&o.Binary, "binary", "", "run the brokers from `FILE` instead of this program")

@@ -44,8 +44,11 @@ This advances the log start offset. Disk space is freed one segment at a time.`,
 		if before == "" {
 			return clierr.Usagef("specify --before OFFSET, --before latest or --before @TIME")
 		}
-		from, err := position.Parse(before, c.Now())
-		if err != nil || from.Kind == position.Tail || from.Kind == position.Earliest {
+		from, err := position.Parse("--before", before, c.Now())
+		if err != nil {
+			return err
+		}
+		if from.Kind == position.Tail || from.Kind == position.Earliest {
 			return clierr.Usagef("--before must be an offset, latest or @TIME, not %q", before)
 		}
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {

@@ -31,8 +31,8 @@ const (
 	Time
 )
 
-// Parse parses the value of --offset.
-func Parse(text string, now time.Time) (Position, error) {
+// Parse parses the value of the named flag.
+func Parse(flag, text string, now time.Time) (Position, error) {
 	switch text {
 	case "earliest", "beginning", "start", "first":
 		return Position{Kind: Earliest}, nil
@@ -42,16 +42,15 @@ func Parse(text string, now time.Time) (Position, error) {
 	if at, ok := strings.CutPrefix(text, "@"); ok {
 		when, err := units.ParseTime(at, now)
 		if err != nil {
-			return Position{}, clierr.Usagef("--offset: %v", err)
+			return Position{}, clierr.Usagef("%s: %v", flag, err)
 		}
 		return Position{Time, when}, nil
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil:
-		return Position{}, clierr.Usagef("--offset: invalid value %q: expected an offset, earliest, "+
-			"latest, -N or @TIME",
-			text)
+		return Position{}, clierr.Usagef("%s: invalid value %q: expected an offset, earliest, "+
+			"latest, -N or @TIME, such as @-2h or @2026-01-31", flag, text)
 	case strings.HasPrefix(text, "-"):
 		return Position{Tail, -n}, nil
 	}

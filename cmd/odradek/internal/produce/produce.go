@@ -98,7 +98,7 @@ past an open transaction.`,
 	flags.Int32VarP(&o.partition, "partition", "p", -1,
 		"write to partition `N`; -1 partitions by key, or spreads keyless batches")
 	flags.Int32Var(&o.batchBytes, "batch-bytes", 1_000_000,
-		"limit batches and records to `N` bytes")
+		"limit batches and records to this `SIZE`")
 	flags.DurationVar(&o.deliveryTimeout, "delivery-timeout", 2*time.Minute,
 		"fail if a record is not acknowledged within this `TIME`")
 	flags.BoolVarP(&o.quiet, "quiet", "q", false, "suppress progress and summary output")

@@ -173,8 +173,10 @@ func parseBackoff(text string) (first, longest time.Duration, err error) {
 	}
 	first, firstErr := units.ParseDuration(from)
 	longest, longestErr := units.ParseDuration(to)
-	if firstErr != nil || longestErr != nil || first < time.Millisecond || longest < first ||
-		strings.HasPrefix(to, ".") {
+	if err := cmp.Or(firstErr, longestErr); err != nil {
+		return 0, 0, clierr.Usagef("--backoff: %v; a range is written as 1s..5m", err)
+	}
+	if first < time.Millisecond || longest < first || strings.HasPrefix(to, ".") {
 		return 0, 0, clierr.Usagef("--backoff: invalid value %q: expected a delay such as 10s, an "+
 			"ascending range such as 1s..5m, or off", text)
 	}

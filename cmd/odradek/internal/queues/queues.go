@@ -119,10 +119,6 @@ func (c clients) notFound(ctx context.Context, name, remedy string) error {
 
 // parsePosition parses the value of a flag that selects start offsets.
 func parsePosition(flag, text string, now time.Time) (admin.ResetRule, error) {
-	at, err := position.Parse(text, now)
-	if err != nil {
-		return admin.ResetRule{}, clierr.Usagef("%s: invalid value %q: expected earliest, latest, "+
-			"an offset, -N or @TIME, such as @-2h", flag, text)
-	}
-	return at.ResetRule(), nil
+	at, err := position.Parse(flag, text, now)
+	return at.ResetRule(), err
 }

@@ -1,8 +1,6 @@
 package quotas
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -81,10 +79,9 @@ var quotaFlags = []quotaFlag{
 
 // parse parses a quota value. The unit and suffix are optional.
 func (f quotaFlag) parse(text string) (float64, error) {
-	value, ok := admin.ParseQuota(f.kind, text)
-	if !ok {
-		_, sample, _ := strings.Cut(f.usage, ", such as ")
-		return 0, clierr.Usagef("--%s must be a positive value, such as %s, not %q", f.name, sample, text)
+	value, err := admin.ParseQuota(f.kind, text)
+	if err != nil {
+		return 0, clierr.Usagef("--%s: %v", f.name, err)
 	}
 	return value, nil
 }

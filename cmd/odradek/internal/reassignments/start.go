@@ -63,7 +63,7 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 	flags.Int32SliceVar(&o.replicas, "replicas", nil, "comma-separated broker `IDS` for --topic")
 	flags.StringVar(&o.rollbackFile, "rollback-file", "",
 		"save the current replica lists as a plan in a new `FILE`")
-	flags.Var(&o.limit, "limit", "replication throttle per node and second, such as 50MiB")
+	flags.Var(&o.limit, "limit", "maximum replication `RATE` per node, such as 50MiB/s")
 	// hide the defaults in the help
 	flags.Lookup("limit").DefValue, flags.Lookup("replicas").DefValue = "0", "0"
 	command.RunE = func(command *cobra.Command, _ []string) (err error) {

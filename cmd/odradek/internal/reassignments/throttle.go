@@ -22,7 +22,7 @@ import (
 func throttleCommand(k *connection.Connector) *cobra.Command {
 	var limit units.ByteSize
 	command := &cobra.Command{
-		Use:   "throttle [--limit SIZE] [flags]",
+		Use:   "throttle [--limit RATE] [flags]",
 		Short: "Show, change or remove the replication throttle",
 		Long: `Show the replication throttle. --limit sets it for the topics that are being reassigned,
 and --limit 0 removes it from all topics and running brokers. Replicas in the ISR are not throttled.
@@ -36,7 +36,7 @@ Piped output is tab-separated: bytes per second (empty if the broker hides it), 
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
 	asJSON := console.JSONFlag(command)
-	command.Flags().Var(&limit, "limit", "replication throttle per node and second, such as 50MiB")
+	command.Flags().Var(&limit, "limit", "maximum replication `RATE` per node, such as 50MiB/s")
 	command.Flags().Lookup("limit").DefValue = "0" // hide the default: omitting it differs from 0
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return k.WithClients(command, func(ctx context.Context, c *kgo.Client, _ *kadm.Client) error {

@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/units"
 )
 
 // shownSettings appear in the help. --settings lists all settings.
@@ -140,6 +141,10 @@ type setting struct {
 func (s setting) String() string { return "" }
 func (s setting) Type() string   { return "string" }
 func (s setting) Set(value string) error {
+	value, err := units.ConfigValue(s.name, value)
+	if err != nil {
+		return clierr.Usagef("--%v", err)
+	}
 	*s.given = append(*s.given, config.Entry{Name: s.name, Value: value})
 	return nil
 }
@@ -175,6 +180,9 @@ func addListenerSettings(flags *pflag.FlagSet, args []string, given *[]config.En
 // flagError handles a flag parsing error. For an unknown flag, it suggests the most similar name,
 // even that of a flag hidden from the help.
 func flagError(command *cobra.Command, err error) error {
+	if usage, ok := errors.AsType[*clierr.UsageError](err); ok {
+		return usage
+	}
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {
 		var names []string

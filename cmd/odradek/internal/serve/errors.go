@@ -8,9 +8,9 @@ import (
 	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/settings"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/nodeopts"
+	"odradek/internal/base/units"
 	"odradek/node"
 )
 
@@ -34,12 +34,14 @@ func commandError(c *console.Console, err error) error {
 }
 
 // settingsError returns a usage error for invalid settings. For a value with a unit, such as 7d,
-// it adds the equivalent number.
+// it adds the equivalent number: files and variables keep the syntax that Apache Kafka can read.
 func settingsError(err error) error {
 	lines := []string{err.Error()}
 	for _, invalid := range invalidValues(err) {
-		if unit := settings.RejectUnit(invalid.Name, invalid.Value); unit != nil {
-			lines = append(lines, unit.Error())
+		number, err := units.ConfigValue(invalid.Name, invalid.Value)
+		if unit, _ := units.ConfigUnit(invalid.Name); err == nil && number != invalid.Value {
+			lines = append(lines, fmt.Sprintf("%s is a number of %s: write %[1]s=%[3]s for %s",
+				invalid.Name, unit, number, invalid.Value))
 		}
 	}
 	return &clierr.UsageError{Message: strings.Join(lines, "\n")}

@@ -32,15 +32,12 @@ func ParsePairs(list []string) ([][2]string, error) {
 
 // Changes returns the operations for an IncrementalAlterConfigs request.
 func (s Flags) Changes() ([]kadm.AlterConfig, error) {
-	given, err := ParsePairs(s.Set)
+	given, err := s.parse()
 	if err != nil {
 		return nil, err
 	}
 	var out []kadm.AlterConfig
 	for _, pair := range given {
-		if err := RejectUnit(pair[0], pair[1]); err != nil {
-			return nil, err
-		}
 		out = append(out, kadm.AlterConfig{Op: kadm.SetConfig, Name: pair[0], Value: &pair[1]})
 	}
 	for _, key := range s.Unset {
@@ -54,29 +51,26 @@ func (s Flags) Changes() ([]kadm.AlterConfig, error) {
 
 // Values returns the configs for a CreateTopics request.
 func (s Flags) Values() (map[string]*string, error) {
-	given, err := ParsePairs(s.Set)
+	given, err := s.parse()
 	if err != nil {
 		return nil, err
 	}
 	out := map[string]*string{}
 	for _, pair := range given {
-		if err := RejectUnit(pair[0], pair[1]); err != nil {
-			return nil, err
-		}
 		out[pair[0]] = &pair[1]
 	}
 	return out, nil
 }
 
-// RejectUnit returns an error that suggests the equivalent number if a numeric config has a value
-// such as 7d or 1GiB. The suffix of the config name determines the unit. Other invalid values are
-// left for the broker to reject.
-func RejectUnit(name, value string) error {
-	number, unit, ok := units.ConfigNumber(name, value)
-	if !ok {
-		return nil
+// parse splits the configs to set, and converts values such as 7d or 1GiB to numbers.
+func (s Flags) parse() ([][2]string, error) {
+	pairs, err := ParsePairs(s.Set)
+	for i, pair := range pairs {
+		if pairs[i][1], err = units.ConfigValue(pair[0], pair[1]); err != nil {
+			return nil, clierr.Usagef("%v", err)
+		}
 	}
-	return clierr.Usagef("%s is a number of %s: write %s=%d for %s", name, unit, name, number, value)
+	return pairs, err
 }
 
 // ServeArguments converts the values of --set to arguments for odradek serve.

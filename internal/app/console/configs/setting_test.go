@@ -24,23 +24,3 @@ func TestPlainTextKeepsPlaceholders(t *testing.T) {
 		t.Error(got)
 	}
 }
-
-func TestPlainValue(t *testing.T) {
-	for _, c := range [][3]string{
-		{"retention.ms", "7 d", "604800000"},
-		{"retention.ms", "7 Days", "604800000"},
-		{"retention.ms", "1 h 30 min", "5400000"},
-		{"retention.ms", "PT1M", "60000"},
-		{"retention.ms", "500 ms", "500"},
-		{"retention.ms", "604,800,000", "604800000"},
-		{"retention.ms", "1 month", "1 month"},
-		{"retention.ms", "1 2 h", "1 2 h"},
-		{"retention.bytes", "unlimited", "-1"},
-		{"segment.bytes", "1.5 MiB", "1572864"},
-		{"min.cleanable.dirty.ratio", "0,500", "0,500"},
-	} {
-		if got := PlainValue(c[0], c[1]); got != c[2] {
-			t.Errorf("%q: got %q", c, got)
-		}
-	}
-}

@@ -141,7 +141,10 @@ func editedSettings(r *web.Request) (map[string]*string, error) {
 		case value == "":
 			edits[key] = nil
 		default:
-			edits[key] = new(configs.PlainValue(key, value))
+			var err error
+			if edits[key], err = configs.PlainValue(key, value); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return edits, nil

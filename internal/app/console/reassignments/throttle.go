@@ -3,7 +3,6 @@ package reassignments
 import (
 	"cmp"
 	"net/http"
-	"strings"
 
 	"odradek/internal/app/admin"
 	"odradek/internal/app/console/web"
@@ -12,8 +11,14 @@ import (
 
 // parseLimit parses a positive size per second. It returns 0 for empty text.
 func parseLimit(text string) (limit units.ByteSize, err error) {
-	if text != "" && (limit.Set(strings.TrimSuffix(text, "/s")) != nil || limit <= 0) {
-		return 0, web.Invalid("Invalid limit %.40q: expected a size per second, such as 50MiB.", text)
+	if text == "" {
+		return 0, nil
+	}
+	if limit, err = units.ParseByteRate(text); err != nil {
+		return 0, web.Invalid("Invalid limit: %v.", err)
+	}
+	if limit == 0 {
+		return 0, web.Invalid("Invalid limit: it must be positive, such as 50MiB/s.")
 	}
 	return limit, nil
 }

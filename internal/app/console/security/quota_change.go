@@ -80,9 +80,9 @@ func planQuotas(r *web.Request, current kadm.DescribedClientQuota, editing bool)
 		text, old := r.Field(f.Kind.String()), admin.QuotaValue(current, f.Kind)
 		op, after := kadm.AlterClientQuotaOp{Key: f.Kind.String(), Remove: text == ""}, "not set"
 		if !op.Remove {
-			var ok bool
-			if op.Value, ok = admin.ParseQuota(f.Kind, text); !ok {
-				return c, web.Invalid("%s must be a positive value, such as %s.", f.Label, f.Example)
+			var err error
+			if op.Value, err = admin.ParseQuota(f.Kind, text); err != nil {
+				return c, web.Invalid("%s: %v.", f.Label, err)
 			}
 			empty, after = false, admin.FormatQuota(f.Kind, op.Value, " ")
 		}

@@ -62,7 +62,11 @@ func parseSettings(text string) (map[string]*string, error) {
 		if settings[name] != nil {
 			return nil, web.Invalid("The setting %.80s is given twice.", name)
 		}
-		settings[name] = new(configs.PlainValue(name, strings.TrimSpace(value)))
+		plain, err := configs.PlainValue(name, strings.TrimSpace(value))
+		if err != nil {
+			return nil, err
+		}
+		settings[name] = plain
 	}
 	return settings, nil
 }

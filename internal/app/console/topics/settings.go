@@ -91,7 +91,10 @@ func changeSetting(r *topicRequest) error {
 	}
 	change, target := kadm.AlterConfig{Op: kadm.DeleteConfig, Name: old.Name}, "its default"
 	if !reset {
-		change.Op, change.Value = kadm.SetConfig, new(configs.PlainValue(old.Name, input))
+		change.Op = kadm.SetConfig
+		if change.Value, r.rejected = configs.PlainValue(old.Name, input); r.rejected != nil {
+			return renderSetting(r, old, input)
+		}
 		target = describeValue(configs.Setting{Name: old.Name, Value: *change.Value})
 	}
 	update := admin.ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: []string{r.name},

@@ -27,10 +27,9 @@ type hangingPage struct {
 func listHanging(r *web.Request) error {
 	page := web.Page{Template: "hanging.html", Title: "Hanging transactions", Nav: "/transactions"}
 	text := cmp.Or(r.Field("idle"), admin.TransactionTimeoutMax.String())
-	idle, err := units.ParseDuration(web.CompactDuration(text))
-	if err != nil || idle < 0 {
-		page.Err = web.Invalid("Invalid idle time %.40q: expected one such as 15m or 0s.",
-			r.Field("idle"))
+	idle, err := units.ParseDuration(text)
+	if err != nil {
+		page.Err = web.Invalid("Invalid idle time: %v.", err)
 	} else if r.Live() {
 		found, err := findHanging(r, idle)
 		page.Data = hangingPage{web.Paginate(r, found), idle, err}

@@ -65,7 +65,7 @@ func (r *Request) Int(name string, fallback, least, most int64) (int64, error) {
 	if text == "" {
 		return fallback, nil
 	}
-	n, err := strconv.ParseInt(Ungroup(text), 10, 64)
+	n, err := strconv.ParseInt(units.Ungroup(text), 10, 64)
 	if err != nil || n < least || n > most {
 		return 0, Invalid("Invalid %s %.40q: expected an integer from %s to %s.",
 			name, text, units.Count(least), units.Count(most))

@@ -25,33 +25,6 @@ func (b ByteSize) String() string {
 	return fmt.Sprintf("%.1f %s", value, unit)
 }
 
-// Set parses a number with an optional unit: B, KiB, MiB, GiB or TiB.
-func (b *ByteSize) Set(text string) error {
-	number, unit := strings.TrimRight(text, "KMGTiB"), int64(1)
-	switch strings.TrimSpace(text[len(number):]) {
-	case "", "B":
-	case "KiB":
-		unit = 1 << 10
-	case "MiB":
-		unit = 1 << 20
-	case "GiB":
-		unit = 1 << 30
-	case "TiB":
-		unit = 1 << 40
-	default:
-		return fmt.Errorf("%q is not a size such as 4096, 64KiB or 10GiB", text)
-	}
-	value, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if err != nil || value < 0 || value*float64(unit) >= 1<<63 {
-		return fmt.Errorf("%q is not a size such as 4096, 64KiB or 10GiB", text)
-	}
-	*b = ByteSize(value * float64(unit))
-	return nil
-}
-
-// Type returns the name of the flag type.
-func (b *ByteSize) Type() string { return "size" }
-
 // Count formats a number with thousands separators, as in "1,234,567".
 func Count(n int64) string {
 	digits := strconv.FormatInt(n, 10)
@@ -91,4 +64,35 @@ func Rate(bytes int64, d time.Duration) string {
 		d = time.Millisecond
 	}
 	return ByteSize(float64(bytes)/d.Seconds()).String() + "/s"
+}
+
+// QuantileMicros returns a quantile, from 0 to 1, of sorted durations in microseconds. times must
+// not be empty.
+func QuantileMicros(times []time.Duration, quantile float64) int64 {
+	return times[min(len(times)-1, int(quantile*float64(len(times))))].Microseconds()
+}
+
+// RoundDuration rounds d to 0.1 ms.
+func RoundDuration(d time.Duration) time.Duration { return d.Round(100 * time.Microsecond) }
+
+// Timestamp is a Unix time in milliseconds. A negative value means no timestamp.
+type Timestamp int64
+
+// String formats the timestamp in UTC, or returns "-" if there is none.
+func (m Timestamp) String() string {
+	if m < 0 {
+		return "-"
+	}
+	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02T15:04:05.000Z")
+}
+
+// Elapsed formats a duration with a precision that suits its length.
+func Elapsed(d time.Duration) string {
+	switch {
+	case d < time.Second:
+		return d.Round(time.Millisecond).String()
+	case d < time.Minute:
+		return d.Round(100 * time.Millisecond).String()
+	}
+	return d.Round(time.Second).String()
 }
