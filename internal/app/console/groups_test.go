@@ -147,7 +147,7 @@ func TestGroupReset(t *testing.T) {
 		}
 	}
 	for _, query := range []string{"to=x", "to=offset", "to=offset&offset=-1",
-		"to=time&time=1969-12-31", "to=latest&partitions=2", "to=latest&partitions=0-999999999"} {
+		"to=time&time=1769882400", "to=latest&partitions=2", "to=latest&partitions=0-999999999"} {
 		f.open(reset + "?" + query).expect(http.StatusBadRequest)
 	}
 	plan := f.preview(reset+"?to=latest", "Skips 6")

@@ -15,7 +15,7 @@ func TestPastedInput(t *testing.T) {
 		`"partitions":[{"topic":"orders","partition":0,"replicas":[1]}]}`).expect(200, "Same brokers")
 	v.post("/new/reassignment", "topic", "orders", "partition", "0", "replicas", "[1]").expect(200)
 	v.await("/hanging-transactions?idle=20+min", "20 min")
-	v.get("/topics/orders?time=1798519776").expect(400, "Append 000")
+	v.get("/topics/orders?time=1798519776").expect(400, "write 1798519776s")
 	v.post("/new/quota", "user", "User:bob", "producer_byte_rate", "1MB").expect(400, "only ACLs")
 	for from, want := range map[string]string{
 		"/topics/?q=a": "/topics?q=a", "/groups/a%2Fb/": "/groups/a%2Fb",

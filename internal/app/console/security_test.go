@@ -91,7 +91,7 @@ func TestQuotaPages(t *testing.T) {
 	add := func(pairs ...string) response { return v.post("/new/quota", pairs...) }
 	add(produce, "1").expect(http.StatusBadRequest, "Enter the user")
 	add("user", "a").expect(http.StatusBadRequest, "at least one quota")
-	add("user", "a", produce, "NaN").expect(http.StatusBadRequest, "positive value")
+	add("user", "a", produce, "NaN").expect(http.StatusBadRequest, "is not a rate")
 	add("ip", "192.0.2.0/24").expect(http.StatusBadRequest, "single IP address")
 	add("ip", "192.0.2.7", "connection_creation_rate", "0.5").expect(http.StatusBadRequest, "fraction")
 	add("user", "*", produce, "1MB").expect(http.StatusOK, "every client")

@@ -28,7 +28,8 @@ func TestTopicLifecycle(t *testing.T) {
 	v.await("/topics?unhealthy=on", "No matching topics")
 
 	const retention = "/topics/orders/settings/retention.ms"
-	v.post(retention, "value", "soon").expect(http.StatusBadRequest, "Cannot change retention.ms")
+	v.post(retention, "value", "6M").expect(http.StatusBadRequest, "180d for months")
+	v.post(retention, "value", "-5").expect(http.StatusBadRequest, "Cannot change retention.ms")
 	v.post(retention, "value", "1h").expect(http.StatusOK, "From 172800000 (2 d) To 3600000 (1 h)")
 	v.await(retention, "172800000")
 	v.post(retention, "value", "30d").expect(http.StatusSeeOther)
@@ -68,7 +69,7 @@ func TestTopicRecordDeletion(t *testing.T) {
 	v.post(path, "scope", "offset", "offset", "4").expect(http.StatusBadRequest, "ends at offset 3")
 	v.post(path, "scope", "offset", "offset", "2").expect(http.StatusOK, "offsets 0 to 1")
 	v.post(path, "scope", "time", "time", "1969-12-31T23:59:59.999Z").
-		expect(http.StatusBadRequest, "since 1970")
+		expect(http.StatusBadRequest, "No records match")
 	v.post(path, "scope", "time", "time", "2200-01-01").expect(http.StatusOK, "offsets 0 to 2")
 	if page := v.post(path, "scope", "all").Body.String(); !strings.Contains(page, `"0:0:3"`) {
 		t.Fatalf("the confirmation lacks the plan: %s", page)
