@@ -42,13 +42,15 @@ func timeIn(location *time.Location) func(string) (Timestamp, error) {
 
 func TestParseSize(t *testing.T) {
 	check(t, exact(ParseSize), map[string][]string{
-		"0":                                {"0", "0MB"},
-		"50000000":                         {"50MB", "50 mb", "050MB", "5e7", "50,000,000", ".05GB", "50000kB"},
-		"1572864":                          {"1.5MiB", " 1.5\u00a0MiB", "1536Ki", "1572864 bytes"},
-		"9223372036854775807":              {"9223372036854775807"},
+		"0":                   {"0", "0MB"},
+		"50000000":            {"50MB", "50 mb", "050MB", "5e7", "50,000,000", ".05GB", "50000kB"},
+		"1572864":             {"1.5MiB", " 1.5\u00a0MiB", "1536Ki", "1572864 bytes"},
+		"9223372036854775807": {"9223372036854775807"},
+
 		"!50MB (powers of 1,000) or 50MiB": {"50M", "50m", "50Mb"},
-		"!is not a size":                   {"", "GiB", "10iB", "-1", "1MiBMiB", "NaN", "1,500MB", "1MB/s"},
-		"!out of range":                    {"9000000TiB", "0.1"},
+
+		"!is not a size": {"", "GiB", "10iB", "-1", "1MiBMiB", "NaN", "1,500MB", "1MB/s"},
+		"!out of range":  {"9000000TiB", "0.1"},
 	})
 	check(t, exact(ParseByteRate), map[string][]string{
 		"52428800":       {"50MiB/s", "50MiB", "50 MiB / sec"},

@@ -2,6 +2,7 @@ package position
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,9 @@ const (
 	Time
 )
 
+// timeStart matches the start of a date or of a number with a unit.
+var timeStart = regexp.MustCompile(`^(\d{4}-\d\d-|-?[\d.]+ ?\pL)`)
+
 // Parse parses the value of the named flag.
 func Parse(flag, text string, now time.Time) (Position, error) {
 	switch text {
@@ -39,14 +43,16 @@ func Parse(flag, text string, now time.Time) (Position, error) {
 	case "latest", "end", "last":
 		return Position{Kind: Latest}, nil
 	}
-	if at, ok := strings.CutPrefix(text, "@"); ok {
+	// Only a time that is an integer needs the @, to distinguish it from an offset.
+	n, err := strconv.ParseInt(text, 10, 64)
+	at, marked := strings.CutPrefix(text, "@")
+	if marked || err != nil && (text == "now" || timeStart.MatchString(text)) {
 		when, err := units.ParseTime(at, now)
 		if err != nil {
 			return Position{}, clierr.Usagef("%s: %v", flag, err)
 		}
 		return Position{Time, when}, nil
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil:
 		return Position{}, clierr.Usagef("%s: invalid value %q: expected an offset, earliest, "+

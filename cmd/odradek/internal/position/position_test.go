@@ -22,6 +22,9 @@ func TestResolve(t *testing.T) {
 		{text: "-3", first: 5, end: 9, want: 6},
 		{text: "-30", first: 5, end: 9, want: 5},
 		{text: "-0", first: 5, end: 9, want: 9},
+		{text: "-1s", first: 5, end: 9, byTime: 6, want: 6},
+		{text: "1769882400s", first: 5, end: 9, byTime: 6, want: 6},
+		{text: "2026-01-31", first: 5, end: 9, byTime: 6, want: 6},
 		{text: "@-1s", first: 5, end: 9, byTime: 8, want: 8},
 		{text: "@-1s", first: 5, end: 9, byTime: -1, want: 9},
 	} {
