@@ -101,10 +101,14 @@ func SetPassword(ctx context.Context, adm *kadm.Client, user, password string) e
 	return nil
 }
 
-// DeleteUser deletes all credentials of a user. It returns ErrUnknownUser if there are none.
-func DeleteUser(ctx context.Context, adm *kadm.Client, user string) error {
-	result := ErrUnknownUser
-	for _, mechanism := range SCRAMMechanisms {
+// DeleteUser deletes all credentials of a user. It returns ErrUnknownUser if there are none. The
+// mechanism named last, if any, is deleted last.
+func DeleteUser(ctx context.Context, adm *kadm.Client, user, last string) error {
+	result, mechanisms := wrap("remove user "+user, ErrUnknownUser), SCRAMMechanisms
+	if mechanisms[0].String() == last {
+		slices.Reverse(mechanisms[:])
+	}
+	for _, mechanism := range mechanisms {
 		responses, err := adm.AlterUserSCRAMs(ctx,
 			[]kadm.DeleteSCRAM{{User: user, Mechanism: mechanism}}, nil)
 		if errors.Is(responses[user].Err, kerr.ResourceNotFound) {

@@ -28,7 +28,8 @@ Permission to read, write, delete or alter a resource implies permission to desc
 
 The operations are read, write, create, delete, alter, describe, describe-configs, alter-configs,
 cluster-action, idempotent-write and all. A resource name that ends in * is a prefix pattern. The
-user * matches all users.`,
+user * matches all users. There are no other patterns. Separate topics with spaces, and repeat
+--group for several groups.`,
 		Example: cmdline.Examples(
 			"odradek acls allow alice read orders --group mail",
 			"odradek acls allow shop write,create 'orders-*'",
@@ -63,7 +64,7 @@ Piped output is tab-separated: principal, permission, operation, resource, patte
 					Columns: []string{"principal", "permission", "operation", "resource", "pattern", "name",
 						"host"}}
 				for _, e := range entries {
-					if len(args) == 0 || e.Principal == acl.EveryUser ||
+					if len(args) == 0 || e.Principal == acl.EveryUser || e.Principal == args[0] ||
 						e.Principal == admin.ParsePrincipal(args[0]).String() {
 						rows.Add(e.Principal, e.Permission.String(), e.Operation.String(), e.Resource.String(),
 							e.Type.String(), e.Name, e.Host)

@@ -14,10 +14,13 @@ import (
 // aclUse is the argument synopsis shared by allow, deny, remove and check.
 const aclUse = " USER OPERATIONS [TOPIC...] [flags]"
 
+var errNoResource = clierr.Usagef("specify a user and a resource: a topic, --group, " +
+	"--transactional-id or --cluster")
+
 // aclFlags selects the host and the resources other than topics.
 type aclFlags struct {
 	groups, transactionalIDs []string
-	cluster                  bool
+	cluster, literal         bool
 	host                     string
 }
 
@@ -41,8 +44,7 @@ func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.
 		return nil, clierr.Usagef("--host must be a single IP address, not %q", host)
 	}
 	if principal.Name == "" || len(patterns) == 0 {
-		return nil, clierr.Usagef("specify a user and a resource: a topic, --group, --transactional-id " +
-			"or --cluster")
+		return nil, errNoResource
 	}
 	base := acl.Entry{Principal: principal.String(), Host: host, Permission: permission}
 	if all, err = admin.ExpandACLs(base, strings.Split(args[1], ","), patterns...); err != nil {
@@ -54,7 +56,11 @@ func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.
 func (f *aclFlags) patterns(topics []string) (all []acl.Pattern) {
 	add := func(resource acl.ResourceType, names ...string) {
 		for _, name := range names {
-			all = append(all, admin.ParseACLPattern(resource, name))
+			p := admin.ParseACLPattern(resource, name)
+			if f.literal {
+				p.Type, p.Name = acl.Literal, name
+			}
+			all = append(all, p)
 		}
 	}
 	add(acl.Topic, topics...)

@@ -4,20 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/acl"
+	"odradek/core/kafka"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 )
+
+const unlisted = "The effect is unknown, because you lack DESCRIBE on the cluster."
 
 // createCommand returns `acls allow` or `acls deny`.
 func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Command {
@@ -31,93 +34,79 @@ func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Co
 			"odradek acls "+verb+" '*' describe --cluster --host 192.0.2.7",
 		),
 	}
-	flags := addACLFlags(command)
+	flags, guard := addACLFlags(command), safety.New(command, k.Console, safety.ForceNames)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		entries, err := flags.entries(args, permission)
+		if err == nil {
+			err = guard.CheckNames(authz.CheckACLs(entries))
+		}
 		if err != nil {
 			return err
 		}
-		return k.WithClients(command,
-			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-				return createACLs(ctx, k.Console, client, entries)
-			})
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			connection.Change, error) {
+			return prepareCreation(ctx, k, client, portable(entries), guard.DryRun())
+		})
 	}
 	return command
 }
 
-func createACLs(ctx context.Context, c *console.Console, client *kgo.Client,
-	entries []acl.Entry) error {
-	for i := range entries {
-		entries[i] = portable(entries[i])
+// prepareCreation returns a change that needs confirmation only if it takes access away.
+func prepareCreation(ctx context.Context, k *connection.Connector, client *kgo.Client,
+	entries []acl.Entry, dryRun bool) (c connection.Change, err error) {
+	impact := authz.Impact{Warnings: []string{unlisted}, Restricts: entries[0].Permission == acl.Deny}
+	if policy, err := readPolicy(ctx, k, client); err == nil {
+		impact = policy.Adding(entries)
+	} else if !errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return c, explain(err)
 	}
-	errs, err := admin.CreateACLs(ctx, client, entries)
-	if err != nil {
-		return err
-	}
-	return reportACLs(c, "added", entries, errs)
-}
-
-func removeCommand(k *connection.Connector) *cobra.Command {
-	command := &cobra.Command{
-		Use:   "remove" + aclUse,
-		Short: "Remove the ACLs that match the arguments exactly",
-		Example: cmdline.Examples(
-			"odradek acls remove alice read orders --group mail",
-			"odradek acls remove alice write payments --deny",
-		),
-	}
-	flags := addACLFlags(command)
-	denials := command.Flags().Bool("deny", false, "remove deny ACLs instead of allow ACLs")
-	command.RunE = func(command *cobra.Command, args []string) error {
-		permission := acl.Allow
-		if *denials {
-			permission = acl.Deny
+	if impact.Restricts || impact.Lockout != "" || dryRun {
+		for _, e := range entries {
+			c.Effects = append(c.Effects, fmt.Sprint("add ", e))
 		}
-		entries, err := flags.entries(args, permission)
+		c.Warnings = warnings(impact)
+	}
+	c.Basis = entries
+	c.Apply = func(ctx context.Context) error {
+		errs, err := admin.CreateACLs(ctx, client, entries)
 		if err != nil {
 			return err
 		}
-		return k.WithClients(command,
-			func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-				return deleteACLs(ctx, k.Console, client, entries)
-			})
+		return reportACLs(k.Console, "added", entries, errs)
 	}
-	return command
+	return c, nil
 }
 
-// deleteACLs deletes the entries. Brokers compare hosts as text, so an IPv6 host is tried both as
-// given and in Apache Kafka's form. An entry is reported as not found only if neither form exists.
-func deleteACLs(ctx context.Context, c *console.Console, client *kgo.Client,
-	entries []acl.Entry) error {
-	var forms []acl.Entry
-	for _, e := range entries {
-		forms = append(forms, slices.Compact([]acl.Entry{e, portable(e)})...)
+func readPolicy(ctx context.Context, k *connection.Connector, client *kgo.Client) (
+	p authz.Policy, err error) {
+	if p.Entries, err = admin.ListACLs(ctx, client, nil); err != nil {
+		return p, err
 	}
-	results, err := admin.DeleteACLs(ctx, client, forms)
-	if err != nil {
-		return err
+	if s := k.Security; s.User != "" {
+		p.Self = kafka.User(s.User).String()
+	} else if s.SASL == nil && s.TLS == nil {
+		p.Self = kafka.User("ANONYMOUS").String()
 	}
-	var reported []acl.Entry
-	var errs []error
-	for i, err := range results {
-		if !errors.Is(err, admin.ErrUnknownACL) {
-			reported, errs = append(reported, forms[i]), append(errs, err)
-		}
-	}
-	for _, e := range entries {
-		if !slices.Contains(reported, e) && !slices.Contains(reported, portable(e)) {
-			reported = append(reported, e)
-			errs = append(errs, &clierr.Error{Message: "ACL not found: " + e.String(),
-				Hint: "list the ACLs with `odradek acls list`"})
-		}
-	}
-	return reportACLs(c, "removed", reported, errs)
+	p.Settings, p.Reported = authz.ReadSettings(client,
+		admin.RegisteredBrokers(ctx, client).NodeIDs(), k.Timeout/2)
+	return p, nil
 }
 
-// portable returns e with its host in the text form that Apache Kafka matches connections against.
-func portable(e acl.Entry) acl.Entry {
-	e.Host = admin.PortableACLHost(e.Host)
-	return e
+func warnings(impact authz.Impact) []string {
+	if impact.Lockout == "" {
+		return impact.Warnings
+	}
+	return append(impact.Warnings, "This change can lock you out. "+impact.Lockout)
+}
+
+// portable returns the entries with their hosts in the text form that Apache Kafka matches
+// connections against.
+func portable(entries []acl.Entry) (all []acl.Entry) {
+	for _, e := range entries {
+		e.Host = admin.PortableACLHost(e.Host)
+		all = append(all, e)
+	}
+	return all
 }
 
 // reportACLs prints the entries that were changed and returns the distinct errors of the rest.

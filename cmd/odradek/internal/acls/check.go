@@ -16,6 +16,7 @@ import (
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 	"odradek/internal/base/units"
 )
 
@@ -37,6 +38,11 @@ Piped output is tab-separated: operation, resource, name, allowed, reason.`,
 		requested, err := flags.entries(args, acl.Allow)
 		if err != nil {
 			return err
+		}
+		if err := authz.CheckACLs(requested); authz.Unusual(err) {
+			fmt.Fprintln(k.Console.Err, "warning:", err)
+		} else if err != nil {
+			return clierr.Usagef("%v", err)
 		}
 		actions, err := actionsOf(requested)
 		if err != nil {

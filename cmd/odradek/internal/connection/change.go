@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"reflect"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,11 @@ import (
 // Change is an operation that may need confirmation.
 type Change struct {
 	safety.Impact
+	// Basis is the state on which the change relies. If it is set, the change is prepared again after
+	// a prompt, and applied only if its Basis and Impact are still the same.
+	Basis any
+	// Show, if set, prints details before the Impact.
+	Show func() error
 	// Preview, if set, is called instead of Apply in a dry run, to print the expected result.
 	Preview func() error
 	// Apply is nil if there is nothing to do.
@@ -37,6 +43,9 @@ func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 	prepare func(ctx context.Context, client *kgo.Client) (Change, error)) error {
 	return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
 		change, err := prepare(ctx, client)
+		if err == nil && change.Show != nil {
+			err = change.Show()
+		}
 		if err != nil || change.Apply == nil {
 			return err
 		}
@@ -49,6 +58,15 @@ func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 		}
 		ctx, cancel := context.WithTimeout(command.Context(), 3*k.Timeout)
 		defer cancel()
+		if guard.Asked() && change.Basis != nil {
+			now, err := prepare(ctx, client)
+			if err != nil {
+				return err
+			}
+			if !reflect.DeepEqual(now.Basis, change.Basis) || !reflect.DeepEqual(now.Impact, change.Impact) {
+				return safety.ErrOutdated
+			}
+		}
 		return change.Apply(ctx)
 	})
 }

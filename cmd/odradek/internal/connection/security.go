@@ -64,6 +64,8 @@ func (f *securityFlags) add(flags *pflag.FlagSet) {
 type Security struct {
 	TLS  *certs.Profile
 	SASL sasl.Mechanism
+	// User is the SASL user name, if the mechanism has one.
+	User string
 	// bootstrap is bootstrap.servers from the properties file.
 	bootstrap string
 }
@@ -102,6 +104,7 @@ func (f *securityFlags) load(
 	if creds.Password, err = f.password(ctx, c, creds); err != nil {
 		return nil, err
 	}
+	s.User = creds.User
 	s.SASL, err = creds.SASL()
 	return s, err
 }

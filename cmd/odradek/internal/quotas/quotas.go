@@ -3,20 +3,24 @@ package quotas
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/quota"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 )
 
 // Command returns `odradek quotas`.
@@ -58,8 +62,12 @@ func setCommand(k *connection.Connector) *cobra.Command {
 	for _, f := range quotaFlags {
 		command.Flags().String(f.name, "", f.usage)
 	}
+	guard := safety.New(command, k.Console, safety.ForceNames)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		entity, err := entityOf(command, true)
+		if err == nil {
+			err = guard.CheckNames(authz.CheckQuotaEntity(entity))
+		}
 		if err != nil {
 			return err
 		}
@@ -83,11 +91,46 @@ func setCommand(k *connection.Connector) *cobra.Command {
 		if len(ops) == 0 {
 			return clierr.Usagef("specify a quota to set, such as --produce 10MB/s")
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			return Alter(ctx, k.Console, adm, entity, ops, "set "+strings.Join(changes, ", "))
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			c connection.Change, err error) {
+			found, err := admin.ListQuotas(ctx, client, entity, true)
+			if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+				c.Warnings = []string{"The current quotas are unknown, because you lack DESCRIBE_CONFIGS."}
+			} else if err != nil {
+				return c, err
+			}
+			done := "set " + strings.Join(changes, ", ")
+			c.Basis, c.Effects = ops, discarded(found, ops)
+			if authz.OnlyDefaults(entity) {
+				c.Warnings = append(c.Warnings, "A default applies to every client without a more specific "+
+					"quota.")
+			}
+			if len(c.Effects)+len(c.Warnings) > 0 || guard.DryRun() {
+				c.Effects = append(c.Effects, done+" for "+admin.FormatQuotaEntity(entity))
+			}
+			c.Apply = func(ctx context.Context) error {
+				return Alter(ctx, k.Console, kadm.NewClient(client), entity, ops, done)
+			}
+			return c, nil
 		})
 	}
 	return command
+}
+
+// discarded describes the current quotas that ops remove or overwrite.
+func discarded(found kadm.DescribedClientQuotas, ops []kadm.AlterClientQuotaOp) (effects []string) {
+	for _, q := range found {
+		for _, f := range quotaFlags {
+			old := admin.QuotaValue(q, f.kind)
+			if old > 0 && slices.ContainsFunc(ops, func(op kadm.AlterClientQuotaOp) bool {
+				return op.Key == f.kind.String() && op.Value != old
+			}) {
+				effects = append(effects, fmt.Sprintf("discard the %s quota of %s for %s", f.name,
+					admin.FormatQuota(f.kind, old, ""), admin.FormatQuotaEntity(q.Entity)))
+			}
+		}
+	}
+	return effects
 }
 
 func removeCommand(k *connection.Connector) *cobra.Command {
@@ -106,6 +149,7 @@ The next most specific quota then applies.`,
 	for _, f := range quotaFlags {
 		command.Flags().Bool(f.name, false, "remove the quota "+f.kind.String())
 	}
+	guard := safety.New(command, k.Console)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		entity, err := entityOf(command, true)
 		if err != nil {
@@ -114,11 +158,11 @@ The next most specific quota then applies.`,
 		some := slices.ContainsFunc(quotaFlags, func(f quotaFlag) bool {
 			return command.Flag(f.name).Changed
 		})
-		return k.WithClients(command, func(ctx context.Context, client *kgo.Client,
-			adm *kadm.Client) error {
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			c connection.Change, err error) {
 			found, err := admin.ListQuotas(ctx, client, entity, true)
 			if err != nil {
-				return err
+				return c, err
 			}
 			var ops []kadm.AlterClientQuotaOp
 			var changes []string
@@ -130,10 +174,15 @@ The next most specific quota then applies.`,
 				}
 			}
 			if len(ops) == 0 {
-				return &clierr.Error{Message: admin.FormatQuotaEntity(entity) + " has no such quota",
+				return c, &clierr.Error{Message: admin.FormatQuotaEntity(entity) + " has no such quota",
 					Hint: "`odradek quotas list` shows the quotas"}
 			}
-			return Alter(ctx, k.Console, adm, entity, ops, "removed "+strings.Join(changes, ", "))
+			c.Basis, c.Effects = ops, discarded(found, ops)
+			c.Apply = func(ctx context.Context) error {
+				return Alter(ctx, k.Console, kadm.NewClient(client), entity, ops,
+					"removed "+strings.Join(changes, ", "))
+			}
+			return c, nil
 		})
 	}
 	return command

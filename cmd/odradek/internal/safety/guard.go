@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,11 +16,16 @@ import (
 // annotation marks a command that has a Guard.
 const annotation = "guarded"
 
+// ErrOutdated means that what the user confirmed no longer describes the change.
+var ErrOutdated error = &clierr.Error{
+	Message: "the cluster's state differs from what was shown; nothing was changed",
+	Hint:    "run the command again"}
+
 // Guard holds the safety flags of a command and decides whether a change is applied.
 type Guard struct {
 	console                     *console.Console
 	dryRun, yes, force, execute bool
-	needsExecute                bool
+	needsExecute, asked         bool
 }
 
 // Impact describes a validated change. If it is empty, the change is harmless and needs no
@@ -28,6 +34,8 @@ type Impact struct {
 	// Effects say what is destroyed. Each completes "this will", as in "delete topic orders (3
 	// partitions, 1,200 records)". They need confirmation only on a terminal.
 	Effects []string
+	// Warnings are further consequences. Like Effects, they need confirmation only on a terminal.
+	Warnings []string
 	// Risks are warnings that scripts must also accept, with --yes.
 	Risks []string
 	// Objections say why the change is almost certainly a mistake. Only --force overrides them.
@@ -35,6 +43,8 @@ type Impact struct {
 	// Target is named in the prompt, as in "the cluster at kafka1:9092".
 	Target string
 }
+
+func (i Impact) warnings() []string { return slices.Concat(i.Objections, i.Warnings, i.Risks) }
 
 // New adds --dry-run and --yes to a command.
 func New(command *cobra.Command, c *console.Console, options ...Option) *Guard {
@@ -76,6 +86,9 @@ func Guarded(command *cobra.Command) bool { return command.Annotations[annotatio
 // DryRun reports whether the flags rule out applying the change.
 func (g *Guard) DryRun() bool { return g.dryRun || g.needsExecute && !g.execute && !g.yes }
 
+// Asked reports whether Approve waited at a prompt, during which the cluster may have changed.
+func (g *Guard) Asked() bool { return g.asked }
+
 // Approve shows the impact on stderr and reports whether to apply the change. It returns false and
 // no error only for a dry run. It may wait for the user, so ctx should have no deadline.
 func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
@@ -88,9 +101,10 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 	switch {
 	case g.DryRun():
 		return false, nil
-	case g.yes || len(impact.Effects)+len(impact.Risks)+len(impact.Objections) == 0:
+	case g.yes || len(impact.Effects)+len(impact.warnings()) == 0:
 		return true, nil
 	case g.console.InTerminal && g.console.ErrTerminal:
+		g.asked = true
 		err := g.console.Confirm(ctx, "Apply to "+cmp.Or(impact.Target, "the cluster")+"?")
 		return err == nil, err
 	case len(impact.Risks) > 0:
@@ -111,8 +125,7 @@ func (g *Guard) show(impact Impact) {
 		verb = "this would"
 	}
 	list(verb, impact.Effects)
-	list("warning:", impact.Objections)
-	list("warning:", impact.Risks)
+	list("warning:", impact.warnings())
 	if g.dryRun {
 		fmt.Fprintln(g.console.Err, "dry run: nothing was changed")
 	} else if g.DryRun() {

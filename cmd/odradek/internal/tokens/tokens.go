@@ -31,11 +31,7 @@ must be authenticated by SASL or a client certificate, not by a token.`,
 		Example: cmdline.Examples("odradek tokens create --user alice", "odradek tokens list"),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command, createCommand(k), listCommand(k),
-		expiryCommand(k, "renew", "Extend a token by the broker's renewal period",
-			(*kadm.Client).RenewDelegationToken),
-		expiryCommand(k, "expire", "Invalidate a token immediately",
-			(*kadm.Client).ExpireDelegationToken))
+	return cmdline.Group(command, createCommand(k), listCommand(k), renewCommand(k), expireCommand(k))
 }
 
 func createCommand(k *connection.Connector) *cobra.Command {
@@ -121,41 +117,4 @@ func table(all ...kadm.DelegationToken) *console.Table {
 			base64.StdEncoding.EncodeToString(t.HMAC))
 	}
 	return rows
-}
-
-// expiryCommand returns `tokens renew` or `tokens expire`. The command takes a token ID and looks
-// up the token's HMAC, to keep that secret off the command line.
-func expiryCommand(k *connection.Connector, verb, short string,
-	change func(*kadm.Client, context.Context, []byte, time.Duration) (time.Time, error),
-) *cobra.Command {
-	command := &cobra.Command{
-		Use:     verb + " ID [flags]",
-		Short:   short,
-		Long:    short + ".\n\nPiped output is tab-separated: ID, expiry time.",
-		Example: cmdline.Examples("odradek tokens " + verb + " tA5fP0xkQ9WmZ3c1Lr8uYg"),
-		Args:    cmdline.Args(1, 1, "the token ID"),
-	}
-	asJSON := console.JSONFlag(command)
-	command.RunE = func(command *cobra.Command, args []string) error {
-		op := verb + " token " + args[0]
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			all, err := adm.DescribeDelegationTokens(ctx)
-			if err != nil {
-				return clierr.Wrap(op, err)
-			}
-			i := slices.IndexFunc(all, func(t kadm.DelegationToken) bool { return t.TokenID == args[0] })
-			if i < 0 {
-				return &clierr.Error{Message: op + ": not found",
-					Hint: "`odradek tokens list` shows the tokens that you can access"}
-			}
-			expiry, err := change(adm, ctx, all[i].HMAC, brokerDefault)
-			if err != nil {
-				return clierr.Wrap(op, err)
-			}
-			rows := &console.Table{Columns: []string{"id", "expiry"}}
-			rows.Add(args[0], units.Timestamp(expiry.UnixMilli()))
-			return k.Console.Print(rows, *asJSON)
-		})
-	}
-	return command
 }

@@ -8,14 +8,24 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 )
+
+type addition struct {
+	*connection.Connector
+	guard          *safety.Guard
+	user, password string
+}
 
 func addCommand(k *connection.Connector) *cobra.Command {
 	var directory string
@@ -40,28 +50,74 @@ metadata.log.dir, or else the first of log.dirs.`,
 		"read the new password from stdin")
 	command.Flags().StringVar(&directory, "data", "",
 		"write to this log `DIRECTORY` before the node's first startup")
-	command.RunE = func(command *cobra.Command, args []string) error {
-		user := args[0]
-		if err := admin.CheckUserName(user); err != nil {
+	o := &addition{Connector: k, guard: safety.New(command, k.Console, safety.ForceNames)}
+	command.RunE = func(command *cobra.Command, args []string) (err error) {
+		o.user = args[0]
+		if err := admin.CheckUserName(o.user); err != nil {
 			return clierr.Usagef("%v", err)
 		}
-		password, err := newPassword(command.Context(), k.Console, user, fromInput)
-		if err != nil {
-			return err
+		if fromInput || !o.guard.DryRun() {
+			if o.password, err = newPassword(command.Context(), k.Console, o.user, fromInput); err != nil {
+				return err
+			}
 		}
 		if directory != "" {
-			err = AddFirstUser(directory, user, password)
+			err = o.addToDirectory(command.Context(), directory)
 		} else {
-			err = k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-				return admin.SetPassword(ctx, adm, user, password)
-			})
+			err = k.WithChange(command, o.guard, o.prepare)
 		}
-		if err == nil {
-			fmt.Fprintf(k.Console.Err, "set the password of %s\n", user)
+		if err == nil && !o.guard.DryRun() {
+			fmt.Fprintf(k.Console.Err, "set the password of %s\n", o.user)
 		}
 		return err
 	}
 	return command
+}
+
+func (o *addition) prepare(ctx context.Context, client *kgo.Client) (
+	c connection.Change, err error) {
+	found, err := admin.ListUsers(ctx, client, o.user)
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		c.Warnings = []string{unlisted}
+	} else if err != nil {
+		return c, err
+	}
+	c.Basis = found
+	c.Apply = func(ctx context.Context) error {
+		return admin.SetPassword(ctx, kadm.NewClient(client), o.user, o.password)
+	}
+	c.Effects, err = o.effects(len(found) > 0)
+	return c, err
+}
+
+func (o *addition) addToDirectory(ctx context.Context, directory string) error {
+	credentials, err := firstUsers(directory)
+	if err != nil {
+		return err
+	}
+	exists := false
+	for _, credential := range credentials {
+		exists = exists || credential.Name == o.user
+	}
+	impact := safety.Impact{Target: "log directory " + directory}
+	if impact.Effects, err = o.effects(exists); err != nil {
+		return err
+	}
+	if approved, err := o.guard.Approve(ctx, impact); !approved {
+		return err
+	}
+	return AddFirstUser(directory, o.user, o.password)
+}
+
+// effects describes the change, and checks the name if the user is new.
+func (o *addition) effects(exists bool) (effects []string, err error) {
+	if exists {
+		return []string{fmt.Sprintf("replace the password of the existing user %q", o.user)}, nil
+	}
+	if o.guard.DryRun() {
+		effects = []string{fmt.Sprintf("add user %q", o.user)}
+	}
+	return effects, o.guard.CheckNames(authz.CheckUser(o.user))
 }
 
 // newPassword reads one line from stdin, or prompts twice on a terminal.

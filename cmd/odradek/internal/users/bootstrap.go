@@ -8,20 +8,27 @@ import (
 
 	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/metadata/record"
 	"odradek/core/sasl"
 	"odradek/internal/app/admin"
 	"odradek/internal/app/logdir"
 )
 
-// AddFirstUser adds a user to the bootstrap credentials in a log directory.
-func AddFirstUser(directory, user, password string) error {
+// firstUsers returns the bootstrap credentials in a log directory that no node has used yet.
+func firstUsers(directory string) ([]*record.UserScramCredentialRecord, error) {
 	if logdir.HasMetadata(directory) {
-		return &clierr.Error{Message: "log directory " + directory + " is already initialized; its " +
-			"users are stored in the metadata log",
+		return nil, &clierr.Error{
+			Message: "log directory " + directory + " is already initialized; its " +
+				"users are stored in the metadata log",
 			Hint: "start the node and omit --data; if no user can authenticate, add a temporary PLAINTEXT " +
 				"listener on 127.0.0.1"}
 	}
-	users, err := logdir.InitialUsers(directory)
+	return logdir.InitialUsers(directory)
+}
+
+// AddFirstUser adds a user to the bootstrap credentials in a log directory.
+func AddFirstUser(directory, user, password string) error {
+	users, err := firstUsers(directory)
 	if err != nil {
 		return err
 	}

@@ -2,19 +2,18 @@ package users
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/app/admin"
 )
+
+const unlisted = "Whether the user exists is unknown, because you lack DESCRIBE on the cluster."
 
 // Command returns `odradek users`.
 func Command(c *console.Console) *cobra.Command {
@@ -63,36 +62,4 @@ Piped output is tab-separated: user, mechanism, iterations.`,
 		})
 	}
 	return command
-}
-
-func removeCommand(k *connection.Connector) *cobra.Command {
-	command := &cobra.Command{
-		Use:   "remove USER... [flags]",
-		Short: "Remove users, and close their connections",
-		Long: `Remove users. Their connections are closed after in-flight requests complete. Their ACLs,
-quotas and delegation tokens are kept.`,
-		Example: cmdline.Examples("odradek users remove alice", "odradek users remove alice bob"),
-		Args:    cmdline.Args(1, -1, "the users to remove"),
-	}
-	command.RunE = func(command *cobra.Command, users []string) error {
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) (failed error) {
-			for _, user := range users {
-				err := removeUser(ctx, adm, user)
-				if failed = errors.Join(failed, err); err == nil {
-					fmt.Fprintf(k.Console.Err, "removed %s\n", user)
-				}
-			}
-			return failed
-		})
-	}
-	return command
-}
-
-func removeUser(ctx context.Context, adm *kadm.Client, user string) error {
-	err := admin.DeleteUser(ctx, adm, user)
-	if errors.Is(err, admin.ErrUnknownUser) {
-		return &clierr.Error{Message: fmt.Sprintf("user %q does not exist", user),
-			Hint: "`odradek users list` shows the users"}
-	}
-	return err
 }

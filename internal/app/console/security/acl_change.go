@@ -15,13 +15,14 @@ import (
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
 )
 
 // review is the page that confirms an ACL change.
 type review struct {
-	impact
+	authz.Impact
 	Entries []acl.Entry
 	// Existing counts the requested ACLs that already exist.
 	Existing int
@@ -55,6 +56,9 @@ func newACLForm(r *web.Request, err error) error {
 
 func createACLs(r *web.Request) error {
 	requested, err := readACLForm(r.Form).entries()
+	if err == nil {
+		err = unlessForced(r, authz.CheckACLs(requested))
+	}
 	if err != nil {
 		return newACLForm(r, invalid(err))
 	}
@@ -63,18 +67,18 @@ func createACLs(r *web.Request) error {
 		return newACLForm(r, err)
 	}
 	next := "/acls?q=" + url.QueryEscape(requested[0].Principal)
-	if p.mentions(requested[0].Principal)+len(requested) > web.PageSize {
+	if mentions(p, requested[0].Principal)+len(requested) > web.PageSize {
 		// Narrow the search by resource name, so that the new ACLs appear on the first page.
 		next += url.QueryEscape(" " + requested[0].Name)
 	}
 	entries := slices.DeleteFunc(slices.Clone(requested), func(e acl.Entry) bool {
-		return slices.Contains(p.entries, e)
+		return slices.Contains(p.Entries, e)
 	})
 	if len(entries) == 0 {
 		return r.Done(next, "These ACLs already exist. Nothing was changed.")
 	}
 	count := units.Plural(int64(len(entries)), "ACL")
-	v := review{impact: p.adding(entries), Entries: entries, Existing: len(requested) - len(entries),
+	v := review{Impact: p.Adding(entries), Entries: entries, Existing: len(requested) - len(entries),
 		Cancel: "/new/acl?" + r.PostForm.Encode()}
 	if !v.accepted(r) {
 		return v.render(r, "Add "+count+"?")
@@ -100,10 +104,10 @@ func deleteACL(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(p.entries, e) {
+	if !slices.Contains(p.Entries, e) {
 		return web.NotFound("This ACL does not exist. It may already have been deleted.")
 	}
-	v := review{impact: p.deleting(e), Entries: []acl.Entry{e}, Deleting: true,
+	v := review{Impact: p.Deleting(e), Entries: []acl.Entry{e}, Deleting: true,
 		Cancel: origin(r, "/acls")}
 	if !v.accepted(r) {
 		return v.render(r, "Delete this ACL?")
@@ -128,20 +132,20 @@ func origin(r *web.Request, list string) string {
 	return list
 }
 
-func readPolicy(r *web.Request) (p policy, err error) {
-	if p.entries, err = admin.ListACLs(r.Context(), anyBroker{r}, nil); err != nil {
+func readPolicy(r *web.Request) (p authz.Policy, err error) {
+	if p.Entries, err = admin.ListACLs(r.Context(), anyBroker{r}, nil); err != nil {
 		return p, err
 	}
 	if r.Session.User != "" {
-		p.self = kafka.User(r.Session.User).String()
+		p.Self = kafka.User(r.Session.User).String()
 	}
-	p.settings, p.reported = authorizerSettings(r)
+	p.Settings, p.Reported = authorizerSettings(r)
 	return p, nil
 }
 
 // mentions returns the number of ACLs that a search for a principal finds.
-func (p policy) mentions(principal string) (count int) {
-	for _, e := range p.entries {
+func mentions(p authz.Policy, principal string) (count int) {
+	for _, e := range p.Entries {
 		if strings.HasPrefix(e.Principal, principal) {
 			count++
 		}
@@ -149,32 +153,9 @@ func (p policy) mentions(principal string) (count int) {
 	return count
 }
 
-// authorizerSettings returns the authorizer settings of the first broker that responds. The
-// settings only refine warnings, so a failure is not an error: reported is then false.
 func authorizerSettings(r *web.Request) (settings acl.Settings, reported bool) {
 	brokers := admin.RegisteredBrokers(r.Context(), anyBroker{r}).NodeIDs()
-	brokers = brokers[:min(len(brokers), 3)] // enough to tolerate two failures
-	results := make(chan *policy, len(brokers))
-	for _, id := range brokers {
-		go func() {
-			// Do not use the HTTP request's context: cancelling the Kafka request when the page is done
-			// would close a connection that other requests share.
-			ctx, cancel := context.WithTimeout(r.Client().Context(), r.Timeout()/2)
-			defer cancel()
-			found, complete, err := admin.AuthorizerSettings(ctx, r.Client().Broker(int(id)), id)
-			if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) {
-				results <- nil
-			} else {
-				results <- &policy{settings: found, reported: complete}
-			}
-		}()
-	}
-	for range brokers {
-		if p := <-results; p != nil {
-			return p.settings, p.reported
-		}
-	}
-	return settings, false
+	return authz.ReadSettings(r.Client(), brokers, r.Timeout()/2)
 }
 
 // awaitACLs waits until every broker lists all of the entries or, if present is false, none of

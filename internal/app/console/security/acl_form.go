@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/acl"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 )
 
 // nameBytesMax is the length of the longest string in a Kafka request.
@@ -102,10 +103,7 @@ func (f aclForm) entries() (all []acl.Entry, err error) {
 		switch {
 		case g.name == "" || len(g.name) > nameBytesMax:
 			return nil, fmt.Errorf("enter the %s: a name, a prefix followed by *, or * for all",
-				noun(g.resource))
-		case g.resource == acl.Topic && g.name != acl.Wildcard &&
-			strings.ContainsAny(pattern.Name, "*, "):
-			return nil, errors.New("enter one topic name or prefix; * is allowed only at the end")
+				authz.Noun(g.resource))
 		case len(g.operations) == 0:
 			return nil, errors.New("select at least one operation")
 		}
@@ -145,9 +143,4 @@ func named[T fmt.Stringer](choices []T, name string) (found T) {
 		}
 	}
 	return found
-}
-
-// noun returns the name of a resource type for use in a sentence.
-func noun(resource acl.ResourceType) string {
-	return strings.NewReplacer("_id", " ID", "_", " ").Replace(strings.ToLower(resource.String()))
 }

@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/quota"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 	"odradek/internal/app/console/web"
 )
 
@@ -30,6 +31,9 @@ func newQuotaForm(r *web.Request, err error) error {
 
 func addQuotas(r *web.Request) error {
 	e, err := typedEntity(r.PostForm)
+	if err == nil {
+		err = unlessForced(r, authz.CheckQuotaEntity(kadm.ClientQuotaEntity(e)))
+	}
 	if err != nil {
 		return newQuotaForm(r, invalid(err))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/core/quota"
+	"odradek/internal/app/admin/authz"
 )
 
 var (
@@ -29,8 +30,6 @@ func typedEntity(form url.Values) (entity, error) {
 		case name == "":
 		case name == "*":
 			exact.Add("default", kind)
-		case kind == quota.User && strings.HasPrefix(name, "User:"):
-			return nil, errors.New("enter the user's name without “User:”, which only ACLs use")
 		case kind == quota.IP:
 			if _, ok := quota.Address(name); !ok {
 				return nil, errors.New("enter a single IP address, or * for the default")
@@ -116,9 +115,6 @@ func (e entity) precedence() (rank int) {
 	return rank
 }
 
-// onlyDefaults reports whether the entity applies to all clients without a more specific quota.
 func (e entity) onlyDefaults() bool {
-	return !slices.ContainsFunc(e, func(p kadm.ClientQuotaEntityComponent) bool {
-		return p.Name != nil
-	})
+	return authz.OnlyDefaults(kadm.ClientQuotaEntity(e))
 }

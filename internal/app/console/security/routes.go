@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/acl"
+	"odradek/internal/app/admin/authz"
 	"odradek/internal/app/console/web"
 )
 
@@ -19,7 +20,7 @@ var styles = []string{"security/security.css"}
 func Register(router *web.Router) {
 	section := router.Section("security", files, template.FuncMap{
 		"resourceTypes": func() []acl.ResourceType { return resourceTypes },
-		"label":         func(r acl.ResourceType) string { return capitalize(noun(r)) },
+		"label":         func(r acl.ResourceType) string { return capitalize(authz.Noun(r)) },
 		"deleteURL":     func(e acl.Entry) string { return "/acls/delete?" + bindingQuery(e) },
 		"principalURL":  principalURL,
 	})

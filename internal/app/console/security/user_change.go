@@ -5,12 +5,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/acl"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/authz"
 	"odradek/internal/app/console/web"
 )
 
@@ -26,9 +25,8 @@ func createUser(r *web.Request) error {
 	if err := cmp.Or(admin.CheckUserName(name), err); err != nil {
 		return newUserForm(r, invalid(err))
 	}
-	if name == acl.Wildcard || strings.HasPrefix(name, "User:") {
-		return newUserForm(r, web.Invalid("The name must not be * or start with “User:”, which "+
-			"have a special meaning in ACLs."))
+	if err := unlessForced(r, authz.CheckUser(name)); err != nil {
+		return newUserForm(r, invalid(err))
 	}
 	user, err := findUser(r, name)
 	if len(user.Credentials) > 0 {
@@ -82,11 +80,10 @@ func deleteUser(r *web.Request) error {
 		return err
 	}
 	err := r.Confirm(web.Confirmation{Title: "Delete user " + name + "?",
-		Text: "Clients and brokers can no longer authenticate with this user's password. Its ACLs, " +
-			"quotas and delegation tokens are kept, and apply to any new user with the same name.",
+		Text:   authz.UserRemovalEffect,
 		Button: "Delete user", Cancel: web.Path("users", name)})
 	if err == nil {
-		err = admin.DeleteUser(r.Context(), r.Admin(), name)
+		err = admin.DeleteUser(r.Context(), r.Admin(), name, "")
 	}
 	if err != nil && !errors.Is(err, admin.ErrUnknownUser) {
 		return err

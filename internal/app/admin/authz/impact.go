@@ -1,4 +1,4 @@
-package security
+package authz
 
 import (
 	"fmt"
@@ -10,41 +10,47 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// policy holds a cluster's ACLs and authorizer settings, as far as the console can read them.
-type policy struct {
-	entries  []acl.Entry
-	settings acl.Settings
-	// reported is false if the broker does not reveal its settings.
-	reported bool
-	// self is the principal of the console's user, or empty if it is unknown.
-	self string
+// Policy holds a cluster's ACLs and authorizer settings, as far as the caller can read them.
+type Policy struct {
+	Entries  []acl.Entry
+	Settings acl.Settings
+	// Reported is false if the broker does not reveal its settings.
+	Reported bool
+	// Self is the principal of the caller, or empty if it is unknown.
+	Self string
 }
 
-// impact is the predicted effect of an ACL change, apart from the access that it grants.
-type impact struct {
-	// Lockout is a warning that the console's user may be unable to undo the change.
+// Impact is the predicted effect of an ACL change, apart from the access that it grants.
+type Impact struct {
+	// Lockout is a warning that the caller may be unable to undo the change.
 	Lockout  string
 	Warnings []string
+	// Restricts is set by Adding if the new ACLs are known to take access away.
+	Restricts bool
 }
 
-func (i *impact) warnf(format string, args ...any) {
+func (i *Impact) warnf(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(i.Warnings, text) {
 		i.Warnings = append(i.Warnings, text)
 	}
 }
 
-// adding predicts the effect of creating ACLs.
-func (p policy) adding(added []acl.Entry) impact {
-	result := impact{Lockout: p.lockout(slices.Concat(p.entries, added), added)}
+// Adding predicts the effect of creating ACLs.
+func (p Policy) Adding(added []acl.Entry) Impact {
+	result := Impact{Lockout: p.lockout(slices.Concat(p.Entries, added), added)}
 	for _, e := range added {
 		switch {
-		case slices.Contains(p.settings.SuperUsers, e.Principal):
+		case slices.Contains(p.Settings.SuperUsers, e.Principal):
 			result.warnf("%s is a super user, to which ACLs do not apply.", e.Principal)
 		case e.Permission == acl.Deny:
 			result.warnf("DENY overrides every ALLOW. It applies immediately to %s on %s.",
 				principalText(e.Principal), patternText(e.Pattern))
 		}
-		if p.mayBeOpen() && !covered(p.entries, e.Pattern) {
+		first := !covered(p.Entries, e.Pattern)
+		if e.Permission == acl.Deny || first && p.Settings.AllowIfNoACL {
+			result.Restricts = true
+		}
+		if first && p.mayBeOpen() {
 			result.warnf("This is the first ACL for %s. %s, users without an ALLOW ACL lose access.",
 				patternText(e.Pattern), p.openClause())
 		}
@@ -52,39 +58,43 @@ func (p policy) adding(added []acl.Entry) impact {
 	return result
 }
 
-// deleting predicts the effect of deleting an ACL.
-func (p policy) deleting(e acl.Entry) impact {
-	rest := slices.DeleteFunc(slices.Clone(p.entries), func(x acl.Entry) bool { return x == e })
-	result := impact{Lockout: p.lockout(rest, []acl.Entry{e})}
-	before, after := p.allowed(p.entries, e), p.allowed(rest, e)
-	if lost := before &^ after; lost != 0 {
-		result.warnf("This revokes %s on %s from %s, also for connected clients.",
-			operationsText(e.Resource, lost), patternText(e.Pattern), principalText(e.Principal))
-	}
-	if e.Permission == acl.Deny {
-		result.warnf("Any ALLOW ACLs that this DENY overrides take effect.")
-	}
-	if p.mayBeOpen() && !covered(rest, e.Pattern) {
-		result.warnf("This is the last ACL for %s. %s, resources without ACLs are open to all users.",
-			patternText(e.Pattern), p.openClause())
+// Deleting predicts the effect of deleting ACLs together.
+func (p Policy) Deleting(deleted ...acl.Entry) Impact {
+	rest := slices.DeleteFunc(slices.Clone(p.Entries), func(e acl.Entry) bool {
+		return slices.Contains(deleted, e)
+	})
+	result := Impact{Lockout: p.lockout(rest, deleted)}
+	for _, e := range deleted {
+		before, after := p.allowed(p.Entries, e), p.allowed(rest, e)
+		if lost := before &^ after; lost != 0 {
+			result.warnf("This revokes %s on %s from %s, also for connected clients.",
+				operationsText(e.Resource, lost), patternText(e.Pattern), principalText(e.Principal))
+		}
+		if e.Permission == acl.Deny {
+			result.warnf("Any ALLOW ACLs that this DENY overrides take effect.")
+		}
+		if p.mayBeOpen() && !covered(rest, e.Pattern) {
+			result.warnf("This is the last ACL for %s. %s, resources without ACLs are open to all users.",
+				patternText(e.Pattern), p.openClause())
+		}
 	}
 	return result
 }
 
-// lockout returns a warning if the console's user can lose the permissions to manage ACLs. It
+// lockout returns a warning if the caller can lose the permissions to manage ACLs. It
 // assumes the worst case if the principal, its address or the settings are unknown.
-func (p policy) lockout(after, changed []acl.Entry) string {
+func (p Policy) lockout(after, changed []acl.Entry) string {
 	const manage = 1<<acl.Alter | 1<<acl.Describe
-	p.settings.AllowIfNoACL = p.mayBeOpen()
+	p.Settings.AllowIfNoACL = p.mayBeOpen()
 	before := p
-	p.settings.AllowIfNoACL = p.reported && p.settings.AllowIfNoACL
+	p.Settings.AllowIfNoACL = p.Reported && p.Settings.AllowIfNoACL
 	for _, e := range changed {
 		if e.Resource != acl.Cluster || !e.Covers(acl.ClusterName) {
 			continue
 		}
 		e.Pattern = acl.Pattern{Resource: acl.Cluster, Type: acl.Literal, Name: acl.ClusterName}
 		for _, probe := range p.candidates(e) {
-			if before.allowed(p.entries, probe)&^p.allowed(after, probe)&manage != 0 {
+			if before.allowed(p.Entries, probe)&^p.allowed(after, probe)&manage != 0 {
 				return "You may lose ALTER or DESCRIBE on the cluster, which you need to manage ACLs. " +
 					"A super user or another administrator would then have to undo this change."
 			}
@@ -94,15 +104,15 @@ func (p policy) lockout(after, changed []acl.Entry) string {
 }
 
 // candidates returns the probes for a lockout check: entries with e's pattern, one for each
-// combination of principal and host that the console's connections may have.
-func (p policy) candidates(e acl.Entry) (all []acl.Entry) {
+// combination of principal and host that the caller's connections may have.
+func (p Policy) candidates(e acl.Entry) (all []acl.Entry) {
 	// candidatesMax bounds the work for a cluster resource with very many ACLs.
 	const candidatesMax = 64
 	other := acl.Entry{Pattern: e.Pattern, Principal: acl.EveryUser, Host: acl.Wildcard}
-	for _, x := range append([]acl.Entry{e, other}, relevant(p.entries, e.Pattern)...) {
+	for _, x := range append([]acl.Entry{e, other}, relevant(p.Entries, e.Pattern)...) {
 		probe := acl.Entry{Pattern: e.Pattern, Principal: x.Principal, Host: x.Host}
-		if p.self != "" {
-			probe.Principal = p.self
+		if p.Self != "" {
+			probe.Principal = p.Self
 		}
 		if len(all) < candidatesMax && !slices.Contains(all, probe) {
 			all = append(all, probe)
@@ -112,16 +122,16 @@ func (p policy) candidates(e acl.Entry) (all []acl.Entry) {
 }
 
 // allowed returns the bit set of the operations that e's principal and host have on e's pattern.
-func (p policy) allowed(entries []acl.Entry, e acl.Entry) int32 {
-	authorizer := acl.Authorizer{Settings: p.settings, Entries: acl.List(relevant(entries, e.Pattern))}
+func (p Policy) allowed(entries []acl.Entry, e acl.Entry) int32 {
+	authorizer := acl.Authorizer{Settings: p.Settings, Entries: acl.List(relevant(entries, e.Pattern))}
 	subject := acl.NewSubject(admin.ParsePrincipal(e.Principal), e.Host)
 	return authorizer.Operations(&subject, e.Resource, sampleName(e.Pattern))
 }
 
-func (p policy) mayBeOpen() bool { return p.settings.AllowIfNoACL || !p.reported }
+func (p Policy) mayBeOpen() bool { return p.Settings.AllowIfNoACL || !p.Reported }
 
-func (p policy) openClause() string {
-	if p.reported {
+func (p Policy) openClause() string {
+	if p.Reported {
 		return "Because " + config.AllowIfNoACL + " is true"
 	}
 	return "If the brokers set " + config.AllowIfNoACL
@@ -172,9 +182,9 @@ func patternText(p acl.Pattern) string {
 	case p.Resource == acl.Cluster:
 		return "the cluster"
 	case p.Type == acl.Prefixed:
-		return noun(p.Resource) + "s that start with “" + p.Name + "”"
+		return Noun(p.Resource) + "s that start with “" + p.Name + "”"
 	case p.Name == acl.Wildcard:
-		return "all " + noun(p.Resource) + "s"
+		return "all " + Noun(p.Resource) + "s"
 	}
-	return noun(p.Resource) + " “" + p.Name + "”"
+	return Noun(p.Resource) + " “" + p.Name + "”"
 }
