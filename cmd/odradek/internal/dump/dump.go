@@ -53,6 +53,8 @@ Piped output is tab-separated, and each line starts with its type: batch, record
 		"also verify records; print only problems and a summary")
 	flags.BoolVar(&d.offsetsDecoder, "offsets-decoder", false,
 		"decode records as __consumer_offsets, regardless of the path")
+	flags.BoolVar(&d.transactionDecoder, "transaction-log-decoder", false,
+		"decode records as __transaction_state")
 	d.asJSON = console.JSONFlag(command)
 	return command
 }
@@ -66,6 +68,8 @@ type dump struct {
 	asJSON  *bool
 	// offsetsDecoder decodes records as __consumer_offsets regardless of the directory name.
 	offsetsDecoder bool
+	// transactionDecoder decodes records as __transaction_state.
+	transactionDecoder bool
 
 	out        *bufio.Writer
 	file       string // current file
@@ -79,7 +83,7 @@ type dump struct {
 
 func (d *dump) run(paths []string) error {
 	d.out = bufio.NewWriterSize(d.console.Out, console.BufferBytes)
-	d.records = d.records || d.offsetsDecoder
+	d.records = d.records || d.offsetsDecoder || d.transactionDecoder
 	expanded, err := d.expand(paths)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/app/admin/internaltopic"
 )
 
 // recordCase is a record with its expected text form and, optionally, its JSON value.
@@ -116,14 +117,18 @@ func shareAndStreamsRecords() []recordCase {
 }
 
 func TestShowGroupRecords(t *testing.T) {
+	decode := internaltopic.DecoderFor(kafka.ConsumerOffsetsTopic)
 	for _, c := range slices.Concat(classicRecords(), consumerRecords(), shareAndStreamsRecords()) {
-		shown := showGroupRecord(c.record)
-		if got := shown.String(); got != c.text {
+		shown, err := decode(c.record.AppendKey(nil), c.record.AppendValue(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := recordText(shown); got != c.text {
 			t.Errorf("got  %s\nwant %s", got, c.text)
 		}
-		encoded, err := console.EncodeJSON(shown.value)
+		encoded, err := console.EncodeJSON(shown.Value)
 		if err != nil || c.json != "" && encoded != c.json {
-			t.Errorf("%s: got %s, %v\nwant %s", shown.kind, encoded, err, c.json)
+			t.Errorf("%s: got %s, %v\nwant %s", shown.Type, encoded, err, c.json)
 		}
 	}
 }

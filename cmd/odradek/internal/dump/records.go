@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/internal/app/admin/internaltopic"
 	"odradek/internal/app/admin/recordjson"
 	"odradek/internal/base/units"
 )
@@ -28,7 +29,7 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 				b.Offset(r), b.BaseOffset())
 		}
 		last = r.OffsetDelta
-		decoded := d.groupRecord(w, b, r)
+		decoded := d.coordinatorRecord(w, b, r)
 		switch {
 		case d.verify:
 		case *d.asJSON:
@@ -44,14 +45,14 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 
 // recordJSON prints a record as JSON: decoded if its type is known, otherwise with its raw key,
 // value and headers.
-func (d *dump) recordJSON(b batch.Batch, r batch.Record, decoded *groupRecord) {
+func (d *dump) recordJSON(b batch.Batch, r batch.Record, decoded *internaltopic.Record) {
 	fields := []field{
 		{"offset", int64(b.Offset(r))},
 		{"timestamp", units.Timestamp(b.Timestamp(r))},
 	}
 	if decoded != nil {
-		d.json("record", append(fields, field{"record", decoded.kind}, field{"key", decoded.key},
-			field{"value", decoded.value}))
+		d.json("record", append(fields, field{"record", decoded.Type}, field{"key", decoded.Key},
+			field{"value", decoded.Value}))
 		return
 	}
 	if meaning := d.decode(b, r); meaning != "" {
@@ -79,10 +80,10 @@ func (d *dump) recordJSON(b batch.Batch, r batch.Record, decoded *groupRecord) {
 	d.json("record", fields)
 }
 
-func (d *dump) recordLine(b batch.Batch, r batch.Record, decoded *groupRecord) {
+func (d *dump) recordLine(b batch.Batch, r batch.Record, decoded *internaltopic.Record) {
 	text := d.decode(b, r)
 	if decoded != nil {
-		text = decoded.String()
+		text = recordText(decoded)
 	}
 	if text == "" {
 		text = fmt.Sprintf("key %s value %s", d.quoted(r.Key), d.quoted(r.Value))

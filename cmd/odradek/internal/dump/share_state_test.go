@@ -7,9 +7,11 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
+	"odradek/internal/app/admin/internaltopic"
 )
 
 func TestDecodeShareState(t *testing.T) {
+	decode := internaltopic.DecoderFor(kafka.ShareGroupStateTopic)
 	key := record.Key{Group: "g", Partition: kafka.TopicPartition{Topic: shownTopic, Partition: 2}}
 	progress := record.Progress{SnapshotEpoch: 1, LeaderEpoch: 3, StartOffset: 5,
 		DeliveryCompleteCount: 2, Ranges: []record.Range{{First: 7, Last: 8, State: 4, DeliveryCount: 1}}}
@@ -27,14 +29,14 @@ func TestDecodeShareState(t *testing.T) {
 				"writeTimestamp=1970-01-01T00:00:00.001Z " + shownProgress},
 	} {
 		r := batch.Record{Key: c.record.AppendKey(nil), Value: c.record.AppendValue(nil)}
-		if got, err := decodeShareState(r); err != nil || got.String() != c.want {
+		if got, err := decode(r.Key, r.Value); err != nil || recordText(got) != c.want {
 			t.Errorf("got  %v, %v\nwant %s", got, err, c.want)
 		}
 	}
-	if got, err := decodeShareState(batch.Record{Key: []byte{0, 9}}); got != nil || err != nil {
+	if got, err := decode([]byte{0, 9}, nil); got != nil || err != nil {
 		t.Errorf("an unknown type: got %v, %v", got, err)
 	}
-	if _, err := decodeShareState(batch.Record{Key: []byte{0, 1}}); err == nil {
+	if _, err := decode([]byte{0, 1}, nil); err == nil {
 		t.Error("a truncated key was decoded")
 	}
 }

@@ -1,24 +1,23 @@
-package dump
+package internaltopic
 
 import (
 	"errors"
 
-	"odradek/core/batch"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/internal/base/units"
 )
 
 // decodeShareState decodes a __share_group_state record, with the field names of kafka-dump-log. It
 // returns nil for an unknown type.
-func decodeShareState(r batch.Record) (*groupRecord, error) {
-	parsed, err := record.Parse(r.Key, r.Value)
+func decodeShareState(key, value []byte) (*Record, error) {
+	parsed, err := record.Parse(key, value)
 	switch parsed := parsed.(type) {
 	case *record.Update:
-		return &groupRecord{"ShareUpdate", shareKey(parsed.Key), shareProgress(&parsed.Value)}, nil
+		return &Record{"ShareUpdate", shareKey(parsed.Key), shareProgress(&parsed.Value)}, nil
 	case *record.Snapshot:
-		shown := &groupRecord{kind: "ShareSnapshot", key: shareKey(parsed.Key)}
+		shown := &Record{Type: "ShareSnapshot", Key: shareKey(parsed.Key)}
 		if v := parsed.Value; v != nil {
-			shown.value = append(object{{"stateEpoch", int64(v.StateEpoch)},
+			shown.Value = append(Object{{"stateEpoch", int64(v.StateEpoch)},
 				{"createTimestamp", units.Timestamp(v.Created)},
 				{"writeTimestamp", units.Timestamp(v.Written)}}, shareProgress(&v.Progress)...)
 		}
@@ -30,18 +29,18 @@ func decodeShareState(r batch.Record) (*groupRecord, error) {
 	return nil, err
 }
 
-func shareKey(k record.Key) object {
-	return object{{"groupId", k.Group}, {"topicId", k.Partition.Topic.String()},
+func shareKey(k record.Key) Object {
+	return Object{{"groupId", k.Group}, {"topicId", k.Partition.Topic.String()},
 		{"partition", int64(k.Partition.Partition)}}
 }
 
-func shareProgress(p *record.Progress) object {
+func shareProgress(p *record.Progress) Object {
 	batches := []any{}
 	for _, r := range p.Ranges {
-		batches = append(batches, object{{"firstOffset", int64(r.First)}, {"lastOffset", int64(r.Last)},
+		batches = append(batches, Object{{"firstOffset", int64(r.First)}, {"lastOffset", int64(r.Last)},
 			{"deliveryState", int64(r.State)}, {"deliveryCount", int64(r.DeliveryCount)}})
 	}
-	return object{{"snapshotEpoch", int64(p.SnapshotEpoch)}, {"leaderEpoch", int64(p.LeaderEpoch)},
+	return Object{{"snapshotEpoch", int64(p.SnapshotEpoch)}, {"leaderEpoch", int64(p.LeaderEpoch)},
 		{"startOffset", int64(p.StartOffset)},
 		{"deliveryCompleteCount", int64(p.DeliveryCompleteCount)}, {"stateBatches", batches}}
 }
