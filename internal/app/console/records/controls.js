@@ -4,7 +4,7 @@ const form = /** @type {HTMLFormElement} */ (document.getElementById("controls")
 let pointing = false;
 
 /** The parameters that determine which records a cursor refers to. */
-const positional = ["partition", "from", "offset", "time", "q", "in", "isolation"];
+const positional = ["partition", "from", "offset", "time", "q", "in", "filter", "isolation"];
 
 function query() {
   const data = new FormData(form);

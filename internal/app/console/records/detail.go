@@ -45,9 +45,10 @@ func (b *browser) detail(r *web.Request) error {
 		return err
 	}
 	d := detail{Record: record, Path: recordPath(record),
-		Codec: batch.Codec(record.Attrs.CompressionType()),
-		Key:   display.Full(record.Key, s.key, fieldBytesMax),
-		Value: display.Full(record.Value, s.value, fieldBytesMax)}
+		Codec: batch.Codec(record.Attrs.CompressionType())}
+	d.Key, d.Value = s.fields(record, func(_ string, data []byte, as display.Format) display.Field {
+		return display.Full(data, as, fieldBytesMax)
+	})
 	for _, h := range record.Headers[:min(len(record.Headers), headersMax)] {
 		d.Headers = append(d.Headers, [2]display.Field{
 			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),

@@ -5,5 +5,6 @@
 // requests for pages, so they hold no connection and stop when the browser does. The package must
 // never join a group, commit an offset or create a topic.
 //
-// Package scan reads the records and package display decodes them. Start with list.go.
+// Package scan reads the records, display formats and searches them, and filter selects them by
+// field. Start with list.go.
 package records

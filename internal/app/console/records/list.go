@@ -120,7 +120,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 func (s *selection) query(r *web.Request, topic *scan.Topic) (q scan.Query[row], err error) {
 	q = scan.Query[row]{Limit: pageRecords, Match: s.match, Summarize: s.summarize,
 		BytesMax: pageBytesMax, Duration: r.Timeout() / pageTimeDivisor}
-	if s.search != nil || r.Field("since") != "" {
+	if s.Searching() || r.Field("since") != "" {
 		q.BytesMax, q.Duration = stepBytesMax, r.Timeout()/stepTimeDivisor
 	}
 	switch {
@@ -141,13 +141,20 @@ func (s *selection) summarize(record *kgo.Record, err error) row {
 	out := row{Partition: record.Partition, Offset: record.Offset, Err: err,
 		Millis: record.Timestamp.UnixMilli(),
 		Sought: s.From == "offset" && record.Offset == s.offset,
-		URL:    withQuery(recordPath(record), "key", string(s.key), "value", string(s.value)),
-		Key:    display.Preview(record.Key, s.key, keyPreviewBytes, s.searchIn("key")),
-		Value:  display.Preview(record.Value, s.value, valuePreviewBytes, s.searchIn("value"))}
+		URL:    withQuery(recordPath(record), "key", string(s.key), "value", string(s.value))}
+	out.Key, out.Value = s.fields(record, s.preview)
 	if header := s.matchingHeader(record); header != nil {
 		out.Header = new(display.Preview(header, display.Text, valuePreviewBytes, s.search))
 	}
 	return out
+}
+
+func (s *selection) preview(part string, data []byte, as display.Format) display.Field {
+	bytesMax := valuePreviewBytes
+	if part == "key" && !s.Internal {
+		bytesMax = keyPreviewBytes
+	}
+	return display.Preview(data, as, bytesMax, s.searchIn(part))
 }
 
 func (l *listing) addLinks(r *web.Request, topic *scan.Topic, page scan.Page[row]) {

@@ -73,13 +73,13 @@ func (l *listing) addNotes(r *web.Request, topic *scan.Topic, overBudget bool) {
 		note("Open transactions hide the last %s. Set the isolation to Uncommitted to include them.",
 			units.Plural(unstable, "offset"))
 	}
-	if overBudget && l.Term == "" {
+	if overBudget && !l.Searching() {
 		note("This page reached its read limit, so it may be short or out of time order. " +
 			"The remaining records are on the following pages.")
 	}
 	p := topic.Partitions[0]
 	if l.From != "offset" || len(topic.Partitions) > 1 || p.Err != nil || p.Unconfirmed ||
-		l.Term != "" || r.Field("before")+r.Field("after") != "" {
+		l.Searching() || r.Field("before")+r.Field("after") != "" {
 		return
 	}
 	switch {

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"cmp"
 	"math"
 	"net/url"
 	"slices"
@@ -9,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"odradek/internal/app/admin/internaltopic"
 	"odradek/internal/app/console/records/display"
+	"odradek/internal/app/console/records/filter"
 	"odradek/internal/app/console/records/scan"
 	"odradek/internal/app/console/web"
 )
@@ -40,17 +39,21 @@ type selection struct {
 	From      string
 	Term      string
 	Committed bool
+	// Internal is set for a topic whose records are decoded.
+	Internal bool
 
 	offset, millis int64
 	in             string
 	key, value     display.Format
 	search         *display.Search
+	filter         filter.Filter
 }
 
 // parseSelection returns a selection that can fill in the form even if it also returns an error.
 func parseSelection(r *web.Request) (*selection, error) {
 	s := &selection{From: r.Field("from"), Term: r.Form.Get("q"), in: r.Field("in"),
 		Committed: r.Field("isolation") == "",
+		Internal:  internaltopic.DecoderFor(r.Name("topic")) != nil,
 		key:       display.Format(r.Field("key")), value: display.Format(r.Field("value"))}
 	for _, name := range []string{"time", "offset"} {
 		if !r.Form.Has("from") && r.Field(name) != "" {
@@ -70,6 +73,9 @@ func parseSelection(r *web.Request) (*selection, error) {
 		return s, web.Invalid("The search term is longer than %d characters.", termCharactersMax)
 	}
 	s.search = display.NewSearch(s.Term)
+	if s.filter, err = filter.Parse(r.Field("filter")); err != nil {
+		return s, web.Invalid("Invalid filter: %v.", err)
+	}
 	switch s.From {
 	case "offset":
 		s.offset, err = r.Int("offset", 0, 0, math.MaxInt64)
@@ -110,40 +116,11 @@ func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan
 	return c, nil
 }
 
-// searchIn returns the search if it covers a part of the record, and nil otherwise.
-func (s *selection) searchIn(part string) *display.Search {
-	if cmp.Or(s.in, part) != part {
-		return nil
-	}
-	return s.search
-}
-
-func (s *selection) match(record *kgo.Record) bool {
-	return s.search == nil || s.searchIn("key").In(record.Key, s.key) ||
-		s.searchIn("value").In(record.Value, s.value) || s.matchingHeader(record) != nil
-}
-
-// matchingHeader formats each header as NAME=VALUE and returns the first that matches the search,
-// or nil.
-func (s *selection) matchingHeader(record *kgo.Record) []byte {
-	if s.searchIn("headers") == nil {
-		return nil
-	}
-	var pair []byte
-	for _, h := range record.Headers {
-		pair = append(append(append(pair[:0], h.Key...), '='), h.Value...)
-		if s.search.In(pair, display.Text) {
-			return pair
-		}
-	}
-	return nil
-}
-
 // link returns the URL of the topic's path plus suffix. The query keeps the request's selection
 // parameters, but not its cursor. pairs holds alternating names and values that add to or override
 // them.
 func (s *selection) link(r *web.Request, suffix string, pairs ...string) string {
-	names := []string{"partition", "q", "in", "isolation", "key", "value", "from"}
+	names := []string{"partition", "q", "in", "filter", "isolation", "key", "value", "from"}
 	if s.From == "offset" || s.From == "time" {
 		names = append(names, s.From)
 	}

@@ -38,6 +38,8 @@ type Field struct {
 	Size      int64
 	Null      bool
 	Truncated bool
+	// Decoded is set if Spans show a decoded form of the Size stored bytes.
+	Decoded bool
 }
 
 // Preview formats at most bytesMax bytes as one line. It shows the start of data, or the part
@@ -119,6 +121,16 @@ func newField(data, sample []byte, format Format) Field {
 		}
 	}
 	return f
+}
+
+// Decimal returns the digits of a field that is shown as an integer, and any other field unchanged.
+func Decimal(data []byte, format Format) []byte {
+	if format == Signed || format == Unsigned {
+		if text := integer(data, format); text != "" {
+			return []byte(text)
+		}
+	}
+	return data
 }
 
 // integer returns the decimal form of data, or "" if no integer type has its length.

@@ -3,21 +3,31 @@ package display
 import (
 	"bytes"
 	"encoding/hex"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
-// Search finds a term in fields, ignoring case. In a field shown as hex it also matches the term as
-// hexadecimal bytes, and in an integer field as a number. A nil Search finds nothing. It is not
-// safe for concurrent use.
+// nestingMax is how often a search decodes escapes, for JSON in a JSON string in JSON, and so on.
+const nestingMax = 6
+
+// nestedEscape matches the escapes that make a decoded term worth decoding again. The others are
+// more likely to be part of a Windows path.
+var nestedEscape = regexp.MustCompile(`\\[u"/\\]`)
+
+// Search finds a term in fields, ignoring case, JSON's escapes and its optional white space. In a
+// field shown as hex it also matches the term as hexadecimal bytes, and in an integer field as a
+// number. A nil Search finds nothing. It is not safe for concurrent use.
 type Search struct {
-	term                  string
-	folded, raw, haystack []byte
-	// compact is the folded term without white space between JSON tokens, or nil if the term has no
-	// such white space.
-	compact []byte
+	term string
+	raw  []byte
+	// patterns has the folded term as typed, and after each decoding of its escapes.
+	patterns []pattern
+	// haystack and unescaped are reused between fields.
+	haystack  []byte
+	unescaped [nestingMax][]byte
 }
 
 // NewSearch returns nil if the term is empty.
@@ -25,36 +35,24 @@ func NewSearch(term string) *Search {
 	if term == "" {
 		return nil
 	}
-	s := &Search{term: term, folded: fold(nil, []byte(term))}
+	s := &Search{term: term}
 	if raw, err := ParseHex(term); err == nil {
 		s.raw = raw
 	}
-	if compact := compactJSON(s.folded); len(compact) < len(s.folded) {
-		s.compact = compact
+	spelling := []byte(term)
+	for depth := range nestingMax + 1 {
+		folded := fold(nil, spelling)
+		s.patterns = append(s.patterns, pattern{folded})
+		if tokens := jsonPattern(folded); len(tokens) > 0 {
+			s.patterns = append(s.patterns, tokens)
+		}
+		decoded, _ := unescape(nil, spelling)
+		if len(decoded) == len(spelling) || depth > 0 && !nestedEscape.Match(spelling) {
+			break
+		}
+		spelling = decoded
 	}
 	return s
-}
-
-// compactJSON removes the white space between the tokens of a JSON fragment, which may start or end
-// inside a string. It uses the first `":` (the end of a member's name) to tell which parts are
-// inside strings, and returns a fragment without one unchanged.
-func compactJSON(fragment []byte) (compact []byte) {
-	before, _, found := bytes.Cut(fragment, []byte(`":`))
-	if !found {
-		return fragment
-	}
-	quotes := bytes.Count(before, []byte(`"`)) - bytes.Count(before, []byte(`\"`))
-	inString, escaped := quotes%2 == 0, false
-	for _, b := range fragment {
-		if b == '"' && !escaped {
-			inString = !inString
-		}
-		escaped = b == '\\' && !escaped
-		if inString || b > ' ' {
-			compact = append(compact, b)
-		}
-	}
-	return compact
 }
 
 // ParseHex decodes hexadecimal digits, ignoring white space and a leading 0x.
@@ -83,14 +81,28 @@ func (s *Search) find(data []byte, format Format) (from, to int) {
 			return at, at + len(s.raw)
 		}
 	}
+	return s.findText(data, nestingMax)
+}
+
+// findText searches data as it is, and then after decoding its escapes up to depth times. Data
+// without a backslash takes one pass.
+func (s *Search) findText(data []byte, depth int) (from, to int) {
 	s.haystack = fold(s.haystack, data)
-	if at := bytes.Index(s.haystack, s.folded); at >= 0 {
-		return at, at + len(s.folded)
+	for _, p := range s.patterns {
+		if from, to = p.find(s.haystack); to > 0 {
+			return from, to
+		}
 	}
-	if at := bytes.Index(s.haystack, s.compact); s.compact != nil && at >= 0 {
-		return at, at + len(s.compact)
+	if depth == 0 || bytes.IndexByte(data, '\\') < 0 {
+		return 0, 0
 	}
-	return 0, 0
+	depth--
+	decoded, nested := unescape(s.unescaped[depth], data)
+	if s.unescaped[depth] = decoded; !nested {
+		depth = 0 // the remaining backslashes are text
+	}
+	from, to = s.findText(decoded, depth)
+	return escapedIndex(data, from), escapedIndex(data, to)
 }
 
 // fold overwrites buffer with data in lower case. Unlike bytes.ToLower, it never changes a

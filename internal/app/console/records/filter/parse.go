@@ -1,0 +1,224 @@
+package filter
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// charactersMax bounds the parser's recursion and the work per record.
+const charactersMax = 500
+
+// Filter reports whether a record matches.
+type Filter func(*kgo.Record) bool
+
+func token(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(?i:` + pattern + `)`) }
+
+var (
+	orToken       = token(`or\b|\|\|`)
+	andToken      = token(`and\b|&&`)
+	notToken      = token(`not\b`)
+	operatorToken = token(`[=<>]=?|!=|contains\b|exists\b`)
+	nameToken     = token(`[\pL\pM\pN_@$-]+`)
+	wordToken     = token(`[\pL\pM\pN_@$.:/+-]+`)
+	stringToken   = token(`"(?:[^"\\]|\\.)*"|'[^']*'`)
+	indexToken    = token(`\d{1,9}\b`)
+	// fieldWord and numberWord match unquoted words that are unlikely to be meant as text.
+	fieldWord  = token(`(?:key|value|headers)\.`)
+	numberWord = token(`[+-]?(?:\d+\.?\d*|\.\d+)$`)
+)
+
+// parser keeps the first error. After an error, no input is left.
+type parser struct {
+	rest string
+	err  error
+}
+
+// Parse compiles a filter. It returns nil for blank text.
+func Parse(text string) (Filter, error) {
+	if utf8.RuneCountInString(text) > charactersMax {
+		return nil, fmt.Errorf("it is longer than %d characters", charactersMax)
+	}
+	p := &parser{rest: strings.TrimSpace(text)}
+	if p.rest == "" {
+		return nil, nil
+	}
+	f := p.disjunction()
+	if p.rest != "" {
+		p.expected(`"and" or "or" (text with spaces or punctuation needs quotes)`)
+	}
+	if p.err != nil {
+		return nil, p.err
+	}
+	return f, nil
+}
+
+func (p *parser) disjunction() Filter {
+	left := p.conjunction()
+	if p.take(orToken) == "" {
+		return left
+	}
+	right := p.disjunction()
+	return func(r *kgo.Record) bool { return left(r) || right(r) }
+}
+
+func (p *parser) conjunction() Filter {
+	left := p.condition()
+	if p.take(andToken) == "" {
+		return left
+	}
+	right := p.conjunction()
+	return func(r *kgo.Record) bool { return left(r) && right(r) }
+}
+
+func (p *parser) condition() Filter {
+	if p.take(notToken) != "" {
+		inner := p.condition()
+		return func(r *kgo.Record) bool { return !inner(r) }
+	}
+	if p.skip("(") {
+		inner := p.disjunction()
+		p.require(")")
+		return inner
+	}
+	path := p.path()
+	switch operator := strings.ToLower(p.take(operatorToken)); operator {
+	case "":
+		p.expected("=, !=, <, <=, >, >=, contains or exists")
+		return nil
+	case "exists":
+		return path.exists
+	default:
+		return comparison(path, operator, p.literal(operator))
+	}
+}
+
+func (p *parser) path() (out path) {
+	name := nameToken.FindString(p.rest)
+	out.root = strings.ToLower(name)
+	if out.root != "key" && out.root != "value" && out.root != "headers" {
+		if name == "" || name == "$" {
+			name = "status"
+		}
+		p.expected("a field that starts with key, value or headers, such as value." + name)
+	}
+	p.skip(name)
+	for {
+		switch {
+		case p.skip("."):
+			out.steps = append(out.steps, p.member())
+		case p.skip("["):
+			out.steps = append(out.steps, p.subscript())
+			p.require("]")
+		default:
+			if out.root == "headers" && len(out.steps) == 0 {
+				p.expected("a header's name, as in headers.source")
+			}
+			return out
+		}
+	}
+}
+
+func (p *parser) member() step {
+	if name, ok := p.quoted(); ok {
+		return step{name: name, index: noIndex}
+	}
+	name := p.take(nameToken)
+	if name == "" {
+		p.expected("a field name")
+	}
+	return unquotedStep(name)
+}
+
+func (p *parser) subscript() step {
+	if name, ok := p.quoted(); ok {
+		return step{name: name, index: noIndex}
+	}
+	if p.skip("*") {
+		return step{all: true}
+	}
+	digits := p.take(indexToken)
+	if digits == "" {
+		p.expected("an index from 0, * or a name in quotes")
+	}
+	return unquotedStep(digits)
+}
+
+func unquotedStep(name string) step {
+	if index, err := strconv.Atoi(name); err == nil && index >= 0 {
+		return step{name: name, index: index}
+	}
+	return step{name: name, index: noIndex}
+}
+
+func (p *parser) literal(operator string) literal {
+	if text, ok := p.quoted(); ok {
+		return literal{text: text, quoted: true}
+	}
+	word := wordToken.FindString(p.rest)
+	l := literal{text: word, number: parseNumber(word)}
+	switch {
+	case l.number != nil:
+	case fieldWord.MatchString(word):
+		p.expected("a number or text in quotes (two fields cannot be compared)")
+	case word == "", numberWord.MatchString(word), strings.ContainsAny(operator, "<>"):
+		p.expected(`a number such as 0.5, or text in straight quotes such as "paid"`)
+	}
+	p.skip(word)
+	return l
+}
+
+// quoted reads a JSON string, or text in single quotes, which has no escapes.
+func (p *parser) quoted() (text string, ok bool) {
+	raw := stringToken.FindString(p.rest)
+	switch {
+	case raw == "":
+		if strings.IndexAny(p.rest, `"'`) == 0 {
+			p.expected("a closing quote")
+		}
+		return "", false
+	case raw[0] == '\'':
+		text = raw[1 : len(raw)-1]
+	case json.Unmarshal([]byte(raw), &text) != nil:
+		p.expected(`a JSON string, in which a backslash is written \\`)
+	}
+	p.skip(raw)
+	return text, true
+}
+
+// take consumes and returns a token, or returns "" if the input continues differently.
+func (p *parser) take(token *regexp.Regexp) string {
+	text := token.FindString(p.rest)
+	p.skip(text)
+	return text
+}
+
+// skip consumes text and the white space after it, if the input continues with text.
+func (p *parser) skip(text string) bool {
+	rest, found := strings.CutPrefix(p.rest, text)
+	p.rest = strings.TrimLeftFunc(rest, unicode.IsSpace)
+	return found
+}
+
+func (p *parser) require(text string) {
+	if !p.skip(text) {
+		p.expected(strconv.Quote(text))
+	}
+}
+
+func (p *parser) expected(what string) {
+	switch {
+	case p.err != nil:
+	case p.rest == "":
+		p.err = fmt.Errorf("at the end, expected %s", what)
+	default:
+		p.err = fmt.Errorf("at %#.30q, expected %s", p.rest, what)
+	}
+	p.rest = ""
+}
