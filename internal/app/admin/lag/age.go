@@ -36,6 +36,10 @@ var (
 // fetching after ageBytesMax bytes. It starts with the partitions listed in first. It then takes
 // one partition from each group in turn, beginning with each group's most lagging partition.
 func (m *Measurement) AddAges(ctx context.Context, first ...*Partition) {
+	m.addAges(ctx, m.lagging(first))
+}
+
+func (m *Measurement) addAges(ctx context.Context, partitions []*Partition) {
 	var spent atomic.Int64
 	fetch := func(ctx context.Context, peek admin.Peek) (admin.Peeked, error) {
 		// Check the permission before fetching, so that a polling console page does not fill the broker's
@@ -51,7 +55,7 @@ func (m *Measurement) AddAges(ctx context.Context, first ...*Partition) {
 		spent.Add(int64(max(peeked.Bytes, fetchCostBytes)))
 		return peeked, err
 	}
-	m.eachLeader(ctx, m.lagging(first), func(ctx context.Context, leader int32, led []*Partition) {
+	m.eachLeader(ctx, partitions, func(ctx context.Context, leader int32, led []*Partition) {
 		known := map[admin.Peek]age{} // cache, as groups are often at the same offset
 		for _, p := range led {
 			peek := admin.Peek{Leader: leader, Topic: p.Topic, TopicID: m.topics[p.Topic].TopicID,

@@ -31,7 +31,6 @@ type partitionRow struct {
 
 var partitionOrders = map[string]func(a, b *lag.Partition) int{
 	"topic": func(a, b *lag.Partition) int { return cmp.Compare(a.Topic, b.Topic) },
-	"lag":   func(a, b *lag.Partition) int { return cmp.Compare(a.Lag, b.Lag) },
 }
 
 func showLag(r *web.Request, s subject) error {
@@ -56,8 +55,11 @@ func (p *lagPage) measure(r *web.Request) {
 		return text
 	})
 	web.Sort(r, matching, partitionOrders)
+	lagOf := func(partition *lag.Partition) int64 { return partition.Lag }
+	sortByLag(r, matching, lagOf)
+	m.AddAges(r.Context(), web.Paginate(r, matching).Items...)
+	sortByLag(r, matching, lagOf) // AddAges clears a lag that has no records
 	p.List = web.Paginate(r, matching)
-	m.AddAges(r.Context(), p.List.Items...)
 	now := time.Now()
 	p.Total, p.Caveats = newFigures(group.Total(), now), caveatsOf(m)
 	for _, partition := range group.Partitions {

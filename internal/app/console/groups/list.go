@@ -27,6 +27,11 @@ type listPage struct {
 	Caveats    caveats
 	// Unsupported is set on the list of queues if the cluster does not support share groups.
 	Unsupported bool
+	// ByLag is set if the list is sorted by lag. Pending then counts the groups that have not been
+	// measured yet, and Failed those that could not be. Reused is set if the order can be older than
+	// one update.
+	ByLag, Reused   bool
+	Pending, Failed int
 }
 
 type listRow struct {
@@ -37,6 +42,7 @@ type listRow struct {
 	Topics  []string
 	// MoreTopics is the number of topics omitted from Topics.
 	MoreTopics int
+	rank       int64
 }
 
 var groupOrders = map[string]func(a, b admin.ListedGroup) int{
@@ -82,6 +88,9 @@ func (p *listPage) fill(r *web.Request, groups []admin.ListedGroup) {
 		return !hasState(g, state) || groupType != "" && typeName(g.Type, g.Protocol) != groupType
 	})
 	web.Sort(r, groups, groupOrders)
+	if p.ByLag = byLag(r); p.ByLag && r.Live() {
+		p.rank(r, groups)
+	}
 	p.List = web.Paginate(r, groups)
 	var names []string
 	for _, g := range p.List.Items {
@@ -90,8 +99,39 @@ func (p *listPage) fill(r *web.Request, groups []admin.ListedGroup) {
 			listRow{ListedGroup: g, Path: web.Path(kindOf(g.Type).Segment, g.Name), Members: -1})
 	}
 	if r.Live() {
-		p.addLag(r, lag.Describe(r.Context(), r.Client(), names...))
+		p.addLag(r, p.measure(r, names))
+		// The visible figures are newer than those that selected the page.
+		sortByLag(r, p.Rows, func(row listRow) int64 { return row.rank })
 	}
+}
+
+// rank sorts the groups of all pages by lag.
+func (p *listPage) rank(r *web.Request, groups []admin.ListedGroup) {
+	if len(groups) <= web.PageSize {
+		return // fill sorts the only page
+	}
+	var names []string
+	for _, g := range groups {
+		names = append(names, g.Name)
+	}
+	lags := web.State[ranking](r.Session).lags(r.Context(), p.Topic, names,
+		r.Timeout()/rankTimeDivisor, func(chunk []string) (ranks []int64) {
+			m := p.measure(r, chunk)
+			m.DiscountMarkers(r.Context())
+			for _, g := range m.Groups {
+				ranks = append(ranks, rankOf(g.Total()))
+			}
+			return ranks
+		})
+	for _, name := range names {
+		if rank, ok := lags[name]; !ok {
+			p.Pending, lags[name] = p.Pending+1, unmeasured
+		} else if rank == unmeasured {
+			p.Failed++
+		}
+	}
+	p.Reused = len(names) > ranksPerUpdate
+	sortByLag(r, groups, func(g admin.ListedGroup) int64 { return lags[g.Name] })
 }
 
 // hasState applies the state filter, in which Rebalancing stands for all transient states.
@@ -99,19 +139,24 @@ func hasState(g admin.ListedGroup, state string) bool {
 	return state == "" || g.State == state || state == "Rebalancing" && stateTone(g.State) == "warn"
 }
 
-func (p *listPage) addLag(r *web.Request, groups []*admin.Group) {
-	const topicsMax = 3
+// measure returns the lag that the list shows for the named groups, in the same order.
+func (p *listPage) measure(r *web.Request, names []string) *lag.Measurement {
+	groups := lag.Describe(r.Context(), r.Client(), names...)
 	for _, g := range groups {
 		g.Partitions = slices.DeleteFunc(g.Partitions, func(partition admin.GroupPartition) bool {
 			return isConnect(g.Protocol) || p.Topic != "" && partition.Topic != p.Topic
 		})
 	}
-	m := lag.Measure(r.Context(), r.Client(), groups...)
+	return lag.Measure(r.Context(), r.Client(), groups...)
+}
+
+func (p *listPage) addLag(r *web.Request, m *lag.Measurement) {
+	const topicsMax = 3
 	m.AddAges(r.Context())
 	p.Caveats = caveatsOf(m)
 	for i, g := range m.Groups {
 		row, topics := &p.Rows[i], lag.Topics(g.Group)
-		row.figures = newFigures(g.Total(), time.Now())
+		row.figures, row.rank = newFigures(g.Total(), time.Now()), rankOf(g.Total())
 		row.Topics, row.MoreTopics = topics[:min(len(topics), topicsMax)], max(0, len(topics)-topicsMax)
 		if g.Err == nil {
 			row.State, row.Members = g.State, len(g.Members)

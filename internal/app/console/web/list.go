@@ -60,14 +60,15 @@ func Paginate[T any](r *Request, items []T) List[T] {
 type Column struct{ Text, URL, Arrow string }
 
 // Column returns a heading that shows text and sorts the list when clicked. order is a key of the
-// map passed to Sort.
+// map passed to Sort, with a leading "-" if the first click sorts in descending order.
 func (v *View) Column(order, text string) Column {
 	c := Column{Text: text, URL: v.With("sort", order, "page", "")}
+	order = strings.TrimPrefix(order, "-")
 	switch v.Field("sort") {
 	case order:
 		c.Arrow, c.URL = "↑", v.With("sort", "-"+order, "page", "")
 	case "-" + order:
-		c.Arrow = "↓"
+		c.Arrow, c.URL = "↓", v.With("sort", order, "page", "")
 	}
 	return c
 }

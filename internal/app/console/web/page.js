@@ -42,6 +42,10 @@ document.addEventListener("input", ({ target }) => {
 document.addEventListener("submit", (event) => {
   const form = event.target;
   if (event.defaultPrevented || !(form instanceof HTMLFormElement)) return;
+  if (form.matches("[data-filter]")) {
+    event.preventDefault(); // a submission would drop the order from the URL
+    filter(form);
+  }
   if (form.method !== "post") return;
   if (document.body.classList.contains("busy")) event.preventDefault(); // a double click
   setBusy(true);
