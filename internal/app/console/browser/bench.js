@@ -60,6 +60,7 @@ async function measureLists(browser, cluster) {
     "/topics?sort=-size",
     "/groups",
     "/groups?q=0001",
+    "/groups?sort=-lag",
     "/topics/events-00001/consumers",
     "/",
   ]) {
@@ -98,7 +99,7 @@ function markProgress() {
   const frame = () => {
     if (document.readyState !== "loading" && document.querySelector("tbody tr")) {
       setTimeout(() => performance.mark("rows"));
-      if (!document.querySelector("[data-pending]")) {
+      if (!document.querySelector("[data-pending], #unranked")) {
         setTimeout(() => performance.mark("complete"));
         return;
       }
@@ -166,7 +167,7 @@ async function measureTail(browser, cluster) {
 /** Runs in the page. The age of the newest row shows whether the tail keeps up. */
 function tailProgress() {
   const rows = document.querySelectorAll(".record");
-  const newest = Date.parse(`${rows[0]?.querySelector("td")?.textContent.trim()}Z`);
+  const newest = Date.parse(rows[0]?.querySelector("time")?.dateTime ?? "");
   return { rows: rows.length, "newest row, ms": Date.now() - newest };
 }
 

@@ -27,6 +27,8 @@ const demoTours = {
     "topic-delete": ["/topics/orders/delete"],
     records: ["/topics/orders"],
     "records-search": ["/topics/inventory?q=thimble"],
+    "records-filter": ["/topics/orders?filter=key exists&time=2026-01-01", "Examples"],
+    "records-internal": ["/topics/__consumer_offsets"],
     "records-export": ["/topics/ledger", "Export"],
     record: ["/topics/orders/records/0/7"],
     "record-hex": ["/topics/orders/records/0/7?value=hex"],

@@ -102,7 +102,7 @@ func parseRule(r *web.Request, now time.Time) (rule admin.ResetRule, err error) 
 		rule.Value, err = r.Int(to, 0, -math.MaxInt64, math.MaxInt64)
 	case "time":
 		rule.Kind = admin.ResetToTime
-		rule.Value, err = web.ParseTime(r.Field(to), now)
+		rule.Value, err = r.Time(now)
 	default:
 		return rule, web.Invalid("Choose earliest, latest, time, offset or shift.")
 	}

@@ -4,13 +4,14 @@ const form = /** @type {HTMLFormElement} */ (document.getElementById("controls")
 let pointing = false;
 
 /** The parameters that determine which records a cursor refers to. */
-const positional = ["partition", "from", "offset", "time", "q", "in", "filter", "isolation"];
+const positional = ["partition", "from", "offset", "time", "tz", "q", "in", "filter", "isolation"];
 
 function query() {
   const data = new FormData(form);
   for (const name of ["offset", "time"]) {
     if (data.get("from") !== name) data.delete(name);
   }
+  if (!data.has("time")) data.delete("tz");
   return new URLSearchParams(
     [...data].flatMap(([name, value]) => (value ? [[name, `${value}`]] : [])),
   );

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -66,7 +65,7 @@ type row struct {
 func (b *browser) list(r *web.Request) error {
 	s, err := parseSelection(r)
 	l := &listing{selection: s, First: s.link(r, ""),
-		Live: s.link(r, "", "from", "", "offset", "", "time", "", "live", "1")}
+		Live: s.link(r, "", "from", "", "offset", "", "time", "", "tz", "", "live", "1")}
 	if err == nil {
 		err = b.load(r, l)
 	}
@@ -190,9 +189,3 @@ func (l *listing) advanceTail(
 	l.Skipped = scan.Distance(since, page.Older)
 	l.Tail = l.link(r, "", "since", topic.FormatCursor(page.Newer))
 }
-
-// Date returns the UTC date of the timestamp.
-func (r row) Date() string { return time.UnixMilli(r.Millis).UTC().Format(time.DateOnly) }
-
-// Clock returns the UTC time of day of the timestamp.
-func (r row) Clock() string { return time.UnixMilli(r.Millis).UTC().Format("15:04:05.000") }

@@ -80,7 +80,7 @@ func parseSelection(r *web.Request) (*selection, error) {
 	case "offset":
 		s.offset, err = r.Int("offset", 0, 0, math.MaxInt64)
 	case "time":
-		s.millis, err = web.ParseTime(r.Field("time"), time.Now())
+		s.millis, err = r.Time(time.Now())
 	}
 	return s, err
 }
@@ -122,7 +122,7 @@ func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan
 func (s *selection) link(r *web.Request, suffix string, pairs ...string) string {
 	names := []string{"partition", "q", "in", "filter", "isolation", "key", "value", "from"}
 	if s.From == "offset" || s.From == "time" {
-		names = append(names, s.From)
+		names = append(names, s.From, "tz")
 	}
 	for _, name := range names {
 		pairs = append([]string{name, r.Form.Get(name)}, pairs...)

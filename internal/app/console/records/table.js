@@ -1,5 +1,7 @@
 // Loads further pages and moves their rows into the table. The server renders and escapes them.
 
+import { localize } from "../web/time.js";
+
 /** The number of rows that a search or a live tail keeps. */
 export const rowsMax = 500;
 
@@ -34,6 +36,7 @@ export async function load(url, ...signals) {
   }
   const page = new DOMParser().parseFromString(await response.text(), "text/html");
   signal.throwIfAborted();
+  localize(page);
   if (response.ok) return page;
   const message =
     page.querySelector("#failure p")?.textContent ?? `HTTP status ${response.status}.`;

@@ -61,11 +61,16 @@ func deleteRecords(r *topicRequest) error {
 			items = append(items, units.Plural(int64(len(plan)-i), "more partition"))
 		}
 	}
+	var millis int64
+	if r.Field("scope") == "time" && !r.PostForm.Has("plan") {
+		millis, _ = r.Time(time.Now()) // planDeletion has validated it
+	}
 	r.PostForm.Set("plan", strings.Join(encoded, ","))
 	records := units.Plural(count, "record")
 	err := r.confirm(web.Confirmation{Title: fmt.Sprintf("Delete %s from %s?", records, r.name),
 		Text:  "These records will be deleted permanently, even if consumers have not read them.",
-		Items: items, Button: "Delete records", Cancel: r.path("partitions"), Type: r.name})
+		Items: items, Button: "Delete records", Cancel: r.path("partitions"), Type: r.name,
+		Millis: millis})
 	if err != nil {
 		return err
 	}
@@ -130,7 +135,7 @@ func deletionLimits(r *topicRequest, partitions []int32) (kadm.Offsets, error) {
 	case "all":
 		return nil, nil
 	case "time":
-		millis, err := web.ParseTime(r.Field("time"), time.Now())
+		millis, err := r.Time(time.Now())
 		if err != nil {
 			return nil, err
 		}

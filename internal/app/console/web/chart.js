@@ -2,6 +2,8 @@
 // update. The unit is count, bytes or millis, and data-suffix="/s" follows it. An empty or negative
 // value leaves a gap. The tab keeps the samples across page loads.
 
+import { formatClock } from "./time.js";
+
 /** @typedef {[millis: number, value: number | null]} Sample */
 
 const spanMillisMax = 15 * 60000;
@@ -97,13 +99,12 @@ function shape(name, attributes, text = "") {
  * @param {number} right The width in pixels.
  */
 function plot(samples, unit, right) {
-  const now = samples.at(-1)?.[0] ?? 0;
-  const span = Math.max(30000, now - (samples[0]?.[0] ?? 0));
+  const now = samples.at(-1)?.[0] ?? Date.now();
+  const span = Math.max(30000, now - (samples[0]?.[0] ?? now));
   const peak = Math.max(0, ...samples.map(([, value]) => value ?? 0));
   const most = ceiling(Math.max(2, peak), unit);
   const x = (time = now) => right - ((now - time) / span) * (right - left);
   const y = (value = 0) => bottom - (value / most) * (bottom - top);
-  const ago = `${format(Math.round(span / 6000) * 6000, "millis")} ago`;
   const svg = shape("svg", { role: "img", "aria-label": `Peak: ${format(peak, unit)}` });
   for (const value of [0, most / 2, most]) {
     svg.append(
@@ -119,8 +120,8 @@ function plot(samples, unit, right) {
     );
   }
   svg.append(
-    shape("text", { x: left, y: bottom + 16 }, ago),
-    shape("text", { x: right, y: bottom + 16, "text-anchor": "end" }, "now"),
+    shape("text", { x: left, y: bottom + 16 }, formatClock(now - span)),
+    shape("text", { x: right, y: bottom + 16, "text-anchor": "end" }, formatClock(now)),
   );
   return svg;
 }
@@ -143,11 +144,13 @@ class LiveChart extends HTMLElement {
     if (this.#value !== null) this.#sample();
     this.#resizes.observe(this);
     document.addEventListener("live", this.#sample);
+    document.addEventListener("zone", this.#draw);
   }
 
   disconnectedCallback() {
     this.#resizes.disconnect();
     document.removeEventListener("live", this.#sample);
+    document.removeEventListener("zone", this.#draw);
   }
 
   get #value() {
@@ -167,7 +170,7 @@ class LiveChart extends HTMLElement {
     }
   };
 
-  #draw() {
+  #draw = () => {
     const { label = "", unit = "count", suffix = "" } = this.dataset;
     const caption = document.createElement("p");
     const current = document.createElement("b");
@@ -175,7 +178,7 @@ class LiveChart extends HTMLElement {
     caption.append(label, current);
     this.replaceChildren(caption);
     this.append(plot(this.#samples, unit, caption.clientWidth - 2));
-  }
+  };
 }
 
 customElements.define("live-chart", LiveChart);

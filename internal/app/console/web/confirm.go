@@ -8,6 +8,8 @@ type Confirmation struct {
 	Title, Text string
 	// Items lists what the action affects.
 	Items []string
+	// Millis, if positive, is the Unix time that the user entered.
+	Millis int64
 	// Button is the label of the button that confirms. Cancel is the path to go to if the user
 	// cancels.
 	Button, Cancel string

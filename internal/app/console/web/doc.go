@@ -21,7 +21,7 @@
 //
 // A template receives a *View and writes the page from its <h1> on. It can use the functions in
 // format.go, the templates in parts.html and the classes in components.css. live.js refreshes
-// marked elements, and chart.js plots their values over time.
+// marked elements, chart.js plots their values over time, and time.js applies the user's zone.
 //
 // The package must never use a Kafka client other than the session's, or treat data as markup.
 //

@@ -21,7 +21,7 @@ var functions = template.FuncMap{
 	"count":    known(units.Count),
 	"bytes":    known(func(n int64) string { return units.ByteSize(n).String() }),
 	"duration": known(func(n int64) string { return Duration(time.Duration(n)) }),
-	"time":     known(func(millis int64) string { return units.Timestamp(millis).String() }),
+	"time":     timeElement,
 	"plural":   func(n reflect.Value, noun string) string { return units.Plural(n.Int(), noun) },
 	"join":     join,
 	"list":     func(items ...any) []any { return items },

@@ -3,13 +3,14 @@
 // data-live is updated only on demand, and data-pending requests the first update at once.
 
 import { morph } from "./morph.js";
+import { formatClock, localize } from "./time.js";
 
 const requestMillisMax = 60000;
 const retryMillis = 3000;
 
 let timer = 0;
 let inFlight = new AbortController();
-let updated = new Date();
+let updated = Date.now();
 
 const regions = () => [...document.querySelectorAll("[data-live][id]")];
 
@@ -68,11 +69,12 @@ async function update(signal, quick) {
   if (!response.ok) {
     return fresh.querySelector("#failure p")?.textContent ?? `HTTP status ${response.status}.`;
   }
+  localize(fresh);
   for (const region of regions()) {
     const replacement = fresh.getElementById(region.id);
     if (replacement) morph(region, replacement);
   }
-  updated = new Date();
+  updated = Date.now();
   document.dispatchEvent(new Event("live"));
   return "";
 }
@@ -81,8 +83,7 @@ async function update(signal, quick) {
 function report(failure) {
   const notice = document.getElementById("stale");
   if (!notice || document.getElementById("retry")) return;
-  const time = updated.toLocaleTimeString("en-GB", { timeZone: "UTC" });
-  const text = failure && `Not updated since ${time} UTC; retrying. ${failure}`;
+  const text = failure && `Not updated since ${formatClock(updated)}; retrying. ${failure}`;
   notice.hidden = !failure;
   if (notice.textContent !== text) notice.textContent = text;
 }

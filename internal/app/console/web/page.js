@@ -1,6 +1,7 @@
 // Behaviour that every page has: live updates, filters, progress and keyboard access.
 
 import { refresh, start } from "./live.js";
+import { startTimes } from "./time.js";
 
 const typingMillis = 150;
 let filterTimer = 0;
@@ -69,5 +70,6 @@ document.body.addEventListener("animationend", () => setBusy(false));
 window.addEventListener("pageshow", () => setBusy(false));
 window.addEventListener("resize", markScrollingTables);
 document.addEventListener("live", markScrollingTables);
+startTimes();
 markScrollingTables();
 start();

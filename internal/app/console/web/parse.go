@@ -3,20 +3,9 @@ package web
 import (
 	"regexp"
 	"strings"
-	"time"
-
-	"odradek/internal/base/units"
 )
 
 var stringOrSpace = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[\pZ\x{feff}\x{200b}]`)
-
-// ParseTime is units.ParseTime with an error for a form.
-func ParseTime(text string, now time.Time) (millis int64, err error) {
-	if millis, err = units.ParseTime(text, now); err != nil {
-		return 0, Invalid("Invalid time: %v.", err)
-	}
-	return millis, nil
-}
 
 // CleanJSON removes a byte-order mark. If text is a JSON object, it also replaces no-break and
 // zero-width spaces outside strings with plain spaces. Text copied from a web page often contains
