@@ -53,6 +53,9 @@ func showGroupRecord(parsed record.Record) *Record {
 func fieldsIn(value reflect.Value) Object {
 	out := Object{}
 	for i := range value.NumField() {
+		if value.Field(i).Type() == reflect.TypeFor[kmsg.Tags]() {
+			continue // part of the kmsg types in a topology, and always empty
+		}
 		out = append(out, Field{fieldName(value.Type().Field(i).Name), displayValue(value.Field(i))})
 	}
 	return out
