@@ -91,7 +91,7 @@ test("decodes offset commits and exports their stored bytes", async ({ page, clu
 test("decodes the state of transactions and queues", async ({ page, cluster }) => {
   const { topic } = await open(page, cluster, "a");
   const name = unique("mail");
-  await cluster.run(["produce", topic, "--transactional-id", name], { input: "b\n" });
+  await cluster.run(["produce", topic, "--transactional", name], { input: "b\n" });
   await page.goto(`/topics/__transaction_state?filter=value.transactionPartitions.topic=${topic}`);
   await reloadUntil(page, page.getByText('"transactionStatus":"Ongoing"'));
   await cluster.run(["queues", "create", name, "--topic", topic]);

@@ -115,7 +115,7 @@ func (p *listPage) rank(r *web.Request, groups []admin.ListedGroup) {
 		names = append(names, g.Name)
 	}
 	lags := web.State[ranking](r.Session).lags(r.Context(), p.Topic, names,
-		r.Timeout()/rankTimeDivisor, func(chunk []string) (ranks []int64) {
+		r.Timeout()/rankTimeDivisor, time.Now, func(chunk []string) (ranks []int64) {
 			m := p.measure(r, chunk)
 			m.DiscountMarkers(r.Context())
 			for _, g := range m.Groups {

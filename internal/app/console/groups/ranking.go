@@ -43,9 +43,9 @@ type rankSample struct {
 // lags returns the lag of groups by name. It first measures those that are due, the least recently
 // measured first, until the budget is spent. A group that it has not reached yet is omitted.
 func (k *ranking) lags(ctx context.Context, topic string, names []string, budget time.Duration,
-	measure func(names []string) []int64) map[string]int64 {
-	begin, reuse := time.Now(), time.Duration(len(names))*rankReusePerGroup
-	samples := k.load(topic, names)
+	clock func() time.Time, measure func(names []string) []int64) map[string]int64 {
+	begin, reuse := clock(), time.Duration(len(names))*rankReusePerGroup
+	samples := k.load(topic, names, begin)
 	due := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return begin.Sub(samples[name].taken) < reuse
 	})
@@ -57,7 +57,7 @@ func (k *ranking) lags(ctx context.Context, topic string, names []string, budget
 		if ctx.Err() != nil {
 			break // the failures are not those of the groups
 		}
-		now := time.Now()
+		now := clock()
 		k.mutex.Lock()
 		for i, name := range chunk {
 			samples[name] = rankSample{measured[i], now, now.Add(reuse + rankGrace)}
@@ -76,13 +76,13 @@ func (k *ranking) lags(ctx context.Context, topic string, names []string, budget
 }
 
 // load deletes all expired samples, and returns the remaining ones of the named groups.
-func (k *ranking) load(topic string, names []string) map[string]rankSample {
+func (k *ranking) load(topic string, names []string, now time.Time) map[string]rankSample {
 	k.mutex.Lock()
 	defer k.mutex.Unlock()
 	if k.samples == nil {
 		k.samples = map[rankKey]rankSample{}
 	}
-	now, samples := time.Now(), map[string]rankSample{}
+	samples := map[string]rankSample{}
 	maps.DeleteFunc(k.samples, func(_ rankKey, s rankSample) bool { return now.After(s.expires) })
 	for _, name := range names {
 		if sample, ok := k.samples[rankKey{topic, name}]; ok {

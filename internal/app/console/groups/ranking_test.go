@@ -5,39 +5,38 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
 func TestRankingSpreadsItsWorkOverUpdates(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var names []string
-		for i := range 10_000 {
-			names = append(names, fmt.Sprint(i))
+	now := time.Unix(0, 0)
+	clock := func() time.Time { return now }
+	var names []string
+	for i := range 10_000 {
+		names = append(names, fmt.Sprint(i))
+	}
+	var k ranking
+	update := func(ctx context.Context, topic string, wantMeasured, wantKnown int) {
+		t.Helper()
+		measured := 0
+		lags := k.lags(ctx, topic, names, 2*time.Second, clock, func(chunk []string) []int64 {
+			now = now.Add(100 * time.Millisecond)
+			measured += len(chunk)
+			return slices.Repeat([]int64{7}, len(chunk))
+		})
+		if measured != wantMeasured || len(lags) != wantKnown {
+			t.Fatalf("measured %d and knows %d", measured, len(lags))
 		}
-		var k ranking
-		update := func(ctx context.Context, topic string, wantMeasured, wantKnown int) {
-			t.Helper()
-			measured := 0
-			lags := k.lags(ctx, topic, names, 2*time.Second, func(chunk []string) []int64 {
-				time.Sleep(100 * time.Millisecond)
-				measured += len(chunk)
-				return slices.Repeat([]int64{7}, len(chunk))
-			})
-			if measured != wantMeasured || len(lags) != wantKnown {
-				t.Fatalf("measured %d and knows %d", measured, len(lags))
-			}
-		}
-		cancelled, cancel := context.WithCancel(t.Context())
-		cancel()
-		update(cancelled, "", rankChunk, 0)
-		update(t.Context(), "", 5000, 5000)
-		time.Sleep(40 * time.Second) // all are due, and those without a sample come first
-		update(t.Context(), "", 5000, 10_000)
-		update(t.Context(), "", 5000, 10_000)
-		update(t.Context(), "", 0, 10_000)
-		update(t.Context(), "orders", 5000, 5000)
-		time.Sleep(time.Hour)
-		update(t.Context(), "", 5000, 5000)
-	})
+	}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	update(cancelled, "", rankChunk, 0)
+	update(t.Context(), "", 5000, 5000)
+	now = now.Add(40 * time.Second) // all are due, and those without a sample come first
+	update(t.Context(), "", 5000, 10_000)
+	update(t.Context(), "", 5000, 10_000)
+	update(t.Context(), "", 0, 10_000)
+	update(t.Context(), "orders", 5000, 5000)
+	now = now.Add(time.Hour)
+	update(t.Context(), "", 5000, 5000)
 }
