@@ -1,12 +1,15 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 )
 
@@ -78,6 +81,27 @@ func TestEveryFlagIsExplained(t *testing.T) {
 				t.Errorf("%s: flag without explanation: %q", command.CommandPath(), line)
 			}
 		}
+	})
+}
+
+// Only a flag that is explicitly marked as hidden, such as a broker setting, may be missing.
+func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
+	definition := regexp.MustCompile(`(?m)^  (?:-., |    )--([\w.-]+)`)
+	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
+		var help strings.Builder
+		cmdline.PrintHelp(&help, command)
+		listed := map[string]bool{}
+		for _, match := range definition.FindAllStringSubmatch(help.String(), -1) {
+			listed[match[1]] = true
+		}
+		if err := command.ParseFlags(nil); err != nil { // adds the inherited flags
+			t.Fatal(err)
+		}
+		command.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && !listed[f.Name] {
+				t.Errorf("%s accepts --%s, but its help omits it", command.CommandPath(), f.Name)
+			}
+		})
 	})
 }
 

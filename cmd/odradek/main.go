@@ -10,6 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/kafkatool"
 	"odradek/cmd/odradek/internal/serve"
+	"odradek/cmd/odradek/internal/spellings"
 )
 
 func main() {
@@ -36,13 +37,12 @@ func run(ctx context.Context, args []string, c *console.Console) int {
 	screen := c.Err
 	c.Err = console.EscapeWriter(screen)
 	defer func() { c.Err = screen }()
-	if len(args) > 0 && args[0] == "help" {
-		args = append(args[1:len(args):len(args)], "--help")
-	}
 	c.Args = args
 	root := newRoot(c)
-	root.SetArgs(args)
-	root.SetContext(ctx)
-	command, err := root.ExecuteC()
+	command, line, err := spellings.Resolve(root, args)
+	if err == nil {
+		root.SetArgs(append([]string{}, line...)) // cobra replaces nil with os.Args
+		command, err = root.ExecuteContextC(ctx)
+	}
 	return clierr.Report(c.Err, command.CommandPath(), err)
 }

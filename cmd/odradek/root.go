@@ -26,6 +26,7 @@ import (
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
 	"odradek/cmd/odradek/internal/sim"
+	"odradek/cmd/odradek/internal/spellings"
 	"odradek/cmd/odradek/internal/streams"
 	"odradek/cmd/odradek/internal/tokens"
 	"odradek/cmd/odradek/internal/topics"
@@ -101,12 +102,14 @@ against any Kafka-compatible broker.`,
 		inGroup(groupInside, sim.Command(c)),
 		inGroup(groupInside, jepsen.Command(c)),
 		inGroup(groupInside, bench.Command(c)),
+		inGroup(groupInside, versionCommand(c)),
 	)
 	cmdline.AcceptUnits(root)
 	root.SetOut(c.Out)
 	root.SetErr(c.Err)
 	root.SetIn(c.In)
-	root.SetFlagErrorFunc(cmdline.FlagError)
+	spellings.Apply(root)
+	root.SetFlagErrorFunc(spellings.FlagError)
 	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cmdline.PrintHelp(c.Out, command) })
 	root.SetHelpCommand(&cobra.Command{Hidden: true})
 	root.CompletionOptions.HiddenDefaultCmd = true

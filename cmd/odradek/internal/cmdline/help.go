@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // PrintHelp writes a command's description, usage, examples, subcommands and flags.
@@ -22,13 +23,13 @@ func PrintHelp(out io.Writer, command *cobra.Command) {
 	if flags := command.LocalNonPersistentFlags(); flags.HasAvailableFlags() {
 		fmt.Fprintf(out, "\nFlags:\n%s", flags.FlagUsagesWrapped(helpColumns))
 	}
-	shared := command.InheritedFlags()
-	if !shared.HasAvailableFlags() {
-		shared = command.PersistentFlags()
-	}
-	if shared.HasAvailableFlags() && !command.HasSubCommands() {
+	shared := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shared.AddFlagSet(command.PersistentFlags())
+	shared.AddFlagSet(command.InheritedFlags())
+	if shared.HasAvailableFlags() {
 		fmt.Fprintf(out, "\nConnection:\n%s", shared.FlagUsagesWrapped(helpColumns))
 	}
+	printAliases(out, command)
 	if command.HasAvailableSubCommands() {
 		fmt.Fprintf(out, "\n`%s COMMAND --help` shows a command's flags and examples.\n",
 			command.CommandPath())
@@ -39,10 +40,50 @@ func PrintHelp(out io.Writer, command *cobra.Command) {
 const helpColumns = 96
 
 func useLine(command *cobra.Command) string {
-	if command.HasAvailableSubCommands() {
-		return command.CommandPath() + " COMMAND [flags]"
+	if !command.HasAvailableSubCommands() {
+		return command.UseLine()
 	}
-	return command.UseLine()
+	line := command.CommandPath() + " COMMAND [flags]"
+	if TakesArguments(command) {
+		line = command.UseLine() + "\n  " + line
+	}
+	return line
+}
+
+// TakesArguments reports whether a command with subcommands also has arguments of its own.
+func TakesArguments(command *cobra.Command) bool { return command.Use != command.Name() }
+
+// aliasAnnotation, followed by a flag's name, is the annotation that lists the flag's aliases.
+const aliasAnnotation = "aliases of --"
+
+// DocumentAlias makes a command's help list another name for a flag.
+func DocumentAlias(command *cobra.Command, alias, flag string) {
+	if command.Annotations == nil {
+		command.Annotations = map[string]string{}
+	}
+	command.Annotations[aliasAnnotation+flag] += " = --" + alias
+}
+
+func printAliases(out io.Writer, command *cobra.Command) {
+	var groups, lines []string
+	if len(command.Aliases) > 0 {
+		groups = append(groups, command.Name()+" = "+strings.Join(command.Aliases, " = "))
+	}
+	command.Flags().VisitAll(func(f *pflag.Flag) {
+		if aliases := command.Annotations[aliasAnnotation+f.Name]; aliases != "" {
+			groups = append(groups, "--"+f.Name+aliases)
+		}
+	})
+	for _, group := range groups {
+		if last := len(lines) - 1; last >= 0 && len("  "+lines[last]+", "+group) < helpColumns {
+			lines[last] += ", " + group
+		} else {
+			lines = append(lines, group)
+		}
+	}
+	if len(lines) > 0 {
+		fmt.Fprintf(out, "\nAliases:\n%s\n", indent(strings.Join(lines, ",\n")))
+	}
 }
 
 // printCommands lists the subcommands by group.

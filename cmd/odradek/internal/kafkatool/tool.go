@@ -41,6 +41,16 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	return run(ctx, line.args, &adapted)
 }
 
+// Translate returns the odradek arguments that Run would use.
+func Translate(tool string, args []string) ([]string, error) {
+	given, err := parseKafkaFlags(args)
+	if err != nil {
+		return nil, err
+	}
+	line, err := given.translate(tool)
+	return line.args, err
+}
+
 // kafkaToolLine is the odradek command line equivalent to a Kafka tool invocation.
 type kafkaToolLine struct {
 	args []string

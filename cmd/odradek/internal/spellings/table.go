@@ -1,0 +1,121 @@
+package spellings
+
+// In these tables, a path is a command's canonical name without "odradek".
+
+// commandAliases maps a path to other names for its last word. "* NAME" matches every subcommand
+// of that name.
+var commandAliases = map[string][]string{
+	"acls":          {"acl"},
+	"configs":       {"config"},
+	"features":      {"feature"},
+	"groups":        {"group", "consumer-groups"},
+	"leaders":       {"leader"},
+	"log-dirs":      {"log-dir", "logdirs"},
+	"offsets":       {"offset", "get-offsets"},
+	"profiles":      {"profile"},
+	"queues":        {"queue"},
+	"quotas":        {"quota"},
+	"reassignments": {"reassignment"},
+	"streams":       {"stream"},
+	"tokens":        {"token", "delegation-tokens"},
+	"topics":        {"topic"},
+	"transactions":  {"transaction", "txn"},
+	"users":         {"user"},
+	"voters":        {"voter", "metadata-quorum"},
+
+	"* list":                {"ls"},
+	"* delete":              {"rm", "remove"},
+	"acls remove":           {"rm", "delete"},
+	"cluster describe":      {"info", "metadata"},
+	"features describe":     {"ls"},
+	"groups delete-offsets": {"offset-delete"},
+	"profiles show":         {"describe", "print"},
+	"quotas list":           {"describe"},
+	"quotas remove":         {"rm", "delete"},
+	"transactions hanging":  {"find-hanging"},
+	"users remove":          {"rm", "delete"},
+	"voters describe":       {"ls"},
+	"voters remove":         {"rm"},
+}
+
+// moved maps the path of a command in rpk to the top-level command with the same purpose.
+var moved = map[string]string{
+	"topics produce": "produce",
+	"topics consume": "consume",
+	"cluster quotas": "quotas",
+	"cluster txn":    "transactions",
+	"security acl":   "acls",
+	"security user":  "users",
+}
+
+// conflicts lists the short flags of moved commands that mean something else in rpk.
+var conflicts = map[string]map[string]string{
+	"topics produce": {
+		"-k": "put the key on each line and pass --key-separator",
+		"-f": "pass --key-separator and --delimiter for the input format, or --file for a file",
+	},
+	"topics consume": {"-f": "pass --format or --follow"},
+}
+
+// flagAliases apply to the commands that have the flag. only and except restrict them by path.
+var flagAliases = []struct {
+	alias, flag  string
+	only, except []string
+}{
+	{alias: "bootstrap-server", flag: "bootstrap"},
+	{alias: "bootstrap-servers", flag: "bootstrap"},
+	{alias: "brokers", flag: "bootstrap", except: []string{"cluster start"}},
+	// In Kafka's other tools, --broker-list takes node IDs.
+	{alias: "broker-list", flag: "bootstrap", only: []string{"produce", "offsets"}},
+	{alias: "producer.config", flag: "command-config", only: []string{"produce"}},
+	{alias: "consumer.config", flag: "command-config", only: []string{"consume"}},
+	{alias: "sasl-mechanism", flag: "mechanism"},
+	{alias: "tls-enabled", flag: "tls"},
+	{alias: "tls-truststore", flag: "tls-ca"},
+	{alias: "no-confirm", flag: "yes"},
+	// Elsewhere, --replicas takes node IDs or a minimum.
+	{alias: "replication-factor", flag: "replicas",
+		only: []string{"topics create", "queues create", "queues alter"}},
+	{alias: "topic-config", flag: "config", only: []string{"topics create"}},
+	{alias: "internal", flag: "all", only: []string{"topics list"}},
+}
+
+// equivalents maps commands whose arguments or defaults differ from ours to the command to use.
+var equivalents = map[string]string{
+	"acls add":                "acls allow USER OPERATIONS TOPIC",
+	"acls create":             "acls allow USER OPERATIONS TOPIC",
+	"brokers":                 "cluster describe",
+	"cluster config":          "configs describe brokers",
+	"cluster logdirs":         "log-dirs",
+	"cluster status":          "cluster health",
+	"configs get":             "configs describe topic TOPIC",
+	"configs set":             "configs alter topic TOPIC NAME=VALUE",
+	"groups seek":             "groups reset-offsets GROUP --topic TOPIC --to POSITION --execute",
+	"leader-election":         "leaders elect --topic TOPIC",
+	"profiles current":        "profiles show",
+	"quotas alter":            "quotas set --user USER --produce RATE",
+	"reassign-partitions":     "reassignments start --file PLAN",
+	"topics add-partitions":   "topics alter TOPIC --partitions NEW_TOTAL",
+	"topics alter-config":     "topics alter TOPIC --config NAME=VALUE",
+	"topics describe-storage": "log-dirs TOPIC",
+	"topics trim-prefix":      "delete-records TOPIC --before OFFSET",
+	"users create":            "users add USER",
+}
+
+// kafkaTools maps a path to the tool whose flags package kafkatool can translate for it.
+var kafkaTools = map[string]string{
+	"configs": "kafka-configs",
+	"groups":  "kafka-consumer-groups",
+	"topics":  "kafka-topics",
+}
+
+// flagAdvice explains unknown flags, on commands that have the flag named by ifHas.
+var flagAdvice = map[string]struct{ ifHas, advice string }{
+	"X":                    {"bootstrap", "pass --bootstrap, --user and --tls, or --profile"},
+	"bootstrap-controller": {"bootstrap", "pass the address of a broker with --bootstrap"},
+	"zookeeper":            {"bootstrap", "pass the address of a broker with --bootstrap"},
+	"format":               {"json", "pass --json for JSON output"},
+	"output":               {"json", "pass --json for JSON output"},
+	"password": {"password-file",
+		"other users can read a command line, so pass --password-file FILE"},
+}

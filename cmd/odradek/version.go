@@ -1,0 +1,32 @@
+package main
+
+import (
+	"fmt"
+	"runtime"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/version"
+)
+
+func versionCommand(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:     "version [flags]",
+		Short:   "Print the version of this binary",
+		Example: cmdline.Examples("odradek version", "odradek version --json"),
+		Args:    cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(*cobra.Command, []string) error {
+		if !*asJSON {
+			_, err := fmt.Fprintln(c.Out, "odradek version", version.Current())
+			return err
+		}
+		rows := &console.Table{Columns: []string{"version", "go version", "os", "arch"}}
+		rows.Add(version.Current(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+		return c.Print(rows, true)
+	}
+	return command
+}
