@@ -73,7 +73,7 @@ const importOrder = `
 		< internal/testserver < jepsen/live;
 	internal/base/wait < internal/gateway, internal/app/admin, internal/app/logdir;
 
-	core/env < internal/logging < sim;
+	core/env < internal/logging < sim, internal/app/console;
 	core/metadata/config, internal/base/units < internal/app/admin < cmd;
 	diskio/providers, internal/app/admin, internal/app/logdir < internal/app/admin/migration < cmd;
 	internal/base/editdistance < core/metadata/config;

@@ -2,7 +2,9 @@ package console
 
 import (
 	"crypto/tls"
+	"net/netip"
 
+	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/connectapi"
 )
@@ -16,6 +18,12 @@ type Config struct {
 	// AllowedHosts are the host names to serve, in addition to IP addresses, localhost and the host
 	// of Address.
 	AllowedHosts []string
+	// PublicURL is the address at which a reverse proxy serves the console.
+	PublicURL proxy.PublicURL
+	// TrustedProxies may report the client's address in X-Forwarded-For.
+	TrustedProxies []netip.Prefix
+	// FlagPrefix is prepended to the names of flags in messages.
+	FlagPrefix string
 	// AllowUnauthenticated permits a non-loopback address although users do not sign in.
 	AllowUnauthenticated bool
 	// AllowPlainHTTP permits sign-in without TLS on a non-loopback address.

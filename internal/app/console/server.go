@@ -3,16 +3,20 @@ package console
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"odradek/internal/app/console/access"
+	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/connectors"
+	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/wait"
@@ -64,6 +68,7 @@ func Listen(c Config) (*Server, error) {
 // URL returns the address to open in a browser, with the actual port.
 func (s *Server) URL() string {
 	address := net.JoinHostPort(s.host, strconv.Itoa(s.listener.Addr().(*net.TCPAddr).Port))
+	address += s.config.PublicURL.Base
 	if s.config.TLS != nil {
 		return "https://" + address
 	}
@@ -104,21 +109,32 @@ func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slo
 		return err
 	}
 	s.gate = gate
-	hosts := append([]string{s.host}, s.config.AllowedHosts...)
-	s.serve(access.Protect(gate.Handler(s.pages(cluster, logger)), hosts), logger)
+	s.serve(s.handler(cluster, logger), logger)
 	return nil
 }
 
-// pages returns the handler of all sections.
-func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handler {
+// handler returns the pages inside the layers that every request passes.
+func (s *Server) handler(cluster *access.Cluster, logger *slog.Logger) http.Handler {
+	c := &s.config
+	pages, patterns := s.pages(cluster, logger)
+	site := proxy.Site{PublicURL: c.PublicURL, Trusted: c.TrustedProxies, FlagPrefix: c.FlagPrefix,
+		Instance: fmt.Sprint(s.listener.Addr(), cluster.Seeds), Sections: []string{"assets"}}
+	for _, pattern := range slices.Concat(patterns, s.gate.Patterns()) {
+		site.Sections = append(site.Sections, strings.Split(pattern, "/")[1])
+	}
+	log := audit.Log{Actions: actions, Name: web.DecodeName, Logger: logger}
+	hosts := append([]string{s.host, c.PublicURL.Host()}, c.AllowedHosts...)
+	return site.Handler(log.Handler(access.Protect(s.gate.Handler(pages), hosts)))
+}
+
+// pages returns the handler of all sections, and the patterns of their routes.
+func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) (http.Handler, []string) {
 	options := web.Options{ReadOnly: s.config.ReadOnly, Cluster: strings.Join(cluster.Seeds, ", "),
 		Timeout: cluster.Timeout, Logger: logger}
-	if enable := s.config.EnableSimulator; enable != nil {
-		return s.router(options, *enable)
-	}
-	secured := s.router(options, false)
-	if cluster.Secured || cluster.SASL != nil {
-		return secured
+	enable := s.config.EnableSimulator
+	secured := s.router(options, enable != nil && *enable)
+	if enable != nil || cluster.Secured || cluster.SASL != nil {
+		return secured, secured.Patterns()
 	}
 	// A cluster that is down now may turn out to require sign-in, so choose the router for each
 	// request.
@@ -129,7 +145,7 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) http.Handle
 		} else {
 			unsecured.ServeHTTP(w, r)
 		}
-	})
+	}), secured.Patterns()
 }
 
 // router returns a router with all sections, including those that depend on the configuration.

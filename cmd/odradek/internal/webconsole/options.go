@@ -18,6 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/textfile"
 	webserver "odradek/internal/app/console"
 	"odradek/internal/app/console/access"
+	"odradek/internal/app/console/proxy"
 )
 
 var hostNamePattern = regexp.MustCompile(`^[\w.-]+(:\d+)?$`)
@@ -33,6 +34,8 @@ type options struct {
 	config           webserver.Config
 	certificate, key string
 	simulator        bool
+	publicURL        string
+	trustedProxies   []string
 	worker           connection.WorkerFlags
 }
 
@@ -44,6 +47,10 @@ func (o *options) register(flags *pflag.FlagSet) {
 	flags.StringVar(&o.key, p+"https-key", "", "private key `FILE`, if not with the certificate")
 	flags.StringSliceVar(&o.config.AllowedHosts, p+"allow-host", nil,
 		"also serve these host `NAMES`, such as a proxy's")
+	flags.StringVar(&o.publicURL, p+"public-url", "",
+		"the console's `URL` behind a reverse proxy,\nor only its sub-path")
+	flags.StringSliceVar(&o.trustedProxies, p+"trusted-proxy", nil,
+		"believe X-Forwarded-For from these IP\n`ADDRESSES` or networks")
 	flags.BoolVar(&o.config.AllowUnauthenticated, p+"allow-unauthenticated", false,
 		"listen beyond loopback without sign-in")
 	flags.BoolVar(&o.config.AllowPlainHTTP, p+"allow-plain-http", false,
@@ -68,6 +75,9 @@ func (o *options) listen(ctx context.Context) (*webserver.Server, error) {
 		return nil, err
 	}
 	config := o.config
+	if err := o.parseProxy(&config); err != nil {
+		return nil, err
+	}
 	config.Simulator = simulatorOptions()
 	if o.flags.Changed(o.prefix + "simulator") {
 		config.EnableSimulator = &o.simulator
@@ -90,6 +100,22 @@ func (o *options) listen(ctx context.Context) (*webserver.Server, error) {
 	}
 	server, err := webserver.Listen(config)
 	return server, o.explain(err)
+}
+
+// parseProxy sets the fields of config that describe a reverse proxy.
+func (o *options) parseProxy(config *webserver.Config) (err error) {
+	config.FlagPrefix = o.prefix
+	if config.PublicURL, err = proxy.ParsePublicURL(o.publicURL); err != nil {
+		return clierr.Usagef("--%spublic-url: invalid URL %q: %v", o.prefix, o.publicURL, err)
+	}
+	for _, text := range o.trustedProxies {
+		network, err := proxy.ParseNetwork(text)
+		if err != nil {
+			return clierr.Usagef("--%strusted-proxy: invalid address %q: %v", o.prefix, text, err)
+		}
+		config.TrustedProxies = append(config.TrustedProxies, network)
+	}
+	return nil
 }
 
 func (o *options) validate() error {

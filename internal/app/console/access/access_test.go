@@ -69,7 +69,7 @@ func TestReturnURL(t *testing.T) {
 	}
 	for _, next := range []string{"", "topics", "//other.example", `/\other.example`,
 		"/\t/other.example", `/a/../\other.example`, `/#/../\other.example`, "https://other.example",
-		"javascript:1", "/sign-out", "/a/../sign-in", "/%zz"} {
+		"javascript:1", "/sign-out", "/a/../sign-in", "/%zz", "/%2e%2E/other"} {
 		if got := returnURL(next); got != "/" {
 			t.Errorf("returnURL(%q) = %q", next, got)
 		}

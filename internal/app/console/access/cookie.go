@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"odradek/internal/app/console/proxy"
 )
 
 // sessionCookie returns the cookie that stores token in the browser that posted r, or deletes the
@@ -13,8 +15,9 @@ func sessionCookie(r *http.Request, token string) *http.Cookie {
 	// either header only restricts the sender's own cookie.
 	secure := r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://") ||
 		r.Header.Get("X-Forwarded-Proto") == "https"
-	cookie := &http.Cookie{Name: cookieName(r), Value: token, Path: "/", HttpOnly: true,
-		Secure: secure, SameSite: http.SameSiteLaxMode} // Strict omits it on links from other sites
+	cookie := emptyCookie(r)
+	cookie.Value, cookie.Secure = token, secure
+	cookie.SameSite = http.SameSiteLaxMode // Strict omits it on links from other sites
 	if token == "" {
 		cookie.MaxAge = -1
 	}
@@ -23,22 +26,25 @@ func sessionCookie(r *http.Request, token string) *http.Cookie {
 
 // sessionToken returns the token in a request's cookie, or "".
 func sessionToken(r *http.Request) string {
-	cookie, err := r.Cookie(cookieName(r))
+	cookie, err := r.Cookie(emptyCookie(r).Name)
 	if err != nil {
 		return ""
 	}
 	return cookie.Value
 }
 
-// cookieName returns the name of the session cookie. The name includes the port, because browsers
-// share cookies between all ports of a host.
-func cookieName(r *http.Request) string {
+// emptyCookie returns the session cookie without a value. Its name includes the port, because
+// browsers share cookies between all ports of a host.
+func emptyCookie(r *http.Request) *http.Cookie {
 	name := "odradek-session"
 	if port := (&url.URL{Host: r.Host}).Port(); port != "" {
 		name += "-" + port
 	}
-	if r.TLS != nil {
-		return "__Host-" + name // sibling domains cannot set such a cookie
+	cookie := proxy.Of(r).Cookie(name)
+	if r.TLS != nil && cookie.Path == "/" {
+		cookie.Name = "__Host-" + cookie.Name // sibling domains cannot set such a cookie
+	} else if r.TLS != nil {
+		cookie.Name = "__Secure-" + cookie.Name // __Host- does not allow a path
 	}
-	return name
+	return cookie
 }

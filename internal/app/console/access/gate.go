@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/web"
 )
 
@@ -71,7 +72,7 @@ func (g *Gate) Close() {
 
 // Handler returns a handler that passes admitted requests to next.
 func (g *Gate) Handler(next http.Handler) http.Handler {
-	own := g.signInRoutes()
+	own := http.MaxBytesHandler(g.signInRoutes(), formBytesMax)
 	errorPages := web.NewRouter(web.Options{Logger: g.options.Logger})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/assets/access/") {
@@ -85,10 +86,12 @@ func (g *Gate) Handler(next http.Handler) http.Handler {
 		signIn, err := g.admit(r.Context())
 		switch isOwn := r.URL.Path == signInPath || r.URL.Path == signOutPath; {
 		case err != nil:
+			audit.Refuse(r, web.Explain(err).Status, err.Error())
 			errorPages.ServeError(w, r, err)
 		case isOwn && signIn:
 			own.ServeHTTP(w, r)
 		case isOwn:
+			audit.Of(r).Skip()
 			http.Redirect(w, r, "/", http.StatusSeeOther)
 		case signIn:
 			g.serveUser(w, r, next)
@@ -120,6 +123,7 @@ func (g *Gate) serveUser(w http.ResponseWriter, r *http.Request, next http.Handl
 		requireSignIn(w, r)
 		return
 	}
+	audit.Of(r).User = s.user
 	defer func() { g.sessions.release(s, g.options.Now()) }()
 	next.ServeHTTP(w, r.WithContext(web.WithSession(r.Context(), s.web)))
 }

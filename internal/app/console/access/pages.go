@@ -2,7 +2,6 @@ package access
 
 import (
 	"embed"
-	"net/http"
 
 	"odradek/internal/app/console/web"
 )
@@ -10,14 +9,17 @@ import (
 //go:embed *.html *.css
 var files embed.FS
 
+// Patterns returns the patterns of the gate's own routes.
+func (g *Gate) Patterns() []string { return g.signInRoutes().Patterns() }
+
 // signInRoutes returns the pages of a visitor who has no session.
-func (g *Gate) signInRoutes() http.Handler {
+func (g *Gate) signInRoutes() *web.Router {
 	router := web.NewRouter(web.Options{Logger: g.options.Logger})
 	section := router.Section("access", files, nil)
 	section.Local("GET "+signInPath, g.showSignIn)
 	section.Local("POST "+signInPath, g.signIn)
 	section.Local("POST "+signOutPath, g.signOut)
-	return http.MaxBytesHandler(router, formBytesMax)
+	return router
 }
 
 func (f *signInForm) render(r *web.Request, err error) error {

@@ -1,16 +1,23 @@
 package access
 
 import (
+	"fmt"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"strings"
+
+	"odradek/internal/app/console/audit"
+	"odradek/internal/app/console/proxy"
 )
 
 // contentSecurityPolicy allows only the console's own files. A handler may replace it.
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; " +
 	"img-src 'self'; connect-src 'self'; frame-src 'self'; form-action 'self'; " +
 	"base-uri 'none'; frame-ancestors 'none'"
+
+// forwardHost is the nginx directive that forwards the Host header with its port.
+const forwardHost = "proxy_set_header Host $http_host;"
 
 // Protect defends next against other web sites that the user visits. It serves requests for IP
 // addresses, localhost and the given host names, on any port.
@@ -33,17 +40,55 @@ func Protect(next http.Handler, hosts []string) http.Handler {
 		// DNS rebinding needs a name that the other site controls, so any IP address is safe.
 		name := hostName(r.Host)
 		if _, err := netip.ParseAddr(name); err != nil && !allowed[name] {
-			http.Error(w, "The console does not serve this host name. To allow it, start the console "+
-				"with --allow-host or --console-allow-host.", http.StatusMisdirectedRequest)
+			reject(w, r, http.StatusMisdirectedRequest, fmt.Sprintf("The console does not serve the host "+
+				"name %.253q. If it is the console's name, pass it to %s. If it is the name of an nginx "+
+				"upstream, add: %s", name, proxy.Of(r).Flag("allow-host"), forwardHost))
 			return
 		}
-		if origins.Check(r) != nil || isEmbeddedElsewhere(r) {
-			http.Error(w, "The console rejected a request from another site. Nothing was changed.",
-				http.StatusForbidden)
+		if isCrossOrigin(origins, r) || isEmbeddedElsewhere(r) {
+			reject(w, r, http.StatusForbidden,
+				"The console rejected a request from another site. Nothing was changed."+proxyHint(r))
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+func reject(w http.ResponseWriter, r *http.Request, status int, message string) {
+	audit.Refuse(r, status, message)
+	http.Error(w, message, status)
+}
+
+// isCrossOrigin reports whether another origin has submitted a change. Browsers send Sec-Fetch-Site
+// only to HTTPS and loopback URLs. Without it, the standard check compares Origin with Host, which
+// a proxy may have changed, so for the public host name the public origin replaces Host.
+func isCrossOrigin(standard *http.CrossOriginProtection, r *http.Request) bool {
+	public, origin := proxy.Of(r).PublicURL, r.Header.Get("Origin")
+	if origin != "" && r.Header.Get("Sec-Fetch-Site") == "" {
+		if origin == public.Origin {
+			return false
+		}
+		if r.Method == http.MethodPost && r.Host == hostName(public.Host()) {
+			return true // a site on port 80 would match a Host from which the port was dropped
+		}
+	}
+	return standard.Check(r) != nil
+}
+
+// proxyHint returns the remedy for a rejection that a proxy's configuration can have caused.
+func proxyHint(r *http.Request) string {
+	visit, origin := proxy.Of(r), r.Header.Get("Origin")
+	if r.Header.Get("Sec-Fetch-Site") != "" {
+		return ""
+	}
+	sender, err := proxy.ParsePublicURL(origin)
+	if err != nil {
+		return " The browser withheld the form's origin. If a proxy adds the header " +
+			"Referrer-Policy: no-referrer, change it to same-origin."
+	}
+	return fmt.Sprintf(" The form came from %.300s. If that is this console behind a proxy, start "+
+		"the console with: %s %.300s%s", sender.Origin, visit.Flag("public-url"), sender.Origin,
+		visit.Base)
 }
 
 // hostName returns the canonical name in a Host header.

@@ -10,11 +10,14 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"odradek/internal/app/console/audit"
+	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/web"
 	"odradek/internal/clientconfig"
 )
@@ -26,14 +29,20 @@ const (
 	// formBytesMax fits the largest bearer token that a broker accepts, 64 KiB.
 	formBytesMax = 96 << 10
 	userBytesMax = 1024
+	// returnBytesMax keeps a redirect within the 4 KiB that nginx allows for a response's headers.
+	returnBytesMax = 3000
 )
 
 // passwordMechanisms are the supported mechanisms other than bearer, in order of preference.
 var passwordMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}
 
+// parentSegment matches a path with "..", which could lead out of the console's sub-path.
+var parentSegment = regexp.MustCompile(`(?i)/(\.|%2e){2}(/|$)`)
+
 // requireSignIn responds to a request without a session. It redirects a page load to the sign-in
 // form, and returns 401 to a script.
 func requireSignIn(w http.ResponseWriter, r *http.Request) {
+	audit.Refuse(r, http.StatusUnauthorized, "Not signed in.")
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") ||
 		r.Header.Get("Sec-Fetch-Dest") == "empty" {
 		http.Error(w, "You are not signed in. Reload the page to sign in.", http.StatusUnauthorized)
@@ -44,8 +53,13 @@ func requireSignIn(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		next = "/"
 		if referer, err := url.Parse(r.Referer()); err == nil {
-			next = returnURL(referer.RequestURI())
+			if local, ok := proxy.Of(r).Local(referer.RequestURI()); ok {
+				next = returnURL(local)
+			}
 		}
+	}
+	if len(url.QueryEscape(next)) > returnBytesMax {
+		next, _, _ = strings.Cut(next, "?")
 	}
 	target := signInPath
 	if next != "/" {
@@ -60,7 +74,7 @@ func returnURL(next string) string {
 	// Browsers treat a backslash in a path as a slash.
 	location, _, _ := strings.Cut(next, "?")
 	if err != nil || !strings.HasPrefix(next, "/") || strings.HasPrefix(next, "//") ||
-		strings.ContainsAny(location, `\#`) ||
+		strings.ContainsAny(location, `\#`) || parentSegment.MatchString(location) ||
 		slices.Contains([]string{signInPath, signOutPath}, path.Clean(u.Path)) {
 		return "/"
 	}
@@ -86,7 +100,8 @@ func (g *Gate) signIn(r *web.Request) error {
 	if s == nil {
 		return form.render(r, web.Errorf(http.StatusBadRequest, "%s", problem))
 	}
-	client := clientKey(r.RemoteAddr)
+	client := clientKey(proxy.Of(r.Request).Client)
+	r.Audit().Object = s.user
 	account := client + " " + s.user
 	if wait := g.charge(client, account); wait > 0 {
 		seconds := int(math.Ceil(wait.Seconds()))
@@ -109,6 +124,7 @@ func (g *Gate) signIn(r *web.Request) error {
 	}
 	g.options.Logger.Info("console sign-in", "user", s.user, "client", client)
 	g.replaceSession(r, g.sessions.add(s, g.options.Now()), form.Next)
+	r.Audit().User = s.user
 	return nil
 }
 
@@ -148,8 +164,10 @@ func (g *Gate) signOut(r *web.Request) error {
 // replaceSession ends the browser's session, if any, stores token in its place and redirects.
 func (g *Gate) replaceSession(r *web.Request, token, target string) {
 	if s := g.sessions.acquire(sessionToken(r.Request), g.options.Now()); s != nil {
+		r.Audit().User = s.user
 		g.sessions.remove(s)
 	}
+	r.Audit().Done("")
 	http.SetCookie(r.Writer, sessionCookie(r.Request, token))
 	http.Redirect(r.Writer, r.Request, target, http.StatusSeeOther)
 }

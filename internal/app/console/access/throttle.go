@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"odradek/internal/app/console/proxy"
 )
 
 // throttleKeysMax bounds the memory of a throttle. When it is full, new keys must wait.
@@ -58,9 +60,8 @@ func (t *throttle) prune(now time.Time) {
 }
 
 // clientKey identifies a client by its IPv4 address or its IPv6 /64 network.
-func clientKey(remoteAddr string) string {
-	peer, _ := netip.ParseAddrPort(remoteAddr) // invalid addresses share a key
-	address := peer.Addr().Unmap()
+func clientKey(client string) string {
+	address := proxy.IP(client) // invalid addresses share a key
 	if address.Is6() {
 		return netip.PrefixFrom(address, 64).Masked().String()
 	}

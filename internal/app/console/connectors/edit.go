@@ -86,6 +86,9 @@ func edit(r *request) error {
 // check parses the form's text, replaces masked secrets with their stored values from s, and has
 // the worker validate the result.
 func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err error) {
+	if r.Form.Has("validate") {
+		r.Audit().Skip()
+	}
 	if len(e.Text) > definitionBytesMax {
 		return d, web.Invalid("The settings are larger than %s.", units.ByteSize(definitionBytesMax))
 	}
@@ -96,6 +99,7 @@ func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err 
 	if err != nil {
 		return d, web.Invalid("Cannot read the settings: %v.", err)
 	}
+	r.Audit().Object = cmp.Or(r.name, d.Name)
 	if e.Class = d.Config[classSetting]; r.name != "" && d.Name != r.name {
 		return d, web.Invalid("A connector cannot be renamed: its offsets are stored under its name.")
 	}
@@ -105,11 +109,14 @@ func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err 
 			return d, s.explain("validate the settings", err)
 		}
 		e.Notice = connectapi.IgnoredNotice(result.Ignored())
+		types := map[string]string{}
 		for _, c := range result.Configs {
+			types[c.Value.Name] = c.Definition.Type
 			for _, message := range c.Value.Errors {
 				e.Problems = append(e.Problems, problem{c.Value.Name, s.scrubber.Text(message)})
 			}
 		}
+		r.auditSettings(s, d.Config, types)
 	}
 	if n := len(e.Problems); n > 0 {
 		e.Problems = e.Problems[:min(n, problemsMax)]

@@ -96,6 +96,7 @@ func cancelReassignments(r *web.Request) error {
 	for _, one := range ongoing {
 		if wanted["all"] || wanted[one.String()] {
 			selected, names = append(selected, one), append(names, one.String())
+			r.Audit().Change(one.String(), one.Target(), one.Original())
 		}
 	}
 	if len(selected) == 0 {
@@ -114,6 +115,7 @@ func cancelReassignments(r *web.Request) error {
 	}
 	n, err := admin.CancelReassignments(r.Context(), r.Client(), selected)
 	if err != nil {
+		r.Audit().Partial = n > 0
 		return withHint(err, fmt.Sprintf("%d of %d were cancelled.", n, len(selected)))
 	}
 	message := "Cancelled " + units.Plural(int64(n), "reassignment") + "."

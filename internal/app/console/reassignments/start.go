@@ -60,6 +60,7 @@ func start(r *web.Request) error {
 	if err != nil {
 		return showForm(r, err)
 	}
+	p.audit(r)
 	if reviewed := r.Field("reviewed"); reviewed != p.Digest {
 		if reviewed != "" {
 			err = web.Errorf(http.StatusConflict,
@@ -77,6 +78,7 @@ func start(r *web.Request) error {
 	}
 	n, err := p.Plan.Start(r.Context(), r.Client())
 	if err != nil {
+		r.Audit().Partial = n > 0 || p.Limit > 0
 		return showForm(r, withHint(err,
 			fmt.Sprintf("The controller confirmed %d of %d.%s", n, len(p.Plan), throttled)))
 	}
@@ -136,4 +138,14 @@ func parsePlacement(r *web.Request) (p admin.Placement, err error) {
 		p.Replicas = append(p.Replicas, int32(id))
 	}
 	return p, nil
+}
+
+func (p reviewPage) audit(r *web.Request) {
+	r.Audit().Object = strings.Join(p.Plan.Topics(), ",")
+	if p.Limit > 0 {
+		r.Audit().Note("throttle: %s/s", p.Limit)
+	}
+	for i, target := range p.Plan {
+		r.Audit().Change(target.String(), p.Rollback[i].Replicas, target.Replicas)
+	}
 }

@@ -2,9 +2,12 @@ package reassignments
 
 import (
 	"cmp"
+	"context"
 	"net/http"
+	"strings"
 
 	"odradek/internal/app/admin"
+	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
 )
@@ -37,6 +40,12 @@ func setThrottle(r *web.Request) error {
 			"No reassignment is in progress. Set the limit when you start one.")
 	}
 	topics := admin.PlanOf(ongoing).Topics()
+	r.Audit().Object = strings.Join(topics, ",")
+	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/4)
+	defer cancel()
+	if old, err := admin.ReadThrottle(ctx, r.Client()); err == nil {
+		r.Audit().Change("throttle", rateOf(old), limit.String()+"/s")
+	}
 	if err := admin.SetThrottle(r.Context(), r.Client(), limit, topics); err != nil {
 		return err
 	}
@@ -61,5 +70,17 @@ func clearThrottle(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if throttle.IsSet() {
+		r.Audit().Change("throttle", rateOf(throttle), audit.None)
+	}
 	return throttle.Remove(r.Context(), r.Client())
+}
+
+func rateOf(t admin.Throttle) string {
+	if len(t.Brokers) == 0 {
+		return audit.None
+	} else if t.Rate == 0 {
+		return "(unknown)"
+	}
+	return t.Rate.String() + "/s"
 }

@@ -58,6 +58,7 @@ func (b *browser) produce(r *web.Request) error {
 		return renderDraft(r, d, err)
 	}
 	if record.Value == nil && record.Key != nil {
+		r.Audit().Note("tombstone")
 		if err := r.Confirm(web.Confirmation{Title: "Produce a tombstone?",
 			Text:   "In a compacted topic, a tombstone deletes the earlier records with this key.",
 			Items:  []string{web.Shorten(200, d.Key.Text)},

@@ -4,9 +4,12 @@ const leaving = new AbortController();
 
 /** @returns {Promise<string>} Why there is no timeline, or "" to reload. */
 async function simulate() {
-  const response = await fetch(`/simulator/wait${location.search}`, { signal: leaving.signal });
-  if (response.status === 204 || response.status === 401) return "";
-  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const options = { headers: { "X-Live": "1" }, signal: leaving.signal };
+  const response = await fetch(`wait${location.search}`, options);
+  const text = (await response.text()).trim();
+  if (text === "done" || response.status === 401) return "";
+  if (response.ok && text) return text;
+  const page = new DOMParser().parseFromString(text, "text/html");
   return page.querySelector("#failure p")?.textContent ?? "The simulation was interrupted.";
 }
 

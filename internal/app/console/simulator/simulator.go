@@ -3,8 +3,10 @@ package simulator
 import (
 	"cmp"
 	"embed"
+	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"odradek/internal/app/console/web"
 )
@@ -74,6 +76,10 @@ func (p *pages) timeline(r *web.Request) error {
 // wait responds once the timeline is cached.
 func (p *pages) wait(r *web.Request) error {
 	s, err := p.specOf(r)
+	if err == nil && r.Live() {
+		p.stream(r, s)
+		return nil
+	}
 	if err == nil {
 		err = p.runner.ensure(r.Context(), s)
 	}
@@ -81,6 +87,28 @@ func (p *pages) wait(r *web.Request) error {
 		r.Writer.WriteHeader(http.StatusNoContent)
 	}
 	return err
+}
+
+// stream is wait for loading.js. It writes empty lines, so that a proxy does not time out, and then
+// "done" or the reason for a failure.
+func (p *pages) stream(r *web.Request, s spec) {
+	result := make(chan error)
+	go func() { result <- p.runner.ensure(r.Context(), s) }() // ends with the request
+	r.Writer.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	for {
+		r.Flush()
+		select {
+		case <-time.After(web.KeepAliveInterval):
+			fmt.Fprintln(r.Writer)
+		case err := <-result:
+			if err != nil {
+				fmt.Fprint(r.Writer, web.Explain(err).Message)
+			} else {
+				fmt.Fprint(r.Writer, "done")
+			}
+			return
+		}
+	}
 }
 
 func (p *pages) specOf(r *web.Request) (spec, error) {

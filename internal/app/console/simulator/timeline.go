@@ -36,7 +36,8 @@ func isTimeline(page []byte) bool {
 // newTimeline compresses a page that passes isTimeline, and adds a link back to the form.
 func newTimeline(s spec, page []byte) (*timeline, error) {
 	before, after, _ := bytes.Cut(page, []byte(navigationMark))
-	link := fmt.Sprintf(`<a href="%s">← Simulator</a>`, html.EscapeString(s.URL("/simulator")))
+	// The link is relative, because the cached page is served under any sub-path.
+	link := fmt.Sprintf(`<a href="%s">← Simulator</a>`, html.EscapeString(s.URL("../simulator")))
 	var out bytes.Buffer
 	compressor := gzip.NewWriter(&out)
 	_, err := io.Copy(compressor,

@@ -79,6 +79,7 @@ func abortHanging(r *web.Request) error {
 // selectedHanging returns the form's transaction if it is still open and has no coordinator.
 func selectedHanging(r *web.Request) (open kadm.DescribedProducer, err error) {
 	topic := r.PostForm.Get("topic") // the URL's "topic" is the search filter
+	r.Audit().Object = topic
 	partition, badPartition := r.Int("partition", -1, 0, math.MaxInt32)
 	offset, badOffset := r.Int("offset", -1, 0, math.MaxInt64)
 	if topic == "" || partition < 0 || offset < 0 || badPartition != nil || badOffset != nil {

@@ -23,6 +23,10 @@
 // format.go, the templates in parts.html and the classes in components.css. live.js refreshes
 // marked elements, chart.js plots their values over time, and time.js applies the user's zone.
 //
+// Write URLs from the root, such as href="/topics"; package proxy adds a sub-path. A script takes
+// its URLs from a link or a data-url attribute. A route other than GET needs a row in the console's
+// actions.go, for the audit log.
+//
 // The package must never use a Kafka client other than the session's, or treat data as markup.
 //
 // Start with router.go. See docs/console.md.

@@ -1,14 +1,16 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"html/template"
+	"io"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
+
+	"odradek/internal/app/console/proxy"
 )
 
 const (
@@ -42,9 +44,9 @@ type View struct {
 // layout is the data of layout.html.
 type layout struct {
 	*View
-	Cluster, Message string
-	Navigation       [][]link
-	Content          template.HTML
+	Cluster, Message, URLFlag string
+	Navigation                [][]link
+	Content                   template.HTML
 }
 
 type link struct{ Path, Text string }
@@ -59,15 +61,17 @@ var navigation = [][]link{
 
 // Render responds with a page. It writes nothing if the template fails.
 func (r *Request) Render(p Page) error {
+	r.recordOutcome(p.Err)
 	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	p.Nav = cmp.Or(p.Nav, "/"+first)
-	view := &View{p, r}
-	content, err := r.Execute(p.Template, view)
+	view, visit := &View{p, r}, proxy.Of(r.Request)
+	content, err := r.execute(p.Template, view)
 	if err != nil {
 		return err
 	}
-	whole, err := r.Execute("layout.html", layout{View: view, Navigation: navigation,
+	whole, err := r.execute("layout.html", layout{View: view, Navigation: navigation,
 		Cluster: r.section.router.options.Cluster, Message: r.takeMessage(),
+		URLFlag: visit.Flag("public-url"),
 		Content: template.HTML(content)}) // html/template has escaped it
 	if err != nil {
 		return err
@@ -76,18 +80,18 @@ func (r *Request) Render(p Page) error {
 	if p.Err != nil {
 		r.Writer.WriteHeader(Explain(p.Err).Status)
 	}
-	_, _ = r.Writer.Write(whole) // fails only if the browser has disconnected
+	_, _ = io.WriteString(r.Writer, visit.Rebase(whole)) // fails only if the browser has disconnected
 	return nil
 }
 
-// Execute returns the output of one of the section's templates, without the layout.
-func (r *Request) Execute(name string, data any) ([]byte, error) {
-	var out bytes.Buffer
+// execute returns the output of one of the section's templates, without the layout.
+func (r *Request) execute(name string, data any) (string, error) {
+	var out strings.Builder
 	if err := r.section.templates.ExecuteTemplate(&out, name, data); err != nil {
 		r.section.router.options.Logger.Error("console template failed", "error", err)
-		return nil, Errorf(http.StatusInternalServerError, "%v", err)
+		return "", Errorf(http.StatusInternalServerError, "%v", err)
 	}
-	return out.Bytes(), nil
+	return out.String(), nil
 }
 
 // Live reports whether live.js sent the request. A handler can leave slow data out of the first
@@ -96,25 +100,28 @@ func (r *Request) Live() bool { return r.Header.Get(liveHeader) != "" }
 
 // Done ends a successful change. It redirects to path, which shows the message once.
 func (r *Request) Done(path, format string, arguments ...any) error {
-	r.applied = true
-	r.setMessage(url.QueryEscape(Shorten(300, fmt.Sprintf(format, arguments...))), 60)
+	message := fmt.Sprintf(format, arguments...)
+	r.Audit().Done(message)
+	// Percent-encoding could exceed the 4 KiB that nginx allows for a response's headers.
+	r.setMessage(base64.RawURLEncoding.EncodeToString([]byte(Shorten(300, message))), 60)
 	http.Redirect(r.Writer, r.Request, path, http.StatusSeeOther)
 	return nil
 }
 
 func (r *Request) takeMessage() string {
-	cookie, err := r.Cookie(doneCookie)
+	cookie, err := r.Cookie(proxy.Of(r.Request).Cookie(doneCookie).Name)
 	if err != nil || r.Live() {
 		return ""
 	}
 	r.setMessage("", -1)
-	message, _ := url.QueryUnescape(cookie.Value) // empty if malformed
-	return message
+	message, _ := base64.RawURLEncoding.DecodeString(cookie.Value) // cut short if malformed
+	return string(message)
 }
 
 func (r *Request) setMessage(value string, seconds int) {
-	http.SetCookie(r.Writer, &http.Cookie{Name: doneCookie, Value: value, Path: "/",
-		MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	cookie := proxy.Of(r.Request).Cookie(doneCookie)
+	cookie.Value, cookie.MaxAge, cookie.SameSite = value, seconds, http.SameSiteStrictMode
+	http.SetCookie(r.Writer, cookie)
 }
 
 // AssetsOf returns the page's assets with the given file extension.

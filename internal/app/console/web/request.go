@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/app/console/audit"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -22,7 +23,6 @@ type Request struct {
 	Session *Session
 
 	section *Section
-	applied bool // Done was called
 }
 
 func (r *Request) parseForm() error {
@@ -35,6 +35,19 @@ func (r *Request) parseForm() error {
 		return Invalid("The request is malformed: %v.", err)
 	}
 	return nil
+}
+
+// Audit returns the request's entry in the audit log. Render and Done record the outcome.
+func (r *Request) Audit() *audit.Entry { return audit.Of(r.Request) }
+
+// recordOutcome records a response other than that of Done. A page without an error is a preview.
+func (r *Request) recordOutcome(err error) {
+	if err == nil || r.Method == http.MethodGet && r.Live() {
+		r.Audit().Skip()
+		return
+	}
+	e := Explain(err)
+	r.Audit().Fail(e.Status, e.Message)
 }
 
 // Client returns the session's shared client.

@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"odradek/internal/app/console/proxy"
 )
 
 // formBytesMax bounds a request body. It fits a 1 MiB record in any of the form's encodings.
@@ -31,9 +33,10 @@ type Options struct {
 
 // Router serves the sections that are registered with it.
 type Router struct {
-	options Options
-	mux     *http.ServeMux
-	shared  *Section
+	options  Options
+	mux      *http.ServeMux
+	shared   *Section
+	patterns []string
 }
 
 // Handler serves a request. The router renders a returned error as a page.
@@ -55,7 +58,12 @@ func NewRouter(o Options) *Router {
 func unmatched(r *Request) error {
 	target, slash := strings.CutSuffix(r.URL.EscapedPath(), "/")
 	if !slash || target == "" || r.Method != http.MethodGet {
-		return NotFound("The console has no page at this address.")
+		e := &Error{Status: http.StatusNotFound, Message: "The console has no page at this address."}
+		if visit := proxy.Of(r.Request); visit.Base == "" {
+			e.Hint = "If a proxy serves the console under a sub-path, start the console with " +
+				visit.Flag("public-url") + " and its URL, such as https://ops.example.com/kafka."
+		}
+		return e
 	}
 	if r.URL.RawQuery != "" {
 		target += "?" + r.URL.RawQuery
@@ -68,6 +76,9 @@ func unmatched(r *Request) error {
 func (router *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	router.mux.ServeHTTP(w, r)
 }
+
+// Patterns returns the patterns of all routes except those of assets.
+func (router *Router) Patterns() []string { return router.patterns }
 
 // ServeError responds with the page for an error that occurred before routing.
 func (router *Router) ServeError(w http.ResponseWriter, r *http.Request, err error) {
@@ -112,27 +123,28 @@ func (s *Section) Stream(pattern string, handler Handler) {
 		defer cancel()
 		defer context.AfterFunc(r.Session.ctx, cancel)()
 		r.Request = r.WithContext(ctx)
-		err := handler(r)
-		if changes && !isConfirmation(err) {
-			s.router.options.Logger.Info("console action", "user", r.Session.User,
-				"client", r.RemoteAddr, "path", r.URL.EscapedPath(), "applied", r.applied)
-		}
-		return err
+		return handler(r)
 	})
 }
 
 // Local registers a handler that does not change the cluster, such as signing in. It also runs on
 // a read-only console and without a session.
 func (s *Section) Local(pattern string, handler Handler) {
+	s.router.patterns = append(s.router.patterns, pattern)
 	s.router.mux.HandleFunc(pattern, func(w http.ResponseWriter, raw *http.Request) {
 		r := &Request{Request: raw, Writer: w, Session: sessionOf(raw.Context()), section: s}
 		w.Header().Set("Cache-Control", "no-store")
 		err := r.parseForm()
+		r.Audit().Form = r.Form
 		if err == nil {
 			err = handler(r)
 		}
 		if err != nil && raw.Context().Err() == nil {
 			r.renderError(err)
+		} else if isConfirmation(err) {
+			r.Audit().Skip()
+		} else if err != nil {
+			r.recordOutcome(err)
 		}
 	})
 }

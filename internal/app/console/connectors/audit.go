@@ -1,0 +1,41 @@
+package connectors
+
+import (
+	"maps"
+	"slices"
+
+	"odradek/internal/connectapi"
+	"odradek/internal/connectapi/redact"
+)
+
+// auditSettings records how edited differs from the stored settings. A log outlives a page and has
+// more readers, so it gets only the values of settings that are known to be harmless. The lines of
+// a pasted key parse as names, so an added or removed name must be one that the worker declares.
+func (r *request) auditSettings(s settings, edited connectapi.Config, types map[string]string) {
+	all, others := maps.Clone(edited), 0
+	maps.Copy(all, s.stored)
+	delete(all, nameSetting)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		harmless := name == classSetting || tuningSetting.MatchString(name)
+		show := func(config connectapi.Config) *string {
+			value, set := config[name]
+			if !set {
+				return nil
+			} else if !harmless || (declarations{types: types}).isSecret(name, value) {
+				value = redact.Hidden
+			}
+			return &value
+		}
+		before, after := show(s.stored), show(edited)
+		switch {
+		case before != nil && after != nil && s.stored[name] == edited[name]:
+		case harmless || types[name] != "" || before != nil && after != nil:
+			r.Audit().Setting(name, before, after)
+		default:
+			others++
+		}
+	}
+	if others > 0 {
+		r.Audit().Note("undeclared settings: %d", others)
+	}
+}
