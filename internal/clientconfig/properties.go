@@ -32,6 +32,14 @@ type Credentials struct {
 	delegated bool
 }
 
+// Identity returns the user as which the credentials authenticate, or "" if a token determines it.
+func (c Credentials) Identity() string {
+	if c.delegated || c.Mechanism == "OAUTHBEARER" {
+		return ""
+	}
+	return c.User
+}
+
 // Parse interprets the Java client's properties, and ignores unknown ones. The caller supplies the
 // defaults of security.protocol and ssl.endpoint.identification.algorithm. readToken reads the
 // file of an OAUTHBEARER token.

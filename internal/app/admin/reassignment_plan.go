@@ -114,6 +114,10 @@ func (plan ReassignmentPlan) Topics() (names []string) {
 type ReassignmentReview struct {
 	// Rollback has the current placement for each entry of the plan.
 	Rollback ReassignmentPlan
+	// TopicIDs identifies the topic of each entry.
+	TopicIDs []kadm.TopicID
+	// Deleted names the replicas that the plan removes.
+	Deleted []string
 	// Risks are the consequences that an operator should confirm.
 	Risks []string
 }
@@ -160,6 +164,10 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 				risk(fmt.Sprintf("broker %d is down, which can stall the reassignment of", id))
 			}
 		}
+		for _, id := range without(now.Replicas, p.Replicas) {
+			r.Deleted = append(r.Deleted, fmt.Sprintf("%s on broker %d", p, id))
+		}
+		r.TopicIDs = append(r.TopicIDs, h.Metadata.Topics[p.Topic].ID)
 		r.Rollback = append(r.Rollback,
 			Placement{Topic: p.Topic, Partition: p.Partition, Replicas: now.Replicas})
 	}

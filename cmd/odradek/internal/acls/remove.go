@@ -75,17 +75,17 @@ func (o *removal) prepare(ctx context.Context, client *kgo.Client) (
 	switch requested, invalid := o.flags.entries(o.args, o.Permission); {
 	case err == nil:
 		c.Warnings = warnings(policy.Deleting(entries...))
+	case !errors.Is(err, admin.ErrUnknownACL) && !errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return c, explain(err)
 	case invalid != nil:
 		return c, invalid
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		// The ACL to remove may be the one that denies listing.
 		entries, c.Warnings = portable(requested), []string{unlisted}
-	case errors.Is(err, admin.ErrUnknownACL):
+	default:
 		return c, &clierr.Error{Message: err.Error() + "; nothing was changed",
 			Hint: "list the ACLs with `odradek acls list`; a DENY ACL needs --deny, and a LITERAL name " +
 				"that ends in * needs --literal"}
-	default:
-		return c, explain(err)
 	}
 	for _, e := range entries {
 		c.Effects = append(c.Effects, fmt.Sprint("remove ", e))

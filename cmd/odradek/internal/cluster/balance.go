@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,10 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
+	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
 )
 
@@ -27,7 +30,7 @@ type reassignOptions struct {
 	replicas    int
 	inFlightMax int
 	limit       units.ByteSize
-	execute     bool
+	guard       *safety.Guard
 	asJSON      *bool
 	// allowFewer permits a plan that lowers a partition's replication factor.
 	allowFewer bool
@@ -48,7 +51,7 @@ func balanceCommand(k *connection.Connector) *cobra.Command {
 adding a node. The replicas of a partition stay in different racks where possible. --replicas N
 raises the replication factor to at least N; use it for topics created on a single node.
 
-Without --execute this is a dry run. Partitions stay available during the reassignment.
+Without --execute or --yes this is a dry run. Partitions stay available during the reassignment.
 
 ` + planOutputHelp,
 		Example: cmdline.Examples(
@@ -76,7 +79,7 @@ The node may be down: its partitions are replicated from their leaders. Partitio
 are skipped, and the command fails after moving the rest. The replication factor is lowered only
 with --allow-fewer-replicas.
 
-Without --execute this is a dry run.
+Without --execute or --yes this is a dry run.
 
 ` + planOutputHelp,
 		Example: cmdline.Examples(
@@ -97,7 +100,7 @@ Without --execute this is a dry run.
 
 func (o *reassignOptions) register(command *cobra.Command) {
 	flags := command.Flags()
-	flags.BoolVar(&o.execute, "execute", false, "perform the reassignment")
+	o.guard = safety.New(command, o.Console, safety.Execute)
 	flags.IntVar(&o.inFlightMax, "at-once", 10, "reassign `N` partitions at a time")
 	flags.Var(&o.limit, "limit",
 		"maximum replication `RATE` per node, such as 50MiB/s;\n"+
@@ -134,7 +137,7 @@ func (o *reassignOptions) run(ctx context.Context) error {
 		sizes: layout.sizes}
 	m.inheritThrottle(ctx, layout.metadata.Topics.Names(), plan.resumed > 0)
 	if len(plan.moves) == 0 {
-		if o.execute && m.inherited {
+		if !o.guard.DryRun() && m.inherited {
 			if err := m.removeThrottle(ctx); err != nil {
 				return err
 			}
@@ -150,9 +153,17 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if err := o.checkReplication(&plan); err != nil {
 		return err
 	}
-	if !o.execute {
-		fmt.Fprintln(o.Console.Err, "dry run: pass --execute to move the partitions")
-		return plan.incomplete()
+	if approved, err := o.Approve(ctx, o.guard, plan.impact()); !approved {
+		return cmp.Or(err, plan.incomplete())
+	}
+	if o.guard.Asked() {
+		now, err := admin.ReadMetadata(ctx, client)
+		if err != nil {
+			return err
+		}
+		if plan.outdated(&layout.metadata, now) {
+			return safety.ErrOutdated
+		}
 	}
 	if err := m.run(ctx); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"
@@ -138,7 +139,7 @@ func (o *reassignOptions) checkReplication(plan *movePlan) error {
 		"of %s: %s", units.Plural(int64(len(plan.reduced)), "partition"), abbreviate(plan.reduced))
 	hint := "add or restart a broker first, or check min.insync.replicas and pass " +
 		"--allow-fewer-replicas"
-	if o.execute && !o.allowFewer {
+	if !o.guard.DryRun() && !o.allowFewer {
 		return &clierr.Error{Message: "nothing was moved: " + message, Hint: hint}
 	}
 	fmt.Fprintf(o.Console.Err, "warning: %s\n", message)
@@ -146,6 +147,37 @@ func (o *reassignOptions) checkReplication(plan *movePlan) error {
 		fmt.Fprintf(o.Console.Err, "hint: %s\n", hint)
 	}
 	return nil
+}
+
+func (p *movePlan) impact() safety.Impact {
+	deleted := int64(0)
+	for _, m := range p.moves {
+		for _, id := range m.Replicas {
+			if !slices.Contains(m.To, id) {
+				deleted++
+			}
+		}
+	}
+	effect := "reassign " + units.Plural(int64(len(p.moves)), "partition")
+	if deleted > 0 {
+		effect += ", and then delete " + units.Plural(deleted, "old replica")
+	}
+	return safety.Impact{Effects: []string{effect}}
+}
+
+// outdated reports whether, since the plan was computed, a target broker has stopped or a partition
+// has been recreated or reassigned elsewhere.
+func (p *movePlan) outdated(then, now *kadm.Metadata) bool {
+	stopped := func(id kafka.BrokerID) bool {
+		return slices.Contains(then.Brokers.NodeIDs(), int32(id)) &&
+			!slices.Contains(now.Brokers.NodeIDs(), int32(id))
+	}
+	return slices.ContainsFunc(p.moves, func(m balance.Move) bool {
+		before, after := then.Topics[m.Topic], now.Topics[m.Topic]
+		replicas := joinIDs(after.Partitions[m.Number].Replicas)
+		return before.ID != after.ID || slices.ContainsFunc(m.To, stopped) ||
+			replicas != joinIDs(before.Partitions[m.Number].Replicas) && replicas != joinIDs(m.To)
+	})
 }
 
 // incomplete returns an error if some partitions cannot move.

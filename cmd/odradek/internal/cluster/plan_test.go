@@ -11,6 +11,8 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/controller/balance"
 	"odradek/core/kafka"
 )
 
@@ -32,7 +34,7 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 		var stderr strings.Builder
 		o := &reassignOptions{Connector: &connection.Connector{Console: &console.Console{Err: &stderr}},
 			drained: drained,
-			execute: true}
+			guard:   &safety.Guard{}}
 		plan, err := o.plan(layout)
 		moved := ""
 		for _, m := range plan.moves {
@@ -47,6 +49,22 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 			t.Error("--allow-fewer-replicas is ignored")
 		}
 		clitest.ExpectText(t, stderr.String(), "warning")
+	}
+}
+
+func TestOutdatedPlan(t *testing.T) {
+	state := func(topicID byte, running, replica int32) *kadm.Metadata {
+		return &kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: running}},
+			Topics: kadm.TopicDetails{"a": {ID: kadm.TopicID{topicID},
+				Partitions: kadm.PartitionDetails{0: {Replicas: []int32{replica}}}}}}
+	}
+	plan := movePlan{moves: []balance.Move{
+		{Partition: balance.Partition{Topic: "a"}, To: []kafka.BrokerID{2}}}}
+	for now, want := range map[*kadm.Metadata]bool{state(1, 2, 1): false, state(1, 2, 2): false,
+		state(9, 2, 1): true, state(1, 1, 1): true, state(1, 2, 3): true} {
+		if got := plan.outdated(state(1, 2, 1), now); got != want {
+			t.Errorf("%+v: got %t", now, got)
+		}
 	}
 }
 

@@ -9,13 +9,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/broker/quorum"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
+	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
 )
 
@@ -25,7 +28,7 @@ func recoverCommand(k *connection.Connector) *cobra.Command {
 		Short: "Assess data loss and recover after permanently losing nodes",
 		Long: `Show which partitions lose data if the given nodes are permanently lost. A partition
 without a surviving replica loses all records; one without a surviving ISR member may lose its
-latest records. Without --execute this is a dry run.
+latest records. Without --execute or --yes this is a dry run.
 
 A cluster that has lost the majority of its voters cannot change its metadata. Restart each
 surviving voter once with its usual settings and --lost-voters. The survivors continue from their
@@ -43,33 +46,32 @@ Piped output is tab-separated: partition, surviving replicas, lost records (late
 		Args: cmdline.Args(1, NodesMax, "the IDs of the lost nodes"),
 	}
 	asJSON := console.JSONFlag(command)
-	execute := command.Flags().Bool("execute", false, "run the unclean leader elections")
+	guard := safety.New(command, k.Console, safety.Execute)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		lostNodes, err := cmdline.ParseNodeIDs(args)
 		if err != nil {
 			return err
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			metadata, err := adm.Metadata(ctx)
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			c connection.Change, err error) {
+			metadata, err := admin.ReadMetadata(ctx, client)
 			if err != nil {
-				return clierr.Wrap("fetch cluster metadata", err)
+				return c, err
 			}
-			l := lossOf(&metadata, lostNodes)
-			if err := k.Console.Print(l.table, *asJSON); err != nil {
-				return err
+			l := lossOf(metadata, lostNodes)
+			c.Show = func() error { return l.show(k.Console, *asJSON) }
+			if l.stale == 0 {
+				return c, nil
 			}
-			fmt.Fprintf(k.Console.Err, "%s: %d intact, %d missing their latest records, %d completely "+
-				"lost\n",
-				units.Plural(int64(l.intact+l.stale+l.lost), "partition"), l.intact, l.stale, l.lost)
-			if l.unverified > 0 {
-				fmt.Fprintf(k.Console.Err, "odradek: note: the ISRs of %s may predate a recovery with "+
-					"--lost-voters; if the survivors' metadata was behind, they lack records although they "+
-					"count as intact\n", units.Plural(int64(l.unverified), "partition"))
+			c.Basis = l.table
+			c.Effects = []string{"elect out-of-sync leaders for " +
+				units.Plural(int64(l.stale), "partition") + ", and permanently lose the records that they lack"}
+			c.Apply = func(ctx context.Context) error {
+				adm := kadm.NewClient(client)
+				adm.SetTimeoutMillis(int32(k.Timeout.Milliseconds()))
+				return electUnclean(ctx, k.Console, adm, l)
 			}
-			if !*execute {
-				return nil
-			}
-			return electUnclean(ctx, k.Console, adm, l)
+			return c, nil
 		})
 	}
 	return command
@@ -86,11 +88,19 @@ type loss struct {
 	unverified int
 	// elect holds the partitions counted in stale, which need an unclean leader election.
 	elect kadm.TopicsSet
+	// unknown holds the given nodes that are not brokers of the cluster, and may be mistyped.
+	unknown []kafka.BrokerID
 }
 
 func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}},
 		elect: kadm.TopicsSet{}}
+	brokers := admin.HealthOf(metadata).Brokers
+	for _, id := range lostNodes {
+		if brokers[int32(id)] == nil {
+			l.unknown = append(l.unknown, id)
+		}
+	}
 	survivors := func(ids []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool {
 			return slices.Contains(lostNodes, kafka.BrokerID(id))
@@ -118,11 +128,25 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 	return l
 }
 
+func (l *loss) show(c *console.Console, asJSON bool) error {
+	if err := c.Print(l.table, asJSON); err != nil {
+		return err
+	}
+	fmt.Fprintf(c.Err, "%s: %d intact, %d missing their latest records, %d completely lost\n",
+		units.Plural(int64(l.intact+l.stale+l.lost), "partition"), l.intact, l.stale, l.lost)
+	for _, id := range l.unknown {
+		fmt.Fprintf(c.Err, "odradek: note: node %d hosts no replicas; check its ID\n", id)
+	}
+	if l.unverified > 0 {
+		fmt.Fprintf(c.Err, "odradek: note: the ISRs of %s may predate a recovery with "+
+			"--lost-voters; if the survivors' metadata was behind, they lack records although they "+
+			"count as intact\n", units.Plural(int64(l.unverified), "partition"))
+	}
+	return nil
+}
+
 // electUnclean runs an unclean leader election for the stale partitions.
 func electUnclean(ctx context.Context, c *console.Console, adm *kadm.Client, l *loss) error {
-	if l.stale == 0 {
-		return nil
-	}
 	results, err := adm.ElectLeaders(ctx, kadm.ElectLiveReplica, l.elect)
 	if err != nil {
 		return clierr.Wrap("elect leaders", err)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
@@ -36,76 +37,104 @@ still running, then stop the node and run it again without the flag.`,
 			"odradek cluster remove 2 --voter-only   # before stopping one of two voters",
 		),
 		Args: cmdline.Args(1, 1, "the node ID"),
-		RunE: func(command *cobra.Command, args []string) error {
-			id, err := cmdline.ParseNodeID(args[0])
-			if err != nil {
-				return err
-			}
-			return k.WithClients(command, func(
-				ctx context.Context, client *kgo.Client, adm *kadm.Client,
-			) error {
-				if voterOnly {
-					return demoteVoter(ctx, k.Console, client, id)
-				}
-				if err := checkRemovable(ctx, adm, id); err != nil {
-					return err
-				}
-				return removeNode(ctx, k.Console, client, id)
-			})
-		},
+	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		id, err := cmdline.ParseNodeID(args[0])
+		if err != nil {
+			return err
+		}
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			connection.Change, error) {
+			r := &removal{console: k.Console, client: client, id: id}
+			return r.prepare(ctx, voterOnly)
+		})
 	}
 	command.Flags().BoolVar(&voterOnly, "voter-only", false,
 		"only remove the node from the voter set; it may be running")
 	return command
 }
 
-// demoteVoter removes a node from the voter set and leaves it registered as a broker.
-func demoteVoter(
-	ctx context.Context, c *console.Console, client *kgo.Client, id kafka.BrokerID,
-) error {
-	wasVoter, err := removeVoter(ctx, client, id)
-	if err != nil {
-		return err
-	}
-	if !wasVoter {
-		return &clierr.Error{Message: fmt.Sprintf("node %d is not a voter of a dynamic quorum", id),
-			Hint: "`odradek cluster health` lists the controllers"}
-	}
-	fmt.Fprintf(c.Err, "removed node %d from the voter set\n", id)
-	return nil
+// removal removes a node from the voter set, from the registered brokers, or from both.
+type removal struct {
+	console *console.Console
+	client  *kgo.Client
+	id      kafka.BrokerID
+	// voter is nil unless the node is a voter of a dynamic quorum.
+	voter      *admin.VoterChange
+	unregister bool
 }
 
-// removeNode removes a node from the voter set, if it is a voter, and unregisters it.
-func removeNode(
-	ctx context.Context, c *console.Console, client *kgo.Client, id kafka.BrokerID,
-) error {
-	wasVoter, err := removeVoter(ctx, client, id)
-	if err != nil {
-		return err
+func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Change, err error) {
+	if !voterOnly {
+		if err := checkRemovable(ctx, r.client, r.id); err != nil {
+			return c, err
+		}
+		r.unregister = mayBeRegistered(ctx, r.client, r.id)
 	}
-	q := kmsg.NewPtrUnregisterBrokerRequest()
-	q.BrokerID = int32(id)
-	response, err := q.RequestWith(ctx, client)
-	if err == nil {
-		err = admin.ResponseError(fmt.Sprintf("remove node %d", id), response.ErrorCode,
-			response.ErrorMessage)
+	if r.voter, err = planVoterRemoval(ctx, r.client, r.id); err != nil {
+		return c, err
 	}
-	if err != nil {
-		return err
+	c.Basis, c.Apply = r.id, r.apply
+	switch {
+	case r.voter != nil:
+		c.Basis = r.voter.Member.Directory
+		c.Effects = []string{fmt.Sprintf("remove node %d from the voter set, leaving %s (%s tolerated)",
+			r.id, units.Plural(int64(len(r.voter.After)), "voter"),
+			units.Plural(int64(admin.FailuresTolerated(r.voter.After)), "failure"))}
+	case voterOnly:
+		return c, &clierr.Error{Message: fmt.Sprintf("node %d is not a voter of a dynamic quorum", r.id),
+			Hint: "`odradek cluster health` lists the controllers"}
+	case !r.unregister:
+		return c, &clierr.Error{Message: fmt.Sprintf("node %d is not a registered broker", r.id),
+			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 	}
+	if r.unregister {
+		c.Effects = append(c.Effects, fmt.Sprint("unregister broker ", r.id))
+	}
+	return c, nil
+}
+
+func (r *removal) apply(ctx context.Context) error {
 	suffix := ""
-	if wasVoter {
+	if r.voter != nil {
+		if err := r.voter.Apply(ctx, r.client); err != nil {
+			return err
+		}
 		suffix = ", which was a voter"
 	}
-	fmt.Fprintf(c.Err, "removed node %d%s\n", id, suffix)
-	return nil
+	if !r.unregister {
+		fmt.Fprintf(r.console.Err, "removed node %d from the voter set\n", r.id)
+		return nil
+	}
+	q := kmsg.NewPtrUnregisterBrokerRequest()
+	q.BrokerID = int32(r.id)
+	response, err := q.RequestWith(ctx, r.client)
+	if err == nil {
+		err = admin.ResponseError(fmt.Sprintf("remove node %d", r.id), response.ErrorCode,
+			response.ErrorMessage)
+	}
+	if err == nil {
+		fmt.Fprintf(r.console.Err, "removed node %d%s\n", r.id, suffix)
+	}
+	return err
+}
+
+// mayBeRegistered is true unless the cluster lists its fenced brokers (KIP-1073) without the node.
+func mayBeRegistered(ctx context.Context, client *kgo.Client, id kafka.BrokerID) bool {
+	q := kmsg.NewPtrDescribeClusterRequest()
+	q.IncludeFencedBrokers = true
+	response, err := q.RequestWith(ctx, client)
+	return err != nil || response.ErrorCode != 0 || response.Version < 2 ||
+		slices.ContainsFunc(response.Brokers,
+			func(b kmsg.DescribeClusterResponseBroker) bool { return b.NodeID == int32(id) })
 }
 
 // checkRemovable fails if the node is running or hosts replicas.
-func checkRemovable(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) error {
-	metadata, err := adm.Metadata(ctx)
+func checkRemovable(ctx context.Context, client *kgo.Client, id kafka.BrokerID) error {
+	metadata, err := admin.ReadMetadata(ctx, client)
 	if err != nil {
-		return clierr.Wrap("fetch cluster metadata", err)
+		return err
 	}
 	for _, b := range metadata.Brokers {
 		if b.NodeID == int32(id) {
@@ -114,7 +143,7 @@ func checkRemovable(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) er
 					"it lost the quorum, restart it and use --voter-only first", id)}
 		}
 	}
-	if b := admin.HealthOf(&metadata).Brokers[int32(id)]; b != nil {
+	if b := admin.HealthOf(metadata).Brokers[int32(id)]; b != nil {
 		return &clierr.Error{Message: fmt.Sprintf("node %d still hosts %s",
 			id, units.Plural(int64(b.Replicas), "partition")),
 			Hint: fmt.Sprintf("run `odradek cluster drain %d --execute`, which also works while the node "+
@@ -123,17 +152,16 @@ func checkRemovable(ctx context.Context, adm *kadm.Client, id kafka.BrokerID) er
 	return nil
 }
 
-// removeVoter removes the node from a dynamic quorum and reports whether it was a voter.
-func removeVoter(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (bool, error) {
+// planVoterRemoval returns nil unless the node is a voter of a dynamic quorum.
+func planVoterRemoval(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (
+	*admin.VoterChange, error) {
 	quorum, err := admin.ReadQuorum(ctx, client)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	change, err := quorum.PlanRemove(int32(id))
 	if errors.Is(err, admin.ErrNotVoter) || errors.Is(err, admin.ErrStaticQuorum) {
-		return false, nil
-	} else if err != nil {
-		return false, err
+		return nil, nil
 	}
-	return true, change.Apply(ctx, client)
+	return &change, err
 }

@@ -64,7 +64,7 @@ func (f *securityFlags) add(flags *pflag.FlagSet) {
 type Security struct {
 	TLS  *certs.Profile
 	SASL sasl.Mechanism
-	// User is the SASL user name, if the mechanism has one.
+	// User is the SASL user name, or empty if it is unknown.
 	User string
 	// bootstrap is bootstrap.servers from the properties file.
 	bootstrap string
@@ -104,7 +104,7 @@ func (f *securityFlags) load(
 	if creds.Password, err = f.password(ctx, c, creds); err != nil {
 		return nil, err
 	}
-	s.User = creds.User
+	s.User = creds.Identity()
 	s.SASL, err = creds.SASL()
 	return s, err
 }

@@ -86,6 +86,8 @@ func (o *update) prepare(ctx context.Context, client *kgo.Client) (c connection.
 			return c, err
 		}
 		if rows.Add(name, features[name].Level, o.levels[name]); features[name].Level != o.levels[name] {
+			c.Effects = append(c.Effects, fmt.Sprintf("change %s from level %d to %d", name,
+				features[name].Level, o.levels[name]))
 			c.Risks = append(c.Risks, o.risk(name))
 		} else if o.levels[name] == 0 && !o.downgrade {
 			delete(o.levels, name) // already at level 0; Kafka would reject an upgrade to 0
@@ -95,6 +97,7 @@ func (o *update) prepare(ctx context.Context, client *kgo.Client) (c connection.
 	if err := request.Apply(ctx, client); err != nil {
 		return c, err
 	}
+	c.Basis = features
 	c.Preview = func() error { return o.Console.Print(rows, *o.asJSON) }
 	c.Apply = func(ctx context.Context) error {
 		request.ValidateOnly = false

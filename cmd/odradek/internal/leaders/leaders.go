@@ -87,6 +87,7 @@ func (o *elect) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 		c.Risks = []string{"an unclean election can permanently lose acknowledged records of " +
 			admin.Abbreviate(elections)}
 	}
+	c.Basis = elections
 	c.Preview = func() error { return o.print(elections) }
 	c.Apply = func(ctx context.Context) error {
 		if err := admin.ElectLeaders(ctx, adm, how, elections); err != nil {

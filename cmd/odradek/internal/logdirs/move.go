@@ -7,11 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
@@ -33,9 +35,9 @@ Piped output is tab-separated: broker, topic, partition, bytes, from, to.`
 type mover struct {
 	*connection.Connector
 	request
-	broker         int32
-	dryRun, noWait bool
-	asJSON         *bool
+	broker int32
+	noWait bool
+	asJSON *bool
 }
 
 func moveCommand(k *connection.Connector) *cobra.Command {
@@ -54,7 +56,7 @@ func moveCommand(k *connection.Connector) *cobra.Command {
 	flags.StringVar(&m.from, "from", "", "move only the replicas in this `DIRECTORY`")
 	flags.StringVar(&m.to, "to", "", "the target `DIRECTORY`")
 	flags.BoolVar(&m.cancel, "cancel", false, "cancel the moves of the selected replicas")
-	flags.BoolVar(&m.dryRun, "dry-run", false, "print the moves without starting them")
+	guard := safety.New(command, k.Console)
 	flags.BoolVar(&m.noWait, "no-wait", false, "return once the moves have started")
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
 		switch {
@@ -68,12 +70,24 @@ func moveCommand(k *connection.Connector) *cobra.Command {
 		if m.topics, err = selection.ParseTopicFlags(args); err != nil {
 			return err
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			moves, err := m.start(ctx, adm)
-			if err != nil || len(moves) == 0 || m.dryRun || m.noWait {
-				return err
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			connection.Change, error) {
+			adm := kadm.NewClient(client)
+			dirs, err := m.describe(ctx, adm)
+			if err != nil {
+				return connection.Change{}, err
 			}
-			return m.wait(command.Context(), adm, moves)
+			moves, err := m.plan(dirs)
+			c := m.review(moves)
+			if len(moves) > 0 {
+				c.Apply = func(ctx context.Context) error {
+					if err := m.start(ctx, adm, moves); err != nil || m.noWait {
+						return err
+					}
+					return m.wait(command.Context(), adm, moves)
+				}
+			}
+			return c, err
 		})
 	}
 	return command
@@ -89,36 +103,39 @@ func (m *mover) describe(ctx context.Context, adm *kadm.Client) (kadm.DescribedL
 	return dirs, nil
 }
 
-// start plans, prints and requests the moves.
-func (m *mover) start(ctx context.Context, adm *kadm.Client) ([]move, error) {
-	dirs, err := m.describe(ctx, adm)
-	if err != nil {
-		return nil, err
-	}
-	moves, err := m.plan(dirs)
-	if err != nil {
-		return nil, err
-	}
+// review describes the moves. The basis omits sizes and targets, which vary as records arrive.
+func (m *mover) review(moves []move) (c connection.Change) {
 	rows := &console.Table{Columns: []string{"broker", "topic", "partition", "size", "from", "to"},
 		Empty: "nothing to move"}
-	var alter kadm.AlterReplicaLogDirsReq
+	sources := map[string]string{}
 	for _, one := range moves {
 		rows.Add(m.broker, one.Topic, one.Partition, units.ByteSize(one.Size), one.Dir, one.to)
-		alter.Add(one.to, kadm.TopicsSet{one.Topic: {one.Partition: {}}})
+		sources[fmt.Sprint(one.Topic, "-", one.Partition)] = one.Dir
 	}
-	if err := m.Console.Print(rows, *m.asJSON); err != nil || m.dryRun || len(moves) == 0 {
-		return nil, err
+	effect := "move %s on broker %d, and then delete the old files"
+	if m.cancel {
+		effect = "stop moving %s on broker %d, and delete what has been copied"
+	}
+	c.Effects = []string{fmt.Sprintf(effect, units.Plural(int64(len(moves)), "replica"), m.broker)}
+	c.Basis, c.Show = sources, func() error { return m.Console.Print(rows, *m.asJSON) }
+	return c
+}
+
+func (m *mover) start(ctx context.Context, adm *kadm.Client, moves []move) error {
+	var alter kadm.AlterReplicaLogDirsReq
+	for _, one := range moves {
+		alter.Add(one.to, kadm.TopicsSet{one.Topic: {one.Partition: {}}})
 	}
 	responses, err := adm.AlterBrokerReplicaLogDirs(ctx, m.broker, alter)
 	if err != nil {
-		return nil, clierr.Wrap("move replicas", err)
+		return clierr.Wrap("move replicas", err)
 	}
 	for _, r := range responses.Sorted() {
 		if r.Err != nil {
-			return nil, clierr.Wrap(fmt.Sprintf("move %s-%d to %s", r.Topic, r.Partition, r.Dir), r.Err)
+			return clierr.Wrap(fmt.Sprintf("move %s-%d to %s", r.Topic, r.Partition, r.Dir), r.Err)
 		}
 	}
-	return moves, nil
+	return nil
 }
 
 // wait reports progress until every move has ended.

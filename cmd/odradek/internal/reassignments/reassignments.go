@@ -114,7 +114,8 @@ possibly in a different order. If no reassignment remains, the replication throt
 				}
 				return removeIdleThrottle(ctx, k.Console, client)
 			}
-			return c, k.Console.Print(table(ongoing), *asJSON)
+			c.Basis, c.Show = ongoing, func() error { return k.Console.Print(table(ongoing), *asJSON) }
+			return c, nil
 		})
 	}
 	return command

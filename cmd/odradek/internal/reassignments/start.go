@@ -46,7 +46,7 @@ is its preferred leader. A plan has the JSON format of Apache Kafka, with option
 
   ` + planExample + `
 
-Confirmation is needed to lower a replication factor, to replace an ongoing reassignment, or to
+Scripts need --yes to lower a replication factor, to replace an ongoing reassignment, or to
 assign replicas to a broker that is down.
 
 Piped output is tab-separated: topic, partition, current replicas, target replicas.`,
@@ -78,6 +78,10 @@ Piped output is tab-separated: topic, partition, current replicas, target replic
 		if err != nil {
 			return err
 		}
+		if _, err := os.Lstat(o.rollbackFile); err == nil {
+			return &clierr.Error{Message: "save the rollback plan: " + o.rollbackFile + ": file exists",
+				Hint: "choose a new file for --rollback-file"}
+		}
 		return k.WithChange(command, guard, o.prepare)
 	}
 	return command
@@ -101,6 +105,9 @@ func (o *start) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 	if err != nil {
 		return c, err
 	}
+	if len(selected) > 0 {
+		o.plan = nil // prepare runs again after a prompt
+	}
 	for _, t := range selected {
 		for _, p := range t.Partitions {
 			o.plan = append(o.plan, admin.Placement{Topic: t.Topic, Partition: p, Replicas: o.replicas})
@@ -117,9 +124,14 @@ func (o *start) prepare(ctx context.Context, client *kgo.Client) (c connection.C
 	for i, p := range o.plan {
 		rows.Add(p.Topic, p.Partition, review.Rollback[i].Replicas, p.Replicas)
 	}
-	c.Risks = review.Risks
+	if len(review.Deleted) > 0 {
+		c.Effects = []string{"delete these replicas when their reassignments complete: " +
+			admin.Abbreviate(review.Deleted)}
+	}
+	c.Risks, c.Basis = review.Risks, review
+	c.Show = func() error { return o.Console.Print(rows, *o.asJSON) }
 	c.Apply = func(ctx context.Context) error { return o.apply(ctx, client, review.Rollback) }
-	return c, o.Console.Print(rows, *o.asJSON)
+	return c, nil
 }
 
 func (o *start) apply(ctx context.Context, client *kgo.Client, undo admin.ReassignmentPlan) error {

@@ -3,19 +3,25 @@ package transactions
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
 )
 
 type abortOptions struct {
 	*connection.Connector
+	guard       *safety.Guard
 	topic       string
 	partition   int32
 	startOffset int64
@@ -44,6 +50,7 @@ requests are rejected until it reinitializes.`,
 		Args: cmdline.Args(0, 1, "the topic"),
 		RunE: o.run,
 	}
+	o.guard = safety.New(command, k.Console)
 	flags := command.Flags()
 	flags.Int32VarP(&o.partition, "partition", "p", 0, "abort the hanging transaction in partition "+
 		"`N`")
@@ -65,27 +72,29 @@ func (o *abortOptions) run(command *cobra.Command, args []string) error {
 		if o.id == "" {
 			return clierr.Usagef("--id must not be empty")
 		}
-		return o.WithAdmin(command, o.fence)
+		return o.WithChange(command, o.guard, o.fence)
 	}
 	if len(args) == 0 || !partition || !startOffset || o.partition < 0 || o.startOffset < 0 {
 		return clierr.Usagef("specify either TOPIC --partition N --start-offset OFFSET, or --id ID")
 	}
 	o.topic = args[0]
-	return o.WithAdmin(command, o.writeMarker)
+	return o.WithChange(command, o.guard, o.writeMarker)
 }
 
-// writeMarker sends an abort marker to the partition's leader.
-func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error {
+// writeMarker prepares to send an abort marker to the partition's leader.
+func (o *abortOptions) writeMarker(ctx context.Context, client *kgo.Client) (
+	c connection.Change, err error) {
+	adm := kadm.NewClient(client)
 	target := []admin.TopicPartitions{{Topic: o.topic, Partitions: []int32{o.partition}}}
 	if _, err := selection.Expand(ctx, adm, target); err != nil {
-		return err
+		return c, err
 	}
 	open, found, err := admin.OpenTransactionAt(ctx, adm, o.topic, o.partition, o.startOffset)
 	if err != nil {
-		return err
+		return c, err
 	}
 	if !found {
-		return &clierr.Error{
+		return c, &clierr.Error{
 			Message: fmt.Sprintf("no open transaction begins at offset %d of %s partition %d",
 				o.startOffset, o.topic, o.partition),
 			Hint: fmt.Sprintf("`odradek transactions hanging --older-than 0s --topic %s` lists the "+
@@ -94,15 +103,21 @@ func (o *abortOptions) writeMarker(ctx context.Context, adm *kadm.Client) error 
 	}
 	if !o.force {
 		if err := o.checkHanging(ctx, adm, open); err != nil {
-			return err
+			return c, err
 		}
 	}
-	if err := admin.WriteAbortMarker(ctx, adm, open); err != nil {
-		return err
+	c.Basis = open.ProducerEpoch
+	c.Effects = []string{fmt.Sprintf("abort the records of producer %d in %s partition %d, from "+
+		"offset %d", open.ProducerID, o.topic, o.partition, o.startOffset)}
+	c.Apply = func(ctx context.Context) error {
+		if err := admin.WriteAbortMarker(ctx, adm, open); err != nil {
+			return err
+		}
+		fmt.Fprintf(o.Console.Err, "aborted the transaction of producer %d in %s partition %d\n",
+			open.ProducerID, o.topic, o.partition)
+		return nil
 	}
-	fmt.Fprintf(o.Console.Err, "aborted the transaction of producer %d in %s partition %d\n",
-		open.ProducerID, o.topic, o.partition)
-	return nil
+	return c, nil
 }
 
 // checkHanging fails if a coordinator will complete the transaction.
@@ -121,22 +136,30 @@ func (o *abortOptions) checkHanging(
 	}
 }
 
-// fence aborts the ongoing transaction in all its partitions.
-func (o *abortOptions) fence(ctx context.Context, adm *kadm.Client) error {
+// fence prepares to abort the ongoing transaction in all its partitions.
+func (o *abortOptions) fence(ctx context.Context, client *kgo.Client) (
+	c connection.Change, err error) {
+	adm := kadm.NewClient(client)
 	t, err := describeTransaction(ctx, adm, o.id)
 	if err != nil {
-		return err
+		return c, err
 	}
 	if t.State != "Ongoing" {
-		return &clierr.Error{
+		return c, &clierr.Error{
 			Message: fmt.Sprintf("%s has no ongoing transaction: its state is %s", o.id,
 				t.State),
 			Hint: "`odradek transactions list --state ongoing` lists the ongoing transactions",
 		}
 	}
-	if err := admin.FenceProducer(ctx, t, o.NewClient); err != nil {
-		return err
+	c.Basis = [...]int64{t.ProducerID, int64(t.ProducerEpoch), t.StartTimestamp}
+	c.Effects = []string{fmt.Sprintf("fence producer %s, and abort its records in %s since %s", o.id,
+		admin.Abbreviate(slices.Sorted(maps.Keys(t.Topics))), units.Timestamp(t.StartTimestamp))}
+	c.Apply = func(ctx context.Context) error {
+		if err := admin.FenceProducer(ctx, t, o.NewClient); err != nil {
+			return err
+		}
+		fmt.Fprintf(o.Console.Err, "aborted the transaction of %s\n", o.id)
+		return nil
 	}
-	fmt.Fprintf(o.Console.Err, "aborted the transaction of %s\n", o.id)
-	return nil
+	return c, nil
 }

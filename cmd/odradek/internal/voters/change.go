@@ -2,6 +2,7 @@ package voters
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -78,6 +79,9 @@ func register(k *connection.Connector, plan planner, command *cobra.Command) *co
 			}
 			if change.Member.Voter || admin.FailuresTolerated(change.After) < 1 {
 				c.Risks = []string{"the quorum will have " + summary(change.After)}
+			}
+			if c.Basis = change.Member.Directory; change.Member.Voter {
+				c.Effects = []string{fmt.Sprintf("remove node %d from the voter set", id)}
 			}
 			c.Preview = func() error { return k.Console.Print(resultTable(change), *asJSON) }
 			c.Apply = func(ctx context.Context) error {
