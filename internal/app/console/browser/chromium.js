@@ -16,7 +16,8 @@ export function launchOptions() {
       "--disable-sync",
       "--no-first-run",
       "--no-proxy-server",
-      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
+      "--host-resolver-rules=MAP console.test 127.0.0.1, " +
+        "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost",
     ],
   };
 }

@@ -38,6 +38,7 @@ export async function guard(context) {
 function isForeign(request) {
   const url = new URL(request.url());
   if (!url.protocol.startsWith("http")) return false;
-  if (request.isNavigationRequest()) return !["127.0.0.1", "localhost"].includes(url.hostname);
+  const loopback = ["127.0.0.1", "localhost", "console.test"];
+  if (request.isNavigationRequest()) return !loopback.includes(url.hostname);
   return url.origin !== new URL(request.frame().page().url()).origin;
 }

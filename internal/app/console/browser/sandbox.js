@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
@@ -25,6 +25,7 @@ const waitMillisMax = 60_000;
 /**
  * @typedef {object} ProcessOptions
  * @property {string | Uint8Array} [input] All of stdin. Without it, `start` leaves stdin open.
+ * @property {string} [program] Another program than odradek.
  * @property {Record<string, string>} [env] Additional environment variables.
  */
 
@@ -39,11 +40,11 @@ export class Process {
    * @param {string} cwd
    * @param {ProcessOptions} options
    */
-  constructor(args, cwd, { input, env }) {
+  constructor(args, cwd, { input, env, program = binary }) {
     // The developer's own settings must not point a test at a real cluster.
     const inherited = Object.entries(process.env).filter(([k]) => !/^(ODRADEK|KAFKA)_/.test(k));
-    this.command = `odradek ${args.join(" ")}`.slice(0, 500);
-    this.child = spawn(binary, args, { cwd, env: { ...Object.fromEntries(inherited), ...env } });
+    this.command = `${basename(program)} ${args.join(" ")}`.slice(0, 500);
+    this.child = spawn(program, args, { cwd, env: { ...Object.fromEntries(inherited), ...env } });
     this.stdin = this.child.stdin;
     this.stdin.on("error", () => {}); // the exit status explains a closed pipe
     if (input !== undefined) this.stdin.end(input);

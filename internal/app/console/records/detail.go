@@ -79,7 +79,8 @@ func (b *browser) download(r *web.Request) error {
 	name := fmt.Sprintf("%s-%d-%d", record.Topic, record.Partition, record.Offset)
 	part := r.PathValue("part")
 	if part == "json" {
-		_ = jsonLines(&attachment{request: r, name: name + ".json"})(record) // fails only on disconnect
+		r.Attach(name + ".json")
+		_ = jsonLines(r.Writer)(record) // fails only on disconnect
 		return nil
 	}
 	data := map[string][]byte{"key": record.Key, "value": record.Value}[part]
@@ -92,8 +93,8 @@ func (b *browser) download(r *web.Request) error {
 		return web.NotFound("The record has no %.40s, or it is null.", part)
 	}
 	r.Writer.Header().Set("Content-Length", strconv.Itoa(len(data)))
-	// The write fails only if the browser has disconnected.
-	_, _ = (&attachment{request: r, name: name + "-" + part + ".bin"}).Write(data)
+	r.Attach(name + "-" + part + ".bin")
+	_, _ = r.Writer.Write(data) // fails only if the browser has disconnected
 	return nil
 }
 

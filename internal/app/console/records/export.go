@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"mime"
 	"net/http"
 	"time"
 
@@ -51,25 +50,26 @@ func (b *browser) export(r *web.Request) error {
 	if failures := partitionFailures(topic); len(failures) > 0 {
 		return exportError(failures[0])
 	}
-	file := &attachment{request: r, name: topic.Name + "." + format}
+	file := r.Download(topic.Name + "." + format)
 	out := bufio.NewWriterSize(file, exportBufferBytes)
 	encode := newEncoder(out)
 	err = topic.Each(ctx, from, to, func(record *kgo.Record) error {
+		file.KeepAlive()
 		if !s.match(record) {
 			return nil
 		}
 		return encode(record)
 	})
-	if err != nil && !file.started {
+	if err != nil && !file.Started {
 		return exportError(append(partitionFailures(topic), err)[0])
 	}
-	if file.start(); err != nil {
+	if err != nil {
 		fmt.Fprintf(out, "EXPORT INCOMPLETE: %q\n", err)
 	}
 	if cmp.Or(out.Flush(), err) != nil {
-		_ = http.NewResponseController(r.Writer).Flush() // the response is aborted either way
-		panic(http.ErrAbortHandler)
+		file.Abort()
 	}
+	file.Close()
 	return nil
 }
 
@@ -94,28 +94,4 @@ func (s *selection) exportRange(r *web.Request, t *scan.Topic) (from, to scan.Cu
 		return t.Start(), t.End(), nil
 	}
 	return s.origin(r, t), t.End(), nil
-}
-
-// attachment writes a response that the browser saves and never renders.
-type attachment struct {
-	request *web.Request
-	name    string
-	started bool
-}
-
-func (a *attachment) start() {
-	if a.started {
-		return
-	}
-	a.started = true
-	header := a.request.Writer.Header()
-	header.Set("Content-Type", "application/octet-stream")
-	header.Set("Content-Disposition",
-		mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
-}
-
-// Write implements io.Writer.
-func (a *attachment) Write(data []byte) (int, error) {
-	a.start()
-	return a.request.Writer.Write(data)
 }

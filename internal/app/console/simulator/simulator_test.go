@@ -147,3 +147,17 @@ func TestCacheEvictsOldest(t *testing.T) {
 		t.Errorf("the cache has %d timelines, from seed %d", len(r.cache), r.cache[0].spec.Seed)
 	}
 }
+
+func TestSlowRunKeepsTheConnectionAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := pages{runner: newRunner(func(context.Context, spec) (*timeline, error) {
+			time.Sleep(web.KeepAliveInterval * 5 / 2)
+			return nil, errors.New("crashed")
+		})}
+		w := httptest.NewRecorder()
+		p.stream(&web.Request{Request: httptest.NewRequest("GET", "/", nil), Writer: w}, spec{})
+		if got := w.Body.String(); got != "\n\ncrashed" {
+			t.Errorf("got %q", got)
+		}
+	})
+}

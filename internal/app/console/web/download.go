@@ -11,7 +11,14 @@ import (
 // KeepAliveInterval is how long a slow response stays silent. Proxies time out after 30 s or more.
 const KeepAliveInterval = 10 * time.Second
 
-// Download writes a long response that the browser saves and never renders.
+// Attach marks the response as a file that the browser saves and never renders.
+func (r *Request) Attach(name string) {
+	r.Writer.Header().Set("Content-Type", "application/octet-stream")
+	r.Writer.Header().Set("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+}
+
+// Download writes an attachment that can take long or fail midway.
 //
 // If the client accepts gzip, the file is framed in it without compression. The framing passes two
 // signals through any proxy without adding them to the file: an empty block resets an idle timeout,
@@ -76,9 +83,7 @@ func (d *Download) start() {
 	}
 	d.Started = true
 	header := d.request.Writer.Header()
-	header.Set("Content-Type", "application/octet-stream")
-	header.Set("Content-Disposition",
-		mime.FormatMediaType("attachment", map[string]string{"filename": d.name}))
+	d.request.Attach(d.name)
 	header.Set(bufferingHeader, "no")
 	if d.frames != nil {
 		header.Set("Content-Encoding", "gzip")

@@ -1,0 +1,110 @@
+package console
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/node/nodetest"
+)
+
+// logs posts a form and expects one log line with all texts, or no line if there are no texts.
+func (c *wholeConsole) logs(target, form string, texts ...string) response {
+	c.t.Helper()
+	c.log.Reset()
+	r := c.send("POST", target, form)
+	line := c.log.String()
+	if strings.Count(line, "\n") != min(1, len(texts)) || strings.Contains(line, "s3cret") ||
+		slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(line, text) }) {
+		c.t.Errorf("%s: want %q and no secret, got status %d and %s", target, texts, r.Code, line)
+	}
+	return r
+}
+
+func TestEveryChangeIsAudited(t *testing.T) {
+	t.Parallel()
+	broker := nodetest.Start(t).Addr(1)
+	readOnly, foreign := startConsole(t, Config{ReadOnly: true}, broker),
+		startConsole(t, Config{}, broker)
+	foreign.header.Set("Sec-Fetch-Site", "cross-site")
+	refusals := map[string]*wholeConsole{"read-only": readOnly, "another site": foreign,
+		"Not signed in": startConsole(t, Config{}, startWithPassword(t, "p"))}
+	own := readOnly.server.gate.Patterns()
+	patterns := slices.DeleteFunc(slices.Concat(readOnly.patterns(), own),
+		func(p string) bool { return p == "/" || strings.HasPrefix(p, "GET ") })
+	if len(patterns) != len(actions) {
+		t.Errorf("there are %d routes and %d actions", len(patterns), len(actions))
+	}
+	const form = "name=it&user=it&principal=it&topic=it&partitions=it&" +
+		"password=s3cret&repeat=s3cret&token=s3cret&definition=s3cret&key=s3cret"
+	wildcard := regexp.MustCompile(`\{\w+\}`)
+	for _, pattern := range patterns {
+		action := actions[pattern]
+		if action.Name == "" || !strings.Contains(action.Object, wildcard.FindString(pattern)) {
+			t.Errorf("%s needs a name and an object in actions.go", pattern)
+		}
+		target := wildcard.ReplaceAllString(strings.TrimPrefix(pattern, "POST "), "it")
+		for reason, c := range refusals {
+			if c != foreign && slices.Contains(own, pattern) {
+				continue
+			}
+			c.logs(target, form, action.Name, "applied=false", "outcome=refused", reason)
+			if action.Object != "" && !strings.Contains(c.log.String(), "=it") {
+				t.Errorf("no object: %s", &c.log)
+			}
+		}
+	}
+}
+
+func TestAuditNamesTheChange(t *testing.T) {
+	c := startPopulated(t, Config{})
+	const applied, refused = "outcome=applied", "outcome=refused"
+	c.logs("/new/topic", "name=a&partitions=2&settings=retention.ms=1h", applied, "object=a",
+		"partitions: 2", "retention.ms: (none) -> 3600000")
+	c.logs("/new/topic", "name=b&settings=ssl.key.password=s3cret", refused, "object=b")
+	c.logs("/topics/a/settings/retention.ms", "value=2h", applied, "3600000 -> 7200000")
+	c.logs("/topics/a/settings/retention.ms", "value=soon", refused, "value=soon")
+	c.logs("/topics/a/add-partitions", "partitions=3")
+	c.logs("/topics/a/add-partitions", "partitions=3&confirm=yes", applied, "partitions: 2 -> 3")
+	c.logs("/topics/a/elect", "", "outcome=unchanged")
+	c.logs("/topics/a/produce", "key=s3cret&value=s3cret", applied, "offset 0")
+	c.logs("/topics/a/produce", "header-name=s3cret&header-value=z&header-encoding=hex", refused)
+	c.logs("/new/reassignment", "topic=a&partition=0&replicas=1")
+	c.logs("/new/reassignment", "topic=a&partition=0&replicas=1&reviewed=x", refused, "[1] -> [1]")
+	c.logs("/topics/a/delete", "")
+	c.logs("/topics/a/delete", "confirm=b", refused, "does not match")
+	c.logs("/topics/a/delete", "confirm=a", applied, "3 partitions")
+	c.logs("/topics/__consumer_offsets/delete", "confirm=__consumer_offsets", refused, "internal")
+	c.logs("/groups/billing/reset", "plan=orders 0 4 2", applied, "orders-0: 4 -> 2")
+	c.logs("/topics/orders/delete-records", "scope=all&confirm=orders", applied, "0 -> 10")
+	c.logs("/queues/jobs/settings", "share.delivery.count.limit=3", applied, "5 -> 3")
+	c.logs("/users/ann/password", "password=s3cret&repeat=s3cret", applied, "object=ann")
+	c.logs("/new/acl", "principal=ann&topic=pay*")
+	c.logs("/new/acl", "principal=ann&topic=pay*&confirm=yes", applied, "User:ann", "WRITE", "pay")
+	c.logs("/quotas/edit?user=ann", "producer_byte_rate=2MiB/s", applied, "1 MiB/s -> 2 MiB/s")
+	c.logs("/quotas/delete?user=ann", "confirm=yes", applied, "2 MiB/s -> (none)")
+
+	const definition = "definition=name=db\nconnector.class=C\nhost=s3cret\npin=s3cret2\ns3cret\n"
+	revision := regexp.MustCompile(`[0-9a-f]{64}`).
+		FindString(c.send("GET", "/connectors/db/edit", "").Body.String())
+	c.logs("/new/connector", definition+"&validate")
+	c.logs("/new/connector", definition, applied, "object=db", "connector.class: (none) -> C")
+	c.logs("/new/connector", `definition={"s3cret": [`, refused)
+	c.logs("/connectors/db/edit", definition+"tasks.max=2&revision="+revision, applied,
+		"pin: [hidden] -> [hidden]; tasks.max: (none) -> 2")
+}
+
+func TestAuditLinesAreBoundedAndNeverSuppressed(t *testing.T) {
+	t.Parallel()
+	c := startConsole(t, Config{ReadOnly: true}, nodetest.Start(t).Addr(1))
+	long := strings.Repeat("x", 20_000)
+	c.header.Set("X-Forwarded-For", long+", 198.51.100.1")
+	for range 150 {
+		c.logs("/new/topic", "name=a%0AINFO+"+long+"&partitions="+long, `object="a\nINFO x`,
+			"client=192.0.2.1:", `, 198.51.100.1"`)
+		if c.log.Len() > 4096 || t.Failed() {
+			t.Fatalf("the line has %d bytes", c.log.Len())
+		}
+	}
+}
