@@ -83,7 +83,7 @@ func TestAuditNamesTheChange(t *testing.T) {
 	c.logs("/new/acl", "principal=ann&topic=pay*")
 	c.logs("/new/acl", "principal=ann&topic=pay*&confirm=yes", applied, "User:ann", "WRITE", "pay")
 	c.logs("/quotas/edit?user=ann", "producer_byte_rate=2MiB/s", applied, "1 MiB/s -> 2 MiB/s")
-	c.logs("/quotas/delete?user=ann", "confirm=yes", applied, "2 MiB/s -> (none)")
+	c.logs("/quotas/delete?user=ann", "confirm=yes", applied, "2 MiB/s -> not set")
 
 	const definition = "definition=name=db\nconnector.class=C\nhost=s3cret\npin=s3cret2\ns3cret\n"
 	revision := regexp.MustCompile(`[0-9a-f]{64}`).

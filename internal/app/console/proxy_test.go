@@ -91,7 +91,7 @@ func (r response) links(page *url.URL, base string) (all []string) {
 	for _, m := range rootAttribute.FindAllStringSubmatch(markup, -1) {
 		if strings.HasPrefix(m[2], base+"/") {
 			all = append(all, html.UnescapeString(m[2]))
-		} else if m[1] != "data-suffix" {
+		} else if !slices.Contains([]string{"id", "title", "data-suffix"}, m[1]) {
 			r.t.Errorf("%s has a URL outside the sub-path: %s", page, m[0])
 		}
 	}
@@ -129,9 +129,9 @@ func (c *wholeConsole) crawl(base string, pending ...string) (missed []string) {
 func startPopulated(t *testing.T, config Config) *wholeConsole {
 	f := newGroupsFixture(t, nodetest.Setting("super.users", "User:ANONYMOUS"), nodetest.Setting(
 		"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
-	f.commit("billing", 4)
+	f.commit("billing", 0, 4)
 	changes, err := queue.NewClient(f.client).Plan(t.Context(),
-		queue.Spec{Name: "jobs", Topics: []string{"orders"}, Partitions: -1, Replicas: -1})
+		queue.Spec{Name: "jobs", Topics: []string{"orders"}})
 	f.check(err)
 	for _, change := range changes {
 		f.check(change.Apply(t.Context()))

@@ -162,3 +162,16 @@ test("serve --console has the simulator and the audit log", async ({ page, sandb
   await page.getByRole("link", { name: "← Simulator" }).click({ timeout: 120_000 });
   await expect(page).toHaveURL(/\/kafka\/simulator\?/);
 });
+
+test("an export that fails midway fails the download", async ({ page, sandbox, cluster }) => {
+  test.skip(cluster.external, "produces a very large record");
+  const url = await publicURL(sandbox, "");
+  await startNginx(sandbox, url, `location / { ${keep} }`, (await cluster.console()).url);
+  await cluster.run(["topics", "create", "large", "--config", "max.message.bytes=90MiB"]);
+  // The first record starts the download, and the second exceeds the console's limit for a batch.
+  for (const bytes of [1 << 19, 65 << 20]) {
+    await cluster.run(["produce", "large", "--codec=zstd"], { input: "x".repeat(bytes) });
+  }
+  await page.goto(`${url}topics/large`);
+  expect(await (await exportAll(page)).failure()).not.toBeNull();
+});

@@ -30,6 +30,8 @@ func redrive(r *web.Request, s subject) error {
 	var result redriveResult
 	err = queue.NewClient(client).Redrive(r.Context(),
 		queue.RedriveRequest{Queue: s.Group.Name, Report: result.add})
+	r.Audit().Note("republished: %d; skipped: %d", result.republished, result.skipped)
+	r.Audit().Partial = result.republished+result.skipped > 0
 	switch {
 	case err == nil && result.skipped == 0:
 		return r.Done(path, "%s", &result)

@@ -57,6 +57,9 @@ func applyReset(r *web.Request, s subject) error {
 				"a new offset is no longer in the log.",
 			Hint: "Nothing was changed. Preview the reset again."}
 	}
+	for _, p := range plan {
+		r.Audit().Change(fmt.Sprintf("%s-%d", p.Topic, p.Partition), p.Committed, p.Offset)
+	}
 	if s.Kind.Queue {
 		err = s.failure("reset", queues(r).Reset(r.Context(), s.Group.Name, plan))
 	} else {
@@ -82,6 +85,7 @@ func commit(r *web.Request, s subject, plan []admin.OffsetReset) error {
 			failed = append(failed, fmt.Sprintf("%s-%d", response.Topic, response.Partition))
 		}
 	}
+	r.Audit().Partial = len(failed) < len(plan)
 	return web.Wrap(fmt.Sprintf("reset %s (%d of %d offsets were reset)", admin.Abbreviate(failed),
 		len(plan)-len(failed), len(plan)), err)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/internal/app/admin/queue"
+	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/configs"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
@@ -97,6 +98,7 @@ func saveSettings(r *web.Request, s subject) error {
 	}
 	path := s.Path() + "/settings"
 	if len(edits) == 0 {
+		r.Audit().Unchanged = true
 		return r.Done(path, "No setting was changed.")
 	}
 	if topic, edited := edits[queue.DeadLetterTopic]; edited && topic == nil {
@@ -107,9 +109,18 @@ func saveSettings(r *web.Request, s subject) error {
 		}
 	}
 	client := queues(r)
+	old, _ := client.Settings(r.Context(), s.Group.Name) // Plan reports the error
+	for _, key := range slices.Sorted(maps.Keys(edits)) {
+		before := "(unknown)"
+		if config, known := old[key]; known {
+			before = cmp.Or(config.Value, audit.None)
+		}
+		r.Audit().Change(key, before, *cmp.Or(edits[key], new("(default)")))
+	}
 	changes, err := client.Plan(r.Context(),
 		queue.Spec{Name: s.Group.Name, MustExist: true, Partitions: -1, Replicas: -1, Configs: edits})
 	for i := 0; i < len(changes) && err == nil; i++ {
+		r.Audit().Partial = i > 0
 		err = changes[i].Apply(r.Context())
 	}
 	if err != nil {

@@ -74,7 +74,12 @@ func createACLs(r *web.Request) error {
 	entries := slices.DeleteFunc(slices.Clone(requested), func(e acl.Entry) bool {
 		return slices.Contains(p.Entries, e)
 	})
+	r.Audit().Object = requested[0].Principal
+	for _, e := range entries {
+		r.Audit().Note("%s", e)
+	}
 	if len(entries) == 0 {
+		r.Audit().Unchanged = true
 		return r.Done(next, "These ACLs already exist. Nothing was changed.")
 	}
 	count := units.Plural(int64(len(entries)), "ACL")
@@ -88,6 +93,7 @@ func createACLs(r *web.Request) error {
 		return err
 	}
 	if failed := slices.DeleteFunc(results, func(e error) bool { return e == nil }); len(failed) > 0 {
+		r.Audit().Partial = len(failed) < len(entries)
 		explained := web.Explain(failed[0])
 		explained.Message += fmt.Sprintf(" %d of %s failed.", len(failed), count)
 		return newACLForm(r, explained)
@@ -100,6 +106,7 @@ func deleteACL(r *web.Request) error {
 	if !ok {
 		return web.Invalid("The request does not identify exactly one ACL.")
 	}
+	r.Audit().Note("%s", e)
 	p, err := readPolicy(r)
 	if err != nil {
 		return err

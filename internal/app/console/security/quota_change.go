@@ -93,6 +93,7 @@ func planQuotas(r *web.Request, current kadm.DescribedClientQuota, editing bool)
 		if op.Value == old || op.Remove && !editing {
 			continue
 		}
+		r.Audit().Change(op.Key, cmp.Or(f.Text(current), "not set"), after)
 		c.ops = append(c.ops, op)
 		c.items = append(c.items, f.Label+": "+cmp.Or(f.Text(current), "not set")+" → "+after)
 		c.discards = c.discards || op.Remove || old != 0 && !editing
@@ -114,6 +115,7 @@ func changeQuotas(r *web.Request, e entity, editing bool,
 		return form(r, err)
 	}
 	if len(change.ops) == 0 {
+		r.Audit().Unchanged = true
 		return r.Done(pageWith(r, e), "The quotas already have these values.")
 	}
 	question := web.Confirmation{Title: "Change the quotas of " + e.String() + "?",
@@ -159,6 +161,7 @@ func removeQuotas(r *web.Request) error {
 		if text := f.Text(current); text != "" {
 			ops = append(ops, kadm.AlterClientQuotaOp{Key: f.Kind.String(), Remove: true})
 			question.Items = append(question.Items, f.Label+": "+text)
+			r.Audit().Change(f.Kind.String(), text, "not set")
 		}
 	}
 	if len(ops) == 0 {

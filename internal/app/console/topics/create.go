@@ -2,7 +2,9 @@ package topics
 
 import (
 	"cmp"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -35,6 +37,11 @@ func create(r *web.Request) error {
 	settings, err := parseSettings(lines)
 	if err = cmp.Or(partitionsErr, replicasErr, err); err != nil {
 		return createForm(r, err)
+	}
+	r.Audit().Note("partitions: %s; replicas: %s", cmp.Or(r.Field("partitions"), "default"),
+		cmp.Or(r.Field("replicas"), "default"))
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		r.Audit().Setting(key, nil, settings[key])
 	}
 	created, err := r.Admin().CreateTopic(r.Context(), int32(partitions), int16(replicas), settings,
 		name)

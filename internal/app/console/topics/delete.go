@@ -2,6 +2,7 @@ package topics
 
 import (
 	"github.com/twmb/franz-go/pkg/kadm"
+	"strings"
 
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
@@ -22,6 +23,7 @@ func confirmDeletion(r *topicRequest) error {
 	if s.Bytes.Sum >= 0 {
 		items = append(items, s.Bytes.Prefix()+units.ByteSize(s.Bytes.Sum).String())
 	}
+	r.Audit().Note("%s", strings.Join(items, ", "))
 	return r.confirm(web.Confirmation{Title: "Delete topic " + r.name + "?",
 		Text:  "Its records, settings and committed offsets will be deleted permanently.",
 		Items: items, Button: "Delete topic", Cancel: r.path("settings"), Type: r.name})

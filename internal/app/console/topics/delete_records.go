@@ -53,6 +53,7 @@ func deleteRecords(r *topicRequest) error {
 	var encoded, items []string
 	for i, d := range plan {
 		count += d.end - d.start
+		r.Audit().Change(fmt.Sprint("start of partition ", d.partition), d.start, d.end)
 		encoded = append(encoded, fmt.Sprintf("%d:%d:%d", d.partition, d.start, d.end))
 		if i < previewRowsMax {
 			items = append(items, fmt.Sprintf("Partition %d: offsets %s to %s",
@@ -164,6 +165,7 @@ func applyDeletion(r *topicRequest, plan []deletion) error {
 	}
 	op, message := "delete records", ""
 	if len(failed) < len(plan) {
+		r.Audit().Partial = true
 		op += " from partition " + admin.Abbreviate(failed) + " (the others succeeded)"
 	}
 	if errors.Is(err, kerr.PolicyViolation) {

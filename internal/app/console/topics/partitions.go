@@ -70,6 +70,7 @@ func grow(r *topicRequest) error {
 		r.rejected = cmp.Or(err, web.Invalid("Enter a total above the current %d.", current))
 		return growForm(r)
 	}
+	r.Audit().Change("partitions", current, count)
 	added := units.Plural(count-current, "partition")
 	err = r.confirm(web.Confirmation{Title: fmt.Sprintf("Add %s to %s?", added, r.name),
 		Text: "Partitions cannot be removed. Keys will map to different partitions, so consumers " +
@@ -103,6 +104,7 @@ func electPreferred(r *topicRequest) error {
 	for _, e := range elections {
 		if e.Elected {
 			elected++
+			r.Audit().Change("leader of "+e.String(), e.Leader, e.Replicas[0])
 		} else if e.Err != nil {
 			failed++
 			err = web.Wrap(fmt.Sprintf("elect the leader of partition %d", e.Partition), e.Err)
@@ -111,6 +113,7 @@ func electPreferred(r *topicRequest) error {
 	if elected == 0 && err != nil {
 		return err
 	} else if elected == 0 {
+		r.Audit().Unchanged = true
 		return r.Done(r.path("partitions"), "All partitions already have their preferred leader.")
 	}
 	awaitTopic(r.Request, r.name, func(t kadm.TopicDetail) bool { return summarize(t).Electable == 0 })

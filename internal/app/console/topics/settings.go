@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -97,6 +98,7 @@ func changeSetting(r *topicRequest) error {
 		}
 		target = describeValue(configs.Setting{Name: old.Name, Value: *change.Value})
 	}
+	r.Audit().Setting(old.Name, &old.Value, cmp.Or(change.Value, new("(default)")))
 	update := admin.ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: []string{r.name},
 		Changes: []kadm.AlterConfig{change}, ValidateOnly: true}
 	if r.rejected = update.Apply(r.Context(), r.broker, "change "+old.Name); r.rejected != nil {
