@@ -20,6 +20,9 @@ type Console struct {
 	InTerminal  bool
 	OutTerminal bool
 	ErrTerminal bool
+	// InPipeline reports whether stdin or stdout is connected to another program, which may write to
+	// the same terminal at any time.
+	InPipeline bool
 	// Getenv reads an environment variable. Now returns the wall-clock time.
 	Getenv func(string) string
 	Now    func() time.Time
@@ -34,9 +37,16 @@ func New() *Console {
 		InTerminal:  term.IsTerminal(int(os.Stdin.Fd())),
 		OutTerminal: term.IsTerminal(int(os.Stdout.Fd())),
 		ErrTerminal: term.IsTerminal(int(os.Stderr.Fd())),
+		InPipeline:  isPipe(os.Stdin) || isPipe(os.Stdout),
 		Getenv:      os.Getenv,
 		Now:         time.Now,
 	}
+}
+
+// isPipe reports whether file is a pipe or a socket, which ksh and Node.js use instead.
+func isPipe(file *os.File) bool {
+	info, err := file.Stat()
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
 }
 
 // BufferBytes is the stdout buffer size for commands that print many records.

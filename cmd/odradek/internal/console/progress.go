@@ -3,9 +3,12 @@ package console
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"golang.org/x/sys/unix"
 )
 
 // ProgressInterval is the minimum time between redraws of a progress line.
@@ -20,10 +23,11 @@ type Progress struct {
 	width int // width of the line currently displayed
 }
 
-// NewProgress returns a progress line, which is disabled unless stderr is a terminal.
+// NewProgress returns a progress line, which is disabled unless stderr is a terminal. It is also
+// disabled in a pipeline, where the output of another program would continue the line.
 func NewProgress(c *Console) *Progress {
 	p := &Progress{now: c.Now}
-	if c.ErrTerminal {
+	if c.ErrTerminal && !c.InPipeline {
 		p.out = c.RawErr() // carriage returns must not be escaped
 	}
 	return p
@@ -39,10 +43,24 @@ func (p *Progress) Show(text func() string) {
 		return
 	}
 	p.last = now
+	if inBackground(p.out) {
+		return
+	}
 	line := Escape(text())
 	width := utf8.RuneCountInString(line)
 	fmt.Fprintf(p.out, "\r%s%s", line, strings.Repeat(" ", max(0, p.width-width)))
 	p.width = width
+}
+
+// inBackground reports whether another process group has the terminal, as it does for a command
+// started with & or by `odradek queues work`.
+func inBackground(terminal io.Writer) bool {
+	file, ok := terminal.(*os.File)
+	if !ok {
+		return false
+	}
+	foreground, err := unix.IoctlGetInt(int(file.Fd()), unix.TIOCGPGRP)
+	return err == nil && foreground != unix.Getpgrp()
 }
 
 // Clear erases the line. Call it before printing anything else.

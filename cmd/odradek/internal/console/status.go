@@ -12,8 +12,8 @@ const (
 	statusWidthMax = 79
 )
 
-// Status is a progress line for long waits. If stderr is not a terminal, it is printed periodically
-// instead.
+// Status is a progress line for long waits. If it cannot be redrawn, it is printed periodically
+// as a whole line instead.
 type Status struct {
 	*Progress
 	console   *Console
