@@ -22,6 +22,33 @@ const (
 	consumerFetchBytesMax = 32 << 20
 )
 
+const help = `Read records from a topic, by default from the earliest offset, and print one value
+per line.
+
+On a terminal, the command waits for new records until Ctrl-C. If stdout is a pipe or file, it exits
+at the end offsets seen at startup. --follow and --until-end override this. Values are printed
+unmodified. Records are ordered within a partition; partitions are interleaved.
+
+If a partition is unavailable, or its leader cannot confirm the end offset, the command warns and
+prints what is readable. It then exits with status 1, unless it follows or has reached --max.
+
+With --group, the command joins a consumer group and resumes from its committed offsets. It commits
+every second, before a rebalance and at exit; after a kill, the last second of records is repeated.
+--offset applies only to partitions without a committed offset. "odradek groups describe" shows the
+consumer lag.
+
+If stdout is a pipe on Linux, a record is committed only after the program has read all of it, and
+the command waits for that before it exits. A pipe cannot tell whether the program has processed a
+record: the one it is working on and those in its own buffer are lost if it stops early, as head
+does. With a socket, or on another system, records are committed as soon as they are written. If
+every record must be processed, use "odradek queues work", which waits for the program to succeed.
+
+--format supports these placeholders:
+  %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds
+  %D timestamp as a date   %h headers   %S value length   %K key length (-1: null)   %% percent
+and the escapes \n \t \r \0 \\ \xHH. --json prints one object per record; keys, values and headers
+that are not valid UTF-8 appear as keyBase64 or valueBase64. "odradek produce --json" imports them.`
+
 type consume struct {
 	*connection.Connector
 	topic      string
@@ -37,6 +64,7 @@ type consume struct {
 	committed  bool
 	group      string
 	protocol   string
+	spellings
 }
 
 // Command returns `odradek consume`.
@@ -45,41 +73,18 @@ func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "consume TOPIC [flags]",
 		Short: "Read records from a topic",
-		Long: `Read records from a topic, by default from the earliest offset, and print one value per
-line.
-
-On a terminal, the command waits for new records until Ctrl-C. If stdout is a pipe or file, it exits
-at the end offsets seen at startup. --follow and --until-end override this. Values are printed
-unmodified. Records are ordered within a partition; partitions are interleaved.
-
-If a partition is unavailable, or its leader cannot confirm the end offset, the command warns and
-prints what is readable. It then exits with status 1, unless it follows or has reached --max.
-
-With --group, the command joins a consumer group and resumes from its committed offsets. Offsets of
-printed records are committed every second, at exit and on Ctrl-C. An interrupt loses no records;
-after a kill, at most the last second of records is repeated. --offset applies only to partitions
-without a committed offset. "odradek groups describe" shows the consumer lag.
-
---format supports these placeholders:
-  %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds
-  %D timestamp as a date   %h headers   %S value length   %K key length (-1: null)   %% percent
-and the escapes \n \t \r \0 \\ \xHH. --json prints one object per record; keys, values and headers
-that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
+		Long:  help,
 		Example: cmdline.Examples(
 			"odradek consume orders                            # read all, then wait for more",
 			"odradek consume orders > orders.log               # read all, then exit",
 			"odradek consume orders --offset -10               # the last ten of each partition",
 			"odradek consume orders --offset @-15m --follow    # start 15 minutes ago",
-			"odradek consume orders --group mail --follow | ./send-mail    # in a consumer group",
+			"odradek consume orders --group stats --follow | ./count       # in a consumer group",
 			"odradek consume orders --group nightly > new.log              # records since the last run",
 			"odradek consume orders -p 0 --offset 4711 --max 1 --json",
 			`odradek consume orders --format '%p/%o %k %s\n'`,
 		),
-		Args: cmdline.Args(1, 1, "the topic to read"),
-		RunE: func(command *cobra.Command, args []string) error {
-			o.topic = args[0]
-			return o.run(command)
-		},
+		RunE: func(command *cobra.Command, _ []string) error { return o.run(command) },
 	}
 	flags := command.Flags()
 	flags.StringVarP(&o.offset, "offset", "o", "earliest",
@@ -102,11 +107,15 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64.`,
 	flags.StringVar(&o.protocol, "protocol", protocolClassic,
 		"group `PROTOCOL`: classic, or consumer (server-side assignment, KIP-848)")
 	o.asJSON = console.JSONFlag(command)
+	o.registerSpellings(command)
 	o.Connector = connection.Register(c, command)
 	return command
 }
 
 func (o *consume) run(command *cobra.Command) error {
+	if err := o.applySpellings(command.Flags()); err != nil {
+		return err
+	}
 	if o.follow && o.untilEnd {
 		return clierr.Usagef("--follow and --until-end are mutually exclusive")
 	}

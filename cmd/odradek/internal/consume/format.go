@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 
@@ -19,13 +20,15 @@ import (
 // sink prints records in the selected output format.
 type sink struct {
 	out     *bufio.Writer
+	flushed countingWriter // the destination of out
 	write   func(record *kgo.Record)
 	between string // written before each record but the first
 	started bool
 }
 
 func (o *consume) sink() (*sink, error) {
-	s := &sink{out: bufio.NewWriterSize(o.Console.Out, console.BufferBytes)}
+	s := &sink{flushed: countingWriter{out: o.Console.Out}}
+	s.out = bufio.NewWriterSize(&s.flushed, console.BufferBytes)
 	delimiter, err := cmdline.Unescape(o.delimiter)
 	if err != nil {
 		return nil, clierr.Usagef("--delimiter: %v", err)
@@ -66,6 +69,21 @@ func (s *sink) record(record *kgo.Record) {
 	}
 	s.started = true
 	s.write(record)
+}
+
+// position returns the number of bytes printed, including buffered ones.
+func (s *sink) position() int64 { return s.flushed.bytes + int64(s.out.Buffered()) }
+
+type countingWriter struct {
+	out   io.Writer
+	bytes int64
+}
+
+// Write implements io.Writer.
+func (w *countingWriter) Write(data []byte) (int, error) {
+	n, err := w.out.Write(data)
+	w.bytes += int64(n)
+	return n, err
 }
 
 // formatter prints one literal or placeholder of a format string.

@@ -81,21 +81,26 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	options := append(o.options(), kgo.WithHooks(monitor), kgo.ConsumeTopics(o.topic),
 		kgo.ConsumerGroup(o.group), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()))
 	options = append(append(options, member.options()...), o.protocolOptions()...)
-	client, err := o.NewClient(ctx, options...)
-	if err != nil {
-		return err
-	}
 	r := &groupReader{
-		reader: &reader{consume: o, client: client, sink: sink, outage: monitor,
+		reader: &reader{consume: o, sink: sink, outage: monitor,
 			follow: o.follow || o.Console.OutTerminal && !o.untilEnd},
 		membership: member, emptySince: time.Now(),
 	}
-	r.pause = func(partition int32) {
-		client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
+	r.delivery = newDelivery(sink, func(offsets map[*partitionRange]kgo.EpochOffset) {
+		r.client.MarkCommitOffsets(member.stillOwned(offsets))
+	})
+	member.drain = func() { r.delivery.drain(ctx, revokeDrainTimeout) }
+	if r.client, err = o.NewClient(ctx, options...); err != nil {
+		return err
 	}
-	err = cmp.Or(o.explainQueue(ctx, plain, monitor.AuthErrorOr(r.run(ctx))), r.incompleteError())
+	r.pause = func(partition int32) {
+		r.client.PauseFetchPartitions(map[string][]int32{o.topic: {partition}})
+	}
+	err = r.run(ctx)
+	err = monitor.AuthErrorOr(cmp.Or(err, r.delivery.finish(ctx)))
+	err = cmp.Or(o.explainQueue(ctx, plain, err), r.incompleteError())
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
-	if leaveErr := r.leave(); leaveErr != nil && interrupted {
+	if leaveErr := r.leave(); leaveErr != nil && (interrupted || errors.Is(err, syscall.EPIPE)) {
 		return leaveErr
 	} else if leaveErr != nil {
 		return errors.Join(err, leaveErr)
@@ -210,12 +215,15 @@ func (r *groupReader) run(ctx context.Context) error {
 	return nil
 }
 
-// pollGroup polls once, prints the records and marks their offsets for commit. Rebalances are
-// blocked until it returns.
+// pollGroup waits until the output can take records, polls once and prints them. Rebalances are
+// blocked from the poll until it returns.
 func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
+	limit, err := r.delivery.reserve(ctx)
+	if err != nil || limit == 0 {
+		return false, err
+	}
 	wait, cancel := context.WithTimeout(ctx, idleWait)
 	defer cancel()
-	limit := groupPollMax
 	if r.recordsMax >= 0 {
 		limit = int(min(int64(limit), r.recordsMax-r.records))
 	}
@@ -236,10 +244,9 @@ func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 	if idle && failed == nil && ctx.Err() == nil && !r.follow {
 		failed = r.skipGaps(ctx)
 	}
-	if err := r.sink.out.Flush(); err != nil {
-		return false, err // do not commit unprinted records
+	if err := r.flush(); err != nil {
+		return false, err
 	}
-	r.mark()
 	switch {
 	case ctx.Err() != nil:
 		return false, clierr.ErrInterrupted
@@ -285,18 +292,15 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 	}
 }
 
-// mark marks the offsets of printed records for the next commit.
-func (r *groupReader) mark() {
-	marks := map[int32]kgo.EpochOffset{}
-	for partition, p := range r.byID {
+// flush delivers the printed records, and adds checkpoints for partitions that advanced without
+// output, such as past a transaction marker.
+func (r *groupReader) flush() error {
+	for _, p := range r.byID {
 		if p.next != p.marked && p.notBefore.IsZero() {
-			marks[partition] = kgo.EpochOffset{Epoch: p.epoch, Offset: p.next}
-			p.marked = p.next
+			r.delivery.add(p, r.records)
 		}
 	}
-	if len(marks) > 0 {
-		r.client.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{r.topic: marks})
-	}
+	return r.delivery.flush()
 }
 
 // atEnd reports whether there is nothing left to read for this member.
@@ -407,6 +411,9 @@ func (r *groupReader) leave() error {
 func (r *groupReader) summary(err error) string {
 	text := fmt.Sprintf("%s (%s) read from %s in group %s", units.Plural(r.records, "record"),
 		units.ByteSize(r.bytes), r.topic, r.group)
+	if unread := r.records - r.delivery.records.Load(); unread > 0 {
+		text += fmt.Sprintf("; the group will repeat the last %d, which no program had read", unread)
+	}
 	if errors.Is(err, clierr.ErrInterrupted) && !r.follow {
 		return "interrupted: " + text
 	}

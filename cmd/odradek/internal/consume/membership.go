@@ -21,7 +21,7 @@ const (
 	// rebalanceTimeout is how long a rebalance waits for this member, which may be blocked on stdout.
 	// It equals Kafka's default max.poll.interval.ms.
 	rebalanceTimeout = 5 * time.Minute
-	// groupPollMax limits the records printed while rebalances are blocked, so that a slow pipe does
+	// groupPollMax limits the records printed while rebalances are blocked, so that slow output does
 	// not exceed rebalanceTimeout.
 	groupPollMax = 1000
 )
@@ -38,6 +38,8 @@ type membership struct {
 	topic string
 	// resolveRanges converts committed offsets to the ranges to read.
 	resolveRanges func(ctx context.Context, committed map[int32]kgo.Offset) ([]*partitionRange, error)
+	// drain waits until the printed records have been delivered.
+	drain func()
 
 	mutex sync.Mutex
 	// owned holds the assigned partitions. A value is nil until its start offset is known. A partition
@@ -52,7 +54,7 @@ type membership struct {
 // options returns the client options for commits and rebalance callbacks.
 func (m *membership) options() []kgo.Opt {
 	return []kgo.Opt{
-		kgo.AutoCommitMarks(), // only printed records are marked
+		kgo.AutoCommitMarks(), // only delivered records are marked
 		kgo.AutoCommitInterval(commitInterval),
 		kgo.AutoCommitCallback(m.onCommit),
 		kgo.BlockRebalanceOnPoll(),
@@ -96,6 +98,9 @@ func (m *membership) adjust(
 
 // revoke commits before releasing partitions, so that the next owner resumes without duplicates.
 func (m *membership) revoke(ctx context.Context, client *kgo.Client, topics map[string][]int32) {
+	if len(topics[m.topic]) > 0 {
+		m.drain()
+	}
 	m.commit(ctx, client)
 	m.lose(ctx, client, topics)
 }
@@ -107,6 +112,21 @@ func (m *membership) lose(_ context.Context, _ *kgo.Client, topics map[string][]
 	for _, partition := range topics[m.topic] {
 		delete(m.owned, partition)
 	}
+}
+
+// stillOwned returns the offsets of the ranges that have not been revoked or lost.
+func (m *membership) stillOwned(
+	offsets map[*partitionRange]kgo.EpochOffset,
+) map[string]map[int32]kgo.EpochOffset {
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	owned := map[int32]kgo.EpochOffset{}
+	for p, offset := range offsets {
+		if m.owned[p.partition] == p {
+			owned[p.partition] = offset
+		}
+	}
+	return map[string]map[int32]kgo.EpochOffset{m.topic: owned}
 }
 
 // commit synchronously commits the marked offsets.

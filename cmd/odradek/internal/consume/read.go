@@ -37,7 +37,7 @@ type partitionRange struct {
 	incomplete error
 
 	// These fields are used only in a group. epoch is the leader epoch of the record before next, and
-	// marked is the last offset marked for commit. Each is -1 if unknown.
+	// marked is the offset of the last checkpoint. Each is -1 if unknown.
 	epoch  int32
 	marked int64
 }
@@ -58,6 +58,8 @@ type reader struct {
 	sink   *sink
 	outage *connection.Monitor
 	follow bool
+	// delivery is nil outside a group.
+	delivery *delivery
 
 	// pause stops the client from fetching a partition.
 	pause   func(partition int32)
@@ -198,6 +200,9 @@ func (r *reader) emit(partition int32, records []*kgo.Record) {
 			r.sink.record(record)
 			r.records++
 			r.bytes += int64(len(record.Key) + len(record.Value))
+			if r.delivery != nil {
+				r.delivery.add(p, r.records)
+			}
 		}
 		if !r.follow && p.next >= p.end {
 			r.finish(p)

@@ -1,0 +1,92 @@
+package consume
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/spelling"
+)
+
+// spellings holds the flags of kafka-console-consumer.sh and rpk that are more than aliases.
+type spellings struct {
+	fromBeginning bool
+	isolation     string
+	properties    spelling.Properties
+}
+
+func (o *consume) registerSpellings(command *cobra.Command) {
+	flags := command.Flags()
+	spelling.Topic(command, &o.topic, "the topic to read")
+	spelling.Alias(flags, "max", "max-messages", "num", "count")
+	spelling.Alias(flags, "partition", "partitions")
+	spelling.Alias(flags, "committed", "read-committed")
+	o.properties.Register(flags, "formatter-property")
+	flags.BoolVar(&o.fromBeginning, "from-beginning", false, "same as --offset earliest")
+	flags.StringVar(&o.isolation, "isolation-level", "", "read_committed or read_uncommitted")
+	flags.Lookup("isolation-level").Hidden = true
+	// Without this flag, the unrelated --timeout would be suggested.
+	flags.String("timeout-ms", "", "not supported")
+	flags.Lookup("timeout-ms").Hidden = true
+}
+
+// applySpellings translates the flags to the command's own options.
+func (o *consume) applySpellings(flags *pflag.FlagSet) error {
+	switch isolation := strings.ToLower(o.isolation); {
+	case flags.Changed("timeout-ms"):
+		return clierr.Usagef("--timeout-ms is not supported; --until-end exits after the last record")
+	case o.fromBeginning && o.offset != "earliest":
+		return clierr.Usagef("--from-beginning and --offset are mutually exclusive")
+	case isolation == "read_committed":
+		o.committed = true
+	case isolation != "" && isolation != "read_uncommitted":
+		return clierr.Usagef("--isolation-level must be read_committed or read_uncommitted, not %q",
+			o.isolation)
+	case isolation != "" && o.committed:
+		return clierr.Usagef("--committed contradicts --isolation-level read_uncommitted")
+	}
+	if flags.Changed("num") && o.recordsMax == 0 {
+		o.recordsMax = -1 // rpk's value for no limit
+	}
+	if o.format == "json" {
+		o.format, *o.asJSON = "", true
+	}
+	return o.applyProperties()
+}
+
+// applyProperties translates --property to a format.
+func (o *consume) applyProperties() error {
+	if len(o.properties) == 0 {
+		return nil
+	}
+	if o.format != "" || *o.asJSON {
+		return clierr.Usagef("--property cannot be combined with --format or --json")
+	}
+	fields := []struct {
+		name, format string
+		printed      bool
+	}{
+		{"timestamp", "%T", false}, {"partition", "Partition:%p", false},
+		{"offset", "Offset:%o", false}, {"headers", "%h", false}, {"key", "%k", false},
+		{"value", "%s", true},
+	}
+	separator := `\t`
+	targets := map[string]any{"key.separator": &separator, "line.separator": &o.delimiter}
+	for i := range fields {
+		targets["print."+fields[i].name] = &fields[i].printed
+	}
+	if err := o.properties.Parse(targets); err != nil {
+		return err
+	}
+	var formats []string
+	for _, field := range fields {
+		if field.printed {
+			formats = append(formats, field.format)
+		}
+	}
+	literal := strings.NewReplacer("%", "%%").Replace
+	o.format = strings.Join(formats, literal(separator)) + literal(o.delimiter)
+	return nil
+}

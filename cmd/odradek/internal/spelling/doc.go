@@ -1,0 +1,3 @@
+// Package spelling lets produce and consume accept the flags of Kafka's console tools and of rpk.
+// These flags are hidden from the help.
+package spelling
