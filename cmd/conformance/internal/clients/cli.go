@@ -26,7 +26,7 @@ func (c *CLI) Codecs() []string { return AllCodecs }
 
 // Produce implements Client.
 func (c *CLI) Produce(ctx context.Context, topic, codec, file string) error {
-	_, err := c.Run(ctx, nil, "produce", topic, "--file", file, "--codec", codec)
+	_, err := c.Run(ctx, nil, "produce", topic, "--raw", "--file", file, "--codec", codec)
 	return err
 }
 
@@ -39,7 +39,7 @@ func (c *CLI) Consume(ctx context.Context, topic string, to io.Writer) error {
 // invocation.
 func (c *CLI) ProduceRecords(ctx context.Context, topic string, records []Record) error {
 	for _, r := range records {
-		args := []string{"produce", topic, "--key-separator", "|", "--null", "<null>"}
+		args := []string{"produce", topic, "--raw", "--key-separator", "|", "--null", "<null>"}
 		for _, h := range r.Headers {
 			args = append(args, "--header", h[0]+"="+h[1])
 		}

@@ -30,6 +30,8 @@ type lineReader struct {
 
 	lines int64 // number of lines returned
 	err   error // the read error or io.EOF
+	// unterminated is set once a last line without a delimiter has been returned.
+	unterminated bool
 }
 
 func newLineReader(in io.Reader, delimiter string) *lineReader {
@@ -63,7 +65,7 @@ func (r *lineReader) rest() ([]byte, error) {
 		return nil, r.err
 	}
 	line := r.chunk[r.start:r.end:r.end]
-	r.start, r.searched = r.end, r.end
+	r.start, r.searched, r.unterminated = r.end, r.end, true
 	r.lines++
 	return line, nil
 }

@@ -121,7 +121,3 @@ func TestReadErrorIsNotEOF(t *testing.T) {
 		t.Fatalf("got partial line %q, %v; want the read error", line, err)
 	}
 }
-
-type errorReader struct{ err error }
-
-func (r errorReader) Read([]byte) (int, error) { return 0, r.err }

@@ -2,6 +2,7 @@ package produce
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -17,10 +18,23 @@ type lineParser struct {
 	separator []byte // between key and value; if empty, the whole line is the value
 	null      []byte // the text that stands for null (--null), or nil
 	headers   []kgo.RecordHeader
+	key       []byte // of every record (--key), or nil
+	tombstone bool   // send an empty value as null
+	raw       bool
+	skipBlank bool
+	importer  *importer
+	notes     *notes
 }
 
 func (o *produce) newParser() (*lineParser, error) {
-	p := &lineParser{}
+	if err := cmp.Or(o.applyProperties(), o.checkImport()); err != nil {
+		return nil, err
+	}
+	if o.key != nil && o.separator != "" {
+		return nil, clierr.Usagef("--key and --key-separator are mutually exclusive")
+	}
+	p := &lineParser{key: o.key, tombstone: o.tombstone, raw: o.raw, importer: &o.importer,
+		notes: &o.notes, skipBlank: o.skipBlank || o.importer.enabled || o.separator != "" && !o.raw}
 	separator, err := cmdline.Unescape(o.separator)
 	if err != nil {
 		return nil, clierr.Usagef("--key-separator: %v", err)
@@ -44,10 +58,23 @@ func (o *produce) newParser() (*lineParser, error) {
 	return p, nil
 }
 
-// parse fills in record from a line. The key and value alias line.
+// skips reports whether line is a blank line to omit. A key separator, even a tab, is not blank.
+func (p *lineParser) skips(line []byte) bool {
+	return p.skipBlank && len(bytes.TrimLeft(line, " \t\r\n")) == 0 &&
+		(len(p.separator) == 0 || !bytes.Contains(line, p.separator))
+}
+
+// parse fills in record from a line. The key and value may alias line.
 func (p *lineParser) parse(line []byte, record *kgo.Record) error {
-	record.Headers = p.headers
-	record.Value = line
+	if p.importer.enabled {
+		err := p.importer.parse(line, record)
+		if err == nil && record.Value == nil {
+			p.notes.tombstones.Add(1)
+		}
+		record.Headers = append(record.Headers, p.headers...)
+		return err
+	}
+	record.Key, record.Value, record.Headers = p.key, line, p.headers
 	if len(p.separator) > 0 {
 		key, value, ok := bytes.Cut(line, p.separator)
 		if !ok {
@@ -56,6 +83,9 @@ func (p *lineParser) parse(line []byte, record *kgo.Record) error {
 		record.Key, record.Value = p.maybeNull(key), value
 	}
 	record.Value = p.maybeNull(record.Value)
+	if p.tombstone && len(record.Value) == 0 {
+		record.Value = nil
+	}
 	return nil
 }
 

@@ -1,12 +1,9 @@
 package produce
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,7 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/core/metadata/config"
+	"odradek/cmd/odradek/internal/spelling"
+	"odradek/internal/app/admin"
 )
 
 const (
@@ -33,10 +31,35 @@ const (
 	interruptFlushTimeout = 5 * time.Second
 )
 
+const help = `Write each line of stdin or a file to a topic as one record.
+
+Lines end with LF or CRLF. A byte-order mark is removed, and UTF-16 with such a mark is converted to
+UTF-8. A blank line is a record too, except with --key-separator, --json or --skip-blank. --raw
+keeps every byte but the delimiter; use it for binary data.
+
+--json imports the output of "odradek consume --json" or the console's JSON Lines export, with keys,
+values, headers and timestamps. Records are partitioned by key unless --keep-partitions is given.
+The import stops at the first line that is not such a record. To send JSON documents as values,
+omit --json.
+
+Input order is preserved within a partition. With --acks all, the producer is idempotent: retries
+neither lose nor duplicate records.
+
+With --transactional, all records are written in one transaction, which is committed at the end of
+the input and aborted on any error or Ctrl-C. "odradek consume --committed" sees all of the records
+or none. The broker aborts a transaction after --transaction-timeout; for slow input, raise it up to
+the broker's transaction.max.timeout.ms (15m by default). read_committed consumers cannot advance
+past an open transaction.`
+
 type produce struct {
 	*connection.Connector
 	topic           string
-	file            string
+	files           []string
+	key             []byte
+	tombstone       bool
+	raw             bool
+	skipBlank       bool
+	force           bool
 	separator       string
 	delimiter       string
 	null            string
@@ -49,6 +72,9 @@ type produce struct {
 	quiet           bool
 
 	transaction transactionFlags
+	importer    importer
+	properties  spelling.Properties
+	notes       notes
 }
 
 // Command returns `odradek produce`.
@@ -57,32 +83,28 @@ func Command(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "produce TOPIC [flags]",
 		Short: "Write lines to a topic",
-		Long: `Write each line of stdin or a file to a topic as one record.
-
-A record contains the unmodified bytes of the line, without the newline. Empty lines become empty
-records, and an unterminated last line is also sent. Input order is preserved within a partition.
-With --acks all, the producer is idempotent: retries neither lose nor duplicate records.
-
-With --transactional, all records are written in one transaction, which is committed at the end of
-the input and aborted on any error or Ctrl-C. "odradek consume --committed" sees all of the records
-or none. The broker aborts a transaction after --transaction-timeout; for slow input, raise it up to
-the broker's transaction.max.timeout.ms (15m by default). read_committed consumers cannot advance
-past an open transaction.`,
+		Long:  help,
 		Example: cmdline.Examples(
 			"odradek produce orders --file orders.log --codec zstd",
 			"tail -F app.log | odradek produce logs",
 			"echo 'k1:hello' | odradek produce orders -k : -H source=shell",
+			"odradek consume orders --json | odradek produce orders-copy --json",
 			"odradek produce orders     # type lines, then press Ctrl-D",
 			"odradek produce orders --file orders.log --transactional nightly    # all or nothing",
 		),
-		Args: cmdline.Args(1, 1, "the topic to write to"),
-		RunE: func(command *cobra.Command, args []string) error {
-			o.topic = args[0]
-			return o.run(command)
-		},
+		RunE: func(command *cobra.Command, _ []string) error { return o.run(command) },
 	}
 	flags := command.Flags()
-	flags.StringVarP(&o.file, "file", "f", "", "read this `FILE` instead of standard input")
+	flags.StringArrayVarP(&o.files, "file", "f", nil,
+		"read this `FILE` instead of standard input; may be repeated")
+	flags.BoolVar(&o.raw, "raw", false, "keep byte-order marks, carriage returns and UTF-16")
+	flags.BoolVar(&o.skipBlank, "skip-blank", false, "omit lines that have only white space")
+	flags.BoolVar(&o.force, "force", false, "write even to an internal topic")
+	flags.BoolVarP(&o.tombstone, "tombstone", "Z", false, "send an empty value as null")
+	flags.Func("key", "give every record this `KEY`", func(key string) error {
+		o.key = []byte(key)
+		return nil
+	})
 	flags.StringVarP(&o.separator, "key-separator", "k", "",
 		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
@@ -103,6 +125,8 @@ past an open transaction.`,
 		"fail if a record is not acknowledged within this `TIME`")
 	flags.BoolVarP(&o.quiet, "quiet", "q", false, "suppress progress and summary output")
 	o.transaction.register(command)
+	o.importer.register(flags)
+	o.registerSpellings(command)
 	o.Connector = connection.Register(c, command)
 	return command
 }
@@ -121,11 +145,14 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	options = append(options, transactional...)
-	in, size, err := o.open()
-	if err != nil {
+	if err := o.checkInternal(); err != nil {
 		return err
 	}
-	defer in.Close()
+	var in inputs
+	defer in.close()
+	if err := in.open(o.files, o.Console.In); err != nil {
+		return err
+	}
 	ctx, monitor := connection.NewMonitor(command.Context())
 	defer monitor.Stop()
 	client, err := o.NewClient(ctx, append(options, kgo.WithHooks(monitor))...)
@@ -140,66 +167,41 @@ func (o *produce) run(command *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if o.file == "" && o.Console.InTerminal && !o.quiet {
+	typed := in.stdin && o.Console.InTerminal
+	if typed && !o.quiet {
 		fmt.Fprintln(o.Console.Err, "each line becomes a record; press Ctrl-D to finish")
 	}
 	w := &writer{client: client, parser: parser, partition: o.partition,
 		progress: console.NewProgress(o.Console), console: o.Console, outage: monitor,
-		started: o.Console.Now(), now: o.Console.Now, size: size, topic: o.topic,
+		started: o.Console.Now(), now: o.Console.Now, size: in.size, topic: o.topic,
 		transaction: t}
-	if o.quiet || o.Console.InTerminal && o.file == "" {
+	if o.quiet || typed || in.stream { // the program behind a stream may share the terminal
 		w.progress.Disable()
 	}
-	err = monitor.AuthErrorOr(w.run(ctx, newLineReader(in, parser.delimiter)))
+	err = monitor.AuthErrorOr(w.run(ctx, in.list))
 	if t != nil {
 		err = t.end(o.Console, err)
 	}
 	if !o.quiet {
+		o.notes.print(o.Console.Err)
 		fmt.Fprintln(o.Console.Err, w.summary(err))
 	}
+	o.warnAboutTimestamps(ctx, client)
 	return err
 }
 
-// open returns the input and its size, or 0 if the size is unknown.
-func (o *produce) open() (io.ReadCloser, int64, error) {
-	if o.file == "" || o.file == "-" {
-		return io.NopCloser(o.Console.In), 0, nil
+// checkInternal requires --force for an internal topic. It does not suggest the flag for the
+// brokers' own topics, most of which reject records from clients.
+func (o *produce) checkInternal() error {
+	objection := admin.InternalTopic(o.topic)
+	if objection == "" || o.force {
+		return nil
 	}
-	in, err := os.Open(o.file)
-	if err != nil {
-		return nil, 0, clierr.File(err)
+	objection += "; nothing was written"
+	if admin.IsBrokerTopic(o.topic) {
+		return &clierr.Error{Message: objection, Hint: "only brokers write to it; choose another topic"}
 	}
-	info, err := in.Stat()
-	if err != nil {
-		in.Close()
-		return nil, 0, clierr.File(err)
-	}
-	if info.IsDir() {
-		in.Close()
-		return nil, 0, &clierr.Error{Message: o.file + " is a directory, not a file"}
-	}
-	if !info.Mode().IsRegular() {
-		return in, 0, nil
-	}
-	var start [3]byte
-	n, _ := in.ReadAt(start[:], 0) // an error will recur when the lines are read
-	if note := bomWarning(start[:n]); note != "" && !o.quiet {
-		fmt.Fprintf(o.Console.Err, "odradek: note: %s %s\n", o.file, note)
-	}
-	return in, info.Size(), nil
-}
-
-// bomWarning returns a warning if the input starts with a byte-order mark. The input is sent
-// without decoding, so the mark becomes part of the first record.
-func bomWarning(start []byte) string {
-	switch {
-	case bytes.HasPrefix(start, []byte(config.MarkUTF8)):
-		return "begins with a byte-order mark, which is now part of the first record"
-	case bytes.HasPrefix(start, []byte(config.MarkLittleEndian)),
-		bytes.HasPrefix(start, []byte(config.MarkBigEndian)):
-		return "appears to be UTF-16 and is sent without conversion; save it as UTF-8"
-	}
-	return ""
+	return &clierr.Error{Message: objection, Hint: "if this is intended, pass --force"}
 }
 
 func (o *produce) options() ([]kgo.Opt, error) {
@@ -216,8 +218,10 @@ func (o *produce) options() ([]kgo.Opt, error) {
 		kgo.RecordDeliveryTimeout(o.deliveryTimeout),
 		kgo.DefaultProduceTopic(o.topic),
 	}
-	if o.partition >= 0 {
+	if o.partition >= 0 || o.importer.keepPartitions {
 		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	} else if o.importer.enabled {
+		options = append(options, kgo.RecordPartitioner(importPartitioner(&o.notes)))
 	}
 	codec, err := codecNamed(o.codec)
 	if err != nil {
@@ -256,17 +260,23 @@ func codecNamed(name string) (kgo.CompressionCodec, error) {
 		"not %q", name)
 }
 
-// checkPartition rejects a nonexistent --partition, which kgo would otherwise wait for.
+// checkPartition rejects a nonexistent --partition, which kgo would otherwise wait for. For
+// --keep-partitions, it looks up the partition count.
 func (o *produce) checkPartition(ctx context.Context, client *kgo.Client) error {
-	if o.partition < 0 {
+	keep := o.importer.keepPartitions
+	if o.partition < 0 && !keep {
 		return nil
 	}
 	_, details, err := selection.Topics(ctx, kadm.NewClient(client), o.topic)
-	if errors.Is(err, selection.ErrUnknownTopic) {
+	if errors.Is(err, selection.ErrUnknownTopic) && !keep {
 		return nil // the first record may auto-create the topic
 	}
 	if err != nil {
 		return err
+	}
+	if keep {
+		o.importer.partitions = len(details[0].Partitions)
+		return nil
 	}
 	_, err = selection.Partitions(details[0], []int32{o.partition})
 	return err

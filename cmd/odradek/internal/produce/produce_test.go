@@ -1,9 +1,6 @@
 package produce
 
 import (
-	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,38 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/core/metadata/config"
 )
-
-// A byte-order mark is sent unchanged, with a warning.
-func TestByteOrderMarkWarning(t *testing.T) {
-	for start, want := range map[string]string{
-		config.MarkUTF8 + "a": "part of the first record", config.MarkLittleEndian: "UTF-16",
-		config.MarkBigEndian: "UTF-16",
-		"a\n":                "", "": "", "\xef\xbb": "",
-	} {
-		path := filepath.Join(t.TempDir(), "records")
-		if err := os.WriteFile(path, []byte(start), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var stderr strings.Builder
-		o := &produce{file: path,
-			Connector: &connection.Connector{Console: &console.Console{Err: &stderr}}}
-		in, size, err := o.open()
-		if err != nil || size != int64(len(start)) {
-			t.Fatal(size, err)
-		}
-		if rest, err := io.ReadAll(in); string(rest) != start || err != nil {
-			t.Errorf("%q is read as %q, %v", start, rest, err)
-		}
-		in.Close()
-		if !strings.Contains(stderr.String(), want) || want == "" && stderr.Len() > 0 {
-			t.Errorf("%q: stderr %q, want %s", start, stderr.String(), want)
-		}
-	}
-}
 
 func TestParseLine(t *testing.T) {
 	type want struct{ key, value string }
@@ -86,8 +52,8 @@ func TestSummaries(t *testing.T) {
 	now := time.UnixMilli(0)
 	w := &writer{topic: "orders", now: func() time.Time { return now.Add(2 * time.Second) },
 		started: now, written: map[int32]*span{}}
-	s := newSlab(w, 1)
-	s.records = s.records[:3]
+	s := newSlab(w, input{})
+	s.lines[2] = 3
 	for i, offset := range []int64{10, 11} {
 		s.records[i] = kgo.Record{Value: []byte("12345"), Offset: offset}
 		s.promise(&s.records[i], nil)

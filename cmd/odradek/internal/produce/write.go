@@ -46,19 +46,20 @@ type writer struct {
 // span is the range of offsets written to a partition, both inclusive.
 type span struct{ first, last int64 }
 
-// slab is a block of records for consecutive lines. A failed record's line number is derived from
-// its index.
+// slab is a block of records from one input.
 type slab struct {
-	records []kgo.Record
-	line    int64 // line number of records[0]
+	records [slabRecords]kgo.Record
+	lines   [slabRecords]int64 // the line number of each record
+	used    int
+	input   input
 	promise func(*kgo.Record, error)
 }
 
 // run sends every line and waits until each is acknowledged or has failed.
-func (w *writer) run(ctx context.Context, lines *lineReader) error {
+func (w *writer) run(ctx context.Context, inputs []input) error {
 	w.written = map[int32]*span{}
 	done := make(chan error, 1)
-	go func() { done <- w.send(lines) }()
+	go func() { done <- w.sendAll(inputs) }()
 	ticker := time.NewTicker(console.ProgressInterval)
 	defer ticker.Stop()
 	defer w.progress.Clear()
@@ -77,8 +78,18 @@ func (w *writer) run(ctx context.Context, lines *lineReader) error {
 	}
 }
 
+func (w *writer) sendAll(inputs []input) error {
+	for _, in := range inputs {
+		if err := w.send(in); err != nil || w.stopped() {
+			return err
+		}
+	}
+	return nil
+}
+
 // send produces lines until the input ends or a record fails.
-func (w *writer) send(lines *lineReader) error {
+func (w *writer) send(in input) error {
+	lines := w.parser.scan(in)
 	var s *slab
 	for {
 		line, err := lines.next()
@@ -86,18 +97,20 @@ func (w *writer) send(lines *lineReader) error {
 			return nil
 		}
 		if err != nil {
-			return &clierr.Error{Message: fmt.Sprintf("read line %d: %v", lines.lines+1, err), Cause: err}
+			return &clierr.Error{Cause: err,
+				Message: fmt.Sprintf("read %s: %v", in.location(lines.lines+1), err)}
 		}
-		if s == nil || len(s.records) == cap(s.records) {
+		if s == nil || s.used == slabRecords {
 			if w.stopped() {
 				return nil
 			}
-			s = newSlab(w, lines.lines)
+			s = newSlab(w, in)
 		}
-		s.records = s.records[:len(s.records)+1]
-		record := &s.records[len(s.records)-1]
+		record := &s.records[s.used]
+		s.lines[s.used] = lines.lines
+		s.used++
 		if err := w.parser.parse(line, record); err != nil {
-			return &clierr.Error{Message: fmt.Sprintf("line %d: %v", lines.lines, err)}
+			return fmt.Errorf("%s: %w", in.location(lines.lines), err)
 		}
 		if w.partition >= 0 {
 			record.Partition = w.partition
@@ -118,8 +131,8 @@ func (w *writer) produce(record *kgo.Record, promise func(*kgo.Record, error)) b
 	return true
 }
 
-func newSlab(w *writer, line int64) *slab {
-	s := &slab{records: make([]kgo.Record, 0, slabRecords), line: line}
+func newSlab(w *writer, in input) *slab {
+	s := &slab{input: in}
 	s.promise = func(record *kgo.Record, err error) { w.acknowledged(s, record, err) }
 	return s
 }
@@ -148,7 +161,7 @@ func (w *writer) acknowledged(s *slab, record *kgo.Record, err error) {
 func (s *slab) lineError(record *kgo.Record, err error) error {
 	for i := range s.records {
 		if &s.records[i] == record {
-			return clierr.Wrap(fmt.Sprintf("line %d (%s)", s.line+int64(i),
+			return clierr.Wrap(fmt.Sprintf("%s (%s)", s.input.location(s.lines[i]),
 				units.ByteSize(len(record.Value))), err)
 		}
 	}

@@ -1,3 +1,3 @@
-// Package recordjson defines the JSON form of a record, which the CLI prints and the web console
-// exports.
+// Package recordjson defines the JSON form of a record, which the CLI prints and imports, and the
+// web console exports.
 package recordjson

@@ -34,6 +34,9 @@ func From(r *kgo.Record) Record {
 	out.Value, out.ValueBase64 = TextOrBase64(r.Value)
 	for _, h := range r.Headers {
 		header := Header{Name: h.Key}
+		if !utf8.ValidString(h.Key) {
+			header.NameBase64 = base64.StdEncoding.EncodeToString([]byte(h.Key))
+		}
 		header.Value, header.ValueBase64 = TextOrBase64(h.Value)
 		out.Headers = append(out.Headers, header)
 	}
@@ -43,7 +46,7 @@ func From(r *kgo.Record) Record {
 // Header is a record header in JSON output.
 type Header struct {
 	Name string `json:"name"`
-	// NameBase64 is for a name that is not UTF-8, which the protocol forbids. From leaves it empty.
+	// NameBase64 is for a name that is not UTF-8, which the protocol forbids.
 	NameBase64  string  `json:"nameBase64,omitempty"`
 	Value       *string `json:"value"`
 	ValueBase64 string  `json:"valueBase64,omitempty"`

@@ -100,7 +100,7 @@ async function createTopics(cluster) {
     run(cluster, "produce payments -k |", lines(1800, payment)),
     run(cluster, "produce page-views -k | -z zstd", lines(9000, pageView)),
     run(cluster, "produce inventory -k | --null NULL", `${stock}thimble|NULL\n`),
-    cluster.run(["produce", "product-images", "--batch-bytes", "32000"], {
+    cluster.run(["produce", "product-images", "--raw", "--batch-bytes", "32000"], {
       input: randomBytes(12 << 20),
     }),
   ]);

@@ -25,15 +25,7 @@ var encoders = map[string]func(io.Writer) encoder{"jsonl": jsonLines, "csv": csv
 func jsonLines(out io.Writer) encoder {
 	lines := json.NewEncoder(out)
 	lines.SetEscapeHTML(false)
-	return func(record *kgo.Record) error { return lines.Encode(losslessJSON(record)) }
-}
-
-func losslessJSON(record *kgo.Record) recordjson.Record {
-	out := recordjson.From(record)
-	for i, h := range record.Headers {
-		_, out.Headers[i].NameBase64 = recordjson.TextOrBase64([]byte(h.Key))
-	}
-	return out
+	return func(record *kgo.Record) error { return lines.Encode(recordjson.From(record)) }
 }
 
 // csvRows writes CSV (RFC 4180) with a byte order mark, which spreadsheets need to detect UTF-8. It
@@ -45,7 +37,7 @@ func csvRows(out io.Writer) encoder {
 		var headers []byte
 		if len(record.Headers) > 0 {
 			// Marshal cannot fail: the headers hold only strings.
-			headers, _ = json.Marshal(losslessJSON(&kgo.Record{Headers: record.Headers}).Headers)
+			headers, _ = json.Marshal(recordjson.From(&kgo.Record{Headers: record.Headers}).Headers)
 		}
 		_, err := fmt.Fprintf(out, "%d,%d,%s,%s,%s,%s\r\n", record.Partition, record.Offset,
 			csvCell(units.Timestamp(record.Timestamp.UnixMilli()).String()),

@@ -1,0 +1,35 @@
+package produce
+
+import (
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"odradek/internal/base/units"
+)
+
+// notes collects the choices made about the input that the user may not expect. The fields are
+// atomic because input is still being read after an interrupt.
+type notes struct {
+	binary, onlyCR                 atomic.Bool
+	crlf, empty, tombstones, moved atomic.Int64
+}
+
+func (n *notes) print(out io.Writer) {
+	note := func(applies bool, text string) {
+		if applies {
+			fmt.Fprintf(out, "odradek: note: %s\n", text)
+		}
+	}
+	count := func(counter *atomic.Int64, noun, format string) {
+		note(counter.Load() > 0, fmt.Sprintf(format, units.Plural(counter.Load(), noun)))
+	}
+	note(n.binary.Load(), "the input has binary data, which was not converted; if it is text, "+
+		"save it as UTF-8")
+	note(n.onlyCR.Load(), `the input is a single line; if CR ends its lines, use --delimiter '\r'`)
+	count(&n.crlf, "line", "removed the CR at the end of %s; --raw keeps it")
+	count(&n.empty, "empty record", "blank lines became %s; --skip-blank omits them")
+	count(&n.tombstones, "tombstone", `the input has %s ("value":null)`)
+	count(&n.moved, "record", "the partition of %s differs from the exported one; "+
+		"--keep-partitions prevents that")
+}

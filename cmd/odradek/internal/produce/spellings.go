@@ -1,0 +1,33 @@
+package produce
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/spelling"
+)
+
+// registerSpellings adds the flags of kafka-console-producer.sh and rpk.
+func (o *produce) registerSpellings(command *cobra.Command) {
+	flags := command.Flags()
+	spelling.Topic(command, &o.topic, "the topic to write to")
+	spelling.Alias(flags, "codec", "compression", "compression-codec")
+	spelling.Alias(flags, "acks", "request-required-acks")
+	spelling.Alias(flags, "batch-bytes", "max-message-bytes")
+	o.properties.Register(flags, "reader-property")
+}
+
+// applyProperties translates --property to the command's own options.
+func (o *produce) applyProperties() error {
+	parseKey, separator := false, ""
+	err := o.properties.Parse(map[string]any{
+		"parse.key": &parseKey, "key.separator": &separator, "null.marker": &o.null})
+	if parseKey {
+		o.separator = cmp.Or(separator, o.separator, `\t`)
+	} else if err == nil && separator != "" {
+		return clierr.Usagef("--property key.separator requires --property parse.key=true")
+	}
+	return err
+}
