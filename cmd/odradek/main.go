@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
@@ -15,8 +16,9 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// The first signal requests a clean shutdown. A second one kills the process.
-	context.AfterFunc(ctx, stop)
+	// The first signal requests a clean shutdown. A second one kills the process, unless it follows
+	// at once: timeout(1) signals both its child and the process group.
+	context.AfterFunc(ctx, func() { time.AfterFunc(200*time.Millisecond, stop) })
 	os.Exit(runProgram(ctx, os.Args, console.New()))
 }
 
