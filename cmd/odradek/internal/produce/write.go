@@ -110,7 +110,11 @@ func (w *writer) send(in input) error {
 		s.lines[s.used] = lines.lines
 		s.used++
 		if err := w.parser.parse(line, record); err != nil {
-			return fmt.Errorf("%s: %w", in.location(lines.lines), err)
+			located := &clierr.Error{Message: fmt.Sprintf("%s: %v", in.location(lines.lines), err)}
+			if cause, ok := errors.AsType[*clierr.Error](err); ok {
+				located.Hint = cause.Hint
+			}
+			return located
 		}
 		if w.partition >= 0 {
 			record.Partition = w.partition
