@@ -15,7 +15,7 @@ import (
 // However the pipeline ends, the group resumes at the first record that was not wholly read.
 func TestConsumeCommitsWhatThePipeReaderTook(t *testing.T) {
 	t.Parallel()
-	b := startTestBrokerAt(t, t.TempDir(), "127.0.0.1:0", "--group.initial.rebalance.delay.ms", "0")
+	b := startTestBroker(t)
 	defer b.stop(t)
 	const lineBytes, lines = 1000, 300
 	var all strings.Builder

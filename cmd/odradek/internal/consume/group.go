@@ -253,7 +253,7 @@ func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 	case failed != nil:
 		return false, failed
 	}
-	return r.atEnd(), nil
+	return r.atEnd()
 }
 
 // applyAssignment adds newly assigned partitions and drops revoked ones.
@@ -304,20 +304,26 @@ func (r *groupReader) flush() error {
 }
 
 // atEnd reports whether there is nothing left to read for this member.
-func (r *groupReader) atEnd() bool {
+func (r *groupReader) atEnd() (bool, error) {
 	switch {
 	case r.follow || !r.resolved || r.open > 0 || !r.joined:
-		return false
+		return false, nil
 	case len(r.byID) > 0:
-		return true
+		return true, nil
 	}
 	// No partitions are assigned. Stop waiting after Timeout: other members may own them all.
 	if time.Since(r.emptySince) < r.Timeout {
-		return false
+		return false, nil
+	}
+	if !r.active.Load() {
+		return false, &clierr.Error{Cause: context.DeadlineExceeded,
+			Message: fmt.Sprintf("join group %s: the coordinator sent no assignment within %v", r.group,
+				r.Timeout),
+			Hint: "check `odradek cluster health`, or wait longer with --timeout"}
 	}
 	fmt.Fprintf(r.Console.Err, "group %s assigned no partitions of %s to this consumer: other "+
 		"members own them, possibly a crashed member whose session has not expired\n", r.group, r.topic)
-	return true
+	return true, nil
 }
 
 // checkJoined sets r.joined once the join has completed, and prints a notice if it is slow. A join

@@ -72,6 +72,11 @@ func TestMembership(t *testing.T) {
 	if after[0] != before[0] || after[1] == before[1] || after[1].next != 16 {
 		t.Errorf("got %v after %v", after, before)
 	}
+	late := m.stillOwned(map[*partitionRange]kgo.EpochOffset{
+		before[0]: {Offset: 8}, before[1]: {Offset: 99}})["orders"]
+	if len(late) != 1 || late[0].Offset != 8 {
+		t.Errorf("offsets of records read after the loss: got %v", late)
+	}
 }
 
 func TestMembershipOffsetLookupError(t *testing.T) {
@@ -183,8 +188,14 @@ func TestAtEndInGroup(t *testing.T) {
 		if c.name == "all read" {
 			r.byID = map[int32]*partitionRange{0: at(3, 3)}
 		}
-		if got := r.atEnd(); got != c.want || (stderr.Len() > 0) != (c.name == "unassigned") {
+		r.assign(t.Context(), nil, nil)
+		got, err := r.atEnd()
+		if got != c.want || err != nil || (stderr.Len() > 0) != (c.name == "unassigned") {
 			t.Errorf("%s: got %v, stderr %q", c.name, got, stderr.String())
+		}
+		r.lose(t.Context(), nil, nil)
+		if _, err := r.atEnd(); (err != nil) != (c.name == "unassigned") {
+			t.Errorf("%s, without a session: got %v", c.name, err)
 		}
 	}
 }

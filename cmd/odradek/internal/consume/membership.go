@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -41,6 +42,9 @@ type membership struct {
 	// drain waits until the printed records have been delivered.
 	drain func()
 
+	// active is true from an assignment, even an empty one, until the member loses its session.
+	active atomic.Bool
+
 	mutex sync.Mutex
 	// owned holds the assigned partitions. A value is nil until its start offset is known. A partition
 	// that is revoked and reassigned gets a new range.
@@ -72,6 +76,7 @@ func (m *membership) assign(_ context.Context, _ *kgo.Client, topics map[string]
 	for _, partition := range topics[m.topic] {
 		m.owned[partition] = nil
 	}
+	m.active.Store(true)
 }
 
 // adjust sets the start offsets of newly assigned partitions. It also stores their ranges in owned,
@@ -102,11 +107,16 @@ func (m *membership) revoke(ctx context.Context, client *kgo.Client, topics map[
 		m.drain()
 	}
 	m.commit(ctx, client)
-	m.lose(ctx, client, topics)
+	m.release(topics)
 }
 
 // lose drops partitions that another member may already own.
 func (m *membership) lose(_ context.Context, _ *kgo.Client, topics map[string][]int32) {
+	m.active.Store(false)
+	m.release(topics)
+}
+
+func (m *membership) release(topics map[string][]int32) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for _, partition := range topics[m.topic] {
