@@ -8,8 +8,8 @@ import (
 )
 
 // debianPackage returns a deb(5) archive. Its three members are the format version, the control
-// files and the file tree.
-func debianPackage(r release, arch string, tree []entry) []byte {
+// files and the file tree. script returns a maintainer script.
+func debianPackage(r release, arch string, tree []entry, script func(name string) []byte) []byte {
 	size := 0
 	var sums strings.Builder
 	for _, e := range tree {
@@ -23,8 +23,8 @@ func debianPackage(r release, arch string, tree []entry) []byte {
 		{path: "md5sums", mode: 0o644, contents: []byte(sums.String())},
 		{path: "conffiles", mode: 0o644, contents: []byte("/etc/odradek/server.properties\n")},
 	}
-	for _, script := range []string{"postinst", "prerm", "postrm"} {
-		controlFiles = append(controlFiles, entry{path: script, mode: 0o755, contents: file(script)})
+	for _, name := range []string{"postinst", "prerm", "postrm"} {
+		controlFiles = append(controlFiles, entry{path: name, mode: 0o755, contents: script(name)})
 	}
 	var out bytes.Buffer
 	out.WriteString("!<arch>\n")

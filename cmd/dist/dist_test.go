@@ -59,7 +59,7 @@ func unpack(t *testing.T, packed []byte) map[string]string {
 // The test parses the ar format directly: each member has a length and starts at an even offset.
 func TestDebianPackage(t *testing.T) {
 	r, p := sample()
-	made := debianPackage(r, "arm64", installedTree(p))
+	made := debianPackage(r, "arm64", installedTree(p), file)
 	rest, ok := bytes.CutPrefix(made, []byte("!<arch>\n"))
 	if !ok {
 		t.Fatalf("begins with %q", made[:8])

@@ -47,7 +47,7 @@ func distribute(out string, architectures []string) error {
 		}
 		installed := installedTree(built)
 		artifacts[r.fileName(arch, "tar.gz")] = archive(r, installed)
-		artifacts[r.fileName(arch, "deb")] = debianPackage(r, arch, installed)
+		artifacts[r.fileName(arch, "deb")] = debianPackage(r, arch, installed, file)
 		images = append(images, platform{arch, imageTree(built)})
 	}
 	artifacts[r.fileName("image", "tar")] = ociArchive(r, images)
