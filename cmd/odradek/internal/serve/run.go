@@ -36,14 +36,14 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 		nodeConfig.Join = strings.Split(o.join, ",")
 	}
 	log := &stderrLog{console: c}
-	defer func() { err = log.close(commandError(c, err)) }()
+	var settings *config.Node
+	defer func() { err = log.close(explainStandalone(commandError(c, err), settings)) }()
 	if err := o.web.Listen(ctx); err != nil {
 		return err
 	}
 	defer o.web.Close()
 	stopped := make(chan struct{})
 	defer close(stopped)
-	var settings *config.Node
 	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
 		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
 		Check: o.web.CheckNode,
