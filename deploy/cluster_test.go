@@ -28,6 +28,8 @@ type cluster struct {
 	nodes []*container
 	// addresses maps each host:port of the deployment to a loopback address.
 	addresses map[string]string
+	// volumes maps HOST/VOLUME to a directory.
+	volumes map[string]string
 }
 
 // container is a node as the deployment describes it.
@@ -43,16 +45,27 @@ type container struct {
 }
 
 func newCluster(t *testing.T) *cluster {
-	return &cluster{t: t, addresses: map[string]string{}}
+	return &cluster{t: t, addresses: map[string]string{}, volumes: map[string]string{}}
 }
 
 func (c *cluster) add(host string, ports ...string) *container {
-	for _, port := range ports {
-		c.addresses[host+":"+port] = loopback.MustFreeAddress(c.t)
-	}
 	n := &container{cluster: c, host: host}
+	n.expose(ports...)
 	c.nodes = append(c.nodes, n)
 	return n
+}
+
+func (c *cluster) startAll() {
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.awaitReady()
+}
+
+func (c *cluster) killAll() {
+	for _, n := range c.nodes {
+		n.process.Kill()
+	}
 }
 
 func (c *cluster) awaitReady() {
@@ -61,9 +74,21 @@ func (c *cluster) awaitReady() {
 	}
 }
 
-// mount creates a volume and returns its directory.
-func (n *container) mount(path string) string {
-	dir := n.t.TempDir()
+func (n *container) expose(ports ...string) {
+	for _, port := range ports {
+		if address := n.host + ":" + port; n.addresses[address] == "" {
+			n.addresses[address] = loopback.MustFreeAddress(n.t)
+		}
+	}
+}
+
+// mount returns the directory of a volume, which it creates if necessary.
+func (n *container) mount(volume, path string) string {
+	key := n.host + "/" + volume
+	if n.volumes[key] == "" {
+		n.volumes[key] = n.t.TempDir()
+	}
+	dir := n.volumes[key]
 	n.mounts = append(n.mounts, path, dir)
 	return dir
 }

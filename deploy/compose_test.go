@@ -3,6 +3,7 @@ package deploy
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -10,7 +11,9 @@ import (
 
 func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	needTools(t)
-	c := composeCluster(t)
+	c, console := composeCluster(t)
+	console.start()
+	console.awaitProbe(console.ready, "200")
 	for _, n := range c.nodes {
 		n.start()
 	}
@@ -27,6 +30,7 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	last.process.Kill()
 	p.await("count(count by (alertname) (" + outage + ")) == 3")
 	first.shell("echo during | odradek produce orders -b 127.0.0.1:29092")
+	console.awaitPage(http.DefaultClient, "http://127.0.0.1:8080/topics", "orders")
 
 	last.start()
 	c.awaitReady()
@@ -35,9 +39,10 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 		"before", "during")
 }
 
-func composeCluster(t *testing.T) *cluster {
+func composeCluster(t *testing.T) (c *cluster, console *container) {
 	var project struct {
 		Services map[string]struct {
+			Command     []string
 			Environment map[string]string
 			Healthcheck struct{ Test []string }
 			Volumes     []struct{ Type, Source, Target string }
@@ -57,7 +62,7 @@ func composeCluster(t *testing.T) *cluster {
 			}
 		}
 	}
-	c := newCluster(t)
+	c = newCluster(t)
 	for _, host := range []string{"odradek-1", "odradek-2", "odradek-3"} {
 		service, n := project.Services[host], c.add(host, "9092", "9093", "9094", "9308")
 		n.command = []string{"odradek", "serve", "--container"} // what the image runs
@@ -67,11 +72,17 @@ func composeCluster(t *testing.T) *cluster {
 			n.env = append(n.env, name+"="+value)
 		}
 		for _, v := range service.Volumes {
-			n.mount(v.Target)
+			n.mount(v.Source, v.Target)
 		}
 		for _, p := range service.Ports {
 			c.addresses[p.HostIP+":"+p.Published] = n.localize(fmt.Sprint(":", p.Target))
 		}
 	}
-	return c
+	service := project.Services["console"]
+	console = &container{cluster: c, host: "0.0.0.0", command: service.Command,
+		ready: service.Healthcheck.Test[len(service.Healthcheck.Test)-1]}
+	port := service.Ports[0]
+	console.expose(fmt.Sprint(port.Target))
+	c.addresses[port.HostIP+":"+port.Published] = console.localize(fmt.Sprint(":", port.Target))
+	return c, console
 }

@@ -4,18 +4,20 @@ import (
 	"fmt"
 	"os/exec"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
-
-	"odradek/netio/certs"
 )
+
+// features turns on the parts of the chart that testdata/secure.yaml does not.
+const features = "external.enabled=true,rack.enabled=true,console.enabled=true,podLabels.team=data"
 
 func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 	needTools(t)
 	run(t, "helm", "lint", "--strict", "./helm")
-	run(t, "helm", "lint", "--strict", "./helm", "-f", "testdata/secure.yaml")
+	run(t, "helm", "lint", "--strict", "./helm", "-f", "testdata/secure.yaml", "--set", features)
+	const open = "external.enabled=true,external.allowUnauthenticated=true,external."
+	const console = "console.enabled=true,tls.secretName=a,"
 	for value, want := range map[string]string{
 		"voters=2":                "schema",
 		"replicaCount=3":          "schema",
@@ -28,6 +30,21 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 		`config.log\.dirs=/a`:     "the chart sets log.dirs",
 
 		`config.authorizer\.class\.name=StandardAuthorizer`: "super.users",
+		`rack.enabled=true,config.broker\.rack=a`:           "the chart sets broker.rack",
+		`podLabels.app\.kubernetes\.io/name=a`:              "remove it from podLabels",
+		"serviceAccount.annotations.a=b":                    "requires serviceAccount.create",
+
+		"external.enabled=true,tls.secretName=a": "without authentication",
+		open + "host=kafka.test":                 "put {id}",
+		open + "host=kafka.test:9095":            "schema",
+		open + "firstNodePort=31000":             "requires external.type",
+
+		open + "type=NodePort,external.sourceRanges={10.0.0.0/8}": "only with networkPolicy",
+
+		console + "console.service=true":                   "without sign-in",
+		console + "console.service=true,sasl.enabled=true": "without HTTPS",
+		console + "tls.clientAuth=required":                "needs a certificate",
+		console + "console.httpsSecretName=a":              "the nodes' key",
 	} {
 		_, err := output(exec.Command("helm", "template", "./helm", "--set", value))
 		expectText(t, fmt.Sprint(err), want)
@@ -37,7 +54,8 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 func TestSettingsRestartPodsButScalingDoesNot(t *testing.T) {
 	needTools(t)
 	pod := func(value string) any {
-		return render(t, "--set", value)["StatefulSet/odradek"].Spec.Template
+		return render(t, "-f", "testdata/secure.yaml", "--set", features,
+			"--set", value)["StatefulSet/odradek"].Spec.Template
 	}
 	base := pod("replicas=3")
 	if diff := cmp.Diff(base, pod("replicas=5")); diff != "" {
@@ -45,15 +63,6 @@ func TestSettingsRestartPodsButScalingDoesNot(t *testing.T) {
 	}
 	if cmp.Equal(base, pod(`config.num\.partitions=2`)) {
 		t.Error("a new setting does not change the pods")
-	}
-}
-
-func TestSingleVoter(t *testing.T) {
-	needTools(t)
-	c := render(t, "--set", "voters=1,replicas=2").cluster(t)
-	for _, n := range c.nodes {
-		n.start()
-		n.awaitProbe(n.ready, "200")
 	}
 }
 
@@ -85,9 +94,7 @@ func TestRollingRestartAndColdStart(t *testing.T) {
 		n.start()
 		n.awaitProbe(n.ready, "200")
 	}
-	for _, n := range c.nodes {
-		n.process.Kill()
-	}
+	c.killAll()
 	coldStart()
 	expectText(t, first.shell("odradek consume orders --until-end"),
 		"without-0", "without-1", "without-2")
@@ -96,10 +103,7 @@ func TestRollingRestartAndColdStart(t *testing.T) {
 func TestPodIsNotReadyUntilItHasCaughtUp(t *testing.T) {
 	needTools(t)
 	c := render(t).cluster(t)
-	for _, n := range c.nodes {
-		n.start()
-	}
-	c.awaitReady()
+	c.startAll()
 	first, last := c.nodes[0], c.nodes[2]
 	first.shell("odradek topics create orders --if-not-exists " +
 		"-c 'follower.replication.throttled.replicas=*'")
@@ -116,12 +120,7 @@ func TestPodIsNotReadyUntilItHasCaughtUp(t *testing.T) {
 func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 	needTools(t)
 	r := render(t, "-f", "testdata/secure.yaml")
-	authority, err := certs.NewAuthority("test", time.Now().Add(24*time.Hour))
-	check(t, err)
-	issued, err := authority.Issue("node", "127.0.0.1")
-	check(t, err)
-	r["Secret/certificates"] = manifest{Data: map[string]string{
-		"ca.crt": authority.Certificate, "tls.crt": issued.Certificate, "tls.key": issued.Key}}
+	r.addCertificates(t)
 	c, targets := r.cluster(t), ""
 	for _, n := range c.nodes {
 		n.start()

@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/features"
 	"odradek/cmd/odradek/internal/groups"
 	"odradek/cmd/odradek/internal/jepsen"
+	"odradek/cmd/odradek/internal/kubernetes"
 	"odradek/cmd/odradek/internal/leaders"
 	"odradek/cmd/odradek/internal/logdirs"
 	"odradek/cmd/odradek/internal/migrate"
@@ -74,6 +75,7 @@ against any Kafka-compatible broker.`,
 	cmdline.Group(root,
 		inGroup(groupBroker, serve.Command(c)),
 		inGroup(groupBroker, serve.InitCommand(c)),
+		inGroup(groupBroker, kubernetes.Command(c)),
 		inGroup(groupBroker, webconsole.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),

@@ -1,6 +1,6 @@
 # Three nodes on one machine, for development. See docs/deployment.md.
 #
-#   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092
+#   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092; console on :8080
 #   docker compose --profile monitoring up --wait   # also Prometheus on :9090 and Grafana on :3000
 #
 # Nothing is authenticated, so ports are published on loopback only.
@@ -59,6 +59,21 @@ services:
       ODRADEK_ADVERTISED_LISTENERS: INTERNAL://odradek-3:9092,HOST://127.0.0.1:39092
     ports: ["127.0.0.1:39092:9094"]
     volumes: ["data-3:/var/lib/kafka/data"]
+
+  console:
+    image: ${ODRADEK_IMAGE:-odradek:latest}
+    restart: unless-stopped
+    command:
+      - odradek
+      - console
+      - --bootstrap=odradek-1:9092,odradek-2:9092,odradek-3:9092
+      - --listen=0.0.0.0:8080
+      - --allow-unauthenticated
+    healthcheck:
+      test: [CMD, wget, -O, /dev/null, "http://127.0.0.1:8080/assets/web/icon.svg"]
+      interval: 5s
+      start_period: 1m
+    ports: ["127.0.0.1:${CONSOLE_PORT:-8080}:8080"]
 
   prometheus:
     profiles: [monitoring]

@@ -1,4 +1,4 @@
-# See docs/deployment.md.
+# See docs/kubernetes.md.
 
 # Build the image with `make dist`, and push it to your registry.
 image:
@@ -7,8 +7,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of brokers. A pod's ordinal is its node ID. Drain a broker before you scale down.
+# The number of brokers. A pod's ordinal is its node ID. New topics, including internal ones, get
+# this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2.
 replicas: 3
+# Rejects an upgrade or rollback that removes a voter, or a broker that has not been drained.
+scaleDownGuard: true
 # How many of the first pods are also controllers: 1, 3 or 5. Fixed at installation.
 voters: 3
 # Defaults to a hash of the namespace and the name. Fixed at installation.
@@ -34,11 +37,68 @@ sasl:
   # Requires SASL from clients (SCRAM by default). Needs TLS.
   enabled: false
 
+# Access from outside Kubernetes, through one Service per broker. It has the TLS and SASL settings
+# above. In host and annotations, {id} stands for the node ID.
+external:
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # The host that a broker advertises, such as kafka-{id}.example.com. Defaults to the address of
+  # its load balancer or machine.
+  host: ""
+  # The port of each load balancer.
+  port: 9095
+  # Broker N gets this node port plus N. With 0, Kubernetes chooses the ports.
+  firstNodePort: 0
+  annotations: {}
+  # The CIDR ranges that may connect. Empty means all.
+  sourceRanges: []
+  # Permits external access without sasl.enabled or tls.clientAuth=required.
+  allowUnauthenticated: false
+
+rack:
+  # Sets broker.rack to a label of the pod's machine, and spreads the pods over its values.
+  enabled: false
+  topologyKey: topology.kubernetes.io/zone
+  # "preferred" permits an uneven spread, which existing volumes may need.
+  spread: required
+
+console:
+  # Runs the web console. Without a Service, only `kubectl port-forward` reaches it.
+  enabled: false
+  readOnly: true
+  # A ClusterIP Service on port 8080. It requires sign-in (sasl.enabled) and HTTPS, unless allowed.
+  service: false
+  allowUnauthenticated: false
+  allowPlainHttp: false
+  # Secrets with tls.crt and tls.key: for HTTPS, and for tls.clientAuth=required.
+  httpsSecretName: ""
+  clientSecretName: ""
+  # Behind your Ingress: the address in the browser, which may have a path, and the proxy's CIDRs.
+  publicUrl: ""
+  trustedProxies: []
+  # More flags of `odradek console`.
+  extraArgs: []
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+# The brokers' service account. Without create or name, they use the namespace's default account,
+# unless rack or external needs the Kubernetes API: the chart then creates one.
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+  # Lets the account get Nodes and its namespace's Services, if rack or external needs that.
+  createRoles: true
+
 networkPolicy:
   # Restricts the inter-node ports to the cluster's pods, and the other ports to the peers below.
   enabled: false
   clients: [{podSelector: {}}]
   scrapers: [{podSelector: {}}]
+  # The peers of the console's Service. Defaults to clients.
+  console: []
 
 monitoring:
   # A PodMonitor and a PrometheusRule, with the labels that your Prometheus Operator selects.
@@ -59,6 +119,8 @@ antiAffinity: required
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# For all pods: the brokers, the console and the scale-down guard.
+podLabels: {}
 podAnnotations: {}
 podSecurityContext:
   runAsNonRoot: true

@@ -1,4 +1,4 @@
-# Turns on every optional part of the chart. The fourth pod is not a voter.
+# Turns on every optional part of chart 0.1.0. The fourth pod is not a voter.
 replicas: 4
 tls: {secretName: certificates}
 sasl: {enabled: true}

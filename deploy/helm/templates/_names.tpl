@@ -22,6 +22,17 @@ app.kubernetes.io/name: odradek
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* The brokers' selector is immutable, so other pods need another name to stay outside it. */}}
+{{- define "odradek.consoleSelector" -}}
+app.kubernetes.io/name: odradek-console
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "odradek.guardSelector" -}}
+app.kubernetes.io/name: odradek-guard
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
 {{/* Ends with the labels, so that a caller can append more. */}}
 {{- define "odradek.metadata" -}}
 namespace: {{ .Release.Namespace | quote }}

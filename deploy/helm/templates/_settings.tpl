@@ -18,6 +18,7 @@ ssl.truststore.location: /etc/kafka/secrets/ca.crt
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
 listener.security.protocol.map: CLIENT:{{ $client }},CONTROLLER:{{ $internal }},INTERNAL:{{ $internal }}
+{{- if .Values.external.enabled }},EXTERNAL:{{ $client }}{{ end }}
 # A subdirectory, because the root of a volume may contain lost+found.
 log.dirs: /var/lib/kafka/data/log
 metrics.listener: ":9308"
@@ -25,21 +26,46 @@ metrics.listener: ":9308"
 {{ include "odradek.keystore" . }}
 ssl.client.auth: required
 listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- if .Values.external.enabled }}
+listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- end }}
 {{- else if or .Values.sasl.enabled (ne .Values.tls.clientAuth "none") }}
 {{- fail "sasl.enabled and tls.clientAuth require tls.secretName" }}
 {{- end }}
 {{- end }}
 
-{{/* This must not depend on replicas, or scaling would restart every pod. */}}
+{{/*
+A broker caps min.insync.replicas at a partition's replication factor, so topics from a smaller
+cluster stay writable. With a factor of 2, a minimum of 2 would stop writes during every restart.
+*/}}
+{{- define "odradek.replication" -}}
+{{- $factor := min 3 (max .Values.replicas .Values.voters) -}}
+default.replication.factor: {{ $factor }}
+{{- $configured := get .Values.config "default.replication.factor" | default $factor }}
+min.insync.replicas: {{ ternary 2 1 (ge (max .Values.voters (min $factor $configured)) 3) }}
+{{- if gt $factor (int .Values.voters) }}
+# These default to the number of voters if a client connects before the other brokers register.
+offsets.topic.replication.factor: {{ $factor }}
+transaction.state.log.replication.factor: {{ $factor }}
+share.coordinator.state.topic.replication.factor: {{ $factor }}
+{{- end }}
+{{- end }}
+
+{{/* From 3 brokers on, this must not depend on replicas, or scaling would restart every pod. */}}
 {{- define "odradek.serverProperties" -}}
 {{- $managed := include "odradek.managed" . | fromYaml -}}
 {{- $perPod := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" "controller.quorum.voters" -}}
-{{- $settings := dict "default.replication.factor" (min 3 .Values.voters) "min.insync.replicas" (min 2 .Values.voters) -}}
+{{- if .Values.rack.enabled }}{{ $perPod = append $perPod "broker.rack" }}{{ end -}}
+{{- $settings := include "odradek.replication" . | fromYaml -}}
 {{- range $name, $value := .Values.config -}}
   {{- if or (hasKey $managed $name) (has $name $perPod) -}}
     {{- fail (printf "the chart sets %s; remove it from config" $name) -}}
   {{- end -}}
   {{- $_ := set $settings $name $value -}}
+  {{- /* Keys are sorted, so an explicit setting of the external listener replaces this copy. */ -}}
+  {{- if and $.Values.external.enabled (hasPrefix "listener.name.client." $name) -}}
+    {{- $_ := set $settings (replace "listener.name.client." "listener.name.external." $name) $value -}}
+  {{- end -}}
 {{- end -}}
 {{- $superUsers := or (get $settings "super.users") (contains "_SUPER_USERS" (toJson .Values.extraEnv)) -}}
 {{- if and (get $settings "authorizer.class.name") (not $superUsers) (gt (int .Values.replicas) 1) -}}

@@ -1,3 +1,4 @@
+{{- include "odradek.applyDefaults" . -}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -14,6 +15,27 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "odradek.selector" . | nindent 14 }}
+    - ports: [{port: internal}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "odradek.guardSelector" . | nindent 14 }}
+    {{- if .Values.console.enabled }}
+    - ports: [{port: client}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "odradek.consoleSelector" . | nindent 14 }}
+    {{- end }}
+    {{- if .Values.external.enabled }}
+    - ports: [{port: external}]
+      {{- with .Values.external.sourceRanges }}
+      from:
+        {{- range . }}
+        - ipBlock: {cidr: {{ quote . }}}
+        {{- end }}
+      {{- end }}
+    {{- end }}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: client}]
       from: {{- toYaml . | nindent 8 }}
@@ -22,4 +44,22 @@ spec:
     - ports: [{port: metrics}]
       from: {{- toYaml . | nindent 8 }}
     {{- end }}
+{{- if .Values.console.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "odradek.name" . }}-console
+  {{- include "odradek.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "odradek.consoleSelector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  {{- with .Values.networkPolicy.console | default .Values.networkPolicy.clients }}
+  ingress:
+    - ports: [{port: console}]
+      from: {{- toYaml . | nindent 8 }}
+  {{- end }}
+{{- end }}
 {{- end }}

@@ -1,7 +1,10 @@
+{{- include "odradek.applyDefaults" . -}}
 {{- if and .Values.replicas (lt (int .Values.replicas) (int .Values.voters)) }}
 {{- fail "replicas must be 0 or at least voters; for a single node, also set voters=1" }}
 {{- end }}
 {{- $host := print "$(POD_NAME)." (include "odradek.domain" .) }}
+{{- $external := .Values.external }}
+{{- $discovers := include "odradek.discovers" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,20 +23,21 @@ spec:
     metadata:
       labels:
         {{- include "odradek.selector" . | nindent 8 }}
+        {{- include "odradek.podLabels" . | nindent 8 }}
       annotations:
+        {{- if $external.enabled }}
+        # A broker learns its address when it starts.
+        checksum/external: {{ pick $external "type" "port" "firstNodePort" | toJson | sha256sum | quote }}
+        {{- end }}
         checksum/config: {{ include "odradek.serverProperties" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      # Variables such as KAFKA_PORT, for a Service named kafka, would be read as settings.
-      enableServiceLinks: false
-      automountServiceAccountToken: false
+      {{- include "odradek.pod" . | nindent 6 }}
+      {{- with include "odradek.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       # A controlled shutdown takes up to 30 seconds.
       terminationGracePeriodSeconds: 60
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      priorityClassName: {{ quote .Values.priorityClassName }}
       {{- $peers := dict "matchLabels" (include "odradek.selector" . | fromYaml) | toJson }}
       affinity:
         podAntiAffinity:
@@ -49,10 +53,20 @@ spec:
                 topologyKey: {{ . }}
                 labelSelector: {{ $peers }}
             {{- end }}
+      {{- if .Values.rack.enabled }}
+      topologySpreadConstraints:
+        - topologyKey: {{ quote .Values.rack.topologyKey }}
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq .Values.rack.spread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector: {{ $peers }}
+      {{- end }}
+      {{- if $discovers }}
+      initContainers:
+        {{- include "odradek.discoveryContainer" . | nindent 8 }}
+      {{- end }}
       containers:
         - name: odradek
-          image: {{ print .Values.image.repository ":" .Values.image.tag | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "odradek.container" . | nindent 10 }}
           command:
             - sh
             - -ec
@@ -64,6 +78,20 @@ spec:
                 roles=broker,controller
                 listeners=$listeners,CONTROLLER://:9093
               fi
+              {{- if .Values.rack.enabled }}
+              read -r rack </mnt/discovered/rack
+              export ODRADEK_BROKER_RACK="$rack"
+              {{- end }}
+              {{- if $external.enabled }}
+              {{- if include "odradek.discoversAddress" . }}
+              read -r address </mnt/discovered/address
+              {{- else }}
+              port={{ eq $external.type "NodePort" | ternary (printf "$((%d + id))" (int $external.firstNodePort)) $external.port }}
+              address="{{ replace "{id}" "${id}" $external.host }}:$port"
+              {{- end }}
+              listeners=$listeners,EXTERNAL://:9095
+              export ODRADEK_ADVERTISED_LISTENERS="$ODRADEK_ADVERTISED_LISTENERS,EXTERNAL://$address"
+              {{- end }}
               exec odradek serve --config /mnt/shared/config/server.properties \
                 --node.id "$id" --process.roles "$roles" --listeners "$listeners"
           env:
@@ -89,6 +117,9 @@ spec:
             - {name: client, containerPort: 9092}
             - {name: controller, containerPort: 9093}
             - {name: internal, containerPort: 9094}
+            {{- if $external.enabled }}
+            - {name: external, containerPort: 9095}
+            {{- end }}
             - {name: metrics, containerPort: 9308}
           # Succeeds during log recovery and without a quorum, so no startup probe is needed.
           livenessProbe:
@@ -103,16 +134,14 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 2
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
             - {name: config, mountPath: /mnt/shared/config, readOnly: true}
             {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /etc/kafka/secrets, readOnly: true}
+            {{- end }}
+            {{- if $discovers }}
+            - {name: discovered, mountPath: /mnt/discovered, readOnly: true}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
@@ -125,6 +154,7 @@ spec:
             secretName: {{ quote . }}
             defaultMode: 288 # 0440
         {{- end }}
+        {{- if $discovers }}{{ include "odradek.discoveryVolumes" . | nindent 8 }}{{ end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
