@@ -148,6 +148,7 @@ func (b *testBroker) normalize(text string) string {
 		{`in [0-9.]+(ms|s|µs) \([0-9.]+ [KMG]?i?B/s\)`, "in TOOK"},
 		{`(?m)(id |cluster |topicId=|\t|   )[A-Za-z0-9_-]{22}(,|$)`, "${1}ID$2"},
 		{`\bodradek-[0-9a-f]{8}-[0-9a-f-]{27}\b`, "MEMBER"},
+		{`(\(.*partitions?, .* records?), [0-9.]+ [KM]?i?B\)`, "$1, SIZE)"},
 		{`\t\d{9,}\t\d{9,}\t`, "\tROOM\tROOM\t"},
 	} {
 		text = regexp.MustCompile(r.pattern).ReplaceAllString(text, r.with)

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -108,6 +109,7 @@ func TestConnectWorker(t *testing.T) {
 		address := w.awaitLog(t, `(https://[\d.:]+)`)
 		defer stopConnect(t, w)
 		expand := strings.NewReplacer("DIR", dir, "WORKER", address)
+		fileOffset := regexp.MustCompile(`identity=[^)]*`)
 		abbreviate := strings.NewReplacer(dir, "DIR", address, "WORKER")
 		for c := range cs {
 			const flags = "--url WORKER --tls-ca DIR/ca.pem --user ann --password-file DIR/password"
@@ -117,7 +119,7 @@ func TestConnectWorker(t *testing.T) {
 			}
 			for {
 				if output := abbreviate.Replace(b.runLine(t, line)); strings.Contains(output, awaited) {
-					c.Printf("%s", output)
+					c.Printf("%s", fileOffset.ReplaceAllString(output, "OFFSET"))
 					break
 				}
 			}

@@ -57,7 +57,7 @@ const importOrder = `
 	# Libraries that are Kafka clients. Only their test packages link the broker.
 	core/batch, core/order < internal/gateway < sim, streams;
 	internal/gateway < internal/manifest < streams, internal/app/admin/streamsapp;
-	internal/app/admin/streamsapp < cmd;
+	internal/app/admin < internal/app/admin/streamsapp < cmd;
 	internal/base/editdistance, internal/base/units < streams < jepsen/live;
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units

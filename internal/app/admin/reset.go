@@ -26,7 +26,8 @@ type OffsetReset struct {
 	Partition int32
 	Committed int64 // -1 if there is none
 	Offset    int64 // the new offset
-	End       int64
+	// The log holds the offsets [Start, End).
+	Start, End int64
 	// Note explains why Offset differs from the requested offset.
 	Note string
 	// Err is set if the rule does not apply to this partition. Offset is then invalid.
@@ -57,7 +58,8 @@ func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetR
 			if rule.Kind == ResetToListed {
 				rule.Value = r.Offsets[t.Topic][partition].At
 			}
-			reset := OffsetReset{Topic: t.Topic, Partition: partition, Committed: p.committed, End: p.end}
+			reset := OffsetReset{Topic: t.Topic, Partition: partition, Committed: p.committed,
+				Start: p.start, End: p.end}
 			reset.Offset, reset.Note, reset.Err = rule.resolve(p)
 			plan = append(plan, reset)
 		}

@@ -78,7 +78,7 @@ func TestAuditNamesTheChange(t *testing.T) {
 	c.logs("/topics/__consumer_offsets/delete", "confirm=__consumer_offsets", refused, "internal")
 	c.logs("/groups/billing/reset", "plan=orders 0 4 2", applied, "orders-0: 4 -> 2")
 	c.logs("/topics/orders/delete-records", "scope=all&confirm=orders", applied, "0 -> 10")
-	c.logs("/queues/jobs/settings", "share.delivery.count.limit=3", applied, "5 -> 3")
+	c.logs("/queues/jobs/settings", "share.delivery.count.limit=3&confirm=yes", applied, "5 -> 3")
 	c.logs("/users/ann/password", "password=s3cret&repeat=s3cret", applied, "object=ann")
 	c.logs("/new/acl", "principal=ann&topic=pay*")
 	c.logs("/new/acl", "principal=ann&topic=pay*&confirm=yes", applied, "User:ann", "WRITE", "pay")

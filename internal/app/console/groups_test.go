@@ -194,7 +194,7 @@ func TestQueuePages(t *testing.T) {
 		expect(http.StatusSeeOther)
 	f.await(mail+"/settings", queue.Backoff+" 2 s", "dlq.mail")
 	f.post(mail+"/settings", queue.DeadLetterTopic, "", "was."+queue.DeadLetterTopic, "dlq.mail").
-		expect(http.StatusOK, "will be discarded")
+		expect(http.StatusOK, "discard the jobs")
 
 	var letters []*kgo.Record
 	for i := range 120 {

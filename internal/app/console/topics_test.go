@@ -30,11 +30,13 @@ func TestTopicLifecycle(t *testing.T) {
 	const retention = "/topics/orders/settings/retention.ms"
 	v.post(retention, "value", "6M").expect(http.StatusBadRequest, "180d for months")
 	v.post(retention, "value", "-5").expect(http.StatusBadRequest, "Cannot change retention.ms")
-	v.post(retention, "value", "1h").expect(http.StatusOK, "From 172800000 (2 d) To 3600000 (1 h)")
+	v.post(retention, "value", "1h").expect(http.StatusOK, "172800000 (2 days) to 3600000 (1h0m0s)")
+	v.post(retention, "value", "7").expect(http.StatusForbidden, "means 7 milliseconds")
+	v.post("/new/topic", "name", "__transaction_state").expect(http.StatusForbidden, "is internal")
 	v.await(retention, "172800000")
 	v.post(retention, "value", "30d").expect(http.StatusSeeOther)
 	v.await("/topics/orders/settings", "Actions retention.ms", "(30 d) Topic override")
-	v.post(retention, "reset", "yes").expect(http.StatusOK, "To its default")
+	v.post(retention, "reset", "yes").expect(http.StatusOK, "to 604800000 (7 days)")
 	v.post(retention, "reset", "yes", "confirm", "orders").expect(http.StatusSeeOther)
 	v.await(retention, "(7 d) Source Default")
 
@@ -70,7 +72,7 @@ func TestTopicRecordDeletion(t *testing.T) {
 	v.post(path, "scope", "offset", "offset", "2").expect(http.StatusOK, "offsets 0 to 1")
 	v.post(path, "scope", "time", "time", "1969-12-31T23:59:59.999Z").
 		expect(http.StatusBadRequest, "No records match")
-	v.post(path, "scope", "time", "time", "2200-01-01").expect(http.StatusOK, "offsets 0 to 2")
+	v.post(path, "scope", "time", "time", "2200-01-01").expect(http.StatusForbidden, "in the future")
 	if page := v.post(path, "scope", "all").Body.String(); !strings.Contains(page, `"0:0:3"`) {
 		t.Fatalf("the confirmation lacks the plan: %s", page)
 	}

@@ -9,12 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/settings"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )
 
@@ -23,7 +26,7 @@ type configsAlter struct {
 	unset    []string
 	append   []string
 	subtract []string
-	dryRun   bool
+	guard    *safety.Guard
 }
 
 func alterCommand(k *connection.Connector) *cobra.Command {
@@ -32,7 +35,8 @@ func alterCommand(k *connection.Connector) *cobra.Command {
 		Use:   "alter RESOURCE [NAME=VALUE...] [flags]",
 		Short: "Change settings of a topic, group, broker or other resource",
 		Long: `Change settings of a resource. The changes are applied atomically.
-Other settings keep their values.
+Other settings keep their values. On a terminal, the command asks before a change that can lose
+records, such as a lower retention limit for a topic or for the brokers.
 
 ` + resourceHelp,
 		Example: cmdline.Examples(
@@ -50,7 +54,8 @@ Other settings keep their values.
 	flags.StringArrayVar(&o.append, "append", nil, "append a value to a list setting (`NAME=VALUE`)")
 	flags.StringArrayVar(&o.subtract, "subtract", nil, "remove a value from a list setting "+
 		"(`NAME=VALUE`)")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
+	o.guard = safety.New(command, k.Console,
+		safety.Force("allow an internal topic, or an implausibly low retention limit"))
 	return command
 }
 
@@ -87,26 +92,36 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.WithClients(command,
-		func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-			if err := target.checkBroker(ctx, client); err != nil {
+	kind, op := kinds[target.kind], "change the settings of "+target.String()
+	update := admin.ConfigUpdate{Kind: kind.code, Names: []string{target.name}, Changes: changes,
+		ValidateOnly: true}
+	report := func(verb string) error {
+		fmt.Fprintln(o.Console.Err, units.Plural(int64(len(changes)), "setting"), "of", target, verb)
+		return nil
+	}
+	return o.WithChange(command, o.guard, func(
+		ctx context.Context, client *kgo.Client,
+	) (change connection.Change, err error) {
+		if err := target.checkBroker(ctx, client); err != nil {
+			return change, err
+		}
+		if err = update.Apply(ctx, client, op); errors.Is(err, kerr.InvalidConfig) {
+			return change, &clierr.Error{Message: clierr.Message(err), Hint: kind.hint, Cause: err}
+		} else if err != nil {
+			return change, err
+		}
+		update.ValidateOnly = false
+		change.Preview = func() error { return report("would be changed") }
+		change.Apply = func(ctx context.Context) error {
+			if err := update.Apply(ctx, client, op); err != nil {
 				return err
 			}
-			kind := kinds[target.kind]
-			update := admin.ConfigUpdate{Kind: kind.code, Names: []string{target.name}, Changes: changes,
-				ValidateOnly: o.dryRun}
-			err := update.Apply(ctx, client, "change the settings of "+target.String())
-			if errors.Is(err, kerr.InvalidConfig) {
-				return &clierr.Error{Message: clierr.Message(err), Hint: kind.hint, Cause: err}
-			} else if err != nil {
-				return err
-			}
-			done := "changed"
-			if o.dryRun {
-				done = "would be changed"
-			}
-			fmt.Fprintf(o.Console.Err, "%s of %s %s\n", units.Plural(int64(len(changes)), "setting"), target,
-				done)
-			return nil
-		})
+			return report("changed")
+		}
+		if kind.code == kmsg.ConfigResourceTypeTopic {
+			change.Apply = impact.Observe(ctx, client, update.Names).Then(change.Apply)
+		}
+		change.Impact = safety.From(impact.OfConfigs(ctx, client, update, o.Console.Now()))
+		return change, nil
+	})
 }

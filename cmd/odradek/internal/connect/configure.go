@@ -11,6 +11,9 @@ import (
 
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/internal/app/admin/impact"
+	"odradek/internal/base/units"
 	"odradek/internal/connectapi"
 )
 
@@ -52,54 +55,27 @@ Paths and ${...} references in the settings are resolved by the workers.`,
 	}
 	update := command.Flags().Bool("update", false, "replace the settings if the connector exists")
 	stopped := command.Flags().Bool("stopped", false, "create it stopped, to set its offsets first")
-	return withRemote(c, command, eachFile(func(ctx context.Context, r *remote, d definition) error {
-		if *stopped {
-			d.InitialState = connectapi.Stopped
-		}
-		err := r.Create(ctx, d.CreateRequest)
-		if *update && hasStatus(err, http.StatusConflict) {
-			return replace(ctx, r, d)
-		}
-		return r.confirm(d.Name, "created",
-			hintOn(err, http.StatusConflict, "pass --update to replace its settings"))
-	}))
+	guard := safety.New(command, c)
+	return withRemote(c, command, func(ctx context.Context, r *remote, paths []string) error {
+		return deployment{remote: r, create: true, update: *update, stopped: *stopped}.
+			run(ctx, guard, paths)
+	})
 }
 
 func updateCommand(c *console.Console) *cobra.Command {
-	return withRemote(c, &cobra.Command{
-		Use:     "update FILE... [flags]",
-		Short:   "Replace the settings of connectors",
-		Long:    "Replace all settings of existing connectors. Their tasks restart from their offsets.",
+	command := &cobra.Command{
+		Use:   "update FILE... [flags]",
+		Short: "Replace the settings of connectors",
+		Long: `Replace all settings of existing connectors. Their tasks restart from their offsets.
+
+On a terminal, the command asks before it removes settings that a file omits.`,
 		Example: cmdline.Examples("odradek connect update orders.json"),
 		Args:    cmdline.Args(1, -1, "a connector's JSON or properties file"),
-	}, eachFile(replace))
-}
-
-func replace(ctx context.Context, r *remote, d definition) error {
-	if _, err := r.Config(ctx, d.Name); err != nil {
-		return err
 	}
-	return r.confirm(d.Name, "updated", r.Put(ctx, d.Name, d.Config))
-}
-
-// eachFile returns an action that reads all files and then applies them, up to the first failure.
-func eachFile(apply func(context.Context, *remote, definition) error) action {
-	return func(ctx context.Context, r *remote, paths []string) error {
-		definitions, err := readDefinitions(r.console.In, paths)
-		if err != nil {
-			return err
-		}
-		for _, d := range definitions {
-			if err := apply(ctx, r, d); hasStatus(err, http.StatusBadRequest) {
-				return fmt.Errorf("%s: %w", d.file, err)
-			} else if err != nil {
-				return err
-			}
-			validation, _ := r.Validate(ctx, d.Config) // on failure, the worker's log has the notice
-			printIgnored(r.console, d.file, validation.Ignored())
-		}
-		return nil
-	}
+	guard := safety.New(command, c)
+	return withRemote(c, command, func(ctx context.Context, r *remote, paths []string) error {
+		return deployment{remote: r, update: true}.run(ctx, guard, paths)
+	})
 }
 
 func deleteCommand(c *console.Console) *cobra.Command {
@@ -113,11 +89,37 @@ until you drop it.`,
 		Args:    cmdline.Args(1, 1, "the connector"),
 	}
 	ifExists := command.Flags().Bool("if-exists", false, "succeed if the connector does not exist")
+	guard := safety.New(command, c)
 	return withRemote(c, command, func(ctx context.Context, r *remote, args []string) error {
-		err := r.Delete(ctx, args[0])
+		err := deleteConnector(ctx, r, guard, args[0])
 		if *ifExists && hasStatus(err, http.StatusNotFound) {
 			return r.confirm(args[0], "not found", nil)
 		}
-		return r.confirm(args[0], "deleted", err)
+		return err
 	})
+}
+
+func deleteConnector(ctx context.Context, r *remote, guard *safety.Guard, name string) error {
+	shown, err := r.Config(ctx, name)
+	if err != nil {
+		return err
+	}
+	effect := fmt.Sprintf("stop and delete connector %s (%s, %s); its offsets remain", name,
+		shown["connector.class"], units.Plural(int64(len(shown)), "setting"))
+	if approved, err := r.approve(ctx, guard, effect); !approved {
+		return err
+	}
+	if err := r.verify(ctx, name, shown); err != nil {
+		return err
+	}
+	return r.confirm(name, "deleted", r.Delete(ctx, name))
+}
+
+// verify fails if a connector no longer has the settings that a preview was based on.
+func (r *remote) verify(ctx context.Context, name string, shown connectapi.Config) error {
+	current, err := r.Config(ctx, name)
+	if err == nil && !maps.Equal(current, shown) {
+		return fmt.Errorf("connector %s has new settings: %w", name, impact.ErrOutdated)
+	}
+	return err
 }

@@ -2,13 +2,12 @@ package connect
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/connectapi"
 )
 
@@ -17,6 +16,7 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 		showExample  = "odradek connect offsets show orders --json > offsets.json"
 		alterExample = "odradek connect offsets alter orders offsets.json"
 	)
+	var alterGuard, resetGuard *safety.Guard
 	show := withOffsets(c, &cobra.Command{
 		Use:     "show CONNECTOR [flags]",
 		Short:   "Show the committed offsets of a connector",
@@ -31,7 +31,9 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 "show --json". A null offset is deleted, and omitted partitions keep theirs.`,
 		Example: cmdline.Examples(alterExample),
 		Args:    cmdline.Args(2, 2, "the connector and a JSON file of offsets"),
-	}, alterOffsets)
+	}, func(ctx context.Context, r offsetsTarget, args []string) error {
+		return alterOffsets(ctx, r, alterGuard, args[1])
+	})
 	reset := withOffsets(c, &cobra.Command{
 		Use:   "reset CONNECTOR [flags]",
 		Short: "Delete all offsets of a stopped connector",
@@ -40,8 +42,9 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 			"odradek connect offsets reset orders.json --run"),
 		Args: cmdline.Args(1, 1, "the connector"),
 	}, func(ctx context.Context, r offsetsTarget, _ []string) error {
-		return r.confirm(r.name, "offsets reset", r.store.ResetOffsets(ctx, r.name))
+		return resetOffsets(ctx, r, resetGuard)
 	})
+	alterGuard, resetGuard = safety.New(alter, c), safety.New(reset, c)
 	return cmdline.Group(&cobra.Command{
 		Use:   "offsets",
 		Short: "Show, alter or reset the offsets of a connector",
@@ -63,16 +66,4 @@ func showOffsets(ctx context.Context, r offsetsTarget, _ []string) error {
 		rows.Add(connectapi.FormatFields(o.Partition), connectapi.FormatFields(o.Offset))
 	}
 	return r.print(rows)
-}
-
-func alterOffsets(ctx context.Context, r offsetsTarget, args []string) error {
-	text, file, err := textfile.Read(r.console.In, args[1], textfile.ConfigBytesMax)
-	if err != nil {
-		return err
-	}
-	var offsets connectapi.Offsets
-	if err := connectapi.Decode([]byte(text), &offsets); err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	return r.confirm(r.name, "offsets altered", r.store.AlterOffsets(ctx, r.name, offsets))
 }

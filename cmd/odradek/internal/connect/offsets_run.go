@@ -62,7 +62,7 @@ func withOffsets(c *console.Console, command *cobra.Command,
 		log, closeLog := f.openLog(c.Err, false)
 		defer closeLog()
 		j.worker.Logger = slog.New(log)
-		ctx, cancel := context.WithTimeout(command.Context(), r.timeout)
+		ctx, cancel := r.limit(command.Context())
 		defer cancel()
 		store := runStore{worker.RunOffsets{Config: j.worker, Settings: j.Config}}
 		switch err := body(ctx, offsetsTarget{r, store, j.Name}, args); {

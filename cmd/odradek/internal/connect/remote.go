@@ -16,6 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/connectapi"
 )
 
@@ -27,6 +28,10 @@ type remote struct {
 	timeout    time.Duration
 	asJSON     *bool
 	hasRunFlag bool
+	// timer ends the context that limit returned.
+	timer *time.Timer
+	// target is named in a prompt.
+	target string
 }
 
 // action is the body of a command that calls the REST API.
@@ -63,7 +68,8 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		if r.Client, err = r.flags.Client(command.Context(), c, transport); err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(command.Context(), r.timeout)
+		r.target = "the worker at " + r.URL
+		ctx, cancel := r.limit(command.Context())
 		defer cancel()
 		err = body(ctx, r, args)
 		if err != nil && command.Context().Err() != nil {
@@ -72,6 +78,24 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		return r.explain(err)
 	}
 	return r
+}
+
+// limit applies --timeout to ctx, in a way that approve can suspend.
+func (r *remote) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	r.timer = time.AfterFunc(r.timeout, func() { cancel(context.DeadlineExceeded) })
+	return ctx, func() {
+		r.timer.Stop()
+		cancel(nil)
+	}
+}
+
+// approve is like guard.Approve. The timeout restarts after the prompt.
+func (r *remote) approve(ctx context.Context, guard *safety.Guard, effects ...string) (
+	bool, error) {
+	r.timer.Stop()
+	defer r.timer.Reset(r.timeout)
+	return guard.Approve(ctx, safety.Impact{Effects: effects, Target: r.target})
 }
 
 // explain adds a hint to the errors that all commands share.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -14,8 +15,11 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
+	"odradek/internal/app/admin/lag"
 	"odradek/internal/base/units"
 )
 
@@ -25,7 +29,7 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 		Use:   "delete GROUP... [flags]",
 		Short: "Delete groups and their committed offsets",
 		Long: "Delete groups and their committed offsets. A group must be empty, so stop its members " +
-			"first.",
+			"first.\nIf one of the groups has members or does not exist, none is deleted.",
 		Example: cmdline.Examples(
 			"odradek groups delete payments",
 			"odradek groups delete payments invoices --if-exists",
@@ -34,33 +38,78 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
 		"ignore groups that do not exist")
+	guard := safety.New(command, k.Console)
 	command.RunE = func(command *cobra.Command, names []string) error {
-		return k.WithClients(command, func(
-			ctx context.Context, client *kgo.Client, adm *kadm.Client,
-		) error {
-			results, err := adm.DeleteGroups(ctx, names...)
-			if err != nil && len(results) == 0 {
-				return clierr.Wrap("delete groups", err)
+		names = slices.Compact(slices.Sorted(slices.Values(names)))
+		return k.WithChange(command, guard, func(
+			ctx context.Context, client *kgo.Client,
+		) (change connection.Change, err error) {
+			groups, err := findIdle(ctx, client, names, ifExists)
+			if err != nil || len(groups) == 0 {
+				return change, err
 			}
-			var failed error
-			for _, name := range names {
-				response, present := results[name]
-				switch {
-				case !present:
-					failed = errors.Join(failed,
-						clierr.Wrap("delete group "+name, cmp.Or(err, clierr.ErrMissingResult)))
-				case response.Err == nil:
-					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
-				case ifExists && errors.Is(response.Err, kerr.GroupIDNotFound):
-				default:
-					failed = errors.Join(failed, groupError(ctx, client, "delete group "+name, name,
-						response.Err, response.ErrMessage))
-				}
-			}
-			return failed
+			change.Apply = impact.Observe(ctx, client, nil, names...).Then(
+				func(ctx context.Context) error { return deleteGroups(ctx, k, client, groups, ifExists) })
+			change.Impact = safety.From(impact.OfGroupDeletion(ctx, client, groups...))
+			return change, nil
 		})
 	}
 	return command
+}
+
+// findIdle describes groups, and fails if one is missing or has members. A group that cannot be
+// described is returned with its Err.
+func findIdle(ctx context.Context, client *kgo.Client, names []string, ifExists bool) (
+	groups []*admin.Group, failed error) {
+	for _, g := range lag.Describe(ctx, client, names...) {
+		switch {
+		case errors.Is(g.Err, kerr.GroupIDNotFound) && admin.GroupType(ctx, client, g.Name) == "":
+			if !ifExists {
+				failed = errors.Join(failed, unknownGroup(ctx, client, g.Name))
+			}
+		case g.Active():
+			failed = errors.Join(failed, clierr.Wrap("delete group "+g.Name, kerr.NonEmptyGroup))
+		default:
+			groups = append(groups, g)
+		}
+	}
+	if failed != nil && len(groups) > 0 {
+		failed = errors.Join(failed, errors.New("no group was deleted"))
+	}
+	return groups, failed
+}
+
+// deleteGroups deletes the groups that could not be described and, if that succeeds, the others.
+func deleteGroups(ctx context.Context, k *connection.Connector, client *kgo.Client,
+	groups []*admin.Group, ifExists bool) (failed error) {
+	var doubtful, others []string
+	for _, g := range groups {
+		if g.Err != nil {
+			doubtful = append(doubtful, g.Name)
+		} else {
+			others = append(others, g.Name)
+		}
+	}
+	for _, names := range [][]string{doubtful, others} {
+		if len(names) == 0 || failed != nil {
+			continue
+		}
+		results, err := kadm.NewClient(client).DeleteGroups(ctx, names...)
+		for _, name := range names {
+			switch response, present := results[name]; {
+			case !present:
+				failed = errors.Join(failed,
+					clierr.Wrap("delete group "+name, cmp.Or(err, clierr.ErrMissingResult)))
+			case response.Err == nil:
+				fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
+			case ifExists && errors.Is(response.Err, kerr.GroupIDNotFound):
+			default:
+				failed = errors.Join(failed, groupError(ctx, client, "delete group "+name, name,
+					response.Err, response.ErrMessage))
+			}
+		}
+	}
+	return failed
 }
 
 func deleteOffsetsCommand(k *connection.Connector) *cobra.Command {
@@ -78,6 +127,7 @@ lag. This fails for a topic that a member of the group subscribes to.`,
 	}
 	command.Flags().StringArrayVarP(&topics, "topic", "t", nil,
 		"select a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
+	guard := safety.New(command, k.Console)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if len(topics) == 0 {
 			return clierr.Usagef("specify --topic TOPIC or --topic TOPIC:0,2")
@@ -86,37 +136,56 @@ lag. This fails for a topic that a member of the group subscribes to.`,
 		if err != nil {
 			return err
 		}
-		remove := func(ctx context.Context, client *kgo.Client, adm *kadm.Client) error {
-			return deleteOffsets(ctx, k, client, adm, args[0], selections)
-		}
-		return k.WithClients(command, remove)
+		return k.WithChange(command, guard, func(
+			ctx context.Context, client *kgo.Client,
+		) (change connection.Change, err error) {
+			group, err := describeExisting(ctx, client, args[0])
+			if err != nil {
+				return change, err
+			}
+			set, err := deletableOffsets(group, selections)
+			if err != nil {
+				return change, err
+			}
+			change.Impact = safety.From(impact.OfOffsetDeletion(group, selections))
+			change.Apply = impact.Observe(ctx, client, set.Topics(), group.Name).Then(
+				func(ctx context.Context) error { return deleteOffsets(ctx, k, client, group.Name, set) })
+			return change, nil
+		})
 	}
 	return command
 }
 
-func deleteOffsets(
-	ctx context.Context, k *connection.Connector, client *kgo.Client, adm *kadm.Client, group string,
-	selections []admin.TopicPartitions,
-) error {
-	committed, err := describeExisting(ctx, client, group)
-	if err != nil {
-		return err
-	}
+// deletableOffsets returns the selected partitions that have an offset. It fails if a selection has
+// none, or if a member reads its topic.
+func deletableOffsets(g *admin.Group, selections []admin.TopicPartitions) (kadm.TopicsSet, error) {
 	set := kadm.TopicsSet{}
 	for _, s := range selections {
 		found := false
-		for _, p := range committed.Partitions {
+		for _, p := range g.Partitions {
 			if p.Committed >= 0 && s.Contains(p.Topic, p.Partition) {
 				set.Add(p.Topic, p.Partition)
 				found = true
 			}
 		}
 		if !found {
-			return &clierr.Error{Message: fmt.Sprintf("group %s has no committed offsets for %s", group, s),
-				Hint: "`odradek groups describe " + group + "` shows its offsets"}
+			return nil, &clierr.Error{
+				Message: fmt.Sprintf("group %s has no committed offsets for %s", g.Name, s),
+				Hint:    "`odradek groups describe " + g.Name + "` shows its offsets"}
+		}
+		for _, m := range g.Members {
+			if slices.Contains(m.Subscribed, s.Topic) || slices.ContainsFunc(m.Assigned,
+				func(t admin.TopicPartitions) bool { return t.Topic == s.Topic }) {
+				return nil, clierr.Wrap("delete the offsets of "+s.Topic, kerr.GroupSubscribedToTopic)
+			}
 		}
 	}
-	responses, err := adm.DeleteOffsets(ctx, group, set)
+	return set, nil
+}
+
+func deleteOffsets(ctx context.Context, k *connection.Connector, client *kgo.Client, group string,
+	set kadm.TopicsSet) error {
+	responses, err := kadm.NewClient(client).DeleteOffsets(ctx, group, set)
 	if err != nil {
 		return groupError(ctx, client, "delete offsets of group "+group, group, err, "")
 	}

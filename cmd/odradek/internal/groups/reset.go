@@ -15,7 +15,9 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )
 
@@ -26,8 +28,7 @@ type resetOptions struct {
 	flags     resetFlags
 	rule      admin.ResetRule
 	export    string
-	execute   bool
-	dryRun    bool
+	guard     *safety.Guard
 	asJSON    *bool
 }
 
@@ -66,6 +67,7 @@ Piped output is tab-separated: topic, partition, committed, new offset, end, res
 		},
 	}
 	o.register(command)
+	o.guard = safety.New(command, k.Console, safety.Execute)
 	return command
 }
 
@@ -82,8 +84,6 @@ func (o *resetOptions) register(command *cobra.Command) {
 		"read the new offsets from `FILE` (- for stdin)")
 	flags.StringVar(&o.export, "export", "",
 		"write the new offsets to `FILE` (- for stdout)")
-	flags.BoolVar(&o.execute, "execute", false, "commit the new offsets")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only show the new offsets (the default)")
 	for _, name := range []string{"earliest", "latest", "current"} {
 		flags.Bool("to-"+name, false, "same as --to "+name)
 	}
@@ -101,8 +101,8 @@ func (o *resetOptions) run(command *cobra.Command) error {
 		return err
 	}
 	o.rule = rule
-	if o.execute && o.dryRun {
-		return clierr.Usagef("--execute and --dry-run are mutually exclusive")
+	if err := o.guard.CheckExclusive(); err != nil {
+		return err
 	}
 	var selections []admin.TopicPartitions
 	var plan []plannedOffset
@@ -116,25 +116,22 @@ func (o *resetOptions) run(command *cobra.Command) error {
 	} else if selections, err = o.selection.parse(); err != nil {
 		return err
 	}
-	return o.WithClients(command, func(
-		ctx context.Context, client *kgo.Client, adm *kadm.Client,
-	) error {
+	return o.WithChange(command, o.guard, func(
+		ctx context.Context, client *kgo.Client,
+	) (change connection.Change, err error) {
 		committed, err := o.describeInactive(ctx, client)
 		if err != nil {
-			return err
+			return change, err
 		}
+		adm := kadm.NewClient(client)
 		resets, err := o.resets(ctx, adm, committed, selections, plan)
 		if err != nil {
-			return err
+			return change, err
 		}
-		if err := o.show(resets); err != nil {
-			return err
-		}
-		if !o.execute {
-			fmt.Fprintln(o.Console.Err, "dry run: pass --execute to reset the offsets")
-			return nil
-		}
-		return o.commit(ctx, client, adm, resets)
+		change.Impact = safety.From(impact.OfReset("group "+o.group, resets))
+		change.Apply = impact.ObserveReset(ctx, client, o.group, resets).Then(
+			func(ctx context.Context) error { return o.commit(ctx, adm, resets) })
+		return change, o.show(resets)
 	})
 }
 
@@ -196,7 +193,7 @@ func (o *resetOptions) show(resets []admin.OffsetReset) error {
 
 // commit commits the new offsets.
 func (o *resetOptions) commit(
-	ctx context.Context, client *kgo.Client, adm *kadm.Client, resets []admin.OffsetReset,
+	ctx context.Context, adm *kadm.Client, resets []admin.OffsetReset,
 ) error {
 	if len(resets) == 0 {
 		return nil

@@ -4,18 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/position"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 )
 
 // DeleteRecordsCommand returns `odradek delete-records`.
@@ -26,7 +29,11 @@ func DeleteRecordsCommand(c *console.Console) *cobra.Command {
 		Use:   "delete-records TOPIC --before OFFSET [flags]",
 		Short: "Delete the oldest records of a topic",
 		Long: `Delete the records before an offset, or before the first record at or after a timestamp.
-This advances the log start offset. Disk space is freed one segment at a time.`,
+This advances the log start offset. Disk space is freed one segment at a time.
+
+The command shows the records and the groups that have not read them, and asks on a terminal.
+Records that arrive meanwhile are kept. If a selected partition is offline or ends before the
+offset, nothing is deleted.`,
 		Example: cmdline.Examples(
 			"odradek delete-records orders --partition 0 --before 4711",
 			"odradek delete-records orders --before @-7d     # older than a week",
@@ -40,6 +47,8 @@ This advances the log start offset. Disk space is freed one segment at a time.`,
 		"select `partitions`, such as 0,3")
 	flags.Lookup("partition").DefValue = "all"
 	k := connection.Register(c, command)
+	guard := safety.New(command, c,
+		safety.Force("allow an internal topic, or a time more than 2 days ahead"))
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if before == "" {
 			return clierr.Usagef("specify --before OFFSET, --before latest or --before @TIME")
@@ -51,51 +60,47 @@ This advances the log start offset. Disk space is freed one segment at a time.`,
 		if from.Kind == position.Tail || from.Kind == position.Earliest {
 			return clierr.Usagef("--before must be an offset, latest or @TIME, not %q", before)
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			return deleteRecords(ctx, c, adm, args[0], partitions, from)
-		})
+		return k.WithChange(command, guard,
+			func(ctx context.Context, client *kgo.Client) (connection.Change, error) {
+				return planDeletion(ctx, k, client, args[0], partitions, from.ResetRule())
+			})
 	}
 	return command
 }
 
-func deleteRecords(
-	ctx context.Context, c *console.Console, adm *kadm.Client, topic string, wanted []int32,
-	before position.Position,
-) error {
+func planDeletion(ctx context.Context, k *connection.Connector, client *kgo.Client, topic string,
+	wanted []int32, before admin.ResetRule) (change connection.Change, err error) {
+	adm := kadm.NewClient(client)
+	adm.SetTimeoutMillis(int32(k.Timeout.Milliseconds()))
 	_, details, err := selection.Topics(ctx, adm, topic)
 	if err != nil {
-		return err
+		return change, err
 	}
 	numbers, err := selection.Partitions(details[0], wanted)
 	if err != nil {
+		return change, err
+	}
+	snapshot := impact.Observe(ctx, client, []string{topic})
+	trim, err := impact.PlanTrim(ctx, client, details[0], numbers, before)
+	if len(numbers) > 1 && (errors.Is(err, kerr.OffsetOutOfRange) || kerr.IsRetriable(err)) {
+		return change, &clierr.Error{Message: clierr.Message(err), Cause: err,
+			Hint: "select partitions with --partition; `odradek offsets " + topic + "` shows their offsets"}
+	} else if err != nil {
+		return change, err
+	}
+	found := impact.OfCutoff(before, k.Console.Now())
+	found.Add(trim.Impact(ctx, client, details[0]))
+	if trim.Records() == 0 {
+		fmt.Fprintf(k.Console.Err, "%s has no records before that position\n", topic)
+	}
+	change.Impact = safety.From(found)
+	change.Apply = snapshot.Then(func(ctx context.Context) error {
+		done, err := trim.Apply(ctx, adm)
+		for _, p := range done {
+			fmt.Fprintln(k.Console.Err, topic, "partition", p.Partition, "now begins at offset",
+				p.LowWatermark)
+		}
 		return err
-	}
-	targets := kadm.Offsets{}
-	for _, p := range numbers {
-		at := int64(-1) // -1 means the high watermark
-		if before.Kind == position.Offset {
-			at = before.Value
-		}
-		targets.AddOffset(topic, p, at, -1)
-	}
-	if before.Kind == position.Time {
-		if targets, err = admin.OffsetsAtTime(ctx, adm, topic, numbers, before.Value); err != nil {
-			return err
-		}
-	}
-	responses, err := adm.DeleteRecords(ctx, targets)
-	if err != nil {
-		return clierr.Wrap("delete records of "+topic, err)
-	}
-	var failed error
-	for _, response := range responses.Sorted() {
-		if response.Err != nil {
-			operation := fmt.Sprintf("delete records of %s partition %d", topic, response.Partition)
-			failed = errors.Join(failed, clierr.Wrap(operation, response.Err))
-			continue
-		}
-		fmt.Fprintln(c.Err, topic, "partition", response.Partition, "now begins at offset",
-			strconv.FormatInt(response.LowWatermark, 10))
-	}
-	return failed
+	})
+	return change, nil
 }

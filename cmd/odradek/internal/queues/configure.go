@@ -16,7 +16,9 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/settings"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/admin/queue"
 	"odradek/internal/base/units"
 )
@@ -32,7 +34,7 @@ type configureOptions struct {
 	maxDeliveries              int
 	lock                       time.Duration
 	settings                   settings.Flags
-	dryRun                     bool
+	guard                      *safety.Guard
 	asJSON                     *bool
 }
 
@@ -99,7 +101,7 @@ func (o *configureOptions) register(command *cobra.Command) *cobra.Command {
 		"create topics with `N` partitions; -1 uses the broker default")
 	flags.Int16VarP(&o.spec.Replicas, "replicas", "r", -1,
 		"create topics with `N` replicas; -1 uses the broker default")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "validate and show the changes without applying them")
+	o.guard = safety.New(command, o.Console, safety.Force("allow an internal topic"))
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
@@ -196,9 +198,15 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
+		if len(changes) > 0 {
+			found := impact.OfQueueSpec(ctx, c.kafka, o.spec)
+			if _, err := o.Approve(ctx, o.guard, safety.From(found)); err != nil {
+				return err
+			}
+		}
 		note, descriptions := o.failureNote(ctx, c), []string{}
 		for _, change := range changes {
-			if !o.dryRun {
+			if !o.guard.DryRun() {
 				if err := change.Apply(ctx); err != nil {
 					return err
 				}
@@ -212,16 +220,14 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 		switch {
 		case len(changes) == 0:
 			fmt.Fprintf(o.Console.Err, "queue %s is up to date\n", o.spec.Name)
-		case o.dryRun:
-			fmt.Fprintln(o.Console.Err, "dry run: nothing was changed")
-		default:
+		case !o.guard.DryRun():
 			fmt.Fprintf(o.Console.Err, "queue %s is ready\n", o.spec.Name)
 		}
 		if !*o.asJSON {
 			return nil
 		}
 		return o.Console.Print(&console.Table{Columns: []string{"queue", "changes", "dry run"},
-			Rows: [][]any{{o.spec.Name, descriptions, o.dryRun}}}, true)
+			Rows: [][]any{{o.spec.Name, descriptions, o.guard.DryRun()}}}, true)
 	})
 }
 

@@ -1,6 +1,7 @@
 package queues
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/queue"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
@@ -22,7 +25,7 @@ const lockRetryInterval = 250 * time.Millisecond
 
 type redriveOptions struct {
 	*connection.Connector
-	dryRun bool
+	guard  *safety.Guard
 	retry  string
 	asJSON *bool
 	// warned holds the topics for which the warning that other groups also see the republished records
@@ -58,7 +61,7 @@ deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:
 			"odradek queues redrive mail --retry 0:17,0:20-25"),
 		Args: cmdline.Args(1, 1, "the queue"),
 		RunE: func(command *cobra.Command, args []string) error {
-			request := queue.RedriveRequest{Queue: args[0], DryRun: o.dryRun, Report: o.report}
+			request := queue.RedriveRequest{Queue: args[0], DryRun: o.guard.DryRun(), Report: o.report}
 			if command.Flags().Changed("retry") {
 				var err error
 				if request.Retry, err = queue.ParseSelection(o.retry); err != nil {
@@ -68,7 +71,7 @@ deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:
 			return o.run(command.Context(), request)
 		},
 	}
-	command.Flags().BoolVar(&o.dryRun, "dry-run", false, "list the jobs without republishing them")
+	o.guard = safety.New(command, k.Console)
 	command.Flags().StringVar(&o.retry, "retry", "",
 		"republish only these skipped dead letters, a `LIST` of\nPARTITION:OFFSET or "+
 			"PARTITION:FIRST-LAST")
@@ -79,9 +82,14 @@ deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:
 func (o *redriveOptions) run(ctx context.Context, request queue.RedriveRequest) error {
 	name := request.Queue
 	return withQueue(ctx, o.Connector, name, func(c clients) error {
+		if !request.DryRun {
+			if err := o.confirm(ctx, c, &request); err != nil {
+				return err
+			}
+		}
 		err := o.redrive(ctx, c, request)
 		switch jobs := units.Plural(o.republished, "job"); {
-		case o.republished > 0 && o.dryRun:
+		case o.republished > 0 && o.guard.DryRun():
 			fmt.Fprintf(o.Console.Err, "dry run: %s would be republished\n", jobs)
 		case o.republished > 0:
 			fmt.Fprintf(o.Console.Err, "republished %s\n", jobs)
@@ -95,12 +103,26 @@ func (o *redriveOptions) run(ctx context.Context, request queue.RedriveRequest) 
 		}
 		skipped := &clierr.Error{
 			Message: units.Plural(o.skipped, "dead letter") + " cannot be republished"}
-		if !o.dryRun {
+		if !o.guard.DryRun() {
 			skipped.Hint = fmt.Sprintf("after removing the cause, run `odradek queues redrive %s "+
 				"--retry %s`", name, o.skippedLetters)
 		}
 		return errors.Join(skipped, err)
 	})
+}
+
+// confirm shows the number of dead letters, and limits the request to them.
+func (o *redriveOptions) confirm(
+	ctx context.Context, c clients, request *queue.RedriveRequest,
+) (err error) {
+	request.Only, err = c.PlanRedrive(ctx, request.Queue, request.Retry)
+	if err != nil || request.Only.Empty() {
+		return err
+	}
+	effect := fmt.Sprintf("republish %s of queue %s to %s, which cannot be undone",
+		request.Only, request.Queue, cmp.Or(admin.Abbreviate(request.Only.Topics), "its topics"))
+	_, err = o.Approve(ctx, o.guard, safety.Impact{Effects: []string{effect}})
+	return err
 }
 
 // redrive runs a redrive as soon as no other one is running.
@@ -139,7 +161,7 @@ func (o *redriveOptions) report(results []queue.Redriven) error {
 				"republished records\n", r.Source.Topic)
 		}
 	}
-	if len(results) == 0 || !o.dryRun && !*o.asJSON {
+	if len(results) == 0 || !o.guard.DryRun() && !*o.asJSON {
 		return nil
 	}
 	if o.Console.OutTerminal && !*o.asJSON {

@@ -3,6 +3,7 @@ package queues
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -11,16 +12,19 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )
 
 type resetOptions struct {
 	*connection.Connector
-	topics          []string
-	to              string
-	execute, dryRun bool
-	asJSON          *bool
+	topics []string
+	to     string
+	guard  *safety.Guard
+	asJSON *bool
 }
 
 func resetCommand(k *connection.Connector) *cobra.Command {
@@ -48,8 +52,8 @@ Piped output is tab-separated: topic, partition, start offset, new offset, end, 
 	flags.StringVar(&o.to, "to", "", "reset to `POSITION`: earliest, latest, an offset, -N, @TIME")
 	flags.StringArrayVarP(&o.topics, "topic", "t", nil,
 		"reset only a `TOPIC` or some partitions, as in jobs:0,2-4;\nmay be repeated")
-	flags.BoolVar(&o.execute, "execute", false, "apply the new offsets")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only show the new offsets (the default)")
+	o.guard = safety.New(command, o.Console, safety.Execute,
+		safety.Force("allow an internal topic"))
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
@@ -58,8 +62,8 @@ func (o *resetOptions) run(ctx context.Context, name string) error {
 	if o.to == "" {
 		return clierr.Usagef("specify the new offsets with --to POSITION, such as --to earliest")
 	}
-	if o.execute && o.dryRun {
-		return clierr.Usagef("--execute and --dry-run are mutually exclusive")
+	if err := o.guard.CheckExclusive(); err != nil {
+		return err
 	}
 	rule, err := parsePosition("--to", o.to, o.Console.Now())
 	if err != nil {
@@ -79,23 +83,44 @@ func (o *resetOptions) run(ctx context.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		summary := "dry run: pass --execute to reset the offsets"
-		if o.execute {
-			if err := c.Reset(ctx, name, plan); err != nil {
-				return err
-			}
-			summary = fmt.Sprintf("reset %s of queue %s", units.Plural(int64(len(plan)), "offset"), name)
-		}
-		rows := &console.Table{Columns: []string{"topic", "partition", "start", "new", "end", "backlog"},
-			Empty: "the queue has no partitions"}
-		for _, r := range plan {
-			if r.Note != "" {
-				fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
-			}
-			rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
-		}
-		err = o.Console.Print(rows, *o.asJSON)
-		fmt.Fprintln(o.Console.Err, summary)
-		return err
+		return o.apply(ctx, c, name, plan)
 	})
+}
+
+func (o *resetOptions) apply(
+	ctx context.Context, c clients, name string, plan []admin.OffsetReset,
+) error {
+	snapshot := impact.ObserveReset(ctx, c.kafka, name, plan)
+	found := impact.OfReset("queue "+name, plan)
+	topics, err := c.Topics(ctx, name)
+	if err != nil {
+		return err
+	}
+	rows := &console.Table{Columns: []string{"topic", "partition", "start", "new", "end", "backlog"},
+		Empty: "the queue has no partitions"}
+	for _, r := range plan {
+		if r.Note != "" {
+			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
+		}
+		if !slices.Contains(topics, r.Topic) {
+			topics = append(topics, r.Topic)
+			found.Add(impact.Internal(r.Topic))
+			found.Effects = append(found.Effects, "add topic "+r.Topic+" to queue "+name)
+		}
+		rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
+	}
+	if err := o.Console.Print(rows, *o.asJSON); err != nil {
+		return err
+	}
+	if approved, err := o.Approve(ctx, o.guard, safety.From(found)); !approved {
+		return err
+	}
+	if err := snapshot.Verify(ctx); err != nil {
+		return err
+	}
+	if err := c.Reset(ctx, name, plan); err != nil {
+		return err
+	}
+	fmt.Fprintln(o.Console.Err, "reset", units.Plural(int64(len(plan)), "offset"), "of queue", name)
+	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/app/admin/impact"
 )
 
 // annotation marks a command that has a Guard.
@@ -45,6 +46,9 @@ type Impact struct {
 }
 
 func (i Impact) warnings() []string { return slices.Concat(i.Objections, i.Warnings, i.Risks) }
+
+// From converts the result of a check that the web console shares.
+func From(i impact.Impact) Impact { return Impact{Effects: i.Effects, Objections: i.Objections} }
 
 // New adds --dry-run and --yes to a command.
 func New(command *cobra.Command, c *console.Console, options ...Option) *Guard {
@@ -88,6 +92,14 @@ func (g *Guard) DryRun() bool { return g.dryRun || g.needsExecute && !g.execute 
 
 // Asked reports whether Approve waited at a prompt, during which the cluster may have changed.
 func (g *Guard) Asked() bool { return g.asked }
+
+// CheckExclusive rejects --execute together with --dry-run.
+func (g *Guard) CheckExclusive() error {
+	if g.execute && g.dryRun {
+		return clierr.Usagef("--execute and --dry-run are mutually exclusive")
+	}
+	return nil
+}
 
 // Approve shows the impact on stderr and reports whether to apply the change. It returns false and
 // no error only for a dry run. It may wait for the user, so ctx should have no deadline.

@@ -4,22 +4,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/admin/streamsapp"
 	"odradek/internal/base/units"
 )
 
 type resetOptions struct {
 	*connection.Connector
-	scope           streamsapp.Scope
-	execute, dryRun bool
-	asJSON          *bool
+	scope  streamsapp.Scope
+	guard  *safety.Guard
+	asJSON *bool
 }
 
 func resetCommand(k *connection.Connector) *cobra.Command {
@@ -46,18 +50,21 @@ Piped output is tab-separated: action, object, effect.`,
 		),
 		Args: cmdline.Args(1, 1, "the application ID"),
 		RunE: func(command *cobra.Command, args []string) error {
-			if o.execute && o.dryRun {
-				return clierr.Usagef("--execute and --dry-run are mutually exclusive")
+			if err := o.guard.CheckExclusive(); err != nil {
+				return err
 			}
-			return withApp(k, command, args[0], o.reset)
+			return k.WithChange(command, o.guard,
+				func(ctx context.Context, client *kgo.Client) (connection.Change, error) {
+					return o.plan(ctx, client, args[0])
+				})
 		},
 	}
 	flags := command.Flags()
 	flags.StringSliceVar(&o.scope.Inputs, "input", nil,
 		"only read `TOPIC` again from its beginning; may be repeated")
 	flags.StringSliceVar(&o.scope.Stores, "store", nil, "only empty store `NAME`; may be repeated")
-	flags.BoolVar(&o.execute, "execute", false, "carry out the reset")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "only show the steps (the default)")
+	o.guard = safety.New(command, o.Console, safety.Execute,
+		safety.Force("allow deleting an internal topic of the brokers or of connectors"))
 	o.asJSON = console.JSONFlag(command)
 	command.PreRunE = func(*cobra.Command, []string) error {
 		// An empty value, such as an unset shell variable, must not widen the reset to everything.
@@ -71,26 +78,50 @@ Piped output is tab-separated: action, object, effect.`,
 	return command
 }
 
-func (o *resetOptions) reset(ctx context.Context, app *streamsapp.App) error {
-	steps, err := app.PlanReset(o.scope)
+func (o *resetOptions) plan(ctx context.Context, client *kgo.Client, id string) (
+	change connection.Change, err error) {
+	app, err := openApp(ctx, client, id)
 	if err != nil {
-		return err
-	} else if o.execute && app.Members > 0 {
-		return runningError(app)
+		return change, err
 	}
+	defer app.Close()
+	steps, err := app.PlanReset(o.scope)
+	switch {
+	case err != nil:
+		return change, err
+	case app.Members > 0 && !o.guard.DryRun():
+		return change, runningError(app)
+	case app.Members > 0:
+		fmt.Fprintf(o.Console.Err, "%v; stop it first\n", runningError(app))
+	}
+	found, snapshot, err := app.Impact(ctx, client, steps)
+	if err != nil {
+		return change, err
+	}
+	change.Impact = safety.From(found)
+	change.Apply = snapshot.Then(
+		func(ctx context.Context) error { return o.reset(ctx, client, id, steps) })
 	rows := &console.Table{Columns: []string{"action", "object", "effect"}}
 	for _, step := range steps {
 		rows.Add(step.Action, step.Object, step.Effect)
 	}
-	if err := o.Console.Print(rows, *o.asJSON); err != nil {
+	return change, o.Console.Print(rows, *o.asJSON)
+}
+
+// reset reads the application again, and resets it if that takes the steps that were shown.
+func (o *resetOptions) reset(
+	ctx context.Context, client *kgo.Client, id string, shown []streamsapp.Step,
+) error {
+	app, err := openApp(ctx, client, id)
+	if err != nil {
 		return err
 	}
-	if !o.execute {
-		if app.Members > 0 {
-			fmt.Fprintf(o.Console.Err, "%v; stop it first\n", runningError(app))
-		}
-		fmt.Fprintln(o.Console.Err, "dry run: pass --execute to reset the application")
-		return nil
+	defer app.Close()
+	steps, err := app.PlanReset(o.scope)
+	if err != nil {
+		return err
+	} else if !slices.EqualFunc(steps, shown, streamsapp.Step.Equal) {
+		return fmt.Errorf("application %s has changed: %w", id, impact.ErrOutdated)
 	}
 	status := console.NewStatus(o.Console)
 	err = app.Reset(ctx, steps, func(s streamsapp.Step) { status.Set(s.Action + " " + s.Object) })

@@ -63,18 +63,26 @@ func listCommand(k *connection.Connector) *cobra.Command {
 func withApp(k *connection.Connector, command *cobra.Command, id string,
 	body func(context.Context, *streamsapp.App) error) error {
 	return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-		app, err := streamsapp.Open(ctx, client, id)
-		if errors.Is(err, streamsapp.ErrUnknown) {
-			hint := "`odradek streams list` shows the applications"
-			ids, _ := streamsapp.List(ctx, client) // only for the suggestion
-			if best := cmdline.Suggest(id, ids); best != "" {
-				hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, hint)
-			}
-			return &clierr.Error{Message: err.Error(), Hint: hint, Cause: err}
-		} else if err != nil {
-			return clierr.Wrap("read application "+id, err)
+		app, err := openApp(ctx, client, id)
+		if err != nil {
+			return err
 		}
 		defer app.Close()
 		return body(ctx, app)
 	})
+}
+
+func openApp(ctx context.Context, client *kgo.Client, id string) (*streamsapp.App, error) {
+	app, err := streamsapp.Open(ctx, client, id)
+	if errors.Is(err, streamsapp.ErrUnknown) {
+		hint := "`odradek streams list` shows the applications"
+		ids, _ := streamsapp.List(ctx, client) // only for the suggestion
+		if best := cmdline.Suggest(id, ids); best != "" {
+			hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, hint)
+		}
+		return nil, &clierr.Error{Message: err.Error(), Hint: hint, Cause: err}
+	} else if err != nil {
+		return nil, clierr.Wrap("read application "+id, err)
+	}
+	return app, nil
 }

@@ -1,17 +1,24 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/cmd/odradek/internal/settings"
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )
 
@@ -19,7 +26,7 @@ type topicsAlter struct {
 	*connection.Connector
 	partitions int
 	settings   settings.Flags
-	dryRun     bool
+	guard      *safety.Guard
 }
 
 func alterCommand(k *connection.Connector) *cobra.Command {
@@ -27,6 +34,10 @@ func alterCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "alter TOPIC... [flags]",
 		Short: "Add partitions or change topic settings",
+		Long: `Add partitions or change topic settings. All changes are validated first.
+
+On a terminal, the command asks before it adds partitions, which cannot be removed, and before a
+change that can lose records, such as a lower retention limit.`,
 		Example: cmdline.Examples(
 			"odradek topics alter orders --partitions 6",
 			"odradek topics alter orders --config retention.ms=3600000 --config segment.bytes=104857600",
@@ -41,7 +52,8 @@ func alterCommand(k *connection.Connector) *cobra.Command {
 		"set a topic config (`NAME=VALUE`); may be repeated")
 	flags.StringArrayVar(&o.settings.Unset, "unset", nil,
 		"reset the setting `NAME` to its default")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
+	o.guard = safety.New(command, k.Console,
+		safety.Force("allow an internal topic, or an implausibly low retention limit"))
 	return command
 }
 
@@ -57,62 +69,93 @@ func (o *topicsAlter) run(command *cobra.Command, names []string) error {
 	if grow && o.partitions < 1 {
 		return clierr.Usagef("--partitions must be at least 1")
 	}
-	return o.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-		if _, _, err := selection.Topics(ctx, adm, names...); err != nil {
-			return err
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	update := admin.ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: names, Changes: changes}
+	return o.WithChange(command, o.guard, func(
+		ctx context.Context, client *kgo.Client,
+	) (change connection.Change, err error) {
+		adm := kadm.NewClient(client)
+		adm.SetTimeoutMillis(int32(o.Timeout.Milliseconds()))
+		_, topics, err := selection.Topics(ctx, adm, names...)
+		if err != nil {
+			return change, err
 		}
-		if grow {
-			if err := o.grow(ctx, adm, names); err != nil {
-				return err
-			}
+		if err := o.grow(ctx, adm.ValidateUpdatePartitions, names); err != nil {
+			return change, err
 		}
-		if len(changes) == 0 {
+		if err := configure(ctx, adm.ValidateAlterTopicConfigs, update); err != nil {
+			return change, err
+		}
+		change.Preview = func() error {
+			o.reportGrowth(names, "would have")
+			o.reportConfigs(update, "would be changed")
 			return nil
 		}
-		return o.configure(ctx, adm, changes, names)
+		change.Apply = impact.Observe(ctx, client, names).Then(
+			func(ctx context.Context) error { return o.apply(ctx, adm, update) })
+		found := impact.OfConfigs(ctx, client, update, o.Console.Now())
+		for _, topic := range topics {
+			if grow {
+				found.Add(impact.OfGrowth(topic, o.partitions))
+			}
+		}
+		change.Impact = safety.From(found)
+		return change, nil
 	})
 }
 
-func (o *topicsAlter) grow(ctx context.Context, adm *kadm.Client, names []string) error {
-	update, done := adm.UpdatePartitions, "has"
-	if o.dryRun {
-		update, done = adm.ValidateUpdatePartitions, "would have"
+func (o *topicsAlter) apply(ctx context.Context, adm *kadm.Client, u admin.ConfigUpdate) error {
+	if err := o.grow(ctx, adm.UpdatePartitions, u.Names); err != nil {
+		return err
 	}
-	responses, err := update(ctx, o.partitions, names...)
-	if err != nil {
-		return clierr.Wrap("add partitions", err)
+	o.reportGrowth(u.Names, "has")
+	if err := configure(ctx, adm.AlterTopicConfigs, u); err != nil {
+		return err
 	}
-	for _, name := range names {
-		response := responses[name]
-		if response.Err != nil {
-			return clierr.WrapResponse("add partitions to "+name, response.Err, response.ErrMessage)
-		}
-		fmt.Fprintf(o.Console.Err, "%s %s %s\n", name, done,
-			units.Plural(int64(o.partitions), "partition"))
-	}
+	o.reportConfigs(u, "changed")
 	return nil
 }
 
-func (o *topicsAlter) configure(
-	ctx context.Context, adm *kadm.Client, changes []kadm.AlterConfig, names []string,
-) error {
-	alter, done := adm.AlterTopicConfigs, "changed"
-	if o.dryRun {
-		alter, done = adm.ValidateAlterTopicConfigs, "would be changed"
+func (o *topicsAlter) grow(ctx context.Context,
+	send func(context.Context, int, ...string) (kadm.CreatePartitionsResponses, error),
+	names []string) error {
+	if o.partitions == 0 {
+		return nil
 	}
-	responses, err := alter(ctx, changes, names...)
-	if err != nil {
-		return clierr.Wrap("change settings", err)
+	responses, err := send(ctx, o.partitions, names...)
+	err = clierr.Wrap("add partitions", err)
+	for _, r := range responses.Sorted() {
+		err = cmp.Or(err, clierr.WrapResponse("add partitions to "+r.Topic, r.Err, r.ErrMessage))
 	}
-	for _, response := range responses {
-		if response.Err != nil {
-			return clierr.WrapResponse("change the settings of "+response.Name, response.Err,
-				response.ErrMessage)
+	return err
+}
+
+func configure(ctx context.Context,
+	send func(context.Context, []kadm.AlterConfig, ...string) (kadm.AlterConfigsResponses, error),
+	update admin.ConfigUpdate) error {
+	if len(update.Changes) == 0 {
+		return nil
+	}
+	responses, err := send(ctx, update.Changes, update.Names...)
+	err = clierr.Wrap("change settings", err)
+	for _, r := range responses {
+		err = cmp.Or(err, clierr.WrapResponse("change the settings of "+r.Name, r.Err, r.ErrMessage))
+	}
+	return err
+}
+
+func (o *topicsAlter) reportGrowth(names []string, verb string) {
+	for _, name := range names {
+		if o.partitions > 0 {
+			fmt.Fprintln(o.Console.Err, name, verb, units.Plural(int64(o.partitions), "partition"))
 		}
 	}
-	for _, name := range names {
-		fmt.Fprintf(o.Console.Err, "%s of %s %s\n",
-			units.Plural(int64(len(changes)), "setting"), name, done)
+}
+
+func (o *topicsAlter) reportConfigs(update admin.ConfigUpdate, verb string) {
+	for _, name := range update.Names {
+		if n := int64(len(update.Changes)); n > 0 {
+			fmt.Fprintln(o.Console.Err, units.Plural(n, "setting"), "of", name, verb)
+		}
 	}
-	return nil
 }

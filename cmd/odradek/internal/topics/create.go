@@ -12,7 +12,9 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/settings"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )
 
@@ -22,7 +24,7 @@ type topicsCreate struct {
 	replicas    int16
 	settings    settings.Flags
 	ifNotExists bool
-	dryRun      bool
+	guard       *safety.Guard
 }
 
 func createCommand(k *connection.Connector) *cobra.Command {
@@ -46,7 +48,8 @@ func createCommand(k *connection.Connector) *cobra.Command {
 	flags.StringArrayVarP(&o.settings.Set, "config", "c", nil,
 		"set a topic config (`NAME=VALUE`); may be repeated")
 	flags.BoolVar(&o.ifNotExists, "if-not-exists", false, "skip topics that already exist")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "validate the request without applying it")
+	o.guard = safety.New(command, k.Console,
+		safety.Force("allow an internal topic, or an implausibly low retention limit"))
 	return command
 }
 
@@ -61,9 +64,14 @@ func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 	if err != nil {
 		return err
 	}
+	if found := impact.OfCreation(configs, names...); len(found.Objections) > 0 {
+		if _, err := o.Approve(command.Context(), o.guard, safety.From(found)); err != nil {
+			return err
+		}
+	}
 	return o.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 		create := adm.CreateTopics
-		if o.dryRun {
+		if o.guard.DryRun() {
 			create = adm.ValidateCreateTopics
 		}
 		created, err := create(ctx, o.partitions, o.replicas, configs, names...)
@@ -86,7 +94,7 @@ func (o *topicsCreate) report(created kadm.CreateTopicResponse) error {
 		return nil
 	case created.Err != nil:
 		return clierr.WrapResponse("create topic "+created.Topic, created.Err, created.ErrMessage)
-	case o.dryRun:
+	case o.guard.DryRun():
 		fmt.Fprintf(o.Console.Err, "%s would be created\n", created.Topic)
 		return nil
 	}

@@ -7,12 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/app/admin/impact"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {
@@ -20,6 +21,8 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "delete TOPIC... [flags]",
 		Short: "Delete topics and their records",
+		Long: `Delete topics and their records. The command shows what they hold and which groups read
+them, and asks on a terminal. If one of the topics does not exist, none is deleted.`,
 		Example: cmdline.Examples(
 			"odradek topics delete orders",
 			"odradek topics delete orders invoices --if-exists",
@@ -28,28 +31,38 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
 		"skip topics that do not exist")
+	guard := safety.New(command, k.Console, safety.Force("allow deleting an internal topic"))
 	command.RunE = func(command *cobra.Command, names []string) error {
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
-			deleted, err := adm.DeleteTopics(ctx, names...)
-			if err != nil {
-				return clierr.Wrap("delete topics", err)
-			}
-			var failed error
-			for _, name := range names {
-				response := deleted[name]
-				switch {
-				case response.Err == nil:
-					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
-				case !errors.Is(response.Err, kerr.UnknownTopicOrPartition):
-					failed = errors.Join(failed,
-						clierr.WrapResponse("delete topic "+name, response.Err, response.ErrMessage))
-				case !ifExists:
-					failed = errors.Join(failed, selection.UnknownTopic(ctx, adm, name,
-						"`odradek topics list` shows the topics"))
+		return k.WithChange(command, guard, func(
+			ctx context.Context, client *kgo.Client,
+		) (change connection.Change, err error) {
+			topics, missing, err := impact.FindTopics(ctx, client, names)
+			for _, name := range missing {
+				if !ifExists {
+					err = errors.Join(err, selection.UnknownTopic(ctx, kadm.NewClient(client), name,
+						"`odradek topics list` shows the topics"+skipHint(len(topics))))
 				}
 			}
-			return failed
+			if err != nil || len(topics) == 0 {
+				return change, err
+			}
+			change.Apply = impact.Observe(ctx, client, topics.Names()).Then(func(ctx context.Context) error {
+				deleted, err := impact.DeleteTopics(ctx, client, topics)
+				for _, name := range deleted {
+					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)
+				}
+				return err
+			})
+			change.Impact = safety.From(impact.OfTopicDeletion(ctx, client, topics))
+			return change, nil
 		})
 	}
 	return command
+}
+
+func skipHint(existing int) string {
+	if existing == 0 {
+		return ""
+	}
+	return ". Nothing was deleted; pass --if-exists to delete the others"
 }

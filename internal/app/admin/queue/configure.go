@@ -230,16 +230,15 @@ func (p *planner) planDeadLetters(
 	return result(p.adm.ValidateAlterTopicConfigs(ctx, optIn, topic))
 }
 
-// Delete deletes an idle queue's delivery state, configs and redrive progress, but not its topics.
-func (c *Client) Delete(ctx context.Context, name string) error {
-	op := "delete queue " + name
+// PlanDelete checks that a queue can be deleted, and returns the configs that Delete would unset.
+func (c *Client) PlanDelete(ctx context.Context, name string) (map[string]*string, error) {
 	group, err := c.group(ctx, name)
-	if err = cmp.Or(err, requireIdle(op, group)); err != nil {
-		return err
+	if err = cmp.Or(err, requireIdle("delete queue "+name, group)); err != nil {
+		return nil, err
 	}
 	configs, err := c.Settings(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defaults := map[string]*string{}
 	for key, config := range configs {
@@ -247,7 +246,14 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 			defaults[key] = nil
 		}
 	}
-	if err := c.alterConfigs(ctx, name, defaults, true); err != nil {
+	return defaults, c.alterConfigs(ctx, name, defaults, true)
+}
+
+// Delete deletes an idle queue's delivery state, configs and redrive progress, but not its topics.
+func (c *Client) Delete(ctx context.Context, name string) error {
+	op := "delete queue " + name
+	defaults, err := c.PlanDelete(ctx, name)
+	if err != nil {
 		return err
 	}
 	if err := c.deleteCommits(ctx, name); err != nil {

@@ -30,6 +30,8 @@ type RedriveRequest struct {
 	// Retry selects dead letters that an earlier redrive has already processed, instead of the pending
 	// dead letters. A retry does not change the stored progress.
 	Retry Selection
+	// Only, if set, excludes the dead letters that arrived after that plan was made.
+	Only *RedrivePlan
 	// Report receives the results in order. A republished job is reported after its commit, and a
 	// skipped dead letter before the stored progress advances past it.
 	Report func([]Redriven) error
@@ -65,13 +67,9 @@ type redrive struct {
 // Cancellation takes effect between batches.
 func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
 	name := request.Queue
-	if _, err := c.group(ctx, name); err != nil {
+	topic, err := c.deadLetterTopic(ctx, name)
+	if err != nil {
 		return err
-	}
-	configs, err := c.Settings(ctx, name)
-	topic := configs[DeadLetterTopic].Value
-	if err != nil || topic == "" {
-		return cmp.Or(err, ErrNoDeadLetterTopic)
 	}
 	r := &redrive{Client: c, RedriveRequest: request, foreign: map[string]string{}}
 	if r.partitions, err = c.startOffsets(ctx, name); err != nil {
@@ -91,6 +89,9 @@ func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
 		defer r.producer.kafka.Close()
 	}
 	spans, err := c.pendingSpans(ctx, name, topic, !r.DryRun)
+	if err == nil && r.Only != nil {
+		err = r.Only.restrict(spans)
+	}
 	if err == nil && len(r.Retry) > 0 {
 		spans, err = r.Retry.spans(spans)
 	}

@@ -8,7 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
 )
@@ -21,6 +23,8 @@ var ErrRunning = errors.New("the application is running")
 const skippedMark = "skipped by odradek streams reset"
 
 func isSkipped(o gateway.Offset) bool { return o.Metadata == skippedMark }
+
+const deleteTopicAction = "delete topic"
 
 // Step is one action of a reset.
 type Step struct {
@@ -144,6 +148,32 @@ func (a *App) planPartial(scope Scope) (steps []Step, err error) {
 	return append([]Step{record}, steps...), nil
 }
 
+// Impact describes the steps of a reset, and returns the state to verify before they run.
+func (a *App) Impact(ctx context.Context, client *kgo.Client, steps []Step) (
+	impact.Impact, impact.Snapshot, error) {
+	var deleted, observed []string
+	for _, step := range steps {
+		if step.Action == deleteTopicAction && step.Object != manifest.LogTopic(a.ID) {
+			deleted = append(deleted, step.Object)
+		}
+	}
+	for _, o := range a.offsets {
+		observed = append(observed, o.Topic)
+	}
+	observed = slices.Concat(observed, deleted, []string{manifest.LogTopic(a.ID)})
+	slices.Sort(observed)
+	snapshot := impact.Observe(ctx, client, slices.Compact(observed), a.ID)
+	topics, _, err := impact.FindTopics(ctx, client, deleted)
+	found := impact.Impact{Effects: []string{"reset application " + a.ID + " as listed"}}
+	found.Add(impact.OfTopicDeletion(ctx, client, topics))
+	return found, snapshot, err
+}
+
+// Equal reports whether two steps have the same description.
+func (s Step) Equal(other Step) bool {
+	return s.Action == other.Action && s.Object == other.Object && s.Effect == other.Effect
+}
+
 // Reset runs the steps, and calls done after each one that changes something. It fails with
 // ErrRunning if the group has or gets a member. After an error, a new reset can complete the work.
 func (a *App) Reset(ctx context.Context, steps []Step, done func(Step)) (err error) {
@@ -165,7 +195,7 @@ func (a *App) Reset(ctx context.Context, steps []Step, done func(Step)) (err err
 }
 
 func (a *App) deleteTopic(t gateway.Topic, effect string) Step {
-	return Step{"delete topic", t.Name, effect, func(context.Context) error {
+	return Step{deleteTopicAction, t.Name, effect, func(context.Context) error {
 		if t.Partitions == 0 {
 			return nil
 		}

@@ -1,8 +1,7 @@
 package groups
 
 import (
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/lag"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/web"
 )
 
@@ -18,11 +17,12 @@ func deleteGroup(r *web.Request, s subject) error {
 		question.Text = "This deletes the queue's delivery state, settings and redrive progress. " +
 			"Its topics and dead letters remain."
 	}
-	if topics := lag.Topics(s.Group); len(topics) > 0 {
-		question.Items = []string{"Offsets in " + admin.Abbreviate(topics)}
-	}
-	err := r.Confirm(question)
+	var err error
+	question.Items, err = web.Review(impact.OfGroupDeletion(r.Context(), r.Client(), s.Group))
 	if err != nil {
+		return err
+	}
+	if err := r.Confirm(question); err != nil {
 		return err
 	}
 	if s.Kind.Queue {

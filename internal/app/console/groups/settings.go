@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/admin/queue"
 	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/configs"
@@ -101,13 +102,6 @@ func saveSettings(r *web.Request, s subject) error {
 		r.Audit().Unchanged = true
 		return r.Done(path, "No setting was changed.")
 	}
-	if topic, edited := edits[queue.DeadLetterTopic]; edited && topic == nil {
-		if err := r.Confirm(web.Confirmation{Title: "Turn off dead letters for " + s.String() + "?",
-			Text:   "Jobs that are rejected or fail their last delivery will be discarded.",
-			Button: "Turn off and save", Cancel: path}); err != nil {
-			return err
-		}
-	}
 	client := queues(r)
 	old, _ := client.Settings(r.Context(), s.Group.Name) // Plan reports the error
 	for _, key := range slices.Sorted(maps.Keys(edits)) {
@@ -117,8 +111,20 @@ func saveSettings(r *web.Request, s subject) error {
 		}
 		r.Audit().Change(key, before, *cmp.Or(edits[key], new("(default)")))
 	}
-	changes, err := client.Plan(r.Context(),
-		queue.Spec{Name: s.Group.Name, MustExist: true, Partitions: -1, Replicas: -1, Configs: edits})
+	spec := queue.Spec{Name: s.Group.Name, MustExist: true, Partitions: -1, Replicas: -1,
+		Configs: edits}
+	var effects []string
+	changes, err := client.Plan(r.Context(), spec)
+	if err == nil {
+		effects, err = web.Review(impact.OfQueueSpec(r.Context(), r.Client(), spec))
+	}
+	if len(effects) > 0 {
+		if err := r.Confirm(web.Confirmation{Title: "Change the settings of " + s.String() + "?",
+			Text: "Failed jobs can be discarded or left behind.", Items: effects,
+			Button: "Save settings", Cancel: path}); err != nil {
+			return err
+		}
+	}
 	for i := 0; i < len(changes) && err == nil; i++ {
 		r.Audit().Partial = i > 0
 		err = changes[i].Apply(r.Context())

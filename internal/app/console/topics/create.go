@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/configs"
 	"odradek/internal/app/console/web"
 )
@@ -35,7 +36,8 @@ func create(r *web.Request) error {
 		}
 	}
 	settings, err := parseSettings(lines)
-	if err = cmp.Or(partitionsErr, replicasErr, err); err != nil {
+	_, objection := web.Review(impact.OfCreation(settings, name))
+	if err = cmp.Or(partitionsErr, replicasErr, err, objection); err != nil {
 		return createForm(r, err)
 	}
 	r.Audit().Note("partitions: %s; replicas: %s", cmp.Or(r.Field("partitions"), "default"),

@@ -1,11 +1,12 @@
 package topics
 
 import (
-	"github.com/twmb/franz-go/pkg/kadm"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/web"
-	"odradek/internal/base/units"
 )
 
 // confirmDeletion returns nil if the request is a POST that confirms deleting the topic. Otherwise
@@ -14,16 +15,12 @@ func confirmDeletion(r *topicRequest) error {
 	if err := r.checkMutable(); err != nil {
 		return err
 	}
-	s := summarize(r.topic)
-	measure(r.Request, false, s)
-	items := []string{units.Plural(int64(len(s.Partitions)), "partition")}
-	if s.Records.Sum >= 0 {
-		items = append(items, s.Records.Prefix()+units.Plural(s.Records.Sum, "record"))
+	found := impact.OfTopicDeletion(r.Context(), r.Client(), kadm.TopicDetails{r.name: r.topic})
+	items, err := web.Review(found)
+	if err != nil {
+		return err
 	}
-	if s.Bytes.Sum >= 0 {
-		items = append(items, s.Bytes.Prefix()+units.ByteSize(s.Bytes.Sum).String())
-	}
-	r.Audit().Note("%s", strings.Join(items, ", "))
+	r.Audit().Note("%s", strings.Join(found.Effects, "; "))
 	return r.confirm(web.Confirmation{Title: "Delete topic " + r.name + "?",
 		Text:  "Its records, settings and committed offsets will be deleted permanently.",
 		Items: items, Button: "Delete topic", Cancel: r.path("settings"), Type: r.name})
@@ -33,8 +30,9 @@ func deleteTopic(r *topicRequest) error {
 	if err := confirmDeletion(r); err != nil {
 		return err
 	}
-	if deleted, err := r.Admin().DeleteTopic(r.Context(), r.name); err != nil {
-		return web.WrapResponse("delete topic "+r.name, err, deleted.ErrMessage)
+	_, err := impact.DeleteTopics(r.Context(), r.Client(), kadm.TopicDetails{r.name: r.topic})
+	if err != nil {
+		return err
 	}
 	awaitTopic(r.Request, r.name,
 		func(t kadm.TopicDetail) bool { return t.Err != nil || t.ID != r.topic.ID })

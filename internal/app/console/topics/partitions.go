@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
 )
@@ -71,10 +73,13 @@ func grow(r *topicRequest) error {
 		return growForm(r)
 	}
 	r.Audit().Change("partitions", current, count)
+	effects, err := web.Review(impact.OfGrowth(r.topic, int(count)))
+	if err != nil {
+		return err
+	}
 	added := units.Plural(count-current, "partition")
 	err = r.confirm(web.Confirmation{Title: fmt.Sprintf("Add %s to %s?", added, r.name),
-		Text: "Partitions cannot be removed. Keys will map to different partitions, so consumers " +
-			"can receive a key's new records before its old ones.",
+		Text:   strings.Join(effects, " "),
 		Button: "Add " + added, Cancel: r.path("partitions")})
 	if err != nil {
 		return err

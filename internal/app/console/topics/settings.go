@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/configs"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/units"
@@ -104,9 +106,13 @@ func changeSetting(r *topicRequest) error {
 	if r.rejected = update.Apply(r.Context(), r.broker, "change "+old.Name); r.rejected != nil {
 		return renderSetting(r, old, input)
 	}
-	if risk := riskOf(old.Name, old.Value, change.Value); risk != "" {
+	var effects []string
+	effects, r.rejected = web.Review(impact.OfConfigs(r.Context(), r.Client(), update, time.Now()))
+	if r.rejected != nil {
+		return renderSetting(r, old, input)
+	} else if len(effects) > 0 {
 		err := r.confirm(web.Confirmation{Title: fmt.Sprintf("Change %s of %s?", old.Name, r.name),
-			Text: risk, Items: []string{"From " + describeValue(old), "To " + target},
+			Text: "This change can lose records.", Items: effects,
 			Button: "Change setting", Cancel: r.path("settings"), Type: r.name})
 		if err != nil {
 			return err

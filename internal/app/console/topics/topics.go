@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"errors"
@@ -16,6 +17,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/console/web"
 )
 
@@ -90,6 +92,7 @@ func lookUp(r *web.Request) (*topicRequest, error) {
 		errors.Is(t.Err, kerr.InvalidTopicException) {
 		return nil, missing
 	}
+	t.IsInternal = t.IsInternal || admin.InternalTopic(name) != ""
 	return &topicRequest{Request: r, name: name, topic: t, broker: broker},
 		web.Wrap("describe topic "+name, t.Err)
 }
@@ -116,8 +119,9 @@ func (r *topicRequest) confirm(c web.Confirmation) error {
 // state if partitions are added to an internal topic or its records are deleted.
 func (r *topicRequest) checkMutable() error {
 	if r.topic.IsInternal {
-		return web.Errorf(http.StatusForbidden, "Topic %s is internal and managed by the brokers.",
-			r.name)
+		objection := cmp.Or(admin.InternalTopic(r.name), "topic "+r.name+" is internal")
+		_, err := web.Review(impact.Impact{Objections: []string{objection}})
+		return err
 	}
 	return checkWritable(r.Request)
 }

@@ -7,30 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-func TestRisk(t *testing.T) {
-	for change, want := range map[[3]string]bool{
-		{"retention.ms", "1000", "999"}:                     true,
-		{"retention.ms", "-1", "9223372036854775807"}:       true,
-		{"retention.ms", "1000", "1000"}:                    false,
-		{"retention.ms", "1000", "-1"}:                      false,
-		{"retention.bytes", "-1", "0"}:                      true,
-		{"cleanup.policy", "compact", "compact, delete"}:    true,
-		{"cleanup.policy", "delete", "compact"}:             true,
-		{"cleanup.policy", "compact,delete", "compact"}:     false,
-		{"unclean.leader.election.enable", "false", "TRUE"}: true,
-		{"unclean.leader.election.enable", "true", "false"}: false,
-		{"remote.storage.enable", "true", "false"}:          true,
-		{"max.message.bytes", "1000", "1"}:                  false,
-	} {
-		if got := riskOf(change[0], change[1], &change[2]); (got != "") != want {
-			t.Errorf("%q: got %q", change, got)
-		}
-	}
-	if riskOf("retention.ms", "-1", nil) == "" {
-		t.Error("a reset of retention.ms needs no confirmation")
-	}
-}
-
 func TestParseSettings(t *testing.T) {
 	got, err := parseSettings("# note\r\nretention.ms = 1h\r\n\r\na=b=c\nempty=")
 	want := map[string]*string{"retention.ms": new("3600000"), "a": new("b=c"), "empty": new("")}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/metadata/config"
+)
+
+// lateYes is a terminal that calls a function at the prompt, and then confirms.
+type lateYes func()
+
+func (f lateYes) Read(p []byte) (int, error) {
+	f()
+	return copy(p, "y\n"), io.EOF
+}
+
+// confirmAfter runs a command on a terminal, and the lines in meanwhile at its prompt. The
+// command's clock is two hours ahead.
+func (b *testBroker) confirmAfter(t *testing.T, line string, meanwhile ...string) string {
+	var out strings.Builder
+	c := &console.Console{In: lateYes(func() { b.mustSucceed(t, meanwhile...) }), Out: &out, Err: &out,
+		InTerminal: true, ErrTerminal: true, Getenv: func(string) string { return "" },
+		Now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
+	run(t.Context(), append(strings.Fields(line), "-b", b.address), c)
+	clitest.ExpectText(t, out.String(), "[y/N]")
+	return out.String()
+}
+
+func (b *testBroker) mustSucceed(t *testing.T, lines ...string) {
+	for _, line := range lines {
+		if output := b.runLine(t, line); strings.Contains("\n"+output, "\nexit status") {
+			t.Errorf("%s: %s", line, output)
+		}
+	}
+}
+
+const produceTwo = `printf '1\n2\n' | odradek produce a`
+
+func TestConfirmationDoesNotApplyToARecreatedTopic(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek queues create q -t a", produceTwo)
+	for _, line := range []string{"queues reset q --to latest --execute", "topics delete a",
+		"delete-records a --before 1", "topics alter a -p 2", "configs alter topic a retention.ms=1",
+		"groups reset-offsets g -t a --to latest --execute"} {
+		got := b.confirmAfter(t, line, "odradek topics delete a", "odradek topics create a", produceTwo)
+		clitest.ExpectText(t, got, "topic a was recreated")
+		if got := b.runLine(t, "odradek offsets a"); got != "a\t0\t0\t2\t2\n" {
+			t.Errorf("after %s: %q", line, got)
+		}
+	}
+}
+
+func TestConfirmationAppliesOnlyToWhatWasShown(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek queues create q -t a", produceTwo)
+	clitest.ExpectText(t, b.confirmAfter(t, "delete-records a --before latest", produceTwo),
+		"lose 2 records that queue q has not read", "now begins at offset 2")
+	b.confirmAfter(t, "groups reset-offsets g -t a --to latest --execute", produceTwo)
+	clitest.ExpectText(t, b.confirmAfter(t, "configs alter brokers log.retention.ms=1h"),
+		"expire up to 4 records of topic a", "lose 2 records that group g has not read")
+	for _, line := range []string{"groups delete g", "groups delete-offsets g -t a"} {
+		clitest.ExpectText(t, b.confirmAfter(t, line,
+			"odradek groups reset-offsets g -t a --shift-by 1 --yes"), "offsets of group g have changed")
+	}
+}
+
+func TestRedriveLeavesDeadLettersThatArriveAtThePrompt(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	const reject = "odradek queues work q --until-empty --reject-status 1 -- false"
+	b.mustSucceed(t, "odradek queues create q -t a --dead-letters dlq.a", produceTwo, reject)
+	clitest.ExpectText(t, b.confirmAfter(t, "queues redrive q", produceTwo, reject),
+		"republish 2 dead letters", "republished 2 jobs")
+	clitest.ExpectText(t, b.confirmAfter(t, "queues alter q --dead-letters off"),
+		"leave 2 dead letters in topic dlq.a")
+}
+
+func TestPreviewsNeedNoFurtherPermissions(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
+		"--allow.everyone.if.no.acl.found", "true")
+	b.mustSucceed(t, "odradek topics create a b", produceTwo,
+		"odradek acls allow ANONYMOUS delete,alter-configs a --yes",
+		"odradek acls deny ANONYMOUS describe-configs a --yes",
+		"odradek acls allow ANONYMOUS describe b --yes", "odradek acls allow root all --cluster --yes")
+	clitest.ExpectText(t, b.runLine(t, "odradek topics delete a b"), "delete topic b:", "exit status")
+	clitest.ExpectText(t, b.runLine(t, "odradek topics alter a --unset retention.ms"),
+		"from an unknown value", "1 setting of a changed")
+	b.mustSucceed(t, "odradek delete-records a --before 1", "odradek topics delete a")
+}

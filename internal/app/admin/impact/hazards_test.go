@@ -1,0 +1,60 @@
+package impact
+
+import (
+	"github.com/twmb/franz-go/pkg/kadm"
+	"testing"
+
+	"odradek/internal/app/admin"
+)
+
+func TestHazards(t *testing.T) {
+	for change, want := range map[[3]string]bool{
+		{"retention.ms", "1000", "999"}:                     true,
+		{"retention.ms", "-1", "9223372036854775807"}:       true,
+		{"retention.ms", "1000", "1000"}:                    false,
+		{"retention.ms", "1000", "-1"}:                      false,
+		{"retention.bytes", "-1", "0"}:                      true,
+		{"cleanup.policy", "compact", "compact, delete"}:    true,
+		{"cleanup.policy", "delete", "compact"}:             true,
+		{"cleanup.policy", "compact,delete", "compact"}:     false,
+		{"unclean.leader.election.enable", "false", "TRUE"}: true,
+		{"unclean.leader.election.enable", "true", "false"}: false,
+		{"remote.storage.enable", "true", "false"}:          true,
+		{"max.message.bytes", "1000", "1"}:                  false,
+		{"retention.ms", unknown, "1000"}:                   true,
+		{"retention.ms", unknown, "-1"}:                     false,
+		{"retention.ms", "-1", unknown}:                     true,
+		{"cleanup.policy", "compact", unknown}:              true,
+	} {
+		if got := new(Impact).addHazard("topic t", change[0], change[1], change[2]); got != want {
+			t.Errorf("%q: got %v", change, got)
+		}
+	}
+}
+
+func TestWrongUnit(t *testing.T) {
+	for value, want := range map[string]bool{"7": true, "30": true, "365": true, "604800": true,
+		"-1": false, "0": false, "1": false, "10": false, "100": false, "1000": false,
+		"86400000": false} {
+		if got := wrongUnit("log.retention.ms", &value); (got != "") != want {
+			t.Errorf("%s: got %q", value, got)
+		}
+	}
+}
+
+func TestUnreadRecords(t *testing.T) {
+	lost := losses{{Topic: "a"}: {10, 20}, {Topic: "a", Partition: 1}: {0, 5}, {Topic: "b"}: {0, 99}}
+	for committed, want := range map[int64]int64{3: 15, 18: 7, 25: 5} {
+		g := &admin.Group{Partitions: []admin.GroupPartition{{Topic: "a", Committed: committed}}}
+		if got, _ := lost.unreadBy(g); got != want {
+			t.Errorf("committed %d: got %d, want %d", committed, got, want)
+		}
+	}
+}
+
+func TestUnavailableTopicIsNotShownAsEmpty(t *testing.T) {
+	topic := kadm.TopicDetail{Topic: "a", Partitions: kadm.PartitionDetails{0: {Leader: -1}}}
+	if got := contents(topic, &admin.LogExtents{}); got != "contents unknown" {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,94 @@
+package impact
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/core/kafka"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
+)
+
+func limitsRetention(name string) bool {
+	return name == retentionMs || name == retentionBytes || name == cleanupPolicy
+}
+
+// ofRetention measures the records that topics already hold beyond the limits in their future
+// configs. The figures are upper bounds, because retention deletes whole segments.
+func ofRetention(ctx context.Context, client *kgo.Client, future map[string]values,
+	now time.Time) (i Impact) {
+	// The hazard is reported even if no topic can be measured.
+	topics, _ := lookUp(ctx, client, slices.Collect(maps.Keys(future)))
+	logs := measure(ctx, client, topics)
+	lost := expired(ctx, admin.OffsetQuery{Client: client, Topics: topics, Timeout: measureTimeout},
+		logs, future, now)
+	for _, name := range topics.Names() {
+		var records, old, excess int64
+		for p := range topics[name].Partitions {
+			log := logs.Of(name, p)
+			records += max(0, log.Records())
+			old += lost[admin.PartitionID{Topic: name, Partition: p}].records()
+			if bytesMax := future[name].number(retentionBytes); bytesMax >= 0 && deletes(future[name]) {
+				excess += max(0, log.Bytes-bytesMax)
+			}
+		}
+		var amounts []string
+		if old > 0 {
+			amounts = append(amounts, units.Plural(old, "record"))
+		}
+		if excess > 0 {
+			amounts = append(amounts, units.ByteSize(excess).String())
+		}
+		if held := contents(topics[name], logs); len(amounts) > 0 {
+			i.effect("expire up to %s of topic %s (now %s)", strings.Join(amounts, " and "), name, held)
+		} else if records > 0 && len(topics) <= linesMax {
+			i.effect("apply to topic %s (now %s)", name, held)
+		}
+	}
+	if more := int64(len(i.Effects) - linesMax); more > 0 {
+		i.Effects = i.Effects[:linesMax]
+		i.effect("expire records of %s", units.Plural(more, "more topic"))
+	}
+	i.Add(lost.readers(ctx, client, false))
+	return i
+}
+
+// deletes reports whether the retention limits may apply to a topic.
+func deletes(configs values) bool { return adds("delete")("", configs.text(cleanupPolicy)) }
+
+// expired returns the records that are older than the future retention.ms of their topics.
+func expired(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtents,
+	future map[string]values, now time.Time) losses {
+	byAge := map[int64]kadm.TopicsSet{}
+	query.Topics.EachPartition(func(p kadm.PartitionDetail) {
+		age := future[p.Topic].number(retentionMs)
+		if age >= 0 && deletes(future[p.Topic]) && logs.Of(p.Topic, p.Partition).Records() > 0 {
+			set := byAge[age]
+			set.Add(p.Topic, p.Partition)
+			byAge[age] = set
+		}
+	})
+	ctx, cancel := limit(ctx)
+	defer cancel()
+	lost := losses{}
+	for age, set := range byAge {
+		cutoff := kafka.Timestamp(max(0, now.UnixMilli()-age))
+		query.List(ctx, admin.AssignmentOf(set), cutoff).Each(func(kept kadm.ListedOffset) {
+			log := logs.Of(kept.Topic, kept.Partition)
+			if kept.Offset >= 0 {
+				log.End = kept.Offset
+			}
+			if id := (admin.PartitionID{Topic: kept.Topic, Partition: kept.Partition}); kept.Err == nil &&
+				log.Records() > 0 {
+				lost[id] = span{log.Start, log.End}
+			}
+		})
+	}
+	return lost
+}
