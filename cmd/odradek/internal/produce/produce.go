@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
-	"odradek/cmd/odradek/internal/spelling"
+	"odradek/cmd/odradek/internal/toolflags"
 	"odradek/internal/app/admin"
 )
 
@@ -73,7 +73,7 @@ type produce struct {
 
 	transaction transactionFlags
 	importer    importer
-	properties  spelling.Properties
+	properties  toolflags.Properties
 	notes       notes
 }
 
@@ -210,7 +210,7 @@ func (o *produce) options() ([]kgo.Opt, error) {
 	}
 	options := []kgo.Opt{
 		kgo.ProducerLinger(producerLinger),
-		kgo.MaxBufferedBytes(producerBufferedBytesMax),
+		kgo.MaxBufferedBytes(max(producerBufferedBytesMax, int(o.batchBytes))),
 		kgo.MaxBufferedRecords(producerBufferedRecordsMax),
 		kgo.ProducerBatchMaxBytes(o.batchBytes),
 		kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),

@@ -1,6 +1,8 @@
 package produce
 
 import (
+	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/clitest"
 )
 
 func TestParseLine(t *testing.T) {
@@ -45,6 +48,25 @@ func TestParseLine(t *testing.T) {
 		if (err != nil) != c.wrong || !c.wrong && got != c.want {
 			t.Errorf("%q: got %v, %v, want %v", c.line, got, err, c.want)
 		}
+	}
+}
+
+func TestRecordLargerThanTheBufferFails(t *testing.T) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(clitest.SilentListener(t).Addr().String()),
+		kgo.MaxBufferedBytes(1), kgo.DefaultProduceTopic("orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	parser, err := (&produce{delimiter: `\n`}).newParser()
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &writer{client: client, parser: parser}
+	err = errors.Join(w.send(input{ReadCloser: io.NopCloser(strings.NewReader("large"))}),
+		w.awaitPromises(t.Context()))
+	if err != nil || !errors.Is(w.failed, kerr.MessageTooLarge) {
+		t.Errorf("got %v, and %v for the record", err, w.failed)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 )
 
 // slabRecords is how many records are allocated at once.
@@ -34,6 +36,8 @@ type writer struct {
 	size      int64 // input size, or 0 if unknown
 	// transaction is nil without --transactional.
 	transaction *transaction
+	// pending counts the records whose promise has not returned.
+	pending atomic.Int64
 
 	mutex    sync.Mutex
 	records  int64 // acknowledged
@@ -119,7 +123,9 @@ func (w *writer) send(in input) error {
 		if w.partition >= 0 {
 			record.Partition = w.partition
 		}
+		w.pending.Add(1)
 		if !w.produce(record, s.promise) {
+			w.pending.Add(-1)
 			return nil
 		}
 	}
@@ -143,6 +149,7 @@ func newSlab(w *writer, in input) *slab {
 
 // acknowledged is called by the client when a record was acknowledged or failed.
 func (w *writer) acknowledged(s *slab, record *kgo.Record, err error) {
+	defer w.pending.Add(-1)
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	if err != nil {
@@ -218,7 +225,7 @@ func (w *writer) drain(ctx context.Context, err error) error {
 // flush waits for all records while updating the progress line.
 func (w *writer) flush(ctx context.Context) error {
 	done := make(chan error, 1)
-	go func() { done <- w.client.Flush(ctx) }()
+	go func() { done <- w.awaitPromises(ctx) }()
 	ticker := time.NewTicker(console.ProgressInterval)
 	defer ticker.Stop()
 	for {
@@ -229,6 +236,16 @@ func (w *writer) flush(ctx context.Context) error {
 			w.showProgress()
 		}
 	}
+}
+
+// awaitPromises waits for the result of every record. Flush alone does not wait for a record that
+// the client rejects without buffering it, such as one larger than the buffer.
+func (w *writer) awaitPromises(ctx context.Context) error {
+	err := w.client.Flush(ctx)
+	for ; err == nil && w.pending.Load() > 0; err = ctx.Err() {
+		wait.Sleep(ctx, time.Millisecond)
+	}
+	return err
 }
 
 // showProgress reports outages and updates the progress line.
