@@ -49,7 +49,7 @@ func positionCases() []suite.Case {
 				return err
 			}
 			in := []byte("\n\nfirst\n\r\n\x00\xff\n last without newline")
-			if _, err := s.Odradek(ctx, in, "produce", topic); err != nil {
+			if _, err := s.Odradek(ctx, in, "produce", topic, "--raw"); err != nil {
 				return err
 			}
 			got, err := s.Odradek(ctx, nil, "consume", topic, "--chomp")

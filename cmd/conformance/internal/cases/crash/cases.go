@@ -85,7 +85,7 @@ func killUnderLoad(ctx context.Context, s *suite.Suite) error {
 	load := &repeatingReader{lines: suite.ExampleLines(), stop: make(chan struct{})}
 	done := make(chan error, 1)
 	go func() {
-		done <- command.Stream(ctx, load, io.Discard, s.Binary, "produce", topic,
+		done <- command.Stream(ctx, load, io.Discard, s.Binary, "produce", topic, "--raw",
 			"--batch-bytes", "120000", "--bootstrap", s.Bootstrap)
 	}()
 	end := int64(0)
