@@ -7,22 +7,21 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/spelling"
+	"odradek/cmd/odradek/internal/toolflags"
 )
 
 // spellings holds the flags of kafka-console-consumer.sh and rpk that are more than aliases.
 type spellings struct {
 	fromBeginning bool
 	isolation     string
-	properties    spelling.Properties
+	properties    toolflags.Properties
 }
 
 func (o *consume) registerSpellings(command *cobra.Command) {
 	flags := command.Flags()
-	spelling.Topic(command, &o.topic, "the topic to read")
-	spelling.Alias(flags, "max", "max-messages", "num", "count")
-	spelling.Alias(flags, "partition", "partitions")
-	spelling.Alias(flags, "committed", "read-committed")
+	toolflags.Topic(command, &o.topic, "the topic to read")
+	flags.Int64Var(&o.recordsMax, "num", -1, "like --max, but 0 means no limit")
+	flags.Lookup("num").Hidden = true
 	o.properties.Register(flags, "formatter-property")
 	flags.BoolVar(&o.fromBeginning, "from-beginning", false, "same as --offset earliest")
 	flags.StringVar(&o.isolation, "isolation-level", "", "read_committed or read_uncommitted")

@@ -6,17 +6,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/spelling"
+	"odradek/cmd/odradek/internal/toolflags"
 )
 
 // registerSpellings adds the flags of kafka-console-producer.sh and rpk.
 func (o *produce) registerSpellings(command *cobra.Command) {
-	flags := command.Flags()
-	spelling.Topic(command, &o.topic, "the topic to write to")
-	spelling.Alias(flags, "codec", "compression", "compression-codec")
-	spelling.Alias(flags, "acks", "request-required-acks")
-	spelling.Alias(flags, "batch-bytes", "max-message-bytes")
-	o.properties.Register(flags, "reader-property")
+	toolflags.Topic(command, &o.topic, "the topic to write to")
+	o.properties.Register(command.Flags(), "reader-property")
 }
 
 // applyProperties translates --property to the command's own options.

@@ -78,6 +78,14 @@ var flagAliases = []struct {
 		only: []string{"topics create", "queues create", "queues alter"}},
 	{alias: "topic-config", flag: "config", only: []string{"topics create"}},
 	{alias: "internal", flag: "all", only: []string{"topics list"}},
+	{alias: "max-messages", flag: "max", only: []string{"consume"}},
+	{alias: "count", flag: "max", only: []string{"consume"}},
+	{alias: "partitions", flag: "partition", only: []string{"consume"}},
+	{alias: "read-committed", flag: "committed", only: []string{"consume"}},
+	{alias: "compression", flag: "codec", only: []string{"produce"}},
+	{alias: "compression-codec", flag: "codec", only: []string{"produce"}},
+	{alias: "request-required-acks", flag: "acks", only: []string{"produce"}},
+	{alias: "max-message-bytes", flag: "batch-bytes", only: []string{"produce"}},
 }
 
 // equivalents maps commands whose arguments or defaults differ from ours to the command to use.

@@ -1,4 +1,4 @@
-package spelling
+package toolflags
 
 import (
 	"maps"
@@ -12,15 +12,6 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 )
-
-// Alias adds other names for a flag.
-func Alias(flags *pflag.FlagSet, name string, aliases ...string) {
-	for _, alias := range aliases {
-		f := *flags.Lookup(name)
-		f.Name, f.Shorthand, f.Hidden = alias, "", true
-		flags.AddFlag(&f)
-	}
-}
 
 // Topic makes a command take one topic, either as its argument or with --topic.
 func Topic(command *cobra.Command, topic *string, description string) {
@@ -41,9 +32,13 @@ type Properties []string
 
 // Register adds --property and its newer name.
 func (p *Properties) Register(flags *pflag.FlagSet, newName string) {
-	flags.StringArrayVar((*[]string)(p), "property", nil, "a property of Kafka's console tool")
-	flags.Lookup("property").Hidden = true
-	Alias(flags, "property", newName)
+	for _, name := range []string{"property", newName} {
+		flags.Func(name, "a property of Kafka's console tool", func(pair string) error {
+			*p = append(*p, pair)
+			return nil
+		})
+		flags.Lookup(name).Hidden = true
+	}
 }
 
 // Parse stores each property in its target, a *string or *bool, and rejects one without a target.

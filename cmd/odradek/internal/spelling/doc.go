@@ -1,3 +1,0 @@
-// Package spelling lets produce and consume accept the flags of Kafka's console tools and of rpk.
-// These flags are hidden from the help.
-package spelling
