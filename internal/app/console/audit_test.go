@@ -80,6 +80,7 @@ func TestAuditNamesTheChange(t *testing.T) {
 	c.logs("/topics/orders/delete-records", "scope=all&confirm=orders", applied, "0 -> 10")
 	c.logs("/queues/jobs/settings", "share.delivery.count.limit=3&confirm=yes", applied, "5 -> 3")
 	c.logs("/users/ann/password", "password=s3cret&repeat=s3cret", applied, "object=ann")
+	c.logs("/users/ann/password", "password=%s3cret", refused, "percent sign")
 	c.logs("/new/acl", "principal=ann&topic=pay*")
 	c.logs("/new/acl", "principal=ann&topic=pay*&confirm=yes", applied, "User:ann", "WRITE", "pay")
 	c.logs("/quotas/edit?user=ann", "producer_byte_rate=2MiB/s", applied, "1 MiB/s -> 2 MiB/s")

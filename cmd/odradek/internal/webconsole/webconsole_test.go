@@ -142,3 +142,15 @@ func TestBarePortAndWindowsPEM(t *testing.T) {
 	defer e.Close()
 	clitest.ExpectText(t, e.URL(), "https://127.0.0.1:")
 }
+
+func TestInvalidProxyFlagsAreNamed(t *testing.T) {
+	for flag, o := range map[string]*options{
+		"--console-public-url":    {publicURL: "ops.example/kafka"},
+		"--console-trusted-proxy": {trustedProxies: []string{"10.0.0.0/8", "nginx"}},
+	} {
+		o.prefix = "console-"
+		if err := o.parseProxy(&o.config); err == nil || !strings.Contains(err.Error(), flag) {
+			t.Errorf("%s: got %v", flag, err)
+		}
+	}
+}

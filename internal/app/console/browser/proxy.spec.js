@@ -28,11 +28,12 @@ const createTopic = async (page, url, name) => {
   await press(page, "Create topic");
 };
 
-/** @type {(page: Page) => Promise<import("@playwright/test").Download>} */
-const exportAll = async (page) => {
+/** @type {(page: Page, scope: "page" | "all") => Promise<import("@playwright/test").Download>} */
+const exportLines = async (page, scope) => {
   await press(page, "Export");
   const download = page.waitForEvent("download");
-  await page.getByRole("link", { name: "JSON Lines" }).last().click();
+  const links = page.getByRole("link", { name: "JSON Lines" });
+  await (scope === "page" ? links.first() : links.last()).click();
   return download;
 };
 
@@ -73,7 +74,7 @@ test.describe("with sign-in", () => {
       await page.goto(`${url}topics/topics?q=href`);
       await press(page, "Continue");
       await expect(page.locator("td.value")).toHaveText(Array(70).fill(value));
-      const exported = readFileSync(await (await exportAll(page)).path(), "utf8");
+      const exported = readFileSync(await (await exportLines(page, "all")).path(), "utf8");
       const group = "a/../b %2F?#é";
       const consume = ["consume", "topics", "--group", group, "--until-end", "--json"];
       expect(exported).toBe(await cluster.run(consume));
@@ -164,14 +165,16 @@ test("serve --console has the simulator and the audit log", async ({ page, sandb
 });
 
 test("an export that fails midway fails the download", async ({ page, sandbox, cluster }) => {
-  test.skip(cluster.external, "produces a very large record");
   const url = await publicURL(sandbox, "");
   await startNginx(sandbox, url, `location / { ${keep} }`, (await cluster.console()).url);
-  await cluster.run(["topics", "create", "large", "--config", "max.message.bytes=90MiB"]);
-  // The first record starts the download, and the second exceeds the console's limit for a batch.
-  for (const bytes of [1 << 19, 65 << 20]) {
-    await cluster.run(["produce", "large", "--codec=zstd"], { input: "x".repeat(bytes) });
+  const topic = unique("large");
+  await cluster.run(["topics", "create", topic, "--partitions=2"]);
+  for (const partition of ["0", "1"]) {
+    await cluster.run(["produce", topic, "--partition", partition], { input: "x".repeat(1 << 19) });
   }
-  await page.goto(`${url}topics/large`);
-  expect(await (await exportAll(page)).failure()).not.toBeNull();
+  await page.goto(`${url}topics/${topic}`);
+  // Partition 0 starts the download, and partition 1 no longer has the page's record.
+  const form = { scope: "all", partition: "1", confirm: topic };
+  await page.request.post(`http://127.0.0.1:${url.port}/topics/${topic}/delete-records`, { form });
+  expect(await (await exportLines(page, "page")).failure()).not.toBeNull();
 });

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,8 @@ func (r *Request) parseForm() error {
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return Errorf(http.StatusRequestEntityTooLarge, "The form is larger than %s.",
 			units.ByteSize(formBytesMax))
+	} else if errors.As(err, new(url.EscapeError)) { // it quotes the input, which may be a password
+		return Invalid("The request is malformed: write a percent sign as %%25.")
 	} else if err != nil {
 		return Invalid("The request is malformed: %v.", err)
 	}
