@@ -16,7 +16,7 @@ func TestPastedInput(t *testing.T) {
 	v.post("/new/reassignment", "topic", "orders", "partition", "0", "replicas", "[1]").expect(200)
 	v.await("/hanging-transactions?idle=20+min", "20 min")
 	v.get("/topics/orders?time=1798519776").expect(400, "write 1798519776s")
-	v.post("/new/quota", "user", "User:bob", "producer_byte_rate", "1MB").expect(400, "only ACLs")
+	v.post("/new/quota", "user", "User:bob", "producer_byte_rate", "1MB").expect(400, `write "bob"`)
 	for from, want := range map[string]string{
 		"/topics/?q=a": "/topics?q=a", "/groups/a%2Fb/": "/groups/a%2Fb",
 		"//a.test/": "/a.test/", `/\a.test/`: "/%5Ca.test", "/%2Fa.test/": "/%2Fa.test",

@@ -98,8 +98,12 @@ test.describe("with sign-in", () => {
     await page.goto(`${urls[0]}topics`);
     await expect(page.getByRole("button", { name: "Sign out" })).toBeVisible();
   });
+});
 
-  test("the audit log has changes and refusals", async ({ page, sandbox, cluster }) => {
+test.describe("the audit log", () => {
+  test.use({ topology: "secured" });
+
+  test("has changes and refusals", async ({ page, sandbox, cluster }) => {
     const guest = { user: "guest", password: "guest-password" };
     await cluster.run(["users", "add", guest.user, "--password-stdin"], { input: guest.password });
     const url = await publicURL(sandbox, "/kafka");

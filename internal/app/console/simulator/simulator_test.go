@@ -151,7 +151,7 @@ func TestCacheEvictsOldest(t *testing.T) {
 func TestSlowRunKeepsTheConnectionAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pages{runner: newRunner(func(context.Context, spec) (*timeline, error) {
-			time.Sleep(web.KeepAliveInterval * 5 / 2)
+			<-time.After(web.KeepAliveInterval * 5 / 2) // on the fake clock
 			return nil, errors.New("crashed")
 		})}
 		w := httptest.NewRecorder()

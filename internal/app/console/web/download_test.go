@@ -35,7 +35,7 @@ func TestIdleDownloadSendsBytesThatAreNotInTheFile(t *testing.T) {
 		}
 		for range 3 {
 			sent := w.Body.Len()
-			time.Sleep(KeepAliveInterval)
+			<-time.After(KeepAliveInterval) // on the fake clock
 			if d.KeepAlive(); w.Body.Len() == sent {
 				t.Error("nothing was sent")
 			}
