@@ -72,7 +72,7 @@ test("decodes offset commits and exports their stored bytes", async ({ page, clu
   const { topic } = await open(page, cluster, "a", "b");
   const group = unique("billing");
   await cluster.run(["groups", "reset-offsets", group, "-t", topic, "--to", "1", "--execute"]);
-  await cluster.run(["groups", "delete", group, "--yes"]);
+  await cluster.run(["groups", "delete", group]);
   await page.goto("/topics/__consumer_offsets");
   await submit(page, "filter", `key.type = OffsetCommit and key.group = ${group}`);
   const values = page.locator("td.value");
