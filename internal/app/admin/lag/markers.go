@@ -11,8 +11,16 @@ const markersMax = 4
 
 // DiscountMarkers is a cheaper AddAges for callers that need only the lag. It reads the partitions
 // whose lag is small enough to consist of transaction markers, and sets it to 0 if it does.
-func (m *Measurement) DiscountMarkers(ctx context.Context) {
-	m.addAges(ctx, slices.DeleteFunc(m.lagging(nil), func(p *Partition) bool {
-		return p.Lag > markersMax
-	}))
+// It skips a group whose total could fall by at most tolerance.
+func (m *Measurement) DiscountMarkers(ctx context.Context, tolerance int64) {
+	var candidates []*Partition
+	for _, g := range m.Groups {
+		small := slices.DeleteFunc(slices.Clone(g.Partitions), func(p *Partition) bool {
+			return p.Lag <= 0 || p.Lag > markersMax
+		})
+		if Sum(small...).Lag > tolerance {
+			candidates = append(candidates, small...)
+		}
+	}
+	m.addAges(ctx, candidates)
 }

@@ -34,7 +34,7 @@ test("shows rows and charts in the remembered zone", async ({ page, cluster }) =
   await page.goto(`/groups/${topic}`);
   const axis = page.locator("live-chart text").last();
   await expect(axis).toHaveText(/^[\d:]{8} UTC$/);
-  await page.getByLabel("Time zone").selectOption("Local (Europe/Berlin)");
+  await page.getByLabel("Time zone").selectOption("Europe/Berlin (local)");
   await expect(axis).toHaveText(/^[\d:]{8} \+0[12]:00$/);
 });
 

@@ -114,10 +114,14 @@ func (p *listPage) rank(r *web.Request, groups []admin.ListedGroup) {
 	for _, g := range groups {
 		names = append(names, g.Name)
 	}
+	var tolerance int64
+	if p.Reused = len(names) > ranksPerUpdate; p.Reused {
+		tolerance = rankTolerance
+	}
 	lags := web.State[ranking](r.Session).lags(r.Context(), p.Topic, names,
 		r.Timeout()/rankTimeDivisor, time.Now, func(chunk []string) (ranks []int64) {
 			m := p.measure(r, chunk)
-			m.DiscountMarkers(r.Context())
+			m.DiscountMarkers(r.Context(), tolerance)
 			for _, g := range m.Groups {
 				ranks = append(ranks, rankOf(g.Total()))
 			}
@@ -130,7 +134,6 @@ func (p *listPage) rank(r *web.Request, groups []admin.ListedGroup) {
 			p.Failed++
 		}
 	}
-	p.Reused = len(names) > ranksPerUpdate
 	sortByLag(r, groups, func(g admin.ListedGroup) int64 { return lags[g.Name] })
 }
 

@@ -14,7 +14,7 @@ import (
 
 const (
 	// rankChunk is the number of groups that are measured at a time.
-	rankChunk = 250
+	rankChunk = 500
 	// rankTimeDivisor sets the time after which an update starts no further chunk, as a fraction of
 	// the request's timeout: by default 2 s. The next update continues.
 	rankTimeDivisor = 5
@@ -22,7 +22,10 @@ const (
 	// reused for rankReusePerGroup times the length of the list.
 	ranksPerUpdate    = 1000
 	rankReusePerGroup = 3 * time.Second / ranksPerUpdate
-	// rankGrace is how long a measurement that is due to be repeated still counts.
+	// rankTolerance is the number of transaction markers that may count towards a group's position
+	// in a list longer than ranksPerUpdate. Detecting them takes a fetch per partition.
+	rankTolerance = 16
+	// rankGrace is how long a measurement is kept after its last use.
 	rankGrace = time.Minute
 )
 
@@ -60,7 +63,7 @@ func (k *ranking) lags(ctx context.Context, topic string, names []string, budget
 		now := clock()
 		k.mutex.Lock()
 		for i, name := range chunk {
-			samples[name] = rankSample{measured[i], now, now.Add(reuse + rankGrace)}
+			samples[name] = rankSample{measured[i], now, now.Add(rankGrace)}
 			k.samples[rankKey{topic, name}] = samples[name]
 		}
 		k.mutex.Unlock()
@@ -75,7 +78,7 @@ func (k *ranking) lags(ctx context.Context, topic string, names []string, budget
 	return lags
 }
 
-// load deletes all expired samples, and returns the remaining ones of the named groups.
+// load deletes all expired samples, and renews and returns those of the named groups.
 func (k *ranking) load(topic string, names []string, now time.Time) map[string]rankSample {
 	k.mutex.Lock()
 	defer k.mutex.Unlock()
@@ -86,7 +89,8 @@ func (k *ranking) load(topic string, names []string, now time.Time) map[string]r
 	maps.DeleteFunc(k.samples, func(_ rankKey, s rankSample) bool { return now.After(s.expires) })
 	for _, name := range names {
 		if sample, ok := k.samples[rankKey{topic, name}]; ok {
-			samples[name] = sample
+			sample.expires = now.Add(rankGrace)
+			samples[name], k.samples[rankKey{topic, name}] = sample, sample
 		}
 	}
 	return samples

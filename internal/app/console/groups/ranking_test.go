@@ -20,7 +20,7 @@ func TestRankingSpreadsItsWorkOverUpdates(t *testing.T) {
 		t.Helper()
 		measured := 0
 		lags := k.lags(ctx, topic, names, 2*time.Second, clock, func(chunk []string) []int64 {
-			now = now.Add(100 * time.Millisecond)
+			now = now.Add(200 * time.Millisecond)
 			measured += len(chunk)
 			return slices.Repeat([]int64{7}, len(chunk))
 		})

@@ -83,7 +83,7 @@ export function startTimes() {
   localize(document);
   const select = document.querySelector("#zone select");
   if (!(select instanceof HTMLSelectElement) || !offsets) return;
-  select.add(new Option(`Local (${localZone})`, "local", local, local));
+  select.add(new Option(`${localZone} (local)`, "local", local, local));
   select.addEventListener("change", () => {
     local = select.value === "local";
     localize(document);
