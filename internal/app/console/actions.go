@@ -22,7 +22,7 @@ var actions = map[string]audit.Action{
 	"POST /topics/{topic}/add-partitions": {Name: "add partitions", Object: "{topic}",
 		Change: "partitions"},
 	"POST /topics/{topic}/delete-records": {Name: "delete records", Object: "{topic}",
-		Change: "scope partition offset time"},
+		Change: "scope partition offset time tz"},
 	"POST /topics/{topic}/settings/{name}": {Name: "change topic setting", Object: "{topic}",
 		Change: "{name} value"},
 
