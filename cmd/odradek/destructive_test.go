@@ -9,6 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/metadata/config"
+	"odradek/internal/base/suite"
 )
 
 // lateYes is a terminal that calls a function at the prompt, and then confirms.
@@ -94,4 +95,31 @@ func TestPreviewsNeedNoFurtherPermissions(t *testing.T) {
 	clitest.ExpectText(t, b.runLine(t, "odradek topics alter a --unset retention.ms"),
 		"from an unknown value", "1 setting of a changed")
 	b.mustSucceed(t, "odradek delete-records a --before 1", "odradek topics delete a")
+}
+
+func TestDeletionsWithAnOfflinePartition(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b, _ := startDegradedCluster(t)
+	for _, c := range [][]string{
+		{"delete-records t --before latest", "t partition 2", "--partition", "exit status 1"},
+		{"delete-records t -p 0 --before latest", "delete 1 record", "now begins at offset 1"},
+		{"topics alter t -c retention.ms=1h", "1 setting of t changed"},
+		{"topics delete t", "2 unavailable", "deleted t"},
+	} {
+		clitest.ExpectText(t, b.runLine(t, "odradek "+c[0]), c[1:]...)
+	}
+}
+
+func TestActiveGroupStopsAllDeletions(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek topics create a b", produceTwo,
+		"odradek groups reset-offsets busy -t a -t b --to 0 --yes",
+		"odradek groups reset-offsets idle -t b --to 0 --yes")
+	startCommand(t, "consume", "a", "--group", "busy", "--follow", "-b", b.address).
+		awaitLog(t, `(?m)^(2)$`)
+	clitest.ExpectText(t, b.runLine(t, "odradek groups delete idle busy"), "NON_EMPTY_GROUP")
+	clitest.ExpectText(t, b.runLine(t, "odradek groups delete-offsets busy -t b -t a"), "SUBSCRIBED")
+	b.mustSucceed(t, "odradek groups delete idle", "odradek groups delete-offsets busy -t b")
 }
