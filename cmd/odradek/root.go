@@ -21,6 +21,7 @@ import (
 	"odradek/cmd/odradek/internal/migrate"
 	"odradek/cmd/odradek/internal/offsets"
 	"odradek/cmd/odradek/internal/produce"
+	"odradek/cmd/odradek/internal/profiles"
 	"odradek/cmd/odradek/internal/queues"
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/cmd/odradek/internal/reassignments"
@@ -77,6 +78,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupBroker, serve.InitCommand(c)),
 		inGroup(groupBroker, kubernetes.Command(c)),
 		inGroup(groupBroker, webconsole.Command(c)),
+		inGroup(groupBroker, profiles.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),
 		inGroup(groupBroker, tokens.Command(c)),

@@ -58,7 +58,9 @@ func File(err error) error {
 // UnreachableError means that none of the bootstrap brokers responded.
 type UnreachableError struct {
 	Seeds []string
-	Cause error
+	// Profile is the connection profile that supplied the addresses, if any.
+	Profile string
+	Cause   error
 }
 
 // Error returns the message.

@@ -55,7 +55,10 @@ var hints = map[*kerr.Error]string{
 
 func hintFor(err error) string {
 	var unreachable *UnreachableError
-	if errors.As(err, &unreachable) {
+	if errors.As(err, &unreachable) && unreachable.Profile != "" {
+		return "the address is from profile " + unreachable.Profile + "; check that its cluster is " +
+			"running, or select another with --profile NAME or --profile none"
+	} else if unreachable != nil {
 		return "start a local broker with `odradek serve`, or set the address with --bootstrap " +
 			"HOST:PORT or $ODRADEK_BOOTSTRAP"
 	}

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -114,14 +113,7 @@ func (c *localCluster) arguments(node int) []string {
 
 // shellCommand returns the command line of a node, quoted for a shell.
 func (c *localCluster) shellCommand(node int) string {
-	plain := regexp.MustCompile(`^[\w@:,./=-]+$`)
-	words := c.arguments(node)
-	for i, word := range words {
-		if !plain.MatchString(word) {
-			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", c.cores(), strings.Join(words, " "))
+	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", c.cores(), cmdline.Quote(c.arguments(node)...))
 }
 
 // cores returns the number of cores per node. If every node ran a shard on every core, the shards

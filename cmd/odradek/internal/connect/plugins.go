@@ -20,15 +20,23 @@ func pluginsCommand(c *console.Console) *cobra.Command {
 		Short: "List connector classes, or the settings of one",
 		Long: `List the connector classes in this binary, or the settings of one.
 
-With --url, list those of a worker instead, including its converters, transforms and predicates.`,
+With --url or --profile, list those of a worker, including its converters, transforms and predicates.`,
 		Example: cmdline.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
 		Args:    cmdline.Args(0, 1, "a class"),
 	}
 	everything := command.Flags().Bool("all", false,
 		"also list the settings that this binary ignores\nor rejects, with the reasons")
+	hasURL := false
+	command.PreRunE = func(*cobra.Command, []string) error {
+		flags := command.Flags()
+		if hasURL = flags.Changed("url") || flags.Changed("profile") ||
+			c.Getenv(connection.ConnectURLVariable) != ""; hasURL {
+			return nil
+		}
+		return flags.Set("profile", "none") // the current profile need not have a worker
+	}
 	return withRemote(c, command, func(ctx context.Context, r *remote, args []string) error {
 		classes, settings := builtinClasses, builtins{*everything}.settings
-		hasURL := command.Flags().Changed("url") || c.Getenv(connection.ConnectURLVariable) != ""
 		if hasURL && !*everything {
 			classes, settings = r.Plugins, r.Settings
 		}

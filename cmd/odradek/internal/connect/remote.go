@@ -1,7 +1,6 @@
 package connect
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,14 +56,17 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 	flags.StringVar(&r.flags.CA, "tls-ca", "",
 		"CA certificate `FILE` to use instead of the system CAs")
 	flags.DurationVar(&r.timeout, "timeout", 40*time.Second, "maximum `TIME` to wait for the worker")
+	r.flags.Profile.Add(flags)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if slices.Contains(args, "") {
 			return clierr.Usagef("an argument is empty")
 		}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
 		defer transport.CloseIdleConnections()
-		r.flags.URL = cmp.Or(r.flags.URL, c.Getenv(connection.ConnectURLVariable), listenDefault)
-		var err error
+		err := r.flags.Resolve(c)
+		if err != nil {
+			return err
+		}
 		if r.Client, err = r.flags.Client(command.Context(), c, transport); err != nil {
 			return err
 		}

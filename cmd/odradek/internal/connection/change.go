@@ -33,7 +33,7 @@ func (k *Connector) Approve(ctx context.Context, guard *safety.Guard, impact saf
 	if err != nil {
 		return false, err
 	}
-	impact.Target = "the cluster at " + strings.Join(seeds, ",")
+	impact.Target = "the cluster at " + k.profile.label(strings.Join(seeds, ","))
 	return guard.Approve(ctx, impact)
 }
 

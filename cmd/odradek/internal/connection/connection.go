@@ -1,14 +1,13 @@
 package connection
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"net"
-	"strings"
+	"maps"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -33,6 +32,10 @@ type Connector struct {
 	Properties map[string]string
 	// Security, if nil, is loaded from the flags when the first client is created.
 	Security *Security
+
+	bootstrapFlag *pflag.Flag
+	profileFlag   ProfileFlag
+	profile       Profile // set by Load
 }
 
 // Register adds the connection flags to a command and its subcommands.
@@ -41,59 +44,51 @@ func Register(c *console.Console, command *cobra.Command) *Connector {
 	flags := command.PersistentFlags()
 	flags.StringVarP(&k.Bootstrap, "bootstrap", "b", "",
 		"bootstrap brokers, comma-separated `HOST:PORT`\n(default $"+
-			BootstrapVariable+", or "+bootstrapDefault+")")
+			BootstrapVariable+", the profile, or "+bootstrapDefault+")")
 	flags.DurationVar(&k.Timeout, "timeout", 10*time.Second,
 		"maximum `TIME` to wait for a broker to respond")
 	k.flags.add(flags)
+	k.profileFlag.Add(flags)
+	k.bootstrapFlag = flags.Lookup("bootstrap")
 	return k
 }
 
-// Seeds returns the bootstrap addresses from the flag, the environment, the properties file or the
-// default, in that order of precedence.
-func (k *Connector) Seeds() ([]string, error) {
-	text := cmp.Or(k.Bootstrap, k.Properties["bootstrap.servers"])
-	if text == "" {
-		text = k.Console.Getenv(BootstrapVariable)
-	}
-	if text == "" && k.Security != nil {
-		text = k.Security.bootstrap
-	}
-	if text == "" {
-		text = bootstrapDefault
-	}
-	var seeds []string
-	for _, seed := range strings.Split(text, ",") {
-		seed = strings.TrimSpace(seed)
-		if _, address, hasProtocol := strings.Cut(seed, "://"); hasProtocol && k.Properties != nil {
-			seed = address // Java clients ignore a prefix such as PLAINTEXT://
-		}
-		if seed == "" {
-			continue
-		}
-		if !strings.Contains(seed, ":") || strings.HasSuffix(seed, "]") {
-			seed += ":" + portDefault
-		}
-		if host, port, err := net.SplitHostPort(seed); err != nil || host == "" || port == "" {
-			return nil, clierr.Usagef("invalid address %q: expected HOST:PORT, such as %s",
-				seed, bootstrapDefault)
-		}
-		seeds = append(seeds, seed)
-	}
-	if len(seeds) == 0 {
-		return nil, clierr.Usagef("the bootstrap list is empty: expected HOST:PORT, such as %s",
-			bootstrapDefault)
-	}
-	return seeds, nil
-}
-
-// Load reads the security settings on first use and returns the bootstrap addresses.
+// Load reads the profile and the security settings on first use, and returns the bootstrap
+// addresses.
 func (k *Connector) Load(ctx context.Context) (seeds []string, err error) {
 	if k.Security == nil {
-		if k.Security, err = k.flags.load(ctx, k.Console, k.Properties); err != nil {
+		if k.Security, err = k.loadSecurity(ctx); err != nil {
 			return nil, err
 		}
 	}
 	return k.Seeds()
+}
+
+func (k *Connector) loadSecurity(ctx context.Context) (*Security, error) {
+	values, path, err := k.readSettings()
+	if err != nil {
+		return nil, err
+	}
+	overrides := maps.Clone(k.Properties)
+	delete(overrides, "bootstrap.servers") // Seeds applies it
+	file, err := parseClientProperties(values, overrides)
+	if err != nil && path != "" && k.profile.Name == "" {
+		return nil, clierr.Wrap(path, err)
+	} else if err != nil {
+		return nil, k.profile.broken(err)
+	}
+	if err := k.checkDestination(file.Bootstrap); err != nil {
+		return nil, err
+	}
+	defaultUser := ""
+	if k.profile.Name == "" && (path+overrides["security.protocol"] == "" || file.Protocol.SASL()) {
+		defaultUser = k.Console.Getenv(userVariable)
+	}
+	security, err := k.flags.load(ctx, k.Console, file, defaultUser)
+	if k.profile.Name != "" {
+		err = clierr.Wrap("profile "+k.profile.Name, err)
+	}
+	return security, err
 }
 
 // NewClient creates a client and pings a broker, so that a wrong address or security setting fails
@@ -119,7 +114,7 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 				return nil, mismatch
 			}
 		}
-		return nil, &clierr.UnreachableError{Seeds: seeds, Cause: err}
+		return nil, &clierr.UnreachableError{Seeds: seeds, Profile: k.profile.Name, Cause: err}
 	}
 	return client, nil
 }

@@ -10,8 +10,8 @@ func TestTheProtocolOfAWorkerFileOverridesTheEnvironment(t *testing.T) {
 	environment := map[string]string{userVariable: "alice", "ODRADEK_PASSWORD": "secret"}
 	c := &console.Console{Getenv: func(name string) string { return environment[name] }}
 	for protocol, wantSASL := range map[string]bool{"PLAINTEXT": false, "SASL_PLAINTEXT": true} {
-		s, err := new(securityFlags).load(t.Context(), c,
-			map[string]string{"security.protocol": protocol})
+		k := &Connector{Console: c, Properties: map[string]string{"security.protocol": protocol}}
+		s, err := k.loadSecurity(t.Context())
 		if err != nil || (s.SASL != nil) != wantSASL {
 			t.Errorf("%s: got %+v, %v", protocol, s, err)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -20,39 +21,44 @@ var librdkafkaNames = map[string]string{
 	"sasl.mechanisms":          "sasl.mechanism",
 }
 
-// readClientProperties reads a Java or librdkafka properties file, unless path is empty, and then
-// applies overrides.
-func readClientProperties(
-	path string, overrides map[string]string,
-) (clientconfig.Properties, error) {
-	if path == "" {
-		return parseClientProperties("", overrides)
-	}
+// readProperties reads a Java or librdkafka properties file.
+func readProperties(path string) (map[string]string, error) {
 	text, _, err := textfile.Read(nil, path, textfile.ConfigBytesMax)
 	if err != nil {
-		return clientconfig.Properties{}, err
+		return nil, err
 	}
-	p, err := parseClientProperties(text, overrides)
-	return p, clierr.Wrap(path, err)
-}
-
-func parseClientProperties(
-	text string, overrides map[string]string,
-) (p clientconfig.Properties, err error) {
 	properties, err := config.ParseProperties(text)
-	if err != nil {
-		return p, err
-	}
-	values := map[string]string{"security.protocol": "PLAINTEXT",
-		config.SSLEndpointIdentification: "https"}
+	values := map[string]string{}
 	for _, property := range properties {
 		values[cmp.Or(librdkafkaNames[property.Key], property.Key)] = strings.TrimSpace(property.Value)
 	}
+	return values, clierr.Wrap(path, err)
+}
+
+// parseClientProperties interprets a file's properties after applying overrides.
+func parseClientProperties(
+	file, overrides map[string]string,
+) (p clientconfig.Properties, err error) {
+	values := map[string]string{"security.protocol": "PLAINTEXT",
+		config.SSLEndpointIdentification: "https"}
+	maps.Copy(values, file)
 	if err := resolveClientSettings(values); err != nil {
 		return p, err
 	}
+	if overrides["sasl.jaas.config"]+overrides["sasl.username"] != "" {
+		delete(values, passwordFileKey) // it belongs to the file's user
+	}
 	maps.Copy(values, overrides)
-	return clientconfig.Parse(values, textfile.ReadSecret)
+	p, err = clientconfig.Parse(values, textfile.ReadSecret)
+	if path := values[passwordFileKey]; err == nil && path != "" && p.Protocol.SASL() {
+		p.Credentials.Password, err = textfile.ReadSecret(path)
+	}
+	return p, err
+}
+
+func isConnectionKey(key string) bool {
+	group, _, _ := strings.Cut(key, ".")
+	return slices.Contains([]string{"bootstrap", "security", "ssl", "sasl", "odradek"}, group)
 }
 
 // resolveClientSettings expands config provider references, such as ${file:...}, in the bootstrap
@@ -63,8 +69,7 @@ func resolveClientSettings(values map[string]string) error {
 		return err
 	}
 	for name, value := range values {
-		switch group, _, _ := strings.Cut(name, "."); group {
-		case "bootstrap", "security", "ssl", "sasl":
+		if isConnectionKey(name) {
 			if value, err = resolver.Resolve(value); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}

@@ -17,6 +17,8 @@ import (
 	"odradek/netio/certs"
 )
 
+const mechanismDefault = "SCRAM-SHA-256"
+
 // Environment variables of the commands that connect to a broker.
 const (
 	commandConfigVariable = "ODRADEK_COMMAND_CONFIG"
@@ -33,7 +35,8 @@ const (
 
 // ClientVariables lists the ODRADEK_ environment variables that are not broker configs.
 var ClientVariables = []string{BootstrapVariable, commandConfigVariable, userVariable,
-	passwordVariable, ConnectURLVariable, ConnectUserVariable, ConnectPasswordVariable}
+	passwordVariable, ConnectURLVariable, ConnectUserVariable, ConnectPasswordVariable,
+	ProfileVariable}
 
 // securityFlags configure TLS and SASL. Flags override the properties file, which overrides the
 // environment.
@@ -70,17 +73,15 @@ type Security struct {
 	bootstrap string
 }
 
-// load reads the files that the flags name, and prompts for a missing password.
+func (f *securityFlags) wantsTLS() bool { return f.tls || f.ca+f.certificate+f.key != "" }
+
+// load applies the flags to a file's settings, reads the files that they name, and prompts for a
+// missing password.
 func (f *securityFlags) load(
-	ctx context.Context, c *console.Console, overrides map[string]string,
-) (*Security, error) {
-	path := cmp.Or(f.propertiesFile, c.Getenv(commandConfigVariable))
-	file, err := readClientProperties(path, overrides)
-	if err != nil {
-		return nil, err
-	}
-	s := &Security{bootstrap: file.Bootstrap}
-	if f.tls || f.ca+f.certificate+f.key != "" || file.Protocol.TLS() {
+	ctx context.Context, c *console.Console, file clientconfig.Properties, defaultUser string,
+) (s *Security, err error) {
+	s = &Security{bootstrap: file.Bootstrap}
+	if f.wantsTLS() || file.Protocol.TLS() {
 		if s.TLS, err = certs.Load(f.overrideTLS(file.TLS)); err != nil {
 			return nil, clierr.Wrap("set up TLS", err)
 		}
@@ -89,13 +90,11 @@ func (f *securityFlags) load(
 	if f.user != "" && f.user != creds.User {
 		creds = clientconfig.Credentials{Mechanism: creds.Mechanism, User: f.user}
 	}
-	if path+overrides["security.protocol"] == "" || file.Protocol.SASL() {
-		creds.User = cmp.Or(creds.User, c.Getenv(userVariable))
-	}
+	creds.User = cmp.Or(creds.User, defaultUser)
 	if creds.User+f.mechanism+f.passwordFile == "" && !file.Protocol.SASL() {
 		return s, nil
 	}
-	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, "SCRAM-SHA-256"))
+	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, mechanismDefault))
 	if _, err := creds.SASL(); errors.Is(err, clientconfig.ErrNoUser) { // validate before prompting
 		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
 	} else if err != nil {

@@ -23,7 +23,13 @@ type WorkerFlags struct {
 	URL, User, PasswordFile, CA string
 	// Prefix precedes the flag names in error messages.
 	Prefix string
+	// Profile is read by Resolve.
+	Profile ProfileFlag
+	adopted Profile
 }
+
+// Target names the worker and its profile, for a prompt.
+func (f *WorkerFlags) Target() string { return "the worker at " + f.adopted.label(f.URL) }
 
 // Client configures transport and returns a client that uses it. Missing credentials come from the
 // environment or a prompt.
@@ -54,7 +60,9 @@ func (f *WorkerFlags) Client(
 		transport.TLSClientConfig = profile.Client(u.Hostname())
 	}
 	client.Transport = transport
-	client.User = cmp.Or(f.User, c.Getenv(ConnectUserVariable))
+	if client.User = f.User; f.adopted.Name == "" {
+		client.User = cmp.Or(f.User, c.Getenv(ConnectUserVariable))
+	}
 	client.Password = c.Getenv(ConnectPasswordVariable)
 	if f.PasswordFile != "" {
 		client.Password, err = textfile.ReadSecret(f.PasswordFile)

@@ -61,6 +61,7 @@ func run(ctx context.Context, o *options, k *connection.Connector) error {
 	if err != nil {
 		return err
 	}
+	k.DefaultWorker(&o.worker)
 	server, err := o.listen(ctx)
 	if err != nil {
 		return err
