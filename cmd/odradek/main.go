@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/kafkatool"
 	"odradek/cmd/odradek/internal/serve"
@@ -44,7 +45,7 @@ func run(ctx context.Context, args []string, c *console.Console) int {
 	command, line, err := spellings.Resolve(root, args)
 	if err == nil {
 		root.SetArgs(append([]string{}, line...)) // cobra replaces nil with os.Args
-		command, err = root.ExecuteContextC(ctx)
+		err = connection.WatchQuorum(ctx, c, command, root.ExecuteContext)
 	}
 	return clierr.Report(c.Err, command.CommandPath(), err)
 }

@@ -72,8 +72,9 @@ func runCommandAt(
 func runProgramAt(
 	bootstrap string, terminal bool, stdin string, line ...string,
 ) (stdout, stderr string, status int) {
-	var out, err bytes.Buffer
-	c := &console.Console{In: strings.NewReader(stdin), Out: &out, Err: &err, OutTerminal: terminal,
+	var out bytes.Buffer
+	err := newWatchedBuffer() // a warning about the quorum comes from another goroutine
+	c := &console.Console{In: strings.NewReader(stdin), Out: &out, Err: err, OutTerminal: terminal,
 		Getenv: func(name string) string {
 			return map[string]string{connection.BootstrapVariable: bootstrap}[name]
 		},

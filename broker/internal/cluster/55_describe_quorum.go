@@ -9,6 +9,10 @@ import (
 	"odradek/core/task"
 )
 
+// localViewTag is the tagged field with which a client prevents the forwarding of DescribeQuorum,
+// to learn the voters while there is no leader.
+const localViewTag = 10_002
+
 // DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.
 // Other nodes forward it to the quorum leader. A standalone node reports itself as a caught-up
 // leader without a controller listener. As in Kafka, a request that lists any partition other than
@@ -18,7 +22,9 @@ import (
 // messages and voter endpoints (KIP-853).
 func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
-	if m.Node.Cluster != nil && !q.Session.ControllerListener {
+	local := q.Session.ControllerListener
+	body.UnknownTags.Each(func(tag uint32, _ []byte) { local = local || tag == localViewTag })
+	if m.Node.Cluster != nil && !local {
 		return m.forwardToQuorumLeader(t, q,
 			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {
 				return first.describeQuorum(t, q, body)

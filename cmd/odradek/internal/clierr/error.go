@@ -60,7 +60,9 @@ type UnreachableError struct {
 	Seeds []string
 	// Profile is the connection profile that supplied the addresses, if any.
 	Profile string
-	Cause   error
+	// Silent is an address that accepts connections but does not respond, if any.
+	Silent string
+	Cause  error
 }
 
 // Error returns the message.

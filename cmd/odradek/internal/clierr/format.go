@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -68,6 +69,7 @@ func Message(err error) string {
 	var f *Error
 	var request *admin.Error
 	var code *kerr.Error
+	var shards *kadm.ShardErrors
 	switch {
 	case errors.As(err, &f):
 		return f.Message
@@ -75,12 +77,20 @@ func Message(err error) string {
 		return request.Op + ": " + cmp.Or(request.Detail, Message(request.Err))
 	case errors.As(err, &code):
 		return fmt.Sprintf("%s (%s)", code.Description, code.Message)
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.As(err, new(*UnreachableError)):
+		return err.Error()
+	case errors.As(err, &shards) && len(shards.Errs) > 0 && IsTimeout(shards.Errs[0].Err),
+		IsTimeout(err):
 		return "the request timed out"
 	case closedBeforeResponse(err):
 		return "the broker closed the connection without responding"
 	}
 	return err.Error()
+}
+
+// IsTimeout reports whether the deadline of a context or a connection has passed.
+func IsTimeout(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // closedBeforeResponse reports whether the broker closed a connection before its first response.
@@ -99,7 +109,7 @@ func RootCause(err error) string {
 		return "cannot resolve host " + dns.Name
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
+	case IsTimeout(err):
 		return "timed out"
 	case errors.As(err, &op):
 		return op.Err.Error()

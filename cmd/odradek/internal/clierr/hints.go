@@ -55,7 +55,11 @@ var hints = map[*kerr.Error]string{
 
 func hintFor(err error) string {
 	var unreachable *UnreachableError
-	if errors.As(err, &unreachable) && unreachable.Profile != "" {
+	if errors.As(err, &unreachable) && unreachable.Silent != "" {
+		return unreachable.Silent + " accepts connections but does not respond: the node may be " +
+			"paused, or starting without a controller quorum; if its log reports \"no quorum leader\", " +
+			"start a majority of the voters listed there"
+	} else if unreachable != nil && unreachable.Profile != "" {
 		return "the address is from profile " + unreachable.Profile + "; check that its cluster is " +
 			"running, or select another with --profile NAME or --profile none"
 	} else if unreachable != nil {

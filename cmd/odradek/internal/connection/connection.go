@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -98,7 +99,8 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(append(k.options(seeds), options...)...)
+	client, err := kgo.NewClient(
+		slices.Concat(k.options(seeds), k.watchOptions(ctx, seeds), options)...)
 	if err != nil {
 		return nil, clierr.Usagef("%v", err)
 	}
@@ -114,7 +116,8 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 				return nil, mismatch
 			}
 		}
-		return nil, &clierr.UnreachableError{Seeds: seeds, Profile: k.profile.Name, Cause: err}
+		return nil, &clierr.UnreachableError{Seeds: seeds, Profile: k.profile.Name, Cause: err,
+			Silent: firstSilent(ctx, seeds, err)}
 	}
 	return client, nil
 }
@@ -187,6 +190,7 @@ func (k *Connector) FirstResponding(ctx context.Context) (first *kgo.Client, err
 	if err != nil {
 		return nil, err
 	}
+	k.watchOptions(ctx, seeds) // a check of the quorum needs all seeds
 	type result struct {
 		client *kgo.Client
 		err    error

@@ -9,6 +9,7 @@ import (
 	"net"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -52,6 +53,21 @@ func (k *Connector) Diagnose(ctx context.Context, address string) error {
 				strings.Join(handshake.SupportedMechanisms, ", ")}
 	}
 	return nil
+}
+
+// firstSilent returns an address that accepts connections, if err is a timeout. Otherwise it
+// returns "".
+func firstSilent(ctx context.Context, seeds []string, err error) string {
+	if !clierr.IsTimeout(err) {
+		return ""
+	}
+	for _, seed := range seeds {
+		if conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", seed); err == nil {
+			conn.Close()
+			return seed
+		}
+	}
+	return ""
 }
 
 // tlsError adds a hint to a TLS error. It returns nil for other errors.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -76,7 +77,7 @@ func Explain(err error) *Error {
 	}
 	const hint = "Check that the brokers are running and that the console can reach them."
 	switch {
-	case errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return &Error{http.StatusServiceUnavailable, "The request timed out.", hint}
 	case errors.As(err, new(net.Error)), errors.Is(err, io.EOF):
 		return &Error{http.StatusServiceUnavailable, err.Error(), hint}
