@@ -116,8 +116,11 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 				return nil, mismatch
 			}
 		}
-		return nil, &clierr.UnreachableError{Seeds: seeds, Profile: k.profile.Name, Cause: err,
-			Silent: firstSilent(ctx, seeds, err)}
+		failure := &clierr.UnreachableError{Seeds: seeds, Profile: k.profile.Name, Cause: err}
+		if ping.Err() != nil || clierr.IsTimeout(err) {
+			failure.Silent = firstListening(ctx, seeds)
+		}
+		return nil, failure
 	}
 	return client, nil
 }

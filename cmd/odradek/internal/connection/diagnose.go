@@ -55,12 +55,8 @@ func (k *Connector) Diagnose(ctx context.Context, address string) error {
 	return nil
 }
 
-// firstSilent returns an address that accepts connections, if err is a timeout. Otherwise it
-// returns "".
-func firstSilent(ctx context.Context, seeds []string, err error) string {
-	if !clierr.IsTimeout(err) {
-		return ""
-	}
+// firstListening returns an address that accepts connections, or "".
+func firstListening(ctx context.Context, seeds []string) string {
 	for _, seed := range seeds {
 		if conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", seed); err == nil {
 			conn.Close()

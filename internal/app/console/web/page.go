@@ -61,6 +61,7 @@ var navigation = [][]link{
 
 // Render responds with a page. It writes nothing if the template fails.
 func (r *Request) Render(p Page) error {
+	p.Err = r.diagnose(p.Err)
 	r.recordOutcome(p.Err)
 	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	p.Nav = cmp.Or(p.Nav, "/"+first)
