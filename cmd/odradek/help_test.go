@@ -84,8 +84,10 @@ func TestEveryFlagIsExplained(t *testing.T) {
 	})
 }
 
-// Only a flag that is explicitly marked as hidden, such as a broker setting, may be missing.
 func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
+	// The help describes broker settings and the embedded console's flags as groups.
+	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --console-|` +
+		`jepsen streams --child$|queues alter --partitions$)`)
 	definition := regexp.MustCompile(`(?m)^  (?:-., |    )--([\w.-]+)`)
 	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
 		var help strings.Builder
@@ -98,7 +100,9 @@ func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
 			t.Fatal(err)
 		}
 		command.Flags().VisitAll(func(f *pflag.Flag) {
-			if !f.Hidden && !listed[f.Name] {
+			mentioned := strings.Contains(help.String(), "--"+f.Name) ||
+				exempt.MatchString(command.CommandPath()+" --"+f.Name)
+			if !listed[f.Name] && !(f.Hidden && mentioned) {
 				t.Errorf("%s accepts --%s, but its help omits it", command.CommandPath(), f.Name)
 			}
 		})

@@ -54,7 +54,7 @@ func TestProfiles(t *testing.T) {
 	}
 	expect("profiles use bad", 1, "does not exist")
 	expect("profiles use prod", 0)
-	expect("connect plugins", 0, "FileStreamSource")
+	expect("connect plugins", 0, "file-source")
 	expect("connect list", 1, "has no Connect worker")
 	expect("users remove ann", 1, secured+" (profile prod)?")
 	expect("profiles create prod -b a", 1, "--replace")

@@ -58,23 +58,38 @@ const aliasAnnotation = "aliases of --"
 
 // DocumentAlias makes a command's help list another name for a flag.
 func DocumentAlias(command *cobra.Command, alias, flag string) {
+	annotate(command, aliasAnnotation+flag, " = --"+alias)
+}
+
+// hiddenAnnotation marks a command whose help names its hidden flags.
+const hiddenAnnotation = "lists hidden flags"
+
+// DocumentHidden makes a command's help list its hidden flags among the aliases.
+func DocumentHidden(command *cobra.Command) { annotate(command, hiddenAnnotation, "true") }
+
+func annotate(command *cobra.Command, key, text string) {
 	if command.Annotations == nil {
 		command.Annotations = map[string]string{}
 	}
-	command.Annotations[aliasAnnotation+flag] += " = --" + alias
+	command.Annotations[key] += text
 }
 
 func printAliases(out io.Writer, command *cobra.Command) {
-	var groups, lines []string
+	var groups, hidden, lines []string
 	if len(command.Aliases) > 0 {
 		groups = append(groups, command.Name()+" = "+strings.Join(command.Aliases, " = "))
 	}
 	command.Flags().VisitAll(func(f *pflag.Flag) {
 		if aliases := command.Annotations[aliasAnnotation+f.Name]; aliases != "" {
 			groups = append(groups, "--"+f.Name+aliases)
+		} else if f.Hidden && command.Annotations[hiddenAnnotation] != "" {
+			hidden = append(hidden, "--"+f.Name)
 		}
 	})
-	for _, group := range groups {
+	if len(hidden) > 0 {
+		hidden[0] = "and as in Kafka's tools or rpk: " + hidden[0]
+	}
+	for _, group := range append(groups, hidden...) {
 		if last := len(lines) - 1; last >= 0 && len("  "+lines[last]+", "+group) < helpColumns {
 			lines[last] += ", " + group
 		} else {

@@ -58,6 +58,7 @@ func withOffsets(c *console.Console, command *cobra.Command,
 		if err != nil {
 			return err
 		}
+		r.target = f.Target()
 		clear(f.ignored)
 		log, closeLog := f.openLog(c.Err, false)
 		defer closeLog()

@@ -20,7 +20,7 @@ func pluginsCommand(c *console.Console) *cobra.Command {
 		Short: "List connector classes, or the settings of one",
 		Long: `List the connector classes in this binary, or the settings of one.
 
-With --url or --profile, list those of a worker, including its converters, transforms and predicates.`,
+With --url or --profile, list those of a worker, with its converters, transforms and predicates.`,
 		Example: cmdline.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
 		Args:    cmdline.Args(0, 1, "a class"),
 	}

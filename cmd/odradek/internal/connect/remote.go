@@ -70,7 +70,7 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		if r.Client, err = r.flags.Client(command.Context(), c, transport); err != nil {
 			return err
 		}
-		r.target = "the worker at " + r.URL
+		r.target = r.flags.Target()
 		ctx, cancel := r.limit(command.Context())
 		defer cancel()
 		err = body(ctx, r, args)

@@ -3,7 +3,6 @@ package connection
 import (
 	"context"
 	"reflect"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -29,11 +28,7 @@ type Change struct {
 // Approve is like guard.Approve, but names the cluster in the prompt.
 func (k *Connector) Approve(ctx context.Context, guard *safety.Guard, impact safety.Impact) (
 	bool, error) {
-	seeds, err := k.Seeds()
-	if err != nil {
-		return false, err
-	}
-	impact.Target = "the cluster at " + k.profile.label(strings.Join(seeds, ","))
+	impact.Target = k.Target()
 	return guard.Approve(ctx, impact)
 }
 

@@ -133,7 +133,8 @@ func (k *Connector) checkDestination(own string) error {
 // Resolve selects the worker of a REST command from the flags, a profile, the environment or the
 // default.
 func (f *WorkerFlags) Resolve(c *console.Console) error {
-	p, err := f.Profile.choose(c, f.URL != "", append([]string{ConnectURLVariable}, ClusterVariables...))
+	rivals := append([]string{ConnectURLVariable}, ClusterVariables...)
+	p, err := f.Profile.choose(c, f.URL != "", rivals)
 	switch own := p.values[connectURLKey]; {
 	case err != nil:
 		return err

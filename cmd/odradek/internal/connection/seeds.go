@@ -22,6 +22,15 @@ func (k *Connector) Seeds() ([]string, error) {
 	return parseSeeds(cmp.Or(text, bootstrapDefault), k.Properties != nil)
 }
 
+// Target names the cluster and its profile, for a prompt. It is empty unless Load has succeeded.
+func (k *Connector) Target() string {
+	seeds, err := k.Seeds()
+	if err != nil || k.Security == nil {
+		return ""
+	}
+	return "the cluster at " + k.profile.label(strings.Join(seeds, ","))
+}
+
 func (k *Connector) explicitBootstrap() string {
 	return cmp.Or(k.Bootstrap, k.Properties["bootstrap.servers"])
 }

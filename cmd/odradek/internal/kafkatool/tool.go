@@ -33,6 +33,9 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	}
 	adapted := *c
 	adapted.In = &newlineReader{in: c.In}
+	if tool != "kafka-console-producer" {
+		adapted.InTerminal = false // Kafka's tools never ask for confirmation
+	}
 	if line.columns != nil {
 		rows := &columnWriter{out: c.Out, columns: line.columns}
 		defer rows.flush()
@@ -70,7 +73,7 @@ func kafkaSwitches() []string {
 	return []string{"all-groups", "all-topics", "alter", "create", "delete", "delete-offsets",
 		"describe", "dry-run", "entity-default", "exclude-internal", "execute", "from-beginning",
 		"if-exists", "if-not-exists", "list", "members", "offsets", "reset-offsets", "state",
-		"to-current", "to-earliest", "to-latest", "verbose"}
+		"to-current", "to-earliest", "to-latest", "verbose", "force"}
 }
 
 func parseKafkaFlags(args []string) (*kafkaFlags, error) {
@@ -120,6 +123,7 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	}
 	brokers := f.one("bootstrap-server")
 	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
+	force := f.has("force")
 	line := translator(f)
 	for _, name := range f.names {
 		if f.values[name] != nil {
@@ -129,6 +133,9 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	}
 	if len(line.args) == 0 {
 		return line, fmt.Errorf("specify an action, such as --list, --describe or --create")
+	}
+	if force {
+		line.args = append(line.args, "--force")
 	}
 	if brokers != "" {
 		line.args = append(line.args, "--bootstrap", brokers)

@@ -93,8 +93,8 @@ func deleteCommand(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "delete NAME [flags]",
 		Short: "Delete a profile",
-		Long: `Delete a profile, but not the files that it refers to. If it is current, commands that would
-use it fail until you select another, so that they cannot reach the wrong cluster.`,
+		Long: `Delete a profile, but not the files that it refers to. If it is current, commands that
+would use it fail until you select another, so that they cannot reach the wrong cluster.`,
 		Example: "odradek profiles delete staging",
 		Args:    cmdline.Args(1, 1, "a profile"),
 	}

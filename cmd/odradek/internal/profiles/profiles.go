@@ -24,7 +24,7 @@ func Command(c *console.Console) *cobra.Command {
 in --profile or $ODRADEK_PROFILE, or else the current one. A command that gets its address from
 another flag or variable uses nothing from the current profile.
 
-Profiles are Kafka client properties files in odradek/profiles under $XDG_CONFIG_HOME or ~/.config.`,
+Profiles are client properties files in odradek/profiles under $XDG_CONFIG_HOME or ~/.config.`,
 		Example: cmdline.Examples(
 			"odradek profiles create prod -b kafka1:9093 --tls-ca ca.pem --user alice",
 			"odradek topics list --profile prod",
@@ -76,7 +76,8 @@ func noteOverrides(c *console.Console, current string) {
 		connection.ClusterVariables...) {
 		if value := c.Getenv(variable); value != "" &&
 			(variable != connection.ProfileVariable || value != current) {
-			fmt.Fprintf(c.Err, "warning: $%[1]s overrides the current profile; run `unset %[1]s`\n", variable)
+			fmt.Fprintf(c.Err, "warning: $%[1]s overrides the current profile; run `unset %[1]s`\n",
+				variable)
 		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 // Apply adds the aliases of commands and flags to a complete command tree.
 func Apply(command *cobra.Command) {
 	aliasFlags(command)
+	if slices.Contains(ownSpellings, path(command)) {
+		cmdline.DocumentHidden(command)
+	}
 	for _, sub := range command.Commands() {
 		for _, alias := range slices.Concat(commandAliases[path(sub)], commandAliases["* "+sub.Name()]) {
 			if child(command, alias) == nil {

@@ -88,6 +88,9 @@ var flagAliases = []struct {
 	{alias: "max-message-bytes", flag: "batch-bytes", only: []string{"produce"}},
 }
 
+// ownSpellings lists the commands that implement more of the other tools' flags as hidden flags.
+var ownSpellings = []string{"produce", "consume", "groups reset-offsets"}
+
 // equivalents maps commands whose arguments or defaults differ from ours to the command to use.
 var equivalents = map[string]string{
 	"acls add":                "acls allow USER OPERATIONS TOPIC",

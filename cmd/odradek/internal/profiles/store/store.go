@@ -32,7 +32,8 @@ type Store struct {
 
 // Open returns the store that the environment selects. The directory need not exist.
 func Open(getenv func(string) string) Store {
-	for _, base := range []string{getenv("XDG_CONFIG_HOME"), filepath.Join(getenv("HOME"), ".config")} {
+	inHome := filepath.Join(getenv("HOME"), ".config")
+	for _, base := range []string{getenv("XDG_CONFIG_HOME"), inHome} {
 		if filepath.IsAbs(base) {
 			return Store{filepath.Join(base, "odradek", "profiles")}
 		}
