@@ -30,7 +30,8 @@ var pathKeys = []string{config.SSLTruststoreLocation, config.SSLKeystoreLocation
 
 // publicKeys are the other properties whose values may be printed.
 var publicKeys = []string{"bootstrap.servers", "security.protocol", "sasl.mechanism",
-	"sasl.username", config.SSLEndpointIdentification, connectURLKey, connectUserKey}
+	"sasl.username", config.SSLEndpointIdentification, connectURLKey, connectUserKey,
+	"ssl.truststore.type", "ssl.keystore.type"}
 
 // Profile is a named set of connection settings. The zero value means no profile.
 type Profile struct {
