@@ -8,7 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/core/acl"
 	"odradek/core/metadata/config"
+	"odradek/internal/app/admin"
 )
 
 func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {
@@ -41,4 +43,55 @@ func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {
 	}
 	run("deny", short)
 	clitest.ExpectText(t, b.runLine(t, "odradek acls list"), java)
+}
+
+func TestInvalidACLsOfOtherToolsAreRemovable(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	b.mustRunAll(t, "acls allow ann read a*")
+	valid := b.runLine(t, "odradek acls list")
+	for arguments, spoil := range map[string]func(*acl.Entry){
+		"ann read a,b":                  func(e *acl.Entry) { e.Name = "a,b" },
+		"ann read a* --literal":         func(e *acl.Entry) { e.Name = "a*" },
+		"user:ann read a":               func(e *acl.Entry) { e.Principal = "user:ann" },
+		"Group:x read a":                func(e *acl.Entry) { e.Principal = "User:Group:x" },
+		"ann read a --host example.com": func(e *acl.Entry) { e.Host = "example.com" },
+		"ann cluster-action a":          func(e *acl.Entry) { e.Operation = acl.ClusterAction },
+	} {
+		e := acl.Entry{Pattern: admin.ParseACLPattern(acl.Topic, "a"), Principal: "User:ann", Host: "*",
+			Operation: acl.Read, Permission: acl.Allow}
+		spoil(&e)
+		if errs, err := admin.CreateACLs(t.Context(), client, []acl.Entry{e}); err != nil ||
+			errs[0] != nil {
+			t.Fatal(errs, err)
+		}
+		clitest.ExpectText(t, b.runLine(t, "odradek acls list "+strings.Fields(arguments)[0]), "LITERAL")
+		b.mustRunAll(t, "acls remove "+arguments)
+		if got := b.runLine(t, "odradek acls list"); got != valid {
+			t.Errorf("after removing %s:\n%s", arguments, got)
+		}
+	}
+}
+
+func TestAdministratorChangesOwnAccess(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	ann := " " + b.addUser(t, "ann")
+	b.mustRunAll(t, "acls allow ann alter --cluster", "users add bob --password-stdin")
+	for _, c := range [][2]string{
+		{"acls remove ann alter --cluster --dry-run", "can lock you out"},
+		{"acls deny * describe --cluster", "can lock you out"},
+		{"acls remove * describe --cluster --deny", "removed DENY"},
+		{"users remove ann bob", "authenticated as ann"},
+	} {
+		clitest.ExpectText(t, b.runLine(t, "odradek "+c[0]+ann), c[1])
+	}
+	if left := b.runLine(t, "odradek users list"); left != "" {
+		t.Errorf("credentials remain:\n%s", left)
+	}
 }

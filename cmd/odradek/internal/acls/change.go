@@ -51,7 +51,7 @@ func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Co
 	return command
 }
 
-// prepareCreation returns a change that needs confirmation only if it takes access away.
+// prepareCreation returns a change that needs confirmation only if it may take access away.
 func prepareCreation(ctx context.Context, k *connection.Connector, client *kgo.Client,
 	entries []acl.Entry, dryRun bool) (c connection.Change, err error) {
 	impact := authz.Impact{Warnings: []string{unlisted}, Restricts: entries[0].Permission == acl.Deny}

@@ -92,29 +92,36 @@ func setCommand(k *connection.Connector) *cobra.Command {
 			return clierr.Usagef("specify a quota to set, such as --produce 10MB/s")
 		}
 		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
-			c connection.Change, err error) {
-			found, err := admin.ListQuotas(ctx, client, entity, true)
-			if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-				c.Warnings = []string{"The current quotas are unknown, because you lack DESCRIBE_CONFIGS."}
-			} else if err != nil {
-				return c, err
-			}
+			connection.Change, error) {
 			done := "set " + strings.Join(changes, ", ")
-			c.Basis, c.Effects = ops, discarded(found, ops)
-			if authz.OnlyDefaults(entity) {
-				c.Warnings = append(c.Warnings, "A default applies to every client without a more specific "+
-					"quota.")
-			}
-			if len(c.Effects)+len(c.Warnings) > 0 || guard.DryRun() {
-				c.Effects = append(c.Effects, done+" for "+admin.FormatQuotaEntity(entity))
-			}
-			c.Apply = func(ctx context.Context) error {
-				return Alter(ctx, k.Console, kadm.NewClient(client), entity, ops, done)
-			}
-			return c, nil
+			return prepareSet(ctx, k, client, entity, ops, done, guard.DryRun())
 		})
 	}
 	return command
+}
+
+// prepareSet returns a change that needs confirmation if it overwrites a quota or sets a default.
+func prepareSet(ctx context.Context, k *connection.Connector, client *kgo.Client,
+	entity kadm.ClientQuotaEntity, ops []kadm.AlterClientQuotaOp, done string, dryRun bool) (
+	c connection.Change, err error) {
+	found, err := admin.ListQuotas(ctx, client, entity, true)
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		c.Warnings = []string{"The current quotas are unknown, because you lack DESCRIBE_CONFIGS."}
+	} else if err != nil {
+		return c, err
+	}
+	c.Basis, c.Effects = ops, discarded(found, ops)
+	if authz.OnlyDefaults(entity) {
+		c.Warnings = append(c.Warnings, "A default applies to every client without a more specific "+
+			"quota.")
+	}
+	if len(c.Effects)+len(c.Warnings) > 0 || dryRun {
+		c.Effects = append(c.Effects, done+" for "+admin.FormatQuotaEntity(entity))
+	}
+	c.Apply = func(ctx context.Context) error {
+		return Alter(ctx, k.Console, kadm.NewClient(client), entity, ops, done)
+	}
+	return c, nil
 }
 
 // discarded describes the current quotas that ops remove or overwrite.

@@ -25,7 +25,7 @@ type Impact struct {
 	// Lockout is a warning that the caller may be unable to undo the change.
 	Lockout  string
 	Warnings []string
-	// Restricts is set by Adding if the new ACLs are known to take access away.
+	// Restricts is set by Adding if the new ACLs may take access away.
 	Restricts bool
 }
 
@@ -39,6 +39,7 @@ func (i *Impact) warnf(format string, args ...any) {
 func (p Policy) Adding(added []acl.Entry) Impact {
 	result := Impact{Lockout: p.lockout(slices.Concat(p.Entries, added), added)}
 	for _, e := range added {
+		result.Restricts = result.Restricts || e.Permission == acl.Deny
 		switch {
 		case slices.Contains(p.Settings.SuperUsers, e.Principal):
 			result.warnf("%s is a super user, to which ACLs do not apply.", e.Principal)
@@ -46,11 +47,8 @@ func (p Policy) Adding(added []acl.Entry) Impact {
 			result.warnf("DENY overrides every ALLOW. It applies immediately to %s on %s.",
 				principalText(e.Principal), patternText(e.Pattern))
 		}
-		first := !covered(p.Entries, e.Pattern)
-		if e.Permission == acl.Deny || first && p.Settings.AllowIfNoACL {
+		if p.mayBeOpen() && !covered(p.Entries, e.Pattern) {
 			result.Restricts = true
-		}
-		if first && p.mayBeOpen() {
 			result.warnf("This is the first ACL for %s. %s, users without an ALLOW ACL lose access.",
 				patternText(e.Pattern), p.openClause())
 		}

@@ -64,6 +64,8 @@ func TestImpact(t *testing.T) {
 		got := c.Adding(changed)
 		if c.change[0] == '-' {
 			got = c.Deleting(changed...)
+		} else if got.Restricts != (c.warning != "") {
+			t.Errorf("%+v: got %+v", c, got)
 		}
 		text := strings.Join(got.Warnings, " ")
 		if (got.Lockout != "") != c.lockout || !strings.Contains(text, c.warning) ||

@@ -129,11 +129,11 @@ func checkPattern(p acl.Pattern) error {
 		return checkTokenOwner(p, typed)
 	case p.Resource == acl.Topic && (!topicName.MatchString(p.Name) ||
 		len(p.Name) > kafka.TopicNameMax || typed == "." || typed == ".."):
-		return fmt.Errorf("topic %q %s", typed, cmp.Or(patternProblem(p), fmt.Sprintf(
+		return fmt.Errorf("topic %q %s", typed, cmp.Or(patternProblem(p, typed), fmt.Sprintf(
 			"cannot exist; write one topic name of up to %d ASCII letters, digits, '.', '_' and '-'",
 			kafka.TopicNameMax)))
 	}
-	return unusual(noun, typed, patternProblem(p))
+	return unusual(noun, typed, patternProblem(p, typed))
 }
 
 // checkTokenOwner checks a resource of type User, whose name is a whole principal (KIP-373).
@@ -147,9 +147,9 @@ func checkTokenOwner(p acl.Pattern, typed string) error {
 }
 
 // patternProblem checks the name or prefix of a resource.
-func patternProblem(p acl.Pattern) string {
+func patternProblem(p acl.Pattern, typed string) string {
 	stem, dotted := strings.CutSuffix(p.Name, ".")
-	switch problem := cmp.Or(strayProblem(p.Name), listProblem(Noun(p.Resource), p.Name)); {
+	switch problem := cmp.Or(strayProblem(typed), listProblem(Noun(p.Resource), p.Name)); {
 	case problem != "":
 		return problem
 	case strings.ContainsAny(p.Name, "*|") || expression.MatchString(p.Name):

@@ -24,8 +24,8 @@ type Removal struct {
 }
 
 // Select returns the selected ACLs. Its error wraps admin.ErrUnknownACL if one is not stored. An
-// operation that does not apply to a resource need not be stored for it, provided that both are part
-// of another selected ACL.
+// operation that does not apply to a resource need not be stored for it, provided that both are
+// part of another selected ACL.
 func (r Removal) Select(stored []acl.Entry) (found []acl.Entry, err error) {
 	var absent []acl.Entry
 	for _, operation := range r.Operations {

@@ -95,6 +95,27 @@ test.describe("on a secured cluster", () => {
     await expect(rows).toHaveText([/DENY\s+CLUSTER_ACTION/]);
   });
 
+  test("rejects names that match nothing", async ({ page }) => {
+    const exact = page.getByLabel("Use the names exactly as typed");
+    await page.goto("/new/acl?preset=consumer");
+    await submit(page, "Review", { User: "CN=ann,O=Shop", Topic: "*-log", Group: "a,b" });
+    await expect(page.getByRole("alert")).toContainText("only at the end");
+    await expect(exact).toHaveCount(0);
+    await submit(page, "Review", { Topic: "log" });
+    await expect(page.getByRole("alert")).toContainText("one group at a time");
+    await exact.check();
+    await submit(page, "Review");
+    await submit(page, "Add 3 ACLs");
+    await expect(page.locator("#acls tbody")).toContainText("a,b");
+
+    await page.goto("/new/quota");
+    await submit(page, "Save", { Client: "app-*", Produce: "1MB/s" });
+    await expect(page.getByRole("alert")).toContainText("looks like a pattern");
+    await page.goto("/new/user");
+    await submit(page, "Create user", { Name: "user:ann", New: "pw", Repeat: "pw" });
+    await expect(page.getByRole("alert")).toContainText('write "ann"');
+  });
+
   test("changes the signed-in user's password", async ({ page }) => {
     const password = " new password ";
     await page.goto(`/users/${admin.user}`);

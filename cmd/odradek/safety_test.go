@@ -1,0 +1,162 @@
+package main
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/internal/base/wait"
+)
+
+// harmless lists the commands that need no safety.Guard, by reason.
+var harmless = map[string]string{
+	"only lists its subcommands": `odradek, security, users, tokens, acls, topics, groups, queues,
+		streams, connect, connect offsets, transactions, configs, quotas, cluster, reassignments,
+		leaders, voters, features, migrate, sim, jepsen, bench, kubernetes`,
+	"only reads": `users list, tokens list, acls list, acls check, topics list, topics describe,
+		offsets, groups list, groups describe, queues list, queues describe, streams list,
+		streams describe, connect list, connect status, connect config, connect offsets show,
+		connect plugins, transactions list, transactions describe, transactions hanging,
+		configs describe, quotas list, cluster describe, cluster health, cluster wait,
+		cluster api-versions, reassignments list, leaders describe, voters describe,
+		features describe, migrate check, log-dirs, dump-log`,
+	"only adds": `init, security try, tokens create, tokens renew, produce, connect snapshot`,
+	"pauses or paces work, and discards none": `connect pause, connect resume, connect stop,
+		connect restart, reassignments throttle, reassignments wait`,
+	"runs a server or a consumer": `serve, console, cluster start, connect run, connect worker,
+		consume, queues work`,
+	"deletes only a directory that was new or empty": `sim run, sim coverage, jepsen kill,
+		jepsen failover, jepsen queue, jepsen streams, jepsen connect, bench idle, bench partitions,
+		bench bulk, bench distance`,
+	"changes only objects named odradek-bench-*": `bench records, bench commits, bench transactions,
+		bench committed, bench compaction, bench quota, bench queue`,
+}
+
+func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
+	listed := map[string]bool{}
+	for _, names := range harmless {
+		for name := range strings.SplitSeq(names, ",") {
+			listed[strings.TrimSpace(name)] = true
+		}
+	}
+	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges)
+	var visit func(*cobra.Command)
+	visit = func(command *cobra.Command) {
+		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
+		switch guarded := safety.Guarded(command); {
+		case !command.Runnable():
+		case guarded == listed[name]:
+			t.Errorf("%s must either call safety.New or be listed in harmless", name)
+		case guarded:
+			if !slices.ContainsFunc(changes, func(c guardedChange) bool {
+				return strings.HasPrefix(c.line+" ", name+" ")
+			}) {
+				t.Errorf("%s needs a guardedChange in safety_changes_test.go", name)
+			}
+		case command.Flag("dry-run") != nil, command.Flag("yes") != nil, command.Flag("execute") != nil:
+			t.Errorf("%s defines its own safety flags; use safety.New", name)
+		}
+		delete(listed, name)
+		for _, child := range command.Commands() {
+			visit(child)
+		}
+	}
+	visit(newRoot(&console.Console{Getenv: func(string) string { return "" }, Now: time.Now}))
+	for name := range listed {
+		t.Errorf("harmless lists %q, which is not a command", name)
+	}
+}
+
+// typist answers a prompt.
+type typist func() string
+
+func (f typist) Read(p []byte) (int, error) { return copy(p, f()+"\n"), io.EOF }
+
+// runAtPrompt runs a command on a terminal, and calls answer if it prompts.
+func (b *testBroker) runAtPrompt(t *testing.T, line string, answer typist) string {
+	out, err := newWatchedBuffer(), newWatchedBuffer()
+	status := run(t.Context(), splitWords(line), &console.Console{In: answer, Out: out, Err: err,
+		InTerminal: true, ErrTerminal: true, Now: time.Now, Getenv: func(name string) string {
+			return map[string]string{connection.BootstrapVariable: b.address}[name]
+		}})
+	return showRun(out.String(), err.String(), status)
+}
+
+// guardedChange is a use of a guarded command.
+type guardedChange struct {
+	line string
+	// shown is part of the change's description. It is empty if the change needs no confirmation.
+	shown string
+	// observer is a command whose output the change affects.
+	observer string
+}
+
+// checkChanges makes the changes in order. Before each, it checks that a dry run and a declined
+// prompt describe the change and do not make it.
+func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeholders ...string) {
+	expand := strings.NewReplacer(placeholders...).Replace
+	for _, c := range changes {
+		line := expand(c.line)
+		observe := func() string { return b.runLine(t, "odradek "+expand(c.observer)) }
+		before := observe()
+		// The input is for commands that read a password.
+		piped := func(flags string) string { return b.runLine(t, "printf 'pw' | odradek "+line+flags) }
+		expect := func(output string, succeeds bool, texts ...string) {
+			t.Helper()
+			if clitest.ExpectText(t, output, texts...); strings.Contains(output, "exit status") == succeeds {
+				t.Fatalf("%s:\n%s", line, output)
+			}
+		}
+		expect(piped(" --dry-run --yes"), true, "dry run", c.shown)
+		prompts := c.shown != "" && !strings.Contains(line, "--password-stdin") // that needs /dev/tty
+		if prompts {
+			expect(b.runAtPrompt(t, line, func() string { return "n" }), false, c.shown, "Apply to ",
+				"not confirmed")
+		}
+		if after := observe(); after != before {
+			t.Fatalf("%s was not confirmed, but changed\n%s\nto\n%s", line, before, after)
+		}
+		if prompts {
+			expect(b.runAtPrompt(t, line, func() string { return "y" }), true)
+		} else {
+			expect(piped(""), true)
+		}
+		err := wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+			if observe() == before {
+				return io.ErrNoProgress
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatalf("%s was confirmed, but did not change\n%s", line, before)
+		}
+	}
+}
+
+func TestChangeIsRejectedIfOutdatedAtThePrompt(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	do := func(lines ...string) func() { return func() { b.mustRunAll(t, lines...) } }
+	b.mustRunAll(t, "topics create a", "quotas set --user ann --fetch 1MB/s",
+		"acls allow ann read,all a")
+	b.leaveOpen(t, "a", "one")
+	for line, meanwhile := range map[string]func(){
+		"quotas remove --user ann":    do("quotas set --user ann --produce 1MB/s"),
+		"acls remove ann read a":      do("acls remove ann all a"),
+		"transactions abort --id one": func() { b.leaveOpen(t, "a", "one") },
+	} {
+		output := b.runAtPrompt(t, line, func() string { meanwhile(); return "y" })
+		clitest.ExpectText(t, output, "cluster at "+b.address, safety.ErrOutdated.Error())
+	}
+	clitest.ExpectText(t, b.runLine(t, "odradek quotas list"), "1000000\t1000000")
+	clitest.ExpectText(t, b.runLine(t, "odradek acls list"), "READ")
+	clitest.ExpectText(t, b.runLine(t, "odradek transactions list"), "Ongoing")
+}
