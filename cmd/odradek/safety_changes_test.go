@@ -98,6 +98,7 @@ var (
 		{"reassignments cancel --topic b", "b-0", "reassignments list"},
 		{"leaders elect --unclean --topic a:0", "a-0", "leaders describe --topic a:0"},
 		{"cluster recover 2 --execute", "1 partition", "leaders describe --topic a:1"},
+		{"topics delete a b", "topic a", "topics list"},
 		{"cluster remove 2", "unregister broker 2", "cluster remove 2 --dry-run"},
 	}
 )

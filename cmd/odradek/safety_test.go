@@ -27,7 +27,7 @@ var harmless = map[string]string{
 		connect plugins, transactions list, transactions describe, transactions hanging,
 		configs describe, quotas list, cluster describe, cluster health, cluster wait,
 		cluster api-versions, reassignments list, leaders describe, voters describe,
-		features describe, migrate check, log-dirs, dump-log`,
+		features describe, migrate check, log-dirs, dump-log, version`,
 	"only adds": `init, security try, tokens create, tokens renew, produce, connect snapshot`,
 	"pauses or paces work, and discards none": `connect pause, connect resume, connect stop,
 		connect restart, reassignments throttle, reassignments wait`,

@@ -7,6 +7,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/acl"
 	"odradek/internal/app/admin"
 )
@@ -31,6 +32,7 @@ func addACLFlags(command *cobra.Command) *aclFlags {
 		"apply to this transactional `ID`; may be repeated")
 	flags.BoolVar(&f.cluster, "cluster", false, "apply to the cluster resource")
 	flags.StringVar(&f.host, "host", acl.Wildcard, "apply to connections from this IP `ADDRESS`")
+	safety.Once(command, "host")
 	command.Args = cmdline.Args(2, -1, "a user and operations, such as alice read,write")
 	return f
 }

@@ -58,6 +58,7 @@ func moveCommand(k *connection.Connector) *cobra.Command {
 	flags.BoolVar(&m.cancel, "cancel", false, "cancel the moves of the selected replicas")
 	guard := safety.New(command, k.Console)
 	flags.BoolVar(&m.noWait, "no-wait", false, "return once the moves have started")
+	safety.Once(command, "broker", "from")
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
 		switch {
 		case !flags.Changed("broker"):

@@ -5,6 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/quota"
 	"odradek/internal/app/admin"
 )
@@ -22,6 +23,7 @@ var entityFlags = []struct{ name, kind, usage string }{
 func addEntityFlags(command *cobra.Command) {
 	for _, f := range entityFlags {
 		command.Flags().String(f.name, "", f.usage)
+		safety.Once(command, f.name)
 	}
 }
 

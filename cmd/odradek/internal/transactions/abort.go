@@ -58,6 +58,7 @@ requests are rejected until it reinitializes.`,
 		"first `OFFSET` of the transaction in the partition")
 	flags.BoolVar(&o.force, "force", false, "abort even if a coordinator tracks the transaction")
 	flags.StringVar(&o.id, "id", "", "abort the open transaction of this transactional `ID`")
+	safety.Once(command, "id", "partition", "start-offset")
 	return command
 }
 
