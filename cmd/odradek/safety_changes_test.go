@@ -40,6 +40,8 @@ var nodeChanges = []guardedChange{
 	{"configs alter topic a retention.ms=3600000", "retention.ms", "configs describe topic a"},
 	{"delete-records a --before 1", "1 record", "offsets a"},
 	{"topics delete a", "topic a", "topics list"},
+	{"profiles create p -b 127.0.0.1:1", "", "profiles list"},
+	{"profiles delete p", "profile p", "profiles list"},
 }
 
 func TestGuardedChangesOnOneNode(t *testing.T) {
@@ -65,8 +67,8 @@ func TestGuardedChangesOnOneNode(t *testing.T) {
 
 var connectChanges = []guardedChange{
 	{"connect create DIR/1.properties --stopped API", "", "connect config in API"},
-	{"connect update DIR/2.properties API", "topic", "connect config in API"},
-	{"connect create DIR/1.properties --update API", "topic", "connect config in API"},
+	{"connect update DIR/2.properties API", "tasks.max", "connect config in API"},
+	{"connect create DIR/1.properties --update API", "", "connect config in API"},
 	{"connect offsets alter in DIR/offsets API", "connector in", "connect offsets show in API"},
 	{"connect offsets reset in API", "connector in", "connect offsets show in API"},
 	{"connect delete in API", "connector in", "connect config in API"},
@@ -77,7 +79,7 @@ func TestGuardedChangesOnAWorker(t *testing.T) {
 	b, dir := startTestBroker(t), t.TempDir()
 	const connector = "name=in\nconnector.class=file-source\nfile=DIR/in\ntopic="
 	appendText(t, dir, "in", "one\ntwo\n")
-	appendText(t, dir, "1.properties", connector+"a")
+	appendText(t, dir, "1.properties", connector+"a\ntasks.max=1")
 	appendText(t, dir, "2.properties", connector+"b")
 	appendText(t, dir, "offsets",
 		`{"offsets":[{"partition":{"filename":"DIR/in"},"offset":{"position":4}}]}`)

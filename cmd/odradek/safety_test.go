@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,15 +21,17 @@ import (
 var harmless = map[string]string{
 	"only lists its subcommands": `odradek, security, users, tokens, acls, topics, groups, queues,
 		streams, connect, connect offsets, transactions, configs, quotas, cluster, reassignments,
-		leaders, voters, features, migrate, sim, jepsen, bench, kubernetes`,
+		leaders, voters, features, migrate, sim, jepsen, bench, kubernetes, profiles`,
 	"only reads": `users list, tokens list, acls list, acls check, topics list, topics describe,
 		offsets, groups list, groups describe, queues list, queues describe, streams list,
 		streams describe, connect list, connect status, connect config, connect offsets show,
 		connect plugins, transactions list, transactions describe, transactions hanging,
 		configs describe, quotas list, cluster describe, cluster health, cluster wait,
 		cluster api-versions, reassignments list, leaders describe, voters describe,
-		features describe, migrate check, log-dirs, dump-log, version`,
-	"only adds": `init, security try, tokens create, tokens renew, produce, connect snapshot`,
+		features describe, migrate check, log-dirs, dump-log, version, kubernetes label,
+		kubernetes address, profiles list, profiles show`,
+	"only selects a profile": `profiles use`,
+	"only adds":              `init, security try, tokens create, tokens renew, produce, connect snapshot`,
 	"pauses or paces work, and discards none": `connect pause, connect resume, connect stop,
 		connect restart, reassignments throttle, reassignments wait`,
 	"runs a server or a consumer": `serve, console, cluster start, connect run, connect worker,
@@ -82,10 +85,15 @@ func (f typist) Read(p []byte) (int, error) { return copy(p, f()+"\n"), io.EOF }
 
 // runAtPrompt runs a command on a terminal, and calls answer if it prompts.
 func (b *testBroker) runAtPrompt(t *testing.T, line string, answer typist) string {
+	return b.runWithInput(t, line, answer, true)
+}
+
+func (b *testBroker) runWithInput(t *testing.T, line string, in io.Reader, terminal bool) string {
 	out, err := newWatchedBuffer(), newWatchedBuffer()
-	status := run(t.Context(), splitWords(line), &console.Console{In: answer, Out: out, Err: err,
-		InTerminal: true, ErrTerminal: true, Now: time.Now, Getenv: func(name string) string {
-			return map[string]string{connection.BootstrapVariable: b.address}[name]
+	status := run(t.Context(), splitWords(line), &console.Console{In: in, Out: out, Err: err,
+		InTerminal: terminal, ErrTerminal: terminal, Now: time.Now, Getenv: func(name string) string {
+			return map[string]string{connection.BootstrapVariable: b.address,
+				"XDG_CONFIG_HOME": filepath.Dir(strings.Split(b.dir, ",")[0])}[name]
 		}})
 	return showRun(out.String(), err.String(), status)
 }
@@ -105,17 +113,20 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 	expand := strings.NewReplacer(placeholders...).Replace
 	for _, c := range changes {
 		line := expand(c.line)
-		observe := func() string { return b.runLine(t, "odradek "+expand(c.observer)) }
-		before := observe()
 		// The input is for commands that read a password.
-		piped := func(flags string) string { return b.runLine(t, "printf 'pw' | odradek "+line+flags) }
+		piped := func(line string) string {
+			return b.runWithInput(t, line, strings.NewReader("pw"), false)
+		}
+		observe := func() string { return piped(expand(c.observer)) }
+		before := observe()
 		expect := func(output string, succeeds bool, texts ...string) {
 			t.Helper()
 			if clitest.ExpectText(t, output, texts...); strings.Contains(output, "exit status") == succeeds {
 				t.Fatalf("%s:\n%s", line, output)
 			}
 		}
-		expect(piped(" --dry-run --yes"), true, "dry run", c.shown)
+		expect(piped(strings.TrimSuffix(line, " --execute")+" --dry-run --yes"), true, "dry run",
+			c.shown)
 		prompts := c.shown != "" && !strings.Contains(line, "--password-stdin") // that needs /dev/tty
 		if prompts {
 			expect(b.runAtPrompt(t, line, func() string { return "n" }), false, c.shown, "Apply to ",
@@ -127,7 +138,7 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 		if prompts {
 			expect(b.runAtPrompt(t, line, func() string { return "y" }), true)
 		} else {
-			expect(piped(""), true)
+			expect(piped(line), true)
 		}
 		err := wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
 			if observe() == before {
