@@ -125,8 +125,7 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 				t.Fatalf("%s:\n%s", line, output)
 			}
 		}
-		expect(piped(strings.TrimSuffix(line, " --execute")+" --dry-run --yes"), true, "dry run",
-			c.shown)
+		expect(piped(strings.TrimSuffix(line, " --execute")+" --dry-run --yes"), true, c.shown)
 		prompts := c.shown != "" && !strings.Contains(line, "--password-stdin") // that needs /dev/tty
 		if prompts {
 			expect(b.runAtPrompt(t, line, func() string { return "n" }), false, c.shown, "Apply to ",

@@ -16,6 +16,9 @@ func FlagError(command *cobra.Command, err error) error {
 	if errors.Is(err, pflag.ErrHelp) {
 		return err
 	}
+	if usage, ok := errors.AsType[*clierr.UsageError](err); ok {
+		return usage
+	}
 	var invalid *pflag.InvalidValueError
 	if errors.As(err, &invalid) {
 		f := invalid.GetFlag()

@@ -1,10 +1,10 @@
 package safety
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // Once makes flags that select the object of a change reject a second, different value. By default
@@ -24,7 +24,7 @@ type onceValue struct {
 // Set implements pflag.Value.
 func (v onceValue) Set(text string) error {
 	if v.flag.Changed && text != v.String() {
-		return errors.New("the flag takes one value; run the command once for each")
+		return clierr.Usagef("--%s takes one value; run the command once for each", v.flag.Name)
 	}
 	return v.Value.Set(text)
 }
