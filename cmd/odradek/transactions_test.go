@@ -96,7 +96,7 @@ func TestHangingTransactionIsFoundAndAborted(t *testing.T) {
 	b.mustRun(t, "before\n", "produce", "orders")
 	b.leaveOpen(t, "orders", "one")
 	b.mustRun(t, "after\n", "produce", "orders")
-	b.mustRun(t, "", "topics", "delete", "__transaction_state")
+	b.mustRun(t, "", "topics", "delete", "__transaction_state", "--force")
 	if got := b.mustRun(t, "", "consume", "orders", "--committed"); got != "before\n" {
 		t.Errorf("committed records with a hanging transaction: %q", got)
 	}
