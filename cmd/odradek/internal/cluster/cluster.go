@@ -28,6 +28,7 @@ func Command(c *console.Console) *cobra.Command {
 			"odradek cluster api-versions",
 		),
 	}
+	command.Annotations = map[string]string{connection.StrictTimeout: "true"} // as for health
 	k := connection.Register(c, command)
 	cmdline.Group(command, describeCommand(k), healthCommand(k), waitCommand(k),
 		versionsCommand(k), balanceCommand(k), drainCommand(k),

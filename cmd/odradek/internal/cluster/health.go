@@ -52,6 +52,7 @@ the cluster-wide values quorum and healthy.`,
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
 	asJSON := console.JSONFlag(command)
+	command.Annotations = map[string]string{connection.StrictTimeout: "true"}
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return runHealth(k, command, *asJSON)
 	}

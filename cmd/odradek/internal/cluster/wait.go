@@ -47,6 +47,7 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 	nodes := flags.Int32Slice("nodes", nil, "also wait for the nodes with these comma-separated `IDS`")
 	flags.Lookup("nodes").DefValue = "0" // hide the empty default in the help
 	asJSON := console.JSONFlag(command)
+	command.Annotations = map[string]string{connection.StrictTimeout: "true"}
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		switch {
 		case !*healthy:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,8 +17,16 @@ import (
 	"odradek/internal/app/admin/outage"
 )
 
-// checkInterval is the minimum time between checks while the quorum is not known to be lost.
-const checkInterval = 5 * time.Second
+const (
+	// checkInterval is the minimum time between checks while the quorum is not known to be lost.
+	checkInterval = 5 * time.Second
+	// exitDelayMax is how long a command that has failed waits for the result of a check.
+	exitDelayMax = 8 * time.Second
+)
+
+// StrictTimeout is the key of an annotation for commands whose exit a check must never delay,
+// because probes and scripts rely on their timeouts.
+const StrictTimeout = "strict timeout"
 
 // quorumWatch checks the controller quorum when a command's requests stall or fail. It sends
 // nothing while they succeed.
@@ -59,11 +68,19 @@ func WatchQuorum(ctx context.Context, c *console.Console, command *cobra.Command
 	defer w.checks.Wait()
 	defer cancel()
 	err := execute(context.WithValue(ctx, watchKey{}, w))
-	d, announced := w.finish(err)
-	if err == nil && d.State == outage.Lost && !announced {
-		w.announce(lostWarning(d))
+	if !needsDiagnosis(err) || command.Annotations[StrictTimeout] != "" {
+		cancel()
+	} else if outage.IsSymptom(err) {
+		w.suspect()
 	}
-	return explain(err, d, w.sentChange.Load() && !isSet("dry-run"))
+	defer time.AfterFunc(exitDelayMax, cancel).Stop()
+	return explain(err, w.finish(), w.sentChange.Load() && !isSet("dry-run"))
+}
+
+// needsDiagnosis reports whether a check could add anything to the message for a command's result.
+func needsDiagnosis(err error) bool {
+	return err != nil && !errors.Is(err, syscall.EPIPE) && !errors.Is(err, clierr.ErrLogged) &&
+		!errors.As(err, new(*clierr.UsageError)) && !errors.As(err, new(*clierr.UnreachableError))
 }
 
 // watchOptions returns the options that connect a client to the context's watch, if there is one.
@@ -101,10 +118,13 @@ func (w *quorumWatch) suspect() {
 func (w *quorumWatch) record(d outage.Diagnosis) (again bool) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
+	if w.ctx.Err() != nil {
+		return false // a cancelled check has no result
+	}
 	switch wasLost := w.last.State == outage.Lost; {
 	case w.finished:
 	case d.State == outage.Lost && !wasLost:
-		w.announce(lostWarning(d))
+		w.announce("warning: " + d.Summary() + "\nhint: " + d.Remedy())
 	case d.State == outage.Healthy && wasLost:
 		w.announce("the controller quorum has a leader again")
 	}
@@ -113,22 +133,16 @@ func (w *quorumWatch) record(d outage.Diagnosis) (again bool) {
 }
 
 // finish returns the diagnosis for a command that has ended, and waits for a check in progress.
-func (w *quorumWatch) finish(err error) (d outage.Diagnosis, announced bool) {
-	if outage.IsSymptom(err) {
-		w.suspect()
-	}
+func (w *quorumWatch) finish() outage.Diagnosis {
 	w.mutex.Lock()
-	w.finished, d = true, w.last
+	w.finished = true
+	d := w.last
 	w.mutex.Unlock()
 	if d.State == outage.Lost {
-		return d, true
+		return d
 	}
 	w.checks.Wait()
-	return w.last, false
-}
-
-func lostWarning(d outage.Diagnosis) string {
-	return "warning: " + d.Summary() + "\nhint: " + d.Remedy()
+	return w.last
 }
 
 // explain adds to a command's error what is known about the quorum and about the command's change.
