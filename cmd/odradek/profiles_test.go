@@ -65,6 +65,7 @@ func TestProfiles(t *testing.T) {
 	expect("profiles list", 0, "inline\tfalse\ta\tPLAINTEXT", "prod\ttrue\t"+secured)
 	expect("profiles delete prod --yes", 0)
 	expect("topics list", 1, `profile "prod" does not exist`)
+	expect("profiles create prod -b a", 0, "it is the current profile")
 	expect("profiles use none", 0)
 	expect("profiles show", 1, "no profile is in use")
 }

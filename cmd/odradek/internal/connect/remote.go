@@ -63,7 +63,7 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
 		defer transport.CloseIdleConnections()
-		err := r.flags.Resolve(c)
+		err := r.flags.Resolve(c, flags.Changed("url"))
 		if err != nil {
 			return err
 		}

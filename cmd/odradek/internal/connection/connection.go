@@ -34,9 +34,9 @@ type Connector struct {
 	// Security, if nil, is loaded from the flags when the first client is created.
 	Security *Security
 
-	bootstrapFlag *pflag.Flag
-	profileFlag   ProfileFlag
-	profile       Profile // set by Load
+	flagSet     *pflag.FlagSet // nil unless Register was called
+	profileFlag ProfileFlag
+	profile     Profile // set by Load
 }
 
 // Register adds the connection flags to a command and its subcommands.
@@ -50,7 +50,7 @@ func Register(c *console.Console, command *cobra.Command) *Connector {
 		"maximum `TIME` to wait for a broker to respond")
 	k.flags.add(flags)
 	k.profileFlag.Add(flags)
-	k.bootstrapFlag = flags.Lookup("bootstrap")
+	k.flagSet = flags
 	return k
 }
 

@@ -84,8 +84,9 @@ func DefaultProfile(c *console.Console, rivals []string) (p Profile, err error) 
 // readSettings returns the properties of the profile or, without one, of --command-config. It
 // returns nil if there is neither.
 func (k *Connector) readSettings() (values map[string]string, path string, err error) {
+	// An empty flag, as from an unset shell variable, must not select the current profile.
 	addressed := k.explicitBootstrap()+k.flags.propertiesFile != "" ||
-		k.bootstrapFlag != nil && k.bootstrapFlag.Changed
+		k.flagSet != nil && (k.flagSet.Changed("bootstrap") || k.flagSet.Changed("command-config"))
 	k.profile, err = k.profileFlag.choose(k.Console, addressed, ClusterVariables)
 	path = cmp.Or(k.flags.propertiesFile, k.Console.Getenv(commandConfigVariable))
 	switch {
@@ -131,10 +132,10 @@ func (k *Connector) checkDestination(own string) error {
 }
 
 // Resolve selects the worker of a REST command from the flags, a profile, the environment or the
-// default.
-func (f *WorkerFlags) Resolve(c *console.Console) error {
+// default. urlGiven reports whether --url was passed, even with an empty value.
+func (f *WorkerFlags) Resolve(c *console.Console, urlGiven bool) error {
 	rivals := append([]string{ConnectURLVariable}, ClusterVariables...)
-	p, err := f.Profile.choose(c, f.URL != "", rivals)
+	p, err := f.Profile.choose(c, urlGiven, rivals)
 	switch own := p.values[connectURLKey]; {
 	case err != nil:
 		return err

@@ -76,6 +76,7 @@ func TestProfilePrecedence(t *testing.T) {
 		"--user=bob":                             "requires a password",
 		"--command-config=bare":                  "no address is given",
 		"COMMAND_CONFIG=bare":                    "no address is given",
+		"--command-config=":                      "no address is given",
 		"--bootstrap=":                           "no address is given",
 		"--profile=":                             "invalid profile name",
 		"PROFILE=../profiles/dev":                "invalid profile name",
@@ -104,6 +105,7 @@ func TestProfileOfAWorker(t *testing.T) {
 	dir := writeProfiles(t)
 	for line, want := range map[string]string{
 		"":                               `w:1 (profile prod) "api" <nil>`,
+		"--url=":                         `127.0.0.1:8083 "" <nil>`,
 		"--url=x:1":                      `x:1 "" <nil>`,
 		"CONNECT_URL=x:1":                `x:1 "" <nil>`,
 		"BOOTSTRAP=other":                `127.0.0.1:8083 "" <nil>`,
@@ -118,7 +120,7 @@ func TestProfileOfAWorker(t *testing.T) {
 		if err := flags.Parse(words); err != nil {
 			t.Fatal(err)
 		}
-		err := f.Resolve(c)
+		err := f.Resolve(c, flags.Changed("url"))
 		clitest.ExpectText(t, fmt.Sprintf("%s: %s %q %v", line, f.Target(), f.User, err), want)
 	}
 }

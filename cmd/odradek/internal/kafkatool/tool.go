@@ -121,7 +121,7 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 		return kafkaToolLine{}, fmt.Errorf("this tool is not supported: see `odradek --help`, or run " +
 			"Apache Kafka's tool from another machine")
 	}
-	brokers := f.one("bootstrap-server")
+	brokers := f.all("bootstrap-server")
 	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
 	force := f.has("force")
 	line := translator(f)
@@ -137,9 +137,8 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	if force {
 		line.args = append(line.args, "--force")
 	}
-	if brokers != "" {
-		line.args = append(line.args, "--bootstrap", brokers)
-	}
+	// An empty address is passed on too, so that it does not select the current profile.
+	line = line.each("--bootstrap", brokers)
 	if properties != "" {
 		line.args = append(line.args, "--command-config", properties)
 	}

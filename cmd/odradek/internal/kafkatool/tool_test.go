@@ -21,3 +21,10 @@ func TestDeletionNeverPromptsAndCanBeForced(t *testing.T) {
 		t.Errorf("ran %q, with prompts: %v", line, prompts)
 	}
 }
+
+func TestEmptyAddressIsPassedOn(t *testing.T) {
+	line, err := Translate("kafka-topics", strings.Fields("--delete --topic t --bootstrap-server="))
+	if err != nil || strings.Join(line, "|") != "topics|delete|t|--bootstrap|" {
+		t.Errorf("got %q, %v", line, err)
+	}
+}

@@ -56,8 +56,11 @@ $ODRADEK_PASSWORD or prompts.`,
 		if err := profiles.Save(name, values, exists); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.Err, "saved %s; select it with --profile %[2]s or `odradek profiles use %[2]s`\n",
-			describe(profiles, name), name)
+		note := fmt.Sprintf("select it with --profile %[1]s or `odradek profiles use %[1]s`", name)
+		if current, err := profiles.Current(); err == nil && current == name {
+			note = "it is the current profile"
+		}
+		fmt.Fprintf(c.Err, "saved %s; %s\n", describe(profiles, name), note)
 		return nil
 	}
 	return command
