@@ -43,6 +43,7 @@ export class Process {
   constructor(args, cwd, { input, env, program = binary }) {
     // The developer's own settings must not point a test at a real cluster.
     const inherited = Object.entries(process.env).filter(([k]) => !/^(ODRADEK|KAFKA)_/.test(k));
+    inherited.push(["XDG_CONFIG_HOME", "/dev/null"]); // hides the connection profiles
     this.command = `${basename(program)} ${args.join(" ")}`.slice(0, 500);
     this.child = spawn(program, args, { cwd, env: { ...Object.fromEntries(inherited), ...env } });
     this.stdin = this.child.stdin;
