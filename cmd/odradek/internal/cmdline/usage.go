@@ -36,6 +36,9 @@ func FlagError(command *cobra.Command, err error) error {
 	if !errors.As(err, &unknown) {
 		return clierr.Usagef("%v", err)
 	}
+	if command.HasSubCommands() && !TakesArguments(command) && command.Flags().NArg() > 0 {
+		return unknownCommand(command, command.Flags().Arg(0)) // the flag is not the first mistake
+	}
 	given := unknown.GetSpecifiedName()
 	if len(given) == 1 {
 		return clierr.Usagef("unknown flag -%s", given)
@@ -72,20 +75,23 @@ func Group(command *cobra.Command, children ...*cobra.Command) *cobra.Command {
 		if len(args) == 0 {
 			return c.Help()
 		}
-		var known []string
-		for _, child := range c.Commands() {
-			if child.IsAvailableCommand() {
-				known = append(known, child.Name())
-			}
-		}
-		if best := Suggest(args[0], known); best != "" {
-			return clierr.Usagef("unknown command %q; did you mean `%s %s`?",
-				args[0], c.CommandPath(), best)
-		}
-		return clierr.Usagef("unknown command %q; available commands: %s",
-			args[0], strings.Join(known, ", "))
+		return unknownCommand(c, args[0])
 	}
 	return command
+}
+
+func unknownCommand(parent *cobra.Command, name string) error {
+	var known []string
+	for _, child := range parent.Commands() {
+		if child.IsAvailableCommand() {
+			known = append(known, child.Name())
+		}
+	}
+	if best := Suggest(name, known); best != "" {
+		return clierr.Usagef("unknown command %q; did you mean `%s %s`?",
+			name, parent.CommandPath(), best)
+	}
+	return clierr.Usagef("unknown command %q; available commands: %s", name, strings.Join(known, ", "))
 }
 
 // Args returns a validator for the number of positional arguments. The error for missing arguments

@@ -2,7 +2,7 @@ package spellings
 
 import (
 	"errors"
-	"iter"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,11 +25,21 @@ func FlagError(command *cobra.Command, err error) error {
 	if known, ok := flagAdvice[name]; ok && lookup(command, known.ifHas) != nil {
 		return clierr.Usagef("unknown flag %s; %s", flag, known.advice)
 	}
+	for _, known := range commandFlagAdvice[path(command)] {
+		if slices.Contains(strings.Fields(known.flags), flag) {
+			return clierr.Usagef("unknown flag %s; %s", flag, known.advice)
+		}
+	}
 	if (name == "topic" || name == "group") && strings.Contains(command.Use, strings.ToUpper(name)) {
 		return clierr.Usagef("unknown flag %s; pass the %s as an argument\nusage: %s",
 			flag, name, command.UseLine())
 	}
 	return cmdline.FlagError(command, err)
+}
+
+// equivalent returns the entry of equivalents for a path, to be printed as `odradek %s`, or "".
+func equivalent(at string) string {
+	return strings.ReplaceAll(equivalents[at], " or ", "` or `odradek ")
 }
 
 // checkActionFlags rejects a subcommand that is written as a flag, as in `topics --list`. It is not
@@ -38,12 +48,12 @@ func checkActionFlags(command *cobra.Command, args []string) error {
 	if !command.HasParent() || !command.HasSubCommands() {
 		return nil
 	}
-	for word := range flagsIn(command, args) {
-		name, long := strings.CutPrefix(word, "--")
+	for _, flag := range flagsIn(command, args) {
+		name, long := strings.CutPrefix(flag.name, "--")
 		if !long || lookup(command, name) != nil {
 			continue
 		}
-		use := equivalents[path(command, name)]
+		use := equivalent(path(command, name))
 		if sub := child(command, name); sub != nil {
 			use = path(command, strings.Replace(sub.Use, " [flags]", "", 1))
 		}
@@ -57,34 +67,51 @@ func checkActionFlags(command *cobra.Command, args []string) error {
 		if line, err := kafkatool.Translate(kafkaTools[path(command)], args); err == nil && !secret {
 			use = cmdline.Quote(line...)
 		}
-		return clierr.Usagef("unknown flag %s; use `odradek %s`", word, use)
+		return clierr.Usagef("unknown flag %s; use `odradek %s`", flag.name, use)
 	}
 	return nil
 }
 
 // checkConflicts rejects a flag that means something else in the rpk command at movedFrom.
 func checkConflicts(command *cobra.Command, movedFrom string, args []string) error {
-	for word := range flagsIn(command, args) {
-		if advice := conflicts[movedFrom][word[:2]]; advice != "" {
-			return clierr.Usagef("%s has different meanings in rpk and odradek; %s", word[:2], advice)
+	for _, flag := range flagsIn(command, args) {
+		for _, c := range conflicts[movedFrom] {
+			if slices.Contains(strings.Fields(c.flags), flag.name) &&
+				regexp.MustCompile(c.value).MatchString(flag.value) {
+				return clierr.Usagef("%s has different meanings in rpk and odradek; %s", flag.name, c.advice)
+			}
 		}
 	}
 	return nil
 }
 
-// flagsIn yields the words of args that are flags, and skips the values of known flags.
-func flagsIn(command *cobra.Command, args []string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i := 0; i < len(args) && args[i] != "--"; i++ {
-			if len(args[i]) < 2 || args[i][0] != '-' {
-				continue
-			}
-			if !yield(args[i]) {
-				return
-			}
-			if f := lookup(command, strings.TrimLeft(args[i], "-")); f != nil && f.NoOptDefVal == "" {
-				i++
-			}
-		}
+// givenFlag is a flag as it was spelled, with its dashes. Package pflag does not keep the spelling.
+type givenFlag struct{ name, value string }
+
+// flagsIn returns the flags in args. Of combined shorthands, such as -qk, it returns the last.
+func flagsIn(command *cobra.Command, args []string) (flags []givenFlag) {
+	hasValue := func(name string) bool {
+		f := lookup(command, strings.TrimLeft(name, "-"))
+		return f != nil && f.NoOptDefVal == ""
 	}
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		word := args[i]
+		if len(word) < 2 || word[0] != '-' {
+			continue
+		}
+		name, value, attached := strings.Cut(word, "=")
+		if word[1] != '-' {
+			letters := word[1:]
+			for len(letters) > 1 && letters[1] != '=' && !hasValue(letters[:1]) {
+				letters = letters[1:]
+			}
+			name, value, attached = "-"+letters[:1], strings.TrimPrefix(letters[1:], "="), len(letters) > 1
+		}
+		if !attached && hasValue(name) && i+1 < len(args) {
+			i++
+			value = args[i]
+		}
+		flags = append(flags, givenFlag{name, value})
+	}
+	return flags
 }

@@ -34,14 +34,15 @@ scan:
 		case moved[at] != "":
 			command, movedFrom = child(root, moved[at]), at
 		case equivalents[at] != "":
-			return command, nil, clierr.Usagef("unknown command %q; use `odradek %s`", word, equivalents[at])
+			return command, nil, clierr.Usagef("unknown command %q; use `odradek %s`", word, equivalent(at))
 		default:
 			break scan
 		}
 		args = args[used:]
 	}
 	rest := slices.Concat(flags, args)
-	line := slices.Concat(strings.Fields(path(command)), rest, help)
+	// At the end of the line, --help could be taken for an argument, and the command would run.
+	line := slices.Concat(strings.Fields(path(command)), help, rest)
 	if err := checkActionFlags(command, rest); err != nil {
 		return command, nil, err
 	}

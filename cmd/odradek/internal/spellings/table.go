@@ -7,11 +7,13 @@ package spellings
 var commandAliases = map[string][]string{
 	"acls":          {"acl"},
 	"configs":       {"config"},
+	"consume":       {"console-consumer"},
 	"features":      {"feature"},
 	"groups":        {"group", "consumer-groups"},
 	"leaders":       {"leader"},
 	"log-dirs":      {"log-dir", "logdirs"},
 	"offsets":       {"offset", "get-offsets"},
+	"produce":       {"console-producer"},
 	"profiles":      {"profile"},
 	"queues":        {"queue"},
 	"quotas":        {"quota"},
@@ -32,6 +34,7 @@ var commandAliases = map[string][]string{
 	"profiles show":         {"describe", "print"},
 	"quotas list":           {"describe"},
 	"quotas remove":         {"rm", "delete"},
+	"topics describe":       {"info"},
 	"transactions hanging":  {"find-hanging"},
 	"users remove":          {"rm", "delete"},
 	"voters describe":       {"ls"},
@@ -45,16 +48,25 @@ var moved = map[string]string{
 	"cluster quotas": "quotas",
 	"cluster txn":    "transactions",
 	"security acl":   "acls",
+	"acls user":      "users",
 	"security user":  "users",
 }
 
-// conflicts lists the short flags of moved commands that mean something else in rpk.
-var conflicts = map[string]map[string]string{
+// conflicts lists the flags of moved commands that mean something else in rpk, if their value
+// matches a regular expression.
+var conflicts = map[string][]struct{ flags, value, advice string }{
 	"topics produce": {
-		"-k": "put the key on each line and pass --key-separator",
-		"-f": "pass --key-separator and --delimiter for the input format, or --file for a file",
+		{"-k", "", "pass --key for a fixed key, or --key-separator for a key on each line"},
+		{"-f", "", "pass --key-separator and --delimiter for the input format, or --file for a file"},
+		{"-H --header", `^[^=]*:`, "write NAME=VALUE instead of NAME:VALUE"},
 	},
-	"topics consume": {"-f": "pass --format or --follow"},
+	"topics consume": {
+		{"-f", "", "pass --format or --follow"},
+		{"-n", `^0$`, "omit it to read without a limit"},
+		{"-o --offset", `^\+`, "pass an absolute offset instead of +N"},
+		{"--format", `%[Th]|%[a-zA-Z]\{`,
+			"use `odradek consume`, where %T is the timestamp, %h is all headers, and braces are text"},
+	},
 }
 
 // flagAliases apply to the commands that have the flag. only and except restrict them by path.
@@ -91,26 +103,33 @@ var flagAliases = []struct {
 // ownSpellings lists the commands that implement more of the other tools' flags as hidden flags.
 var ownSpellings = []string{"produce", "consume", "groups reset-offsets"}
 
+const allowOrDeny = "acls allow USER OPERATIONS TOPIC or acls deny USER OPERATIONS TOPIC"
+
 // equivalents maps commands whose arguments or defaults differ from ours to the command to use.
+// Alternatives are separated by " or ".
 var equivalents = map[string]string{
-	"acls add":                "acls allow USER OPERATIONS TOPIC",
-	"acls create":             "acls allow USER OPERATIONS TOPIC",
+	"acls add":                allowOrDeny,
+	"acls create":             allowOrDeny,
 	"brokers":                 "cluster describe",
-	"cluster config":          "configs describe brokers",
+	"cluster config":          "configs describe brokers or configs alter brokers NAME=VALUE",
 	"cluster logdirs":         "log-dirs",
-	"cluster status":          "cluster health",
+	"cluster status":          "cluster describe or cluster health",
 	"configs get":             "configs describe topic TOPIC",
 	"configs set":             "configs alter topic TOPIC NAME=VALUE",
-	"groups seek":             "groups reset-offsets GROUP --topic TOPIC --to POSITION --execute",
+	"groups seek":             "groups reset-offsets GROUP -t TOPIC --to start|end|@TIME --execute",
 	"leader-election":         "leaders elect --topic TOPIC",
+	"log-dirs describe":       "log-dirs [TOPIC...]",
+	"profiles clear":          "profiles use none",
 	"profiles current":        "profiles show",
 	"quotas alter":            "quotas set --user USER --produce RATE",
 	"reassign-partitions":     "reassignments start --file PLAN",
 	"topics add-partitions":   "topics alter TOPIC --partitions NEW_TOTAL",
 	"topics alter-config":     "topics alter TOPIC --config NAME=VALUE",
 	"topics describe-storage": "log-dirs TOPIC",
-	"topics trim-prefix":      "delete-records TOPIC --before OFFSET",
+	"topics trim":             "delete-records TOPIC --before OFFSET [--partition N]",
+	"topics trim-prefix":      "delete-records TOPIC --before OFFSET [--partition N]",
 	"users create":            "users add USER",
+	"users update":            "users add USER",
 }
 
 // kafkaTools maps a path to the tool whose flags package kafkatool can translate for it.
@@ -129,4 +148,22 @@ var flagAdvice = map[string]struct{ ifHas, advice string }{
 	"output":               {"json", "pass --json for JSON output"},
 	"password": {"password-file",
 		"other users can read a command line, so pass --password-file FILE"},
+}
+
+// commandFlagAdvice explains unknown flags of one command.
+var commandFlagAdvice = map[string][]struct{ flags, advice string }{
+	"cluster health": {{"-e --exit-when-healthy", "use `odradek cluster wait --healthy`"}},
+	"groups describe": {
+		{"-s --print-summary", "pass --state"},
+		{"-c --print-commits", "pass --offsets"},
+	},
+	"groups list":     {{"-s", "pass --state"}},
+	"profiles create": {{"-s --set", "pass --bootstrap and the other connection flags"}},
+	"topics create":   {{"-d", "pass --dry-run"}},
+	"topics describe": {
+		{"-c --print-configs", "use `odradek configs describe topic TOPIC`"},
+		{"-p --print-partitions", "omit it: partitions are always shown"},
+	},
+	"topics list":     {{"-i", "pass --all"}},
+	"voters describe": {{"--status --replication", "omit it"}},
 }
