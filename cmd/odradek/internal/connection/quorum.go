@@ -21,7 +21,7 @@ const (
 	// checkInterval is the minimum time between checks while the quorum is not known to be lost.
 	checkInterval = 5 * time.Second
 	// exitDelayMax is how long a command that has failed waits for the result of a check.
-	exitDelayMax = 8 * time.Second
+	exitDelayMax = 10 * time.Second
 )
 
 // StrictTimeout is the key of an annotation for commands whose exit a check must never delay,
