@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -27,7 +29,10 @@ func (b *testBroker) confirmAfter(t *testing.T, line string, meanwhile ...string
 	c := &console.Console{In: lateYes(func() { b.mustSucceed(t, meanwhile...) }), Out: &out, Err: &out,
 		InTerminal: true, ErrTerminal: true, Getenv: func(string) string { return "" },
 		Now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
-	run(t.Context(), append(strings.Fields(line), "-b", b.address), c)
+	if !strings.Contains(line, "--url") {
+		line += " -b " + b.address
+	}
+	run(t.Context(), strings.Fields(line), c)
 	clitest.ExpectText(t, out.String(), "[y/N]")
 	return out.String()
 }
@@ -122,4 +127,56 @@ func TestActiveGroupStopsAllDeletions(t *testing.T) {
 	clitest.ExpectText(t, b.runLine(t, "odradek groups delete idle busy"), "NON_EMPTY_GROUP")
 	clitest.ExpectText(t, b.runLine(t, "odradek groups delete-offsets busy -t b -t a"), "SUBSCRIBED")
 	b.mustSucceed(t, "odradek groups delete idle", "odradek groups delete-offsets busy -t b")
+}
+
+func TestConfirmationDoesNotApplyToNewSettingsOrFirstRecords(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek queues create q -t a --dead-letters dlq.a")
+	for _, c := range [][2]string{
+		{"topics delete a", produceTwo},
+		{"topics alter a -c retention.ms=1d", "odradek topics alter a -c retention.ms=-1"},
+		{"configs alter brokers log.retention.ms=1d",
+			"odradek configs alter brokers log.retention.ms=9d"},
+		{"queues alter q --dead-letters off", "odradek queues delete q"},
+	} {
+		clitest.ExpectText(t, b.confirmAfter(t, c[0], c[1]), "have changed: the preview is out of date")
+	}
+	clitest.ExpectText(t, b.confirmAfter(t, "topics delete a", produceTwo), "deleted a")
+}
+
+func TestConfirmationDoesNotApplyToAChangedConnector(t *testing.T) {
+	t.Parallel()
+	b, dir := startTestBroker(t), t.TempDir()
+	w := startConnect(t, b, "worker", "--listen", "127.0.0.1:0", "--allow-dir", dir)
+	api := " --url " + w.awaitLog(t, `(http://[\d.:]+)`)
+	const base = "name=in\nconnector.class=file-source\nfile=DIR/in\ntopic=t\n"
+	short := appendText(t, dir, "short.properties", base)
+	long := appendText(t, dir, "long.properties", base+"tasks.max=1")
+	offsets := appendText(t, dir, "offsets",
+		`{"offsets":[{"partition":{"filename":"DIR/in"},"offset":{"position":4}}]}`)
+	appendText(t, dir, "in", "one\ntwo\n")
+	b.mustSucceed(t, "odradek connect create --stopped "+long+api)
+	for _, c := range [][2]string{{"update " + short, "update " + short},
+		{"delete in", "update " + long}, {"offsets reset in", "offsets alter in " + offsets}} {
+		clitest.ExpectText(t, b.confirmAfter(t, "connect "+c[0]+api, "odradek connect "+c[1]+api),
+			"the preview is out of date")
+	}
+}
+
+func TestScriptsDoNotDependOnOtherClients(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek topics create a", produceTwo)
+	var scripts sync.WaitGroup
+	for script := range 10 {
+		scripts.Go(func() {
+			b.mustSucceed(t, fmt.Sprint("odradek groups reset-offsets g -t a --execute --to ", script%3))
+			for n := range 26 {
+				b.mustSucceed(t, fmt.Sprintf("odradek groups reset-offsets g%d-%d -t a --to 0 -y", script, n))
+			}
+		})
+	}
+	scripts.Wait()
+	clitest.ExpectText(t, b.runLine(t, "odradek topics delete a"), "some of the 261 groups")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/base/wait"
 	"odradek/streams"
 )
@@ -112,6 +113,8 @@ func TestStreamsCommands(t *testing.T) {
 
 	f.expect("streams reset shop", "dry run", "keep topic shop-eu-total-changelog",
 		"skip to end checked")
+	clitest.ExpectText(t, f.broker.confirmAfter(t, "streams reset shop --execute",
+		"odradek groups reset-offsets shop -t orders --to 0 --yes"), "the preview is out of date")
 	f.expect("topics list", "shop-total-changelog")
 	f.expect("streams reset shop --execute", "reset application shop")
 	f.expect("streams describe shop", "input", "output", "checked")

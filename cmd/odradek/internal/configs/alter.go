@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -118,9 +117,7 @@ func (o *configsAlter) run(command *cobra.Command, args []string) error {
 			}
 			return report("changed")
 		}
-		if kind.code == kmsg.ConfigResourceTypeTopic {
-			change.Apply = impact.Observe(ctx, client, update.Names).Then(change.Apply)
-		}
+		change.Apply = impact.ObserveConfigs(ctx, client, kind.code, target.name).Then(change.Apply)
 		change.Impact = safety.From(impact.OfConfigs(ctx, client, update, o.Console.Now()))
 		return change, nil
 	})

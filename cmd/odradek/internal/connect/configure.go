@@ -109,14 +109,18 @@ func deleteConnector(ctx context.Context, r *remote, guard *safety.Guard, name s
 	if approved, err := r.approve(ctx, guard, effect); !approved {
 		return err
 	}
-	if err := r.verify(ctx, name, shown); err != nil {
+	if err := r.verify(ctx, guard, name, shown); err != nil {
 		return err
 	}
 	return r.confirm(name, "deleted", r.Delete(ctx, name))
 }
 
 // verify fails if a connector no longer has the settings that a preview was based on.
-func (r *remote) verify(ctx context.Context, name string, shown connectapi.Config) error {
+func (r *remote) verify(ctx context.Context, guard *safety.Guard, name string,
+	shown connectapi.Config) error {
+	if !guard.Asked() {
+		return nil
+	}
 	current, err := r.Config(ctx, name)
 	if err == nil && !maps.Equal(current, shown) {
 		return fmt.Errorf("connector %s has new settings: %w", name, impact.ErrOutdated)

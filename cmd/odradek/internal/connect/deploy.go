@@ -56,7 +56,7 @@ func (p deployment) run(ctx context.Context, guard *safety.Guard, paths []string
 		return err
 	}
 	for name, config := range shown {
-		if err := p.verify(ctx, name, config); err != nil {
+		if err := p.verify(ctx, guard, name, config); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 	"odradek/internal/connectapi"
 )
@@ -41,7 +42,7 @@ func alterOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard, pat
 		effects = append(effects, fmt.Sprintf("change the offset of connector %s for %s from %s to %s",
 			r.name, partition, old, cmp.Or(connectapi.FormatFields(o.Offset), "none")))
 	}
-	if approved, err := r.approve(ctx, guard, append(effects, r.sideEffects()...)...); !approved {
+	if approved, err := r.approveChange(ctx, guard, current, effects); !approved {
 		return err
 	}
 	return r.confirm(r.name, "offsets altered", r.store.AlterOffsets(ctx, r.name, offsets))
@@ -61,7 +62,7 @@ func resetOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard) err
 		effects = append(effects,
 			fmt.Sprintf("delete its %s (%s)", units.Plural(n, "offset"), admin.Abbreviate(offsets)))
 	}
-	if approved, err := r.approve(ctx, guard, append(effects, r.sideEffects()...)...); !approved {
+	if approved, err := r.approveChange(ctx, guard, current, effects); !approved {
 		return err
 	}
 	return r.confirm(r.name, "offsets reset", r.store.ResetOffsets(ctx, r.name))
@@ -105,9 +106,21 @@ func (r offsetsTarget) isRun() bool {
 	return isRun
 }
 
-func (r offsetsTarget) sideEffects() []string {
-	if r.isRun() {
-		return []string{"end its run, if one is in progress"}
+// approveChange is like approve, but fails if the offsets that were shown change at the prompt.
+func (r offsetsTarget) approveChange(ctx context.Context, guard *safety.Guard,
+	shown map[string]string, effects []string) (bool, error) {
+	if r.isRun() { // its offsets may advance until the change
+		return r.approve(ctx, guard, append(effects, "end its run, if one is in progress")...)
 	}
-	return nil
+	approved, err := r.approve(ctx, guard, effects...)
+	if !approved || !guard.Asked() || shown == nil {
+		return approved, err
+	}
+	current, err := r.preview(ctx, guard)
+	if err == nil && !maps.Equal(current, shown) {
+		err = &clierr.Error{
+			Message: fmt.Sprintf("connector %s has new offsets: %v", r.name, impact.ErrOutdated),
+			Hint:    "if it is running, first stop it with `odradek connect stop`"}
+	}
+	return err == nil, err
 }

@@ -37,7 +37,7 @@ func (k *Connector) Approve(ctx context.Context, guard *safety.Guard, impact saf
 func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 	prepare func(ctx context.Context, client *kgo.Client) (Change, error)) error {
 	return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-		change, err := prepare(ctx, client)
+		change, err := prepare(guard.Context(ctx), client)
 		if err == nil && change.Show != nil {
 			err = change.Show()
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -19,7 +20,6 @@ import (
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/impact"
-	"odradek/internal/app/admin/lag"
 	"odradek/internal/base/units"
 )
 
@@ -61,9 +61,18 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 // described is returned with its Err.
 func findIdle(ctx context.Context, client *kgo.Client, names []string, ifExists bool) (
 	groups []*admin.Group, failed error) {
-	for _, g := range lag.Describe(ctx, client, names...) {
+	// The list also has the groups whose protocol is disabled, which are described as not found.
+	listed := sync.OnceValue(func() map[string]bool {
+		all, _ := admin.ListGroups(ctx, client, admin.GroupFilter{}) // a partial list is useful
+		set := map[string]bool{}
+		for _, g := range all {
+			set[g.Name] = true
+		}
+		return set
+	})
+	for _, g := range impact.DescribeGroups(ctx, client, names...) {
 		switch {
-		case errors.Is(g.Err, kerr.GroupIDNotFound) && admin.GroupType(ctx, client, g.Name) == "":
+		case errors.Is(g.Err, kerr.GroupIDNotFound) && !listed()[g.Name]:
 			if !ifExists {
 				failed = errors.Join(failed, unknownGroup(ctx, client, g.Name))
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -199,8 +200,13 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 			return err
 		}
 		if len(changes) > 0 {
+			snapshot := impact.ObserveConfigs(o.guard.Context(ctx), c.kafka,
+				kmsg.ConfigResourceTypeGroupConfig, o.spec.Name)
 			found := impact.OfQueueSpec(ctx, c.kafka, o.spec)
 			if _, err := o.Approve(ctx, o.guard, safety.From(found)); err != nil {
+				return err
+			}
+			if err := snapshot.Verify(ctx); err != nil {
 				return err
 			}
 		}

@@ -54,7 +54,7 @@ func deleteQueue(
 	if _, err := c.PlanDelete(ctx, name); err != nil {
 		return err
 	}
-	snapshot := impact.Observe(ctx, c.kafka, nil, name)
+	snapshot := impact.Observe(guard.Context(ctx), c.kafka, nil, name)
 	found := impact.OfGroupDeletion(ctx, c.kafka, lag.Describe(ctx, c.kafka, name)...)
 	found.Effects = append(found.Effects, "delete its settings and redrive progress")
 	if approved, err := k.Approve(ctx, guard, safety.From(found)); !approved {

@@ -90,7 +90,7 @@ func (o *resetOptions) run(ctx context.Context, name string) error {
 func (o *resetOptions) apply(
 	ctx context.Context, c clients, name string, plan []admin.OffsetReset,
 ) error {
-	snapshot := impact.ObserveReset(ctx, c.kafka, name, plan)
+	snapshot := impact.ObserveReset(o.guard.Context(ctx), c.kafka, name, plan)
 	found := impact.OfReset("queue "+name, plan)
 	topics, err := c.Topics(ctx, name)
 	if err != nil {
@@ -109,8 +109,11 @@ func (o *resetOptions) apply(
 		}
 		rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
 	}
-	if err := o.Console.Print(rows, *o.asJSON); err != nil {
-		return err
+	previewed := o.guard.DryRun() || o.guard.MayAsk()
+	if previewed {
+		if err := o.Console.Print(rows, *o.asJSON); err != nil {
+			return err
+		}
 	}
 	if approved, err := o.Approve(ctx, o.guard, safety.From(found)); !approved {
 		return err
@@ -121,6 +124,9 @@ func (o *resetOptions) apply(
 	if err := c.Reset(ctx, name, plan); err != nil {
 		return err
 	}
+	if !previewed { // a script receives only offsets that have been set
+		err = o.Console.Print(rows, *o.asJSON)
+	}
 	fmt.Fprintln(o.Console.Err, "reset", units.Plural(int64(len(plan)), "offset"), "of queue", name)
-	return nil
+	return err
 }

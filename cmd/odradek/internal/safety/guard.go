@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -90,6 +93,19 @@ func Guarded(command *cobra.Command) bool { return command.Annotations[annotatio
 // DryRun reports whether the flags rule out applying the change.
 func (g *Guard) DryRun() bool { return g.dryRun || g.needsExecute && !g.execute && !g.yes }
 
+// MayAsk reports whether Approve asks before a change that is not harmless.
+func (g *Guard) MayAsk() bool {
+	return !g.DryRun() && !g.yes && g.console.InTerminal && g.console.ErrTerminal
+}
+
+// Context returns the context in which to prepare the change; see impact.Unattended.
+func (g *Guard) Context(ctx context.Context) context.Context {
+	if g.DryRun() || g.MayAsk() {
+		return ctx
+	}
+	return impact.Unattended(ctx)
+}
+
 // Asked reports whether Approve waited at a prompt, during which the cluster may have changed.
 func (g *Guard) Asked() bool { return g.asked }
 
@@ -115,7 +131,7 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 		return false, nil
 	case g.yes || len(impact.Effects)+len(impact.warnings()) == 0:
 		return true, nil
-	case g.console.InTerminal && g.console.ErrTerminal:
+	case g.MayAsk():
 		g.asked = true
 		err := g.console.Confirm(ctx, "Apply to "+cmp.Or(impact.Target, "the cluster")+"?")
 		return err == nil, err
@@ -127,6 +143,10 @@ func (g *Guard) Approve(ctx context.Context, impact Impact) (bool, error) {
 }
 
 func (g *Guard) show(impact Impact) {
+	// A reader that exits early, as in `2>&1 | head -1`, must not kill the process before the change.
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
 	list := func(prefix string, lines []string) {
 		for _, line := range lines {
 			fmt.Fprintln(g.console.Err, prefix, console.Escape(line))

@@ -91,7 +91,7 @@ func (o *topicsAlter) run(command *cobra.Command, names []string) error {
 			o.reportConfigs(update, "would be changed")
 			return nil
 		}
-		change.Apply = impact.Observe(ctx, client, names).Then(
+		change.Apply = impact.ObserveConfigs(ctx, client, update.Kind, names...).Then(
 			func(ctx context.Context) error { return o.apply(ctx, adm, update) })
 		found := impact.OfConfigs(ctx, client, update, o.Console.Now())
 		for _, topic := range topics {

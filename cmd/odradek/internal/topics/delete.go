@@ -46,7 +46,8 @@ them, and asks on a terminal. If one of the topics does not exist, none is delet
 			if err != nil || len(topics) == 0 {
 				return change, err
 			}
-			change.Apply = impact.Observe(ctx, client, topics.Names()).Then(func(ctx context.Context) error {
+			snapshot := impact.ObserveDeletion(ctx, client, topics)
+			change.Apply = snapshot.Then(func(ctx context.Context) error {
 				deleted, err := impact.DeleteTopics(ctx, client, topics)
 				for _, name := range deleted {
 					fmt.Fprintf(k.Console.Err, "deleted %s\n", name)

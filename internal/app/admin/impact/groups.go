@@ -1,7 +1,9 @@
 package impact
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +14,23 @@ import (
 	"odradek/internal/app/admin/lag"
 	"odradek/internal/base/units"
 )
+
+// DescribeGroups is like lag.Describe, but waits for slow coordinators until ctx ends.
+func DescribeGroups(ctx context.Context, client *kgo.Client, names ...string) []*admin.Group {
+	groups := lag.Describe(ctx, client, names...)
+	var slow []string
+	for _, g := range groups {
+		if errors.Is(g.Err, context.DeadlineExceeded) {
+			slow = append(slow, g.Name)
+		}
+	}
+	if late, err := admin.DescribeCommitted(ctx, client, slow); err == nil && ctx.Err() == nil {
+		for n, g := range groups {
+			groups[n] = cmp.Or(late[g.Name], g)
+		}
+	}
+	return groups
+}
 
 // OfGroupDeletion describes deleting groups or queues. A group may have an Err.
 func OfGroupDeletion(ctx context.Context, client *kgo.Client, groups ...*admin.Group) (i Impact) {

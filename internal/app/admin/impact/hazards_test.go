@@ -1,8 +1,9 @@
 package impact
 
 import (
-	"github.com/twmb/franz-go/pkg/kadm"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/internal/app/admin"
 )
@@ -43,7 +44,7 @@ func TestWrongUnit(t *testing.T) {
 }
 
 func TestUnreadRecords(t *testing.T) {
-	lost := losses{{Topic: "a"}: {10, 20}, {Topic: "a", Partition: 1}: {0, 5}, {Topic: "b"}: {0, 99}}
+	lost := losses{"a": {0: {10, 20}, 1: {0, 5}}, "b": {0: {0, 99}}}
 	for committed, want := range map[int64]int64{3: 15, 18: 7, 25: 5} {
 		g := &admin.Group{Partitions: []admin.GroupPartition{{Topic: "a", Committed: committed}}}
 		if got, _ := lost.unreadBy(g); got != want {

@@ -50,6 +50,16 @@ func Internal(topics ...string) (i Impact) {
 	return i
 }
 
+type unattendedKey struct{}
+
+// Unattended returns the context for a change that is applied without a prompt. Since no decision
+// depends on its preview, a Snapshot records nothing, and groups are checked only if there are few.
+func Unattended(ctx context.Context) context.Context {
+	return context.WithValue(ctx, unattendedKey{}, true)
+}
+
+func isUnattended(ctx context.Context) bool { return ctx.Value(unattendedKey{}) != nil }
+
 // limit returns the context of a measurement, which leaves most of the caller's time unused.
 func limit(ctx context.Context) (context.Context, context.CancelFunc) {
 	if deadline, ok := ctx.Deadline(); ok {

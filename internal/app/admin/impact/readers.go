@@ -20,8 +20,15 @@ type span struct{ start, end int64 }
 
 func (s span) records() int64 { return max(0, s.end-s.start) }
 
-// losses are the records that a change deletes.
-type losses map[admin.PartitionID]span
+// losses are the records that a change deletes, by topic and partition.
+type losses map[string]map[int32]span
+
+func (l losses) add(topic string, partition int32, lost span) {
+	if l[topic] == nil {
+		l[topic] = map[int32]span{}
+	}
+	l[topic][partition] = lost
+}
 
 // readers reports the groups that have not read the lost records. If the topics themselves are
 // deleted, it also reports the groups that have caught up.
@@ -38,6 +45,11 @@ func (l losses) readers(ctx context.Context, client *kgo.Client, topicsDeleted b
 		if !queue.IsProgressGroup(g.Name) {
 			names = append(names, g.Name)
 		}
+	}
+	if len(names) > groupChunk && isUnattended(ctx) {
+		i.effect("possibly affect some of the %s, which only a dry run or a prompt checks",
+			units.Plural(int64(len(names)), "group"))
+		return i
 	}
 	ctx, cancel = limit(ctx)
 	defer cancel()
@@ -64,20 +76,19 @@ func (l losses) readers(ctx context.Context, client *kgo.Client, topicsDeleted b
 // unreadBy counts the lost records in the topics that a group reads. A partition without a
 // committed offset counts in full.
 func (l losses) unreadBy(g *admin.Group) (unread int64, reads bool) {
-	topics, positions := lag.Topics(g), map[admin.PartitionID]admin.GroupPartition{}
+	positions := map[admin.PartitionID]admin.GroupPartition{}
 	for _, p := range g.Partitions {
 		positions[admin.PartitionID{Topic: p.Topic, Partition: p.Partition}] = p
 	}
-	for id, lost := range l {
-		if !slices.Contains(topics, id.Topic) {
-			continue
+	for _, topic := range lag.Topics(g) {
+		for partition, lost := range l[topic] {
+			p, found := positions[admin.PartitionID{Topic: topic, Partition: partition}]
+			n := span{max(lost.start, p.Committed), lost.end}.records()
+			if found && g.Type == "Share" && p.Lag >= 0 {
+				n = min(n, p.Lag) // jobs after the start offset may be finished
+			}
+			unread, reads = unread+n, true
 		}
-		p, found := positions[id]
-		n := span{max(lost.start, p.Committed), lost.end}.records()
-		if found && g.Type == "Share" && p.Lag >= 0 {
-			n = min(n, p.Lag) // jobs after the start offset may be finished
-		}
-		unread, reads = unread+n, true
 	}
 	return unread, reads
 }

@@ -115,12 +115,12 @@ func (t Trim) Impact(ctx context.Context, client *kgo.Client, topic kadm.TopicDe
 		if r.Records() == 0 {
 			continue
 		}
-		lost[admin.PartitionID{Topic: t.Topic, Partition: r.Partition}] = span{r.Start, r.End}
-		if len(lost) <= linesMax {
+		lost.add(t.Topic, r.Partition, span{r.Start, r.End})
+		if len(lost[t.Topic]) <= linesMax {
 			i.effect("delete offsets %d to %d of partition %d", r.Start, r.End-1, r.Partition)
 		}
 	}
-	if more := int64(len(lost) - linesMax); more > 0 {
+	if more := int64(len(lost[t.Topic]) - linesMax); more > 0 {
 		i.effect("delete records of %s", units.Plural(more, "more partition"))
 	}
 	i.Add(lost.readers(ctx, client, false))

@@ -24,7 +24,9 @@ func limitsRetention(name string) bool {
 func ofRetention(ctx context.Context, client *kgo.Client, future map[string]values,
 	now time.Time) (i Impact) {
 	// The hazard is reported even if no topic can be measured.
-	topics, _ := lookUp(ctx, client, slices.Collect(maps.Keys(future)))
+	listing, cancel := limit(ctx)
+	defer cancel()
+	topics, _ := lookUp(listing, client, slices.Collect(maps.Keys(future)))
 	logs := measure(ctx, client, topics)
 	lost := expired(ctx, admin.OffsetQuery{Client: client, Topics: topics, Timeout: measureTimeout},
 		logs, future, now)
@@ -33,7 +35,7 @@ func ofRetention(ctx context.Context, client *kgo.Client, future map[string]valu
 		for p := range topics[name].Partitions {
 			log := logs.Of(name, p)
 			records += max(0, log.Records())
-			old += lost[admin.PartitionID{Topic: name, Partition: p}].records()
+			old += lost[name][p].records()
 			if bytesMax := future[name].number(retentionBytes); bytesMax >= 0 && deletes(future[name]) {
 				excess += max(0, log.Bytes-bytesMax)
 			}
@@ -84,9 +86,8 @@ func expired(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtent
 			if kept.Offset >= 0 {
 				log.End = kept.Offset
 			}
-			if id := (admin.PartitionID{Topic: kept.Topic, Partition: kept.Partition}); kept.Err == nil &&
-				log.Records() > 0 {
-				lost[id] = span{log.Start, log.End}
+			if kept.Err == nil && log.Records() > 0 {
+				lost.add(kept.Topic, kept.Partition, span{log.Start, log.End})
 			}
 		})
 	}

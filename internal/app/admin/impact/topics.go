@@ -45,22 +45,42 @@ func FindTopics(ctx context.Context, client *kgo.Client, names []string) (
 	if topics, err = lookUp(ctx, client, names); err != nil {
 		return nil, nil, err
 	}
-	for _, name := range topics.Names() {
-		if err := topics[name].Err; errors.Is(err, kerr.InvalidTopicException) ||
-			errors.Is(err, kerr.UnknownTopicOrPartition) && !controllerKnows(ctx, client, name) {
-			missing = append(missing, name)
-			delete(topics, name)
-		}
+	missing = slices.DeleteFunc(topics.Names(), func(name string) bool {
+		return !errors.Is(topics[name].Err, kerr.InvalidTopicException) &&
+			!errors.Is(topics[name].Err, kerr.UnknownTopicOrPartition)
+	})
+	missing = Absent(ctx, client, missing...)
+	for _, name := range missing {
+		delete(topics, name)
 	}
 	return topics, missing, nil
 }
 
-// controllerKnows detects a topic that is too new to be in a broker's metadata.
-func controllerKnows(ctx context.Context, client *kgo.Client, topic string) bool {
+// Absent returns the names that the controller does not report as taken. Unlike a broker's
+// metadata, it is correct for a topic that has just been created.
+func Absent(ctx context.Context, client *kgo.Client, names ...string) []string {
 	ctx, cancel := limit(ctx)
 	defer cancel()
-	results, err := kadm.NewClient(client).ValidateCreateTopics(ctx, 1, 1, nil, topic)
-	return err == nil && errors.Is(results[topic].Err, kerr.TopicAlreadyExists)
+	results, _ := kadm.NewClient(client).ValidateCreateTopics(ctx, 1, 1, nil, names...)
+	return slices.DeleteFunc(slices.Clone(names),
+		func(name string) bool { return errors.Is(results[name].Err, kerr.TopicAlreadyExists) })
+}
+
+// lookUp reads the metadata of topics, bypassing the client's cache. The client rotates through the
+// brokers, so the second attempt avoids one that hangs.
+func lookUp(ctx context.Context, client *kgo.Client, names []string) (kadm.TopicDetails, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	first, cancel := limit(ctx)
+	defer cancel()
+	m, err := admin.ReadMetadata(first, client, names...)
+	if err != nil {
+		if m, err = admin.ReadMetadata(ctx, client, names...); err != nil {
+			return nil, err
+		}
+	}
+	return m.Topics, nil
 }
 
 // OfTopicDeletion describes deleting topics.
@@ -70,7 +90,7 @@ func OfTopicDeletion(ctx context.Context, client *kgo.Client, topics kadm.TopicD
 		i.effect("delete topic %s (%s)", name, contents(topics[name], logs))
 		for p := range topics[name].Partitions {
 			log := logs.Of(name, p)
-			lost[admin.PartitionID{Topic: name, Partition: p}] = span{log.Start, log.Start + log.Records()}
+			lost.add(name, p, span{log.Start, log.Start + log.Records()})
 		}
 	}
 	i.Add(lost.readers(ctx, client, true))
@@ -109,8 +129,8 @@ func contents(topic kadm.TopicDetail, logs *admin.LogExtents) string {
 // DeleteTopics deletes topics by ID, so that it spares a new topic of the same name. It returns the
 // names of those that it has deleted; one that no longer exists causes no error.
 //
-// Kafka cannot validate a deletion. The topics for which the caller seems to lack the permission
-// therefore go first, and a rejection spares the rest.
+// Kafka cannot validate a deletion, and does not report Delete on the cluster, which covers every
+// topic. The topics that depend on it therefore go first, and a rejection spares the rest.
 func DeleteTopics(ctx context.Context, client *kgo.Client, topics kadm.TopicDetails) (
 	deleted []string, failed error) {
 	var doubtful, others []kadm.TopicDetail
@@ -182,7 +202,7 @@ func deleteBatch(ctx context.Context, client *kgo.Client, topics []kadm.TopicDet
 		gone := errors.Is(err, kerr.UnknownTopicID) || errors.Is(err, kerr.UnknownTopicOrPartition)
 		if err == nil {
 			deleted = append(deleted, name)
-		} else if !gone || controllerKnows(ctx, client, name) {
+		} else if !gone || len(Absent(ctx, client, name)) == 0 {
 			failed = errors.Join(failed, err)
 		}
 	}
