@@ -180,3 +180,26 @@ func TestScriptsDoNotDependOnOtherClients(t *testing.T) {
 	scripts.Wait()
 	clitest.ExpectText(t, b.runLine(t, "odradek topics delete a"), "some of the 261 groups")
 }
+
+func TestOneMissingPermissionStopsTheWholeChange(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,
+		"--allow.everyone.if.no.acl.found", "true")
+	b.mustSucceed(t, "odradek queues create q -t a -t b", produceTwo,
+		"odradek groups reset-offsets g -t a -t b --to 0 --yes",
+		"odradek groups reset-offsets h -t a --to 0 --yes",
+		"odradek acls allow ANONYMOUS describe b --yes",
+		"odradek acls allow ANONYMOUS read --group h --yes",
+		"odradek acls allow ANONYMOUS read,describe-configs,alter-configs --group q --yes")
+	const describe = "odradek groups describe g h q"
+	before := b.runLine(t, describe)
+	for _, line := range []string{"groups reset-offsets g --all-topics --to latest --yes",
+		"groups delete-offsets g -t a -t b", "groups delete g h", "queues reset q --to latest --yes",
+		"queues delete q --dry-run"} {
+		clitest.ExpectText(t, b.runLine(t, "odradek "+line), "check the ACLs", "exit status 1")
+		if after := b.runLine(t, describe); after != before {
+			t.Fatalf("after %s:\n%s", line, after)
+		}
+	}
+	b.mustSucceed(t, "odradek groups reset-offsets g --all-topics --to current --export -")
+}

@@ -28,6 +28,8 @@ type Group struct {
 	Members                []Member
 	// Partitions are sorted by topic and partition.
 	Partitions []GroupPartition
+	// Authorized lists the operations that the caller may perform. It is empty if unknown.
+	Authorized []kadm.ACLOperation
 	// Err is set if the group could not be described. It is kerr.GroupIDNotFound for an unknown
 	// group.
 	Err error
@@ -124,7 +126,7 @@ func groupsWhere(groups map[string]*Group, match func(*Group) bool) (names []str
 func fromConsumer(d kadm.DescribedConsumerGroup) *Group {
 	g := &Group{Name: d.Group, Type: "Consumer", Protocol: "consumer", State: d.State,
 		Assignor: d.AssignorName, Coordinator: d.Coordinator, Epoch: d.Epoch,
-		AssignmentEpoch: d.AssignmentEpoch, Err: d.Err}
+		AssignmentEpoch: d.AssignmentEpoch, Authorized: d.AuthorizedOperations, Err: d.Err}
 	for _, m := range d.Members {
 		member := Member{ID: m.MemberID, InstanceID: m.InstanceID, Type: "Consumer",
 			ClientID: m.ClientID, Host: trimHost(m.ClientHost), Rack: m.RackID,
@@ -143,7 +145,8 @@ func fromConsumer(d kadm.DescribedConsumerGroup) *Group {
 
 func fromClassic(d kadm.DescribedGroup) *Group {
 	g := &Group{Name: d.Group, Type: "Classic", Protocol: d.ProtocolType, State: d.State,
-		Assignor: d.Protocol, Coordinator: d.Coordinator, Epoch: -1, AssignmentEpoch: -1, Err: d.Err}
+		Assignor: d.Protocol, Coordinator: d.Coordinator, Epoch: -1, AssignmentEpoch: -1,
+		Authorized: d.AuthorizedOperations, Err: d.Err}
 	if g.Err == nil && g.State == "Dead" { // how Kafka before 4.0 reports an unknown group
 		g.Err = kerr.GroupIDNotFound
 	}

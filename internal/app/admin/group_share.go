@@ -23,7 +23,7 @@ func findShareGroups(ctx context.Context, adm *kadm.Client, groups map[string]*G
 		}
 		g := &Group{Name: name, Type: "Share", Protocol: "share", State: d.GroupState,
 			Assignor: d.Assignor, Coordinator: d.Coordinator, Epoch: d.GroupEpoch,
-			AssignmentEpoch: d.AssignmentEpoch, Err: d.Err}
+			AssignmentEpoch: d.AssignmentEpoch, Authorized: d.AuthorizedOperations, Err: d.Err}
 		for _, m := range d.Members {
 			g.Members = append(g.Members, Member{ID: m.MemberID, Type: g.Type, ClientID: m.ClientID,
 				Host: trimHost(m.ClientHost), Rack: m.RackID, Epoch: new(m.MemberEpoch),

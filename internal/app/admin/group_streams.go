@@ -21,7 +21,7 @@ func findStreamsGroups(ctx context.Context, client *kgo.Client, groups map[strin
 		byCoordinator[id] = append(byCoordinator[id], name)
 	}
 	for id, names := range byCoordinator {
-		request := kmsg.StreamsGroupDescribeRequest{Groups: names}
+		request := kmsg.StreamsGroupDescribeRequest{Groups: names, IncludeAuthorizedOperations: true}
 		response, err := request.RequestWith(ctx, client.Broker(int(id)))
 		if err != nil {
 			continue // older brokers lack the API
@@ -39,7 +39,8 @@ func findStreamsGroups(ctx context.Context, client *kgo.Client, groups map[strin
 func fromStreams(d kmsg.StreamsGroupDescribeResponseGroup, coordinator kadm.BrokerDetail) *Group {
 	g := &Group{Name: d.Group, Type: "Streams", Protocol: "streams", State: d.State,
 		Coordinator: coordinator, Epoch: d.Epoch, AssignmentEpoch: d.AssignmentEpoch,
-		Err: kerr.ErrorForCode(d.ErrorCode)}
+		Authorized: kadm.DecodeACLOperations(d.AuthorizedOperations),
+		Err:        kerr.ErrorForCode(d.ErrorCode)}
 	sources := map[string][]string{}
 	var subscribed []string
 	if d.Topology != nil {

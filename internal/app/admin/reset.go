@@ -76,6 +76,9 @@ func CommitReset(
 	for _, r := range plan {
 		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
 	}
+	if err := CheckOffsetChange(ctx, adm, offsets.TopicsSet()); err != nil {
+		return nil, err
+	}
 	responses, err := adm.CommitOffsets(ctx, group, offsets)
 	responses.Each(func(response kadm.OffsetResponse) {
 		if errors.Is(response.Err, kerr.UnknownMemberID) {

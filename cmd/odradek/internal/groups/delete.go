@@ -57,8 +57,8 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 	return command
 }
 
-// findIdle describes groups, and fails if one is missing or has members. A group that cannot be
-// described is returned with its Err.
+// findIdle describes groups, and fails if one is missing, has members or may not be deleted.
+// A group that cannot be described is returned with its Err.
 func findIdle(ctx context.Context, client *kgo.Client, names []string, ifExists bool) (
 	groups []*admin.Group, failed error) {
 	// The list also has the groups whose protocol is disabled, which are described as not found.
@@ -79,6 +79,7 @@ func findIdle(ctx context.Context, client *kgo.Client, names []string, ifExists 
 		case g.Active():
 			failed = errors.Join(failed, clierr.Wrap("delete group "+g.Name, kerr.NonEmptyGroup))
 		default:
+			failed = errors.Join(failed, admin.CheckGroupDeletion(g.Name, g.Authorized))
 			groups = append(groups, g)
 		}
 	}
@@ -154,6 +155,9 @@ lag. This fails for a topic that a member of the group subscribes to.`,
 			}
 			set, err := deletableOffsets(group, selections)
 			if err != nil {
+				return change, err
+			}
+			if err := admin.CheckOffsetChange(ctx, kadm.NewClient(client), set); err != nil {
 				return change, err
 			}
 			change.Impact = safety.From(impact.OfOffsetDeletion(group, selections))

@@ -233,7 +233,9 @@ func (p *planner) planDeadLetters(
 // PlanDelete checks that a queue can be deleted, and returns the configs that Delete would unset.
 func (c *Client) PlanDelete(ctx context.Context, name string) (map[string]*string, error) {
 	group, err := c.group(ctx, name)
-	if err = cmp.Or(err, requireIdle("delete queue "+name, group)); err != nil {
+	err = cmp.Or(err, requireIdle("delete queue "+name, group),
+		admin.CheckGroupDeletion(name, group.AuthorizedOperations))
+	if err != nil {
 		return nil, err
 	}
 	configs, err := c.Settings(ctx, name)

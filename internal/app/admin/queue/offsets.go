@@ -112,6 +112,9 @@ func (c *Client) Reset(ctx context.Context, name string, plan []admin.OffsetRese
 		}
 		offsets.AddOffset(r.Topic, r.Partition, r.Offset, -1)
 	}
+	if err := admin.CheckOffsetChange(ctx, c.adm, offsets.TopicsSet()); err != nil {
+		return err
+	}
 	return wrap(op, retry(ctx, func() error {
 		results, err := c.adm.AlterShareGroupOffsets(ctx, name, offsets)
 		for _, r := range plan {
