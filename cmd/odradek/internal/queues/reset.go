@@ -52,8 +52,7 @@ Piped output is tab-separated: topic, partition, start offset, new offset, end, 
 	flags.StringVar(&o.to, "to", "", "reset to `POSITION`: earliest, latest, an offset, -N, @TIME")
 	flags.StringArrayVarP(&o.topics, "topic", "t", nil,
 		"reset only a `TOPIC` or some partitions, as in jobs:0,2-4;\nmay be repeated")
-	o.guard = safety.New(command, o.Console, safety.Execute,
-		safety.Force("allow an internal topic"))
+	o.guard = safety.New(command, o.Console, safety.Execute)
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
@@ -104,7 +103,6 @@ func (o *resetOptions) apply(
 		}
 		if !slices.Contains(topics, r.Topic) {
 			topics = append(topics, r.Topic)
-			found.Add(impact.Internal(r.Topic))
 			found.Effects = append(found.Effects, "add topic "+r.Topic+" to queue "+name)
 		}
 		rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)

@@ -63,8 +63,7 @@ Piped output is tab-separated: action, object, effect.`,
 	flags.StringSliceVar(&o.scope.Inputs, "input", nil,
 		"only read `TOPIC` again from its beginning; may be repeated")
 	flags.StringSliceVar(&o.scope.Stores, "store", nil, "only empty store `NAME`; may be repeated")
-	o.guard = safety.New(command, o.Console, safety.Execute,
-		safety.Force("allow deleting an internal topic of the brokers or of connectors"))
+	o.guard = safety.New(command, o.Console, safety.Execute)
 	o.asJSON = console.JSONFlag(command)
 	command.PreRunE = func(*cobra.Command, []string) error {
 		// An empty value, such as an unset shell variable, must not widen the reset to everything.

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -64,10 +65,8 @@ func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 	if err != nil {
 		return err
 	}
-	if found := impact.OfCreation(configs, names...); len(found.Objections) > 0 {
-		if _, err := o.Approve(command.Context(), o.guard, safety.From(found)); err != nil {
-			return err
-		}
+	if err := o.approve(command, configs, names); err != nil {
+		return err
 	}
 	return o.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 		create := adm.CreateTopics
@@ -84,6 +83,23 @@ func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 		}
 		return failed
 	})
+}
+
+// approve requires --force for an implausible topic, unless --if-not-exists will skip it.
+func (o *topicsCreate) approve(
+	command *cobra.Command, configs map[string]*string, names []string,
+) (err error) {
+	if o.ifNotExists && len(impact.OfCreation(configs, names...).Objections) > 0 {
+		err = o.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
+			names = impact.Absent(ctx, client, names...)
+			return nil
+		})
+	}
+	found := impact.OfCreation(configs, names...)
+	if err == nil && len(names) > 0 && len(found.Objections) > 0 {
+		_, err = o.Approve(command.Context(), o.guard, safety.From(found))
+	}
+	return err
 }
 
 // report prints the result for one topic, or returns its error.

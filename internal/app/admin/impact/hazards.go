@@ -2,6 +2,7 @@ package impact
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -60,23 +61,20 @@ func adds(policy string) func(old, next string) bool {
 	}
 }
 
-// wrongUnit objects to a retention limit that makes sense only in a larger unit. It accepts the
-// round values with which scripts empty a topic, such as 1, 10 and 500.
+// wrongUnit objects to a retention time that is a customary number of days, or days in seconds. Any
+// other low limit may be a script's way to empty a topic.
 func wrongUnit(name string, value *string) string {
-	if value == nil {
+	if value == nil || strings.TrimPrefix(name, "log.") != retentionMs {
 		return ""
 	}
 	const daySeconds = 24 * 60 * 60
 	n, _ := strconv.ParseInt(strings.TrimSpace(*value), 10, 64) // the broker rejects other texts
-	tiny := n > 1 && n < 1000 && n != 10 && n%50 != 0
-	switch key := strings.TrimPrefix(name, "log."); {
-	case key == retentionMs && tiny:
+	switch {
+	case slices.Contains([]int64{7, 14, 30, 90, 365}, n):
 		return fmt.Sprintf("%s=%d means %[2]d milliseconds (for days, write %[1]s=%[2]dd)", name, n)
-	case key == retentionMs && n > 0 && n%daySeconds == 0 && n%1000 != 0:
+	case n > 0 && n%daySeconds == 0 && n%1000 != 0:
 		return fmt.Sprintf("%s=%d is in milliseconds, not seconds (for days, write %[1]s=%[3]dd)",
 			name, n, n/daySeconds)
-	case key == retentionBytes && tiny:
-		return fmt.Sprintf("%s=%d means %[2]d bytes (for gigabytes, write %[1]s=%[2]dGB)", name, n)
 	}
 	return ""
 }
@@ -87,7 +85,8 @@ func routine(topic string, change kadm.AlterConfig) bool {
 	case "max.message.bytes": // unless it falls below the default of about 1 MB
 		return change.Value == nil || !lowers("1000000", *change.Value)
 	case "min.insync.replicas", "leader.replication.throttled.replicas",
-		"follower.replication.throttled.replicas":
+		"follower.replication.throttled.replicas", "segment.bytes", "segment.ms",
+		"min.cleanable.dirty.ratio", "max.compaction.lag.ms", "compression.type":
 		return true
 	case cleanupPolicy: // only restoring the policy that the topic needs
 		needed := "compact"

@@ -36,7 +36,7 @@ func TestHazards(t *testing.T) {
 func TestWrongUnit(t *testing.T) {
 	for value, want := range map[string]bool{"7": true, "30": true, "365": true, "604800": true,
 		"-1": false, "0": false, "1": false, "10": false, "100": false, "1000": false,
-		"86400000": false} {
+		"86400000": false, "2": false, "5": false, "999": false} {
 		if got := wrongUnit("log.retention.ms", &value); (got != "") != want {
 			t.Errorf("%s: got %q", value, got)
 		}

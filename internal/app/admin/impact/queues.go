@@ -11,7 +11,7 @@ import (
 
 // OfQueueSpec describes the ways in which new settings make a queue lose jobs.
 func OfQueueSpec(ctx context.Context, client *kgo.Client, spec queue.Spec) Impact {
-	i, queues := Internal(spec.Topics...), queue.NewClient(client)
+	i, queues := OfCreation(nil, spec.Topics...), queue.NewClient(client)
 	topic, redirected := spec.Configs[queue.DeadLetterTopic]
 	deliveries, limited := spec.Configs[queue.MaxDeliveries]
 	if !redirected && !limited {

@@ -15,11 +15,12 @@ import (
 	"odradek/internal/base/units"
 )
 
-// OfCreation checks the names and configs of new topics. Only the brokers' topics are reserved:
-// an administrator may create the others for an application that lacks the permission.
+// OfCreation checks the names and configs of new topics. It objects to one of the brokers' topics
+// unless the configs have the cleanup policy that it needs.
 func OfCreation(configs map[string]*string, topics ...string) (i Impact) {
+	policy := kadm.AlterConfig{Op: kadm.SetConfig, Name: cleanupPolicy, Value: configs[cleanupPolicy]}
 	for _, topic := range topics {
-		if admin.IsBrokerTopic(topic) {
+		if admin.IsBrokerTopic(topic) && (policy.Value == nil || !routine(topic, policy)) {
 			i.Add(Internal(topic))
 		}
 	}
@@ -85,9 +86,15 @@ func lookUp(ctx context.Context, client *kgo.Client, names []string) (kadm.Topic
 
 // OfTopicDeletion describes deleting topics.
 func OfTopicDeletion(ctx context.Context, client *kgo.Client, topics kadm.TopicDetails) Impact {
-	i, logs, lost := Internal(topics.Names()...), measure(ctx, client, topics), losses{}
+	i, logs, lost := Impact{}, measure(ctx, client, topics), losses{}
 	for _, name := range topics.Names() {
 		i.effect("delete topic %s (%s)", name, contents(topics[name], logs))
+		if admin.IsBrokerTopic(name) {
+			i.Add(Internal(name))
+		} else if reason := admin.InternalTopic(name); reason != "" {
+			// No objection: this is how a worker group or an application is removed.
+			i.effect("break the programs that still use it (%s)", reason)
+		}
 		for p := range topics[name].Partitions {
 			log := logs.Of(name, p)
 			lost.add(name, p, span{log.Start, log.Start + log.Records()})

@@ -92,7 +92,7 @@ func lookUp(r *web.Request) (*topicRequest, error) {
 		errors.Is(t.Err, kerr.InvalidTopicException) {
 		return nil, missing
 	}
-	t.IsInternal = t.IsInternal || admin.InternalTopic(name) != ""
+	t.IsInternal = t.IsInternal || admin.IsBrokerTopic(name)
 	return &topicRequest{Request: r, name: name, topic: t, broker: broker},
 		web.Wrap("describe topic "+name, t.Err)
 }
