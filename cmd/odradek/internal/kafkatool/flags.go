@@ -1,6 +1,9 @@
 package kafkatool
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // kafkaTranslator returns the flag translator for a tool, or nil if the tool is unsupported.
 func kafkaTranslator(tool string) func(*kafkaFlags) kafkaToolLine {
@@ -89,16 +92,18 @@ func (f *kafkaFlags) topics() kafkaToolLine {
 // configs translates kafka-configs. The resource is given by --entity-type and --entity-name, or by
 // --topic.
 func (f *kafkaFlags) configs() kafkaToolLine {
-	kind, name := strings.TrimSuffix(f.one("entity-type"), "s"), f.one("entity-name")
+	kind, name := strings.TrimSuffix(f.only("entity-type"), "s"), f.only("entity-name")
 	if kind == "client-metric" {
 		kind = "client-metrics"
 	}
 	for _, flag := range []string{"topic", "group", "client-metrics"} {
-		if value := f.one(flag); value != "" {
+		if value := f.only(flag); value != "" {
 			kind, name = flag, value
 		}
 	}
-	if f.has("entity-default") || kind == "broker" && name == "" {
+	// For other types, --entity-default remains unread and is rejected. An empty name, such as an
+	// unset shell variable, must not select all brokers.
+	if kind == "broker" && (f.has("entity-default") || !slices.Contains(f.names, "entity-name")) {
 		kind, name = "brokers", ""
 	}
 	switch {

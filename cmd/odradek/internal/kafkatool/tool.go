@@ -66,6 +66,8 @@ type kafkaToolLine struct {
 type kafkaFlags struct {
 	names  []string
 	values map[string][]string
+	// repeated is a flag that selects one object, but was given several.
+	repeated string
 }
 
 // kafkaSwitches returns the flags that take no value.
@@ -113,6 +115,14 @@ func (f *kafkaFlags) one(name string) string {
 	return ""
 }
 
+// only is like one, for a flag that selects an object.
+func (f *kafkaFlags) only(name string) string {
+	if len(f.values[name]) > 1 {
+		f.repeated = name
+	}
+	return f.one(name)
+}
+
 // translate builds the odradek command line. A flag that the tool's translator did not read is an
 // error, because ignoring it could change the command's meaning.
 func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
@@ -125,6 +135,9 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
 	force := f.has("force")
 	line := translator(f)
+	if f.repeated != "" {
+		return line, fmt.Errorf("--%s is repeated: run the tool once for each value", f.repeated)
+	}
 	for _, name := range f.names {
 		if f.values[name] != nil {
 			return line, fmt.Errorf("--%s is not supported: see `odradek --help`, or run Apache Kafka's "+

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -38,7 +39,10 @@ them, and asks on a terminal. If one of the topics does not exist, none is delet
 		) (change connection.Change, err error) {
 			topics, missing, err := impact.FindTopics(ctx, client, names)
 			for _, name := range missing {
-				if !ifExists {
+				if strings.ContainsAny(name, ",*?+|[ \n") {
+					err = errors.Join(err, fmt.Errorf("delete topic %q: lists and patterns are not supported; "+
+						"name each topic separately", name))
+				} else if !ifExists {
 					err = errors.Join(err, selection.UnknownTopic(ctx, kadm.NewClient(client), name,
 						"`odradek topics list` shows the topics"+skipHint(len(topics))))
 				}
