@@ -60,6 +60,7 @@ func Observe(ctx context.Context, client *kgo.Client, topics []string, groups ..
 				f["topic "+name+" was recreated or deleted"] = t.ID.String()
 			}
 		}
+	}).with(ctx, func(ctx context.Context, f facts) {
 		for _, g := range DescribeGroups(ctx, client, groups...) {
 			if g.Err != nil && !errors.Is(g.Err, kerr.GroupIDNotFound) {
 				continue
