@@ -48,6 +48,9 @@ func ConfigValue(name, value string) (string, error) {
 	if strings.EqualFold(plain, "unlimited") && unlimitedConfig.MatchString(name) {
 		return "-1", nil
 	}
+	if strings.Contains(plain, "=") {
+		return "", fmt.Errorf("%s: the value contains another config: set each one separately", name)
+	}
 	n, err := configNumber(plain, unit, length)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)

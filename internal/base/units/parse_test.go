@@ -82,7 +82,7 @@ func TestParseTime(t *testing.T) {
 			"2023-11-15T00:13:20+02:00", "2023-11-15 0:13:20 UTC+2", "2023-11-14T18:43:20-0330"},
 		"1970-01-01T00:00:00.000Z": {"0", "1969-12-31T23:59:59.999Z", "-100y"},
 		"1970-01-01T00:00:00.005Z": {"5ms"},
-		"2026-01-31T18:00:00.000Z": {"now", "2026-01-31 18:00", "2026-01-31T18:00Z"},
+		"2026-01-31T18:00:00.000Z": {"now", "@now", "2026-01-31 18:00", "2026-01-31T18:00Z"},
 		"2026-01-24T00:00:00.000Z": {"2026-01-24", "-7d18h", "1 week 18 hours ago"},
 
 		"!write 1700000000s or 2023-11-14T22:13:20.000Z": {"1700000000", "1700000000us"},
@@ -120,6 +120,7 @@ func TestConfigValue(t *testing.T) {
 		"604800000":        {"retention.ms=7d", "retention.ms=604,800,000"},
 		"48":               {"log.retention.hours=2d"},
 		"1024":             {"segment.bytes=1KiB", "leader.replication.throttled.rate=1KiB/s"},
+		"!separately":      {"retention.ms=1000,cleanup.policy=compact"},
 		"-1":               {"retention.ms=-1", "log.retention.bytes=unlimited"},
 		"7d":               {"ssl.key.password=7d"},
 		"1,100":            {"some.list=1,100"},

@@ -31,7 +31,7 @@ func ParseTime(text string, now time.Time) (int64, error) {
 // (in location, unless it has a zone), "now", or an age such as -7d or "2h ago". Times before 1970
 // yield 0, because negative timestamps have other meanings in ListOffsets.
 func ParseTimeIn(text string, now time.Time, location *time.Location) (int64, error) {
-	text = normalize(text)
+	text = strings.TrimPrefix(normalize(text), "@") // as in flags that also take offsets
 	if text == "now" {
 		return now.UnixMilli(), nil
 	}

@@ -62,9 +62,9 @@ partition, offset, timestamp in milliseconds.`,
 // timestamp returns the ListOffsets timestamp that --at selects.
 func (o *offsets) timestamp() (kafka.Timestamp, error) {
 	switch o.at {
-	case "", "earliest":
+	case "", "earliest", "oldest":
 		return kafka.EarliestTimestamp, nil
-	case "latest", "committed":
+	case "latest", "newest", "committed":
 		return kafka.LatestTimestamp, nil
 	case "local":
 		return kafka.EarliestLocalTimestamp, nil

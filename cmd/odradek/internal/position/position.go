@@ -32,27 +32,26 @@ const (
 	Time
 )
 
-// timeStart matches the start of a date or of a number with a unit.
-var timeStart = regexp.MustCompile(`^(\d{4}-\d\d-|-?[\d.]+ ?\pL)`)
+// timeStart matches the start of a time. Only an integer needs the @, to distinguish it from an
+// offset.
+var timeStart = regexp.MustCompile(`^(@|now$|\d{4}-\d\d-|-?[\d.]+ ?\pL)`)
 
 // Parse parses the value of the named flag.
 func Parse(flag, text string, now time.Time) (Position, error) {
 	switch text {
-	case "earliest", "beginning", "start", "first":
+	case "earliest", "beginning", "start", "first", "oldest":
 		return Position{Kind: Earliest}, nil
-	case "latest", "end", "last":
+	case "latest", "end", "last", "newest":
 		return Position{Kind: Latest}, nil
 	}
-	// Only a time that is an integer needs the @, to distinguish it from an offset.
-	n, err := strconv.ParseInt(text, 10, 64)
-	at, marked := strings.CutPrefix(text, "@")
-	if marked || err != nil && (text == "now" || timeStart.MatchString(text)) {
-		when, err := units.ParseTime(at, now)
+	if timeStart.MatchString(text) {
+		when, err := units.ParseTime(text, now)
 		if err != nil {
 			return Position{}, clierr.Usagef("%s: %v", flag, err)
 		}
 		return Position{Time, when}, nil
 	}
+	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil:
 		return Position{}, clierr.Usagef("%s: invalid value %q: expected an offset, earliest, "+
