@@ -151,13 +151,19 @@ func (o *consume) run(command *cobra.Command) error {
 		follow: o.follow || o.Console.OutTerminal && !o.untilEnd}
 	err = cmp.Or(monitor.AuthErrorOr(r.run(ctx)), r.incompleteError())
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
-	if o.Console.ErrTerminal || interrupted {
+	if o.showsSummary(interrupted) {
 		fmt.Fprintln(o.Console.Err, r.summary(err))
 	}
 	if interrupted && r.follow {
 		return nil // an interrupt is the normal way to stop following
 	}
 	return err
+}
+
+// showsSummary reports whether to print the summary. In a pipeline, it could land in the middle of
+// the next program's output.
+func (o *consume) showsSummary(interrupted bool) bool {
+	return interrupted || o.Console.ErrTerminal && !o.Console.InPipeline
 }
 
 // options returns the client options. Partitions are assigned later, once their offsets are known.

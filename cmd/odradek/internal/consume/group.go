@@ -33,6 +33,9 @@ const (
 	// leaveNoticeDelay is how long leaving the group may take before the user is shown how to force an
 	// exit.
 	leaveNoticeDelay = time.Second
+	// firstJoinTimeouts is how many times --timeout the first join may fail for. With the default
+	// timeout, this outlasts the election of a new coordinator.
+	firstJoinTimeouts = 3
 )
 
 // groupReader holds the state of a consume command in a consumer group.
@@ -46,6 +49,8 @@ type groupReader struct {
 	// joined is set after joining the group, waitReported after reporting a slow join.
 	joined       bool
 	waitReported bool
+	// firstJoin is when the first join began. It is zero once the coordinator has sent an assignment.
+	firstJoin time.Time
 }
 
 // runInGroup reads as a member of a group.
@@ -84,7 +89,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	r := &groupReader{
 		reader: &reader{consume: o, sink: sink, outage: monitor,
 			follow: o.follow || o.Console.OutTerminal && !o.untilEnd},
-		membership: member, emptySince: time.Now(),
+		membership: member, emptySince: time.Now(), firstJoin: time.Now(),
 	}
 	r.delivery = newDelivery(sink, func(offsets map[*partitionRange]kgo.EpochOffset) {
 		r.client.MarkCommitOffsets(member.stillOwned(offsets))
@@ -105,7 +110,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 	} else if leaveErr != nil {
 		return errors.Join(err, leaveErr)
 	}
-	if o.Console.ErrTerminal || interrupted {
+	if o.showsSummary(interrupted) {
 		fmt.Fprintln(o.Console.Err, r.summary(err))
 	}
 	if interrupted && r.follow {
@@ -280,7 +285,8 @@ func (r *groupReader) applyAssignment(ctx context.Context) {
 		}
 		r.ranges = append(r.ranges, p)
 	}
-	if len(r.byID) > 0 {
+	// Behind a slow program, the previous poll may be long past, so a revocation counts from now.
+	if len(r.byID) > 0 || len(before) > 0 {
 		r.emptySince = time.Now()
 	}
 	// Commit the start offsets even if no records arrive. Otherwise the partition's next owner would
@@ -306,6 +312,9 @@ func (r *groupReader) flush() error {
 // atEnd reports whether there is nothing left to read for this member.
 func (r *groupReader) atEnd() (bool, error) {
 	switch {
+	case r.protocol == protocolConsumer && !r.joined && r.firstJoinExpired():
+		// This protocol does not wait for other members, and the client hides its failed attempts.
+		return false, r.joinError(context.DeadlineExceeded)
 	case r.follow || !r.resolved || r.open > 0 || !r.joined:
 		return false, nil
 	case len(r.byID) > 0:
@@ -316,19 +325,30 @@ func (r *groupReader) atEnd() (bool, error) {
 		return false, nil
 	}
 	if !r.active.Load() {
-		return false, &clierr.Error{Cause: context.DeadlineExceeded,
-			Message: fmt.Sprintf("join group %s: the coordinator sent no assignment within %v", r.group,
-				r.Timeout),
-			Hint: "check `odradek cluster health`, or wait longer with --timeout"}
+		return false, r.joinError(context.DeadlineExceeded)
 	}
 	fmt.Fprintf(r.Console.Err, "group %s assigned no partitions of %s to this consumer: other "+
 		"members own them, possibly a crashed member whose session has not expired\n", r.group, r.topic)
 	return true, nil
 }
 
+// firstJoinExpired reports whether to give up on a coordinator that has never sent an assignment.
+func (r *groupReader) firstJoinExpired() bool {
+	return !r.follow && !r.firstJoin.IsZero() && time.Since(r.firstJoin)/firstJoinTimeouts > r.Timeout
+}
+
+func (r *groupReader) joinError(cause error) error {
+	return &clierr.Error{Cause: cause,
+		Message: fmt.Sprintf("join group %s: the coordinator sent no assignment in time", r.group),
+		Hint:    "check `odradek cluster health` and the brokers' logs, or wait longer with --timeout"}
+}
+
 // checkJoined sets r.joined once the join has completed, and prints a notice if it is slow. A join
 // can be slow because a classic group waits for all members to rejoin.
 func (r *groupReader) checkJoined() {
+	if r.active.Load() {
+		r.firstJoin = time.Time{}
+	}
 	if r.joined {
 		return
 	}
@@ -339,24 +359,20 @@ func (r *groupReader) checkJoined() {
 		r.emptySince = time.Now()
 	case waited > joinNoticeDelay && !r.waitReported:
 		r.waitReported = true
-		fmt.Fprintf(r.Console.Err, "waiting for group %s to rebalance: all other members must rejoin "+
-			"or time out\n", r.group)
+		notice := "waiting for group %s to rebalance: all other members must rejoin or time out\n"
+		if r.protocol == protocolConsumer {
+			notice = "waiting for the coordinator of group %s\n"
+		}
+		fmt.Fprintf(r.Console.Err, notice, r.group)
 	}
 }
 
-// groupFetchError returns a fetch error if it is fatal. Removal from the group is only logged,
-// because the client rejoins automatically.
+// groupFetchError returns a fetch error if it is fatal.
 func (r *groupReader) groupFetchError(p kgo.FetchTopicPartition) error {
 	var session *kgo.ErrGroupSession
 	switch {
 	case errors.As(p.Err, &session):
-		if !canRejoin(session.Err) {
-			return clierr.Wrap("join group "+r.group, session.Err)
-		}
-		fmt.Fprintf(r.Console.Err, "odradek: removed from group %s: %s; rejoining\n", r.group,
-			clierr.Message(session.Err))
-		r.joined, r.emptySince = false, time.Now()
-		return nil
+		return r.sessionError(session.Err)
 	case errors.Is(p.Err, kerr.OffsetOutOfRange):
 		operation := fmt.Sprintf("%s:%d", r.topic, p.Partition)
 		return &clierr.Error{Cause: p.Err,
@@ -368,19 +384,38 @@ func (r *groupReader) groupFetchError(p kgo.FetchTopicPartition) error {
 	return r.fetchError(p, nil)
 }
 
+// sessionError returns the error of a join or heartbeat if it is fatal. Otherwise it only reports
+// the error, because the client rejoins automatically.
+func (r *groupReader) sessionError(err error) error {
+	notice := "odradek: removed from group %s: %s; rejoining\n"
+	switch {
+	case !canRejoin(err):
+		return clierr.Wrap("join group "+r.group, err)
+	case isUnavailable(err) && r.firstJoinExpired():
+		return r.joinError(err)
+	case !r.firstJoin.IsZero():
+		notice, r.waitReported = "odradek: join group %s: %s; retrying\n", true
+	}
+	fmt.Fprintf(r.Console.Err, notice, r.group, clierr.Message(err))
+	r.joined, r.emptySince = false, time.Now()
+	return nil
+}
+
+// isUnavailable reports whether the coordinator was unreachable or not ready.
+func isUnavailable(err error) bool {
+	code, ok := errors.AsType[*kerr.Error](err)
+	return !ok || code.Retriable
+}
+
 // canRejoin reports whether a member can rejoin after this error.
 func canRejoin(err error) bool {
-	var code *kerr.Error
-	if !errors.As(err, &code) || code.Retriable {
-		return true
-	}
 	for _, transient := range []*kerr.Error{kerr.UnknownMemberID, kerr.IllegalGeneration,
 		kerr.FencedMemberEpoch, kerr.StaleMemberEpoch, kerr.RebalanceInProgress} {
-		if errors.Is(code, transient) {
+		if errors.Is(err, transient) {
 			return true
 		}
 	}
-	return false
+	return isUnavailable(err)
 }
 
 // leave commits the marked offsets and leaves the group, which triggers an immediate rebalance. It

@@ -199,3 +199,50 @@ func TestAtEndInGroup(t *testing.T) {
 		}
 	}
 }
+
+func newGroupReader() *groupReader {
+	o := &consume{group: "g", Connector: &connection.Connector{Timeout: time.Hour,
+		Console: &console.Console{Err: &strings.Builder{}}}}
+	return &groupReader{reader: &reader{consume: o}, membership: newMembership()}
+}
+
+// An eager rebalance revokes all partitions, possibly long after the last poll.
+func TestRevocationBehindSlowProgramIsNotTheEnd(t *testing.T) {
+	r := newGroupReader()
+	r.assign(t.Context(), nil, nil)
+	r.joined, r.emptySince = true, time.Now().Add(-2*r.Timeout)
+	r.byID = map[int32]*partitionRange{0: {next: 1, end: 9}}
+	r.applyAssignment(t.Context())
+	if done, err := r.atEnd(); done || err != nil {
+		t.Errorf("got %v, %v", done, err)
+	}
+}
+
+func TestFirstJoinExpires(t *testing.T) {
+	yesterday := time.Now().Add(-24 * time.Hour)
+	for _, c := range []struct {
+		began         time.Time
+		follow, fails bool
+	}{{began: yesterday, fails: true}, {began: yesterday, follow: true}, {began: time.Now()}, {}} {
+		r := newGroupReader()
+		r.firstJoin, r.follow = c.began, c.follow
+		if err := r.sessionError(kerr.CoordinatorNotAvailable); (err != nil) != c.fails {
+			t.Errorf("%+v, classic protocol: got %v", c, err)
+		}
+		if _, err := r.atEnd(); err != nil || r.sessionError(kerr.UnknownMemberID) != nil {
+			t.Errorf("%+v: a long rebalance failed", c)
+		}
+		r.protocol = protocolConsumer
+		if _, err := r.atEnd(); (err != nil) != c.fails {
+			t.Errorf("%+v, consumer protocol: got %v", c, err)
+		}
+	}
+}
+
+func TestNoSummaryInPipeline(t *testing.T) {
+	r := newGroupReader()
+	r.Console.ErrTerminal, r.Console.InPipeline = true, true
+	if r.showsSummary(false) || !r.showsSummary(true) {
+		t.Error("want a summary only after an interrupt")
+	}
+}
