@@ -12,6 +12,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/console"
 )
 
 func TestParseLine(t *testing.T) {
@@ -67,6 +69,13 @@ func TestRecordLargerThanTheBufferFails(t *testing.T) {
 		w.awaitPromises(t.Context()))
 	if err != nil || !errors.Is(w.failed, kerr.MessageTooLarge) {
 		t.Errorf("got %v, and %v for the record", err, w.failed)
+	}
+	// The failure also ends the wait for more input, as from tail -F.
+	idle, _ := io.Pipe()
+	defer idle.Close()
+	w.outage, w.progress = &connection.Monitor{}, console.NewProgress(&console.Console{Now: time.Now})
+	if err := w.run(t.Context(), []input{{ReadCloser: idle}}); !errors.Is(err, kerr.MessageTooLarge) {
+		t.Errorf("with idle input: got %v", err)
 	}
 }
 

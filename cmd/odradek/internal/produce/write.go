@@ -38,6 +38,8 @@ type writer struct {
 	transaction *transaction
 	// pending counts the records whose promise has not returned.
 	pending atomic.Int64
+	// finishing stops further records, whose results the summary would miss.
+	finishing atomic.Bool
 
 	mutex    sync.Mutex
 	records  int64 // acknowledged
@@ -75,8 +77,8 @@ func (w *writer) run(ctx context.Context, inputs []input) error {
 			return w.finish(ctx, clierr.ErrInterrupted)
 		case <-ticker.C:
 			w.showProgress()
-			if w.transaction != nil && w.stopped() {
-				return w.finish(ctx, nil) // a record failed: abort without waiting for more input
+			if w.stopped() {
+				return w.finish(ctx, nil) // a record failed: do not wait for more input
 			}
 		}
 	}
@@ -124,7 +126,7 @@ func (w *writer) send(in input) error {
 			record.Partition = w.partition
 		}
 		w.pending.Add(1)
-		if !w.produce(record, s.promise) {
+		if w.finishing.Load() || !w.produce(record, s.promise) {
 			w.pending.Add(-1)
 			return nil
 		}
@@ -188,6 +190,7 @@ func (w *writer) stopped() bool {
 // finish waits for in-flight records, unless their transaction will be aborted. A record error
 // takes precedence over err.
 func (w *writer) finish(ctx context.Context, err error) error {
+	w.finishing.Store(true)
 	if w.transaction == nil || err == nil && !w.stopped() {
 		err = w.drain(ctx, err)
 	}
@@ -204,9 +207,6 @@ func (w *writer) finish(ctx context.Context, err error) error {
 func (w *writer) drain(ctx context.Context, err error) error {
 	flush := context.Background()
 	if errors.Is(err, clierr.ErrInterrupted) {
-		w.mutex.Lock()
-		w.stopping = true
-		w.mutex.Unlock()
 		limited, cancel := context.WithTimeout(flush, interruptFlushTimeout)
 		defer cancel()
 		flush = limited
