@@ -79,15 +79,20 @@ func (s *inputs) close() {
 // returns that belong to a text file rather than to its data.
 type scanner struct {
 	*lineReader
-	parser *lineParser
-	isText bool
+	parser  *lineParser
+	isText  bool
+	trimsCR bool
 }
 
 func (p *lineParser) scan(in io.Reader) *scanner {
-	s := &scanner{parser: p}
+	// In JSON, a CR is white space. A flag that contains one expects to find it in the line.
+	s := &scanner{parser: p, trimsCR: p.delimiter == "\n" && !p.importer.enabled &&
+		!bytes.ContainsRune(p.separator, '\r') && !bytes.ContainsRune(p.null, '\r')}
 	if !p.raw && utf8.ValidString(p.delimiter) && !strings.Contains(p.delimiter, "\x00") {
 		if in, s.isText = detectEncoding(in); !s.isText {
 			p.notes.binary.Store(true)
+		} else if _, converted := in.(*utf16Reader); converted && !p.importer.enabled {
+			p.notes.utf16.Store(true)
 		}
 	}
 	s.lineReader = newLineReader(in, p.delimiter)
@@ -116,24 +121,45 @@ func (s *scanner) next() ([]byte, error) {
 	}
 }
 
+// trim removes byte-order marks and a final CR, unless the line is binary data.
 func (s *scanner) trim(line []byte) []byte {
-	if bytes.IndexByte(line, 0) >= 0 {
-		s.parser.notes.binary.Store(true)
-		return line
-	}
+	p, text := s.parser, line
 	// Concatenated files have a mark at the start of later lines too.
-	for bytes.HasPrefix(line, []byte(config.MarkUTF8)) {
-		line = line[len(config.MarkUTF8):]
+	if s.lines == 1 || p.delimiter == "\n" || p.delimiter == "\r\n" {
+		for bytes.HasPrefix(text, []byte(config.MarkUTF8)) {
+			text = text[len(config.MarkUTF8):]
+		}
 	}
-	if s.parser.delimiter != "\n" || s.parser.importer.enabled { // in JSON, a CR is white space
+	hasMark, hasCR := len(text) < len(line), false
+	if s.trimsCR {
+		text, hasCR = bytes.CutSuffix(text, []byte("\r"))
+	}
+	if (hasMark || hasCR) && p.isBinary(line) {
+		p.notes.binary.Store(true)
 		return line
 	}
-	if n := len(line); n > 0 && line[n-1] == '\r' {
-		line = line[:n-1]
-		s.parser.notes.crlf.Add(1)
+	if hasMark && !p.importer.enabled {
+		p.notes.marks.Add(1)
 	}
-	if s.lines == 1 && s.unterminated && bytes.IndexByte(line, '\r') >= 0 {
-		s.parser.notes.onlyCR.Store(true)
+	if hasCR {
+		p.notes.crlf.Add(1)
 	}
-	return line
+	if s.trimsCR && s.lines == 1 && s.unterminated && bytes.IndexByte(text, '\r') >= 0 {
+		p.notes.onlyCR.Store(true)
+	}
+	return text
+}
+
+// textControls are the control characters of text files: white space, terminal sequences, and the
+// field separators of ASCII, FIX and Hive.
+const textControls = "\t\n\v\f\r\a\x1b\x1c\x1d\x1e\x1f\x01\x02\x03"
+
+// isBinary reports whether line has another control character that is not in the key separator.
+func (p *lineParser) isBinary(line []byte) bool {
+	for _, b := range line {
+		if b < ' ' && strings.IndexByte(textControls, b) < 0 && bytes.IndexByte(p.separator, b) < 0 {
+			return true
+		}
+	}
+	return false
 }

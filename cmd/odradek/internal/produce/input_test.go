@@ -46,6 +46,11 @@ func TestScan(t *testing.T) {
 		{&produce{}, "\x89PNG\r\n\x1a\n\x00", "\x89PNG\r|\x1a|\x00|"},
 		{&produce{}, "\xff\xfe\x00\x01\r\n", "\xff\xfe\x00\x01\r|"},
 		{&produce{raw: true}, "\ufeffa\r\n\n", "\ufeffa\r||"},
+		{&produce{}, "\x08\x96\x01\x10\r\n\x1b[0m\x01\r\n", "\x08\x96\x01\x10\r|\x1b[0m\x01|"},
+		{&produce{separator: `\x10`}, "a\x10b\r\n", "a\x10b|"},
+		{&produce{separator: `\r`}, "k\r\n", "k\r|"},
+		{&produce{null: "NULL\r"}, "NULL\r\n", "NULL\r|"},
+		{&produce{delimiter: ";"}, "a;\ufeffb", "a|\ufeffb|"},
 		{&produce{raw: true}, wide, "\xff\xfea\x00\r\x00|\x00|"},
 		{&produce{skipBlank: true}, "\n a\n \t\r\n", " a|"},
 		{&produce{separator: `\t`}, "a\tb\r\n\r\n \n\t\n", "a\tb|\t|"},
@@ -56,6 +61,19 @@ func TestScan(t *testing.T) {
 		lines, err := scanAll(t, c.options, strings.NewReader(c.in))
 		if got := strings.Join(append(lines, ""), "|"); got != c.want || !errors.Is(err, io.EOF) {
 			t.Errorf("%q: got %q, %v; want %q", c.in, got, err, c.want)
+		}
+	}
+}
+
+func TestChangesAreReportedEvenIfQuiet(t *testing.T) {
+	for in, want := range map[string]string{"a\n\n": "", "a\nb\r\n": "CR",
+		"a\n\ufeffb": "byte-order mark", inUTF16("a", binary.BigEndian): "UTF-16"} {
+		var o produce
+		var out strings.Builder
+		_, _ = scanAll(t, &o, strings.NewReader(in))
+		o.notes.print(&out, true)
+		if got := out.String(); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", in, got, want)
 		}
 	}
 }

@@ -182,8 +182,8 @@ func (o *produce) run(command *cobra.Command) error {
 	if t != nil {
 		err = t.end(o.Console, err)
 	}
+	o.notes.print(o.Console.Err, o.quiet)
 	if !o.quiet {
-		o.notes.print(o.Console.Err)
 		fmt.Fprintln(o.Console.Err, w.summary(err))
 	}
 	o.warnAboutTimestamps(ctx, client)
