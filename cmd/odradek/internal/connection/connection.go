@@ -70,6 +70,9 @@ func (k *Connector) loadSecurity(ctx context.Context) (*Security, error) {
 	if err != nil {
 		return nil, err
 	}
+	if k.flags.passwordFile != "" {
+		delete(values, passwordFileKey) // the file that the flag overrides need not exist
+	}
 	overrides := maps.Clone(k.Properties)
 	delete(overrides, "bootstrap.servers") // Seeds applies it
 	file, err := parseClientProperties(values, overrides)

@@ -28,6 +28,9 @@ func writeProfiles(t *testing.T) string {
 		profiles + "prod.properties": "bootstrap.servers=p1,p2\nsecurity.protocol=SASL_PLAINTEXT\n" +
 			"sasl.username=ann\nodradek.password.file=secret\n" +
 			"odradek.connect.url=w:1\nodradek.connect.user=api",
+		profiles + "stale.properties": "bootstrap.servers=s\nsecurity.protocol=SASL_PLAINTEXT\n" +
+			"sasl.username=ann\nodradek.password.file=gone",
+		"pw":                          "pw",
 		profiles + "dev.properties":   "bootstrap.servers=dev",
 		profiles + "empty.properties": "",
 		"addressed":                   "bootstrap.servers=file",
@@ -73,6 +76,8 @@ func TestProfilePrecedence(t *testing.T) {
 		"--profile=prod WORKER_FILE=other":       "is for p1,p2, not other:9092",
 		"--profile=prod --command-config=bare":   "pass only one",
 		"PROFILE=prod BOOTSTRAP=other":           "are both set",
+		"--profile=stale":                        "gone: no such file",
+		"--profile=stale --password-file=pw":     "[s:9092] sasl=true",
 		"--user=bob":                             "requires a password",
 		"--command-config=bare":                  "no address is given",
 		"COMMAND_CONFIG=bare":                    "no address is given",
