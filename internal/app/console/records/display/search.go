@@ -119,6 +119,9 @@ func fold(buffer, data []byte) []byte {
 	for i := 0; union >= utf8.RuneSelf && i < len(data); {
 		r, size := utf8.DecodeRune(data[i:])
 		if size > 1 {
+			if r == 'ς' { // Σ has two lower-case forms
+				r = 'σ'
+			}
 			if lower := unicode.ToLower(r); utf8.RuneLen(lower) == size {
 				utf8.EncodeRune(buffer[i:], lower)
 			}

@@ -18,6 +18,7 @@ func TestSearchIgnoresEscaping(t *testing.T) {
 		{`K\\u00f6ln`, `"«Köln»"`},
 		{`😀`, `"\ud83d«\uD83D\ude00»"`},
 		{`\ud83d\ude00`, `"«😀»"`},
+		{`οδος`, `"«ΟΔΟ\u03a3»"`},
 		{`a/b`, `"«a\/b»"`},
 		{`a\/b`, `"«a\u002fb»"`},
 		{`<b>&`, `"«\u003cb\u003e\u0026»"`},

@@ -7,6 +7,8 @@ import (
 
 	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/app/console/records/display"
 )
 
 // numberBytesMax and the three digits of an exponent bound the cost of exact arithmetic. They
@@ -41,14 +43,7 @@ func comparison(p path, operator string, l literal) Filter {
 
 func (l literal) predicate(operator string) predicate {
 	if operator == "contains" {
-		lower := strings.ToLower(l.text)
-		return func(field gjson.Result) bool {
-			text := field.Raw
-			if field.Type == gjson.String {
-				text = field.Str
-			}
-			return strings.Contains(strings.ToLower(text), lower)
-		}
+		return contains(l.text)
 	}
 	return func(field gjson.Result) bool {
 		order, ok := l.compare(field)
@@ -56,16 +51,29 @@ func (l literal) predicate(operator string) predicate {
 	}
 }
 
+// contains matches like a search, because an object or a string that holds JSON still has escapes.
+func contains(term string) predicate {
+	search := display.NewSearch(term)
+	return func(field gjson.Result) bool {
+		return term == "" || search.In([]byte(textOf(field)), display.Text)
+	}
+}
+
+// textOf returns the content of a string, and the JSON of any other field.
+func textOf(field gjson.Result) string {
+	if field.Type == gjson.String {
+		return field.Str
+	}
+	return field.Raw
+}
+
 // compare returns -1, 0 or 1 if the field is less than, equal to or greater than the literal. ok is
 // false if they are not comparable.
 func (l literal) compare(field gjson.Result) (order int, ok bool) {
 	switch {
 	case l.number != nil:
-		text := field.Raw
-		if field.Type == gjson.String { // many encoders write 64-bit integers and decimals as strings
-			text = field.Str
-		}
-		if n := parseNumber(text); n != nil {
+		// Many encoders write 64-bit integers and decimals as strings.
+		if n := parseNumber(textOf(field)); n != nil {
 			return n.Cmp(l.number), true
 		}
 		return 0, false

@@ -42,6 +42,13 @@ func TestFields(t *testing.T) {
 		`headers.trace exists`, `(key = 17 or key = 1) and key = 2`)
 }
 
+func TestContainsIgnoresEscaping(t *testing.T) {
+	r := &kgo.Record{Key: []byte("+49030"), Value: []byte(order)}
+	check(t, r, true, `value contains köln`, `value.body contains a/b`, `value.a contains '"b":2'`,
+		`key contains +49`, `key contains 030`, `key contains ""`)
+	check(t, r, false, `value.body contains köln`, `value.x contains ""`)
+}
+
 func TestRecordsWithoutFields(t *testing.T) {
 	check(t, &kgo.Record{}, true, `value = null`, `not key exists`)
 	for _, value := range []string{"", "nope", `{"n":1`, `x{"n":1}`, strings.Repeat("[", 1<<20)} {
@@ -59,6 +66,7 @@ func TestSyntaxErrors(t *testing.T) {
 		`value..a = 1`: "field name", `value[-1] = 1`: "index", `value[0 = 1`: `"]"`, `(key = 1`: `")"`,
 		`key = 1 and`: "a field", `key = value.id`: "two fields", `headers = 1`: "header's name",
 		`key = "\x"`: "backslash", strings.Repeat("(", 501): "longer than",
+		`offset > 5`: "Start at", `header.a = 1`: "such as headers.",
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)

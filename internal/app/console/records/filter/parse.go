@@ -15,7 +15,7 @@ import (
 // charactersMax bounds the parser's recursion and the work per record.
 const charactersMax = 500
 
-// Filter reports whether a record matches.
+// Filter reports whether a record matches. It is not safe for concurrent use.
 type Filter func(*kgo.Record) bool
 
 func token(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(?i:` + pattern + `)`) }
@@ -102,11 +102,17 @@ func (p *parser) condition() Filter {
 func (p *parser) path() (out path) {
 	name := nameToken.FindString(p.rest)
 	out.root = strings.ToLower(name)
-	if out.root != "key" && out.root != "value" && out.root != "headers" {
-		if name == "" || name == "$" {
-			name = "status"
-		}
-		p.expected("a field that starts with key, value or headers, such as value." + name)
+	const field = "a field that starts with key, value or headers"
+	switch out.root {
+	case "key", "value", "headers":
+	case "partition", "offset", "time", "timestamp":
+		p.expected(field + ` (for the record's own ` + out.root + `, use "Partition" and "Start at")`)
+	case "header":
+		p.expected(field + ", such as headers.source")
+	case "", "$":
+		p.expected(field + ", such as value.status")
+	default:
+		p.expected(field + ", such as value." + name)
 	}
 	p.skip(name)
 	for {
@@ -167,7 +173,8 @@ func (p *parser) literal(operator string) literal {
 	case l.number != nil:
 	case fieldWord.MatchString(word):
 		p.expected("a number or text in quotes (two fields cannot be compared)")
-	case word == "", numberWord.MatchString(word), strings.ContainsAny(operator, "<>"):
+	case word == "", strings.ContainsAny(operator, "<>"),
+		numberWord.MatchString(word) && operator != "contains":
 		p.expected(`a number such as 0.5, or text in straight quotes such as "paid"`)
 	}
 	p.skip(word)
