@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/batch"
 	"odradek/core/coordinator/group/record"
@@ -34,6 +36,32 @@ func TestOffsetsDecoder(t *testing.T) {
 		"testdata/kafka/sample-0/00000000000000000000.log")
 	if status != clierr.ExitOK {
 		t.Errorf("unknown key types were reported as corrupt: status %d, %s", status, stderr)
+	}
+}
+
+// A decoder flag does not apply to another coordinator's topic.
+func TestDecodersWithSeveralTopics(t *testing.T) {
+	b := batch.NewBuilder()
+	b.Append(1000, (&kmsg.TxnMetadataKey{TransactionalID: "t"}).AppendTo(nil),
+		(&kmsg.TxnMetadataValue{State: 1}).AppendTo(nil))
+	dir := filepath.Join(t.TempDir(), "__transaction_state-0")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(dir, "00000000000000000000.log")
+	if err := os.WriteFile(path, b.Build(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const decoded = "TransactionLog transactionalId=t: transactionStatus=Ongoing "
+	for flag, want := range map[string]bool{
+		"--records": false, "--offsets-decoder": false, "--transaction-log-decoder": true,
+	} {
+		stdout, stderr, status := runCommand(false, "", "dump-log", flag, path,
+			"testdata/kafka/__consumer_offsets-5/00000000000000000000.log")
+		if status != clierr.ExitOK || strings.Contains(stdout, decoded) != want ||
+			!strings.Contains(stdout, "GroupMetadata group=n-classic: ") {
+			t.Errorf("%s: status %d\n%s%s", flag, status, stdout, stderr)
+		}
 	}
 }
 

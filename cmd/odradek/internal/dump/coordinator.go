@@ -16,6 +16,7 @@ import (
 
 // coordinatorRecord decodes a record of a coordinator's topic. It returns nil for any other record
 // and for an unknown type. For a corrupt record, it reports a problem and returns nil.
+// The directory takes precedence over the flags: the wrong decoder would report false corruption.
 func (d *dump) coordinatorRecord(
 	w *segmentWalk, b batch.Batch, r batch.Record,
 ) *internaltopic.Record {
@@ -23,12 +24,16 @@ func (d *dump) coordinatorRecord(
 	switch {
 	case b.IsControl():
 		return nil
-	case d.transactionDecoder:
-		topic = kafka.TransactionStateTopic
-	case d.offsetsDecoder || d.inTopic(kafka.ConsumerOffsetsTopic):
+	case d.inTopic(kafka.ConsumerOffsetsTopic):
 		topic = kafka.ConsumerOffsetsTopic
 	case d.inTopic(kafka.ShareGroupStateTopic):
 		topic = kafka.ShareGroupStateTopic
+	case d.inTopic(kafka.TransactionStateTopic) && !d.transactionDecoder:
+		return nil // scripts may rely on the raw key and value
+	case d.transactionDecoder:
+		topic = kafka.TransactionStateTopic
+	case d.offsetsDecoder:
+		topic = kafka.ConsumerOffsetsTopic
 	default:
 		return nil
 	}

@@ -33,7 +33,8 @@ Supported files are .log, .checkpoint (metadata snapshot), .index, .timeindex, .
 (producer state) and text checkpoints. The command needs no broker and is safe to run alongside one,
 although an active segment may appear to end in a torn write. The exit status is 1 if a check fails.
 
-Records of __cluster_metadata, __consumer_offsets and __share_group_state are decoded.
+Records of __cluster_metadata, __consumer_offsets and __share_group_state are decoded. For
+__transaction_state, add --transaction-log-decoder.
 
 Piped output is tab-separated, and each line starts with its type: batch, record, index, ...`,
 		Example: cmdline.Examples(
@@ -52,7 +53,7 @@ Piped output is tab-separated, and each line starts with its type: batch, record
 	flags.BoolVar(&d.verify, "verify", false,
 		"also verify records; print only problems and a summary")
 	flags.BoolVar(&d.offsetsDecoder, "offsets-decoder", false,
-		"decode records as __consumer_offsets, regardless of the path")
+		"decode records as __consumer_offsets, for a file outside its directory")
 	flags.BoolVar(&d.transactionDecoder, "transaction-log-decoder", false,
 		"decode records as __transaction_state")
 	d.asJSON = console.JSONFlag(command)
@@ -66,7 +67,7 @@ type dump struct {
 	full    bool
 	verify  bool
 	asJSON  *bool
-	// offsetsDecoder decodes records as __consumer_offsets regardless of the directory name.
+	// offsetsDecoder decodes records as __consumer_offsets in a file outside its directory.
 	offsetsDecoder bool
 	// transactionDecoder decodes records as __transaction_state.
 	transactionDecoder bool
