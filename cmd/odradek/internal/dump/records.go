@@ -149,8 +149,3 @@ func decodeControl(r batch.Record) string {
 	}
 	return strings.TrimPrefix(fmt.Sprintf("%T", control), "*record.") + " " + fieldsOf(control)
 }
-
-// fieldsOf formats a struct pointer as {Name:orders TopicID:...}.
-func fieldsOf(entry any) string {
-	return strings.TrimPrefix(fmt.Sprintf("%+v", entry), "&")
-}

@@ -1,0 +1,49 @@
+package dump
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+)
+
+// fieldsOf formats a metadata or control record as {Name:orders TopicID:...}. It hides the value of
+// a broker setting that is a password or is unknown.
+func fieldsOf(entry any) string {
+	c, ok := entry.(*record.ConfigRecord)
+	if ok && c.ResourceType == record.BrokerResource && c.Value != nil {
+		definition, known := config.Broker(c.Name)
+		if !known {
+			definition, known = config.Dynamic(c.Name)
+		}
+		if !known || definition.Type == config.Password {
+			hidden := *c
+			hidden.Value = new("[hidden]")
+			entry = hidden
+		}
+	}
+	return valueText(reflect.ValueOf(entry))
+}
+
+// valueText formats a value like %+v, but follows pointers instead of printing their addresses.
+func valueText(v reflect.Value) string {
+	var parts []string
+	switch {
+	case v.Type().Implements(reflect.TypeFor[fmt.Stringer]()):
+	case v.Kind() == reflect.Pointer && !v.IsNil():
+		return valueText(v.Elem())
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			parts = append(parts, v.Type().Field(i).Name+":"+valueText(v.Field(i)))
+		}
+		return "{" + strings.Join(parts, " ") + "}"
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			parts = append(parts, valueText(v.Index(i)))
+		}
+		return "[" + strings.Join(parts, " ") + "]"
+	}
+	return fmt.Sprintf("%+v", v)
+}
