@@ -57,6 +57,7 @@ func TestDecodersWithSeveralTopics(t *testing.T) {
 		"--records": false, "--offsets-decoder": false, "--transaction-log-decoder": true,
 	} {
 		stdout, stderr, status := runCommand(false, "", "dump-log", flag, path,
+			"testdata/kafka/bootstrap.checkpoint",
 			"testdata/kafka/__consumer_offsets-5/00000000000000000000.log")
 		if status != clierr.ExitOK || strings.Contains(stdout, decoded) != want ||
 			!strings.Contains(stdout, "GroupMetadata group=n-classic: ") {

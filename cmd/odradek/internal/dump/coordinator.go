@@ -22,7 +22,7 @@ func (d *dump) coordinatorRecord(
 ) *internaltopic.Record {
 	var topic string
 	switch {
-	case b.IsControl():
+	case b.IsControl(), d.inMetadata():
 		return nil
 	case d.inTopic(kafka.ConsumerOffsetsTopic):
 		topic = kafka.ConsumerOffsetsTopic

@@ -120,7 +120,7 @@ func (d *dump) decode(b batch.Batch, r batch.Record) string {
 	switch {
 	case b.IsControl():
 		return decodeControl(r)
-	case strings.Contains(d.file, kafka.MetadataTopic) || strings.HasSuffix(d.file, ".checkpoint"):
+	case d.inMetadata():
 		entry, err := record.Parse(r.Value)
 		if err != nil {
 			return ""
@@ -128,6 +128,11 @@ func (d *dump) decode(b batch.Batch, r batch.Record) string {
 		return fmt.Sprintf("%v %s", entry.Key(), fieldsOf(entry))
 	}
 	return ""
+}
+
+// inMetadata reports whether the current file is a segment or snapshot of the metadata log.
+func (d *dump) inMetadata() bool {
+	return strings.Contains(d.file, kafka.MetadataTopic) || strings.HasSuffix(d.file, ".checkpoint")
 }
 
 func decodeControl(r batch.Record) string {
