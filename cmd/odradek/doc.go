@@ -8,7 +8,8 @@
 //	clierr      errors, hints and exit statuses
 //	cmdline     help layout, argument checks and suggestions
 //	connection  bootstrap, TLS and SASL flags; client creation
-//	rawconn     requests without a client library
+//	safety      --dry-run, --yes and --force for destructive commands
+//	spellings   the names that Kafka's tools and rpk use
 //	selection   topics and partitions named on the command line
 //	position    earliest, latest, -N and @TIME
 //	settings    NAME=VALUE configs
