@@ -12,9 +12,13 @@ func TestRemedyForStandaloneDirectoriesWorks(t *testing.T) {
 	needTools(t)
 	c, _ := composeCluster(t)
 	const dir = "/var/lib/kafka/data"
-	for _, n := range c.nodes {
-		member := n.env
-		n.env = []string{"ODRADEK_LOG_DIRS=" + dir, "ODRADEK_SHARDS=1",
+	for i, n := range c.nodes {
+		dirs := "ODRADEK_LOG_DIRS=" + dir
+		if i == 1 {
+			dirs += "," + t.TempDir() + "/second disk"
+		}
+		member := append(n.env, dirs)
+		n.env = []string{dirs, "ODRADEK_SHARDS=1",
 			"ODRADEK_LISTENERS=PLAINTEXT://:9092", "ODRADEK_METRICS_LISTENER=:9308"}
 		n.start()
 		n.awaitProbe(n.ready, "200")

@@ -9,6 +9,7 @@ import (
 
 	"odradek/broker"
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/logdir"
 )
@@ -27,17 +28,34 @@ func explainStandalone(err error, settings *config.Node) error {
 	if !mismatch || unreadable != nil || origin != "" {
 		return err
 	}
-	dir, unresolved := filepath.Abs(settings.LogDir)
-	if unresolved != nil {
+	dirs := directoriesInUse(settings)
+	if len(dirs) == 0 {
 		return err
 	}
-	// The contents move, because the directory may be a mount point and must keep its owner.
+	var moves []string
+	for _, dir := range dirs {
+		// The contents move, because the directory may be a mount point and must keep its owner.
+		moves = append(moves, fmt.Sprintf("mkdir -m 700 %[2]s && find -H %[1]s -mindepth 1 "+
+			`-maxdepth 1 -exec sh -c 'mv "$@" "$0"' %[2]s {} +`,
+			cmdline.Quote(dir), cmdline.Quote(dir+".standalone")))
+	}
 	return &clierr.Error{Message: err.Error(), Cause: err, Hint: fmt.Sprintf(
 		"if the directory is from a standalone run, such as a package's first start, and you need none "+
-			"of its topics: stop the service, set its contents aside as root with `mkdir -m 700 %[2]s && "+
-			`find -H %[1]s -mindepth 1 -maxdepth 1 -exec mv {} %[2]s \;`+
-			"`, run `odradek init %[1]s` as the node's user, and start again",
-		shellWord(dir), shellWord(dir+".standalone"))}
+			"of its topics: stop the service, set its contents aside as root with `%s`, "+
+			"run `odradek init %s` as the node's user, and start again",
+		strings.Join(moves, " && "), cmdline.Quote(dirs...))}
 }
 
-func shellWord(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+// directoriesInUse returns the absolute paths of the directories that have the cluster ID of the
+// metadata log. Any that is left in place would tie the node to that ID.
+func directoriesInUse(settings *config.Node) (dirs []string) {
+	cluster, _ := logdir.Property(settings.LogDir, "cluster.id") // empty if unreadable
+	for _, dir := range settings.Directories() {
+		id, unreadable := logdir.Property(dir, "cluster.id")
+		path, unresolved := filepath.Abs(dir)
+		if unreadable == nil && unresolved == nil && id == cluster {
+			dirs = append(dirs, path)
+		}
+	}
+	return dirs
+}
