@@ -10,7 +10,7 @@ image:
 # The number of brokers. A pod's ordinal is its node ID. New topics, including internal ones, get
 # this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2.
 replicas: 3
-# Rejects an upgrade or rollback that removes a voter, or a broker that has not been drained.
+# Rejects an upgrade, rollback or reinstallation that removes a voter or an undrained broker.
 scaleDownGuard: true
 # How many of the first pods are also controllers: 1, 3 or 5. Fixed at installation.
 voters: 3
@@ -119,9 +119,10 @@ antiAffinity: required
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# For the brokers only.
+podAnnotations: {}
 # For all pods: the brokers, the console and the scale-down guard.
 podLabels: {}
-podAnnotations: {}
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

@@ -40,10 +40,3 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- define "odradek.existingServiceAccount" -}}
 {{- if not .Values.serviceAccount.create }}{{ .Values.serviceAccount.name | default "" }}{{ end -}}
 {{- end }}
-
-{{/* The number of brokers before this revision. It is empty if Helm has no cluster to ask. */}}
-{{- define "odradek.installedBrokers" -}}
-{{- $name := include "odradek.name" . -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 -}}
-{{- $running | default (lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "brokers" "") -}}
-{{- end }}

@@ -1,4 +1,5 @@
 {{- include "odradek.applyDefaults" . -}}
+{{- include "odradek.checkVolumes" . -}}
 {{- if and .Values.replicas (lt (int .Values.replicas) (int .Values.voters)) }}
 {{- fail "replicas must be 0 or at least voters; for a single node, also set voters=1" }}
 {{- end }}
