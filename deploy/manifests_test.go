@@ -99,7 +99,11 @@ func renderChart(t *testing.T, chart string, args ...string) release {
 		check(t, err)
 		m := manifest{All: document}
 		check(t, json.Unmarshal(encoded, &m))
-		r[m.Kind+"/"+m.Metadata.Name] = m
+		name := m.Metadata.Name
+		if m.Kind == "Job" {
+			name = name[:strings.LastIndex(name, "-")] // without its hash
+		}
+		r[m.Kind+"/"+name] = m
 	}
 }
 

@@ -34,7 +34,10 @@ func TestReleasedValuesKeepTheirMeaning(t *testing.T) {
 		}
 	}
 	all := render(t, secure, "--set", features)
-	if diff := cmp.Diff(all, renderChart(t, reused, secure, "--set", features)); diff != "" {
+	defaulted := renderChart(t, reused, secure, "--set", features)
+	hash := regexp.MustCompile(`-[0-9a-f]{8}$`) // of the values, in the name of a Job
+	unhashed := cmp.Transformer("", func(s string) string { return hash.ReplaceAllString(s, "") })
+	if diff := cmp.Diff(all, defaulted, unhashed); diff != "" {
 		t.Errorf("_defaults.tpl differs from values.yaml: %s", diff)
 	}
 	immutable := func(r release) any {
@@ -104,7 +107,7 @@ func TestScaleDownGuard(t *testing.T) {
 	r.guard(c, r[rollback], "passed", "No broker")
 	r["ConfigMap/odradek"].Data["brokers"] = "3" // as if kubectl scale had added the fourth
 	expectText(t, r.guard(c, smaller[rollback], "rejected", "cluster drain 3 --execute\n"),
-		"helm rollback odradek -n data REVISION")
+		"kubectl -n data delete secret -l owner=helm,name=odradek,status=pending-rollback")
 
 	c.nodes[3].stop() // its partition now has no leader
 	r.guard(c, smaller[upgrade], "passed", "No broker")

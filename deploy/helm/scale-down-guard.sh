@@ -5,9 +5,9 @@ tab=$(printf '\t')
 
 reject() {
   printf '%s\n' "Cannot scale down to replicas=$WANTED: $1"
-  if [ -n "$ROLLED_BACK" ]; then
-    echo "Helm rejects upgrades while this rollback is pending. First find the running revision"
-    echo "with \`helm history $ROLLED_BACK\`, and run \`helm rollback $ROLLED_BACK REVISION\`."
+  if [ -n "$CANCEL_ROLLBACK" ]; then
+    echo "Before any other Helm command, cancel this rollback, which stays pending:"
+    echo "  $CANCEL_ROLLBACK"
   fi
   printf '%s\n' "$2" "No pod was changed. To skip this check, run helm with --no-hooks."
   exit 1

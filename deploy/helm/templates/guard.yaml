@@ -7,13 +7,15 @@
 {{- if or (not $installed) (lt (int .Values.replicas) (int $installed)) }}
 {{- $hooks = append $hooks "upgrade" }}
 {{- end }}
+{{- /* A Job is immutable, so `helm template | kubectl apply` needs a new name for each change. */}}
+{{- $hash := list $name .Chart.Version .Values | toJson | sha256sum | trunc 8 }}
 {{- range $hook := $hooks }}
 {{- with $ }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-{{ eq $hook "upgrade" | ternary "scale-down" $hook }}
+  name: {{ trunc 43 $name }}-{{ eq $hook "upgrade" | ternary "scale-down" $hook }}-{{ $hash }}
   {{- include "odradek.metadata" . | nindent 2 }}
   annotations:
     helm.sh/hook: pre-{{ $hook }}
@@ -52,8 +54,8 @@ spec:
               valueFrom: {configMapKeyRef: {name: {{ $name }}, key: brokers, optional: true}}
               {{- end }}
             {{- if eq $hook "rollback" }}
-            - name: ROLLED_BACK
-              value: {{ .Release.Name }} -n {{ .Release.Namespace }}
+            - name: CANCEL_ROLLBACK
+              value: kubectl -n {{ .Release.Namespace }} delete secret -l owner=helm,name={{ .Release.Name }},status=pending-rollback
             {{- end }}
             - name: POD_HOSTS
               value: "*.{{ include "odradek.domain" . }}"
