@@ -64,7 +64,11 @@ func PlanReset(ctx context.Context, adm *kadm.Client, r ResetRequest) ([]OffsetR
 			plan = append(plan, reset)
 		}
 	}
-	return plan, nil
+	var end int64
+	for _, reset := range plan {
+		end = max(end, reset.End)
+	}
+	return plan, r.Rule.checkNotATime(end)
 }
 
 // CommitReset commits the offsets of a plan and returns the result for each partition, sorted. The

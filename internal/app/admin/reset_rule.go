@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 )
 
 // ErrNoCommittedOffset is the result of ResetByShift for a partition without a committed offset.
@@ -81,4 +82,19 @@ func (p partitionOffsets) clamp(offset int64) (clamped int64, note string) {
 			offset, p.start)
 	}
 	return offset, ""
+}
+
+// recentUnixTime matches the years 2017 to 2033 in seconds, milliseconds or a finer unit, but not
+// the numbers that scripts use for the end of a log, such as 9999999999 and 2147483647.
+var recentUnixTime = regexp.MustCompile(`^1[5-9]\d{8}(\d{3})*$`)
+
+// checkNotATime rejects an offset that looks like a time and is far beyond the largest end offset.
+// Clamping it would skip every record.
+func (r ResetRule) checkNotATime(end int64) error {
+	if r.Kind != ResetToOffset || r.Value/10 < end ||
+		!recentUnixTime.MatchString(fmt.Sprint(r.Value)) {
+		return nil
+	}
+	return fmt.Errorf("offset %d is out of range and looks like a Unix time; select the latest "+
+		"offset or a time, which on the command line is @%[1]d", r.Value)
 }

@@ -40,3 +40,14 @@ func TestResetResolves(t *testing.T) {
 		t.Errorf("a shift without a committed offset returned %d", got)
 	}
 }
+
+func TestResetRejectsATimeAsAnOffset(t *testing.T) {
+	for offsetAndEnd, want := range map[[2]int64]bool{{1769882400, 50}: true,
+		{1769882400000, 50}: true, {1769882400, 1700000000}: false, {9999999999, 50}: false,
+		{1e9, 50}: false, {1<<31 - 1, 50}: false} {
+		err := ResetRule{ResetToOffset, offsetAndEnd[0]}.checkNotATime(offsetAndEnd[1])
+		if (err != nil) != want {
+			t.Errorf("%d: got %v", offsetAndEnd, err)
+		}
+	}
+}
