@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -154,7 +155,7 @@ func readable(name, value string) string {
 		return "an empty value"
 	case err != nil || name != retentionBytes && !strings.HasSuffix(name, ".ms"):
 		return value
-	case n < 0:
+	case n < 0 || n == math.MaxInt64:
 		return value + " (unlimited)"
 	case name == retentionBytes:
 		return fmt.Sprintf("%d (%s)", n, units.ByteSize(n))

@@ -59,3 +59,10 @@ func TestUnavailableTopicIsNotShownAsEmpty(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestLargestLimitIsShownAsUnlimited(t *testing.T) {
+	const largest = "9223372036854775807"
+	if got := readable("max.compaction.lag.ms", largest); got != largest+" (unlimited)" {
+		t.Error(got)
+	}
+}
