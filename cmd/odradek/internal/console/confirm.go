@@ -9,6 +9,12 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 )
 
+// Interactive reports whether the user can answer a question. A background process cannot read its
+// terminal, and timeout(1) runs a script's command in the background.
+func (c *Console) Interactive() bool {
+	return c.InTerminal && c.ErrTerminal && !inBackground(c.RawErr())
+}
+
 // Confirm asks a question, and returns an error unless the answer is yes. Commands reach
 // it through safety.Guard.
 func (c *Console) Confirm(ctx context.Context, question string) error {

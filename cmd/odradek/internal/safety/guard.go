@@ -95,7 +95,7 @@ func (g *Guard) DryRun() bool { return g.dryRun || g.needsExecute && !g.execute 
 
 // MayAsk reports whether Approve asks before a change that is not harmless.
 func (g *Guard) MayAsk() bool {
-	return !g.DryRun() && !g.yes && g.console.InTerminal && g.console.ErrTerminal
+	return !g.DryRun() && !g.yes && g.console.Interactive()
 }
 
 // Context returns the context in which to prepare the change; see impact.Unattended.
