@@ -78,3 +78,21 @@ type retryingBroker struct{ broker *kgo.Broker }
 func (b retryingBroker) Request(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
 	return b.broker.RetriableRequest(ctx, q)
 }
+
+// AnyBroker sends each request to a responding broker. The client itself uses all brokers in turn,
+// so a command that makes several requests would always wait for a hung one.
+func AnyBroker(client *kgo.Client) kmsg.Requestor { return &anyBroker{client: client} }
+
+type anyBroker struct {
+	client *kgo.Client
+	picker BrokerPicker
+}
+
+// Request implements kmsg.Requestor.
+func (a *anyBroker) Request(ctx context.Context, q kmsg.Request) (kmsg.Response, error) {
+	broker, err := a.picker.Pick(ctx, a.client)
+	if err != nil {
+		return nil, err
+	}
+	return broker.Request(ctx, q)
+}

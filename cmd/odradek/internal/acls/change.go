@@ -68,7 +68,7 @@ func prepareCreation(ctx context.Context, k *connection.Connector, client *kgo.C
 	}
 	c.Basis = entries
 	c.Apply = func(ctx context.Context) error {
-		errs, err := admin.CreateACLs(ctx, client, entries)
+		errs, err := admin.CreateACLs(ctx, admin.AnyBroker(client), entries)
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,8 @@ func prepareCreation(ctx context.Context, k *connection.Connector, client *kgo.C
 
 func readPolicy(ctx context.Context, k *connection.Connector, client *kgo.Client) (
 	p authz.Policy, err error) {
-	if p.Entries, err = admin.ListACLs(ctx, client, nil); err != nil {
+	broker := admin.AnyBroker(client)
+	if p.Entries, err = admin.ListACLs(ctx, broker, nil); err != nil {
 		return p, err
 	}
 	if s := k.Security; s.User != "" {
@@ -88,7 +89,7 @@ func readPolicy(ctx context.Context, k *connection.Connector, client *kgo.Client
 		p.Self = kafka.User("ANONYMOUS").String()
 	}
 	p.Settings, p.Reported = authz.ReadSettings(client,
-		admin.RegisteredBrokers(ctx, client).NodeIDs(), k.Timeout/2)
+		admin.RegisteredBrokers(ctx, broker).NodeIDs(), k.Timeout/2)
 	return p, nil
 }
 

@@ -92,7 +92,7 @@ func (o *removal) prepare(ctx context.Context, client *kgo.Client) (
 	}
 	c.Basis = entries
 	c.Apply = func(ctx context.Context) error {
-		errs, err := admin.DeleteACLs(ctx, client, entries)
+		errs, err := admin.DeleteACLs(ctx, admin.AnyBroker(client), entries)
 		if err != nil {
 			return err
 		}

@@ -104,7 +104,7 @@ func setCommand(k *connection.Connector) *cobra.Command {
 func prepareSet(ctx context.Context, k *connection.Connector, client *kgo.Client,
 	entity kadm.ClientQuotaEntity, ops []kadm.AlterClientQuotaOp, done string, dryRun bool) (
 	c connection.Change, err error) {
-	found, err := admin.ListQuotas(ctx, client, entity, true)
+	found, err := admin.ListQuotas(ctx, admin.AnyBroker(client), entity, true)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		c.Warnings = []string{"The current quotas are unknown, because you lack DESCRIBE_CONFIGS."}
 	} else if err != nil {
@@ -167,7 +167,7 @@ The next most specific quota then applies.`,
 		})
 		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			c connection.Change, err error) {
-			found, err := admin.ListQuotas(ctx, client, entity, true)
+			found, err := admin.ListQuotas(ctx, admin.AnyBroker(client), entity, true)
 			if err != nil {
 				return c, err
 			}

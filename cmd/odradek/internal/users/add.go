@@ -76,7 +76,7 @@ metadata.log.dir, or else the first of log.dirs.`,
 
 func (o *addition) prepare(ctx context.Context, client *kgo.Client) (
 	c connection.Change, err error) {
-	found, err := admin.ListUsers(ctx, client, o.user)
+	found, err := admin.ListUsers(ctx, admin.AnyBroker(client), o.user)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		c.Warnings = []string{unlisted}
 	} else if err != nil {

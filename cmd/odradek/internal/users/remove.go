@@ -74,7 +74,7 @@ func prepareRemoval(ctx context.Context, k *connection.Connector, client *kgo.Cl
 }
 
 func requireUsers(ctx context.Context, client *kgo.Client, names []string) error {
-	found, err := admin.ListUsers(ctx, client, names...)
+	found, err := admin.ListUsers(ctx, admin.AnyBroker(client), names...)
 	if err != nil {
 		return err
 	}
