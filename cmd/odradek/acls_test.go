@@ -95,3 +95,17 @@ func TestAdministratorChangesOwnAccess(t *testing.T) {
 		t.Errorf("credentials remain:\n%s", left)
 	}
 }
+
+func TestCleanupSkipsWhatIsMissing(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	b.mustRunAll(t, "acls allow ann read b", "users add bob --password-stdin")
+	clitest.ExpectText(t, b.runLine(t, "odradek acls remove ann read a,b --if-exists"),
+		"looks like a list", "exit status 2")
+	for range 2 {
+		b.mustRunAll(t, "acls remove ann read,write a b --if-exists", "users remove ann bob --if-exists")
+		if left := b.runLine(t, "odradek acls list") + b.runLine(t, "odradek users list"); left != "" {
+			t.Errorf("not removed:\n%s", left)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,16 +23,18 @@ import (
 type removal struct {
 	*connection.Connector
 	authz.Removal
-	flags *aclFlags
-	args  []string
+	flags    *aclFlags
+	args     []string
+	ifExists bool
 }
 
 func removeCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove" + aclUse,
 		Short: "Remove the ACLs that match the arguments exactly",
-		Long: `Remove the ACLs that match the arguments exactly. If one does not exist, none is removed.
-Any principal, name and host that "odradek acls list" shows is accepted, even an invalid one.`,
+		Long: `Remove the ACLs that match the arguments exactly. If one does not exist, none is removed
+unless you pass --if-exists. Any principal, name and host that "odradek acls list" shows is
+accepted, even an invalid one.`,
 		Example: cmdline.Examples(
 			"odradek acls remove alice read orders --group mail",
 			"odradek acls remove alice write payments --deny",
@@ -41,6 +44,7 @@ Any principal, name and host that "odradek acls list" shows is accepted, even an
 	denials := command.Flags().Bool("deny", false, "remove deny ACLs instead of allow ACLs")
 	command.Flags().BoolVar(&o.flags.literal, "literal", false,
 		"treat a final * as part of the name instead of as a prefix pattern")
+	command.Flags().BoolVar(&o.ifExists, "if-exists", false, "skip the ACLs that do not exist")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		o.args, o.Removal = args, authz.Removal{User: args[0], Host: o.flags.host,
 			Permission: acl.Allow, Patterns: o.flags.patterns(args[2:])}
@@ -82,21 +86,41 @@ func (o *removal) prepare(ctx context.Context, client *kgo.Client) (
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		// The ACL to remove may be the one that denies listing.
 		entries, c.Warnings = portable(requested), []string{unlisted}
+	case o.ifExists:
+		// A list or pattern is never found, although the ACLs that it stands for remain.
+		missing := slices.DeleteFunc(portable(requested), func(e acl.Entry) bool {
+			return slices.Contains(entries, e)
+		})
+		if err := authz.CheckACLs(missing); err != nil {
+			return c, clierr.Usagef("%v", err)
+		}
+		if len(entries) == 0 {
+			fmt.Fprintln(o.Console.Err, "no ACL to remove")
+			return c, nil
+		}
+		c.Warnings = warnings(policy.Deleting(entries...))
 	default:
 		return c, &clierr.Error{Message: err.Error() + "; nothing was changed",
 			Hint: "list the ACLs with `odradek acls list`; a DENY ACL needs --deny, and a LITERAL name " +
-				"that ends in * needs --literal"}
+				"that ends in * needs --literal; --if-exists skips missing ACLs"}
 	}
 	for _, e := range entries {
 		c.Effects = append(c.Effects, fmt.Sprint("remove ", e))
 	}
 	c.Basis = entries
-	c.Apply = func(ctx context.Context) error {
-		errs, err := admin.DeleteACLs(ctx, admin.AnyBroker(client), entries)
-		if err != nil {
-			return err
-		}
-		return reportACLs(o.Console, "removed", entries, errs)
-	}
+	c.Apply = func(ctx context.Context) error { return o.apply(ctx, client, entries) }
 	return c, nil
+}
+
+func (o *removal) apply(ctx context.Context, client *kgo.Client, entries []acl.Entry) error {
+	errs, err := admin.DeleteACLs(ctx, admin.AnyBroker(client), entries)
+	if err != nil {
+		return err
+	}
+	for i, err := range slices.Backward(errs) {
+		if o.ifExists && errors.Is(err, admin.ErrUnknownACL) {
+			entries, errs = slices.Delete(entries, i, i+1), slices.Delete(errs, i, i+1)
+		}
+	}
+	return reportACLs(o.Console, "removed", entries, errs)
 }

@@ -24,30 +24,42 @@ func removeCommand(k *connection.Connector) *cobra.Command {
 		Use:   "remove USER... [flags]",
 		Short: "Remove users, and close their connections",
 		Long: `Remove users. Their connections are closed after in-flight requests complete. Their ACLs,
-quotas and delegation tokens are kept. If a user does not exist, none is removed.`,
+quotas and delegation tokens are kept. If a user does not exist, none is removed unless you pass
+--if-exists.`,
 		Example: cmdline.Examples("odradek users remove alice", "odradek users remove alice bob --yes"),
 		Args:    cmdline.Args(1, -1, "the users to remove"),
 	}
 	guard := safety.New(command, k.Console)
+	ifExists := command.Flags().Bool("if-exists", false, "skip the users that do not exist")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			connection.Change, error) {
-			return prepareRemoval(ctx, k, client, slices.Compact(slices.Sorted(slices.Values(args))))
+			names := slices.Compact(slices.Sorted(slices.Values(args)))
+			return prepareRemoval(ctx, k, client, names, *ifExists)
 		})
 	}
 	return command
 }
 
 func prepareRemoval(ctx context.Context, k *connection.Connector, client *kgo.Client,
-	names []string) (c connection.Change, err error) {
+	names []string, ifExists bool) (c connection.Change, err error) {
 	c.Warnings = []string{authz.UserRemovalEffect}
-	err = admin.RetryUnknown(ctx, client, admin.ErrUnknownUser, func() error {
-		return requireUsers(ctx, client, names)
+	var existing []string
+	err = admin.RetryUnknown(ctx, client, admin.ErrUnknownUser, func() (err error) {
+		existing, err = findUsers(ctx, client, names)
+		return err
 	})
-	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+	switch {
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		c.Warnings = append(c.Warnings, unlisted)
-	} else if err != nil {
+	case ifExists && errors.Is(err, admin.ErrUnknownUser):
+		names = existing
+	case err != nil:
 		return c, err
+	}
+	if len(names) == 0 {
+		fmt.Fprintln(k.Console.Err, "no user to remove")
+		return c, nil
 	}
 	mechanism := ""
 	if self := slices.Index(names, k.Security.User); self >= 0 && k.Security.SASL != nil {
@@ -64,6 +76,9 @@ func prepareRemoval(ctx context.Context, k *connection.Connector, client *kgo.Cl
 	c.Apply = func(ctx context.Context) (failed error) {
 		for _, name := range names {
 			err := admin.DeleteUser(ctx, kadm.NewClient(client), name, mechanism)
+			if ifExists && errors.Is(err, admin.ErrUnknownUser) {
+				continue
+			}
 			if failed = errors.Join(failed, err); err == nil {
 				fmt.Fprintf(k.Console.Err, "removed %s\n", name)
 			}
@@ -73,16 +88,21 @@ func prepareRemoval(ctx context.Context, k *connection.Connector, client *kgo.Cl
 	return c, nil
 }
 
-func requireUsers(ctx context.Context, client *kgo.Client, names []string) error {
+// findUsers returns the names that exist. Its error wraps admin.ErrUnknownUser if one does not.
+func findUsers(ctx context.Context, client *kgo.Client, names []string) (
+	existing []string, err error) {
 	found, err := admin.ListUsers(ctx, admin.AnyBroker(client), names...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, name := range names {
-		if !slices.ContainsFunc(found, func(u admin.User) bool { return u.Name == name }) {
-			return &clierr.Error{Message: fmt.Sprintf("user %q does not exist; nothing was changed", name),
-				Hint: "`odradek users list` shows the users", Cause: admin.ErrUnknownUser}
+		if slices.ContainsFunc(found, func(u admin.User) bool { return u.Name == name }) {
+			existing = append(existing, name)
+		} else if err == nil {
+			err = &clierr.Error{Message: fmt.Sprintf("user %q does not exist; nothing was changed", name),
+				Hint:  "`odradek users list` shows the users; --if-exists skips missing ones",
+				Cause: admin.ErrUnknownUser}
 		}
 	}
-	return nil
+	return existing, err
 }

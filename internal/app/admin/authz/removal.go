@@ -23,9 +23,9 @@ type Removal struct {
 	Patterns   []acl.Pattern
 }
 
-// Select returns the selected ACLs. Its error wraps admin.ErrUnknownACL if one is not stored. An
-// operation that does not apply to a resource need not be stored for it, provided that both are
-// part of another selected ACL.
+// Select returns the selected ACLs that are stored, and an error that wraps admin.ErrUnknownACL if
+// any is not. An operation that does not apply to a resource need not be stored for it, provided
+// that both are part of another selected ACL.
 func (r Removal) Select(stored []acl.Entry) (found []acl.Entry, err error) {
 	var absent []acl.Entry
 	for _, operation := range r.Operations {
@@ -48,7 +48,7 @@ func (r Removal) Select(stored []acl.Entry) (found []acl.Entry, err error) {
 	for _, e := range absent {
 		unknown := fmt.Errorf("%w: %s", admin.ErrUnknownACL, e)
 		if e.Operation == acl.All || slices.Contains(e.Resource.Operations(), e.Operation) {
-			return nil, unknown
+			return found, unknown
 		}
 		if !slices.ContainsFunc(found, func(x acl.Entry) bool { return x.Pattern == e.Pattern }) ||
 			!slices.ContainsFunc(found, func(x acl.Entry) bool { return x.Operation == e.Operation }) {
