@@ -109,3 +109,17 @@ func TestCleanupSkipsWhatIsMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestExistingNamesDecideDoubtfulCases(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	b.mustRunAll(t, "topics create orders-eu shop shop.a logins", "users add Doe,J --password-stdin",
+		"groups reset-offsets eu;app --topic shop --to latest --execute")
+	clitest.ExpectText(t, b.runLine(t, "odradek acls deny ann read orders.*"),
+		`to include "orders-eu", write "orders*"`, "exit status 2")
+	clitest.ExpectText(t, b.runLine(t, "odradek acls deny ann read shop.* log.* new.*"),
+		"does not match “shop”", "added DENY")
+	b.mustRunAll(t, "acls allow ann read orders.*", "acls deny ann read orders.* --force",
+		"acls deny bob read orders.* orders-*", "acls deny bob read orders.*",
+		"acls allow Doe,J read --group eu;app --group eu;*", "quotas set --user Doe,J --fetch 1MB")
+}

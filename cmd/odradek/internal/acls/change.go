@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
@@ -37,14 +38,17 @@ func createCommand(k *connection.Connector, permission acl.Permission) *cobra.Co
 	flags, guard := addACLFlags(command), safety.New(command, k.Console, safety.ForceNames)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		entries, err := flags.entries(args, permission)
-		if err == nil {
-			err = guard.CheckNames(authz.CheckACLs(entries))
-		}
 		if err != nil {
 			return err
 		}
+		if err := authz.CheckACLs(entries); err != nil && !authz.Unusual(err) {
+			return clierr.Usagef("%v", err)
+		}
 		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			connection.Change, error) {
+			if err := guard.CheckNames(authz.CheckACLsIn(ctx, client, entries)); err != nil {
+				return connection.Change{}, err
+			}
 			return prepareCreation(ctx, k, client, portable(entries), guard.DryRun())
 		})
 	}

@@ -65,9 +65,6 @@ func setCommand(k *connection.Connector) *cobra.Command {
 	guard := safety.New(command, k.Console, safety.ForceNames)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		entity, err := entityOf(command, true)
-		if err == nil {
-			err = guard.CheckNames(authz.CheckQuotaEntity(entity))
-		}
 		if err != nil {
 			return err
 		}
@@ -93,6 +90,9 @@ func setCommand(k *connection.Connector) *cobra.Command {
 		}
 		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 			connection.Change, error) {
+			if err := guard.CheckNames(authz.CheckQuotaEntityIn(ctx, client, entity)); err != nil {
+				return connection.Change{}, err
+			}
 			done := "set " + strings.Join(changes, ", ")
 			return prepareSet(ctx, k, client, entity, ops, done, guard.DryRun())
 		})

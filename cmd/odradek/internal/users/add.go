@@ -50,7 +50,7 @@ metadata.log.dir, or else the first of log.dirs.`,
 		"read the new password from stdin")
 	command.Flags().StringVar(&directory, "data", "",
 		"write to this log `DIRECTORY` before the node's first startup")
-	o := &addition{Connector: k, guard: safety.New(command, k.Console, safety.ForceNames)}
+	o := &addition{Connector: k, guard: safety.New(command, k.Console)}
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
 		o.user = args[0]
 		if err := admin.CheckUserName(o.user); err != nil {
@@ -77,8 +77,8 @@ metadata.log.dir, or else the first of log.dirs.`,
 func (o *addition) prepare(ctx context.Context, client *kgo.Client) (
 	c connection.Change, err error) {
 	found, err := admin.ListUsers(ctx, admin.AnyBroker(client), o.user)
-	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		c.Warnings = []string{unlisted}
+	if c.Impact = o.impact(len(found) > 0); errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		c.Warnings = append(c.Warnings, unlisted)
 	} else if err != nil {
 		return c, err
 	}
@@ -86,8 +86,7 @@ func (o *addition) prepare(ctx context.Context, client *kgo.Client) (
 	c.Apply = func(ctx context.Context) error {
 		return admin.SetPassword(ctx, kadm.NewClient(client), o.user, o.password)
 	}
-	c.Effects, err = o.effects(len(found) > 0)
-	return c, err
+	return c, nil
 }
 
 func (o *addition) addToDirectory(ctx context.Context, directory string) error {
@@ -99,25 +98,27 @@ func (o *addition) addToDirectory(ctx context.Context, directory string) error {
 	for _, credential := range credentials {
 		exists = exists || credential.Name == o.user
 	}
-	impact := safety.Impact{Target: "log directory " + directory}
-	if impact.Effects, err = o.effects(exists); err != nil {
-		return err
-	}
+	impact := o.impact(exists)
+	impact.Target = "log directory " + directory
 	if approved, err := o.guard.Approve(ctx, impact); !approved {
 		return err
 	}
 	return AddFirstUser(directory, o.user, o.password)
 }
 
-// effects describes the change, and checks the name if the user is new.
-func (o *addition) effects(exists bool) (effects []string, err error) {
+// impact describes the change. An unusual name is only a warning, because the user can log in.
+func (o *addition) impact(exists bool) (i safety.Impact) {
 	if exists {
-		return []string{fmt.Sprintf("replace the password of the existing user %q", o.user)}, nil
+		i.Effects = []string{fmt.Sprintf("replace the password of the existing user %q", o.user)}
+		return i
 	}
-	if o.guard.DryRun() {
-		effects = []string{fmt.Sprintf("add user %q", o.user)}
+	if err := authz.CheckUser(o.user); err != nil {
+		i.Warnings = []string{err.Error()}
 	}
-	return effects, o.guard.CheckNames(authz.CheckUser(o.user))
+	if o.guard.DryRun() || i.Warnings != nil {
+		i.Effects = []string{fmt.Sprintf("add user %q", o.user)}
+	}
+	return i
 }
 
 // newPassword reads one line from stdin, or prompts twice on a terminal.

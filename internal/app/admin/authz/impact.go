@@ -47,6 +47,10 @@ func (p Policy) Adding(added []acl.Entry) Impact {
 			result.warnf("DENY overrides every ALLOW. It applies immediately to %s on %s.",
 				principalText(e.Principal), patternText(e.Pattern))
 		}
+		if deniesDottedPrefix(e) {
+			result.warnf("The dot is literal: “%[1]s.*” does not match “%[1]s” or “%[1]s-1”.",
+				strings.TrimSuffix(e.Name, "."))
+		}
 		if p.mayBeOpen() && !covered(p.Entries, e.Pattern) {
 			result.Restricts = true
 			result.warnf("This is the first ACL for %s. %s, users without an ALLOW ACL lose access.",

@@ -22,10 +22,13 @@ var (
 	topicName = regexp.MustCompile(`^[\w.-]+$`)
 	// expression finds the syntax of regular expressions and shell patterns, other than "*". It
 	// leaves out what real user names contain, as in "auth0|17", `CORP\sam` and "host$".
-	expression = regexp.MustCompile(`^\^|\?|\.\+|\\\.|\\[dw][+{]|\[[^\]]*-[^\]]*\]|\(.*\|.*\)|\$\{`)
-	quoted     = regexp.MustCompile(`^["'“‘].*["'”’]$`)
+	expression = regexp.MustCompile(
+		`^\^|\?|\.\+|\\\.|\\[dw][+{]|\[(\w-\w)+[_.-]*\]|\(.*\|.*\)|\$\{`)
+	quoted = regexp.MustCompile(`^["'“‘].*["'”’]$`)
 	// principalType finds a type that would become part of the user's name.
 	principalType = regexp.MustCompile(`^(?i)(users?|group|role) *: *`)
+	// opensslSubject finds the label and the slashes with which OpenSSL prints a subject.
+	opensslSubject = regexp.MustCompile(`^(subject *=.*=|/[A-Z]+=)`)
 	// distinguishedName matches an X.500 name, including the spaces that keytool and OpenSSL print.
 	distinguishedName = regexp.MustCompile(`^[\w.]+ *=(\\.|[^,;\\])*(, *[\w.]+ *=(\\.|[^,;\\])*)*$`)
 	// attributeStart matches the start of each attribute of such a name.
@@ -64,8 +67,7 @@ func CheckACLs(entries []acl.Entry) (doubt error) {
 	return doubt
 }
 
-// CheckQuotaEntity validates the names of an entity that gets a new quota.
-func CheckQuotaEntity(entity kadm.ClientQuotaEntity) (err error) {
+func checkQuotaEntity(entity kadm.ClientQuotaEntity) (err error) {
 	for _, part := range entity {
 		switch {
 		case part.Name == nil:
@@ -75,6 +77,8 @@ func CheckQuotaEntity(entity kadm.ClientQuotaEntity) (err error) {
 			err = unusual("name", *part.Name, "does not select the default; write *")
 		case part.Type == quota.User:
 			err = cmp.Or(err, CheckUser(*part.Name))
+		case strings.ContainsAny(*part.Name, "=(") && !strings.ContainsAny(*part.Name, "*|"):
+			// Client IDs can carry attributes, as in "app,zone=a" and "app (v1, eu)".
 		default:
 			err = cmp.Or(err, unusual("client ID", *part.Name, exactProblem("client ID", *part.Name)))
 		}
@@ -97,6 +101,9 @@ func CheckUser(name string) error {
 		if strings.EqualFold(prefix[:4], kafka.UserType) {
 			problem = fmt.Sprintf("has %q as part of its name; write %q", prefix, name[len(prefix):])
 		}
+	} else if opensslSubject.MatchString(name) {
+		problem = "is in OpenSSL's format; write what follows \"subject=\" in the output of " +
+			"`openssl x509 -noout -subject -nameopt RFC2253 -in FILE`"
 	} else if distinguishedName.MatchString(name) && strayProblem(name) == "" {
 		problem = subjectProblem(name)
 	}
@@ -170,7 +177,7 @@ func exactProblem(noun, name string) string {
 }
 
 func listProblem(noun, name string) string {
-	if strings.ContainsAny(name, ",;\n") {
+	if strings.ContainsAny(name, ",;\n") || strings.Contains(name, " User:") {
 		return "looks like a list, but is compared as one name; specify one " + noun + " at a time"
 	}
 	return ""

@@ -22,7 +22,7 @@ func TestNames(t *testing.T) {
 	}
 	entity := func(kind string) func(string) error {
 		return func(name string) error {
-			return CheckQuotaEntity(kadm.ClientQuotaEntity{{Type: kind, Name: &name}})
+			return checkQuotaEntity(kadm.ClientQuotaEntity{{Type: kind, Name: &name}})
 		}
 	}
 	type names = []string
@@ -33,14 +33,15 @@ func TestNames(t *testing.T) {
 		{resource(acl.Topic), names{"*", "a", "a-*", "a.*", "__a.B-1"}, names{".*", "a-.*"},
 			names{"", "a,b", "a b", "*-log", "a*b", "*a*", "**", "a?", "a|b", "^a", "a\r", "a\n", "ä", "a:0",
 				"..", strings.Repeat("a", 250)}},
-		{resource(acl.Group), names{"$Default", "My Group", "a/b:c@d", "größe", "app[1]", "a (b)*"},
+		{resource(acl.Group), names{"$Default", "My Group", "a/b:c@d", "größe", "app[eu-1]", "a (b)*"},
 			names{"a,b", "a;b", "*-a", "a|b", "a[0-9]", "a.+", " a", "'*'", "\ufeffa", "${G}"}, names{""}},
 		{resource(acl.User), names{"*", "User:a", "User:*"}, names{"a", "User:a,b"}, nil},
 		{CheckUser, names{"CN=a,OU=b c,O=d", `CN=a,O=Shop\, Inc.`, "CN=*.example.com", "auth0|17",
 			`CORP\dan`, "host$", "a/b@C.D", "spiffe://a/b", "O'Neil", "YQ==", "1.2.3=#16,CN=a"},
 			names{"*", "a,b", "a-*", "User:a", "Group:a", "CN=a;User:CN=b", "CN=a,bob", "CN=*,O=a",
-				"CN=a "}, nil},
-		{entity(quota.ClientID), names{"a-1"}, names{"a-*", "a,b", "<default>"}, nil},
+				"CN=a ", "a User:b", "/C=US/CN=a", "subject=CN=a"}, nil},
+		{entity(quota.ClientID), names{"a-1", "a,zone=b", "a (v1, eu)"},
+			names{"a-*", "a,b", "<default>"}, nil},
 		{entity(quota.IP), names{"192.0.2.1", "::1"}, nil, names{"0.0.0.0", "::", "224.0.0.1"}},
 	} {
 		for level, list := range []names{c.valid, c.unusual, c.impossible} {

@@ -57,7 +57,7 @@ func newACLForm(r *web.Request, err error) error {
 func createACLs(r *web.Request) error {
 	requested, err := readACLForm(r.Form).entries()
 	if err == nil {
-		err = unlessForced(r, authz.CheckACLs(requested))
+		err = unlessForced(r, authz.CheckACLsIn(r.Context(), r.Client(), requested))
 	}
 	if err != nil {
 		return newACLForm(r, invalid(err))

@@ -32,7 +32,8 @@ func newQuotaForm(r *web.Request, err error) error {
 func addQuotas(r *web.Request) error {
 	e, err := typedEntity(r.PostForm)
 	if err == nil {
-		err = unlessForced(r, authz.CheckQuotaEntity(kadm.ClientQuotaEntity(e)))
+		err = unlessForced(r,
+			authz.CheckQuotaEntityIn(r.Context(), r.Client(), kadm.ClientQuotaEntity(e)))
 	}
 	if err != nil {
 		return newQuotaForm(r, invalid(err))
