@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net"
 	"strings"
 	"testing"
 
@@ -100,8 +101,9 @@ func TestCleanupSkipsWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	b := startSecuredBroker(t, t.TempDir())
 	b.mustRunAll(t, "acls allow ann read b", "users add bob --password-stdin")
-	clitest.ExpectText(t, b.runLine(t, "odradek acls remove ann read a,b --if-exists"),
-		"looks like a list", "exit status 2")
+	for _, line := range []string{"acls remove ann read a,b", "users remove ann,bob"} {
+		clitest.ExpectText(t, b.runLine(t, "odradek "+line+" --if-exists"), "like a list", "status 2")
+	}
 	for range 2 {
 		b.mustRunAll(t, "acls remove ann read,write a b --if-exists", "users remove ann bob --if-exists")
 		if left := b.runLine(t, "odradek acls list") + b.runLine(t, "odradek users list"); left != "" {
@@ -122,4 +124,25 @@ func TestExistingNamesDecideDoubtfulCases(t *testing.T) {
 	b.mustRunAll(t, "acls allow ann read orders.*", "acls deny ann read orders.* --force",
 		"acls deny bob read orders.* orders-*", "acls deny bob read orders.*",
 		"acls allow Doe,J read --group eu;app --group eu;*", "quotas set --user Doe,J --fetch 1MB")
+}
+
+func TestACLRequestsAvoidAHungBroker(t *testing.T) {
+	t.Parallel()
+	b := startSecuredBroker(t, t.TempDir())
+	hung, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(hung.Addr().String(), b.address),
+		kgo.RequestRetries(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	defer hung.Close()
+	for range 2 {
+		if _, err := admin.ListACLs(t.Context(), admin.AnyBroker(client), nil); err != nil {
+			t.Error(err)
+		}
+	}
 }

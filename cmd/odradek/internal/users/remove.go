@@ -53,6 +53,12 @@ func prepareRemoval(ctx context.Context, k *connection.Connector, client *kgo.Cl
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		c.Warnings = append(c.Warnings, unlisted)
 	case ifExists && errors.Is(err, admin.ErrUnknownUser):
+		for _, name := range names {
+			// A list or pattern is never found, although the users that it stands for remain.
+			if err := authz.CheckUser(name); err != nil && !slices.Contains(existing, name) {
+				return c, clierr.Usagef("%v", err)
+			}
+		}
 		names = existing
 	case err != nil:
 		return c, err
