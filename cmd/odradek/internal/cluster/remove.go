@@ -124,7 +124,7 @@ func (r *removal) apply(ctx context.Context) error {
 func mayBeRegistered(ctx context.Context, client *kgo.Client, id kafka.BrokerID) bool {
 	q := kmsg.NewPtrDescribeClusterRequest()
 	q.IncludeFencedBrokers = true
-	response, err := q.RequestWith(ctx, client)
+	response, err := q.RequestWith(ctx, admin.AnyBroker(client))
 	return err != nil || response.ErrorCode != 0 || response.Version < 2 ||
 		slices.ContainsFunc(response.Brokers,
 			func(b kmsg.DescribeClusterResponseBroker) bool { return b.NodeID == int32(id) })
@@ -132,7 +132,7 @@ func mayBeRegistered(ctx context.Context, client *kgo.Client, id kafka.BrokerID)
 
 // checkRemovable fails if the node is running or hosts replicas.
 func checkRemovable(ctx context.Context, client *kgo.Client, id kafka.BrokerID) error {
-	metadata, err := admin.ReadMetadata(ctx, client)
+	metadata, err := admin.ReadMetadata(ctx, admin.AnyBroker(client))
 	if err != nil {
 		return err
 	}
