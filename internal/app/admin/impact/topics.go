@@ -67,19 +67,14 @@ func Absent(ctx context.Context, client *kgo.Client, names ...string) []string {
 		func(name string) bool { return errors.Is(results[name].Err, kerr.TopicAlreadyExists) })
 }
 
-// lookUp reads the metadata of topics, bypassing the client's cache. The client rotates through the
-// brokers, so the second attempt avoids one that hangs.
+// lookUp reads the metadata of topics, bypassing the client's cache.
 func lookUp(ctx context.Context, client *kgo.Client, names []string) (kadm.TopicDetails, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
-	first, cancel := limit(ctx)
-	defer cancel()
-	m, err := admin.ReadMetadata(first, client, names...)
+	m, err := admin.ReadMetadata(ctx, admin.AnyBroker(client), names...)
 	if err != nil {
-		if m, err = admin.ReadMetadata(ctx, client, names...); err != nil {
-			return nil, err
-		}
+		return nil, err
 	}
 	return m.Topics, nil
 }
