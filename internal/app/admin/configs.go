@@ -64,6 +64,7 @@ func (u ConfigUpdate) Apply(ctx context.Context, client kmsg.Requestor, op strin
 		configs = append(configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
 			Name: c.Name, Op: kmsg.IncrementalAlterConfigOp(c.Op), Value: c.Value})
 	}
+	applied := false
 	for chunk := range slices.Chunk(u.Names, configResourcesMax) {
 		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		q.ValidateOnly = u.ValidateOnly
@@ -73,12 +74,16 @@ func (u ConfigUpdate) Apply(ctx context.Context, client kmsg.Requestor, op strin
 		}
 		response, err := q.RequestWith(ctx, client)
 		if err != nil {
-			return wrap(op, err)
+			return PartialIf(applied, wrap(op, err))
 		}
 		for _, r := range response.Resources {
-			if r.ErrorCode != 0 {
-				return ResponseError(op, r.ErrorCode, r.ErrorMessage)
+			applied = applied || r.ErrorCode == 0 && !u.ValidateOnly
+			if err == nil {
+				err = ResponseError(op, r.ErrorCode, r.ErrorMessage)
 			}
+		}
+		if err != nil {
+			return PartialIf(applied, err)
 		}
 	}
 	return nil

@@ -45,3 +45,19 @@ func ResponseError(op string, code int16, message *string) error {
 	}
 	return e
 }
+
+// partialError is the failure of a change of which a part was applied.
+type partialError struct{ error }
+
+func (e partialError) Unwrap() error { return e.error }
+
+// PartialIf returns err, which may be nil. If applied is set, the result satisfies IsPartial.
+func PartialIf(applied bool, err error) error {
+	if !applied || err == nil {
+		return err
+	}
+	return partialError{err}
+}
+
+// IsPartial reports whether a part of a failed change is known to have been applied.
+func IsPartial(err error) bool { return errors.As(err, new(partialError)) }

@@ -109,5 +109,6 @@ func (t Throttle) alter(ctx context.Context, client kmsg.Requestor, op kadm.Incr
 	}
 	update = ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: t.Topics,
 		Changes: changes(throttleReplicas, replicas)}
-	return update.Apply(ctx, client, "change the replication throttle of the topics")
+	return PartialIf(len(t.Brokers) > 0,
+		update.Apply(ctx, client, "change the replication throttle of the topics"))
 }

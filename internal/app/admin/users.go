@@ -91,11 +91,11 @@ func ListUsers(ctx context.Context, broker kmsg.Requestor, names ...string) ([]U
 // a request may list a user only once. After a failure, the password may have changed for only the
 // first mechanism.
 func SetPassword(ctx context.Context, adm *kadm.Client, user, password string) error {
-	for _, mechanism := range SCRAMMechanisms {
+	for i, mechanism := range SCRAMMechanisms {
 		responses, err := adm.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: user,
 			Mechanism: mechanism, Iterations: PasswordIterations, Password: password}})
 		if err := credentialError("add user "+user, responses[user], err); err != nil {
-			return err
+			return PartialIf(i > 0, err)
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func DeleteUser(ctx context.Context, adm *kadm.Client, user, last string) error 
 			continue
 		}
 		if err := credentialError("remove user "+user, responses[user], err); err != nil {
-			return err
+			return PartialIf(result == nil, err)
 		}
 		result = nil
 	}

@@ -1,13 +1,25 @@
 package console
 
 import (
+	"context"
+	"encoding/binary"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/app/admin"
+	"odradek/internal/app/admin/queue"
 	"odradek/node/nodetest"
 )
+
+var digest = regexp.MustCompile(`[0-9a-f]{64}`)
 
 // logs posts a form and expects one log line with all texts, or no line if there are no texts.
 func (c *wholeConsole) logs(target, form string, texts ...string) response {
@@ -87,13 +99,80 @@ func TestAuditNamesTheChange(t *testing.T) {
 	c.logs("/quotas/delete?user=ann", "confirm=yes", applied, "2 MiB/s -> not set")
 
 	const definition = "definition=name=db\nconnector.class=C\nhost=s3cret\npin=s3cret2\ns3cret\n"
-	revision := regexp.MustCompile(`[0-9a-f]{64}`).
-		FindString(c.send("GET", "/connectors/db/edit", "").Body.String())
+	revision := digest.FindString(c.send("GET", "/connectors/db/edit", "").Body.String())
 	c.logs("/new/connector", definition+"&validate")
 	c.logs("/new/connector", definition, applied, "object=db", "connector.class: (none) -> C")
 	c.logs("/new/connector", `definition={"s3cret": [`, refused)
 	c.logs("/connectors/db/edit", definition+"tasks.max=2&revision="+revision, applied,
 		"pin: [hidden] -> [hidden]; tasks.max: (none) -> 2")
+}
+
+func TestPartlyAppliedChangesAreNotRefusals(t *testing.T) {
+	f := newGroupsFixture(t, nodetest.Topic("locked", 1),
+		nodetest.Setting("allow.everyone.if.no.acl.found", "true"), nodetest.Setting(
+			"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
+	f.createQueue("jobs", "orders", "locked")
+	f.check(queue.NewClient(f.client).Reset(t.Context(), "jobs.odradek-redrive",
+		[]admin.OffsetReset{{Topic: "orders"}})) // creates the group that holds the redrive progress
+	c := startConsole(t, Config{}, f.cluster.Addrs()...)
+	_, err := kadm.NewClient(f.client).CreateACLs(t.Context(), kadm.NewACLs().
+		Topics("locked").Groups("jobs.odradek-redrive").ResourcePatternType(kadm.ACLPatternLiteral).
+		Allow("User:*").Operations(kadm.OpDescribe))
+	f.check(err)
+	f.await("/acls", "locked", "jobs.odradek-redrive")
+
+	const partial, hint = "outcome=partial", "Part of the change was applied."
+	c.logs("/queues/jobs/reset", "plan=locked 0 0 0,orders 0 0 2", "outcome=refused").expect(403)
+	for partition, exists := range map[int32]bool{0: true, 8: false} {
+		err := queue.NewClient(f.client).Reset(t.Context(), "jobs", []admin.OffsetReset{
+			{Topic: "orders", Partition: 9}, {Topic: "orders", Partition: partition}})
+		if err == nil || admin.IsPartial(err) != exists {
+			t.Errorf("reset of partitions 9 and %d: got %#v", partition, err)
+		}
+	}
+	c.logs("/queues/jobs/delete", "confirm=yes", partial).expect(403, hint)
+
+	const plan = "topic=locked&partition=0&replicas=1&limit=1MiB"
+	c.logs("/reassignments/throttle/remove", "confirm=yes", "outcome=unchanged")
+	reviewed := digest.FindString(c.logs("/new/reassignment", plan).Body.String())
+	c.logs("/new/reassignment", plan+"&reviewed="+reviewed, partial).expect(403, hint)
+	f.await("/reassignments", "Remove throttle")
+	c.logs("/reassignments/throttle/remove", "confirm=yes", "MiB/s -> (none)", "outcome=applied")
+}
+
+// credentialLimiter is a connection that fails once no more credential changes are allowed.
+type credentialLimiter struct {
+	net.Conn
+	allowed *atomic.Int32
+}
+
+func (c credentialLimiter) Write(request []byte) (int, error) {
+	key := kmsg.Key(binary.BigEndian.Uint16(request[4:]))
+	if key == kmsg.AlterUserSCRAMCredentials && c.allowed.Add(-1) < 0 {
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(request)
+}
+
+func TestChangeOfOneMechanismIsPartial(t *testing.T) {
+	f := newGroupsFixture(t)
+	var allowed atomic.Int32
+	adm := kadm.NewClient(f.newClient(kgo.RequestRetries(0),
+		kgo.Dialer(func(_ context.Context, network, address string) (net.Conn, error) {
+			conn, err := net.Dial(network, address)
+			return credentialLimiter{conn, &allowed}, err
+		})))
+	for i, change := range []func() error{
+		func() error { return admin.SetPassword(t.Context(), adm, "ann", "p") },
+		func() error { return admin.DeleteUser(t.Context(), adm, "ann", "") },
+	} {
+		for n := range int32(2) {
+			allowed.Store(n)
+			if err := change(); err == nil || admin.IsPartial(err) != (n > 0) {
+				t.Errorf("change %d after %d mechanisms: got %#v", i, n, err)
+			}
+		}
+	}
 }
 
 func TestAuditLinesAreBoundedAndNeverSuppressed(t *testing.T) {

@@ -61,6 +61,15 @@ func (f groupsFixture) newClient(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
+func (f groupsFixture) createQueue(name string, topics ...string) {
+	changes, err := queue.NewClient(f.client).Plan(f.t.Context(),
+		queue.Spec{Name: name, Topics: topics})
+	f.check(err)
+	for _, change := range changes {
+		f.check(change.Apply(f.t.Context()))
+	}
+}
+
 func (f groupsFixture) produce(records ...*kgo.Record) {
 	f.check(f.client.ProduceSync(f.t.Context(), records...).FirstErr())
 }
@@ -214,8 +223,9 @@ func TestQueuePages(t *testing.T) {
 	f.await(mail+"/dead-letters?offset=100", "job-100", "job-118 First")
 	f.post(mail+"/redrive").expect(http.StatusOK, "every other group")
 	f.await(mail, "Backlog 10", "Dead letters 60")
-	for range 2 {
-		f.post(mail+"/redrive", "confirm", "yes").expect(http.StatusSeeOther)
+	c := startConsole(t, Config{}, f.cluster.Addrs()...)
+	for _, outcome := range []string{"outcome=applied", "outcome=unchanged"} {
+		c.logs(mail+"/redrive", "confirm=yes", outcome).expect(http.StatusSeeOther)
 		f.await(mail, "Backlog 71", "Dead letters 0") // 10 jobs + 60 redriven + 1 transaction marker
 	}
 	// This dead letter cannot be redriven: it has no copy of the job, and its source offset, 1000,
@@ -224,7 +234,8 @@ func TestQueuePages(t *testing.T) {
 	letters[0].Headers = append(letters[0].Headers,
 		kgo.RecordHeader{Key: "__dlq.errors.offset", Value: []byte("1000")})
 	f.produce(letters[0])
-	f.post(mail+"/redrive", "confirm", "yes").expect(http.StatusUnprocessableEntity, "--retry 0:120")
+	c.logs(mail+"/redrive", "confirm=yes", "skipped: 1", "outcome=partial").
+		expect(http.StatusUnprocessableEntity, "--retry 0:120")
 	f.await("/queues?q=redrive", "No matching queues")
 	f.await("/groups", "No groups")
 	f.post(mail+"/reset", "plan", f.preview(mail+"/reset?to=shift&shift=5")).

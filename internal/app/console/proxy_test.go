@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/env"
-	"odradek/internal/app/admin/queue"
 	"odradek/internal/app/console/access"
 	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
@@ -130,13 +129,8 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 	f := newGroupsFixture(t, nodetest.Setting("super.users", "User:ANONYMOUS"), nodetest.Setting(
 		"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
 	f.commit("billing", 0, 4)
-	changes, err := queue.NewClient(f.client).Plan(t.Context(),
-		queue.Spec{Name: "jobs", Topics: []string{"orders"}})
-	f.check(err)
-	for _, change := range changes {
-		f.check(change.Apply(t.Context()))
-	}
-	_, _, err = f.newClient(kgo.TransactionalID("payments")).ProducerID(t.Context())
+	f.createQueue("jobs", "orders")
+	_, _, err := f.newClient(kgo.TransactionalID("payments")).ProducerID(t.Context())
 	f.check(err)
 	f.post("/new/user", "name", "ann", "password", "p", "repeat", "p").expect(303)
 	f.post("/new/quota", "user", "ann", "producer_byte_rate", "1MiB/s").expect(303)

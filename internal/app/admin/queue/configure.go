@@ -265,13 +265,13 @@ func (c *Client) Delete(ctx context.Context, name string) error {
 	if _, err := c.group(ctx, name+progressSuffix); err == nil {
 		groups = append(groups, name+progressSuffix)
 	}
-	for _, group := range groups {
+	for i, group := range groups {
 		if err := retry(ctx, func() error {
 			deleted, err := c.adm.DeleteGroup(ctx, group)
 			return cmp.Or(err, deleted.Err)
 		}); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-			return wrap(op, err)
+			return admin.PartialIf(i > 0, wrap(op, err))
 		}
 	}
-	return c.alterConfigs(ctx, name, defaults, false)
+	return admin.PartialIf(true, c.alterConfigs(ctx, name, defaults, false))
 }

@@ -115,13 +115,17 @@ func (c *Client) Reset(ctx context.Context, name string, plan []admin.OffsetRese
 	if err := admin.CheckOffsetChange(ctx, c.adm, offsets.TopicsSet()); err != nil {
 		return err
 	}
-	return wrap(op, retry(ctx, func() error {
+	applied := false
+	err := retry(ctx, func() error {
 		results, err := c.adm.AlterShareGroupOffsets(ctx, name, offsets)
 		for _, r := range plan {
-			err = cmp.Or(err, results[r.Topic][r.Partition])
+			failure, listed := results[r.Topic][r.Partition]
+			applied = applied || listed && failure == nil
+			err = cmp.Or(err, failure)
 		}
 		return err
-	}))
+	})
+	return admin.PartialIf(applied, wrap(op, err))
 }
 
 func sortedOffsets(offsets kadm.ShareOffsets) (sorted []kadm.ShareOffset) {

@@ -28,8 +28,8 @@ type Entry struct {
 	Form url.Values
 	// Object, if set, replaces the fields of Action.Object.
 	Object string
-	// Partial means that part of the change was applied, if the request fails. Unchanged means that
-	// there was nothing to do, if it succeeds.
+	// Partial means that only a part of the change was applied. Unchanged means that there was
+	// nothing to do, if the request succeeds.
 	Partial, Unchanged bool
 
 	changes       string
@@ -105,12 +105,12 @@ func (e *Entry) change() string {
 
 func (e *Entry) outcome() string {
 	switch {
+	case e.Partial:
+		return "partial"
 	case e.done && e.Unchanged:
 		return "unchanged"
 	case e.done:
 		return "applied"
-	case e.Partial:
-		return "partial"
 	case e.status >= http.StatusBadRequest && e.status < http.StatusInternalServerError:
 		return "refused"
 	}

@@ -20,7 +20,8 @@ func TestOmittedChangesAreCounted(t *testing.T) {
 
 func TestOnlyARejectionWithoutEffectIsARefusal(t *testing.T) {
 	for e, want := range map[*Entry]string{{status: 403}: "refused", {status: 503}: "failed",
-		{}: "failed", {status: 403, Partial: true}: "partial"} {
+		{}: "failed", {status: 403, Partial: true}: "partial",
+		{done: true, Partial: true}: "partial"} {
 		if got := e.outcome(); got != want {
 			t.Errorf("%+v: got %s, want %s", e, got, want)
 		}

@@ -101,7 +101,7 @@ func (s subject) requireIdle(action string) error {
 
 // failure explains why an action such as "delete" failed.
 func (s subject) failure(action string, err error) error {
-	if !errors.Is(err, kerr.NonEmptyGroup) {
+	if !errors.Is(err, kerr.NonEmptyGroup) || admin.IsPartial(err) {
 		return web.Wrap(action+" "+s.String(), err)
 	}
 	// A member may have joined since the group was described, so report at least one.

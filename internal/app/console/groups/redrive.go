@@ -31,7 +31,8 @@ func redrive(r *web.Request, s subject) error {
 	err = queue.NewClient(client).Redrive(r.Context(),
 		queue.RedriveRequest{Queue: s.Group.Name, Report: result.add})
 	r.Audit().Note("republished: %d; skipped: %d", result.republished, result.skipped)
-	r.Audit().Partial = result.republished+result.skipped > 0
+	r.Audit().Partial = result.skipped > 0 || err != nil && result.republished > 0
+	r.Audit().Unchanged = result.republished == 0
 	switch {
 	case err == nil && result.skipped == 0:
 		return r.Done(path, "%s", &result)

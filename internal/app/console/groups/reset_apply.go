@@ -85,7 +85,7 @@ func commit(r *web.Request, s subject, plan []admin.OffsetReset) error {
 			failed = append(failed, fmt.Sprintf("%s-%d", response.Topic, response.Partition))
 		}
 	}
-	r.Audit().Partial = len(failed) < len(plan)
+	r.Audit().Partial = err != nil && len(failed) < len(plan)
 	return web.Wrap(fmt.Sprintf("reset %s (%d of %d offsets were reset)", admin.Abbreviate(failed),
 		len(plan)-len(failed), len(plan)), err)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/impact"
 	"odradek/internal/app/admin/queue"
 	"odradek/internal/app/console/audit"
@@ -126,8 +127,7 @@ func saveSettings(r *web.Request, s subject) error {
 		}
 	}
 	for i := 0; i < len(changes) && err == nil; i++ {
-		r.Audit().Partial = i > 0
-		err = changes[i].Apply(r.Context())
+		err = admin.PartialIf(i > 0, changes[i].Apply(r.Context()))
 	}
 	if err != nil {
 		failure := web.Explain(err)

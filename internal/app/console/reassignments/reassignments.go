@@ -120,7 +120,8 @@ func cancelReassignments(r *web.Request) error {
 	}
 	message := "Cancelled " + units.Plural(int64(n), "reassignment") + "."
 	if len(selected) == len(ongoing) {
-		if err := clearThrottle(r); err != nil {
+		if wasSet, err := clearThrottle(r); err != nil {
+			r.Audit().Partial = wasSet
 			message += " " + web.Explain(err).Message
 		}
 	}

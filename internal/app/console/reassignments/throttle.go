@@ -59,21 +59,23 @@ func removeThrottle(r *web.Request) error {
 		Button: "Remove throttle", Cancel: listPath}); err != nil {
 		return err
 	}
-	if err := clearThrottle(r); err != nil {
+	wasSet, err := clearThrottle(r)
+	if err != nil {
 		return err
 	}
+	r.Audit().Unchanged = !wasSet
 	return r.Done(listPath, "Removed the replication throttle.")
 }
 
-func clearThrottle(r *web.Request) error {
+func clearThrottle(r *web.Request) (wasSet bool, err error) {
 	throttle, err := admin.ReadThrottle(r.Context(), r.Client())
 	if err != nil {
-		return err
+		return false, err
 	}
 	if throttle.IsSet() {
 		r.Audit().Change("throttle", rateOf(throttle), audit.None)
 	}
-	return throttle.Remove(r.Context(), r.Client())
+	return throttle.IsSet(), throttle.Remove(r.Context(), r.Client())
 }
 
 func rateOf(t admin.Throttle) string {

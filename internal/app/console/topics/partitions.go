@@ -103,7 +103,8 @@ func electPreferred(r *topicRequest) error {
 		return err
 	}
 	if err := admin.ElectLeaders(r.Context(), r.Admin(), how, elections); err != nil {
-		return err
+		return admin.PartialIf(
+			slices.ContainsFunc(elections, func(e admin.Election) bool { return e.Elected }), err)
 	}
 	var elected, failed int64
 	for _, e := range elections {
@@ -124,6 +125,7 @@ func electPreferred(r *topicRequest) error {
 	awaitTopic(r.Request, r.name, func(t kadm.TopicDetail) bool { return summarize(t).Electable == 0 })
 	message := "Elected the preferred leader of " + units.Plural(elected, "partition") + "."
 	if err != nil {
+		r.Audit().Partial = true
 		message += " " + units.Plural(failed, "election") + " failed. " + web.Explain(err).Message
 	}
 	return r.Done(r.path("partitions"), "%s", message)

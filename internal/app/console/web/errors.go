@@ -22,6 +22,8 @@ type Error struct {
 	Message string
 	// Hint is the next step, if one is known.
 	Hint string
+	// partial preserves the result of admin.IsPartial for the audit log.
+	partial bool
 }
 
 // Error returns the message.
@@ -55,6 +57,14 @@ func WrapResponse(op string, err error, message string) error {
 
 // Explain returns the status, message and hint for an error, which must not be nil.
 func Explain(err error) *Error {
+	e := explain(err)
+	if admin.IsPartial(err) && !e.partial {
+		e.partial, e.Hint = true, strings.TrimSpace("Part of the change was applied. "+e.Hint)
+	}
+	return e
+}
+
+func explain(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
@@ -78,9 +88,10 @@ func Explain(err error) *Error {
 	const hint = "Check that the brokers are running and that the console can reach them."
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return &Error{http.StatusServiceUnavailable, "The request timed out.", hint}
+		return &Error{Status: http.StatusServiceUnavailable, Message: "The request timed out.",
+			Hint: hint}
 	case errors.As(err, new(net.Error)), errors.Is(err, io.EOF):
-		return &Error{http.StatusServiceUnavailable, err.Error(), hint}
+		return &Error{Status: http.StatusServiceUnavailable, Message: err.Error(), Hint: hint}
 	}
 	return &Error{Status: http.StatusBadGateway, Message: err.Error()}
 }

@@ -51,6 +51,9 @@ func (r *Request) recordOutcome(err error) {
 	}
 	e := Explain(err)
 	r.Audit().Fail(e.Status, e.Message)
+	if e.partial {
+		r.Audit().Partial = true
+	}
 }
 
 // Client returns the session's shared client.
