@@ -1,6 +1,9 @@
 package console
 
-import "odradek/internal/app/console/audit"
+import (
+	"odradek/internal/app/console/audit"
+	"odradek/internal/app/console/connectors"
+)
 
 const (
 	quotaEntity = "user client-id ip default"
@@ -55,7 +58,8 @@ var actions = map[string]audit.Action{
 	"POST /reassignments/throttle":        {Name: "set replication throttle", Change: "limit"},
 	"POST /reassignments/throttle/remove": {Name: "remove replication throttle"},
 
-	"POST /new/connector":            {Name: "create connector", Private: true},
+	"POST /new/connector": {Name: "create connector", ObjectOf: connectors.SubmittedName,
+		Private: true},
 	"POST /connectors/{name}/edit":   {Name: "edit connector", Object: "{name}", Private: true},
 	"POST /connectors/{name}/pause":  {Name: "pause connector", Object: "{name}"},
 	"POST /connectors/{name}/resume": {Name: "resume connector", Object: "{name}"},

@@ -42,6 +42,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 	foreign.header.Set("Sec-Fetch-Site", "cross-site")
 	refusals := map[string]*wholeConsole{"read-only": readOnly, "another site": foreign,
 		"Not signed in": startConsole(t, Config{}, startWithPassword(t, "p"))}
+	startConsole(t, Config{}, broker).logs("/connectors/db/stop", "", "refused", "no Connect worker")
 	own := readOnly.server.gate.Patterns()
 	patterns := slices.DeleteFunc(slices.Concat(readOnly.patterns(), own),
 		func(p string) bool { return p == "/" || strings.HasPrefix(p, "GET ") })
@@ -49,7 +50,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 		t.Errorf("there are %d routes and %d actions", len(patterns), len(actions))
 	}
 	const form = "name=it&user=it&principal=it&topic=it&partitions=it&" +
-		"password=s3cret&repeat=s3cret&token=s3cret&definition=s3cret&key=s3cret"
+		"password=s3cret&repeat=s3cret&token=s3cret&definition=name=it%0Apin=s3cret&key=s3cret"
 	wildcard := regexp.MustCompile(`\{\w+\}`)
 	for _, pattern := range patterns {
 		action := actions[pattern]
@@ -62,7 +63,8 @@ func TestEveryChangeIsAudited(t *testing.T) {
 				continue
 			}
 			c.logs(target, form, action.Name, "applied=false", "outcome=refused", reason)
-			if action.Object != "" && !strings.Contains(c.log.String(), "=it") {
+			named := action.Object != "" || action.ObjectOf != nil
+			if named && !strings.Contains(c.log.String(), "=it") {
 				t.Errorf("no object: %s", &c.log)
 			}
 		}
@@ -103,6 +105,8 @@ func TestAuditNamesTheChange(t *testing.T) {
 	c.logs("/new/connector", definition+"&validate")
 	c.logs("/new/connector", definition, applied, "object=db", "connector.class: (none) -> C")
 	c.logs("/new/connector", `definition={"s3cret": [`, refused)
+	c.logs("/new/connector", "definition=name=db\npin=s3cret", refused, "object=db")
+	c.logs("/new/connector", "definition=name=db connector.class=C pin=s3cret", refused)
 	c.logs("/connectors/db/edit", definition+"tasks.max=2&revision="+revision, applied,
 		"pin: [hidden] -> [hidden]; tasks.max: (none) -> 2")
 }

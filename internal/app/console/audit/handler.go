@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"odradek/core/env"
@@ -21,6 +22,8 @@ type Action struct {
 	// Object and Change list the form fields, separated by spaces, that identify the object and the
 	// requested change. A wildcard of the route is written as in its pattern: "{topic}".
 	Object, Change string
+	// ObjectOf, if set, extracts the object from a field that is not safe to log as a whole.
+	ObjectOf func(url.Values) string
 	// Private is set if an error can quote a secret or a record. Only its first words are logged.
 	Private bool
 }
@@ -65,6 +68,9 @@ func (l Log) finish(r *http.Request, action Action, e *Entry) {
 		if value != "" {
 			attrs = append(attrs, key, clip(value, fieldBytesMax))
 		}
+	}
+	if e.Object == "" && action.ObjectOf != nil {
+		e.Object = action.ObjectOf(e.Form)
 	}
 	add("object", cmp.Or(e.Object, l.fields(r, e, action.Object, true)))
 	add("change", cmp.Or(e.change(), l.fields(r, e, action.Change, false)))

@@ -28,7 +28,11 @@ const changeTimeout = 40 * time.Second
 func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) web.Handler {
 	return func(r *web.Request) error {
 		if o.Worker == nil {
-			return r.Render(web.Page{Template: "setup.html", Title: "Connectors", Nav: "/connectors"})
+			p := web.Page{Template: "setup.html", Title: "Connectors", Nav: "/connectors"}
+			if r.Method == http.MethodPost {
+				p.Err = web.NotFound("The console has no Connect worker. Nothing was changed.")
+			}
+			return r.Render(p)
 		}
 		if needed == changeOperation && r.ReadOnly() {
 			return web.Errorf(http.StatusForbidden, "This console is read-only.")

@@ -2,11 +2,23 @@ package connectors
 
 import (
 	"maps"
+	"net/url"
 	"slices"
+	"strings"
 
+	"odradek/internal/app/console/web"
 	"odradek/internal/connectapi"
 	"odradek/internal/connectapi/redact"
 )
+
+// SubmittedName returns the connector's name in the form that creates it, if it is readable.
+func SubmittedName(form url.Values) string {
+	d, err := parseDefinition(web.CleanJSON(form.Get("definition")))
+	if err != nil && strings.ContainsAny(d.Name, "=: \t") {
+		return "" // properties that were pasted as one line parse as a name, secrets included
+	}
+	return d.Name
+}
 
 // auditSettings records how edited differs from the stored settings. A log outlives a page and has
 // more readers, so it gets only the values of settings that are known to be harmless. The lines of

@@ -83,23 +83,29 @@ func edit(r *request) error {
 	return r.Done(r.path, "Saved the settings.")
 }
 
-// check parses the form's text, replaces masked secrets with their stored values from s, and has
-// the worker validate the result.
-func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err error) {
-	if r.Form.Has("validate") {
-		r.Audit().Skip()
-	}
-	if len(e.Text) > definitionBytesMax {
+func parseDefinition(input string) (d connectapi.CreateRequest, err error) {
+	if len(input) > definitionBytesMax {
 		return d, web.Invalid("The settings are larger than %s.", units.ByteSize(definitionBytesMax))
 	}
-	text, err := config.DecodeText([]byte(e.Text))
+	text, err := config.DecodeText([]byte(input))
 	if err == nil {
 		d, err = connectapi.ParseDefinition(text, false)
 	}
 	if err != nil {
 		return d, web.Invalid("Cannot read the settings: %v.", err)
 	}
-	r.Audit().Object = cmp.Or(r.name, d.Name)
+	return d, nil
+}
+
+// check parses the form's text, replaces masked secrets with their stored values from s, and has
+// the worker validate the result.
+func (e *editor) check(r *request, s settings) (d connectapi.CreateRequest, err error) {
+	if r.Form.Has("validate") {
+		r.Audit().Skip()
+	}
+	if d, err = parseDefinition(e.Text); err != nil {
+		return d, err
+	}
 	if e.Class = d.Config[classSetting]; r.name != "" && d.Name != r.name {
 		return d, web.Invalid("A connector cannot be renamed: its offsets are stored under its name.")
 	}
