@@ -73,6 +73,11 @@ func (h *Handler) Always(level env.Level, message string, attrs ...any) {
 	h.write(h.record(level, message, attrs))
 }
 
+// Limited logs regardless of level. Events of the same class share a rate limit.
+func (h *Handler) Limited(class string, level env.Level, message string, attrs ...any) {
+	h.limited(class, h.record(level, message, attrs))
+}
+
 // Notice logs a free-form warning from broker.Config.Tell. Notices that begin with the same word
 // share a rate limit. The audit log has its own limit and cannot be silenced.
 func (h *Handler) Notice(notice error) {

@@ -179,16 +179,35 @@ func TestChangeOfOneMechanismIsPartial(t *testing.T) {
 	}
 }
 
-func TestAuditLinesAreBoundedAndNeverSuppressed(t *testing.T) {
+func TestAuditLinesAreBounded(t *testing.T) {
 	t.Parallel()
 	c := startConsole(t, Config{ReadOnly: true}, nodetest.Start(t).Addr(1))
 	long := strings.Repeat("x", 20_000)
 	c.header.Set("X-Forwarded-For", long+", 198.51.100.1")
+	c.logs("/new/topic", "name=a%0AINFO+"+long+"&partitions="+long, `object="a\nINFO x`,
+		"client=192.0.2.1:", `, 198.51.100.1"`)
+	if c.log.Len() > 4096 {
+		t.Errorf("the line has %d bytes", c.log.Len())
+	}
+}
+
+func TestOnlyAnonymousRefusalsAreRateLimited(t *testing.T) {
+	t.Parallel()
+	open := startConsole(t, Config{}, nodetest.Start(t).Addr(1))
+	secured := startConsole(t, Config{}, startWithPassword(t, "p"))
 	for range 150 {
-		c.logs("/new/topic", "name=a%0AINFO+"+long+"&partitions="+long, `object="a\nINFO x`,
-			"client=192.0.2.1:", `, 198.51.100.1"`)
-		if c.log.Len() > 4096 || t.Failed() {
-			t.Fatalf("the line has %d bytes", c.log.Len())
+		open.send("POST", "/new/topic", "")
+		secured.send("POST", "/new/topic", "")
+	}
+	open.send("POST", "/new/topic", "name=a")
+	cookie := secured.send("POST", "/sign-in", "user=alice&password=p").Result().Cookies()[0]
+	secured.header.Set("Cookie", cookie.Name+"="+cookie.Value)
+	secured.send("POST", "/new/topic", "")
+	for _, c := range []*wholeConsole{open, secured} {
+		c.server.Close()
+		if log := c.log.String(); strings.Count(log, "path=/new/topic") != 101 ||
+			!strings.Contains(log, `event="console action: create topic" count=50`) {
+			t.Error(log)
 		}
 	}
 }

@@ -42,7 +42,8 @@ func startConsole(t *testing.T, config Config, seeds ...string) *wholeConsole {
 	t.Cleanup(server.Close)
 	c := &wholeConsole{t: t, server: server, host: "localhost",
 		header: http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}}
-	log := logging.New(&c.log, logging.Options{Now: time.Now})
+	stopped := func() time.Time { return time.Unix(1, 0) } // the rate limit never refills
+	log := logging.New(&c.log, logging.Options{Now: stopped})
 	log.SetLevel(env.LevelError)
 	cluster := &access.Cluster{Seeds: seeds, Timeout: time.Minute}
 	if err := server.Start(t.Context(), cluster, slog.New(log)); err != nil {

@@ -20,6 +20,7 @@ import (
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/app/console/web"
 	"odradek/internal/base/wait"
+	"odradek/internal/logging"
 )
 
 const (
@@ -182,8 +183,18 @@ func (s *Server) serve(handler http.Handler, logger *slog.Logger) {
 	s.background.Go(func() {
 		for wait.Sleep(lifetime, access.MaintenanceInterval) {
 			s.gate.Maintain(lifetime)
+			reportSuppressed(logger)
 		}
+		reportSuppressed(logger)
 	})
+}
+
+// reportSuppressed logs the number of lines that the rate limit has dropped, which would otherwise
+// wait for the next rate-limited line.
+func reportSuppressed(logger *slog.Logger) {
+	if h, ok := logger.Handler().(*logging.Handler); ok {
+		h.Flush()
+	}
 }
 
 // Close cancels all requests, ends all sessions and releases the address.

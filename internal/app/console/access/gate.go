@@ -96,6 +96,7 @@ func (g *Gate) Handler(next http.Handler) http.Handler {
 		case signIn:
 			g.serveUser(w, r, next)
 		default:
+			audit.Of(r).Shared = true
 			next.ServeHTTP(w, r.WithContext(web.WithSession(r.Context(), g.shared)))
 		}
 	})

@@ -26,6 +26,8 @@ type Entry struct {
 	// User is the name that has signed in, and Form is the request's parsed form.
 	User string
 	Form url.Values
+	// Shared means that the request was admitted to a console without sign-in.
+	Shared bool
 	// Object, if set, replaces the fields of Action.Object.
 	Object string
 	// Partial means that only a part of the change was applied. Unchanged means that there was
@@ -115,6 +117,11 @@ func (e *Entry) outcome() string {
 		return "refused"
 	}
 	return "failed"
+}
+
+// isAnonymousRefusal reports whether the request has no user and cannot have changed anything.
+func (e *Entry) isAnonymousRefusal() bool {
+	return e.User == "" && (!e.Shared || e.outcome() == "refused")
 }
 
 // summary returns the message. A private error ends before its cause or first quotation, unless it

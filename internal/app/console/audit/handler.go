@@ -83,10 +83,12 @@ func (l Log) finish(r *http.Request, action Action, e *Entry) {
 		claim = cmp.Or(claim, r.Header.Get("X-Real-IP"))
 		add("forwarded_for", claim[max(0, len(claim)-valueBytesMax):]) // a proxy appends
 	}
-	if h, ok := l.Logger.Handler().(*logging.Handler); ok {
-		h.Always(env.LevelInfo, message, attrs...)
-	} else {
+	if h, ok := l.Logger.Handler().(*logging.Handler); !ok {
 		l.Logger.Info(message, attrs...)
+	} else if e.isAnonymousRefusal() { // any peer could otherwise fill the log
+		h.Limited(message+": "+action.Name, env.LevelInfo, message, attrs...)
+	} else {
+		h.Always(env.LevelInfo, message, attrs...)
 	}
 }
 
