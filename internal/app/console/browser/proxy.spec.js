@@ -149,6 +149,18 @@ test("a rejection names the flag that fixes it", async ({ page, sandbox, cluster
   await expect(page.getByText("Created topic")).toBeVisible();
 });
 
+test("a proxy that drops the query is reported", async ({ page, sandbox, cluster }) => {
+  const web = await cluster.console("--public-url", "/kafka");
+  for (const path of ["/$1", ""]) {
+    const url = await publicURL(sandbox, "/kafka");
+    const directives = `location ~ ^/kafka/(.*) { proxy_pass http://127.0.0.1:8080${path}; }`;
+    await startNginx(sandbox, url, directives, web.url);
+    await page.goto(`${url}topics?q=orders`);
+    await expect(page.getByText("A proxy removed the query")).toHaveCount(path ? 1 : 0);
+    await expect(page.getByRole("searchbox")).toHaveValue(path ? "" : "orders");
+  }
+});
+
 test("serve --console has the simulator and the audit log", async ({ page, sandbox }) => {
   const url = await publicURL(sandbox, "/kafka");
   const node = sandbox.start([

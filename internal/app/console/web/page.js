@@ -28,6 +28,17 @@ function markScrollingTables() {
   }
 }
 
+/** Warns if the console did not receive the query, and so ignored its filters. */
+function reportLostQuery() {
+  if (!location.search || !document.body.hasAttribute("data-no-query")) return;
+  const notice = Object.assign(document.createElement("div"), { className: "notice warn" });
+  notice.role = "alert";
+  notice.textContent =
+    "A proxy removed the query from this URL, so searches, filters and paging are ignored. " +
+    "In nginx, delete everything after the port in proxy_pass.";
+  document.querySelector("main")?.prepend(notice);
+}
+
 /** @param {boolean} busy */
 function setBusy(busy) {
   document.body.classList.toggle("busy", busy);
@@ -70,6 +81,7 @@ document.body.addEventListener("animationend", () => setBusy(false));
 window.addEventListener("pageshow", () => setBusy(false));
 window.addEventListener("resize", markScrollingTables);
 document.addEventListener("live", markScrollingTables);
+reportLostQuery();
 startTimes();
 markScrollingTables();
 start();
