@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"net"
 	"regexp"
 	"slices"
@@ -127,13 +128,6 @@ func TestPartlyAppliedChangesAreNotRefusals(t *testing.T) {
 
 	const partial, hint = "outcome=partial", "Part of the change was applied."
 	c.logs("/queues/jobs/reset", "plan=locked 0 0 0,orders 0 0 2", "outcome=refused").expect(403)
-	for partition, exists := range map[int32]bool{0: true, 8: false} {
-		err := queue.NewClient(f.client).Reset(t.Context(), "jobs", []admin.OffsetReset{
-			{Topic: "orders", Partition: 9}, {Topic: "orders", Partition: partition}})
-		if err == nil || admin.IsPartial(err) != exists {
-			t.Errorf("reset of partitions 9 and %d: got %#v", partition, err)
-		}
-	}
 	c.logs("/queues/jobs/delete", "confirm=yes", partial).expect(403, hint)
 
 	const plan = "topic=locked&partition=0&replicas=1&limit=1MiB"
@@ -144,36 +138,41 @@ func TestPartlyAppliedChangesAreNotRefusals(t *testing.T) {
 	c.logs("/reassignments/throttle/remove", "confirm=yes", "MiB/s -> (none)", "outcome=applied")
 }
 
-// credentialLimiter is a connection that fails once no more credential changes are allowed.
-type credentialLimiter struct {
+// changeLimiter is a connection that fails once no more changes are allowed.
+type changeLimiter struct {
 	net.Conn
 	allowed *atomic.Int32
 }
 
-func (c credentialLimiter) Write(request []byte) (int, error) {
-	key := kmsg.Key(binary.BigEndian.Uint16(request[4:]))
-	if key == kmsg.AlterUserSCRAMCredentials && c.allowed.Add(-1) < 0 {
-		return 0, net.ErrClosed
+func (c changeLimiter) Write(request []byte) (int, error) {
+	switch kmsg.Key(binary.BigEndian.Uint16(request[4:])) {
+	case kmsg.AlterUserSCRAMCredentials, kmsg.AlterShareGroupOffsets:
+		if c.allowed.Add(-1) < 0 {
+			return 0, errors.ErrUnsupported // not retriable
+		}
 	}
 	return c.Conn.Write(request)
 }
 
-func TestChangeOfOneMechanismIsPartial(t *testing.T) {
+func TestInterruptedChangeIsPartial(t *testing.T) {
 	f := newGroupsFixture(t)
+	f.createQueue("jobs", "orders")
 	var allowed atomic.Int32
-	adm := kadm.NewClient(f.newClient(kgo.RequestRetries(0),
+	client := f.newClient(kgo.RequestRetries(0),
 		kgo.Dialer(func(_ context.Context, network, address string) (net.Conn, error) {
 			conn, err := net.Dial(network, address)
-			return credentialLimiter{conn, &allowed}, err
-		})))
+			return changeLimiter{conn, &allowed}, err
+		}))
+	oneMissing := []admin.OffsetReset{{Topic: "orders", Partition: 9}, {Topic: "orders"}}
 	for i, change := range []func() error{
-		func() error { return admin.SetPassword(t.Context(), adm, "ann", "p") },
-		func() error { return admin.DeleteUser(t.Context(), adm, "ann", "") },
+		func() error { return admin.SetPassword(t.Context(), kadm.NewClient(client), "ann", "p") },
+		func() error { return admin.DeleteUser(t.Context(), kadm.NewClient(client), "ann", "") },
+		func() error { return queue.NewClient(client).Reset(t.Context(), "jobs", oneMissing) },
 	} {
 		for n := range int32(2) {
 			allowed.Store(n)
 			if err := change(); err == nil || admin.IsPartial(err) != (n > 0) {
-				t.Errorf("change %d after %d mechanisms: got %#v", i, n, err)
+				t.Errorf("change %d after %d requests: got %#v", i, n, err)
 			}
 		}
 	}
