@@ -130,11 +130,12 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 	if err := plan.validate(); err != nil {
 		return r, err
 	}
-	h, err := ReadHealth(ctx, client)
+	// Read these first, or one that completes meanwhile would inflate the rollback's replica list.
+	ongoing, err := ListReassignments(ctx, client)
 	if err != nil {
 		return r, err
 	}
-	ongoing, err := ListReassignments(ctx, client)
+	h, err := ReadHealth(ctx, client)
 	if err != nil {
 		return r, err
 	}

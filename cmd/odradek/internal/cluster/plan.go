@@ -18,9 +18,11 @@ import (
 
 // clusterLayout is the state of the cluster from which a movePlan is computed.
 type clusterLayout struct {
-	metadata    kadm.Metadata
-	registered  []int32
-	reassigning kadm.ListPartitionReassignmentsResponses
+	metadata   kadm.Metadata
+	registered []int32
+	// reassigning has the controller's replica lists, by partition name. They override those in
+	// metadata, which a broker may report from before the reassignment.
+	reassigning map[string]admin.Reassignment
 	sizes       replicaSizes
 }
 
@@ -36,14 +38,20 @@ type movePlan struct {
 
 func (o *reassignOptions) readLayout(ctx context.Context, client *kgo.Client, adm *kadm.Client) (
 	l clusterLayout, err error) {
+	// Read these first: one that completed after the metadata was read would leave its old and new
+	// replicas in the plan.
+	ongoing, err := admin.ListReassignments(ctx, client)
+	if err != nil {
+		return l, err
+	}
+	l.reassigning = map[string]admin.Reassignment{}
+	for _, r := range ongoing {
+		l.reassigning[fmt.Sprint(r.Topic, "-", r.Partition)] = r
+	}
 	if l.metadata, err = adm.Metadata(ctx); err != nil {
 		return l, clierr.Wrap("fetch cluster metadata", err)
 	}
 	l.registered = admin.RegisteredBrokers(ctx, client).NodeIDs()
-	l.reassigning, err = adm.ListPartitionReassignments(ctx, l.metadata.Topics.TopicsSet())
-	if err != nil {
-		return l, clierr.Wrap("list reassignments", err)
-	}
 	l.sizes, err = fetchSizes(ctx, adm, o.drained)
 	return l, err
 }
@@ -84,7 +92,11 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 	for _, p := range partitions {
 		name, now := fmt.Sprint(p.Topic, "-", p.Number), l.metadata.Topics[p.Topic].Partitions[p.Number]
 		to := targets[name]
-		if _, inFlight := l.reassigning[p.Topic][p.Number]; inFlight && to == nil {
+		r, inFlight := l.reassigning[name]
+		if inFlight {
+			now.Replicas = r.Replicas
+		}
+		if inFlight && to == nil {
 			to = p.Replicas // no new move is needed, but wait for the one in flight
 		}
 		switch {
@@ -93,14 +105,9 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 			plan.leaderless = append(plan.leaderless, name)
 		default:
 			move := balance.Move{Partition: p, To: to}
-			if r, inFlight := l.reassigning[p.Topic][p.Number]; inFlight {
+			if inFlight {
 				plan.resumed++
-				move.Replicas = nil
-				for _, id := range now.Replicas {
-					if !slices.Contains(r.AddingReplicas, id) {
-						move.Replicas = append(move.Replicas, kafka.BrokerID(id))
-					}
-				}
+				move.Replicas = brokerIDs(r.Original())
 			}
 			plan.moves = append(plan.moves, move)
 			if len(to) < len(p.Replicas) {
@@ -116,17 +123,21 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 func (l *clusterLayout) partitions() (all []balance.Partition) {
 	for _, topic := range l.metadata.Topics.Sorted() {
 		for _, p := range topic.Partitions.Sorted() {
-			one := balance.Partition{Topic: p.Topic, Number: p.Partition,
-				Bytes: l.sizes.largest(p.Topic, p.Partition)}
-			for _, id := range p.Replicas {
-				if !slices.Contains(l.reassigning[p.Topic][p.Partition].RemovingReplicas, id) {
-					one.Replicas = append(one.Replicas, kafka.BrokerID(id))
-				}
+			if r, inFlight := l.reassigning[fmt.Sprint(p.Topic, "-", p.Partition)]; inFlight {
+				p.Replicas = r.Target()
 			}
-			all = append(all, one)
+			all = append(all, balance.Partition{Topic: p.Topic, Number: p.Partition,
+				Replicas: brokerIDs(p.Replicas), Bytes: l.sizes.largest(p.Topic, p.Partition)})
 		}
 	}
 	return all
+}
+
+func brokerIDs(replicas []int32) (ids []kafka.BrokerID) {
+	for _, id := range replicas {
+		ids = append(ids, kafka.BrokerID(id))
+	}
+	return ids
 }
 
 // checkReplication warns if the plan lowers a replication factor. With --execute, that is an error

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
+	"odradek/internal/app/admin"
 )
 
 // Brokers 1 and 2 are up, 3 and 4 are dead.
@@ -29,7 +30,9 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 	layout := &clusterLayout{
 		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 			Topics: kadm.TopicDetails{"a": {Topic: "a", Partitions: partitions}}},
-		reassigning: kadm.ListPartitionReassignmentsResponses{"a": {4: {RemovingReplicas: []int32{3}}}}}
+		reassigning: map[string]admin.Reassignment{
+			"a-4": {Placement: admin.Placement{Replicas: []int32{1, 2, 3}},
+				Removing: []int32{3}}}}
 	for drained, want := range map[kafka.BrokerID]string{3: "014", kafka.NoBroker: "0134"} {
 		var stderr strings.Builder
 		o := &reassignOptions{Connector: &connection.Connector{Console: &console.Console{Err: &stderr}},
@@ -49,6 +52,23 @@ func TestPlansWithDeadBrokers(t *testing.T) {
 			t.Error("--allow-fewer-replicas is ignored")
 		}
 		clitest.ExpectText(t, stderr.String(), "warning")
+	}
+}
+
+// The broker's metadata does not show yet that a replica is moving from broker 2 to broker 3.
+func TestPlanKeepsTheReplicationFactorWithStaleMetadata(t *testing.T) {
+	layout := &clusterLayout{
+		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}},
+			Topics: kadm.TopicDetails{"a": {Topic: "a",
+				Partitions: kadm.PartitionDetails{0: {Topic: "a", Leader: 1, Replicas: []int32{1, 2}}}}}},
+		reassigning: map[string]admin.Reassignment{
+			"a-0": {Placement: admin.Placement{Replicas: []int32{1, 3, 2}},
+				Adding: []int32{3}, Removing: []int32{2}}}}
+	for drained, want := range map[kafka.BrokerID]string{2: "[1 3]", 3: "[1 2]"} {
+		plan, err := (&reassignOptions{drained: drained}).plan(layout)
+		if err != nil || len(plan.moves) != 1 || fmt.Sprint(plan.moves[0].To) != want {
+			t.Errorf("draining %d: got %+v, %v, want a move to %s", drained, plan.moves, err, want)
+		}
 	}
 }
 
@@ -73,8 +93,9 @@ func TestResumedDrainShowsRemainingBytes(t *testing.T) {
 		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 			Topics: kadm.TopicDetails{"a": {Topic: "a",
 				Partitions: kadm.PartitionDetails{0: {Topic: "a", Leader: 1, Replicas: []int32{2, 1}}}}}},
-		reassigning: kadm.ListPartitionReassignmentsResponses{
-			"a": {0: {AddingReplicas: []int32{2}, RemovingReplicas: []int32{1}}}}}
+		reassigning: map[string]admin.Reassignment{
+			"a-0": {Placement: admin.Placement{Replicas: []int32{2, 1}},
+				Adding: []int32{2}, Removing: []int32{1}}}}
 	var out strings.Builder
 	c := &console.Console{Out: &out, Err: &out, ErrTerminal: true, Now: time.Now}
 	o := &reassignOptions{Connector: &connection.Connector{Console: c}, drained: 1, asJSON: new(false)}
