@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/core/metadata/config"
 	"odradek/internal/base/wait"
 	"odradek/streams"
 )
@@ -122,4 +123,18 @@ func TestStreamsCommands(t *testing.T) {
 	f.expect("topics list", "shop-eu-total-changelog", "shop-stock-changelog", "shop-audit-changelog")
 	process("1 2 3 1 1 2", nil)
 	f.expect("consume checked --committed", "a\nb\nc\nd\nc\nd\n")
+}
+
+func TestStreamsResetWithoutPermissionKeepsTheState(t *testing.T) {
+	t.Parallel()
+	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0",
+		"--"+config.AuthorizerClass, config.StandardAuthorizer,
+		"--allow.everyone.if.no.acl.found", "true")}
+	f.broker.mustRunAll(t, "topics create orders", "topics create shop-stock-changelog",
+		"produce orders", "acls allow ANONYMOUS read --group shop")
+	if err := f.process("1", nil); err != nil {
+		t.Fatal(err)
+	}
+	f.expect("streams reset shop --yes", "GROUP_AUTHORIZATION_FAILED", "exit status 1")
+	f.expect("topics list", "shop-total-changelog")
 }

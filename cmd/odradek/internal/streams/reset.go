@@ -122,6 +122,9 @@ func (o *resetOptions) reset(
 	} else if !slices.EqualFunc(steps, shown, streamsapp.Step.Equal) {
 		return fmt.Errorf("application %s has changed: %w", id, impact.ErrOutdated)
 	}
+	if err := app.CheckPermission(ctx, client, steps); err != nil {
+		return clierr.Wrap("reset application "+app.ID, err)
+	}
 	status := console.NewStatus(o.Console)
 	err = app.Reset(ctx, steps, func(s streamsapp.Step) { status.Set(s.Action + " " + s.Object) })
 	if status.Clear(); errors.Is(err, streamsapp.ErrRunning) {

@@ -235,6 +235,9 @@ func (c *Client) PlanDelete(ctx context.Context, name string) (map[string]*strin
 	group, err := c.group(ctx, name)
 	err = cmp.Or(err, requireIdle("delete queue "+name, group),
 		admin.CheckGroupDeletion(name, group.AuthorizedOperations))
+	if progress, unknown := c.group(ctx, name+progressSuffix); err == nil && unknown == nil {
+		err = admin.CheckGroupDeletion(name+progressSuffix, progress.AuthorizedOperations)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/impact"
 	"odradek/internal/gateway"
 	"odradek/internal/manifest"
@@ -24,7 +25,11 @@ const skippedMark = "skipped by odradek streams reset"
 
 func isSkipped(o gateway.Offset) bool { return o.Metadata == skippedMark }
 
-const deleteTopicAction = "delete topic"
+const (
+	deleteTopicAction   = "delete topic"
+	deleteGroupAction   = "delete group"
+	deleteOffsetsAction = "delete offsets"
+)
 
 // Step is one action of a reset.
 type Step struct {
@@ -81,7 +86,7 @@ func (a *App) planOffsets() (steps []Step) {
 	}
 	const effect = "the input is read again from its start position"
 	if len(skipped) == 0 {
-		return []Step{{"delete group", a.ID, effect, a.deleteGroup}}
+		return []Step{{deleteGroupAction, a.ID, effect, a.deleteGroup}}
 	}
 	for _, o := range a.offsets {
 		if !slices.Contains(skipped, o.Topic) && a.isInput(o.Topic) {
@@ -169,6 +174,20 @@ func (a *App) Impact(ctx context.Context, client *kgo.Client, steps []Step) (
 	return found, snapshot, err
 }
 
+// CheckPermission fails if the steps would delete the state and then be denied the group's offsets.
+func (a *App) CheckPermission(ctx context.Context, client *kgo.Client, steps []Step) error {
+	if !slices.ContainsFunc(steps, func(s Step) bool {
+		return s.Action == deleteGroupAction || s.Action == deleteOffsetsAction
+	}) {
+		return nil
+	}
+	groups, _ := admin.DescribeCommitted(ctx, client, []string{a.ID})
+	if groups[a.ID] == nil {
+		return nil // the coordinator decides
+	}
+	return admin.CheckGroupDeletion(a.ID, groups[a.ID].Authorized)
+}
+
 // Equal reports whether two steps have the same description.
 func (s Step) Equal(other Step) bool {
 	return s.Action == other.Action && s.Object == other.Object && s.Effect == other.Effect
@@ -212,7 +231,7 @@ func (a *App) deleteGroup(ctx context.Context) error {
 }
 
 func (a *App) deleteOffsets(topic, effect string) Step {
-	return Step{"delete offsets", topic, effect, func(ctx context.Context) error {
+	return Step{deleteOffsetsAction, topic, effect, func(ctx context.Context) error {
 		set := kadm.TopicsSet{}
 		for _, o := range a.offsetsOf(topic) {
 			set.Add(topic, o.Partition)
