@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"sync"
 	"testing"
@@ -14,19 +13,12 @@ import (
 	"odradek/internal/base/suite"
 )
 
-// lateYes is a terminal that calls a function at the prompt, and then confirms.
-type lateYes func()
-
-func (f lateYes) Read(p []byte) (int, error) {
-	f()
-	return copy(p, "y\n"), io.EOF
-}
-
 // confirmAfter runs a command on a terminal, and the lines in meanwhile at its prompt. The
 // command's clock is two hours ahead.
 func (b *testBroker) confirmAfter(t *testing.T, line string, meanwhile ...string) string {
 	var out strings.Builder
-	c := &console.Console{In: lateYes(func() { b.mustSucceed(t, meanwhile...) }), Out: &out, Err: &out,
+	yes := typist(func() string { b.mustSucceed(t, meanwhile...); return "y" })
+	c := &console.Console{In: yes, Out: &out, Err: &out,
 		InTerminal: true, ErrTerminal: true, Getenv: func(string) string { return "" },
 		Now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
 	if !strings.Contains(line, "--url") {

@@ -13,6 +13,15 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
+// allCommands returns root and its descendants. Unlike eachCommand, it includes hidden ones.
+func allCommands(root *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{root}
+	for _, child := range root.Commands() {
+		all = append(all, allCommands(child)...)
+	}
+	return all
+}
+
 func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
 	visit(root)
 	for _, child := range root.Commands() {

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
@@ -52,8 +50,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 		}
 	}
 	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges)
-	var visit func(*cobra.Command)
-	visit = func(command *cobra.Command) {
+	for _, command := range allCommands(newRoot(console.New())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {
 		case !command.Runnable():
@@ -69,11 +66,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 			t.Errorf("%s defines its own safety flags; use safety.New", name)
 		}
 		delete(listed, name)
-		for _, child := range command.Commands() {
-			visit(child)
-		}
 	}
-	visit(newRoot(&console.Console{Getenv: func(string) string { return "" }, Now: time.Now}))
 	for name := range listed {
 		t.Errorf("harmless lists %q, which is not a command", name)
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/console"
@@ -13,9 +12,7 @@ import (
 
 func TestEveryFlagAcceptsUnits(t *testing.T) {
 	sizeName := regexp.MustCompile(`(bytes|size)$`)
-	for queue := []*cobra.Command{newRoot(console.New())}; len(queue) > 0; queue = queue[1:] {
-		command := queue[0]
-		queue = append(queue, command.Commands()...)
+	for _, command := range allCommands(newRoot(console.New())) {
 		command.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			var valid string
 			switch kind := f.Value.Type(); {
