@@ -173,6 +173,27 @@ func TestScriptsDoNotDependOnOtherClients(t *testing.T) {
 	clitest.ExpectText(t, b.runLine(t, "odradek topics delete a"), "some of the 261 groups")
 }
 
+func TestChangeWithoutAPromptIsNeverOutdated(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustSucceed(t, "odradek queues create q -t a")
+	for _, format := range []string{"topics alter a -c max.message.bytes=20000%d%d",
+		"queues alter q --config share.record.lock.duration.ms=300%d%d"} {
+		var terminals sync.WaitGroup
+		for terminal := range 5 {
+			terminals.Go(func() {
+				for n := range 5 {
+					output := b.runAtPrompt(t, fmt.Sprintf(format, terminal, n), func() string { return "n" })
+					if strings.Contains(output, "exit status") {
+						t.Error(output)
+					}
+				}
+			})
+		}
+		terminals.Wait()
+	}
+}
+
 func TestOneMissingPermissionStopsTheWholeChange(t *testing.T) {
 	t.Parallel()
 	b := startTestBroker(t, "--"+config.AuthorizerClass, config.StandardAuthorizer,

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/safety"
+	"odradek/internal/app/admin/impact"
 )
 
 // Change is an operation that may need confirmation.
@@ -53,7 +54,9 @@ func (k *Connector) WithChange(command *cobra.Command, guard *safety.Guard,
 		}
 		ctx, cancel := context.WithTimeout(command.Context(), 3*k.Timeout)
 		defer cancel()
-		if guard.Asked() && change.Basis != nil {
+		if !guard.Asked() {
+			ctx = impact.Unattended(ctx)
+		} else if change.Basis != nil {
 			now, err := prepare(ctx, client)
 			if err != nil {
 				return err

@@ -203,10 +203,11 @@ func (o *configureOptions) run(command *cobra.Command, args []string) error {
 			snapshot := impact.ObserveConfigs(o.guard.Context(ctx), c.kafka,
 				kmsg.ConfigResourceTypeGroupConfig, o.spec.Name)
 			found := impact.OfQueueSpec(ctx, c.kafka, o.spec)
-			if _, err := o.Approve(ctx, o.guard, safety.From(found)); err != nil {
-				return err
+			_, err := o.Approve(ctx, o.guard, safety.From(found))
+			if err == nil && o.guard.Asked() {
+				err = snapshot.Verify(ctx)
 			}
-			if err := snapshot.Verify(ctx); err != nil {
+			if err != nil {
 				return err
 			}
 		}

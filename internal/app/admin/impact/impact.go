@@ -53,7 +53,7 @@ func Internal(topics ...string) (i Impact) {
 type unattendedKey struct{}
 
 // Unattended returns the context for a change that is applied without a prompt. Since no decision
-// depends on its preview, a Snapshot records nothing, and groups are checked only if there are few.
+// depends on its preview, a Snapshot checks nothing, and groups are read only if there are few.
 func Unattended(ctx context.Context) context.Context {
 	return context.WithValue(ctx, unattendedKey{}, true)
 }
