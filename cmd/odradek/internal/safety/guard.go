@@ -21,9 +21,7 @@ import (
 const annotation = "guarded"
 
 // ErrOutdated means that what the user confirmed no longer describes the change.
-var ErrOutdated error = &clierr.Error{
-	Message: "the cluster's state differs from what was shown; nothing was changed",
-	Hint:    "run the command again"}
+var ErrOutdated = fmt.Errorf("the cluster's state has changed: %w", impact.ErrOutdated)
 
 // Guard holds the safety flags of a command and decides whether a change is applied.
 type Guard struct {
