@@ -30,13 +30,13 @@ func TestTopicLifecycle(t *testing.T) {
 	const retention = "/topics/orders/settings/retention.ms"
 	v.post(retention, "value", "6M").expect(http.StatusBadRequest, "180d for months")
 	v.post(retention, "value", "-5").expect(http.StatusBadRequest, "Cannot change retention.ms")
-	v.post(retention, "value", "1h").expect(http.StatusOK, "172800000 (2 days) to 3600000 (1h0m0s)")
+	v.post(retention, "value", "1h").expect(http.StatusOK, "172800000 (2 d) to 3600000 (1 h)")
 	v.post(retention, "value", "7").expect(http.StatusForbidden, "means 7 milliseconds")
 	v.post("/new/topic", "name", "__transaction_state").expect(http.StatusForbidden, "is internal")
 	v.await(retention, "172800000")
 	v.post(retention, "value", "30d").expect(http.StatusSeeOther)
 	v.await("/topics/orders/settings", "Actions retention.ms", "(30 d) Topic override")
-	v.post(retention, "reset", "yes").expect(http.StatusOK, "to 604800000 (7 days)")
+	v.post(retention, "reset", "yes").expect(http.StatusOK, "to 604800000 (7 d)")
 	v.post(retention, "reset", "yes", "confirm", "orders").expect(http.StatusSeeOther)
 	v.await(retention, "(7 d) Source Default")
 

@@ -2,6 +2,7 @@ package units
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -72,4 +73,19 @@ func configNumber(value, unit string, length time.Duration) (int64, error) {
 	}
 	size, err := parse(value)
 	return int64(size), err
+}
+
+// ReadableConfig returns a size or duration in larger units, or "" if it needs no conversion.
+func ReadableConfig(name, value string) string {
+	unit, length := ConfigUnit(name)
+	switch n, err := strconv.ParseInt(value, 10, 64); {
+	case err != nil:
+	case n == math.MaxInt64, n == -1 && strings.Contains(name, "retention."):
+		return "unlimited"
+	case unit == "bytes" && n >= 1024:
+		return ByteSize(n).String()
+	case length > 0 && n > 0 && n <= math.MaxInt64/int64(length):
+		return Duration(time.Duration(n) * length)
+	}
+	return ""
 }

@@ -96,3 +96,23 @@ func Elapsed(d time.Duration) string {
 	}
 	return d.Round(time.Second).String()
 }
+
+// Duration formats d in its two largest units, such as "3 h 20 min".
+func Duration(d time.Duration) string {
+	const day = 24 * time.Hour
+	pair := func(large time.Duration, largeName string, small time.Duration, smallName string) string {
+		text := fmt.Sprintf("%d %s %d %s", d/large, largeName, d%large/small, smallName)
+		return strings.TrimSuffix(text, " 0 "+smallName)
+	}
+	switch {
+	case d >= day:
+		return pair(day, "d", time.Hour, "h")
+	case d >= time.Hour:
+		return pair(time.Hour, "h", time.Minute, "min")
+	case d >= time.Minute:
+		return pair(time.Minute, "min", time.Second, "s")
+	case d >= time.Second || d == 0:
+		return fmt.Sprintf("%.3g s", d.Truncate(100*time.Millisecond).Seconds())
+	}
+	return fmt.Sprintf("%d ms", d.Milliseconds())
+}

@@ -23,3 +23,14 @@ func TestUnits(t *testing.T) {
 		}
 	}
 }
+
+func TestDuration(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		0: "0 s", 12 * time.Millisecond: "12 ms", 59999 * time.Millisecond: "59.9 s",
+		70 * time.Second: "1 min 10 s", time.Hour: "1 h", 50 * time.Hour: "2 d 2 h",
+	} {
+		if got := Duration(d); got != want {
+			t.Errorf("%v: got %q, want %q", d, got, want)
+		}
+	}
+}

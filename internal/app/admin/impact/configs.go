@@ -1,13 +1,10 @@
 package impact
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"maps"
-	"math"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -148,19 +145,8 @@ func (i *Impact) addHazard(owner, name, old, next string) bool {
 }
 
 func readable(name, value string) string {
-	const dayMillis = 24 * 60 * 60 * 1000
-	n, err := strconv.ParseInt(value, 10, 64)
-	switch {
-	case value == "":
-		return "an empty value"
-	case err != nil || name != retentionBytes && !strings.HasSuffix(name, ".ms"):
-		return value
-	case n < 0 || n == math.MaxInt64:
-		return value + " (unlimited)"
-	case name == retentionBytes:
-		return fmt.Sprintf("%d (%s)", n, units.ByteSize(n))
-	case n >= 2*dayMillis:
-		return fmt.Sprintf("%d (%.4g days)", n, float64(n)/dayMillis)
+	if text := units.ReadableConfig(name, value); text != "" {
+		return value + " (" + text + ")"
 	}
-	return fmt.Sprintf("%d (%s)", n, time.Duration(n)*time.Millisecond)
+	return cmp.Or(value, "an empty value")
 }

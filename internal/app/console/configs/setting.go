@@ -4,12 +4,8 @@ import (
 	"cmp"
 	"context"
 	"html"
-	"math"
 	"regexp"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -88,19 +84,7 @@ func (s Setting) Origin() string {
 }
 
 // Readable returns a size or duration in larger units, or "" if the value needs no conversion.
-func (s Setting) Readable() string {
-	unit, length := units.ConfigUnit(s.Name)
-	switch n, err := strconv.ParseInt(s.Value, 10, 64); {
-	case err != nil:
-	case n == math.MaxInt64, n == -1 && strings.Contains(s.Name, "retention."):
-		return "unlimited"
-	case unit == "bytes" && n >= 1024:
-		return units.ByteSize(n).String()
-	case length > 0 && n > 0 && n <= math.MaxInt64/int64(length):
-		return web.Duration(time.Duration(n) * length)
-	}
-	return ""
-}
+func (s Setting) Readable() string { return units.ReadableConfig(s.Name, s.Value) }
 
 // SearchText returns the text that a search matches.
 func (s Setting) SearchText() string { return s.Name + " " + s.Value + " " + s.Origin() }

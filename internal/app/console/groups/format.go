@@ -42,12 +42,12 @@ func newFigures(total lag.Total, now time.Time) figures {
 	}
 	switch {
 	case f.Records == 0:
-		f.Age, f.Millis = web.Duration(0), 0
+		f.Age, f.Millis = units.Duration(0), 0
 	case total.Oldest.IsZero():
 	case total.AgeErr == nil:
-		f.Age, f.Millis = web.Duration(age), age.Milliseconds()
+		f.Age, f.Millis = units.Duration(age), age.Milliseconds()
 	default:
-		f.Age = atLeast + web.Duration(age)
+		f.Age = atLeast + units.Duration(age)
 		if total.Err == nil {
 			f.Millis = age.Milliseconds()
 		}

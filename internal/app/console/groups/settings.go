@@ -84,7 +84,7 @@ func settingsOf(configs map[string]queue.Config) (settings []setting) {
 		}
 		_, unit := units.ConfigUnit(s.Key)
 		if n, err := strconv.ParseUint(config.Value, 10, 31); err == nil && unit > 0 {
-			s.Current = web.Duration(time.Duration(n) * unit)
+			s.Current = units.Duration(time.Duration(n) * unit)
 		}
 		if supported {
 			settings = append(settings, s)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"pgregory.net/rapid"
@@ -90,17 +89,6 @@ func TestPaginate(t *testing.T) {
 		}, "/x?page="+page, "")
 		if got := [2]int{list.First, list.Last}; got != want {
 			t.Errorf("page %s: got rows %v, want %v", page, got, want)
-		}
-	}
-}
-
-func TestDuration(t *testing.T) {
-	for d, want := range map[time.Duration]string{
-		0: "0 s", 12 * time.Millisecond: "12 ms", 59999 * time.Millisecond: "59.9 s",
-		70 * time.Second: "1 min 10 s", time.Hour: "1 h", 50 * time.Hour: "2 d 2 h",
-	} {
-		if got := Duration(d); got != want {
-			t.Errorf("%v: got %q, want %q", d, got, want)
 		}
 	}
 }
