@@ -76,6 +76,6 @@ func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 	if text == "current" {
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
 	}
-	from, err := position.Parse("--to", text, now)
+	from, err := position.Parse("--to", text, now, "current")
 	return from.ResetRule(), err
 }

@@ -36,8 +36,9 @@ const (
 // offset.
 var timeStart = regexp.MustCompile(`^(@|now$|\d{4}-\d\d-|-?[\d.]+ ?\pL)`)
 
-// Parse parses the value of the named flag.
-func Parse(flag, text string, now time.Time) (Position, error) {
+// Parse parses the value of the named flag. Its error also lists the keywords in extra, which the
+// caller handles.
+func Parse(flag, text string, now time.Time, extra ...string) (Position, error) {
 	switch text {
 	case "earliest", "beginning", "start", "first", "oldest":
 		return Position{Kind: Earliest}, nil
@@ -54,8 +55,9 @@ func Parse(flag, text string, now time.Time) (Position, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil:
-		return Position{}, clierr.Usagef("%s: invalid value %q: expected an offset, earliest, "+
-			"latest, -N or @TIME, such as @-2h or @2026-01-31", flag, text)
+		keywords := strings.Join(append([]string{"earliest", "latest"}, extra...), ", ")
+		return Position{}, clierr.Usagef("%s: invalid value %q: expected an offset, %s, "+
+			"-N or @TIME, such as @-2h or @2026-01-31", flag, text, keywords)
 	case strings.HasPrefix(text, "-"):
 		return Position{Tail, -n}, nil
 	}
