@@ -24,3 +24,19 @@ func TestPlainTextKeepsPlaceholders(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestPlainValue(t *testing.T) {
+	for _, c := range [][3]string{
+		{"retention.ms", "7 d", "604800000"},
+		{"retention.ms", "PT1M", "60000"},
+		{"retention.bytes", "unlimited", "-1"},
+		{"flush.messages", "2,000", "2000"},
+		{"min.cleanable.dirty.ratio", "0,500", "0,500"},
+	} {
+		if got, err := PlainValue(c[0], c[1]); err != nil {
+			t.Errorf("%q: %v", c, err)
+		} else if *got != c[2] {
+			t.Errorf("%q: got %q", c, *got)
+		}
+	}
+}
