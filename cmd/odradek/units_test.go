@@ -16,7 +16,9 @@ func TestEveryFlagAcceptsUnits(t *testing.T) {
 		command.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			var valid string
 			switch kind := f.Value.Type(); {
-			case kind == "duration", strings.HasSuffix(f.Name, ".ms"):
+			case kind == "duration":
+				valid = "+7d"
+			case strings.HasSuffix(f.Name, ".ms"):
 				valid = "7d"
 			case kind == "size" && f.Name == "limit":
 				valid = "50MiB/s"

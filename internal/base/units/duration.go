@@ -20,7 +20,7 @@ var (
 // ParseDuration parses a non-negative duration such as 90s, 1h30m, 7d, "2 weeks" or, in ISO 8601,
 // PT1H30M. A day has 24 hours and a year has 365 days. Months are rejected.
 func ParseDuration(text string) (time.Duration, error) {
-	rest := expandISO(strings.TrimPrefix(normalize(text), "+"))
+	rest := expandISO(normalize(text))
 	if rest == "0" {
 		return 0, nil
 	}

@@ -73,7 +73,7 @@ func TestParseDuration(t *testing.T) {
 		"!write 30ms, 30s":          {"30"},
 		"!out of range":             {"99999999d", "200y200y"},
 		"!is not a duration": {"", "P", "PT", "d", "-1h", "1d-1h", "PT1H1D", "1h30", "1,5h",
-			"-PT1H", "1 2 h"},
+			"+1h", "-PT1H", "1 2 h"},
 	})
 }
 

@@ -51,7 +51,7 @@ func converterOf(f *pflag.Flag) converter {
 // convertDuration keeps a minus sign, because each command checks its own range.
 func convertDuration(text string) (string, error) {
 	text, negative := strings.CutPrefix(text, "-")
-	d, err := units.ParseDuration(text)
+	d, err := units.ParseDuration(strings.TrimPrefix(text, "+")) // pflag accepts either sign
 	if negative {
 		d = -d
 	}
