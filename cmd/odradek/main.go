@@ -38,11 +38,12 @@ func runProgram(ctx context.Context, line []string, c *console.Console) int {
 // run executes one command line and returns the exit status.
 func run(ctx context.Context, args []string, c *console.Console) int {
 	screen := c.Err
-	c.Err = console.EscapeWriter(screen)
+	c.FilterErr()
 	defer func() { c.Err = screen }()
 	c.Args = args
 	root := newRoot(c)
 	command, line, err := spellings.Resolve(root, args)
+	c.CompleteHints = spellings.KeepConnection(command, args)
 	if err == nil {
 		root.SetArgs(append([]string{}, line...)) // cobra replaces nil with os.Args
 		err = connection.WatchQuorum(ctx, c, command, root.ExecuteContext)

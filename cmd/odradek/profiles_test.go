@@ -52,6 +52,9 @@ func TestProfiles(t *testing.T) {
 		expect("--profile "+name+" users list", 0, "ann")
 		expect("profiles show "+name, 0, secured)
 	}
+	expect("topics describe t --profile prod", 1, "`odradek topics create t --profile prod`")
+	clitest.ExpectText(t, b.runLine(t, "tty odradek topics list --profile none"),
+		"`odradek topics create NAME --profile none`")
 	expect("profiles use bad", 1, "does not exist")
 	expect("profiles use prod", 0)
 	expect("connect plugins", 0, "file-source")

@@ -78,3 +78,30 @@ func TestVersionCommand(t *testing.T) {
 		t.Errorf("got %q and %q, %v; want %q", text, encoded, err, want)
 	}
 }
+
+func TestSuggestionsKeepTheConnection(t *testing.T) {
+	for _, test := range []struct{ given, suggested, want string }{
+		{"--profile p topic rm t -y", "topics list", "topics list --profile p"},
+		{"consume t -ba --tls --user 'x y'", "offsets t", "offsets t --bootstrap a --tls --user 'x y'"},
+		{"group seek g --brokers=a --tls=false", "offsets t", "offsets t --bootstrap a --tls=false"},
+		{"brokers -b a", "cluster describe", "cluster describe --bootstrap a"},
+		{"consume t -b a", "queues work q -- CMD", "queues work q --bootstrap a -- CMD"},
+		{"queues work q -- program -b a", "topics list", "topics list"},
+		{"topics --list -b a", "topics list --bootstrap a", "topics list --bootstrap a"},
+		{"quotas remove --user u -b a", "topics list", "topics list --bootstrap a"},
+		{"topics list --user u", "quotas set", "quotas set"},
+		{"topics list --profile p", "serve", "serve"},
+		{"topics list -b a", "profiles create NAME", "profiles create NAME"},
+		{"topics list -b a", "topics list --help", "topics list --help"},
+		{"connect status c --url u --user v", "connect list", "connect list --url u --user v"},
+		{"connect list --profile p --user v", "connect worker", "connect worker --profile p"},
+		{"connect run f --profile p --user v", "connect plugins", "connect plugins"},
+	} {
+		args := splitWords(test.given)
+		command, _, _ := spellings.Resolve(newRoot(console.New()), args) // errors have hints too
+		got := spellings.KeepConnection(command, args)("run `odradek " + test.suggested + "`.")
+		if got != "run `odradek "+test.want+"`." {
+			t.Errorf("%s: got %q, want %q", test.given, got, test.want)
+		}
+	}
+}

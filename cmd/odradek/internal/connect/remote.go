@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/safety"
@@ -57,6 +58,7 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		"CA certificate `FILE` to use instead of the system CAs")
 	flags.DurationVar(&r.timeout, "timeout", 40*time.Second, "maximum `TIME` to wait for the worker")
 	r.flags.Profile.Add(flags)
+	cmdline.Worker.Mark(flags, "url", "profile", "user", "password-file", "tls-ca")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if slices.Contains(args, "") {
 			return clierr.Usagef("an argument is empty")

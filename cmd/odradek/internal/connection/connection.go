@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 )
 
@@ -50,6 +51,8 @@ func Register(c *console.Console, command *cobra.Command) *Connector {
 		"maximum `TIME` to wait for a broker to respond")
 	k.flags.add(flags)
 	k.profileFlag.Add(flags)
+	cmdline.Cluster.Mark(flags, "bootstrap", "profile", "command-config", "tls", "tls-ca", "tls-cert",
+		"tls-key", "user", "password-file", "mechanism")
 	k.flagSet = flags
 	return k
 }

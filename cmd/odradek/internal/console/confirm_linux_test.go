@@ -12,7 +12,8 @@ func TestBackgroundProcessIsNotInteractive(t *testing.T) {
 		t.Skip(err)
 	}
 	defer terminal.Close()
-	c := Console{In: terminal, Err: EscapeWriter(terminal), InTerminal: true, ErrTerminal: true}
+	c := Console{In: terminal, Err: terminal, InTerminal: true, ErrTerminal: true}
+	c.FilterErr()
 	if c.Interactive() {
 		t.Error("a prompt would stop the process")
 	}

@@ -23,6 +23,8 @@ type Console struct {
 	// InPipeline reports whether stdin or stdout is connected to another program, which may write to
 	// the same terminal at any time.
 	InPipeline bool
+	// CompleteHints, if set, rewrites the commands that a message suggests.
+	CompleteHints func(message string) string
 	// Getenv reads an environment variable. Now returns the wall-clock time.
 	Getenv func(string) string
 	Now    func() time.Time

@@ -56,18 +56,29 @@ func escapeJSON(encoded string) string {
 }
 
 // escapeWriter escapes each write separately, so a write must not split a character.
-type escapeWriter struct{ out io.Writer }
+type escapeWriter struct {
+	out     io.Writer
+	console *Console
+}
 
 // Write implements io.Writer.
 func (w escapeWriter) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(w.out, escapeExcept(string(p), "\n\t")); err != nil {
+	message := w.console.complete(string(p))
+	if _, err := io.WriteString(w.out, escapeExcept(message, "\n\t")); err != nil {
 		return 0, err
 	}
 	return len(p), nil
 }
 
-// EscapeWriter returns a writer that applies Escape to each write but keeps newlines and tabs.
-func EscapeWriter(out io.Writer) io.Writer { return escapeWriter{out} }
+// FilterErr makes Err apply CompleteHints and Escape to each write, but keep newlines and tabs.
+func (c *Console) FilterErr() { c.Err = escapeWriter{c.Err, c} }
+
+func (c *Console) complete(message string) string {
+	if c.CompleteHints == nil {
+		return message
+	}
+	return c.CompleteHints(message)
+}
 
 // RawErr returns stderr without escaping.
 func (c *Console) RawErr() io.Writer {

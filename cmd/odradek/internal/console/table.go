@@ -66,6 +66,8 @@ func (c *Console) Print(t *Table, asJSON bool) error {
 	switch {
 	case asJSON:
 		err = t.writeJSON(&out)
+	case c.OutTerminal && len(t.Rows) == 0:
+		fmt.Fprintln(&out, c.complete(t.Empty))
 	case c.OutTerminal:
 		t.writeAligned(&out)
 	default:
@@ -79,10 +81,6 @@ func (c *Console) Print(t *Table, asJSON bool) error {
 }
 
 func (t *Table) writeAligned(out io.Writer) {
-	if len(t.Rows) == 0 {
-		fmt.Fprintln(out, t.Empty)
-		return
-	}
 	cells := make([][]string, 0, len(t.Rows)+1)
 	titles := make([]string, len(t.Columns))
 	for i, column := range t.Columns {

@@ -91,8 +91,9 @@ type givenFlag struct{ name, value string }
 // flagsIn returns the flags in args. Of combined shorthands, such as -qk, it returns the last.
 func flagsIn(command *cobra.Command, args []string) (flags []givenFlag) {
 	hasValue := func(name string) bool {
-		f := lookup(command, strings.TrimLeft(name, "-"))
-		return f != nil && f.NoOptDefVal == ""
+		defined := definitions(command, strings.TrimLeft(name, "-"))
+		return len(defined) > 0 &&
+			!slices.ContainsFunc(defined, func(f *pflag.Flag) bool { return f.NoOptDefVal != "" })
 	}
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		word := args[i]
