@@ -23,6 +23,8 @@ type Console struct {
 	// InPipeline reports whether stdin or stdout is connected to another program, which may write to
 	// the same terminal at any time.
 	InPipeline bool
+	// LineBytesMax, unless 0, is the length at which stdin silently truncates a line.
+	LineBytesMax int
 	// CompleteHints, if set, rewrites the commands that a message suggests.
 	CompleteHints func(message string) string
 	// Getenv reads an environment variable. Now returns the wall-clock time.
@@ -33,15 +35,16 @@ type Console struct {
 // New returns the console of the process.
 func New() *Console {
 	return &Console{
-		In:          os.Stdin,
-		Out:         os.Stdout,
-		Err:         os.Stderr,
-		InTerminal:  term.IsTerminal(int(os.Stdin.Fd())),
-		OutTerminal: term.IsTerminal(int(os.Stdout.Fd())),
-		ErrTerminal: term.IsTerminal(int(os.Stderr.Fd())),
-		InPipeline:  isPipe(os.Stdin) || isPipe(os.Stdout),
-		Getenv:      os.Getenv,
-		Now:         time.Now,
+		In:           os.Stdin,
+		Out:          os.Stdout,
+		Err:          os.Stderr,
+		InTerminal:   term.IsTerminal(int(os.Stdin.Fd())),
+		OutTerminal:  term.IsTerminal(int(os.Stdout.Fd())),
+		ErrTerminal:  term.IsTerminal(int(os.Stderr.Fd())),
+		InPipeline:   isPipe(os.Stdin) || isPipe(os.Stdout),
+		LineBytesMax: lineBytesMax(os.Stdin),
+		Getenv:       os.Getenv,
+		Now:          time.Now,
 	}
 }
 

@@ -150,7 +150,7 @@ func (o *produce) run(command *cobra.Command) error {
 	}
 	var in inputs
 	defer in.close()
-	if err := in.open(o.files, o.Console.In); err != nil {
+	if err := in.open(o.files, standardInput(o.Console)); err != nil {
 		return err
 	}
 	ctx, monitor := connection.NewMonitor(command.Context())
