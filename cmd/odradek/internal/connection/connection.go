@@ -34,6 +34,8 @@ type Connector struct {
 	Properties map[string]string
 	// Security, if nil, is loaded from the flags when the first client is created.
 	Security *Security
+	// File holds the properties of the profile or of --command-config. Load sets it.
+	File map[string]string
 
 	flagSet     *pflag.FlagSet // nil unless Register was called
 	profileFlag ProfileFlag
@@ -73,6 +75,7 @@ func (k *Connector) loadSecurity(ctx context.Context) (*Security, error) {
 	if err != nil {
 		return nil, err
 	}
+	k.File = values
 	if k.flags.passwordFile != "" {
 		delete(values, passwordFileKey) // the file that the flag overrides need not exist
 	}

@@ -62,7 +62,7 @@ func isConnectionKey(key string) bool {
 }
 
 // resolveClientSettings expands config provider references, such as ${file:...}, in the bootstrap
-// and security settings. The commands ignore all other settings.
+// and security settings.
 func resolveClientSettings(values map[string]string) error {
 	resolver, err := providers.New(values)
 	if err != nil {

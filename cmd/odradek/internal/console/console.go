@@ -12,9 +12,11 @@ import (
 type Console struct {
 	// Args is the command line, without the program's name.
 	Args []string
-	In   io.Reader
-	Out  io.Writer
-	Err  io.Writer
+	// KafkaTool reports whether the program was started under the name of one of Kafka's tools.
+	KafkaTool bool
+	In        io.Reader
+	Out       io.Writer
+	Err       io.Writer
 	// InTerminal, OutTerminal and ErrTerminal report whether each stream is a terminal. Terminals get
 	// aligned tables and progress lines; pipes get tab-separated values.
 	InTerminal  bool

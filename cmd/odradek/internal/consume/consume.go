@@ -113,6 +113,9 @@ func Command(c *console.Console) *cobra.Command {
 }
 
 func (o *consume) run(command *cobra.Command) error {
+	if err := o.applyConsumerConfig(command); err != nil {
+		return err
+	}
 	if err := o.applySpellings(command.Flags()); err != nil {
 		return err
 	}

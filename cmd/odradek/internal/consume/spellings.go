@@ -1,6 +1,8 @@
 package consume
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +31,39 @@ func (o *consume) registerSpellings(command *cobra.Command) {
 	// Without this flag, the unrelated --timeout would be suggested.
 	flags.String("timeout-ms", "", "not supported")
 	flags.Lookup("timeout-ms").Hidden = true
+}
+
+// applyConsumerConfig takes defaults from the properties file, as kafka-console-consumer.sh does.
+// It does not apply to `consume --command-config`: borrowing an application's credentials must not
+// move the offsets of its group.
+func (o *consume) applyConsumerConfig(command *cobra.Command) error {
+	flags := command.Flags()
+	hasOffset := flags.Changed("offset") || o.fromBeginning
+	if o.Console.KafkaTool && !hasOffset {
+		o.offset = "latest"
+	}
+	kafkaSpelling := o.Console.KafkaTool || slices.ContainsFunc(o.Console.Args,
+		func(arg string) bool { return strings.HasPrefix(arg, "--consumer.config") })
+	if !kafkaSpelling || !flags.Changed("command-config") {
+		return nil
+	}
+	if _, err := o.Load(command.Context()); err != nil {
+		return err
+	}
+	if !flags.Changed("group") && !flags.Changed("partition") {
+		o.group = o.File["group.id"]
+	}
+	if !flags.Changed("committed") {
+		o.isolation = cmp.Or(o.isolation, o.File["isolation.level"])
+	}
+	switch reset := o.File["auto.offset.reset"]; {
+	case hasOffset || reset == "":
+	case reset == "earliest" || reset == "latest":
+		o.offset = reset
+	default:
+		return clierr.Usagef("auto.offset.reset=%s is not supported; pass --offset", reset)
+	}
+	return nil
 }
 
 // applySpellings translates the flags to the command's own options.

@@ -1,7 +1,11 @@
 package kafkatool
 
 import (
+	"cmp"
+	"errors"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -106,9 +110,13 @@ func (f *kafkaFlags) configs() kafkaToolLine {
 	if kind == "broker" && (f.has("entity-default") || !slices.Contains(f.names, "entity-name")) {
 		kind, name = "brokers", ""
 	}
+	if kind == "user" || kind == "client" || kind == "ip" {
+		f.err = errors.New("this entity type is not supported: use `odradek users add USER` for a " +
+			"password, and `odradek quotas set` or `odradek quotas list` for quotas")
+	}
 	switch {
 	case f.has("describe"):
-		return command("configs describe", []string{kind, name})
+		return command("configs describe", []string{kind, name}).with(f.has("all"), "--all")
 	case f.has("alter"):
 		changes := splitKafkaConfigs(f.one("add-config"))
 		return command("configs alter", append([]string{kind, name}, changes...)).
@@ -168,50 +176,56 @@ func (f *kafkaFlags) consumerGroups() kafkaToolLine {
 	return kafkaToolLine{}
 }
 
-// properties returns the NAME=VALUE pairs that a console tool received with --property. Kafka 4.2
-// renamed that flag, so it also reads the flag's new name, renamed.
-func (f *kafkaFlags) properties(renamed string) map[string]string {
+// properties returns the supported NAME=VALUE pairs that a console tool received with --property,
+// and records the others as ignored. Kafka 4.2 gave that flag the name renamed.
+func (f *kafkaFlags) properties(renamed string, supported ...string) map[string]string {
 	set := map[string]string{}
 	for _, pair := range append(f.all("property"), f.all(renamed)...) {
-		name, value, _ := strings.Cut(pair, "=")
-		set[name] = value
+		if name, value, _ := strings.Cut(pair, "="); slices.Contains(supported, name) {
+			set[name] = value
+		} else {
+			f.ignored = append(f.ignored, name)
+		}
 	}
 	return set
 }
 
+func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+
 func (f *kafkaFlags) consoleProducer() kafkaToolLine {
-	set := f.properties("reader-property")
+	set := f.properties("reader-property",
+		"parse.key", "parse.headers", "key.separator", "null.marker")
+	if isTrue(set["parse.headers"]) {
+		f.err = errors.New("parse.headers is not supported: use `odradek produce TOPIC` with " +
+			"--header or --json")
+	}
 	separator := ""
-	if set["parse.key"] == "true" {
-		separator = `\t`
-		if set["key.separator"] != "" {
-			separator = set["key.separator"]
-		}
+	if isTrue(set["parse.key"]) {
+		separator = cmp.Or(set["key.separator"], `\t`)
 	}
 	return command("produce", f.all("topic"), "--key-separator", separator,
 		"--null", set["null.marker"], "--codec", f.one("compression-codec"),
-		"--acks", f.one("request-required-acks"))
+		"--acks", f.one("request-required-acks")).each("--bootstrap", f.all("broker-list"))
 }
 
 func (f *kafkaFlags) consoleConsumer() kafkaToolLine {
-	set := f.properties("formatter-property")
-	format := `%s\n`
-	if set["print.key"] == "true" {
-		separator := `\t`
-		if set["key.separator"] != "" {
-			separator = strings.ReplaceAll(set["key.separator"], "%", "%%")
+	set := f.properties("formatter-property", "print.timestamp", "print.partition", "print.offset",
+		"print.headers", "print.key", "print.value", "key.separator", "line.separator")
+	properties := []string{"print.value=true"} // selects Kafka's format on a terminal too
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		value := set[name]
+		if strings.HasPrefix(name, "print.") {
+			value = strconv.FormatBool(isTrue(value))
 		}
-		format = `%k` + separator + format
+		properties = append(properties, name+"="+value)
 	}
-	group, offset := f.one("group"), f.one("offset")
-	untilEnd := f.one("timeout-ms") != "" // approximate --timeout-ms by exiting at the end of the log
-	switch {
-	case f.has("from-beginning"):
+	offset := f.one("offset")
+	if f.has("from-beginning") {
 		offset = "earliest"
-	case offset == "":
-		offset = "latest"
 	}
+	untilEnd := f.one("timeout-ms") != "" // approximate --timeout-ms by exiting at the end of the log
 	return command("consume", f.all("topic"), "--offset", offset, "--partition", f.one("partition"),
-		"--group", group, "--max", f.one("max-messages"), "--format", format).with(!untilEnd, "--follow").
-		with(untilEnd, "--until-end")
+		"--group", f.one("group"), "--max", f.one("max-messages"),
+		"--isolation-level", f.one("isolation-level")).each("--property", properties).
+		with(!untilEnd, "--follow").with(untilEnd, "--until-end")
 }

@@ -3,6 +3,7 @@ package kafkatool
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -13,6 +14,9 @@ import (
 	"odradek/cmd/odradek/internal/console"
 )
 
+// ClientPropertyAdvice names the replacement for --producer-property and the like.
+const ClientPropertyAdvice = "put security settings in a file and pass --command-config FILE"
+
 // Name returns the tool name for a program path and reports whether it is a Kafka tool.
 func Name(program string) (string, bool) {
 	name := strings.TrimSuffix(filepath.Base(program), ".sh")
@@ -22,7 +26,7 @@ func Name(program string) (string, bool) {
 // Run translates a Kafka tool's arguments, passes them to run and returns the exit status.
 func Run(ctx context.Context, tool string, args []string, c *console.Console,
 	run func(context.Context, []string, *console.Console) int) int {
-	given, err := parseKafkaFlags(args)
+	given, err := parseKafkaFlags(tool, args)
 	var line kafkaToolLine
 	if err == nil {
 		line, err = given.translate(tool)
@@ -31,7 +35,11 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 		fmt.Fprintf(c.Err, "%s: %v\n", tool, err)
 		return clierr.ExitUsage
 	}
+	for _, name := range given.ignored {
+		fmt.Fprintf(c.Err, "%s: warning: ignoring the unsupported property %q\n", tool, name)
+	}
 	adapted := *c
+	adapted.KafkaTool = true
 	adapted.In = &newlineReader{in: c.In}
 	if tool != "kafka-console-producer" {
 		adapted.InTerminal = false // Kafka's tools never ask for confirmation
@@ -46,7 +54,7 @@ func Run(ctx context.Context, tool string, args []string, c *console.Console,
 
 // Translate returns the odradek arguments that Run would use.
 func Translate(tool string, args []string) ([]string, error) {
-	given, err := parseKafkaFlags(args)
+	given, err := parseKafkaFlags(tool, args)
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +76,10 @@ type kafkaFlags struct {
 	values map[string][]string
 	// repeated is a flag that selects one object, but was given several.
 	repeated string
+	// err is set by a translator that cannot preserve the meaning of the flags.
+	err error
+	// ignored lists the values of --property that have no effect.
+	ignored []string
 }
 
 // kafkaSwitches returns the flags that take no value.
@@ -75,10 +87,14 @@ func kafkaSwitches() []string {
 	return []string{"all-groups", "all-topics", "alter", "create", "delete", "delete-offsets",
 		"describe", "dry-run", "entity-default", "exclude-internal", "execute", "from-beginning",
 		"if-exists", "if-not-exists", "list", "members", "offsets", "reset-offsets", "state",
-		"to-current", "to-earliest", "to-latest", "verbose", "force"}
+		"to-current", "to-earliest", "to-latest", "verbose", "force", "all"}
 }
 
-func parseKafkaFlags(args []string) (*kafkaFlags, error) {
+func parseKafkaFlags(tool string, args []string) (*kafkaFlags, error) {
+	if kafkaTranslator(tool) == nil {
+		return nil, errors.New("this tool is not supported: see `odradek --help`, or run " +
+			"Apache Kafka's tool from another machine")
+	}
 	given := &kafkaFlags{values: map[string][]string{}}
 	for i := 0; i < len(args); i++ {
 		name, ok := strings.CutPrefix(args[i], "--")
@@ -126,17 +142,15 @@ func (f *kafkaFlags) only(name string) string {
 // translate builds the odradek command line. A flag that the tool's translator did not read is an
 // error, because ignoring it could change the command's meaning.
 func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
-	translator := kafkaTranslator(tool)
-	if translator == nil {
-		return kafkaToolLine{}, fmt.Errorf("this tool is not supported: see `odradek --help`, or run " +
-			"Apache Kafka's tool from another machine")
-	}
 	brokers := f.all("bootstrap-server")
 	properties := cmp.Or(f.one("command-config"), f.one("producer.config"), f.one("consumer.config"))
 	force := f.has("force")
-	line := translator(f)
+	line := kafkaTranslator(tool)(f)
 	if f.repeated != "" {
 		return line, fmt.Errorf("--%s is repeated: run the tool once for each value", f.repeated)
+	}
+	if f.has("producer-property") || f.has("consumer-property") || f.has("command-property") {
+		return line, errors.New("client properties are not supported as flags: " + ClientPropertyAdvice)
 	}
 	for _, name := range f.names {
 		if f.values[name] != nil {
@@ -155,7 +169,7 @@ func (f *kafkaFlags) translate(tool string) (kafkaToolLine, error) {
 	if properties != "" {
 		line.args = append(line.args, "--command-config", properties)
 	}
-	return line, nil
+	return line, f.err
 }
 
 // columnWriter selects columns from tab-separated lines and joins them with colons.

@@ -1,5 +1,7 @@
 package spellings
 
+import "odradek/cmd/odradek/internal/kafkatool"
+
 // In these tables, a path is a command's canonical name without "odradek".
 
 // commandAliases maps a path to other names for its last word. "* NAME" matches every subcommand
@@ -146,6 +148,9 @@ var flagAdvice = map[string]struct{ ifHas, advice string }{
 	"zookeeper":            {"bootstrap", "pass the address of a broker with --bootstrap"},
 	"format":               {"json", "pass --json for JSON output"},
 	"output":               {"json", "pass --json for JSON output"},
+	"producer-property":    {"bootstrap", kafkatool.ClientPropertyAdvice},
+	"consumer-property":    {"bootstrap", kafkatool.ClientPropertyAdvice},
+	"command-property":     {"bootstrap", kafkatool.ClientPropertyAdvice},
 	"password": {"password-file",
 		"other users can read a command line, so pass --password-file FILE"},
 }
@@ -164,6 +169,9 @@ var commandFlagAdvice = map[string][]struct{ flags, advice string }{
 		{"-c --print-configs", "use `odradek configs describe topic TOPIC`"},
 		{"-p --print-partitions", "omit it: partitions are always shown"},
 	},
-	"topics list":     {{"-i", "pass --all"}},
+	"topics list": {
+		{"-i", "pass --all"},
+		{"-d --detailed", "use `odradek topics describe --all`"},
+	},
 	"voters describe": {{"--status --replication", "omit it"}},
 }
