@@ -84,6 +84,7 @@ func TestSuggestionsKeepTheConnection(t *testing.T) {
 		{"--profile p topic rm t -y", "topics list", "topics list --profile p"},
 		{"consume t -ba --tls --user 'x y'", "offsets t", "offsets t --bootstrap a --tls --user 'x y'"},
 		{"group seek g --brokers=a --tls=false", "offsets t", "offsets t --bootstrap a --tls=false"},
+		{"acl user create u --mechanism M", "users add USER", "users add USER"},
 		{"brokers -b a", "cluster describe", "cluster describe --bootstrap a"},
 		{"consume t -b a", "queues work q -- CMD", "queues work q --bootstrap a -- CMD"},
 		{"queues work q -- program -b a", "topics list", "topics list"},

@@ -111,8 +111,8 @@ func (f *kafkaFlags) configs() kafkaToolLine {
 		kind, name = "brokers", ""
 	}
 	if kind == "user" || kind == "client" || kind == "ip" {
-		f.err = errors.New("this entity type is not supported: use `odradek users add USER` for a " +
-			"password, and `odradek quotas set` or `odradek quotas list` for quotas")
+		f.err = errors.New("this entity type is not supported: see `odradek users add --help` for " +
+			"passwords, and `odradek quotas --help` for quotas")
 	}
 	switch {
 	case f.has("describe"):
@@ -196,8 +196,8 @@ func (f *kafkaFlags) consoleProducer() kafkaToolLine {
 	set := f.properties("reader-property",
 		"parse.key", "parse.headers", "key.separator", "null.marker")
 	if isTrue(set["parse.headers"]) {
-		f.err = errors.New("parse.headers is not supported: use `odradek produce TOPIC` with " +
-			"--header or --json")
+		f.err = errors.New("parse.headers is not supported: see --header and --json in " +
+			"`odradek produce --help`")
 	}
 	separator := ""
 	if isTrue(set["parse.key"]) {

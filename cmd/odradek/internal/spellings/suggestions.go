@@ -42,7 +42,8 @@ func connectionFlags(command *cobra.Command, args []string) (found []connectionF
 	for _, given := range flagsIn(command, args) {
 		flags := definitions(command, strings.TrimLeft(given.name, "-"))
 		i := slices.IndexFunc(flags, func(f *pflag.Flag) bool { return cmdline.ServerOf(f) != "" })
-		if i < 0 {
+		// In rpk's `user create`, --mechanism describes the new user.
+		if i < 0 || path(command) == "users" && given.name == "--mechanism" {
 			continue
 		}
 		words := []string{"--" + flags[i].Name}
