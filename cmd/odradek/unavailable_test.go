@@ -80,7 +80,7 @@ func TestCommandsWithUnavailablePartitions(t *testing.T) {
 			{"consume t -p 0", "a", 0, nil},
 			{"consume t -p 1 -o -1", "c", 1, []string{short}},
 			{"consume t -p 1 -o 3", "", 1, []string{short}},
-			{"consume t -p 1 -o @1ms", "b c", 1, []string{short}},
+			{"consume t -p 1 -o @1", "b c", 1, []string{short}},
 			{"consume t -p 1 -o @2100-01-01T00:00:00Z", "", 1, []string{short}},
 			{"consume t -p 1 --max 1", "b", 0, []string{short}},
 			{"offsets t", "0 0 0 1 1 1 2 t t t", 1, []string{"OFFSET_NOT_AVAILABLE", "t partition 2"}},

@@ -61,10 +61,10 @@ func invalidTime(text string) error {
 }
 
 // parseUnix parses a Unix time, by default in milliseconds. It must be plausible, unless it is 0 or
-// has the unit ms, which can therefore express any timestamp.
+// 1, which scripts use for "from the start", or has the unit ms, which can express any timestamp.
 func parseUnix(text, number, unit string) (int64, error) {
 	plain, err := strconv.ParseInt(number, 10, 64)
-	if err == nil && (unit == "ms" || unit == "" && (plain == 0 || isPlausible(plain))) {
+	if err == nil && (unit == "ms" || unit == "" && (plain <= 1 || isPlausible(plain))) {
 		return plain, nil
 	}
 	for _, candidate := range []string{"s", "ms", "us", "ns"} {
