@@ -38,7 +38,7 @@ test("finds and aborts a hanging transaction", async ({ page, cluster }) => {
   test.skip(cluster.external, "it deletes the state of the coordinators");
   const topic = await begin(cluster, "lost");
   await cluster.run(["produce", topic], { input: "after\n" });
-  await cluster.run(["topics", "delete", "__transaction_state"]);
+  await cluster.run(["topics", "delete", "__transaction_state", "--force"]);
   await page.goto("/hanging-transactions?idle=0s");
   await reloadUntil(page, page.getByRole("link", { name: topic }));
   await page.getByRole("button", { name: "Abort" }).click();
