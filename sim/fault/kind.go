@@ -56,6 +56,8 @@ const (
 	NodeAfterTransition
 	NodeNoDescriptors
 	DiskNoInodes
+	DiskLostWrite
+	DiskMisdirectedWrite
 	// Kinds is the number of kinds.
 	Kinds
 )
@@ -245,4 +247,10 @@ var catalogue = [Kinds]Entry{
 		"the process temporarily has few or no file descriptors left", 400_000, Scheduled, false},
 	DiskNoInodes: {"disk.no-inodes",
 		"the disk temporarily has few or no inodes left", 300_000, Scheduled, false},
+	DiskLostWrite: {"disk.lost-write",
+		"a write succeeds, but the device keeps the old contents (workload lost-writes)",
+		300_000, Called, true},
+	DiskMisdirectedWrite: {"disk.misdirected-write",
+		"a write succeeds, but overwrites other blocks instead (workload lost-writes)",
+		300_000, Called, true},
 }
