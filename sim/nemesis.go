@@ -9,6 +9,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -274,6 +275,7 @@ func (m *nemesis) stall(shards []*shard, d time.Duration) {
 func (s *stall) begin() {
 	for _, one := range s.shards {
 		one.lane.Stall()
+		one.node.disturbances().Set(disturbance.Node(one.node.index), disturbance.Paused, s, true)
 	}
 }
 
@@ -284,6 +286,7 @@ func (s *stall) end() {
 	s.over = true
 	for _, one := range s.shards {
 		one.lane.Resume()
+		one.node.disturbances().Set(disturbance.Node(one.node.index), disturbance.Paused, s, false)
 	}
 }
 

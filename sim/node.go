@@ -12,6 +12,7 @@ import (
 	"odradek/internal/logging"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/network"
 	"odradek/sim/schedule"
 )
@@ -125,8 +126,11 @@ func (n *Node) Jumps() []Jump { return n.jumps }
 func (n *Node) jump(by time.Duration) {
 	from := n.Wall()
 	n.skew += by
+	n.disturbances().Add(disturbance.Node(n.index), disturbance.ClockJump, 0)
 	n.jumps = append(n.jumps, Jump{From: from, To: n.Wall()})
 }
+
+func (n *Node) disturbances() *disturbance.Ledger { return n.world.Trace().Disturbances }
 
 // Up reports whether the node's program runs.
 func (n *Node) Up() bool { return n.process != nil }
@@ -233,6 +237,7 @@ func (n *Node) Start() {
 	}
 	w := n.world
 	w.Trace().Recording.Start(w.Now(), n.name)
+	n.disturbances().End(disturbance.Node(n.index), disturbance.Down)
 	n.incarnations++
 	n.host.Boot()
 	if n.incarnations == 1 && n.restarts {
@@ -308,6 +313,8 @@ func (n *Node) end(host func(), disks func(*disk.Disk)) {
 		return
 	}
 	n.process, n.staysDown = nil, !n.restarts
+	n.disturbances().End(disturbance.Node(n.index), disturbance.Shutdown|disturbance.Paused)
+	n.disturbances().Set(disturbance.Node(n.index), disturbance.Down, nil, true)
 	if p.logger != nil {
 		p.logger.Flush()
 	}
@@ -377,6 +384,7 @@ func (n *Node) PauseShard(index int) (resume func()) {
 
 // Occupy queues tasks on a shard that each use the CPU for the given time.
 func (n *Node) Occupy(shard, tasks int, each time.Duration) {
+	n.disturbances().Add(disturbance.Node(n.index), disturbance.Busy, time.Duration(tasks)*each)
 	for range tasks {
 		n.Spawn(shard, "use the CPU", func(*task.Task, *env.World) {
 			n.process.shards[shard].lane.Compute(each)

@@ -1,6 +1,9 @@
 package disk
 
-import "odradek/core/env"
+import (
+	"odradek/core/env"
+	"odradek/sim/internal/disturbance"
+)
 
 // Harm counts the faults and edits applied to a disk, so that a checker can decide whether a
 // program's failure is justified.
@@ -19,5 +22,6 @@ func (d *Disk) Harm() Harm { return d.harm }
 // injectedError counts an I/O error and returns it.
 func (d *Disk) injectedError() error {
 	d.harm.Errors++
+	d.disturb(disturbance.DiskError, 0)
 	return env.ErrIO
 }

@@ -1,5 +1,7 @@
 package disk
 
+import "odradek/sim/internal/disturbance"
+
 // Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Reads
 // see the change at once, whereas FlipBit changes only the device. It returns false if the byte
 // does not exist or the file is being synced.
@@ -19,6 +21,7 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 		return g
 	}
 	d.harm.Flips++
+	d.disturb(disturbance.DiskCorrupt, 0)
 	n.cache[i] = flipped(n.cache[i])
 	if position < n.durableSize && n.platter[i] != nil {
 		n.platter[i] = flipped(n.platter[i])

@@ -5,6 +5,7 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 )
 
 // Kill simulates kill -9 of the node's process. The page cache survives, open files are closed, and
@@ -17,6 +18,7 @@ func (d *Disk) Kill() {
 
 // PowerLoss simulates a power loss, which discards the page cache.
 func (d *Disk) PowerLoss() {
+	d.disturb(disturbance.PowerLoss, 0)
 	d.countCrash()
 	d.settleThroughs()
 	for _, n := range d.lostFiles() {

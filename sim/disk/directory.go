@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/env"
+	"odradek/sim/internal/disturbance"
 )
 
 // directory holds the entries that programs see and the entries that survive a power loss, both
@@ -219,6 +220,7 @@ func (d *Disk) rename(from, to string) error {
 // It reports whether the name existed.
 func (d *Disk) RemoveAll(name string) bool {
 	d.harm.Edits++
+	d.disturb(disturbance.DiskCorrupt, 0)
 	e, dir, err := d.lookup(name)
 	if err != nil {
 		return false

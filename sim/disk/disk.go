@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 	"odradek/sim/trace"
 )
@@ -144,26 +145,26 @@ func (d *Disk) HadAside(since kafka.Instant) bool {
 // Squeeze reduces the free space to at most left bytes, not counting the reserve, until Unsqueeze.
 func (d *Disk) Squeeze(left int64) {
 	d.Unsqueeze() // if TakeAll hid the reserve, record that it is available again
-	d.squeezed = max(0, d.config.Total-d.used*pageSize-left-d.config.Aside)
+	d.setSqueezed(max(0, d.config.Total-d.used*pageSize-left-d.config.Aside))
 }
 
 // TakeAll hides all free space, including the reserve, until Unsqueeze.
-func (d *Disk) TakeAll() { d.squeezed = max(0, d.config.Total-d.used*pageSize) }
+func (d *Disk) TakeAll() { d.setSqueezed(max(0, d.config.Total-d.used*pageSize)) }
 
 // KeepFull is like TakeAll, but also hides any space that is freed later, as if a runaway program
 // kept filling the disk.
-func (d *Disk) KeepFull() { d.squeezed = d.config.Total }
+func (d *Disk) KeepFull() { d.setSqueezed(d.config.Total) }
 
 // Unsqueeze restores the hidden space.
 func (d *Disk) Unsqueeze() {
 	if d.squeezed > 0 && !d.HasAside() {
 		d.reserveRestoredAt = d.scheduler.Now()
 	}
-	d.squeezed = 0
+	d.setSqueezed(0)
 }
 
 // StallUntil prevents operations from completing before an instant.
-func (d *Disk) StallUntil(at kafka.Instant) { d.stallUntil = max(d.stallUntil, at) }
+func (d *Disk) StallUntil(at kafka.Instant) { d.setStall(max(d.stallUntil, at)) }
 
 // stallTime is longer than any run.
 const stallTime = 10_000 * time.Hour
@@ -176,12 +177,15 @@ func (d *Disk) Resume() {
 	if d.stallUntil > d.scheduler.Now() {
 		d.endStall()
 	}
-	d.stallUntil = 0
+	d.setStall(0)
 }
 
 // DelayWrites adds a delay to each durable write and file sync, as a saturated device does. Zero
 // removes the delay.
-func (d *Disk) DelayWrites(delay time.Duration) { d.writeDelay = delay }
+func (d *Disk) DelayWrites(delay time.Duration) {
+	d.writeDelay = delay
+	d.disturbWhile(disturbance.DiskSlow, &d.writeDelay, delay > 0)
+}
 
 // Unclean reports whether a power loss now could lose anything.
 func (d *Disk) Unclean() bool {
@@ -319,6 +323,7 @@ func (d *Disk) FlipBit(value uint64) bool {
 	n.platter[i] = g
 	n.flags[i] |= diverged
 	d.harm.Flips++
+	d.disturb(disturbance.DiskCorrupt, 0)
 	d.flipped = append(d.flipped,
 		FlippedBit{n.label, kafka.Position(at), n.lastThrough.covers(int64(at))})
 	return true

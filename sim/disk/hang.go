@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/sim/chance"
+	"odradek/sim/internal/disturbance"
 )
 
 // abandonAfter is how long a shard waits for a hung call before it abandons the call and continues.
@@ -34,6 +35,7 @@ func (d *Disk) Hang(value, spared uint64) {
 	}
 	pick := chance.New(value, "hang")
 	d.hang = &hang{spared: spared, device: pick.OneIn(2), pick: pick}
+	d.disturbWhile(disturbance.DiskSlow, &d.hang, true)
 }
 
 // Hung reports whether a call has been abandoned since Hang.
@@ -46,6 +48,7 @@ func (d *Disk) Thaw() {
 		return
 	}
 	d.hang = nil
+	d.disturbWhile(disturbance.DiskSlow, &d.hang, false)
 	if h.device && len(h.calls) > 0 {
 		d.Resume()
 	}

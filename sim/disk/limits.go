@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"odradek/core/env"
+	"odradek/sim/internal/disturbance"
 )
 
 // Descriptors is the table of open files that the disks of a machine share. As on Linux, a closed
@@ -41,10 +42,16 @@ func (t *Descriptors) Open() (open int) {
 }
 
 // Limit caps the number of descriptors in use, until Unlimit or Disk.Heal.
-func (t *Descriptors) Limit(most int) { t.limit, t.limited = most, true }
+func (t *Descriptors) Limit(most int) {
+	t.limit, t.limited = most, true
+	t.disks[0].disturbWhile(disturbance.NoDescriptors, t, true)
+}
 
 // Unlimit undoes Limit.
-func (t *Descriptors) Unlimit() { t.limited = false }
+func (t *Descriptors) Unlimit() {
+	t.limited = false
+	t.disks[0].disturbWhile(disturbance.NoDescriptors, t, false)
+}
 
 // needDescriptor fails if the process has no descriptor left.
 func (m *Mount) needDescriptor() error {
@@ -92,6 +99,7 @@ type inodes struct {
 func (d *Disk) LimitInodes(free, aside int, noticed bool) {
 	d.UnlimitInodes()
 	d.inodes = inodes{limited: true, out: noticed, free: free, aside: aside, asideMax: aside}
+	d.disturbWhile(disturbance.DiskFull, &d.inodes, true)
 }
 
 // UnlimitInodes undoes LimitInodes.
@@ -100,6 +108,7 @@ func (d *Disk) UnlimitInodes() {
 		d.reserveRestoredAt = d.scheduler.Now()
 	}
 	d.inodes = inodes{}
+	d.disturbWhile(disturbance.DiskFull, &d.inodes, false)
 }
 
 func (n *inodes) lackReserve() bool { return n.limited && n.asideMax == 0 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -57,6 +58,7 @@ func (d *Disk) latency(base time.Duration, pages int) time.Duration {
 		t *= time.Duration(10 + v%90)
 		d.plan.Fired(fault.DiskSlowOperation)
 		d.slowUntil = max(d.slowUntil, d.after(t))
+		d.disturb(disturbance.DiskSlow, t)
 	}
 	return t + max(0, d.stallUntil.Since(d.scheduler.Now()))
 }

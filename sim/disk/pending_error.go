@@ -6,6 +6,7 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/trace"
 )
 
@@ -77,10 +78,16 @@ func (d *Disk) DropFailing(by fault.Kind) {
 
 // Break makes all writes and syncs fail until Repair or Heal, as on a file system that was
 // remounted read-only. Unless readable is set, opening, listing and blocking reads fail too.
-func (d *Disk) Break(readable bool) { d.broken, d.readable = true, readable }
+func (d *Disk) Break(readable bool) {
+	d.broken, d.readable = true, readable
+	d.disturbWhile(disturbance.DiskError, d, true)
+}
 
 // Repair undoes Break. The data that was durable is intact.
-func (d *Disk) Repair() { d.broken = false }
+func (d *Disk) Repair() {
+	d.broken = false
+	d.disturbWhile(disturbance.DiskError, d, false)
+}
 
 // Broken reports whether Break is in effect.
 func (d *Disk) Broken() bool { return d.broken }

@@ -3,6 +3,7 @@ package network
 import (
 	"time"
 
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -45,6 +46,7 @@ func (e *endpoint) serialize(bytes int) time.Duration {
 	bandwidth := n.link(e.host, e.peer.host).bandwidth
 	d := time.Duration(int64(bytes*sharing) * int64(time.Second) / bandwidth)
 	e.out.busyUntil = n.scheduler.Now().Plus(d)
+	e.host.disturb(e.peer.host, disturbance.Delay, d)
 	n.scheduler.After(d, schedule.Window, (*window)(e), e.laneOf(), e.number, 0)
 	return d
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -32,6 +33,8 @@ type dial struct {
 	done      bool
 	abandoned bool
 	signal    task.Signal
+	// waitsFor is set by noteWait.
+	waitsFor *Host
 }
 
 // Dial opens a connection.
@@ -65,6 +68,7 @@ func (d *dial) draw(n *Network) {
 	node := d.stack.host.node
 	if _, d.hangs = n.plan.Draw(fault.NetworkDialHang, node); d.hangs {
 		n.settle(fault.NetworkDialHang, true, d.stack.host)
+		d.noteWait(kafka.Never)
 	}
 	if _, refused := n.plan.Draw(fault.NetworkDialRefused, node); refused {
 		d.refused = !d.hangs
@@ -92,6 +96,9 @@ func (d *dial) latency() time.Duration {
 // abandon ends a dial, and resets the connection if the program never received it.
 func (d *dial) abandon() {
 	d.abandoned = true
+	if d.waitsFor != nil {
+		d.noteWait(0)
+	}
 	if e := d.conn; e != nil && e.hidden && e.stack != nil && e.state != ended {
 		e.sendEnd(rst)
 		e.broken, e.state = true, ended
@@ -108,12 +115,16 @@ func (d *dial) Act(*schedule.Event) {
 	}
 	n := s.host.network
 	host, port, loopback := d.target()
+	if host != nil && d.refused {
+		s.host.disturb(host, disturbance.Reset, 0)
+	}
 	if host == nil || d.refused {
 		d.reply(env.ErrRefused, host)
 		return
 	}
 	if n.blocked(s.host, host) || n.blocked(host, s.host) {
 		n.scheduler.After(d.retry, schedule.Dialled, d, s.lane, 0, 0)
+		d.noteWait(n.scheduler.Now().Plus(d.retry))
 		d.retry *= 2
 		return
 	}

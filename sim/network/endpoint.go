@@ -7,6 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/task"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -43,6 +44,8 @@ type endpoint struct {
 	announced bool
 	// broken is set once no more data can flow in either direction.
 	broken bool
+	// halfOpen is set by noteHalfOpen.
+	halfOpen bool
 
 	queue               chunks
 	unsent              int64
@@ -191,6 +194,7 @@ func (e *endpoint) flush() {
 		n.plan.Fired(fault.NetworkSlowSend)
 		e.delayed = true
 		d := time.Duration(1 + v%uint64(20*time.Millisecond))
+		e.host.disturb(e.peer.host, disturbance.Delay, d)
 		n.scheduler.After(d, schedule.Leave, e, e.laneOf(), e.number, 0)
 		return
 	}
@@ -365,6 +369,9 @@ func (e *endpoint) close() {
 
 // unlist removes the endpoint from its host and from its listener's count.
 func (e *endpoint) unlist() {
+	if e.halfOpen {
+		e.host.disturbUntil(e.peer.host, disturbance.HalfOpen, e, 0)
+	}
 	e.listener = nil
 	list := e.host.endpoints
 	last := len(list) - 1
@@ -389,6 +396,9 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 	}
 	if !notify && e.out.held > 0 {
 		e.out.silent = true // packets were being held for retransmission, but the kernel is gone
+	}
+	if !notify {
+		e.noteHalfOpen()
 	}
 	e.out.hold(linger)
 	e.drop()

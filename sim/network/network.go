@@ -4,8 +4,10 @@ import (
 	"math/bits"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -77,7 +79,8 @@ func (n *Network) latency(from, to *Host) time.Duration {
 	if from == to {
 		base = n.config.Local
 	}
-	d := base + l.noise.Tail(base/4)
+	healthy := base + l.noise.Tail(base/4)
+	d := healthy
 	if l.slow > 0 {
 		d *= time.Duration(l.slow)
 	}
@@ -85,7 +88,11 @@ func (n *Network) latency(from, to *Host) time.Duration {
 		n.plan.Fired(fault.NetworkSpike)
 		d *= time.Duration(10 + v%1000)
 	}
-	return min(d+l.added, latencyMax)
+	d = min(d+l.added, latencyMax)
+	if d > healthy {
+		from.disturb(to, disturbance.Delay, d)
+	}
+	return d
 }
 
 // Cut blocks the traffic from one node to another until a matching Mend. Cuts nest. It returns
@@ -95,6 +102,7 @@ func (n *Network) Cut(from, to int) bool {
 		return false
 	}
 	n.link(n.hosts[from], n.hosts[to]).cuts++
+	n.hosts[from].disturbUntil(n.hosts[to], disturbance.Cut, from, kafka.Never)
 	return true
 }
 
@@ -105,6 +113,7 @@ func (n *Network) Mend(from, to int) {
 	if l.cuts > 0 {
 		return
 	}
+	n.hosts[from].disturbUntil(n.hosts[to], disturbance.Cut, from, 0)
 	n.release(n.hosts[from], n.hosts[to])
 	n.release(n.hosts[to], n.hosts[from])
 }
@@ -124,7 +133,10 @@ func (n *Network) release(from, to *Host) {
 		if e.peer.stack == nil {
 			e.out.release(n.retransmit(from, to))
 		}
-		e.openWindow(n.retransmit(from, to))
+		after := n.retransmit(from, to)
+		if e.openWindow(after); e.unsent > 0 {
+			from.disturb(to, disturbance.Delay, after)
+		}
 	}
 }
 
@@ -153,6 +165,8 @@ func (n *Network) Slow(a, b, factor int) bool {
 // `at`. Passing at == of restores the record.
 func (n *Network) PointName(from, of, at int) {
 	n.link(n.hosts[from], n.hosts[of]).resolvesTo = n.hosts[at]
+	stale := at != of
+	n.scheduler.Trace.Disturbances.Set(disturbance.Link(from, of), disturbance.StaleDNS, from, stale)
 }
 
 // Delay holds the data on one connection from one node to another for d. pick is a random number
@@ -181,6 +195,7 @@ func (n *Network) Heal() {
 	for _, from := range n.hosts {
 		for _, to := range n.hosts {
 			l := n.link(from, to)
+			from.disturbUntil(to, disturbance.StaleDNS, from.node, 0)
 			l.slow, l.added, l.bandwidth, l.resolvesTo = 0, 0, 0, nil
 			if l.cuts > 0 {
 				l.cuts = 1

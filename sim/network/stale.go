@@ -1,6 +1,9 @@
 package network
 
-import "slices"
+import (
+	"odradek/sim/internal/disturbance"
+	"slices"
+)
 
 // ResetSilent resets the connections that are half-open or whose other end is gone, as TCP
 // keepalive eventually does.
@@ -8,6 +11,7 @@ func (n *Network) ResetSilent() {
 	for _, h := range n.hosts {
 		for _, e := range slices.Clone(h.endpoints) {
 			if e.state != ended && (e.out.silent || e.peer.state == ended) {
+				h.disturb(e.peer.host, disturbance.Reset, 0)
 				e.reset()
 			}
 		}

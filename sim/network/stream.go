@@ -6,6 +6,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/schedule"
 )
 
@@ -94,6 +95,7 @@ func (s *stream) release(after time.Duration) {
 	at := max(n.scheduler.Now().Plus(after), s.heldUntil)
 	if count > 0 {
 		s.lastArrival = max(s.lastArrival, at)
+		s.to.host.disturb(s.to.peer.host, disturbance.Delay, after)
 	}
 	for range count {
 		n.scheduler.At(at, schedule.Arrive, s, s.to.laneOf(), s.to.number, 0)
@@ -117,6 +119,7 @@ func (s *stream) delay(d time.Duration) {
 func (s *stream) endDelay() {
 	if s.delayed {
 		s.delayed, s.heldUntil = false, 0
+		s.to.host.disturbUntil(s.to.peer.host, disturbance.Delay, s, 0)
 		s.release(0)
 	}
 }
@@ -124,6 +127,7 @@ func (s *stream) endDelay() {
 func (s *stream) holdFor(d time.Duration) {
 	n := s.to.network()
 	s.heldUntil = n.scheduler.Now().Plus(d)
+	s.to.host.disturbUntil(s.to.peer.host, disturbance.Delay, s, s.heldUntil)
 	n.scheduler.At(s.heldUntil, schedule.FaultEnds, (*lingering)(s), nil, s.to.number, 0)
 }
 
@@ -168,6 +172,7 @@ func (e *endpoint) transmit(p []byte) {
 	n := e.network()
 	if _, resets := n.plan.Draw(fault.NetworkReset, e.host.node); resets {
 		n.settle(fault.NetworkReset, true, e.host)
+		e.host.disturb(e.peer.host, disturbance.Reset, 0)
 		n.buffers.put(p)
 		e.reset()
 		return
@@ -175,6 +180,7 @@ func (e *endpoint) transmit(p []byte) {
 	if _, silent := n.plan.Draw(fault.NetworkHalfOpen, e.host.node); silent {
 		n.settle(fault.NetworkHalfOpen, true, e.host)
 		e.out.silent, e.peer.out.silent = true, true
+		e.noteHalfOpen()
 	}
 	e.out.bytes += len(p)
 	latency := n.latency(e.host, e.peer.host)

@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/trace"
 )
 
@@ -69,6 +70,7 @@ type slot struct {
 func New(seed uint64) *Scheduler {
 	s := &Scheduler{}
 	s.Trace = trace.New(seed, s.nameEvent)
+	s.Trace.Disturbances = disturbance.New(s.Now)
 	return s
 }
 

@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim"
+	"odradek/sim/internal/disturbance"
 )
 
 // Every node has its own host. port is its client port and peersPort its controller port.
@@ -79,6 +80,8 @@ type Node struct {
 	stopped int
 	// notices holds the operator messages of the current or last process.
 	notices []string
+	// disturbances is the world's ledger.
+	disturbances *disturbance.Ledger
 }
 
 // Add adds a machine to a world and boots its broker. It returns an error if the settings are
@@ -122,7 +125,7 @@ func Add(world *sim.World, c Config) (*Node, error) {
 			n.first = shard
 		}
 	})
-	n.OnTerminate, n.Leading = n.Stop, n.leading
+	n.OnTerminate, n.Leading, n.disturbances = n.Stop, n.leading, world.Trace().Disturbances
 	return n, nil
 }
 
@@ -252,6 +255,7 @@ func (n *Node) CutShort() int { return n.failedStarts }
 // down.
 func (n *Node) Stop() {
 	n.stopped = n.Incarnations()
+	n.disturbances.Set(disturbance.Node(n.Index()), disturbance.Shutdown, nil, n.Up())
 	n.Spawn(0, "stop in good order", func(_ *task.Task, w *env.World) {
 		if n.first != nil {
 			n.first.Stop(func(bool) { w.Halt(nil) })

@@ -7,6 +7,7 @@ import (
 	"math/bits"
 
 	"odradek/core/kafka"
+	"odradek/sim/internal/disturbance"
 )
 
 // Window is the number of events between two checkpoints. It is small enough that a person can read
@@ -15,6 +16,8 @@ const Window = 4096
 
 // Trace is the record of one run.
 type Trace struct {
+	// Disturbances records the effects of faults, for the simulator's own checkers.
+	Disturbances *disturbance.Ledger
 	// Recording, if not nil, records the run in full.
 	Recording *Recording
 
