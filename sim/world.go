@@ -26,6 +26,8 @@ type Config struct {
 	// ReplayByTime applies each decision in Replay at its recorded time instead of at its exact
 	// position in the run.
 	ReplayByTime bool
+	// Branches make the run diverge from the seed's own. They must be sorted by time.
+	Branches []Branch
 	// Network and Disk take their defaults if zero.
 	Network network.Config
 	Disk    disk.Config
@@ -61,13 +63,15 @@ type World struct {
 	// pendingCrashes holds the planned crashes. It is not part of nemesis, because a startup can
 	// schedule a crash before Unleash creates the nemesis.
 	pendingCrashes []*pendingCrash
-	reached        []disk.Reached
-	sites          sites
-	failure        *Failure
-	turnCost       time.Duration
-	epoch          kafka.Timestamp
-	calm           bool
-	closed         bool
+	// awaited is the second event that is waiting for its transition, or nil.
+	awaited  *injection
+	reached  []disk.Reached
+	sites    sites
+	failure  *Failure
+	turnCost time.Duration
+	epoch    kafka.Timestamp
+	calm     bool
+	closed   bool
 }
 
 // epochStart is the earliest wall-clock start of a run: 2026-01-01.
@@ -105,6 +109,9 @@ func New(c Config) *World {
 		w.scheduler.Trace.Recording = trace.NewRecording()
 	}
 	w.scheduler.Trace.Watch(c.WatchFrom, c.WatchTo)
+	for _, b := range c.Branches {
+		w.RunAt(b.At, func() { w.branch(b) })
+	}
 	return w
 }
 

@@ -163,3 +163,6 @@ func (o *operation) fail(d *Disk, file *fileKind, kind fault.Kind) {
 		d.alarm(kind, o.file)
 	}
 }
+
+// Reseed makes all later latencies and other random choices depend on seed as well.
+func (d *Disk) Reseed(seed uint64) { d.noise = d.noise.ForkNumber("branch", seed) }

@@ -54,6 +54,11 @@ func (d *Disk) FailSoon(by fault.Kind, value uint64) {
 	d.fail(pendingError{fault: by, value: value}, failingAtPlace)
 }
 
+// FailNth fails the nth operation from now, starting at 1, on behalf of a planned fault.
+func (d *Disk) FailNth(by fault.Kind, n int, value uint64) {
+	d.pendingErrors = append(d.pendingErrors, pendingError{fault: by, left: n, value: value})
+}
+
 // FailNextRead fails the next open or read of a file in dir.
 func (d *Disk) FailNextRead(dir string, value uint64) {
 	d.pendingErrors = append(d.pendingErrors,

@@ -48,6 +48,7 @@ type Plan struct {
 	ledger    [Kinds]Tally
 	calm      bool
 	suspended Set
+	forced    Set
 }
 
 // One seed in seldomOneIn enables the Seldom kinds.
@@ -116,7 +117,14 @@ func vary(millionths uint32, step uint64) uint32 {
 }
 
 // On reports whether a kind can happen in this run.
-func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || p.replayed.Has(k) }
+func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || (p.replayed | p.forced).Has(k) }
+
+// Reseed makes all later random decisions depend on seed as well.
+func (p *Plan) Reseed(seed uint64) { p.seed = chance.Combine(p.seed, seed) }
+
+// Force makes every draw of the given kinds happen until the next call to Force, even if a kind is
+// disabled or suspended. Like Suspend, it has no effect on a replay.
+func (p *Plan) Force(kinds Set) { p.forced = kinds }
 
 // Calm ends all faults, so that the last part of a run can check that the system recovers. Client
 // operations (kind Operation) are still drawn.
@@ -138,7 +146,9 @@ func (p *Plan) During(fn func()) {
 // Draw decides whether a kind occurs now on a node (or World). If so, value is a nonzero random
 // number, which a replay reproduces.
 func (p *Plan) Draw(k Kind, node int) (value uint64, happens bool) {
-	if !p.On(k) {
+	// The effects of crashes are numbered even while they are disabled, because Force may enable them
+	// later and a replay has them enabled from the start.
+	if !p.On(k) && catalogue[k].Moment != Crashing {
 		return 0, false
 	}
 	for node+1 >= len(p.draws) {
@@ -170,12 +180,13 @@ func (p *Plan) decide(d Decision) uint64 {
 	if p.replay != nil {
 		return p.replayedValue(d)
 	}
-	if p.suspended.Has(d.Kind) {
+	forced := p.forced.Has(d.Kind)
+	if !forced && p.suspended.Has(d.Kind) {
 		return 0
 	}
 	key := uint64(d.Kind)<<56 | uint64(uint32(d.Node+1))<<32 | uint64(d.Nth)
 	r := chance.Combine(p.seed, key)
-	if chance.Scale(r, million) >= uint64(p.chances[d.Kind]) {
+	if !forced && chance.Scale(r, million) >= uint64(p.chances[d.Kind]) {
 		return 0
 	}
 	return chance.Mix(r) | 1<<63
