@@ -8,6 +8,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/queues"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/transitions"
 	"odradek/sim/campaign/internal/txn"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
@@ -35,6 +36,12 @@ type Activity = harness.Activity
 
 // Do executes one run. The same config gives the same result.
 func Do(c sim.Config) *Result {
+	result, _ := do(c, nil)
+	return result
+}
+
+// do executes one run. collector may be nil. The world is nil if the run's settings are invalid.
+func do(c sim.Config, collector *transitions.Collector) (*Result, *sim.World) {
 	s := shape.Draw(c.Seed, c.Workload)
 	s.SetNodes(c.Nodes)
 	s.DrawTraits()
@@ -50,9 +57,10 @@ func Do(c sim.Config) *Result {
 	r, err := compose(c, s)
 	if err != nil {
 		return &Result{Verdict: check.Fail, Report: &sim.Report{Seed: c.Seed,
-			Failure: &sim.Failure{Who: "campaign", Reason: err.Error()}}}
+			Failure: &sim.Failure{Who: "campaign", Reason: err.Error()}}}, nil
 	}
-	return r.execute()
+	transitions.Watch(r.harness, c.Branches, collector)
+	return r.execute(), r.harness.World
 }
 
 // Runner adapts Do for sim.Shrink and sim.RunTwice. It reports an undecided run as failed.

@@ -102,6 +102,21 @@ func (r *Run) runScenarios() {
 	r.disks.RunScenarios()
 	scenarios.CrashInVote(h, r.checker)
 	r.oldDisk.AfterHeal(r.checker)
+	if !h.Followed() {
+		r.runIndependentScenarios()
+	} else if r.checker != nil {
+		r.checker.CompareReplicas()
+	}
+	h.AwaitQuorum()
+	if r.checker != nil && h.World.Failure() == nil {
+		r.checker.CheckEpochs()
+	}
+}
+
+// runIndependentScenarios runs the scenarios that do not continue anything from the fault phase. A
+// branch skips them, as they would cost more than the rest of its run.
+func (r *Run) runIndependentScenarios() {
+	h := r.harness
 	scenarios.LoseDisk(h, r.checker)
 	if h.Shape.IsMixed() || h.Shape.Workload == shape.Replication {
 		scenarios.ElectUncleanly(h)
@@ -124,10 +139,6 @@ func (r *Run) runScenarios() {
 	scenarios.IsolateVoter(h)
 	scenarios.CrashInSnapshotInstall(h)
 	scenarios.BootWithoutDisks(h)
-	h.AwaitQuorum()
-	if r.checker != nil && h.World.Failure() == nil {
-		r.checker.CheckEpochs()
-	}
 }
 
 // runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.
@@ -137,6 +148,9 @@ func (r *Run) runIdleScenarios() {
 	h.CheckLeaks()
 	h.Idled = true
 	r.fileRot.AfterHeal(r.scanner.Scan)
+	if h.Followed() {
+		return
+	}
 	scenarios.CrashInShutdown(h)
 	scenarios.FailStartups(h)
 	corruption.CorruptFiles(h)
@@ -174,6 +188,8 @@ func (r *Run) runFinalChecks() {
 		r.takeover.CheckDisk(n)
 		corruption.CheckJournalLoss(n)
 	}
-	scenarios.UpgradeGroup(h)
-	timeliness.Check(h)
+	if !h.Followed() {
+		scenarios.UpgradeGroup(h)
+		timeliness.Check(h)
+	}
 }

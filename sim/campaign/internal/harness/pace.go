@@ -69,6 +69,10 @@ type pace struct {
 	Activity
 	// active is set from the start of the fault phase of a paced run.
 	active bool
+	// end is when the fault phase ends, or 0 before it. Suspensions extend it, but not beyond latest.
+	end, latest kafka.Instant
+	// followed is set once a branch has set end, and quiet if the branch has suspended the faults.
+	followed, quiet bool
 	// acknowledged is set once a write has succeeded in the current interval.
 	acknowledged bool
 	hurryUntil   kafka.Instant
@@ -97,22 +101,45 @@ func (r *Run) PaceSetup() {
 func (r *Run) RunFaults() {
 	p, plan := &r.pace, r.World.Plan()
 	p.active, p.draw = r.Shape.IsPaced(), chance.New(r.Shape.Seed, "outages")
-	end := r.World.Now().Plus(r.Shape.FaultDuration)
-	latest := end.Plus(extensionMax)
-	for r.World.Now() < end && r.World.Failure() == nil {
-		if plan.Suspend(0); p.intervalsLeft > 0 {
+	p.end = r.World.Now().Plus(r.Shape.FaultDuration)
+	p.latest = p.end.Plus(extensionMax)
+	for r.World.Now() < p.end && r.World.Failure() == nil {
+		if plan.Suspend(0); p.quiet {
+			plan.Suspend(disruptive())
+		} else if p.intervalsLeft > 0 {
 			plan.Suspend(disruptive() &^ p.exempt)
-			end = min(latest, end.Plus(paceInterval))
+			p.end = min(p.latest, p.end.Plus(paceInterval))
 		}
 		wasBusy, before := p.acknowledged, scheduledFired(plan)
 		p.acknowledged = false
-		r.World.RunUntil(min(end, r.World.Now().Plus(paceInterval)))
+		r.World.RunUntil(min(p.end, r.World.Now().Plus(paceInterval)))
 		p.count(scheduledFired(plan)-before, wasBusy)
-		if p.active && p.advance() {
+		if p.active && p.advance() && !p.quiet {
 			r.World.Relieve()
 		}
 	}
 }
+
+// InFaultPhase reports whether RunFaults is running.
+func (r *Run) InFaultPhase() bool { return r.pace.end > 0 && !r.Healed }
+
+// Follow makes the fault phase end after d, so that clients can expose what a branch has done. If
+// quiet is set, no more random faults occur and no outage is ended early. Follow has no effect
+// outside the fault phase.
+func (r *Run) Follow(d time.Duration, quiet bool) {
+	if !r.InFaultPhase() {
+		return
+	}
+	p := &r.pace
+	p.end = r.World.Now().Plus(d)
+	p.latest, p.followed, p.quiet = p.end, true, quiet
+	if r.hurry(); quiet {
+		r.World.Plan().Suspend(disruptive())
+	}
+}
+
+// Followed reports whether a branch has ended the fault phase.
+func (r *Run) Followed() bool { return r.pace.followed }
 
 // disruptive returns the fault kinds that a suspension covers: all except the effects of a crash.
 func disruptive() fault.Set {
