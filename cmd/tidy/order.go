@@ -43,6 +43,7 @@ const importOrder = `
 	core/wire < jepsen/oracle;
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
+	sim < internal/explore < cmd;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/pprof"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,7 +18,6 @@ import (
 	"odradek/cmd/odradek/internal/gctune"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/sim"
-	"odradek/sim/campaign"
 	faults "odradek/sim/fault"
 )
 
@@ -43,7 +41,7 @@ is then checked against Kafka's guarantees. The same seed always produces the sa
 func runCommand(c *console.Console) *cobra.Command {
 	r := &simRun{console: c}
 	command := &cobra.Command{
-		Use:   "run (--seed N | --seeds FROM-TO) [flags]",
+		Use:   "run (--seed N | --seeds FROM-TO | --replay FILE) [flags]",
 		Short: "Run one seed or a range of seeds",
 		Long: `Run one seed and print its report, or run a range of seeds (a campaign) and list failures.
 
@@ -70,7 +68,7 @@ was reached and the number of crashes before, during and after it).`,
 				return err
 			}
 			gctune.SetGCPercent(gctune.SimulatorGCPercent)
-			if command.Flags().Changed("seed") {
+			if r.selectsOne(command) {
 				return r.profiled(r.runSeed)
 			}
 			defer runtime.KeepAlive(gctune.UseHugePages(cmp.Or(r.jobs, runtime.GOMAXPROCS(0))))
@@ -78,7 +76,7 @@ was reached and the number of crashes before, during and after it).`,
 		},
 	}
 	flags := command.Flags()
-	flags.Uint64Var(&r.seed, "seed", 0, "the seed to run")
+	r.selection.register(command)
 	flags.StringVar(&r.seeds, "seeds", "", "inclusive range of seeds to run, such as 1-1000")
 	flags.BoolVar(&r.explain, "explain", false, "print the full event log and all violations")
 	flags.StringVar(&r.trace, "trace", "", "print this range of trace events, such as 5000-5100")
@@ -86,13 +84,6 @@ was reached and the number of crashes before, during and after it).`,
 	flags.StringVar(&r.html, "html", "", "write an HTML timeline of the run to this file")
 	flags.StringVar(&r.decisions, "decisions", "",
 		"replay the decisions in this file (the output of --shrink)")
-	flags.StringVar(&r.without, "without", "",
-		"disable these fault kinds, such as disk.full,node.kill")
-	flags.Uint32Var(&r.intensity, "intensity", 1, "multiplier for fault probabilities")
-	flags.IntVar(&r.nodes, "nodes", 0,
-		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed)")
-	flags.StringVar(&r.workload, "workload", campaign.Mixed,
-		"workload `NAME`: "+strings.Join(campaign.Workloads(), ", "))
 	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flags.StringVar(&r.cpuProfile, "cpuprofile", "",
 		"write a pprof CPU profile to this file")
@@ -136,18 +127,14 @@ func writeAllocProfile(name string) error {
 
 // simRun holds the flags and state of `sim run`.
 type simRun struct {
+	selection
 	console   *console.Console
-	seed      uint64
 	seeds     string
 	explain   bool
 	trace     string
 	shrink    bool
 	html      string
 	decisions string
-	without   string
-	intensity uint32
-	nodes     int
-	workload  string
 	jobs      int
 	asJSON    *bool
 	// cpuProfile and allocProfile are files to write, or empty.
@@ -160,22 +147,13 @@ type simRun struct {
 
 // check validates the flags and builds the simulator config.
 func (r *simRun) check(command *cobra.Command) (err error) {
-	one := command.Flags().Changed("seed")
+	one := r.selectsOne(command)
 	if one == (r.seeds != "") {
-		return clierr.Usagef("specify either --seed N for one run or --seeds FROM-TO for a campaign")
+		return clierr.Usagef("specify either --seed N or --replay FILE for one run, or " +
+			"--seeds FROM-TO for a campaign")
 	}
-	r.config = sim.Config{Seed: r.seed, Faults: campaign.Everything(), Swarm: true,
-		Intensity: r.intensity, Nodes: r.nodesOf(r.seed), Workload: r.workload}
-	if all := campaign.Workloads(); !slices.Contains(all, r.workload) {
-		return clierr.Usagef("--workload: unknown workload %q; valid workloads: %s", r.workload,
-			strings.Join(all, ", "))
-	}
-	for _, name := range strings.FieldsFunc(r.without, func(c rune) bool { return c == ',' }) {
-		kind, known := faults.ParseKind(name)
-		if !known || kind == faults.Operation {
-			return clierr.Usagef("--without: unknown fault %q; valid faults: %s", name, faultNames())
-		}
-		r.config.Faults = r.config.Faults.Without(kind)
+	if r.config, err = r.load(command); err != nil {
+		return err
 	}
 	if r.trace != "" {
 		if r.config.WatchFrom, r.config.WatchTo, err = parseRange("trace", r.trace); err != nil {
@@ -202,43 +180,6 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 	return nil
 }
 
-// nodesOf returns the number of brokers for a seed.
-func (r *simRun) nodesOf(seed uint64) int {
-	if r.nodes > 0 {
-		return r.nodes
-	}
-	if r.workload == campaign.Replication {
-		return max(3, campaign.NodesOf(seed))
-	}
-	return campaign.NodesOf(seed)
-}
-
-// replay returns the command line that reproduces a seed's run.
-func (r *simRun) replay(seed uint64) string {
-	command := fmt.Sprintf("odradek sim run --seed %d", seed)
-	if r.nodes > 0 {
-		command += fmt.Sprintf(" --nodes %d", r.nodes)
-	}
-	if r.workload != campaign.Mixed {
-		command += " --workload " + r.workload
-	}
-	if r.without != "" {
-		command += " --without " + r.without
-	}
-	if r.intensity > 1 {
-		command += fmt.Sprintf(" --intensity %d", r.intensity)
-	}
-	return command
-}
-
-func faultNames() string {
-	var names []string
-	for _, kind := range faults.All() {
-		names = append(names, kind.String())
-	}
-	return strings.Join(names, ", ")
-}
-
 // parseRange parses FROM-TO or a single number.
 func parseRange(flag, text string) (first, last uint64, err error) {
 	low, high, isRange := strings.Cut(text, "-")
@@ -263,6 +204,10 @@ func (r *simRun) runSeed() error {
 	} else {
 		r.printReport(row)
 	}
+	if found := r.finding.Hash; found != "" && r.decisions == "" && found != row.result.Report.Hash {
+		fmt.Fprintf(r.console.Err, "This run differs from the one in %s: the code or the file has "+
+			"changed since it was found.\n", r.file)
+	}
 	c := r.config
 	if row.bad() && r.shrink {
 		c = r.printShrunk(row)
@@ -271,37 +216,6 @@ func (r *simRun) runSeed() error {
 		return err
 	}
 	return verdictOf(row)
-}
-
-// printReport prints a run in human-readable form.
-func (r *simRun) printReport(row *runResult) {
-	out := r.console.Out
-	report := row.result.Report
-	for _, line := range report.Watched {
-		fmt.Fprintln(out, line)
-	}
-	fmt.Fprintf(out, "seed %d: %s. %d operations of clients and %d events in %v simulated; hash %s\n",
-		report.Seed, row.result.Verdict, row.result.Operations, report.Events, report.Simulated,
-		report.Hash)
-	fmt.Fprintf(out, "\n%s\n", row.result.Shape)
-	fmt.Fprintln(out, "\nFaults that fired:")
-	for _, f := range report.Faults {
-		if f.Fired > 0 {
-			fmt.Fprintf(out, "  %-26s %6d  %s\n", f.Kind, f.Fired, f.Kind.Describe().Doc)
-		}
-	}
-	if r.explain {
-		fmt.Fprintln(out, "\nWhat happened:")
-		for _, line := range report.Story {
-			fmt.Fprintln(out, "  "+line)
-		}
-	}
-	for _, message := range row.result.Open {
-		fmt.Fprintln(out, "undecided: "+message)
-	}
-	if report.Failure != nil && r.explain {
-		fmt.Fprintf(out, "\n%s\n%s\n", report.Failure, report.Failure.Detail)
-	}
 }
 
 // decisionsBytesMax limits the size of a --decisions file.

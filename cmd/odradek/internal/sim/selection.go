@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/internal/explore"
+	"odradek/sim"
+	"odradek/sim/campaign"
+)
+
+// selection holds the flags that select a run: a seed and its options, or a finding.
+type selection struct {
+	seed      uint64
+	nodes     int
+	workload  string
+	without   string
+	intensity uint32
+	file      string
+
+	// finding is the contents of file.
+	finding explore.Finding
+}
+
+// register adds the flags to a command.
+func (s *selection) register(command *cobra.Command) {
+	flags := command.Flags()
+	flags.Uint64Var(&s.seed, "seed", 0, "the seed to run")
+	flags.StringVar(&s.file, "replay", "", "run the finding in this `FILE`, written by sim explore")
+	flags.StringVar(&s.without, "without", "",
+		"disable these fault kinds, such as disk.full,node.kill")
+	flags.Uint32Var(&s.intensity, "intensity", 1, "multiplier for fault probabilities")
+	flags.IntVar(&s.nodes, "nodes", 0,
+		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed)")
+	flags.StringVar(&s.workload, "workload", campaign.Mixed,
+		"workload `NAME`: "+strings.Join(campaign.Workloads(), ", "))
+}
+
+// selectsOne reports whether --seed or --replay is set.
+func (s *selection) selectsOne(command *cobra.Command) bool {
+	return command.Flags().Changed("seed") || command.Flags().Changed("replay")
+}
+
+// findingBytesMax limits the size of a --replay file.
+const findingBytesMax = 1 << 20
+
+// load validates the flags, reads the finding if there is one, and returns the run's config.
+func (s *selection) load(command *cobra.Command) (sim.Config, error) {
+	if !command.Flags().Changed("replay") {
+		if err := s.recipe(s.seed).Validate(); err != nil {
+			return sim.Config{}, clierr.Usagef("--%v", err)
+		}
+		return s.recipe(s.seed).Config(), nil
+	}
+	for _, name := range []string{"seed", "nodes", "workload", "without", "intensity"} {
+		if command.Flags().Changed(name) {
+			return sim.Config{}, clierr.Usagef("--replay cannot be used with --%s: the file determines "+
+				"the run", name)
+		}
+	}
+	text, name, err := textfile.Read(nil, s.file, findingBytesMax)
+	if err != nil {
+		return sim.Config{}, err
+	}
+	if s.finding, err = explore.ParseFinding([]byte(text)); err != nil {
+		return sim.Config{}, &clierr.Error{Message: name + ": " + err.Error(), Cause: err}
+	}
+	s.seed = s.finding.Seed
+	return s.finding.Config(), nil
+}
+
+// recipe returns the run of a seed with the flags' options.
+func (s *selection) recipe(seed uint64) explore.Recipe {
+	return explore.Recipe{Seed: seed, Nodes: s.nodesOf(seed), Workload: s.workload,
+		Without:   strings.FieldsFunc(s.without, func(c rune) bool { return c == ',' }),
+		Intensity: s.intensity}
+}
+
+// nodesOf returns the number of brokers for a seed.
+func (s *selection) nodesOf(seed uint64) int {
+	if s.nodes > 0 {
+		return s.nodes
+	}
+	if s.workload == campaign.Replication {
+		return max(3, campaign.NodesOf(seed))
+	}
+	return campaign.NodesOf(seed)
+}
+
+// replay returns the command line that reproduces a seed's run, or the finding.
+func (s *selection) replay(seed uint64) string { return "odradek sim run " + s.flags(seed) }
+
+// flags returns the flags that select a seed's run, or the finding.
+func (s *selection) flags(seed uint64) string {
+	if s.file != "" {
+		return cmdline.Quote("--replay", s.file)
+	}
+	flags := fmt.Sprintf("--seed %d", seed)
+	if s.nodes > 0 {
+		flags += fmt.Sprintf(" --nodes %d", s.nodes)
+	}
+	if s.workload != campaign.Mixed {
+		flags += " --workload " + s.workload
+	}
+	if s.without != "" {
+		flags += " --without " + s.without
+	}
+	if s.intensity > 1 {
+		flags += fmt.Sprintf(" --intensity %d", s.intensity)
+	}
+	return flags
+}

@@ -1,0 +1,143 @@
+package explore
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/fault"
+)
+
+// Recipe determines a run: a seed with the options of `odradek sim run`, and the branches that
+// diverge from it.
+type Recipe struct {
+	Seed     uint64 `json:"seed"`
+	Nodes    int    `json:"nodes"`
+	Workload string `json:"workload"`
+	// Without names the disabled fault kinds.
+	Without   []string     `json:"without,omitempty"`
+	Intensity uint32       `json:"intensity,omitempty"`
+	Branches  []sim.Branch `json:"branches,omitempty"`
+}
+
+// Config returns the run's configuration. The recipe must be valid.
+func (r Recipe) Config() sim.Config {
+	c := sim.Config{Seed: r.Seed, Faults: campaign.Everything(), Swarm: true,
+		Intensity: r.Intensity, Nodes: r.Nodes, Workload: r.Workload, Branches: r.Branches}
+	for _, name := range r.Without {
+		kind, _ := fault.ParseKind(name)
+		c.Faults = c.Faults.Without(kind)
+	}
+	return c
+}
+
+// Limits of a recipe. They are far above what the explorer uses, and keep a mistyped file from
+// running for hours.
+const (
+	nodesMax    = 64
+	branchesMax = 100
+	durationMax = 2 * time.Minute
+)
+
+// Validate returns an error that names the first invalid field.
+func (r Recipe) Validate() error {
+	if all := campaign.Workloads(); !slices.Contains(all, r.Workload) {
+		return fmt.Errorf("workload: unknown workload %q; valid workloads: %s", r.Workload,
+			strings.Join(all, ", "))
+	}
+	if r.Nodes < 1 || r.Nodes > nodesMax {
+		return fmt.Errorf("nodes: %d is not between 1 and %d", r.Nodes, nodesMax)
+	}
+	for _, name := range r.Without {
+		if kind, known := fault.ParseKind(name); !known || kind == fault.Operation {
+			return fmt.Errorf("without: unknown fault %q; valid faults: %s", name, join(fault.All()))
+		}
+	}
+	if len(r.Branches) > branchesMax {
+		return fmt.Errorf("branches: %d is more than %d", len(r.Branches), branchesMax)
+	}
+	var previous kafka.Instant
+	for i, b := range r.Branches {
+		if err := validateBranch(b, previous); err != nil {
+			return fmt.Errorf("branch %d: %w", i+1, err)
+		}
+		previous = b.At
+	}
+	return nil
+}
+
+func validateBranch(b sim.Branch, previous kafka.Instant) error {
+	var effects []string
+	for _, effect := range sim.Effects() {
+		effects = append(effects, effect.Name)
+	}
+	switch e := b.Event; {
+	case b.At < previous:
+		return errors.New("at is negative or earlier than the previous branch")
+	case b.Follow < 0 || b.Follow > durationMax:
+		return fmt.Errorf("follow is not between 0 and %v, in nanoseconds", durationMax)
+	case e == nil:
+	case !slices.Contains(effects, e.Effect):
+		return fmt.Errorf("unknown effect %q; valid effects: %s", e.Effect, join(effects))
+	case e.After == "" || e.Node < 0 || e.Step < 0:
+		return errors.New("the event needs a transition in after, and a node and step of at least 0")
+	case e.Lasts < 0 || e.Lasts > durationMax:
+		return fmt.Errorf("lasts is not between 0 and %v, in nanoseconds", durationMax)
+	}
+	return nil
+}
+
+func join[T any](list []T) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(list), "[]"), " ", ", ")
+}
+
+// Finding is the file format of a recipe.
+type Finding struct {
+	// Format is findingFormat.
+	Format int `json:"format"`
+	// Failure and Hash describe the run as it was found. A replay does not depend on them.
+	Failure string `json:"failure,omitempty"`
+	Hash    string `json:"hash,omitempty"`
+	Recipe
+}
+
+// findingFormat is the version of the file format.
+const findingFormat = 1
+
+// ParseFinding parses and validates a file written by Save.
+func ParseFinding(text []byte) (f Finding, err error) {
+	if err := json.Unmarshal(text, &struct{ Format *int }{&f.Format}); err != nil || f.Format == 0 {
+		return f, errors.Join(errors.New("not a finding of `odradek sim explore`"), err)
+	}
+	if f.Format != findingFormat {
+		return f, fmt.Errorf("the file has format %d, but this version reads only format %d", f.Format,
+			findingFormat)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&f); err != nil {
+		return f, err
+	}
+	return f, f.Validate()
+}
+
+// Save writes the recipe to a file that `odradek sim run --replay` accepts.
+func (r Recipe) Save(path string) error { return Finding{Recipe: r}.Save(path) }
+
+// Save writes the finding to a file.
+func (f Finding) Save(path string) error {
+	f.Format = findingFormat
+	text, err := json.MarshalIndent(f, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, append(text, '\n'), 0o666)
+}
