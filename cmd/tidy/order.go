@@ -44,6 +44,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
 	sim < internal/explore < cmd;
+	internal/base/branchcount < cmd;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

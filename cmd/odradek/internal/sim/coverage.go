@@ -16,6 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/sim/campaign"
 	"odradek/sim/coverage"
 )
 
@@ -36,14 +38,20 @@ line that opens the block. Blocks that begin with assert.Unreachable are not cou
 
 The output has one line per package, then one per gap. With --json, a package has the fields
 package, statements, reached and explained; a gap has file, from, to, statements, code and reason;
-and an obsolete annotation has file, line, reason and stale.`,
+and an obsolete annotation has file, line, reason and stale.
+
+--shares instead reports the share of runs that reach each probe and each error or retry branch. It
+runs every workload on 1 and 3 brokers, and lists the branches that no workload reaches in 2% of its
+runs, with their reasons from sim/coverage/rare-paths.txt. With --json, every branch has the fields
+file, line, function, kind, code, status, runs_reached, runs, workload, nodes and reason.`,
 		Example: cmdline.Examples(
 			"odradek sim coverage                               # the broker's logic, 200 seeds",
 			"odradek sim coverage core/log --seeds 1-1000       # one package, more seeds",
+			"odradek sim coverage --shares --save shares.jsonl  # rare error and retry branches",
 			"odradek sim coverage --json | jq -r 'select(.code) | .file' | uniq -c",
 		),
 		RunE: func(command *cobra.Command, packages []string) error {
-			if _, _, err := parseRange("seeds", r.seeds); err != nil {
+			if err := r.check(); err != nil {
 				return err
 			}
 			if r.packages = packages; len(packages) == 0 {
@@ -55,17 +63,52 @@ and an obsolete annotation has file, line, reason and stale.`,
 	flags := command.Flags()
 	flags.StringVar(&r.seeds, "seeds", "1-200", "inclusive range of seeds to run")
 	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
+	flags.StringSliceVar(&r.workloads, "workload", nil,
+		"run these workload `NAMES` (default: mixed, or all with --shares)")
+	flags.IntSliceVar(&r.nodes, "nodes", nil,
+		"simulate these broker `COUNTS` (default: depends on the seed, or 1,3 with --shares)")
+	flags.BoolVar(&r.shares, "shares", false, "report the share of runs that reach each error branch")
+	flags.StringVar(&r.save, "save", "", "append the measurements of --shares to this `FILE`")
+	flags.StringSliceVar(&r.load, "load", nil,
+		"report --shares from these `FILES` of --save instead of running")
 	r.asJSON = console.JSONFlag(command)
 	return command
 }
 
+// check validates the flags.
+func (r *coverageRun) check() (err error) {
+	for _, name := range r.workloads {
+		if all := campaign.Workloads(); !slices.Contains(all, name) {
+			return clierr.Usagef("--workload: unknown workload %q; valid workloads: %s", name,
+				strings.Join(all, ", "))
+		}
+	}
+	switch {
+	case len(r.nodes) > 0 && slices.Min(r.nodes) < 1:
+		return clierr.Usagef("--nodes: a run needs at least 1 broker")
+	case !r.shares && (r.save != "" || len(r.load) > 0):
+		return clierr.Usagef("--save and --load require --shares")
+	case len(r.load) > 0 && (r.save != "" || len(r.workloads)+len(r.nodes) > 0):
+		return clierr.Usagef("--load runs nothing, so it excludes --save, --workload and --nodes")
+	}
+	r.first, r.last, err = parseRange("seeds", r.seeds)
+	return err
+}
+
 // coverageRun holds the flags and state of `sim coverage`.
 type coverageRun struct {
-	console  *console.Console
-	seeds    string
-	jobs     int
-	packages []string
-	asJSON   *bool
+	console   *console.Console
+	seeds     string
+	jobs      int
+	packages  []string
+	asJSON    *bool
+	workloads []string
+	nodes     []int
+	shares    bool
+	save      string
+	load      []string
+	// first and last are the inclusive range of seeds.
+	first, last uint64
 	// root is the checkout directory; module is its module path.
 	root, module string
 }
@@ -79,6 +122,9 @@ func (r *coverageRun) run(ctx context.Context) (err error) {
 		return clierr.File(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if r.shares {
+		return r.reportShares(ctx, dir)
+	}
 	blocks, err := r.measure(ctx, dir)
 	if err != nil {
 		return err
@@ -145,17 +191,10 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		return nil, &clierr.Error{Message: "go build failed: " + strings.TrimSpace(string(out)),
 			Cause: err}
 	}
-	campaign := exec.CommandContext(ctx, binary, "sim", "run", "--seeds", r.seeds, "--jobs",
-		strconv.Itoa(r.jobs))
-	campaign.Env = append(os.Environ(), "GOCOVERDIR="+data)
-	campaign.Stdout, campaign.Stderr = r.console.Err, r.console.Err
-	err := campaign.Run()
-	if ctx.Err() != nil {
-		return nil, clierr.ErrInterrupted
-	}
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) { // failed runs still produce coverage
-		return nil, clierr.Wrap("run the campaign", err)
+	for _, c := range r.campaigns([]string{campaign.Mixed}, []int{0}) {
+		if err := r.runCampaign(ctx, binary, data, c); err != nil {
+			return nil, err
+		}
 	}
 	profile := filepath.Join(dir, "profile")
 	merge := r.goCommand(ctx, "tool", "covdata", "textfmt", "-i="+data, "-o="+profile)
@@ -175,9 +214,58 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		})
 	}
 	if err == nil && len(blocks) == 0 {
-		return nil, clierr.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
-			"broker/...",
-			strings.Join(r.packages, " or "))
+		return nil, r.noPackages()
 	}
 	return blocks, err
+}
+
+func (r *coverageRun) noPackages() error {
+	return clierr.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
+		"broker/...", strings.Join(r.packages, " or "))
+}
+
+// campaigns combines the selected workloads and broker counts. The arguments are their defaults.
+func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.Campaign) {
+	if len(r.workloads) > 0 {
+		workloads = r.workloads
+	}
+	if len(r.nodes) > 0 {
+		nodes = r.nodes
+	}
+	for _, workload := range workloads {
+		for _, count := range nodes {
+			if len(r.nodes) > 0 || suits(workload, count) {
+				list = append(list, reach.Campaign{Workload: workload, Nodes: count})
+			}
+		}
+	}
+	return list
+}
+
+// suits reports whether a workload is meant for a number of brokers. Zero lets the seed choose.
+func suits(workload string, nodes int) bool {
+	switch workload {
+	case campaign.Replication, campaign.Failover:
+		return nodes != 1
+	case campaign.Model:
+		return nodes <= 1
+	}
+	return true
+}
+
+// runCampaign runs a campaign on a build with coverage, which writes its counters to data.
+func (r *coverageRun) runCampaign(ctx context.Context, binary, data string, c reach.Campaign) error {
+	command := exec.CommandContext(ctx, binary, "sim", "run", "--seeds", r.seeds, "--jobs",
+		strconv.Itoa(r.jobs), "--workload", c.Workload, "--nodes", strconv.Itoa(c.Nodes))
+	command.Env = append(os.Environ(), "GOCOVERDIR="+data)
+	command.Stdout, command.Stderr = r.console.Err, r.console.Err
+	err := command.Run()
+	if ctx.Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	var exit *exec.ExitError
+	if err != nil && !errors.As(err, &exit) { // failed runs still produce coverage
+		return clierr.Wrap("run the campaign", err)
+	}
+	return nil
 }

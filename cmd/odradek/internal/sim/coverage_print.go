@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"odradek/cmd/odradek/internal/console"
@@ -73,12 +72,5 @@ func printCoverageJSON(c *console.Console, r *coverage.Report) error {
 	for _, s := range r.Stale {
 		lines = append(lines, coverageLine{File: s.File, Line: s.Line, Reason: s.Reason, Stale: true})
 	}
-	encoder := json.NewEncoder(c.Out)
-	encoder.SetEscapeHTML(false)
-	for i := range lines {
-		if err := encoder.Encode(&lines[i]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return printJSONLines(c, lines)
 }

@@ -1,0 +1,180 @@
+package sim
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/sim/campaign"
+)
+
+// reportShares implements `sim coverage --shares`. dir is a scratch directory.
+func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
+	source, err := reach.Load(ctx, r.root, r.packages)
+	if err != nil {
+		return clierr.Wrap("find the branches", err)
+	}
+	if len(source.Branches) == 0 {
+		return r.noPackages()
+	}
+	var tallies []reach.Tally
+	if len(r.load) > 0 {
+		tallies, err = loadTallies(r.load)
+	} else {
+		tallies, err = r.measureShares(ctx, source, dir)
+	}
+	if ctx.Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	if err != nil {
+		return err
+	}
+	report, err := source.Report(tallies)
+	if err != nil {
+		return clierr.Wrap("read the reasons", err)
+	}
+	if *r.asJSON {
+		return printSharesJSON(r.console, report)
+	}
+	return printShares(r.console, report)
+}
+
+func loadTallies(names []string) (tallies []reach.Tally, err error) {
+	for _, name := range names {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, clierr.File(err)
+		}
+		tallies, err = reach.ReadTallies(tallies, file)
+		if err = errors.Join(err, file.Close()); err != nil {
+			return nil, clierr.Wrap("read the measurements in "+name, err)
+		}
+	}
+	return tallies, nil
+}
+
+// measureShares runs the campaigns on an instrumented build. It saves each as soon as it ends.
+func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
+	dir string) (tallies []reach.Tally, err error) {
+	var saved *os.File
+	if r.save != "" {
+		if saved, err = os.OpenFile(r.save, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644); err != nil {
+			return nil, clierr.File(err)
+		}
+		defer func() { err = errors.Join(err, saved.Close()) }()
+	}
+	fmt.Fprintf(r.console.Err, "Building with counters in %d branches\n", len(source.Branches))
+	m := &reach.Measurement{Source: source, First: r.first, Last: r.last, Jobs: r.jobs}
+	if m.Jobs <= 0 {
+		m.Jobs = runtime.GOMAXPROCS(0)
+	}
+	if m.Runner, err = source.Build(ctx, dir); err != nil {
+		return nil, clierr.Wrap("build the simulator", err)
+	}
+	campaigns := r.campaigns(campaign.Workloads(), []int{1, 3})
+	bar, runs := console.NewProgress(r.console), 0
+	m.Done = func(c reach.Campaign, run reach.Run) {
+		if runs++; run.Failure != "" {
+			bar.Clear()
+			fmt.Fprintf(r.console.Err, "fail: odradek sim run --seed %d %s\n  %s\n", run.Seed, c,
+				run.Failure)
+		}
+		bar.Show(func() string {
+			return fmt.Sprintf("%d of %d runs", runs, uint64(len(campaigns))*(r.last-r.first+1))
+		})
+	}
+	for _, c := range campaigns {
+		tally, err := m.Measure(ctx, c)
+		if bar.Clear(); err == nil && saved != nil {
+			err = reach.WriteTally(saved, tally)
+		}
+		if err != nil {
+			return nil, clierr.Wrap("measure the shares", err)
+		}
+		fmt.Fprintf(r.console.Err, "%s: %d runs reached %d branches\n", c, tally.Runs,
+			len(tally.Reached))
+		tallies = append(tallies, tally)
+	}
+	return tallies, nil
+}
+
+// printShares prints the branches that miss the target, and then a summary by kind.
+func printShares(c *console.Console, r *reach.Report) error {
+	const all = reach.Kind("all")
+	counts := map[reach.Kind]map[reach.Status]int{}
+	for _, kind := range append(reach.Kinds(), all) {
+		counts[kind] = map[reach.Status]int{}
+	}
+	for _, s := range r.Shares {
+		counts[s.Kind][s.Status]++
+		if counts[all][s.Status]++; s.Status == reach.Reached {
+			continue
+		}
+		share := "never reached"
+		if s.Hits > 0 {
+			share = fmt.Sprintf("%d of %d runs of %s", s.Hits, s.Runs, s.Best)
+		}
+		if s.Reason != "" {
+			share += "; " + s.Reason
+		}
+		fmt.Fprintf(c.Out, "%s:%d: %s: %s (%s)\n", s.File, s.Line, s.Function, s.Code, share)
+	}
+	for _, rule := range r.Stale {
+		fmt.Fprintf(c.Out, "%s:%d: stale rule (it explains no rare branch): %s\n", reach.ReasonsFile,
+			rule.Line, rule.Text)
+	}
+	fmt.Fprintln(c.Out)
+	table := &console.Table{Columns: []string{"kind", "branches",
+		fmt.Sprintf("reached in %d%% of runs", reach.TargetPercent), "explained", "unexplained"}}
+	for _, kind := range append(reach.Kinds(), all) {
+		n := counts[kind]
+		table.Add(string(kind), n[reach.Reached]+n[reach.Explained]+n[reach.Unexplained],
+			n[reach.Reached], n[reach.Explained], n[reach.Unexplained])
+	}
+	return c.Print(table, false)
+}
+
+// shareLine is a branch in the output of `sim coverage --shares --json`.
+type shareLine struct {
+	File        string       `json:"file"`
+	Line        int          `json:"line"`
+	Function    string       `json:"function"`
+	Kind        reach.Kind   `json:"kind"`
+	Code        string       `json:"code"`
+	Status      reach.Status `json:"status"`
+	RunsReached int          `json:"runs_reached"`
+	Runs        int          `json:"runs,omitempty"`
+	Workload    string       `json:"workload,omitempty"`
+	Nodes       int          `json:"nodes,omitempty"`
+	Reason      string       `json:"reason,omitempty"`
+}
+
+func printSharesJSON(c *console.Console, r *reach.Report) error {
+	var lines []any
+	for _, s := range r.Shares {
+		lines = append(lines, shareLine{s.File, s.Line, s.Function, s.Kind, s.Code, s.Status, s.Hits,
+			s.Runs, s.Best.Workload, s.Best.Nodes, s.Reason})
+	}
+	for _, rule := range r.Stale {
+		lines = append(lines, coverageLine{File: reach.ReasonsFile, Line: rule.Line,
+			Reason: rule.Reason, Stale: true})
+	}
+	return printJSONLines(c, lines)
+}
+
+func printJSONLines[T any](c *console.Console, lines []T) error {
+	encoder := json.NewEncoder(c.Out)
+	encoder.SetEscapeHTML(false)
+	for _, line := range lines {
+		if err := encoder.Encode(line); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package reach
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"strings"
+)
+
+// Kind classifies a branch.
+type Kind string
+
+// The kinds. A branch has the first kind that applies.
+const (
+	// Probe is a call of Trace.Sometimes. A run reaches it if the condition is true.
+	Probe Kind = "probe"
+	// Retry is a conditional block that waits for, or schedules, another attempt.
+	Retry Kind = "retry"
+	// Handler is a block that is guarded by an error or an error code.
+	Handler Kind = "handler"
+	// Rejection is conditional code that returns or sets a new error or error code.
+	Rejection Kind = "rejection"
+)
+
+// Kinds returns all kinds.
+func Kinds() []Kind { return []Kind{Probe, Retry, Handler, Rejection} }
+
+// Branch is a probe, or an error or retry branch.
+type Branch struct {
+	Kind Kind
+	// File is the slash-separated path relative to the module root.
+	File string
+	// Function is the enclosing function, such as "Log.Append".
+	Function string
+	// Line is the line of the branch's first statement.
+	Line int
+	// Code is the branch's condition, or its statement if it has no condition of its own.
+	Code string
+	// ID identifies the branch even if other code moves its lines.
+	ID string
+	// from is the byte offset at which the counter is inserted. A probe's condition is [from, to).
+	from, to int
+}
+
+// finder collects the branches of one file.
+type finder struct {
+	files    *token.FileSet
+	name     string
+	text     []byte
+	function string
+	// repeats counts the branches with the same function and code.
+	repeats  map[string]int
+	branches []Branch
+}
+
+// parseFile returns the branches of a file, and the offset at which its package clause ends.
+func parseFile(name string, text []byte) (branches []Branch, packageEnd int, err error) {
+	f := &finder{files: token.NewFileSet(), name: name, text: text, repeats: map[string]int{}}
+	file, err := parser.ParseFile(f.files, name, text, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, declaration := range file.Decls {
+		if function, ok := declaration.(*ast.FuncDecl); ok && function.Body != nil {
+			f.function = functionName(function)
+			ast.Inspect(function.Body, f.visit)
+		}
+	}
+	return f.branches, f.offset(file.Name.End()), nil
+}
+
+func functionName(function *ast.FuncDecl) string {
+	if function.Recv == nil {
+		return function.Name.Name
+	}
+	return nameOf(function.Recv.List[0].Type) + "." + function.Name.Name
+}
+
+func (f *finder) visit(node ast.Node) bool {
+	switch n := node.(type) {
+	case *ast.CallExpr:
+		f.probe(n)
+	case *ast.IfStmt:
+		condition := "if " + f.source(n.Cond.Pos(), n.Cond.End())
+		if n.Init != nil {
+			condition = "if " + f.source(n.Init.Pos(), n.Cond.End())
+		}
+		f.block(n.Body.Lbrace+1, n.Body.List, condition, meansFailure(n.Cond, true))
+		if other, ok := n.Else.(*ast.BlockStmt); ok {
+			f.block(other.Lbrace+1, other.List, "else of "+condition, meansFailure(n.Cond, false))
+		}
+	case *ast.CaseClause:
+		guarded := false
+		for _, value := range n.List {
+			guarded = guarded || meansFailure(value, true) || isErrorValue(value)
+		}
+		f.block(n.Colon+1, n.Body, f.source(n.Case, n.Colon), guarded)
+		f.fallback(n.Body)
+	case *ast.BlockStmt:
+		f.fallback(n.List)
+	}
+	return true
+}
+
+// probe adds a call of Sometimes, unless it only forwards its caller's site.
+func (f *finder) probe(call *ast.CallExpr) {
+	if !strings.EqualFold(nameOf(call.Fun), "Sometimes") || len(call.Args) != 2 ||
+		strings.HasSuffix(strings.ToLower(f.function), ".sometimes") {
+		return
+	}
+	site, hit := call.Args[0], call.Args[1]
+	f.add(Probe, f.source(site.Pos(), site.End()), call.Pos(), hit.Pos(), hit.End())
+}
+
+// block adds a conditional block that starts at a position, if it is an error or retry branch.
+func (f *finder) block(at token.Pos, body []ast.Stmt, code string, guarded bool) {
+	first := at
+	if len(body) > 0 {
+		if first = body[0].Pos(); aborts(body[0]) {
+			return
+		}
+	}
+	switch straight := untilConditional(body); {
+	case mentions(straight, isRetry) || guarded && mentions(straight, isSleep):
+		f.add(Retry, code, first, at, at)
+	case guarded:
+		f.add(Handler, code, first, at, at)
+	case createsError(straight):
+		f.add(Rejection, code, first, at, at)
+	}
+}
+
+// fallback adds the last statement of a block if it returns a new error after a conditional
+// statement, as in "if ok { return nil }; return ErrInvalid".
+func (f *finder) fallback(body []ast.Stmt) {
+	if len(untilConditional(body)) == len(body) {
+		return
+	}
+	last, ok := body[len(body)-1].(*ast.ReturnStmt)
+	if ok && createsError([]ast.Stmt{last}) {
+		f.add(Rejection, f.source(last.Pos(), last.End()), last.Pos(), last.Pos(), last.Pos())
+	}
+}
+
+func (f *finder) add(kind Kind, code string, first, from, to token.Pos) {
+	id := f.name + " " + f.function + " " + code
+	if f.repeats[id]++; f.repeats[id] > 1 {
+		id += fmt.Sprint(" #", f.repeats[id])
+	}
+	f.branches = append(f.branches, Branch{Kind: kind, File: f.name, Function: f.function,
+		Line: f.files.Position(first).Line, Code: code, ID: id, from: f.offset(from), to: f.offset(to)})
+}
+
+func (f *finder) offset(p token.Pos) int { return f.files.Position(p).Offset }
+
+// source returns a range of the file as one line.
+func (f *finder) source(from, to token.Pos) string {
+	return strings.Join(strings.Fields(string(f.text[f.offset(from):f.offset(to)])), " ")
+}

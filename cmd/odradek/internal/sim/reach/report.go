@@ -1,0 +1,110 @@
+package reach
+
+import (
+	"slices"
+
+	"odradek/sim/coverage"
+)
+
+// TargetPercent is the share of one campaign's runs that should reach each branch.
+const TargetPercent = 2
+
+// Status compares a branch with the target.
+type Status string
+
+// The statuses.
+const (
+	// Reached branches meet the target.
+	Reached Status = "reached"
+	// Explained branches miss the target for a listed reason.
+	Explained Status = "explained"
+	// Unexplained branches miss the target without one.
+	Unexplained Status = "unexplained"
+)
+
+// Share is a branch and the campaign that reaches it most often.
+type Share struct {
+	Branch
+	// Best is the zero value if no run reached the branch.
+	Best Campaign
+	// Hits of the campaign's Runs reached the branch.
+	Hits, Runs int
+	Status     Status
+	// Reason is set if Status is Explained.
+	Reason string
+}
+
+// Report holds the shares of all branches.
+type Report struct {
+	Shares []Share
+	// Stale lists the rules that explain none of the branches that they cover.
+	Stale []Rule
+}
+
+// Report compares measurements with the target.
+func (s *Source) Report(tallies []Tally) (*Report, error) {
+	return newReport(s.Branches, tallies, s.read)
+}
+
+func newReport(branches []Branch, tallies []Tally,
+	read func(file string) (string, error)) (*Report, error) {
+	text, err := read(ReasonsFile)
+	if err != nil {
+		return nil, err
+	}
+	rules, err := parseReasons(text)
+	if err != nil {
+		return nil, err
+	}
+	r, used := &Report{}, map[int]bool{}
+	for _, b := range branches {
+		share := bestShare(b, tallies)
+		if share.Status != Reached {
+			if share.Reason, err = annotation(b, read); err != nil {
+				return nil, err
+			}
+			i := slices.IndexFunc(rules, func(rule Rule) bool { return rule.covers(&b) })
+			if share.Reason == "" && i >= 0 {
+				share.Reason, used[i] = rules[i].Reason, true
+			}
+			if share.Reason != "" {
+				share.Status = Explained
+			}
+		}
+		r.Shares = append(r.Shares, share)
+	}
+	for i, rule := range rules {
+		if !used[i] && slices.ContainsFunc(branches, func(b Branch) bool { return rule.covers(&b) }) {
+			r.Stale = append(r.Stale, rule)
+		}
+	}
+	return r, nil
+}
+
+// bestShare finds the campaign with the highest share. A single run never meets the target, so that
+// a short campaign does not meet it by chance.
+func bestShare(b Branch, tallies []Tally) Share {
+	best := Share{Branch: b, Status: Unexplained}
+	for _, t := range tallies {
+		share := Share{Branch: b, Best: t.Campaign, Hits: t.Reached[b.ID], Runs: t.Runs,
+			Status: Unexplained}
+		if share.Hits > 1 && share.Hits*100 >= share.Runs*TargetPercent {
+			share.Status = Reached
+		}
+		higher := share.Hits*max(best.Runs, 1) > best.Hits*share.Runs
+		if higher && share.Status == best.Status || share.Status == Reached && best.Status != Reached {
+			best = share
+		}
+	}
+	return best
+}
+
+// annotation returns the reason of the //sim:unreached directive that covers a branch, or "".
+func annotation(b Branch, read func(file string) (string, error)) (string, error) {
+	block := coverage.Block{File: b.File, From: b.Line, FromColumn: 1, To: b.Line, Statements: 1}
+	gaps, err := coverage.New([]coverage.Block{block}, read)
+	if err != nil || len(gaps.Gaps) == 0 {
+		return "", err
+	}
+	return gaps.Gaps[0].Reason, nil
+}
