@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -16,9 +15,14 @@ import (
 // breaksDir holds the planted bugs. Each is a patch that starts with a description.
 const breaksDir = "docs/breaks"
 
+// unfoundDir holds the planted bugs that neither a known seed nor a directed test detects.
+const unfoundDir = breaksDir + "/unfound"
+
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
+	// unfound is set if the patch is in unfoundDir.
+	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
 	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
 	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
@@ -36,33 +40,19 @@ type bug struct {
 	problem error
 }
 
-// readBugs reads the bugs whose names start with one of the prefixes. A prefix that is a bug's
-// whole number selects only that bug.
-func readBugs(prefixes []string) (bugs []*bug, err error) {
-	var patches []string
-	for _, prefix := range prefixes {
-		if prefix == "" && len(prefixes) > 1 {
-			return nil, errors.New("--only has an empty item")
-		}
-		found, err := filepath.Glob(breaksDir + "/" + prefix + "-*.patch")
-		if len(found) == 0 {
-			found, err = filepath.Glob(breaksDir + "/" + prefix + "*.patch")
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(found) == 0 {
-			return nil, fmt.Errorf("no %s/%s*.patch found under the working directory", breaksDir, prefix)
-		}
-		patches = append(patches, found...)
+// readBugs reads the bugs that the items of --only select; see selectPatches.
+func readBugs(items []string) (bugs []*bug, err error) {
+	patches, err := selectPatches(os.DirFS("."), items)
+	if err != nil {
+		return nil, err
 	}
-	slices.Sort(patches)
-	for _, name := range slices.Compact(patches) {
+	for _, name := range patches {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, err
 		}
-		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
+		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch"),
+			unfound: filepath.Dir(name) == unfoundDir}
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -130,8 +120,8 @@ func buildBugs(dir string, bugs []*bug) (shared build, err error) {
 }
 
 // printDiffs prints the bugs as patches for git apply.
-func printDiffs(prefixes []string) error {
-	bugs, err := readBugs(prefixes)
+func printDiffs(items []string) error {
+	bugs, err := readBugs(items)
 	if err != nil {
 		return err
 	}

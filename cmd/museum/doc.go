@@ -5,6 +5,7 @@
 //	go run ./cmd/museum --known            # try the seeds in docs/breaks/seeds.txt first
 //	go run ./cmd/museum --known --write    # also record newly found seeds there
 //	go run ./cmd/museum --only 03,17       # select bugs by number or name prefix
+//	go run ./cmd/museum --only unfound     # search for the bugs in docs/breaks/unfound
 //	go run ./cmd/museum --only 03 --diff   # print a bug as a patch for git apply
 //
 // It prints the failing seed and the failure for each bug. The exit status is 1 if a bug survives,

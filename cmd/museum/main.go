@@ -14,7 +14,8 @@ func main() {
 	write := flag.Bool("write", false, "record newly found seeds in "+knownFile)
 	diff := flag.Bool("diff", false, "print the selected bugs as a patch for git apply, and exit")
 	only := flag.String("only", "",
-		"select bugs by number or name prefix, such as 03,17; with --made, packages by prefix")
+		"select bugs by number or name prefix, such as 3,17-accept, or all in unfound with \"unfound\"; "+
+			"with --made, packages by prefix")
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}

@@ -24,15 +24,15 @@ type museum struct {
 	failed atomic.Bool
 }
 
-// run checks every bug whose name starts with one of the prefixes.
-func (m *museum) run(prefixes []string) error {
+// run checks the bugs that the items of --only select.
+func (m *museum) run(items []string) error {
 	dir, err := os.MkdirTemp("", "museum-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
 	m.tests.dir = dir
-	bugs, err := readBugs(prefixes)
+	bugs, err := readBugs(items)
 	if err != nil {
 		return err
 	}
