@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"odradek/core/order"
+	"odradek/internal/base/readable"
+	"odradek/internal/base/units"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"
@@ -140,18 +142,18 @@ func (r *Report) Verdict() string {
 // String summarises the run. For a failed run it includes the event log.
 func (r *Report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "seed %d: %s after %v simulated, %d events, hash %s\n",
-		r.Seed, r.Verdict(), r.Simulated, r.Events, r.Hash[:16])
+	fmt.Fprintf(&b, "seed %d: %s after %s simulated, %s, hash %s\n", r.Seed, r.Verdict(),
+		units.Elapsed(r.Simulated), units.Plural(int64(r.Events), "event"), r.Hash[:16])
 	for _, f := range r.Faults {
 		fmt.Fprintf(&b, "  %-26s planned %d, fired %d\n", f.Kind, f.Planned, f.Fired)
 	}
 	if r.Failure != nil {
 		fmt.Fprintf(&b, "%s\nreplay it with: odradek sim run --nodes %d --seed %d%s\n",
-			r.Failure, r.Nodes, r.Seed, r.flags)
+			readable.Text(r.Failure.Error()), r.Nodes, r.Seed, r.flags)
 		for _, line := range r.Story {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
-		fmt.Fprintf(&b, "%s\n", r.Failure.Detail)
+		fmt.Fprintf(&b, "%s\n", readable.Text(r.Failure.Detail))
 	}
 	return b.String()
 }

@@ -18,7 +18,7 @@ import (
 //
 //	<!-- story of seed 42 -->
 //	```
-//	2.557s  broker   node.crash-in-io kill
+//	2.5570s  broker-1  node.crash-in-io kill
 //	```
 //
 // The block is compared with a run of the current code. Times may differ, because any change to the

@@ -45,6 +45,7 @@ const importOrder = `
 	jepsen/check < jepsen/live;
 	sim < internal/explore < cmd;
 	internal/base/branchcount < cmd;
+	internal/base/readable, internal/base/units < sim;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

@@ -237,7 +237,7 @@ func (s *Scheduler) place(i int, x slot) {
 func (s *Scheduler) nameEvent(kind uint16, lane int32) string {
 	name := Kind(kind).String()
 	if lane >= 0 {
-		name += " of " + s.lanes[lane].Name
+		name += " on " + s.lanes[lane].Name
 	}
 	return name
 }

@@ -3,6 +3,7 @@
 //
 // Events converts a recording into a timeline, and Of selects the entries relevant to a failure.
 // Messages are summarized by reflection on Kafka's field names, so a new API needs no code here.
+// The subscriptions and assignments of group members are decoded.
 // Steps explains each change of a partition's leader, ISR and replicas.
 //
 // The package is used only after a run has ended and must not affect its verdict.

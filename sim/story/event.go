@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
 	"odradek/sim/trace"
 )
 
@@ -40,9 +41,9 @@ type Event struct {
 	From, Until kafka.Instant
 	// Node is the event's origin. To is a message's destination.
 	Node, To string
-	// Text is a one-line summary. Detail optionally adds more lines.
+	// Text is a one-line summary. Detail optionally adds more lines. Both are safe to print.
 	Text, Detail string
-	// Subjects are the partitions, topics and groups involved.
+	// Subjects are the partitions, topics and groups involved, with their exact names.
 	Subjects []string
 	// Pair is the index of the matching event: the response if this is a request, and the request if
 	// this is a response. It is -1 if there is none.
@@ -121,7 +122,7 @@ func sorted(all []Event) []Event {
 
 func diskEvent(o *trace.DiskOperation) Event {
 	e := Event{Kind: Disk, From: o.From, Until: o.Until, Node: nodeOf(o.Who), Pair: -1,
-		Text: strings.TrimSpace(o.What + " " + o.File), Failed: o.Failed}
+		Text: readable.Line(strings.TrimSpace(o.What + " " + o.File)), Failed: o.Failed}
 	switch {
 	case o.What == "write" || o.What == "write through":
 		e.Text += fmt.Sprintf(": %d bytes at %d", o.Bytes, o.Position)
@@ -137,15 +138,9 @@ func diskEvent(o *trace.DiskOperation) Event {
 // lasting matches a fault's duration in a note, such as "for 1.2s".
 var lasting = regexp.MustCompile(`\bfor ([0-9.]+(?:ns|µs|ms|s|m|h)[0-9a-zµ.]*)`)
 
-// longer matches a duration with more than two decimal places.
-var longer = regexp.MustCompile(`(\d\.\d\d)\d+(ns|µs|ms|s)\b`)
-
-// short truncates the durations in a text to two decimal places.
-func short(text string) string { return longer.ReplaceAllString(text, "$1$2") }
-
 func noteEvent(n *trace.RecordedNote) Event {
 	e := Event{Kind: Note, From: n.At, Until: n.At, Node: nodeOf(n.Who), Pair: -1,
-		Text: short(n.Text()), note: &n.Note}
+		Text: n.Text(), note: &n.Note}
 	if !n.Alarm {
 		return e
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
 	"odradek/sim/fault"
 )
 
@@ -46,7 +47,7 @@ func (p *picker) exchange(i int) string {
 		response := &p.events[e.Pair]
 		summary := p.partOf(response)
 		for _, subject := range []string{p.part, p.about} {
-			summary = strings.TrimSpace(strings.TrimPrefix(summary, subject))
+			summary = strings.TrimSpace(strings.TrimPrefix(summary, readable.Line(subject)))
 		}
 		if summary == "" {
 			summary = "response sent"
@@ -98,7 +99,7 @@ func (s *Story) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Rule:      %s", s.Rule)
 	if s.About != "" {
-		fmt.Fprintf(&b, ", violated on %s", s.About)
+		fmt.Fprintf(&b, ", violated on %s", readable.Line(s.About))
 	}
 	fmt.Fprintf(&b, "\nExpected:  %s\nObserved:  %s\n\n", s.Expected, s.Came)
 	for _, line := range s.Lines {
@@ -106,12 +107,8 @@ func (s *Story) String() string {
 		if node == "" {
 			node = "world"
 		}
-		fmt.Fprintf(&b, "%10s  %-17s %s\n", clock(line.At), node, line.Text)
+		fmt.Fprintf(&b, "%10s  %-17s %s\n", readable.Seconds(time.Duration(line.At), 4), node,
+			line.Text)
 	}
 	return b.String()
-}
-
-// clock formats an instant as seconds, with a precision of 0.1 ms.
-func clock(at kafka.Instant) string {
-	return fmt.Sprintf("%.4fs", time.Duration(at).Seconds())
 }

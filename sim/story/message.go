@@ -156,7 +156,7 @@ func (d *decoded) event(r *trace.Recording, names topicNames) Event {
 	if m.Answer {
 		e.Kind, e.Node, e.To = Answer, c.To, c.From
 	}
-	t := summariser{names: names}
+	t := summariser{names: names, response: m.Answer}
 	t.summarise(d.body)
 	var lines []string
 	for i := range t.parts {

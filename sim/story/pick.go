@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/readable"
 	"odradek/sim"
 	"odradek/sim/trace"
 )
@@ -18,9 +19,9 @@ const linesMax = 12
 
 // Story explains a failure with the few events that matter.
 type Story struct {
-	// Rule, Expected and Came are copied from the sim.Failure.
+	// Rule, Expected and Came are those of the sim.Failure, made safe to print.
 	Rule, Expected, Came string
-	// About names the affected partition, topic or group, or is empty.
+	// About is the exact name of the affected partition, topic or group, or is empty.
 	About string
 	Lines []Line
 }
@@ -76,7 +77,8 @@ func Of(report *sim.Report, events []Event) *Story {
 		p.part = p.findSubject()
 	}
 	p.findCalls()
-	s := &Story{Rule: f.Rule, Expected: f.Expected, Came: f.Came, About: p.about}
+	s := &Story{Rule: f.Rule, Expected: readable.Text(f.Expected), Came: readable.Text(f.Came),
+		About: p.about}
 	s.Lines = p.pick()
 	return s
 }

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -8,6 +9,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
+	"odradek/internal/base/units"
 )
 
 // Messages are summarised by field name, following Kafka's message definitions. A message is a tree
@@ -23,7 +26,7 @@ type part struct {
 
 // String returns the subject followed by the facts.
 func (p *part) String() string {
-	return strings.TrimSpace(p.subject + " " + strings.Join(p.facts, ", "))
+	return strings.TrimSpace(readable.Line(p.subject + " " + strings.Join(p.facts, ", ")))
 }
 
 // fieldFormats returns the format for each field that is shown.
@@ -36,7 +39,8 @@ func fieldFormats() map[string]string {
 		"Generation": "generation %v", "MemberEpoch": "member epoch %v", "MemberID": "member %v",
 		"ProducerID": "producer %v", "SessionID": "session %v", "NumPartitions": "%v partitions",
 		"Count": "%v partitions", "NodeID": "broker %v", "CoordinatorKey": "key %v",
-		"InstanceID": "instance %v", "Metadata": "metadata %v",
+		"InstanceID": "instance %v", "Metadata": "metadata %q", "SubscribedTopicRegex": "regex %q",
+		"ResourceName": "resource %v", "FirstOffset": "first offset %v", "LastOffset": "last offset %v",
 	}
 }
 
@@ -83,6 +87,10 @@ type summariser struct {
 	names        topicNames
 	fieldFormats map[string]string
 	parts        []part
+	// response is set if the message is a response.
+	response bool
+	// protocolType is that of the classic group being summarised, if the message has it.
+	protocolType string
 }
 
 func (t *summariser) summarise(message any) {
@@ -97,12 +105,23 @@ func (t *summariser) walk(v reflect.Value, topic string) {
 	subject := t.subjectOf(v, &topic)
 	p := part{subject: subject}
 	var inner []reflect.Value
+	if protocolType := v.FieldByName("ProtocolType"); protocolType.IsValid() {
+		t.protocolType = textOf(protocolType)
+	}
 	for i := range v.NumField() {
 		field, name := v.Field(i), v.Type().Field(i).Name
-		switch {
+		switch fact, isMembership := t.membership(name, field); {
+		case isMembership:
+			if fact != "" {
+				p.facts = append(p.facts, fact)
+			}
+		case name == "Groups" && field.Type() == reflect.TypeFor[[]string]():
+			for j := range field.Len() {
+				t.parts = append(t.parts, part{subject: groupPrefix + field.Index(j).String()})
+			}
 		case name == "Records" || name == "RecordBatches":
 			if field.Kind() == reflect.Slice && field.Type().Elem().Kind() == reflect.Uint8 {
-				p.addRecords(field.Bytes())
+				p.addRecords(field.Bytes(), t.response)
 			}
 		case name == "Partitions" && field.Kind() == reflect.Slice &&
 			field.Type().Elem().Kind() == reflect.Int32:
@@ -135,13 +154,7 @@ func (t *summariser) walk(v reflect.Value, topic string) {
 // subjectOf returns the partition, topic or group that a struct describes, or "". *topic is the
 // enclosing topic, and is updated if the struct names a topic itself.
 func (t *summariser) subjectOf(v reflect.Value, topic *string) string {
-	own := textOf(v.FieldByName("Topic"))
-	if id := v.FieldByName("TopicID"); own == "" && id.IsValid() && !id.IsZero() {
-		key := kafka.TopicID(id.Interface().([16]byte))
-		if own = t.names[key]; own == "" {
-			own = key.String()
-		}
-	}
+	own := t.topicOf(v)
 	if own != "" {
 		*topic = own
 	}
@@ -154,6 +167,16 @@ func (t *summariser) subjectOf(v reflect.Value, topic *string) string {
 		}
 	}
 	return own
+}
+
+// topicOf returns the topic that a struct identifies by name or by ID, or "".
+func (t *summariser) topicOf(v reflect.Value) string {
+	name := textOf(v.FieldByName("Topic"))
+	if id := v.FieldByName("TopicID"); name == "" && id.IsValid() && !id.IsZero() {
+		key := kafka.TopicID(id.Interface().([16]byte))
+		return cmp.Or(t.names[key], key.String())
+	}
+	return name
 }
 
 // groupPrefix marks a subject as a group.
@@ -202,8 +225,8 @@ func (p *part) addField(name string, field reflect.Value, word string) {
 	p.facts = append(p.facts, fmt.Sprintf(word, field))
 }
 
-// addRecords summarises records from their batch headers.
-func (p *part) addRecords(bytes []byte) {
+// addRecords summarises records from their batch headers. Only stored records have offsets.
+func (p *part) addRecords(bytes []byte, stored bool) {
 	records, first, last := int32(0), kafka.NoOffset, kafka.NoOffset
 	sequence := kafka.Sequence(-1)
 	for len(bytes) > 0 {
@@ -218,17 +241,15 @@ func (p *part) addRecords(bytes []byte) {
 		records += b.RecordCount()
 		bytes = rest
 	}
-	switch {
-	case records == 1:
-		p.facts = append(p.facts, "1 record")
-	case records > 1:
-		p.facts = append(p.facts, fmt.Sprintf("%d records", records))
-	default:
+	if records <= 0 {
 		return
 	}
-	if first > 0 || last >= kafka.Offset(records) {
-		p.facts[len(p.facts)-1] += fmt.Sprintf(" at offsets %d to %d", first, last)
-	} else if sequence >= 0 {
-		p.facts[len(p.facts)-1] += fmt.Sprintf(" from sequence %d", sequence)
+	fact := units.Plural(int64(records), "record")
+	switch {
+	case stored:
+		fact += " at " + offsetRange(first, last+1)
+	case sequence >= 0:
+		fact += fmt.Sprintf(" from sequence %d", sequence)
 	}
+	p.facts = append(p.facts, fact)
 }

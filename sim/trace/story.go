@@ -1,12 +1,14 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/readable"
 )
 
 // storyMax is the number of recent notes kept. The cause of a failure is usually recent.
@@ -32,11 +34,8 @@ type Note struct {
 
 // String formats the note as a line with its time and node.
 func (n Note) String() string {
-	who := n.Who
-	if who == "" {
-		who = "world"
-	}
-	return fmt.Sprintf("%12s  %-12s %s", time.Duration(n.At), who, n.Text())
+	who := cmp.Or(n.Who, "world")
+	return fmt.Sprintf("%10s  %-17s %s", readable.Seconds(time.Duration(n.At), 4), who, n.Text())
 }
 
 // notes is a ring of the latest notes.
@@ -83,8 +82,8 @@ func (t *Trace) add(r *notes, n Note) {
 	n.Order = t.noted
 	r.add(n)
 	if t.Watching() {
-		// Show every hashed field, since these lines are compared to locate a divergence.
-		t.Say("note %s: %s %s (%d, %d)", n.Who, n.Kind, n.Subject, n.A, n.B)
+		// These lines are compared to locate a divergence. The hash covers what the text omits.
+		t.Say("%s: %s hash=%016x", cmp.Or(n.Who, "world"), n.Text(), t.hash)
 	}
 }
 
@@ -124,13 +123,13 @@ func (t *Trace) Watching() bool { return t.events >= t.watchFrom && t.events < t
 
 // Say logs a line about the current event. Call it only while Watching.
 func (t *Trace) Say(format string, args ...any) {
-	t.lines = append(t.lines, "             "+fmt.Sprintf(format, args...))
+	t.lines = append(t.lines, "             "+readable.Line(fmt.Sprintf(format, args...)))
 }
 
 // Watched returns the lines of the watched window.
 func (t *Trace) Watched() []string { return t.lines }
 
 func (t *Trace) watched(at kafka.Instant, kind uint16, lane int32, a, b uint64) {
-	t.lines = append(t.lines, fmt.Sprintf("event %d at %s: %s a=%d b=%d hash=%016x",
-		t.events, time.Duration(at), t.namer(kind, lane), int64(a), int64(b), t.hash))
+	t.lines = append(t.lines, fmt.Sprintf("event %d at %s: %s a=%d b=%d hash=%016x", t.events,
+		readable.Seconds(time.Duration(at), 6), t.namer(kind, lane), int64(a), int64(b), t.hash))
 }

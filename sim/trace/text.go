@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"odradek/internal/base/readable"
 )
 
 // wording is how a kind of note is displayed. In details, $S, $A and $B stand for the note's
@@ -61,6 +63,13 @@ var wordings = map[string]wording{
 	"coordinator ends":            {"coordinator unloads", " $S-$A"},
 	"coordinator can't be loaded": {"coordinator load failed", " for partition $A: $S"},
 	"group-generation":            {"new group generation", " $A of $S (members: $B)"},
+	"log directory failed":        {"log directory failed", ": $S, on shard $A"},
+	"replica moved":               {"replica moved", ": $S-$A to log directory $B"},
+	"share partition loaded":      {"share partition loaded", " for $S, partition $A, state epoch $B"},
+	"share partition closed":      {"share partition closed", " for $S, partition $A, error code $B"},
+	"share records acquired":      {"share records acquired", " for $S, partition $A, from offset $B"},
+	"share locks expired":         {"share locks expired", " for $S, partition $A (records: $B)"},
+	"share state stored":          {"share state stored", " for $S, partition $A, start offset $B"},
 
 	// Names passed to env.Trace.Sometimes. Such an event has no note of its own. Its name appears only
 	// in the note of a fault that the event triggered.
@@ -74,14 +83,18 @@ var wordings = map[string]wording{
 	"gives up":          {"releases", " $S-$A at offset $B"},
 	"committed":         {"committed", " offset $B of $S-$A"},
 	"commit is refused": {"offset commit rejected", " in epoch $A: $S"},
+	"deletes":           {"deletes offsets", " of $S (partitions: $A, error code: $B)"},
 	"is refused":        {"group request rejected", " in epoch $B: $S"},
 }
 
 // NoError is the subject of the "halts" note of a process that exits without an error.
 const NoError = "no reason"
 
-// Text describes the note, without its time and node.
-func (n Note) Text() string {
+// Text describes the note in one line, without its time and node. It rounds durations, escapes
+// control characters and shortens very long names.
+func (n Note) Text() string { return readable.Line(n.exactText()) }
+
+func (n Note) exactText() string {
 	if n.Kind == "halts" && n.Subject == NoError {
 		return "exits cleanly"
 	}

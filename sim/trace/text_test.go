@@ -5,6 +5,7 @@ import "testing"
 func TestNoteText(t *testing.T) {
 	for want, note := range map[string]Note{
 		"log truncated: t-0 to offset 7": {Kind: "log is cut", Subject: "t", B: 7},
+		`halts: \xff\n after 1.235s`:     {Kind: "halts", Subject: "\xff\n after 1.23456789s"},
 		"exits cleanly":                  {Kind: "halts", Subject: NoError},
 		"halts: open $A":                 {Kind: "halts", Subject: "open $A"},
 		"custom event (1, 0)":            {Kind: "custom", Subject: "event", A: 1},

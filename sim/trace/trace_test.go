@@ -21,7 +21,7 @@ func filled(events int, odd int) *trace.Trace {
 		if i == odd {
 			a++
 		}
-		t.Event(kafka.Instant(i), 3, 1, a, 0)
+		t.Event(kafka.Instant(1001*i), 3, 1, a, 0)
 	}
 	return t
 }
@@ -84,10 +84,10 @@ func TestWatchWritesItsWindow(t *testing.T) {
 	tr := trace.New(1, name)
 	tr.Watch(5, 8)
 	for i := range 20 {
-		tr.Event(kafka.Instant(i), 3, 1, uint64(i), 0)
+		tr.Event(kafka.Instant(1001*i), 3, 1, uint64(i), 0)
 	}
 	got := tr.Watched()
-	if len(got) != 3 || !strings.HasPrefix(got[0], "event 5 at 5ns: kind 3 lane 1") {
+	if len(got) != 3 || !strings.HasPrefix(got[0], "event 5 at 0.000005s: kind 3 lane 1") {
 		t.Fatalf("%q", got)
 	}
 }

@@ -3,50 +3,23 @@ package console
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+
+	"odradek/internal/base/readable"
 )
 
 // Escape makes untrusted text safe to print on a terminal. Control and bidirectional characters
 // become escapes such as \n, \x1b or \u202e, and an invalid UTF-8 byte becomes, for example, \xe9.
-func Escape(text string) string { return escapeExcept(text, "") }
-
-// escapeExcept is like Escape but leaves the characters in kept unchanged.
-func escapeExcept(text, kept string) string {
-	plain := func(r rune) bool { return !isControl(r) || strings.ContainsRune(kept, r) }
-	if utf8.ValidString(text) && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
-		return text
-	}
-	var out strings.Builder
-	for len(text) > 0 {
-		r, size := utf8.DecodeRuneInString(text)
-		if plain(r) && (r != utf8.RuneError || size > 1) {
-			out.WriteString(text[:size])
-		} else {
-			out.WriteString(strings.Trim(strconv.QuoteToASCII(text[:size]), `"`))
-		}
-		text = text[size:]
-	}
-	return out.String()
-}
-
-// isControl reports whether a terminal interprets r instead of displaying it: control characters,
-// bidirectional controls, line separators and the byte order mark.
-func isControl(r rune) bool {
-	return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) ||
-		r == '\u2028' || r == '\u2029' || r == '\ufeff'
-}
+func Escape(text string) string { return readable.Escape(text, "") }
 
 // escapeJSON replaces control characters in encoded JSON with equivalent \u escapes.
 func escapeJSON(encoded string) string {
-	if strings.IndexFunc(encoded, isControl) < 0 {
+	if strings.IndexFunc(encoded, readable.IsControl) < 0 {
 		return encoded
 	}
 	var out strings.Builder
 	for _, r := range encoded {
-		if isControl(r) {
+		if readable.IsControl(r) {
 			fmt.Fprintf(&out, `\u%04x`, r)
 		} else {
 			out.WriteRune(r)
@@ -64,7 +37,7 @@ type escapeWriter struct {
 // Write implements io.Writer.
 func (w escapeWriter) Write(p []byte) (int, error) {
 	message := w.console.complete(string(p))
-	if _, err := io.WriteString(w.out, escapeExcept(message, "\n\t")); err != nil {
+	if _, err := io.WriteString(w.out, readable.Escape(message, "\n\t")); err != nil {
 		return 0, err
 	}
 	return len(p), nil

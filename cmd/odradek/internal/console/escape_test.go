@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"odradek/internal/base/readable"
 )
 
 func TestEscape(t *testing.T) {
@@ -43,7 +45,7 @@ func TestTableWithControlCharacters(t *testing.T) {
 		var read struct{ Group string }
 		err := (&Console{Out: &out, OutTerminal: c.terminal}).Print(rows, true)
 		if err != nil || json.Unmarshal(out.Bytes(), &read) != nil || read.Group != name ||
-			strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), isControl) {
+			strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), readable.IsControl) {
 			t.Errorf("%q, %v", out.String(), err)
 		}
 	}

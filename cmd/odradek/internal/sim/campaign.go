@@ -10,6 +10,8 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/readable"
+	"odradek/internal/base/units"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"
@@ -96,17 +98,16 @@ type summary struct {
 	runs              int
 	failed, undecided []uint64
 	simulated         time.Duration
-	events            uint64
 	operations        int
 	searched          check.Searched
 	began             time.Time
-	fired             map[string]int64
+	faults            int64
 	places            []disk.Reached
 }
 
 // collectResults prints and aggregates results as runs complete.
 func (r *simRun) collectResults(rows <-chan *runResult) *summary {
-	s := &summary{began: r.console.Now(), fired: map[string]int64{}}
+	s := &summary{began: r.console.Now()}
 	total := r.last - r.first + 1
 	bar := console.NewProgress(r.console)
 	for row := range rows {
@@ -130,12 +131,9 @@ func (s *summary) add(row *runResult) {
 	report := row.result.Report
 	s.runs++
 	s.simulated += report.Simulated
-	s.events += report.Events
 	s.operations += row.result.Operations
 	s.searched.Add(row.result.Searched)
-	for _, f := range report.Faults {
-		s.fired[f.Kind.String()] += f.Fired
-	}
+	s.faults += faultsFired(report)
 	s.places = disk.Merge(s.places, report.Places)
 	switch row.result.Verdict {
 	case check.Fail:
@@ -143,6 +141,14 @@ func (s *summary) add(row *runResult) {
 	case check.Undecided:
 		s.undecided = append(s.undecided, report.Seed)
 	}
+}
+
+// faultsFired returns the number of faults that took effect in a run.
+func faultsFired(report *sim.Report) (n int64) {
+	for _, f := range report.Faults {
+		n += f.Fired
+	}
+	return n
 }
 
 // list prints a run that did not pass.
@@ -154,19 +160,26 @@ func (r *simRun) list(row *runResult) {
 	} else if len(row.result.Open) > 0 {
 		reason = row.result.Open[0]
 	}
-	fmt.Fprintf(r.console.Out, "%s: %s\n  %s\n", row.result.Verdict, r.replay(report.Seed), reason)
+	fmt.Fprintf(r.console.Out, "%s: %s\n  %s\n", row.result.Verdict, r.replay(report.Seed),
+		readable.Text(reason))
 }
 
 // print writes the summary to stderr, so that stdout remains valid with --json.
 func (s *summary) print(c *console.Console) {
 	wall := c.Now().Sub(s.began)
-	fmt.Fprintf(c.Err, "%d seeds: %d failed, %d undecided. %v simulated in %v (%.0f times as fast), "+
-		"%d operations, %d events\n", s.runs, len(s.failed), len(s.undecided),
-		s.simulated.Round(time.Second), wall.Round(time.Millisecond),
-		s.simulated.Seconds()/max(wall.Seconds(), 0.001), s.operations, s.events)
-	fmt.Fprintf(c.Err, "The linearizability search confirmed %d operations in %d windows; %d "+
-		"windows were too wide and %d were skipped\n", s.searched.Operations, s.searched.Windows,
-		s.searched.Wide, s.searched.Left)
+	fmt.Fprintf(c.Err, "%d seeds: %d failed, %d undecided.\n", s.runs, len(s.failed),
+		len(s.undecided))
+	fmt.Fprintf(c.Err, "Simulated %s in %s (%.0f times as fast), with %s and %s.\n",
+		units.Elapsed(s.simulated), units.Elapsed(wall), s.simulated.Seconds()/max(wall.Seconds(), 0.001),
+		units.Plural(int64(s.operations), "client operation"), units.Plural(s.faults, "fault"))
+	fmt.Fprintf(c.Err, "The linearizability search confirmed %s in %s",
+		units.Plural(int64(s.searched.Operations), "operation"),
+		units.Plural(int64(s.searched.Windows), "window"))
+	if s.searched.Wide+s.searched.Left > 0 {
+		fmt.Fprintf(c.Err, " (too concurrent to search: %d, skipped: %d)", s.searched.Wide,
+			s.searched.Left)
+	}
+	fmt.Fprintln(c.Err, ".")
 	printCrashPoints(c, campaign.CountPlaces(s.places))
 }
 

@@ -33,7 +33,7 @@ const crashPointsShownMax = 12
 // printCrashPoints prints the crash point coverage of a campaign.
 func printCrashPoints(c *console.Console, h campaign.PlacesHit) {
 	fmt.Fprintf(c.Err, "Crashes hit %d of %d crash points (write, sync, rename, remove) and %d of "+
-		"their %d phases (before, during, after)\n",
+		"their %d phases (before, during, after).\n",
 		h.Hit, h.Places, h.MomentsHit, h.Moments)
 	printTruncated(c, "Never hit", h.Never)
 	if len(h.Never) == 0 {

@@ -1,6 +1,11 @@
 package sim
 
-import "fmt"
+import (
+	"fmt"
+
+	"odradek/internal/base/readable"
+	"odradek/internal/base/units"
+)
 
 // printReport prints a run in human-readable form.
 func (r *simRun) printReport(row *runResult) {
@@ -9,11 +14,15 @@ func (r *simRun) printReport(row *runResult) {
 	for _, line := range report.Watched {
 		fmt.Fprintln(out, line)
 	}
-	fmt.Fprintf(out, "seed %d: %s. %d operations of clients and %d events in %v simulated; hash %s\n",
-		report.Seed, row.result.Verdict, row.result.Operations, report.Events, report.Simulated,
-		report.Hash)
-	fmt.Fprintf(out, "\n%s\n", row.result.Shape)
-	fmt.Fprintln(out, "\nFaults that fired:")
+	faults := faultsFired(report)
+	fmt.Fprintf(out, "seed %d: %s. Clients ran %s in %s of simulated time, with %s.\n", report.Seed,
+		row.result.Verdict, units.Plural(int64(row.result.Operations), "operation"),
+		units.Elapsed(report.Simulated), units.Plural(faults, "injected fault"))
+	fmt.Fprintf(out, "\n%s\ntrace: %s, hash %s\n", row.result.Shape,
+		units.Plural(int64(report.Events), "event"), report.Hash)
+	if faults > 0 {
+		fmt.Fprintln(out, "\nFaults that fired:")
+	}
 	for _, f := range report.Faults {
 		if f.Fired > 0 {
 			fmt.Fprintf(out, "  %-26s %6d  %s\n", f.Kind, f.Fired, f.Kind.Describe().Doc)
@@ -26,9 +35,10 @@ func (r *simRun) printReport(row *runResult) {
 		}
 	}
 	for _, message := range row.result.Open {
-		fmt.Fprintln(out, "undecided: "+message)
+		fmt.Fprintln(out, "undecided: "+readable.Text(message))
 	}
 	if report.Failure != nil && r.explain {
-		fmt.Fprintf(out, "\n%s\n%s\n", report.Failure, report.Failure.Detail)
+		fmt.Fprintf(out, "\n%s\n%s\n", readable.Text(report.Failure.Error()),
+			readable.Text(report.Failure.Detail))
 	}
 }

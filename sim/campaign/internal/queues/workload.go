@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/units"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/queues"
 	"odradek/sim/campaign/internal/harness"
@@ -88,10 +89,10 @@ func Add(r *harness.Run) harness.Workload {
 			a.ShortTimeouts, a.ThinkTime = true, 3*a.ThinkTime
 			return &worker{member: member{Actor: a, shared: w, group: g}}
 		})
-		r.Shape.QueueNotes += fmt.Sprintf("\nshare group %q: %v, fetches of %d bytes", g.id,
-			g.settings(), g.fetchBytes)
+		r.Shape.QueueNotes += fmt.Sprintf("\nshare group %q: fetches of %v%s", g.id,
+			units.ByteSize(g.fetchBytes), shape.DescribeSettings(g.settings()))
 	}
-	r.Shape.QueueNotes += fmt.Sprintf("\n%+v\n%+v", w.jobs.Topic, w.deadLetters.Topic)
+	r.Shape.QueueNotes += w.jobs.Topic.Describe() + w.deadLetters.Topic.Describe()
 	return w
 }
 

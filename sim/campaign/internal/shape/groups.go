@@ -175,36 +175,6 @@ func (g *Groups) MayBeDeleted() bool {
 	})
 }
 
-// String describes the groups, one per line.
-func (g *Groups) String() string {
-	text := ""
-	if g.Suffix != "" {
-		text += "\nnames of groups and members are not UTF-8"
-	}
-	for _, one := range g.Groups {
-		static := 0
-		for _, instance := range one.Instances {
-			if instance != "" {
-				static++
-			}
-		}
-		protocol := one.Protocol.String()
-		if one.Migrates {
-			protocol += " or consumer"
-		}
-		if one.Regex {
-			protocol += " with regular expressions"
-		}
-		text += fmt.Sprintf("\n%s: %v, %d members, %d of them static, topics %v, session %v, "+
-			"rebalance %v", one.Name, protocol, len(one.Instances), static, one.Topics,
-			one.Session, one.Rebalance)
-	}
-	for _, entry := range g.settings {
-		text += "\n" + entry.Name + "=" + entry.Value
-	}
-	return text
-}
-
 // SettleBound is how long a group may take to stabilize after healing: enough to expire dead
 // members and rebalance a few times.
 func (g *Group) SettleBound() time.Duration {

@@ -177,49 +177,6 @@ func Draw(seed uint64, workload string) *Shape {
 	return s
 }
 
-// String describes the shape for a failure report.
-func (s *Shape) String() string {
-	text := fmt.Sprintf("brokers: %d, with %d shards; %d idempotent and %d plain producers, %d "+
-		"consumers, %d frame fuzzers, %d probers, %d model clients; journal of %d files of %d bytes",
-		s.Nodes, s.Shards, s.IdempotentProducers, s.PlainProducers, s.Consumers, s.FrameFuzzers,
-		s.Probers, s.ModelClients, s.Journal.FilesMax, s.Journal.FileBytes)
-	text += s.Roles.describe(s.Nodes) + s.Durability.String()
-	if s.BackgroundFlush {
-		text += "; flush.policy=background"
-	}
-	if s.BitRot {
-		text += "; bit rot"
-	}
-	if s.LosesJournal {
-		text += "; journal loss or Kafka round trip before the last restart"
-	}
-	if s.Takeover != 0 {
-		text += "; starts from a Kafka log directory"
-	}
-	if s.Traits.Secured {
-		text += "; secured"
-	}
-	if s.HasFollower {
-		text += "; standalone follower log"
-	}
-	if s.TxnProducers > 0 {
-		text += fmt.Sprintf("; %d clients with transactions", s.TxnProducers+s.Transformers)
-	}
-	for _, t := range s.Topics {
-		text += fmt.Sprintf("\n%s: %d partitions", t.Name, t.Partitions)
-		for _, entry := range t.Settings {
-			text += " " + entry.Name + "=" + entry.Value
-		}
-	}
-	if s.Streams != nil {
-		text += fmt.Sprintf("\nstreams group: %+v", *s.Streams)
-	}
-	if s.Groups != nil {
-		text += s.Groups.String()
-	}
-	return text + s.QueueNotes
-}
-
 func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
 	policy := config.FlushDurable
 	if s.BackgroundFlush {
