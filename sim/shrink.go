@@ -41,7 +41,7 @@ func (s *Shrunk) String() string {
 // others. The returned list replays at exact positions. Shrink stops after triesMax runs, or when
 // proceed, called before each run, returns false. The returned run is always a failing run.
 func Shrink(run Runner, c Config, failed *Report, triesMax int, proceed func() bool) *Shrunk {
-	s := &shrinker{run: run, config: c, reason: signature(failed.Failure), tries: triesMax,
+	s := &shrinker{run: run, config: c, reason: failed.Failure.Signature(), tries: triesMax,
 		proceed: proceed}
 	s.keep(failed)
 	if len(s.faults) > 0 {
@@ -84,10 +84,10 @@ func (s *shrinker) keep(r *Report) {
 	}
 }
 
-// signature returns a key that is equal for equivalent failures. For a checker's rule it is the
-// rule's name. The built-in rules can be violated in many ways, so for them it is the reason,
-// without digits and without any "name: " prefix.
-func signature(f *Failure) string {
+// Signature returns a key that is equal for equivalent failures, or "" for nil. For a checker's
+// rule it is the rule's name. The built-in rules can be violated in many ways, so for them it is
+// the reason, without digits and without any "name: " prefix.
+func (f *Failure) Signature() string {
 	if f == nil {
 		return ""
 	}
@@ -121,7 +121,7 @@ func (s *shrinker) fails(faults, operations []fault.Decision) bool {
 	c.Replay, c.ReplayByTime = append([]fault.Decision{}, faults...), true
 	c.Replay = append(c.Replay, operations...)
 	r := s.run(c)
-	if r.Failure == nil || signature(r.Failure) != s.reason ||
+	if r.Failure == nil || r.Failure.Signature() != s.reason ||
 		len(r.Decisions) >= len(s.best.Decisions) {
 		return false
 	}
