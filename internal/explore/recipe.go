@@ -2,6 +2,7 @@ package explore
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,6 +38,12 @@ func (r Recipe) Config() sim.Config {
 		c.Faults = c.Faults.Without(kind)
 	}
 	return c
+}
+
+// ID returns a short name that differs between recipes.
+func (r Recipe) ID() string {
+	text, _ := json.Marshal(r) // every field can be encoded
+	return fmt.Sprintf("%.5x", sha256.Sum256(text))
 }
 
 // Limits of a recipe. They are far above what the explorer uses, and keep a mistyped file from
