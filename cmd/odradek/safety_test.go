@@ -38,6 +38,7 @@ var harmless = map[string]string{
 	"deletes only a directory that was new or empty": `sim run, sim coverage, jepsen kill,
 		jepsen failover, jepsen queue, jepsen streams, jepsen connect, bench idle, bench partitions,
 		bench bulk, bench distance`,
+	"replaces only its own corpus": `sim explore`,
 	"changes only objects named odradek-bench-*": `bench records, bench commits, bench transactions,
 		bench committed, bench compaction, bench quota, bench queue`,
 }

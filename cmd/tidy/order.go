@@ -46,6 +46,7 @@ const importOrder = `
 	sim < internal/explore < cmd;
 	internal/base/branchcount < cmd;
 	internal/base/readable, internal/base/units < sim;
+	internal/base/textplot < cmd;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

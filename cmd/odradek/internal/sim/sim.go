@@ -32,10 +32,11 @@ is then checked against Kafka's guarantees. The same seed always produces the sa
 		Example: cmdline.Examples(
 			"odradek sim run --seed 42        # one run and its verdict",
 			"odradek sim run --seeds 1-1000   # a campaign",
+			"odradek sim explore --time 10m   # a guided search",
 			"odradek sim coverage             # code that no run covers",
 		),
 	}
-	return cmdline.Group(command, runCommand(c), coverageCommand(c))
+	return cmdline.Group(command, runCommand(c), exploreCommand(c), coverageCommand(c))
 }
 
 func runCommand(c *console.Console) *cobra.Command {

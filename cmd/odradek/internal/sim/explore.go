@@ -1,0 +1,170 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/gctune"
+	"odradek/internal/base/units"
+	"odradek/internal/explore"
+	"odradek/sim/campaign"
+)
+
+func exploreCommand(c *console.Console) *cobra.Command {
+	r := &exploration{console: c}
+	command := &cobra.Command{
+		Use:   "explore",
+		Short: "Search for failures, guided by what earlier runs reached",
+		Long: `Search for failing runs. The search keeps a corpus of runs that reached something new: a state
+transition, a transition soon after a fault, or an abstract state of the cluster. It replays such a
+run up to that moment and injects a crash, power loss, partition or stall at each of the next steps.
+
+Each failure is saved as a small file in the directory's findings subdirectory; replay it with
+sim run --replay. The exit status is 1 if a run failed or was undecided. The corpus is saved in the
+same directory, also after an interrupt, and the next search continues from it. With --runs, the
+same --seed and corpus give the same search on up to 8 jobs.
+
+--json prints one line per object. Its type is finding (with file, rule and reason), progress or
+summary (both with runs, failures, elapsed_ms, simulated_ms, transitions, pairs and states).`,
+		Example: cmdline.Examples(
+			"odradek sim explore --time 10m                 # all workloads, on all cores",
+			"odradek sim explore --workload transactions --nodes 3",
+			"odradek sim explore --runs 200 --dir /tmp/new  # a repeatable search",
+		),
+		Args: cmdline.Args(0, 0, "no arguments"),
+		RunE: func(command *cobra.Command, _ []string) error {
+			if err := r.check(command); err != nil {
+				return err
+			}
+			gctune.SetGCPercent(gctune.SimulatorGCPercent)
+			defer runtime.KeepAlive(gctune.UseHugePages(r.jobs))
+			return r.run(command.Context())
+		},
+	}
+	flags := command.Flags()
+	flags.DurationVar(&r.time, "time", 0, "how long to search (default: 10m, unless --runs is set)")
+	flags.IntVar(&r.runs, "runs", 0, "stop after `N` runs")
+	flags.StringVar(&r.dirName, "dir", "odradek-explore", "`DIR` for the corpus and the findings")
+	flags.Uint64Var(&r.seed, "seed", 1, "the seed of the search's own choices")
+	flags.StringSliceVar(&r.workloads, "workload", nil,
+		"explore only these `NAMES`: "+strings.Join(campaign.Workloads(), ", "))
+	flags.IntVar(&r.nodes, "nodes", 0, "simulate `N` brokers (default: 1, 3 and 5)")
+	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
+	r.asJSON = console.JSONFlag(command)
+	return command
+}
+
+// exploration holds the flags and state of `sim explore`.
+type exploration struct {
+	console   *console.Console
+	time      time.Duration
+	runs      int
+	dirName   string
+	seed      uint64
+	workloads []string
+	nodes     int
+	jobs      int
+	asJSON    *bool
+
+	targets []explore.Target
+	dir     *exploreDir
+	report  *exploreReport
+	// savedAt is when the corpus was last saved.
+	savedAt time.Time
+}
+
+const (
+	defaultExploreTime = 10 * time.Minute
+	// saveInterval bounds the work that a kill loses.
+	saveInterval = time.Minute
+	jobsMax      = 1024
+)
+
+// check validates the flags and selects the targets.
+func (r *exploration) check(command *cobra.Command) error {
+	switch changed := command.Flags().Changed; {
+	case changed("time") && r.time <= 0:
+		return clierr.Usagef("--time must be positive, such as 10m")
+	case changed("runs") && r.runs <= 0:
+		return clierr.Usagef("--runs must be at least 1")
+	case r.jobs < 0 || r.jobs > jobsMax:
+		return clierr.Usagef("--jobs must be between 1 and %d", jobsMax)
+	case r.dirName == "":
+		return clierr.Usagef("--dir must not be empty")
+	case r.time == 0 && r.runs == 0:
+		r.time = defaultExploreTime
+	}
+	r.jobs = cmp.Or(r.jobs, runtime.GOMAXPROCS(0))
+	for _, name := range append([]string{campaign.Mixed}, r.workloads...) {
+		if err := (explore.Recipe{Workload: name, Nodes: cmp.Or(r.nodes, 1)}).Validate(); err != nil {
+			return clierr.Usagef("--%v", err)
+		}
+	}
+	for _, t := range explore.DefaultTargets() {
+		named := slices.Contains(r.workloads, t.Workload)
+		if len(r.workloads) > 0 && !named {
+			continue
+		}
+		// --nodes alone leaves out the workloads that are meant only for single nodes or for clusters.
+		if r.nodes > 0 && (named || (r.nodes == 1) == (t.Nodes == 1)) {
+			t.Nodes = r.nodes
+		}
+		if t.Nodes == cmp.Or(r.nodes, t.Nodes) && !slices.Contains(r.targets, t) {
+			r.targets = append(r.targets, t)
+		}
+	}
+	return nil
+}
+
+func (r *exploration) run(ctx context.Context) (err error) {
+	if r.dir, err = openExploreDir(r.dirName); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.dir.close()) }()
+	r.report, r.savedAt = newExploreReport(r), r.console.Now()
+	search := explore.Search{Jobs: r.jobs, Runs: r.runs, Execute: explore.Run, Completed: r.completed,
+		Explorer: explore.New(explore.Options{Seed: r.seed, Targets: r.targets, Corpus: r.dir.corpus})}
+	limited, cancel := cmdline.WithTimeout(ctx, r.time)
+	defer cancel()
+	err = search.Do(limited)
+	r.report.sample()
+	// Save first: printing may end the process if its reader has exited.
+	err = errors.Join(err, r.dir.saveCorpus())
+	r.report.finish()
+	switch {
+	case err != nil:
+		return err
+	case ctx.Err() != nil:
+		return clierr.ErrInterrupted
+	case r.report.failures > 0:
+		return &clierr.Error{Message: units.Plural(int64(r.report.failures), "run") + " did not pass"}
+	}
+	return nil
+}
+
+// completed handles the outcome of one run.
+func (r *exploration) completed(recipe explore.Recipe, o explore.Outcome) error {
+	if r.report.count(o) {
+		path, err := r.dir.saveFinding(recipe, o)
+		if err != nil {
+			return err
+		}
+		r.report.finding(path, o)
+	}
+	r.report.progress()
+	if now := r.console.Now(); now.Sub(r.savedAt) >= saveInterval {
+		r.savedAt = now
+		return r.dir.saveCorpus()
+	}
+	return nil
+}
