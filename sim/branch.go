@@ -41,9 +41,10 @@ func (w *World) branch(b Branch) {
 			}
 		}
 	}
-	if w.nemesis != nil {
+	if w.nemesis != nil && !w.nemesis.stopped {
 		for _, t := range w.nemesis.timelines {
 			reseed(&t.noise)
+			t.redraw()
 		}
 	}
 	if b.Event != nil {

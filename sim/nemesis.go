@@ -66,8 +66,10 @@ type timeline struct {
 	nemesis *nemesis
 	kind    fault.Kind
 	noise   chance.Stream
-	// due is the time of the next tick.
-	due kafka.Instant
+	// last is the time of the previous tick, and due that of the next.
+	last, due kafka.Instant
+	// redraws identifies the tick's event. Events from before the latest redraw are ignored.
+	redraws uint64
 }
 
 // NextFault returns the next instant at which a scheduled fault may fire, or kafka.Never. It
@@ -86,15 +88,38 @@ func (w *World) NextFault() kafka.Instant {
 }
 
 func (t *timeline) next() {
-	wait := 10*time.Millisecond + t.noise.Tail(interval(t.kind))
-	t.due = t.nemesis.world.Now().Plus(wait)
-	t.nemesis.world.scheduler.After(wait, schedule.Fault, t, nil, uint64(t.kind), 0)
+	t.last = t.nemesis.world.Now()
+	t.schedule(t.drawDue())
+}
+
+// redrawsMax bounds the attempts of redraw, which rarely succeed after an unusually long wait.
+const redrawsMax = 256
+
+// redraw chooses a new time for the pending tick, so that a branch does not inherit it. Rejecting
+// times that have passed preserves the distribution of intervals.
+func (t *timeline) redraw() {
+	for range redrawsMax {
+		if due := t.drawDue(); due >= t.nemesis.world.Now() {
+			t.redraws++
+			t.schedule(due)
+			return
+		}
+	}
+}
+
+func (t *timeline) drawDue() kafka.Instant {
+	return t.last.Plus(10*time.Millisecond + t.noise.Tail(interval(t.kind)))
+}
+
+func (t *timeline) schedule(due kafka.Instant) {
+	t.due = due
+	t.nemesis.world.scheduler.At(due, schedule.Fault, t, nil, uint64(t.kind), t.redraws)
 }
 
 // Act handles one tick.
-func (t *timeline) Act(*schedule.Event) {
+func (t *timeline) Act(e *schedule.Event) {
 	m := t.nemesis
-	if m.stopped {
+	if m.stopped || e.B != t.redraws {
 		return
 	}
 	if value, happens := m.world.plan.Draw(t.kind, fault.World); happens {
