@@ -31,6 +31,8 @@ type Report struct {
 	Faults []FaultCount
 	// Decisions reproduce the run when passed as Config.Replay.
 	Decisions []fault.Decision
+	// Names holds the name of each node, indexed by Decision.Node.
+	Names []string
 	// Sites are the Trace.Sometimes counters, sorted by name.
 	Sites []Site
 	// Places lists the disk places that the programs reached, sorted by name, with crash counts.
@@ -74,6 +76,7 @@ func (w *World) Close() *Report {
 	r.Recording = w.Trace().Recording
 	r.Recording.Close()
 	for _, n := range w.nodes {
+		r.Names = append(r.Names, n.name)
 		n.eachDisk((*disk.Disk).Close)
 	}
 	for _, k := range fault.All() {
