@@ -47,7 +47,8 @@ type data struct {
 	// reached their size limit, or -1 if they never did.
 	SampledUntil int64 `json:"sampledUntil"`
 
-	Story *failureStory `json:"story,omitempty"`
+	Story    *failureStory `json:"story,omitempty"`
+	Analysis *Analysis     `json:"analysis,omitempty"`
 }
 
 // failureStory is the JSON form of a story.Story.
@@ -89,7 +90,7 @@ func newData(run *Run) *data {
 	if p := &r.Recording.Partitions; p.Full {
 		d.SampledUntil = int64(p.FullAt)
 	}
-	d.Texts = texts.list
+	d.Texts, d.Analysis = texts.list, run.Analysis
 	if s := run.Story; s != nil {
 		d.Story = &failureStory{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About,
 			Lines: []storyLine{}}

@@ -7,6 +7,7 @@
 //	model.js       events, time index and search
 //	history.js     partition histories and the cursor
 //	view.js        visible time range and layout
+//	likelihood.js  the failure's likelihood over time, for a run with an Analysis
 //	draw.js        canvas rendering
 //	replicas.js    the replicas' logs
 //	partition.js   partition panel, stepping and URL fragment

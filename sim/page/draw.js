@@ -2,6 +2,7 @@
 // distinguish, each lane shows a histogram instead.
 
 import { brokerName, cursor, epochColour, Kind } from "./history.js";
+import { drawLikelihood } from "./likelihood.js";
 import {
   DISK,
   each,
@@ -113,6 +114,7 @@ function draw() {
   drawStoryMarks();
   if (picked >= 0) drawPicked(picked);
   pen.restore();
+  drawLikelihood(pen, colours);
   drawAxis();
   drawCursor();
 }

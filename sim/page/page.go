@@ -35,6 +35,8 @@ type Run struct {
 	Events []story.Event
 	// Story explains the failure, or is nil.
 	Story *story.Story
+	// Analysis adds the likelihood of the failure over time, or is nil.
+	Analysis *Analysis
 }
 
 // Write writes the page of a run.
@@ -57,8 +59,8 @@ func Write(w io.Writer, run *Run) error {
 // bundle joins the modules, in dependency order, into one script without imports and exports.
 func bundle() string {
 	var script strings.Builder
-	for _, name := range []string{"dom.js", "model.js", "history.js", "view.js", "draw.js",
-		"replicas.js", "partition.js", "page.js"} {
+	for _, name := range []string{"dom.js", "model.js", "history.js", "view.js", "likelihood.js",
+		"draw.js", "replicas.js", "partition.js", "page.js"} {
 		script.WriteString(read(name))
 	}
 	linkage := regexp.MustCompile(`(?m)^import [^;]*;|^/\*\* @import .*|^export `)

@@ -3,11 +3,13 @@
 import { element, find } from "./dom.js";
 import { crowded, picked, readColours, redraw, setPicked } from "./draw.js";
 import { Kind } from "./history.js";
+import { bandHint, inBand, markAt } from "./likelihood.js";
 import {
   ANSWER,
   count,
   detailOf,
   each,
+  FAULT,
   firstAt,
   from,
   groupOf,
@@ -43,6 +45,8 @@ import {
   zoom,
 } from "./view.js";
 
+/** @import { Mark } from "./likelihood.js" */
+
 const searchBox = /** @type {HTMLInputElement} */ (find("words"));
 
 function tellTitle() {
@@ -66,17 +70,11 @@ function tellStory() {
   title.className = "fail";
   const list = element(
     "ol",
-    ...lines.map((line, n) => {
-      const when = element("small", `${timeText(line.at, 1e5)}  ${line.node || "world"}`);
-      const button = element(
-        "button",
-        element("b", String(n + 1)),
-        element("span", when, element("span", line.text)),
-      );
-      button.type = "button";
-      button.onclick = () => pick(line.events?.at(-1) ?? -1, true);
-      return element("li", button);
-    }),
+    ...lines.map((line, n) =>
+      listItem(String(n + 1), `${timeText(line.at, 1e5)}  ${line.node || "world"}`, [line.text], () =>
+        pick(line.events?.at(-1) ?? -1, true),
+      ),
+    ),
   );
   find("story").replaceChildren(
     title,
@@ -87,6 +85,58 @@ function tellStory() {
     list,
   );
   find("story").hidden = false;
+}
+
+function tellAnalysis() {
+  if (!run.analysis) return;
+  const { when, rises = [], what, needs = [], notes = [] } = run.analysis;
+  const item = (/** @type {Mark} */ mark) => {
+    const times = (mark.label ? [mark.to] : [mark.from, mark.to]).map((t) => timeText(t, 1e5));
+    const caption = [...new Set(times)].join(" to ");
+    return listItem(mark.label || "↑", caption, [mark.text, mark.detail], () => goToMark(mark));
+  };
+  find("analysis").replaceChildren(
+    element("h2", "Why it failed"),
+    element("p", when),
+    element("ol", ...rises.map(item)),
+    element("p", what),
+    element("ol", ...needs.map(item)),
+    ...notes.map((note) => element("p", note)),
+  );
+  find("analysis").hidden = false;
+}
+
+/**
+ * Moves the cursor to the start of a rise, or to a needed fault, which it also selects.
+ * @param {Mark} mark
+ */
+function goToMark(mark) {
+  const time = mark.label ? mark.to : mark.from;
+  let i = firstAt(time);
+  const isFault = () => kind[i] === FAULT && mark.text.includes(textOf(i));
+  while (from[i] === time && !isFault()) i++;
+  pick(from[i] === time ? i : -1);
+  if (time < view.begin || time > view.end) pan(time - (view.begin + view.end) / 2);
+  moveCursor(time);
+}
+
+/**
+ * Returns a clickable entry of a list in the side panel.
+ * @param {string} label
+ * @param {string} caption
+ * @param {string[]} lines
+ * @param {() => void} onclick
+ */
+function listItem(label, caption, lines, onclick) {
+  const texts = lines.map((line) => element("span", line));
+  const button = element(
+    "button",
+    element("b", label),
+    element("span", element("small", caption), ...texts),
+  );
+  button.type = "button";
+  button.onclick = onclick;
+  return element("li", button);
 }
 
 /** @param {string[][]} rows */
@@ -178,6 +228,7 @@ function tellLegend() {
  * @param {number} y
  */
 function eventAt(x, y) {
+  if (inBand(y)) return -1;
   let best = -1,
     least = 7;
   const reach = ((view.end - view.begin) * 10) / view.width;
@@ -223,9 +274,10 @@ function toLine(x, y, ends) {
 function hint(e) {
   const i = eventAt(e.offsetX, e.offsetY);
   const box = find("hint");
-  box.hidden = i < 0;
-  if (i < 0) return;
-  box.textContent = `${timeText(from[i], 1e4)}  ${textOf(i)}`;
+  box.textContent = i < 0 ? "" : `${timeText(from[i], 1e4)}  ${textOf(i)}`;
+  if (inBand(e.offsetY)) box.textContent = bandHint(e.offsetX, e.offsetY);
+  box.hidden = !box.textContent;
+  if (box.hidden) return;
   box.style.left = `${Math.max(0, Math.min(e.offsetX + 14, view.width - box.offsetWidth - 8))}px`;
   const below = e.offsetY + 18;
   const room = below + box.offsetHeight < stage.scrollTop + stage.clientHeight;
@@ -273,6 +325,11 @@ function release(e) {
   const was = pointers.delete(e.pointerId);
   canvas.classList.remove("drags");
   if (!was || moved || e.type !== "pointerup") return;
+  const mark = inBand(e.offsetY) && e.offsetX >= GUTTER && markAt(e.offsetX, e.offsetY);
+  if (mark) {
+    goToMark(mark);
+    return;
+  }
   pick(eventAt(e.offsetX, e.offsetY));
   if (e.offsetX >= GUTTER) moveCursor(timeAt(e.offsetX));
 }
@@ -389,8 +446,12 @@ function listen() {
   });
 }
 
-// A failed run opens at the time range of its story.
+// A failed run opens at the time range of its analysis, or else of its story.
 function showFirst() {
+  if (run.analysis) {
+    show(-run.analysis.until * 0.01, run.analysis.until * 1.02);
+    return;
+  }
   const lines = run.story ? run.story.lines : [];
   if (lines.length === 0) {
     showAll();
@@ -404,6 +465,7 @@ function showFirst() {
 
 readColours();
 tellTitle();
+tellAnalysis();
 tellStory();
 tellLegend();
 place();

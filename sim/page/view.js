@@ -17,6 +17,8 @@ export const stage = find("stage");
 export const AXIS = 24,
   GUTTER = 112,
   SPAN_MIN = 2e3;
+/** The height of the band between the axis and the lanes; see likelihood.js. */
+export const BAND = run.analysis ? 116 : 0;
 /** The visible time range and the canvas size. */
 export const view = { begin: 0, end: run.end, width: 800, height: 400 };
 
@@ -29,10 +31,10 @@ export const lanes = [];
 
 /** Lays out the lanes in the available height. The stage scrolls if they do not fit. */
 export function place() {
-  const room = stage.clientHeight - AXIS - 8;
+  const room = stage.clientHeight - AXIS - BAND - 8;
   const weights = run.nodes.map((_, n) => (usesDisk[n] ? 2 : 1));
   const unit = Math.max(30, Math.min(64, room / weights.reduce((a, b) => a + b, 0)));
-  let top = AXIS;
+  let top = AXIS + BAND;
   run.nodes.forEach((_, n) => {
     const height = unit * weights[n];
     const line = top + (usesDisk[n] ? height * 0.42 : height * 0.62);
@@ -104,7 +106,7 @@ export function showEvent(i) {
   const span = Math.max((end - begin) * 3, 4e6);
   show((begin + end - span) / 2, (begin + end + span) / 2);
   const lane = lanes[run.node[i]];
-  if (lane.top < stage.scrollTop + AXIS) stage.scrollTop = lane.top - AXIS;
+  if (lane.top < stage.scrollTop + AXIS + BAND) stage.scrollTop = lane.top - AXIS - BAND;
   if (lane.top + lane.height > stage.scrollTop + stage.clientHeight) {
     stage.scrollTop = lane.top + lane.height - stage.clientHeight;
   }
