@@ -27,7 +27,7 @@ var harmless = map[string]string{
 		configs describe, quotas list, cluster describe, cluster health, cluster wait,
 		cluster api-versions, reassignments list, leaders describe, voters describe,
 		features describe, migrate check, log-dirs, dump-log, version, kubernetes label,
-		kubernetes address, profiles list, profiles show`,
+		kubernetes address, profiles list, profiles show, sim why`,
 	"only selects a profile": `profiles use`,
 	"only adds": `init, security try, tokens create, tokens renew, produce,
 		connect snapshot`,

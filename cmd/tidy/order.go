@@ -43,7 +43,7 @@ const importOrder = `
 	core/wire < jepsen/oracle;
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
-	sim < internal/explore < cmd;
+	sim < internal/explore, internal/simwhy < cmd;
 	internal/base/branchcount < cmd;
 	internal/base/readable, internal/base/units < sim;
 	internal/base/textplot < cmd;

@@ -67,22 +67,35 @@ func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
 				r.replay(r.seed))
 		}
 	}
-	return r.writePage(run)
+	return writePage(r.console, r.html, run)
 }
 
-// writePage writes the HTML timeline if --html is set.
-func (r *simRun) writePage(run *page.Run) error {
-	if r.html == "" {
+// writePage writes the HTML timeline to the file of --html, if that is set.
+func writePage(c *console.Console, name string, run *page.Run) error {
+	if name == "" {
 		return nil
 	}
-	// Open write-only, so that writing to a pipe fails once its reader has exited.
-	file, err := os.OpenFile(r.html, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
+	file, err := createPage(name)
 	if err != nil {
-		return clierr.File(err)
+		return err
 	}
+	return finishPage(c, file, run)
+}
+
+func createPage(name string) (*os.File, error) {
+	// Open write-only, so that writing to a pipe fails once its reader has exited.
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
+	if err != nil {
+		return nil, clierr.File(err)
+	}
+	return file, nil
+}
+
+// finishPage writes the timeline and closes its file.
+func finishPage(c *console.Console, file *os.File, run *page.Run) error {
 	if err := errors.Join(page.Write(file, run), file.Close()); err != nil {
 		return clierr.File(err)
 	}
-	fmt.Fprintf(r.console.Err, "wrote a timeline of %d events to %s\n", len(run.Events), r.html)
+	fmt.Fprintf(c.Err, "wrote a timeline of %d events to %s\n", len(run.Events), file.Name())
 	return nil
 }

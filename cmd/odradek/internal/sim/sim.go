@@ -36,7 +36,8 @@ is then checked against Kafka's guarantees. The same seed always produces the sa
 			"odradek sim coverage             # code that no run covers",
 		),
 	}
-	return cmdline.Group(command, runCommand(c), exploreCommand(c), coverageCommand(c))
+	return cmdline.Group(command, runCommand(c), exploreCommand(c), whyCommand(c),
+		coverageCommand(c))
 }
 
 func runCommand(c *console.Console) *cobra.Command {

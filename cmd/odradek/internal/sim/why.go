@@ -1,0 +1,175 @@
+package sim
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"runtime"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/gctune"
+	"odradek/internal/base/units"
+	"odradek/internal/simwhy"
+	"odradek/jepsen/check"
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/page"
+	"odradek/sim/story"
+)
+
+// The budget of `sim why` if neither --runs nor --time is set.
+const (
+	whyRunsDefault = 600
+	whyTimeDefault = 2 * time.Minute
+)
+
+// simWhy holds the flags of `sim why`.
+type simWhy struct {
+	selection
+	console *console.Console
+	runs    int
+	time    time.Duration
+	jobs    int
+	html    string
+	asJSON  *bool
+}
+
+func whyCommand(c *console.Console) *cobra.Command {
+	w := &simWhy{console: c}
+	command := &cobra.Command{
+		Use:   "why (--seed N | --replay FILE) [flags]",
+		Short: "Find when a run's failure became likely, and which faults it needs",
+		Long: `Explain a failing run. The command repeats the run up to many points in time, continues each
+with new randomness, and plots how often the same failure follows. It then replays the run with
+fewer faults and clients to find those that the failure needs.
+
+By default it stops after 600 runs or 2 minutes, whichever comes first. Interrupting it prints what
+is known. The result depends only on the number of runs, which --runs repeats with any --jobs.
+
+--json prints one object: seed, rule, reason, failed_at_ns, runs, points (at_ns, runs, same, other,
+and likelihood with its 95% confidence interval low to high), rises (from, to, cause),
+other_failures, and needs (minimal, faults, faults_before, clients, clients_before).`,
+		Example: cmdline.Examples(
+			"odradek sim why --seed 42",
+			"odradek sim why --seed 42 --html why.html     # draw the result on the timeline",
+			"odradek sim why --replay finding.json --time 10m",
+		),
+		Args: cmdline.Args(0, 0, "no arguments"),
+		RunE: func(command *cobra.Command, _ []string) error {
+			config, err := w.check(command)
+			if err != nil {
+				return err
+			}
+			gctune.SetGCPercent(gctune.SimulatorGCPercent)
+			defer runtime.KeepAlive(gctune.UseHugePages(w.jobs))
+			return w.explain(command.Context(), config)
+		},
+	}
+	flags := command.Flags()
+	w.register(command)
+	flags.IntVar(&w.runs, "runs", 0, "stop after `N` runs")
+	flags.DurationVar(&w.time, "time", 0, "stop after this long, such as 10m")
+	flags.IntVar(&w.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
+	flags.StringVar(&w.html, "html", "", "write an HTML timeline with the result to this file")
+	w.asJSON = console.JSONFlag(command)
+	return command
+}
+
+// check validates the flags, applies their defaults and returns the run's config.
+func (w *simWhy) check(command *cobra.Command) (sim.Config, error) {
+	flags := command.Flags()
+	switch {
+	case !w.selectsOne(command):
+		return sim.Config{}, clierr.Usagef("specify the failing run with --seed N or --replay FILE")
+	case flags.Changed("runs") && w.runs <= 0:
+		return sim.Config{}, clierr.Usagef("--runs must be at least 1")
+	case flags.Changed("time") && w.time <= 0:
+		return sim.Config{}, clierr.Usagef("--time must be positive")
+	case w.jobs < 0:
+		return sim.Config{}, clierr.Usagef("--jobs must not be negative")
+	case w.runs == 0 && w.time == 0:
+		w.runs, w.time = whyRunsDefault, whyTimeDefault
+	}
+	w.jobs = cmp.Or(w.jobs, runtime.GOMAXPROCS(0))
+	return w.load(command)
+}
+
+// explain analyses a run and prints the result.
+func (w *simWhy) explain(ctx context.Context, c sim.Config) (err error) {
+	c.Record = true
+	result := campaign.Do(c)
+	failed := result.Report
+	switch {
+	case result.Verdict != check.Fail:
+		return &clierr.Error{Message: fmt.Sprintf("the run does not fail (verdict: %s), so there is "+
+			"nothing to explain; use the flags and the build with which it failed", result.Verdict)}
+	case failed.Recording == nil:
+		return &clierr.Error{Message: "the run fails before it starts: " + failed.Failure.Error()}
+	}
+	run := &page.Run{Report: failed, Shape: result.Shape, Events: story.Events(failed.Recording)}
+	run.Story = story.Of(failed, run.Events)
+	var html *os.File
+	if w.html != "" { // report an unwritable file now, not after minutes of work
+		if html, err = createPage(w.html); err != nil {
+			return err
+		}
+	}
+	if !*w.asJSON {
+		fmt.Fprintf(w.console.Out, "Seed %d violates %s: %s\n\n", c.Seed, run.Story.Rule, run.Story.Came)
+	}
+	analysis := w.analyze(ctx, c, failed)
+	err = w.print(c.Seed, analysis)
+	if html != nil {
+		run.Analysis = analysis.Page()
+		err = errors.Join(err, finishPage(w.console, html, run))
+	}
+	if err == nil && ctx.Err() != nil {
+		return clierr.ErrInterrupted
+	}
+	return err
+}
+
+func (w *simWhy) print(seed uint64, analysis *simwhy.Analysis) (err error) {
+	text := analysis.String()
+	if *w.asJSON {
+		text, err = console.EncodeJSON(newJSONAnalysis(seed, analysis))
+		text += "\n"
+	}
+	fmt.Fprint(w.console.Out, text)
+	return err
+}
+
+// analyze runs the analysis within the budget, and reports its progress on stderr.
+func (w *simWhy) analyze(ctx context.Context, c sim.Config, failed *sim.Report) *simwhy.Analysis {
+	ctx, cancel := cmdline.WithTimeout(ctx, w.time)
+	defer cancel()
+	status, began := console.NewStatus(w.console), w.console.Now()
+	elapsed := func() string { return units.Elapsed(w.console.Now().Sub(began)) }
+	ofRuns, ofTime := "", ""
+	if w.runs > 0 {
+		ofRuns = fmt.Sprintf(" of %d", w.runs)
+	}
+	if w.time > 0 {
+		ofTime = " of at most " + units.Elapsed(w.time)
+	}
+	analysis := simwhy.Analyze(ctx, failed, simwhy.Options{
+		Run: campaign.Runner, Config: c, Runs: cmp.Or(w.runs, math.MaxInt), Jobs: w.jobs,
+		Progress: func(runs int) {
+			status.Set(fmt.Sprintf("%d%s runs, %s%s", runs, ofRuns, elapsed(), ofTime))
+		},
+	})
+	status.Clear()
+	if analysis.Runs > 0 {
+		fmt.Fprintf(w.console.Err, "%s in %s; to repeat them: odradek sim why %s --runs %d\n",
+			units.Plural(int64(analysis.Runs), "run"), elapsed(), w.flags(c.Seed), analysis.Runs)
+	}
+	return analysis
+}

@@ -1,0 +1,106 @@
+package simwhy
+
+import (
+	"context"
+
+	"odradek/core/kafka"
+	"odradek/sim"
+	"odradek/sim/fault"
+)
+
+// Options configures Analyze.
+type Options struct {
+	// Run executes a run. It is called from several goroutines.
+	Run sim.Runner
+	// Config produced the failing run. Its Replay must be nil, because a replay cannot branch.
+	Config sim.Config
+	// Runs is the number of runs to use, and Jobs the number that execute at once. Both are positive.
+	Runs, Jobs int
+	// Progress, if not nil, is called after each run with the number of runs so far. Calls do not
+	// overlap.
+	Progress func(runs int)
+}
+
+// Analysis is what is known about a failure.
+type Analysis struct {
+	Failure *sim.Failure
+	// Runs is the number of runs that the analysis is based on.
+	Runs int
+	// Points estimate the likelihood of the failure, in time order. The last is the failure itself.
+	Points []Point
+	// Rises are disjoint and in time order.
+	Rises []Rise
+	// Others counts the branches that failed in another way, most frequent first.
+	Others []Count
+	// Needs is nil if the analysis ended before the search for them began.
+	Needs *Needs
+}
+
+// Count is the number of occurrences of a name.
+type Count struct {
+	Name  string
+	Count int
+}
+
+// Rise is an interval [From.At, To.At) in which the likelihood rises by more than sampling error.
+type Rise struct {
+	From, To Point
+	// Cause describes the decisions that the run made in the interval.
+	Cause string
+}
+
+// The schedule of an analysis. It does not depend on the budget, so that a longer analysis
+// continues a shorter one.
+const (
+	// locateRuns are spent on the curve before the search for the needed decisions begins, which
+	// starts from the rises.
+	locateRuns = 128
+	// turnRuns is the length of a turn while the two searches alternate.
+	turnRuns = 32
+	// Until focusedRuns, each step refines one interval of the curve. Later steps refine several,
+	// which spends runs less carefully but keeps more cores busy.
+	focusedRuns   = 320
+	wideIntervals = 4
+)
+
+// Analyze explains failed, which must have a Failure and a Recording. If ctx ends early, it waits
+// for the runs in flight and returns what is known.
+func Analyze(ctx context.Context, failed *sim.Report, o Options) *Analysis {
+	o.Config.Record = false
+	p := &pool{ctx: ctx, options: o}
+	c, r := newCurve(p, failed), newReducer(p, failed)
+	c.survey()
+	for until := locateRuns; !p.exhausted(); until = p.used + turnRuns {
+		for p.used < until && !p.exhausted() {
+			if p.used < focusedRuns {
+				c.refine(1)
+			} else {
+				c.refine(wideIntervals)
+			}
+		}
+		r.reduce(turnRuns, findRises(c.sampled()))
+	}
+	a := &Analysis{Failure: failed.Failure, Runs: p.used, Points: c.sampled(), Others: c.others()}
+	d := &describer{original: failed}
+	if r.began {
+		d.reduced = r.recordBest()
+		a.Needs = d.needs(r.minimal)
+	}
+	a.Rises = findRises(a.Points)
+	for i := range a.Rises {
+		rise := &a.Rises[i]
+		rise.Cause = d.cause(rise.From.At, rise.To.At)
+	}
+	return a
+}
+
+// failsLike reports whether two runs fail in the same way.
+func failsLike(r, failed *sim.Report) bool {
+	return r.Failure != nil && r.Failure.Signature() == failed.Failure.Signature()
+}
+
+// isFault distinguishes faults from client operations.
+func isFault(d fault.Decision) bool { return d.Kind != fault.Operation }
+
+// within reports whether t is in [from, to).
+func within(t, from, to kafka.Instant) bool { return from <= t && t < to }

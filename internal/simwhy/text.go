@@ -1,0 +1,208 @@
+package simwhy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/internal/base/units"
+	"odradek/sim/page"
+)
+
+// markedMax is the number of needed faults that are listed one by one, with a letter each.
+const markedMax = 12
+
+// String returns a plot of the likelihood and a summary.
+func (a *Analysis) String() string {
+	var b strings.Builder
+	p := a.Page()
+	if len(a.Points) > 1 {
+		fmt.Fprintf(&b, "Likelihood of this failure if the run continues with new randomness from:\n\n")
+		fmt.Fprintf(&b, "%s\n", plot(a.Points, p))
+	}
+	fmt.Fprintf(&b, "%s\n", wrap(p.When))
+	for _, m := range p.Rises {
+		when := clock(m.From)
+		if to := clock(m.To); to != when {
+			when += " to " + to
+		}
+		fmt.Fprintf(&b, "  %s: %s\n      %s\n", when, m.Text, m.Detail)
+	}
+	fmt.Fprintf(&b, "\n%s\n", wrap(p.What))
+	for _, m := range p.Needs {
+		fmt.Fprintf(&b, "  %s %10s  %s\n", m.Label, clock(m.To), m.Text)
+	}
+	for _, note := range p.Notes {
+		fmt.Fprintf(&b, "%s\n", wrap(note))
+	}
+	return b.String()
+}
+
+// Page returns the analysis in the form that the timeline page shows.
+func (a *Analysis) Page() *page.Analysis {
+	p := &page.Analysis{When: a.when(), What: a.what()}
+	for _, point := range a.Points {
+		low, high := point.Interval()
+		p.Points = append(p.Points, page.Point{At: point.At, Runs: point.Runs, Same: point.Same,
+			Other: point.Other, Low: low, High: high})
+	}
+	for _, r := range a.Rises {
+		p.Rises = append(p.Rises, page.Mark{From: r.From.At, To: r.To.At,
+			Text:   fmt.Sprintf("from %s to %s", estimate(r.From), estimate(r.To)),
+			Detail: "Decided here: " + r.Cause})
+	}
+	if n := a.Needs; n != nil {
+		marked, unmarked := n.split()
+		for i, f := range marked {
+			p.Needs = append(p.Needs, page.Mark{From: f.Chosen, To: f.At, Label: string(rune('A' + i)),
+				Text: f.String()})
+		}
+		if len(unmarked) > 0 {
+			p.Notes = append(p.Notes, "Faults not listed: "+countsText(unmarked)+".")
+		}
+		if n.ClientsBefore > 0 {
+			p.Notes = append(p.Notes, n.clientsText())
+		}
+	}
+	if len(a.Others) > 0 {
+		p.Notes = append(p.Notes, "Branches that failed in another way: "+countsText(a.Others)+".")
+	}
+	p.Until = a.lastChange(p.Needs)
+	return p
+}
+
+// when summarises the curve.
+func (a *Analysis) when() string {
+	start := a.Points[0]
+	if start.Runs == 0 {
+		return "No branch completed, so the likelihood of the failure is unknown."
+	}
+	text := fmt.Sprintf("With new randomness from the start, %d of %s failed this way: %s.",
+		start.Same, units.Plural(int64(start.Runs), "run"), estimate(start))
+	low, _ := start.Interval()
+	if low >= certain/2 {
+		text += " The failure is likely from the start: the seed's configuration and scripted " +
+			"scenarios lead to it under most choices of faults and operations."
+	}
+	switch {
+	case len(a.Rises) > 0:
+		text += " The likelihood rises (95% confidence intervals in parentheses):"
+	case low < certain/2:
+		text += " No rise exceeds the sampling error yet; use more runs."
+	}
+	return text
+}
+
+// what introduces the needed faults.
+func (a *Analysis) what() string {
+	n := a.Needs
+	if n == nil {
+		return "The analysis ended before it searched for the faults that the failure needs; " +
+			"use more runs."
+	}
+	all := units.Plural(int64(n.FaultsBefore), "fault")
+	switch {
+	case n.FaultsBefore == 0:
+		return "The run has no random faults."
+	case len(n.Faults) == 0:
+		return fmt.Sprintf("The failure needs no random fault: it also occurs without the run's %s.", all)
+	case n.Minimal:
+		return fmt.Sprintf("The failure needs %d of the run's %s. It occurs without the others, "+
+			"and not if one of these is also omitted:", len(n.Faults), all)
+	}
+	return fmt.Sprintf("The failure occurs with %d of the run's %s. The search is incomplete, so "+
+		"some of these may be unnecessary; use more runs.", len(n.Faults), all)
+}
+
+// split returns the faults to list. If there are too many, it only counts the most frequent kinds.
+func (n *Needs) split() (marked []Fault, unmarked []Count) {
+	var kinds []string
+	for _, f := range n.Faults {
+		kinds = append(kinds, f.Kind.String())
+	}
+	marked = slices.Clone(n.Faults)
+	for _, c := range countNames(kinds) {
+		if len(marked) > markedMax {
+			marked = slices.DeleteFunc(marked, func(f Fault) bool { return f.Kind.String() == c.Name })
+			unmarked = append(unmarked, c)
+		}
+	}
+	return marked, unmarked
+}
+
+func (n *Needs) clientsText() string {
+	all := units.Plural(int64(n.ClientsBefore), "client")
+	switch {
+	case len(n.Clients) == 0:
+		return fmt.Sprintf("It also occurs without the random operations of the run's %s.", all)
+	case n.Minimal:
+		return fmt.Sprintf("It needs the random operations of %d of %s: %s.", len(n.Clients), all,
+			strings.Join(n.Clients, ", "))
+	}
+	return fmt.Sprintf("It occurs with the random operations of %d of %s: %s.", len(n.Clients), all,
+		strings.Join(n.Clients, ", "))
+}
+
+// lastChange returns a time, at most that of the failure, shortly after all marks and after the
+// likelihood has settled near 100%. Many failures are detected long after they became certain.
+func (a *Analysis) lastChange(marks []page.Mark) kafka.Instant {
+	const settled = certain * 4 / 5
+	var last kafka.Instant
+	for i, p := range a.Points[:len(a.Points)-1] {
+		if p.Likelihood() < settled {
+			last = a.Points[i+1].At
+		}
+	}
+	for _, r := range a.Rises {
+		last = max(last, r.To.At)
+	}
+	end := a.Points[len(a.Points)-1].At
+	if last == 0 {
+		return end
+	}
+	for _, m := range marks {
+		last = max(last, m.To)
+	}
+	return min(end, max(last+last/4, end/plotParts))
+}
+
+// estimate formats a point as "25% (10-50%)".
+func estimate(p Point) string {
+	if p.Runs == 0 {
+		return "100% (the failure)"
+	}
+	low, high := p.Interval()
+	return fmt.Sprintf("%d%% (%d-%d%%)", percent(p.Likelihood()), percent(low), percent(high))
+}
+
+func percent(thousandths int) int { return (thousandths + 5) / 10 }
+
+func countsText(counts []Count) string {
+	var parts []string
+	for _, c := range counts {
+		parts = append(parts, fmt.Sprintf("%s (%s)", c.Name, units.Count(int64(c.Count))))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// clock formats an instant as seconds, with a precision of 0.1 ms.
+func clock(at kafka.Instant) string {
+	d := units.RoundDuration(time.Duration(at))
+	return fmt.Sprintf("%d.%04ds", d/time.Second, d%time.Second/(100*time.Microsecond))
+}
+
+// wrap breaks a paragraph into lines.
+func wrap(text string) string {
+	const columns = 96
+	var lines []string
+	for _, word := range strings.Fields(text) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= columns {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
