@@ -5,6 +5,7 @@ import (
 	"odradek/sim"
 	"odradek/sim/campaign/internal/admin"
 	"odradek/sim/campaign/internal/badinput"
+	"odradek/sim/campaign/internal/causes"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/consumergroups"
 	"odradek/sim/campaign/internal/corruption"
@@ -57,6 +58,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	r.addClients()
 	invariants.WatchResponses(h)
 	r.checker = invariants.Start(h)
+	causes.Watch(h)
 	return r, nil
 }
 

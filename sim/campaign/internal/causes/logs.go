@@ -1,0 +1,103 @@
+package causes
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/internal/disturbance"
+)
+
+var replicationRule = rule{"re-replication-has-cause",
+	"A replica discards its log and fetches it again only because of a fault."}
+
+const (
+	// replacedEvent is the broker's trace event for replacing a corrupt or missing log.
+	replacedEvent = "fetched again"
+	// scanInterval is the minimum time between two scans of a shard's logs.
+	scanInterval = 5 * time.Millisecond
+)
+
+// checkReplacement checks a node that considers one of its logs corrupt or missing. Neither a crash
+// nor a power loss justifies that.
+func (w *watcher) checkReplacement(n *harness.Node, topic string) {
+	if !w.damaged(n) && !w.since(0, disturbance.DiskError, node(n)).Has(disturbance.All) {
+		w.fail(replicationRule, n, w.since(w.now().Plus(-resumeTime), disturbance.All, node(n)),
+			"it replaces a log of %s, although its disks have lost nothing", topic)
+	}
+}
+
+// shardLogs detects when a follower on one shard empties its log.
+type shardLogs struct {
+	*watcher
+	node  *harness.Node
+	index int
+	next  kafka.Instant
+	// logs is valid while the shard has this metadata and this value of Moves.
+	metadata *image.Image
+	moves    int
+	logs     []sample
+}
+
+// sample is the state of a log at the last scan.
+type sample struct {
+	id         kafka.TopicPartition
+	replica    *replica.Replica
+	resets     int
+	start, end kafka.Offset
+}
+
+func sampleOf(id kafka.TopicPartition, r *replica.Replica) sample {
+	return sample{id, r, r.Log.Resets(), r.Log.LogStartOffset(), r.Log.LogEndOffset()}
+}
+
+func (s *shardLogs) scan() {
+	if s.now() < s.next {
+		return
+	}
+	s.next = s.now().Plus(scanInterval)
+	shards := s.node.Shards()
+	if s.index >= len(shards) || s.node.Doomed() {
+		return
+	}
+	for i, before := range s.logs {
+		if s.logs[i] = sampleOf(before.id, before.replica); s.logs[i].resets != before.resets {
+			s.checkReset(before)
+		}
+	}
+	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
+		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
+		for id, r := range shard.Replicas() {
+			s.logs = append(s.logs, sampleOf(id, r))
+		}
+	}
+}
+
+// checkReset checks a follower that has emptied its log.
+func (s *shardLogs) checkReset(was sample) {
+	const exits = disturbance.Down | disturbance.Shutdown
+	r, p, assigned := was.replica, s.partition(was.id), s.newest.Partition(was.id)
+	if assigned == nil || was.start >= was.end || p.unclean || s.damaged(s.node) {
+		return
+	}
+	left := p.left[s.node.ID]
+	if !slices.Contains(assigned.ISR, s.node.ID) && p.reassigned > left {
+		return // an interrupted initial replication may have missed tombstones
+	}
+	for _, id := range assigned.Replicas {
+		n := s.run.Cluster.Node(id)
+		if other := n.Replica(r.Topic, was.id.Partition); other != nil &&
+			other.Log.LogStartOffset() >= was.end {
+			return // the leader has deleted these records, so they are not fetched again
+		}
+		if id == r.Leader() && (s.damaged(n) || s.since(left, exits, node(n)).Has(exits)) {
+			return // a leader that has restarted does not know which tombstones have expired
+		}
+	}
+	s.fail(replicationRule, s.node, s.since(left, disturbance.All, node(s.node)),
+		"it discards offsets %d to %d of %s-%d, which broker %d leads with the ISR %v", was.start,
+		was.end-1, r.Topic, was.id.Partition, r.Leader(), assigned.ISR)
+}

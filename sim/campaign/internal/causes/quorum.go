@@ -1,0 +1,37 @@
+package causes
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/internal/disturbance"
+)
+
+var quorumRule = rule{"election-has-cause",
+	"The quorum replaces its leader only because of a fault on it or on a majority of the voters."}
+
+// checkQuorumElection checks a node that is the first to enter an epoch. Only the election that
+// ends a term needs a cause, because elections may fail by chance.
+func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.LeaderEpoch) {
+	i := slices.IndexFunc(w.terms, func(t term) bool { return t.epoch == w.epoch })
+	if i < 0 {
+		return
+	}
+	const exits = disturbance.Down | disturbance.Shutdown
+	t, settings := &w.terms[i], w.processes[candidate].settings
+	// The leader holds a fetch for up to half of the timeout.
+	fetch := timeout{limit: kafka.Milliseconds(settings.FetchMs)}
+	fetch.healthy = fetch.limit/2 + heartbeatTime
+	found := w.ofTerm(t, fetch.since(t.last), w.now())
+	switch {
+	case w.since(t.began, exits, node(t.leader)).Has(exits):
+	case !slices.Contains(t.voters, t.leader): // it was removed from the voter set
+	case t.last.Since(t.began) < fetch.limit: // a rival in the same election has won its pre-vote
+	case fetch.explainedBy(found, t.last, w.now()), w.impaired(t.leader, t.last):
+	default:
+		w.fail(quorumRule, candidate, found, "it starts epoch %d although %s has led since %v, with a "+
+			"fetch timeout of %v", epoch, t.leader.Name(), time.Duration(t.began), fetch.limit)
+	}
+}
