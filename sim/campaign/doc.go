@@ -20,6 +20,7 @@
 //	rpc, metadatalog              request builders, error classes, offline metadata edits
 //	harness                       world, nodes, actors and failure reporting
 //	invariants                    continuous checks of the nodes' internal state
+//	causes                        a fault behind every election, fencing and ISR shrink
 //	transitions                   what a run reaches, for guided search
 //	clients, admin                producers, consumers, the scanner and the admin client
 //	consumergroups, txn, takeover workloads with their own state and checks

@@ -21,9 +21,9 @@ func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.Leade
 	}
 	const exits = disturbance.Down | disturbance.Shutdown
 	t, settings := &w.terms[i], w.processes[candidate].settings
-	// The leader holds a fetch for up to half of the timeout.
+	// The leader holds a fetch for up to half of the timeout, and the follower then flushes.
 	fetch := timeout{limit: kafka.Milliseconds(settings.FetchMs)}
-	fetch.healthy = fetch.limit/2 + heartbeatTime
+	fetch.healthy = fetch.limit/2 + fetchTime
 	found := w.ofTerm(t, fetch.since(t.last), w.now())
 	switch {
 	case w.since(t.began, exits, node(t.leader)).Has(exits):
