@@ -71,8 +71,11 @@ function tellStory() {
   const list = element(
     "ol",
     ...lines.map((line, n) =>
-      listItem(String(n + 1), `${timeText(line.at, 1e5)}  ${line.node || "world"}`, [line.text], () =>
-        pick(line.events?.at(-1) ?? -1, true),
+      listItem(
+        String(n + 1),
+        `${timeText(line.at, 1e5)}  ${line.node || "world"}`,
+        [line.text],
+        () => pick(line.events?.at(-1) ?? -1, true),
       ),
     ),
   );

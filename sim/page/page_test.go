@@ -2,6 +2,7 @@ package page
 
 import (
 	"encoding/json"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -58,6 +59,25 @@ func TestPageHasTheEvents(t *testing.T) {
 		if at != int64(e.From) || !matches || e.Pair >= 0 && i+d.Pair[i] != e.Pair {
 			t.Fatalf("event %d is %+v, and not so in the page", i, e)
 		}
+	}
+}
+
+// Only a run with an analysis has one in its data, which is what makes the page show it.
+func TestPageHasTheAnalysis(t *testing.T) {
+	run, page := written(t, 1)
+	if strings.Contains(between(t, page, `id="data">`, "</script>"), `"analysis":`) {
+		t.Error("a run without an analysis has one in its page")
+	}
+	run.Analysis = &Analysis{Points: []Point{{At: 5, Runs: 8, Same: 2}}, Until: 9,
+		Needs: []Mark{{From: 3, To: 4, Label: "A", Text: "a </script> in a fault"}}}
+	var b strings.Builder
+	if err := Write(&b, run); err != nil {
+		t.Fatal(err)
+	}
+	var d data
+	err := json.Unmarshal([]byte(between(t, b.String(), `id="data">`, "</script>")), &d)
+	if err != nil || !reflect.DeepEqual(d.Analysis, run.Analysis) {
+		t.Errorf("got %+v (%v), want %+v", d.Analysis, err, run.Analysis)
 	}
 }
 
