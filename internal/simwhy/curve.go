@@ -17,7 +17,7 @@ const (
 	stepRuns = 8
 	// The survey divides the run into surveyParts, once by time and once by decisions.
 	surveyParts = 4
-	// Intervals longer than 1/plotParts of the run are eventually divided even if they are flat.
+	// Until the likelihood settles, even flat intervals are eventually divided into plotParts parts.
 	plotParts = 16
 	// An interval without decisions is not divided below resolution.
 	resolution = kafka.Instant(time.Millisecond)
@@ -88,9 +88,10 @@ type step struct {
 // refine takes the most promising step in each of the count most promising intervals.
 func (c *curve) refine(count int) {
 	points := c.sampled()
+	span := cmp.Or(settlesAt(points), c.end)
 	var steps []step
 	for i := range len(points) - 1 {
-		steps = append(steps, c.stepBetween(points[i], points[i+1]))
+		steps = append(steps, c.stepBetween(points[i], points[i+1], span))
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return b.priority - a.priority })
 	var times []kafka.Instant
@@ -102,8 +103,8 @@ func (c *curve) refine(count int) {
 
 // stepBetween chooses the next step for two adjacent points. It divides an interval that clearly
 // rises. Otherwise it adds runs to the less certain end, which either confirms a rise or exposes it
-// as sampling error.
-func (c *curve) stepBetween(a, b Point) step {
+// as sampling error. Flat intervals are divided only within [0, span).
+func (c *curve) stepBetween(a, b Point, span kafka.Instant) step {
 	// flat is the priority of an interval that does not rise, so that no point is starved.
 	const flat = certain / 10
 	rise := max(0, b.Likelihood()-a.Likelihood())
@@ -120,8 +121,11 @@ func (c *curve) stepBetween(a, b Point) step {
 		weaker = b
 	}
 	more := step{weaker.At, (flat + rise) * stepRuns / weaker.Runs}
-	if wide := b.At-a.At > max(resolution, c.end/plotParts); wide && more.priority <= flat {
-		return step{(a.At + b.At) / 2, flat + 1}
+	switch {
+	case a.At >= span:
+		more.priority /= 4
+	case b.At-a.At > max(resolution, span/plotParts) && more.priority <= flat+rise/2:
+		return step{(a.At + b.At) / 2, flat + rise/2}
 	}
 	return more
 }
@@ -162,7 +166,11 @@ func (c *curve) sample(times []kafka.Instant) {
 			p.Same++
 		} else if r.Failure != nil {
 			p.Other++
-			c.otherNames = append(c.otherNames, cmp.Or(r.Failure.Rule, r.Failure.Signature()))
+			name := cmp.Or(r.Failure.Rule, r.Failure.Signature())
+			if name == c.failed.Failure.Rule {
+				name += " with another message"
+			}
+			c.otherNames = append(c.otherNames, name)
 		}
 	}
 }

@@ -79,3 +79,15 @@ func findRises(points []Point) []Rise {
 	slices.SortFunc(rises, func(a, b Rise) int { return cmp.Compare(a.From.At, b.From.At) })
 	return rises
 }
+
+// settlesAt returns the time from which all points are near 100%. Many failures are detected long
+// after that.
+func settlesAt(points []Point) (at kafka.Instant) {
+	const settled = certain * 4 / 5
+	for i, p := range points[:len(points)-1] {
+		if p.Likelihood() < settled {
+			at = points[i+1].At
+		}
+	}
+	return at
+}

@@ -79,16 +79,17 @@ func (a *Analysis) when() string {
 	if start.Runs == 0 {
 		return "No branch completed, so the likelihood of the failure is unknown."
 	}
-	text := fmt.Sprintf("With new randomness from the start, %d of %s failed this way: %s.",
-		start.Same, units.Plural(int64(start.Runs), "run"), estimate(start))
-	low, _ := start.Interval()
+	low, high := start.Interval()
+	text := fmt.Sprintf("With new randomness from the start, %d of %s failed this way (%d-%d%% with "+
+		"95%% confidence).", start.Same, units.Plural(int64(start.Runs), "run"), percent(low),
+		percent(high))
 	if low >= certain/2 {
 		text += " The failure is likely from the start: the seed's configuration and scripted " +
 			"scenarios lead to it under most choices of faults and operations."
 	}
 	switch {
 	case len(a.Rises) > 0:
-		text += " The likelihood rises (95% confidence intervals in parentheses):"
+		text += " The likelihood rises:"
 	case low < certain/2:
 		text += " No rise exceeds the sampling error yet; use more runs."
 	}
@@ -146,15 +147,9 @@ func (n *Needs) clientsText() string {
 }
 
 // lastChange returns a time, at most that of the failure, shortly after all marks and after the
-// likelihood has settled near 100%. Many failures are detected long after they became certain.
+// likelihood has settled.
 func (a *Analysis) lastChange(marks []page.Mark) kafka.Instant {
-	const settled = certain * 4 / 5
-	var last kafka.Instant
-	for i, p := range a.Points[:len(a.Points)-1] {
-		if p.Likelihood() < settled {
-			last = a.Points[i+1].At
-		}
-	}
+	last := settlesAt(a.Points)
 	for _, r := range a.Rises {
 		last = max(last, r.To.At)
 	}
@@ -165,7 +160,7 @@ func (a *Analysis) lastChange(marks []page.Mark) kafka.Instant {
 	for _, m := range marks {
 		last = max(last, m.To)
 	}
-	return min(end, max(last+last/4, end/plotParts))
+	return min(end, last+last/4+resolution)
 }
 
 // estimate formats a point as "25% (10-50%)".
