@@ -2,9 +2,9 @@ package sim
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"odradek/core/kafka"
 	"odradek/sim/fault"
@@ -86,7 +86,7 @@ func (s *shrinker) keep(r *Report) {
 
 // Signature returns a key that is equal for equivalent failures, or "" for nil. For a checker's
 // rule it is the rule's name. The built-in rules can be violated in many ways, so for them it is
-// the reason, without digits and without any "name: " prefix.
+// the reason, without numbers and without any "name: " prefix.
 func (f *Failure) Signature() string {
 	if f == nil {
 		return ""
@@ -100,13 +100,11 @@ func (f *Failure) Signature() string {
 	if name, rest, named := strings.Cut(reason, ": "); named && !strings.Contains(name, " ") {
 		reason = rest
 	}
-	return strings.Map(func(r rune) rune {
-		if unicode.IsDigit(r) {
-			return -1
-		}
-		return r
-	}, reason)
+	return numbers.ReplaceAllString(reason, "")
 }
+
+// numbers matches a number or a list of numbers, such as "0 1" or "3, 4".
+var numbers = regexp.MustCompile(`\d+(,? \d+)*`)
 
 func (s *shrinker) exhausted() bool { return s.tries <= 0 || !s.proceed() }
 

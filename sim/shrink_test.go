@@ -1,0 +1,19 @@
+package sim
+
+import "testing"
+
+func TestSignature(t *testing.T) {
+	for _, c := range []struct {
+		rule, one, two string
+		equal          bool
+	}{
+		{"acknowledged-kept", "offset 7 is lost", "a batch is missing", true},
+		{"sound-answer", "a-1: partitions [0 1] failed", "b-2: partitions [12] failed", true},
+		{"sound-answer", "partition 1 timed out", "partition 1 is unknown", false},
+	} {
+		one, two := &Failure{Rule: c.rule, Reason: c.one}, &Failure{Rule: c.rule, Reason: c.two}
+		if equal := one.Signature() == two.Signature(); equal != c.equal {
+			t.Errorf("%q and %q: got equal signatures %t, want %t", c.one, c.two, equal, c.equal)
+		}
+	}
+}
