@@ -21,8 +21,6 @@ const unfoundDir = breaksDir + "/unfound"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
-	// unfound is set if the patch is in unfoundDir.
-	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
 	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
 	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
@@ -36,6 +34,8 @@ type bug struct {
 	// run time. number is 0 if the bug has a build of its own.
 	build
 	number int
+	// functions identifies the functions that the bug changes in the shared build.
+	functions []string
 	// problem is set if the patch does not apply or build.
 	problem error
 }
@@ -51,8 +51,7 @@ func readBugs(items []string) (bugs []*bug, err error) {
 		if err != nil {
 			return nil, err
 		}
-		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch"),
-			unfound: filepath.Dir(name) == unfoundDir}
+		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -86,6 +85,20 @@ func header(patch, key, fallback string) string {
 // buildBugs creates and returns one shared build for all bugs that change only function bodies.
 // Every other bug gets its own build.
 func buildBugs(dir string, bugs []*bug) (shared build, err error) {
+	if shared, err = buildShared(dir, bugs); err != nil {
+		return build{}, err
+	}
+	for _, b := range bugs {
+		if b.build = shared; b.number == 0 && b.problem == nil {
+			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
+			b.build, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
+		}
+	}
+	return shared, nil
+}
+
+// buildShared creates the shared build, and numbers the bugs that it contains.
+func buildShared(dir string, bugs []*bug) (shared build, err error) {
 	var patterns []string
 	for _, b := range bugs {
 		for name := range b.files {
@@ -104,19 +117,11 @@ func buildBugs(dir string, bugs []*bug) (shared build, err error) {
 			b.number = i + 1
 			for name, c := range found {
 				all.add(name, b.number, c)
+				b.functions = append(b.functions, c.Functions()...)
 			}
 		}
 	}
-	if shared, err = buildSeeds(dir, all.sources(packages)); err != nil {
-		return build{}, err
-	}
-	for _, b := range bugs {
-		if b.build = shared; b.number == 0 && b.problem == nil {
-			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
-			b.build, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
-		}
-	}
-	return shared, nil
+	return buildSeeds(dir, all.sources(packages))
 }
 
 // printDiffs prints the bugs as patches for git apply.

@@ -32,6 +32,16 @@
 // together (trial.go). Undetected mutations that affect every run take the longest; --differing 50
 // abandons them early.
 //
+// # Comparing search methods
+//
+// With --compare, museum measures which bugs `odradek sim explore` and plain seeds find in equal
+// CPU time, and prints a table with the time at which each method found each bug.
+//
+//	go run ./cmd/museum --compare planted --time 5m   # bugs with a directed test or in unfound
+//	go run ./cmd/museum --compare mutants --time 5m   # 40 mutations that survive seeds 1 to 30
+//
+// compare_sets.go selects the bugs, and package compare searches for them.
+//
 // museum must never modify the source tree, except for seeds.txt with --write.
 //
 // Start with planted.go, or with sample.go and evaluate.go. See also docs/simulation.md.

@@ -6,17 +6,13 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
-	"time"
+
+	"odradek/cmd/museum/internal/compare"
 )
 
-const (
-	// seedsPerBatch is the number of seeds considered at a time. Within a batch, the seeds that reach
-	// a mutation are run, cheapest first.
-	seedsPerBatch = 100
-	// A run counts as endless once it has used cpuLimitFactor times the CPU time of the unmutated run,
-	// plus cpuLimitSlack.
-	cpuLimitFactor, cpuLimitSlack = 10, 5 * time.Second
-)
+// seedsPerBatch is the number of seeds considered at a time. Within a batch, the seeds that reach a
+// mutation are run, cheapest first.
+const seedsPerBatch = 100
 
 // evaluateAll runs the simulator on the mutations, resuming each after its last evaluated seed.
 func (s *sample) evaluateAll(ctx context.Context, all []*candidate) error {
@@ -91,15 +87,18 @@ type runner struct {
 }
 
 // run repeats a baseline (unmutated) run with the mutations in numbers enabled.
-func (r *runner) run(baseline runResult, numbers []int) (result runResult, err error) {
+func (r *runner) run(baseline runResult, numbers []int) (runResult, error) {
+	return r.send(defaultRun().request(baseline.Seed, compare.CPULimit(baseline.cpu()), numbers))
+}
+
+// send executes a request.
+func (r *runner) send(run request) (result runResult, err error) {
 	if r.process == nil {
 		if r.process, err = startProcess(r.ctx, r.binary); err != nil {
 			return result, err
 		}
 	}
-	cpuLimit := cpuLimitFactor*time.Duration(baseline.CPUMs)*time.Millisecond + cpuLimitSlack
-	if result, err = r.process.run(baseline.Seed, cpuLimit, defaultRun(),
-		numbers...); result.killedProcess() {
+	if result, err = r.process.send(run); result.killedProcess() {
 		r.close()
 	}
 	return result, cmp.Or(r.ctx.Err(), err)

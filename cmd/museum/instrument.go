@@ -149,9 +149,9 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 			continue
 		}
 		replaced[filepath.Join(dir, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
-			p.Name(), mutate.Chosen, greatest+1, bugVariable)
-		choices = append(choices, fmt.Sprintf("p%d.%s[mutation] = on", len(paths), mutate.Chosen))
-		paths = append(paths, importable(replaced, p.Path, mutate.Chosen))
+			p.Name(), mutate.Chosen, greatest+1, bugVariable, mutate.Reached)
+		choices = append(choices, fmt.Sprintf(choiceSource, len(paths), mutate.Chosen, mutate.Reached))
+		paths = append(paths, importable(replaced, p.Path, mutate.Chosen, mutate.Reached))
 	}
 	replaced[builtFile] = generateBuiltFile(paths, nil, choices)
 	return replaced
@@ -167,12 +167,18 @@ import (
 	museumstrconv "strconv"
 )
 
-var %s = func() (on [%d]bool) {
-	number, _ := museumstrconv.Atoi(museumos.Getenv(%q))
+var %[2]s = func() (on [%[3]d]bool) {
+	number, _ := museumstrconv.Atoi(museumos.Getenv(%[4]q))
 	on[number] = true
 	return on
 }()
+
+var %[5]s [%[3]d]bool
 `
+
+// choiceSource is the template of one package's part of the function choose in builtFile.
+const choiceSource = `reached = reached || p%[1]d.%[3]s[mutation]
+p%[1]d.%[2]s[mutation], p%[1]d.%[3]s[mutation] = on, false`
 
 // importable returns a path from which builtFile can import a package's variables. An internal
 // package cannot be imported directly, so importable adds to replaced a bridge package that exports
@@ -202,7 +208,8 @@ func generateBuiltFile(paths, counters, choices []string) []byte {
 	}
 	fmt.Fprintf(&b, ")\n\nfunc counters() [][]uint32 {\n\treturn [][]uint32{\n%s\n}\n}\n",
 		strings.Join(counters, "\n"))
-	fmt.Fprintf(&b, "\nfunc choose(mutation int, on bool) {\n%s\n}\n", strings.Join(choices, "\n"))
+	fmt.Fprintf(&b, "\nfunc choose(mutation int, on bool) (reached bool) {\n%s\nreturn reached\n}\n",
+		strings.Join(choices, "\n"))
 	return b.Bytes()
 }
 

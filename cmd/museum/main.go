@@ -7,6 +7,9 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"time"
+
+	"odradek/internal/base/readable"
 )
 
 func main() {
@@ -19,28 +22,40 @@ func main() {
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}
-	flag.IntVar(&s.count, "made", 0, "number of generated mutations to test")
-	flag.Uint64Var(&s.draw, "draw", 1, "with --made: random seed for the sample")
+	flag.IntVar(&s.count, "made", 0,
+		"number of generated mutations to test (default with --compare mutants: 40)")
+	flag.Uint64Var(&s.draw, "draw", 1, "with --made or --compare: random seed")
 	flag.IntVar(&s.differing, "differing", 0,
 		"with --made: abandon a mutation that changes this many runs undetected (default: never)")
 	flag.IntVar(&s.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flag.BoolVar(&s.tests, "tests", false, "with --made: run Go tests on surviving mutations")
-	flag.StringVar(&s.out, "out", "", "with --made: results file, also used to resume")
+	flag.StringVar(&s.out, "out", "",
+		"with --made: results file, also used to resume; with --compare: directory for findings")
+	c := &comparison{sample: s}
+	flag.StringVar(&c.set, "compare", "",
+		"compare sim explore with plain seeds on a `set` of bugs: planted or mutants")
+	flag.DurationVar(&c.budget, "time", 5*time.Minute, "with --compare: CPU time for each method")
 	flag.Parse()
 	if flag.NArg() > 0 {
 		fmt.Fprintf(os.Stderr, "museum: unexpected argument %q; select bugs with --only\n", flag.Arg(0))
 		os.Exit(2)
 	}
-	if s.count > 0 {
+	if s.jobs <= 0 {
+		s.jobs = runtime.GOMAXPROCS(0)
+	}
+	if s.count > 0 || c.set != "" {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)
-		if err := s.run(); err != nil {
+		run := s.run
+		if c.set != "" {
+			run = c.run
+		}
+		if err := run(); err != nil {
 			fmt.Fprintln(os.Stderr, "museum:", err)
 			os.Exit(1)
 		}
 		return
 	}
-	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 1000),
-		jobs: cmp.Or(max(s.jobs, 0), runtime.GOMAXPROCS(0))}
+	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 1000), jobs: s.jobs}
 	run := m.run
 	if *diff {
 		run = printDiffs
@@ -57,9 +72,9 @@ func main() {
 // summary returns the first two lines of a failure reason: its origin and the first violation.
 func summary(reason string) string {
 	lines := strings.SplitN(reason, "\n", 3)
-	text := strings.Join(lines[:min(2, len(lines))], " ")
+	text := readable.Line(strings.Join(lines[:min(2, len(lines))], " "))
 	if len(text) > 160 {
-		text = text[:160] + "..."
+		text = strings.ToValidUTF8(text[:160], "") + "..."
 	}
 	return text
 }

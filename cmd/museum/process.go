@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"odradek/internal/explore"
 )
 
 // runResult is the output of cmd/museum/seeds for one run.
@@ -24,6 +25,21 @@ type runResult struct {
 	Rule    string `json:"rule,omitempty"`
 	CPUMs   int64  `json:"cpu_ms"`
 	Reached []byte `json:"reached,omitempty"`
+
+	Checkpoints []uint64         `json:"checkpoints,omitempty"`
+	Mutations   []int            `json:"mutations,omitempty"`
+	Observed    *explore.Outcome `json:"observed,omitempty"`
+}
+
+func (r *runResult) cpu() time.Duration { return time.Duration(r.CPUMs) * time.Millisecond }
+
+// request is the input of cmd/museum/seeds for one run.
+type request struct {
+	explore.Recipe
+	CPULimitMs int64
+	Mutations  []int
+	Rules      []string
+	Observe    bool
 }
 
 // runKind holds the options of `odradek sim run` other than the seed. If nodes is 0, the seed
@@ -34,6 +50,13 @@ type runKind struct {
 	// rules is a comma-separated list of the rules whose violation counts as a detection. Empty means
 	// all rules.
 	rules string
+}
+
+// request returns the request for a seed with the given mutations enabled.
+func (k runKind) request(seed uint64, cpuLimit time.Duration, numbers []int) request {
+	return request{Recipe: explore.Recipe{Seed: seed, Nodes: k.nodes, Workload: k.workload},
+		CPULimitMs: cpuLimit.Milliseconds(), Mutations: numbers,
+		Rules: strings.FieldsFunc(k.rules, func(c rune) bool { return c == ',' })}
 }
 
 // detects reports whether a run failed by violating one of k.rules.
@@ -59,6 +82,8 @@ type process struct {
 	in      io.WriteCloser
 	out     *bufio.Scanner
 	stderr  bytes.Buffer
+	// used is the CPU time of the completed runs.
+	used time.Duration
 }
 
 func startProcess(ctx context.Context, binary string) (*process, error) {
@@ -76,29 +101,33 @@ func startProcess(ctx context.Context, binary string) (*process, error) {
 		return nil, err
 	}
 	p.out = bufio.NewScanner(out)
-	p.out.Buffer(nil, 1<<20)
-	return p, p.command.Start()
+	p.out.Buffer(nil, 64<<20)
+	if err := p.command.Start(); err != nil {
+		return nil, err
+	}
+	return p, nil
 }
 
-// run runs one seed with the given mutations enabled. The number 0 means none. If the simulated
-// broker's code crashes the process before it prints a result, the verdict is "died".
+// run runs one seed with the given mutations enabled. The number 0 means none.
 func (p *process) run(seed uint64, cpuLimit time.Duration, k runKind,
 	numbers ...int) (runResult, error) {
-	mutations := "0"
-	for _, number := range numbers {
-		mutations += fmt.Sprint(",", number)
-	}
-	_, err := fmt.Fprintln(p.in, seed, cpuLimit.Milliseconds(), mutations, k.nodes, k.workload,
-		cmp.Or(k.rules, "all"))
-	if err != nil {
-		return runResult{}, err
+	return p.send(k.request(seed, cpuLimit, numbers))
+}
+
+// send executes a request. If the simulated broker's code crashes the process before it prints a
+// result, the verdict is "died".
+func (p *process) send(r request) (result runResult, err error) {
+	if err := json.NewEncoder(p.in).Encode(r); err != nil {
+		return result, err
 	}
 	if !p.out.Scan() {
 		p.kill()
-		return runResult{Seed: seed, Verdict: "died", Reason: firstLine(p.stderr.Bytes())}, nil
+		exited := p.command.ProcessState
+		return runResult{Seed: r.Seed, Verdict: "died", Reason: firstLine(p.stderr.Bytes()),
+			CPUMs: (exited.UserTime() + exited.SystemTime() - p.used).Milliseconds()}, p.out.Err()
 	}
-	var result runResult
 	err = json.Unmarshal(p.out.Bytes(), &result)
+	p.used += result.cpu()
 	return result, err
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -52,9 +51,6 @@ func (s *sample) run() (err error) {
 			err = fmt.Errorf("interrupted; repeat the command with --out %s to resume", s.out)
 		}
 	}()
-	if s.jobs <= 0 {
-		s.jobs = runtime.GOMAXPROCS(0)
-	}
 	if s.dir, err = os.MkdirTemp("", "museum-"); err != nil {
 		return err
 	}

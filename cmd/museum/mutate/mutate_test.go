@@ -290,11 +290,11 @@ func untouched(bool) {}
 type one struct{}
 
 func (o *one) sumMutation7(_ int, all ...int) (n int) {
-	return all[0]
+	MuseumReached[7] = true; return all[0]
 }
 
 func pickMutation8[T any](a, b T, first bool) T {
-	if !(first) {
+	MuseumReached[8] = true; if !(first) {
 		return a
 	}
 	return b
@@ -304,7 +304,7 @@ func pickMutation8[T any](a, b T, first bool) T {
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	check(t, got+"\nvar "+Chosen+" [1000]bool\n")
+	check(t, got+"\nvar "+Chosen+", "+Reached+" [1000]bool\n")
 }
 
 // A modified file can share a build only if all its changes can be switched at run time.
@@ -328,9 +328,10 @@ func b() int { return most }
 		"return most", "return 0").Replace(source)
 	c, ok := p.Compare("p.go", []byte(other))
 	got := string(p.Together("p.go", map[int]Change{1: c, 2: c}))
-	if !ok || !strings.Contains(got, "func aMutation1(n int) string { return fmt.Sprint(n) }") ||
-		!strings.Contains(got, "func bMutation2() int { return 0 }") {
+	if !ok || len(c.Functions()) != 2 ||
+		!strings.Contains(got, "1(n int) string { MuseumReached[1] = true; return fmt.Sprint(n) }") ||
+		!strings.Contains(got, "bMutation2() int { MuseumReached[2] = true; return 0 }") {
 		t.Errorf("accepted: %v\n%s", ok, got)
 	}
-	check(t, got+"\nvar "+Chosen+" [1000]bool\n")
+	check(t, got+"\nvar "+Chosen+", "+Reached+" [1000]bool\n")
 }

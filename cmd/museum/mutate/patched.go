@@ -18,6 +18,14 @@ type Change struct {
 // Change returns the mutation as a Change.
 func (m *Mutation) Change() Change { return Change{bodies: []*Mutation{m}} }
 
+// Functions identifies the functions that the change modifies, by their positions.
+func (c Change) Functions() (all []string) {
+	for _, m := range c.bodies {
+		all = append(all, m.FunctionFrom.String())
+	}
+	return all
+}
+
 // Compare returns the difference between a file of the package and a modified version. It returns
 // false if that version does not compile, or changes more than imports and function bodies.
 func (p *Package) Compare(name string, other []byte) (c Change, ok bool) {
@@ -43,7 +51,8 @@ func (p *Package) Compare(name string, other []byte) (c Change, ok bool) {
 			return Change{}, false
 		}
 		c.bodies = append(c.bodies, &Mutation{File: name, From: old.offset(f.Type.End()),
-			To: old.offset(f.End()), Text: next.between(g.Type.End(), g.End())})
+			To: old.offset(f.End()), Text: next.between(g.Type.End(), g.End()),
+			FunctionFrom: p.fset.Position(f.Pos())})
 	}
 	had := old.imports()
 	c.imports = slices.DeleteFunc(next.imports(),

@@ -15,6 +15,10 @@ import (
 // effect.
 const Chosen = "MuseumMutation"
 
+// Reached is the name of another array of bool, indexed by mutation number. An enabled mutation
+// sets its element when it reaches the first statement that it changes.
+const Reached = "MuseumReached"
+
 // edit replaces the bytes [from, to) of a source.
 type edit struct {
 	from, to int
@@ -88,11 +92,53 @@ func applyEdits(source []byte, edits []edit) []byte {
 func (w *walker) mutatedCopy(function *ast.FuncDecl, m *Mutation, number int) string {
 	from, to := w.offset(function.Pos()), w.offset(function.End())
 	name := w.offset(function.Name.End())
-	return string(applyEdits(w.file.source[:to], []edit{
+	mutated := m.Apply(w.file.source[:to])
+	changed := m.From
+	for changed < min(to, len(mutated)) && mutated[changed] == w.file.source[changed] {
+		changed++
+	}
+	marker := w.statementAt(function, changed)
+	return string(applyEdits(mutated, []edit{
 		{0, from, ""},
 		{name, name, suffix(number)},
-		{m.From, m.To, m.Text},
+		{marker, marker, fmt.Sprintf("%s[%d] = true; ", Reached, number)},
 	}))
+}
+
+// statementAt returns the offset of the innermost statement of a function that contains the given
+// offset and before which another can be inserted. Between statements it returns the start of the
+// enclosing block.
+func (w *walker) statementAt(function *ast.FuncDecl, offset int) int {
+	at := function.Body.Lbrace + 1
+	contains := func(n ast.Node) bool {
+		return w.offset(n.Pos()) <= offset && offset < w.offset(n.End())
+	}
+	ast.Inspect(function.Body, func(n ast.Node) bool {
+		if n == nil || !contains(n) {
+			return false
+		}
+		var start token.Pos
+		var list []ast.Stmt
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			start, list = n.Lbrace+1, n.List
+		case *ast.CaseClause:
+			start, list = n.Colon+1, n.Body
+		}
+		if len(list) == 0 || w.offset(start) > offset {
+			return true
+		}
+		switch list[0].(type) {
+		case *ast.CaseClause, *ast.CommClause:
+		default:
+			if i := slices.IndexFunc(list, func(s ast.Stmt) bool { return contains(s) }); i >= 0 {
+				start = list[i].Pos()
+			}
+			at = start
+		}
+		return true
+	})
+	return w.offset(at)
 }
 
 func suffix(number int) string { return fmt.Sprintf("Mutation%d", number) }

@@ -7,4 +7,5 @@ package main
 func counters() [][]uint32 { return nil }
 
 // choose enables or disables the mutation with the given number. Number 0 stands for no mutation.
-func choose(int, bool) {}
+// It reports whether a run has reached the mutation since the previous call.
+func choose(int, bool) (reached bool) { return false }

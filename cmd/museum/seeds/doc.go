@@ -1,10 +1,8 @@
 // Command seeds runs simulations for cmd/museum. It links faster than odradek and can report the
 // code coverage of a run.
 //
-// Each line of standard input requests one run and has these fields: the seed, the CPU limit in
-// milliseconds, the mutation numbers or 0, the number of nodes or 0 to let the seed decide, the
-// workload, and the rules to check or "all". Lists are comma-separated. The result is one line of
-// JSON; see row.
+// Each line of standard input requests one run, and each line of standard output is a result. Both
+// are JSON; see request and row.
 //
 // If a run exceeds its CPU limit or the heap limit, the program reports that and exits.
 //

@@ -25,8 +25,11 @@ type limit struct {
 	ended bool
 }
 
+// exceededFunc receives the reason why a run must end, and the CPU time that the run has used.
+type exceededFunc func(reason string, used time.Duration)
+
 // startLimit calls exceeded on another goroutine if the run uses more than cpuLimit or heapMax.
-func startLimit(cpuLimit time.Duration, exceeded func(reason string)) *limit {
+func startLimit(cpuLimit time.Duration, exceeded exceededFunc) *limit {
 	l := &limit{began: cpuTime()}
 	go func() {
 		for {
@@ -40,19 +43,19 @@ func startLimit(cpuLimit time.Duration, exceeded func(reason string)) *limit {
 }
 
 // check enforces the limits and reports whether the run is still in progress.
-func (l *limit) check(cpuLimit time.Duration, exceeded func(reason string)) bool {
+func (l *limit) check(cpuLimit time.Duration, exceeded exceededFunc) bool {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)
-	switch {
+	switch used := cpuTime() - l.began; {
 	case l.ended:
-	case cpuTime()-l.began > cpuLimit:
+	case used > cpuLimit:
 		l.ended = true
-		exceeded(fmt.Sprintf("the run does not end: it was given %v of processor time", cpuLimit))
+		exceeded(fmt.Sprintf("the run does not end: it was given %v of processor time", cpuLimit), used)
 	case heap[0].Value.Uint64() > heapMax:
 		l.ended = true
-		exceeded(fmt.Sprintf("the run takes more than %d MiB of memory", heapMax>>20))
+		exceeded(fmt.Sprintf("the run takes more than %d MiB of memory", heapMax>>20), used)
 	}
 	return !l.ended
 }

@@ -3,15 +3,25 @@ package main
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 
-	"odradek/sim"
+	"odradek/internal/explore"
 	"odradek/sim/campaign"
 )
+
+// request describes one run.
+type request struct {
+	// If the recipe's Nodes is 0, the seed decides.
+	explore.Recipe
+	CPULimitMs int64
+	// Mutations holds the numbers of the mutations to enable.
+	Mutations []int
+	// Rules lists the rules to check. Empty means all.
+	Rules []string
+	// Observe requests row.Observed.
+	Observe bool
+}
 
 // row is the result of one run.
 type row struct {
@@ -25,57 +35,61 @@ type row struct {
 	CPUMs   int64  `json:"cpu_ms"`
 	// Reached is a bitmap of the nonzero counters, lowest bit first. Only coverage builds set it.
 	Reached []byte `json:"reached,omitempty"`
+	// Mutations holds the numbers of the enabled mutations that the run reached.
+	Mutations []int `json:"mutations,omitempty"`
+	// Checkpoints are those of the trace hash. They are set only if a mutation is enabled.
+	Checkpoints []uint64 `json:"checkpoints,omitempty"`
+	// Observed replaces Reason, Rule and Hash if the request has Observe set.
+	Observed *explore.Outcome `json:"observed,omitempty"`
 }
 
 func main() {
-	out := json.NewEncoder(os.Stdout)
+	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
-		var seed uint64
-		var limitMs int64
-		var nodes int
-		var mutations, workload, rules string
-		if n, _ := fmt.Scanln(&seed, &limitMs, &mutations, &nodes, &workload, &rules); n != 6 {
+		var r request
+		if err := in.Decode(&r); err != nil {
 			return // end of input
 		}
-		chooseAll(mutations, true)
-		limit := startLimit(time.Duration(limitMs)*time.Millisecond, func(reason string) {
-			// Ignore a write error: the process is about to exit.
-			_ = out.Encode(row{Seed: seed, Verdict: "endless", Reason: reason, CPUMs: limitMs})
-			os.Exit(0)
-		})
-		c := sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true, Intensity: 1,
-			Nodes: cmp.Or(nodes, campaign.NodesOf(seed)), Workload: workload}
-		if rules != "all" {
-			c.Rules = strings.Split(rules, ",")
+		for _, number := range r.Mutations {
+			choose(number, true)
 		}
-		output := run(c)
-		chooseAll(mutations, false)
+		limit := startLimit(time.Duration(r.CPULimitMs)*time.Millisecond,
+			func(reason string, used time.Duration) {
+				// Ignore a write error: the process is about to exit.
+				_ = out.Encode(row{Seed: r.Seed, Verdict: "endless", Reason: reason,
+					CPUMs: used.Milliseconds()})
+				os.Exit(0)
+			})
+		output := r.run()
 		output.CPUMs = limit.stop().Milliseconds()
+		for _, number := range r.Mutations {
+			if choose(number, false) {
+				output.Mutations = append(output.Mutations, number)
+			}
+		}
 		if err := out.Encode(output); err != nil {
 			return // museum has closed the pipe
 		}
 	}
 }
 
-// chooseAll calls choose for each number in a comma-separated list.
-func chooseAll(numbers string, on bool) {
-	for field := range strings.SplitSeq(numbers, ",") {
-		number, err := strconv.Atoi(field)
-		if err != nil {
-			panic(err) // a bug in cmd/museum, which generates the list
-		}
-		choose(number, on)
+// run executes the run exactly as `odradek sim run` does, or as `odradek sim explore` does.
+func (r *request) run() row {
+	config := r.Config()
+	config.Nodes, config.Rules = cmp.Or(r.Nodes, campaign.NodesOf(r.Seed)), r.Rules
+	if r.Observe {
+		o := explore.Run(config)
+		return row{Seed: r.Seed, Verdict: o.Verdict, Observed: &o}
 	}
-}
-
-// run runs a seed exactly as `odradek sim run --seed` does.
-func run(config sim.Config) row {
 	for _, c := range counters() {
 		clear(c)
 	}
 	result := campaign.Do(config)
 	output := row{Seed: config.Seed, Verdict: result.Verdict.String(), Hash: result.Report.Hash,
 		Reached: reached()}
+	if len(r.Mutations) > 0 {
+		output.Checkpoints = result.Report.Checkpoints
+	}
 	if f := result.Report.Failure; f != nil {
 		output.Reason, output.Rule = f.Error(), f.Rule
 	} else if len(result.Open) > 0 {

@@ -1,0 +1,152 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"odradek/cmd/museum/internal/compare"
+	"odradek/cmd/museum/mutate"
+)
+
+// preparePlanted builds the planted bugs that --only selects. By default these are the bugs in
+// unfoundDir, and those with a directed test in code that the campaign links.
+func (c *comparison) preparePlanted(context.Context) error {
+	bugs, err := readBugs(strings.Split(c.only, ","))
+	if err == nil && c.only == "" {
+		bugs, err = withoutKnownSeed(bugs)
+	}
+	if err != nil {
+		return err
+	}
+	shared, err := buildShared(c.dir, bugs)
+	c.binary = shared.binary
+	for _, b := range bugs {
+		one := &compare.Bug{ID: b.name, Name: b.name, Number: b.number, Functions: b.functions}
+		if b.problem != nil {
+			one.Problem = "it does not apply"
+		} else if b.number == 0 {
+			one.Problem = "it needs a separate build"
+		}
+		c.bugs = append(c.bugs, one)
+	}
+	return err
+}
+
+// withoutKnownSeed returns the bugs that have a directed test and that the campaign links, followed
+// by the bugs in unfoundDir.
+func withoutKnownSeed(bugs []*bug) ([]*bug, error) {
+	out, err := exec.Command("go", "list", "-deps", seedsProgram).Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the packages of %s: %w", seedsProgram, err)
+	}
+	linked := strings.Fields(string(out))
+	bugs = slices.DeleteFunc(bugs, func(b *bug) bool {
+		for name := range b.files {
+			if !slices.Contains(linked, "odradek/"+filepath.Dir(name)) {
+				return true
+			}
+		}
+		return b.test == ""
+	})
+	unfound, err := readBugs([]string{filepath.Base(unfoundDir)})
+	return append(bugs, unfound...), err
+}
+
+const (
+	// mutantsDefault is the number of mutants if --made is not set.
+	mutantsDefault = 40
+	// screeningSeeds is the number of seeds that a mutant must survive.
+	screeningSeeds = 30
+	// drawnPerMutant is the number of mutations built for each wanted survivor.
+	drawnPerMutant = 4
+)
+
+// prepareMutants draws mutations, and keeps the first that survive the screening seeds.
+func (c *comparison) prepareMutants(ctx context.Context) error {
+	wanted := cmp.Or(max(c.count, 0), mutantsDefault)
+	packages, err := mutate.Load(".", mutatedCode...)
+	if err != nil {
+		return err
+	}
+	mutations := mutate.Draw(c.selectPackages(packages), drawnPerMutant*wanted, c.draw)
+	built, err := buildSeeds(c.dir, plant(packages, mutations))
+	if err != nil {
+		return err
+	}
+	c.binary, c.sample.budget = built.binary, screeningSeeds
+	baselines, err := c.baselines(ctx)
+	for screened := 0; err == nil && len(c.bugs) < wanted && screened < len(mutations); {
+		// About two of three survive.
+		var batch []*candidate
+		for end := min(screened+(wanted-len(c.bugs))*3/2+2, len(mutations)); screened < end; screened++ {
+			batch = append(batch, &candidate{&outcome{}, mutations[screened], screened + 1})
+		}
+		fmt.Printf("# screening %d mutations with %d seeds\n", len(batch), len(baselines))
+		if err = c.screen(ctx, baselines, batch); err == nil {
+			err = c.keepSurvivors(batch, wanted)
+		}
+	}
+	if err == nil && len(c.bugs) < wanted {
+		err = fmt.Errorf("only %d of %d mutations survive %d seeds; lower --made or change --only",
+			len(c.bugs), len(mutations), screeningSeeds)
+	}
+	return err
+}
+
+// baselines runs the screening seeds without a mutation, and returns those that pass, cheapest
+// first.
+func (c *comparison) baselines(ctx context.Context) (passed []runResult, err error) {
+	r := &runner{ctx: ctx, binary: c.binary}
+	defer r.close()
+	for seed := uint64(1); seed <= screeningSeeds; seed++ {
+		result, err := r.send(defaultRun().request(seed, runCPUMax, nil))
+		if err != nil {
+			return nil, err
+		}
+		if result.Verdict == "pass" {
+			passed = append(passed, result)
+		} else {
+			fmt.Printf("# seed %d fails without a mutation: %s\n", seed, result.failure())
+		}
+	}
+	slices.SortStableFunc(passed, func(a, b runResult) int { return cmp.Compare(a.CPUMs, b.CPUMs) })
+	return passed, nil
+}
+
+// screen runs each baseline's seed with the mutations, as --made does.
+func (c *comparison) screen(ctx context.Context, baselines []runResult, batch []*candidate) error {
+	var trials []*trial
+	for _, baseline := range baselines {
+		trials = append(trials, &trial{baseline: baseline, reached: batch, lock: &c.lock})
+	}
+	return c.runTrials(ctx, trials)
+}
+
+// keepSurvivors adds the undetected mutations to the set, in the order of the draw, until it has
+// the wanted size. It saves each as a patch beside the findings.
+func (c *comparison) keepSurvivors(batch []*candidate, wanted int) error {
+	for _, one := range batch {
+		if one.Found || len(c.bugs) == wanted {
+			continue
+		}
+		m := one.mutation
+		c.bugs = append(c.bugs, &compare.Bug{Number: one.number, Functions: m.Change().Functions(),
+			ID:   fmt.Sprint(one.number),
+			Name: fmt.Sprintf("%d %s:%d %s", one.number, m.File, m.At.Line, m.Kind)})
+		source, err := os.ReadFile(m.File)
+		if err != nil {
+			return err
+		}
+		name := filepath.Join(c.out, c.set, fmt.Sprintf("bug-%d.patch", one.number))
+		if err := os.WriteFile(name, []byte(patch(m.File, source, m.Apply(source))), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
