@@ -50,6 +50,21 @@ type Options struct {
 	// Observe, if set, is called with every response and its latency. The latency is measured from
 	// when the request was sent, or from the previous response on the connection if that is later.
 	Observe func(call *Call, response kmsg.Response, latency time.Duration)
+	// Watch, if set, is called before each connection attempt. It may return nil.
+	Watch func(to env.Address) Watcher
+}
+
+// Watcher observes the traffic of one connection. It must not use the connection.
+type Watcher interface {
+	// Sent is called for each request, with the arguments of Conn.Send.
+	Sent(r kmsg.Request, expectResponse bool)
+	// Received is called with the response to the oldest request that expects one.
+	Received(kmsg.Response)
+	// Misused is called when the client sends raw bytes or stops reading.
+	Misused()
+	// Ended is called once. The cause is env.ErrClosed if the client has closed the connection, and
+	// nil if the broker has closed it without a reset.
+	Ended(cause error)
 }
 
 func (o *Options) healed() bool { return o.Healed != nil && o.Healed() }
@@ -86,6 +101,8 @@ type Conn struct {
 	pending []*Call
 	// err is why the connection ended.
 	err error
+	// watcher is the result of Options.Watch, or nil.
+	watcher Watcher
 }
 
 // Call is a request and its eventual response.
@@ -107,6 +124,9 @@ func Dial(t *task.Task, o Options, to env.Address, deadline kafka.Instant) (*Con
 	}
 	c := &Conn{options: o, formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID(name)),
 		broker: kafka.NoBroker, timeout: Patience}
+	if o.Watch != nil {
+		c.watcher = o.Watch(to)
+	}
 	limits := env.Options{FrameBytesMax: frameBytesMax, UnsentBytesMax: frameBytesMax}
 	conn, err := o.World.Network.Dial(t, to, limits, (*door)(c), deadline)
 	if err != nil {
@@ -149,6 +169,9 @@ func (c *Conn) Send(r kmsg.Request, expectResponse bool) *Call {
 	if expectResponse {
 		c.pending = append(c.pending, call)
 	}
+	if c.watcher != nil {
+		c.watcher.Sent(r, expectResponse)
+	}
 	c.conn.Send([]env.Chunk{{Bytes: c.frame}}) // Send copies the frame
 	return call
 }
@@ -168,6 +191,7 @@ func (c *Conn) encode(r kmsg.Request, correlation int32) []byte {
 // SendRaw sends bytes that need not form a frame. Any response to them is reported as a violation.
 func (c *Conn) SendRaw(p []byte) {
 	if c.err == nil {
+		c.reportMisuse()
 		c.conn.Send([]env.Chunk{{Bytes: p}})
 	}
 }
@@ -175,7 +199,14 @@ func (c *Conn) SendRaw(p []byte) {
 // Pause stops or resumes reading. Unread responses accumulate at the broker.
 func (c *Conn) Pause(paused bool) {
 	if c.err == nil {
+		c.reportMisuse()
 		c.conn.Pause(paused)
+	}
+}
+
+func (c *Conn) reportMisuse() {
+	if c.watcher != nil {
+		c.watcher.Misused()
 	}
 }
 
@@ -257,6 +288,9 @@ func (c *Conn) end(cause error) {
 	if cause != nil {
 		c.err = fmt.Errorf("%w: %w", ErrGone, cause)
 	}
+	if c.watcher != nil {
+		c.watcher.Ended(cause)
+	}
 	pending := c.pending
 	c.pending = nil
 	for _, call := range pending {
@@ -310,6 +344,9 @@ func (c *Conn) handleResponse(payload []byte) {
 	now := c.options.World.Loop.Now()
 	if c.options.Observe != nil {
 		c.options.Observe(call, response, now.Since(c.waitingSince))
+	}
+	if c.watcher != nil {
+		c.watcher.Received(response)
 	}
 	c.waitingSince = now
 	call.future.Resolve(response, nil)
