@@ -22,6 +22,7 @@
 //	invariants                    continuous checks of the nodes' internal state
 //	causes                        a fault behind every election, fencing and ISR shrink
 //	transitions                   what a run reaches, for guided search
+//	degradation                   causes of late responses, closed connections and rebalances
 //	clients, admin                producers, consumers, the scanner and the admin client
 //	consumergroups, txn, takeover workloads with their own state and checks
 //	queues                        share groups

@@ -9,6 +9,7 @@ import (
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/consumergroups"
 	"odradek/sim/campaign/internal/corruption"
+	"odradek/sim/campaign/internal/degradation"
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
@@ -56,6 +57,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	invariants.CheckSettings(h)
 	scenarios.MoveControllers(h)
 	r.addClients()
+	degradation.Watch(h)
 	invariants.WatchResponses(h)
 	r.checker = invariants.Start(h)
 	causes.Watch(h)

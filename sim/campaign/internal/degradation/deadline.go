@@ -1,0 +1,136 @@
+package degradation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/client"
+)
+
+const (
+	// replicationTimePerByte extends the deadline of a Produce that queues behind a burst. It
+	// corresponds to 5 MB/s.
+	replicationTimePerByte = 200 * time.Nanosecond
+	// With journal files of tinyJournalBytes, a few batches fill the journal, and a request may also
+	// have to wait for a checkpoint of all logs.
+	tinyJournalBytes = 64 << 10
+	// timePerRoleChange bounds the work to create or open a replica.
+	timePerRoleChange = 5 * time.Millisecond
+	// failedLoginDelay is connection.failed.authentication.delay.ms.
+	failedLoginDelay = 100 * time.Millisecond
+	// initialDelayMax is the default of group.initial.rebalance.delay.ms, which runs only lower.
+	initialDelayMax = 3 * time.Second
+)
+
+// deadlines computes how long a healthy broker may take to respond.
+type deadlines struct {
+	run *harness.Run
+	// produced lists a cluster's Produce requests in the order of their responses.
+	produced []producedBytes
+	// movedAt is when a replica last switched to another log directory.
+	movedAt kafka.Instant
+	// roleChanges lists when a replica became a leader or a follower.
+	roleChanges []kafka.Instant
+	// rebalances holds the longest rebalance timeout that a member of each group has sent, in ms.
+	rebalances map[string]int32
+}
+
+// producedBytes is the size of a Produce request and the time of its response.
+type producedBytes struct {
+	at    kafka.Instant
+	bytes int
+}
+
+// due returns the time allowed for a request that has now taken the given time.
+func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
+	due := harness.LatencyMax
+	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes {
+		due += harness.LatencyMax
+	}
+	if d.run.World.Now().Since(d.movedAt) < took {
+		due += harness.LatencyMax // a directory switch pauses appends and partition changes
+	}
+	switch request := request.(type) {
+	case *kmsg.FetchRequest:
+		due += milliseconds(request.MaxWaitMillis)
+	case *kmsg.ShareFetchRequest:
+		due += milliseconds(request.MaxWaitMillis)
+	case *kmsg.ProduceRequest:
+		due += d.queueing(took)
+	case *kmsg.JoinGroupRequest:
+		due += milliseconds(d.rebalances[request.Group]) + initialDelayMax
+	case *kmsg.SyncGroupRequest:
+		due += milliseconds(d.rebalances[request.Group])
+	}
+	return due
+}
+
+// metadataWork returns the time that nodes may have spent on partition changes during a request.
+func (d *deadlines) metadataWork(took time.Duration) time.Duration {
+	first, _ := slices.BinarySearch(d.roleChanges, d.run.World.Now().Plus(-took))
+	return time.Duration(len(d.roleChanges)-first) * timePerRoleChange
+}
+
+func milliseconds(ms int32) time.Duration { return time.Duration(max(0, ms)) * time.Millisecond }
+
+// noteSent records the timeouts in a request, for which other members of its group may wait.
+func (d *deadlines) noteSent(request kmsg.Request) {
+	if join, ok := request.(*kmsg.JoinGroupRequest); ok {
+		timeout := join.RebalanceTimeoutMillis
+		if join.Version == 0 {
+			timeout = join.SessionTimeoutMillis
+		}
+		d.rebalances[join.Group] = max(d.rebalances[join.Group], timeout)
+	}
+}
+
+// queueing returns the time that followers may have needed to replicate all data produced during or
+// just before a request.
+func (d *deadlines) queueing(took time.Duration) (total time.Duration) {
+	for _, one := range slices.Backward(d.produced) {
+		if d.run.World.Now().Since(one.at) > took+harness.LatencyMax {
+			break
+		}
+		total += time.Duration(one.bytes) * replicationTimePerByte
+	}
+	return total
+}
+
+func recordBytes(request *kmsg.ProduceRequest) (bytes int) {
+	for _, topic := range request.Topics {
+		for _, p := range topic.Partitions {
+			bytes += len(p.Records)
+		}
+	}
+	return bytes
+}
+
+// checkSteady fails the run for a late response in a steady period; see harness.Run.SteadyFor. In
+// such a period, not even the recovery from an earlier fault justifies a delay.
+func (d *deadlines) checkSteady(a *harness.Actor, call *client.Call, _ kmsg.Response,
+	took time.Duration) {
+	r := d.run
+	switch request := call.Request.(type) {
+	case *kmsg.ProduceRequest:
+		if r.Shape.Nodes > 1 {
+			d.produced = append(d.produced, producedBytes{r.World.Now(), recordBytes(request)})
+		}
+	case *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest:
+		return // these requests wait for other members
+	}
+	// On a single node, skip a connection that dates from before the faults ended, because it may
+	// still be retransmitting.
+	sound := call.Conn().Sound() || r.Shape.Nodes > 1
+	if took <= harness.LatencyMax || !sound || a.ExpectsDelays {
+		return
+	}
+	if due := d.due(call.Request, took); took > due && r.SteadyFor(took) {
+		r.Violation("T-ResponseDue", "In a steady period responses arrive on time.", a.Name,
+			"%s to broker %d took %v and was due after %v", kmsg.NameForKey(call.Request.Key()),
+			call.Conn().Broker(), took, due)
+	}
+}

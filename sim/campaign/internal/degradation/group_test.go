@@ -1,0 +1,73 @@
+package degradation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const coordinator, sameTopics = 1, 7
+
+// heartbeat sends a heartbeat of the member "m".
+func heartbeat(g *group, ms int, epoch int32, topics ...string) *call {
+	one := &call{node: coordinator, sent: at(ms), request: &kmsg.ConsumerGroupHeartbeatRequest{
+		MemberID: "m", MemberEpoch: epoch, SubscribedTopicNames: topics}}
+	g.sent(one)
+	return one
+}
+
+// stableGroup returns a group whose member has confirmed epoch 1 at 100 ms.
+func stableGroup() *group {
+	g := &group{session: time.Second, rebalance: 300 * time.Millisecond,
+		members: map[string]*member{}}
+	confirmed := &kmsg.ConsumerGroupHeartbeatResponse{MemberEpoch: 1}
+	join := heartbeat(g, 10, 0, "a", "b")
+	g.rebalanced(coordinator, at(11), epoch{1, sameTopics})
+	g.received(join, confirmed)
+	g.received(heartbeat(g, 100, 1), confirmed)
+	return g
+}
+
+func TestRebalanceCause(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		do     func(*group)
+		topics uint64
+		want   bool
+	}{
+		{"a heartbeat", func(g *group) { heartbeat(g, 200, 1) }, sameTopics, false},
+		{"the same subscription", func(g *group) { heartbeat(g, 200, 1, "b", "a") }, sameTopics, false},
+		{"a new subscription", func(g *group) { heartbeat(g, 200, 1, "a") }, sameTopics, true},
+		{"a leave", func(g *group) { heartbeat(g, 200, -1) }, sameTopics, true},
+		{"a join at another node", func(g *group) { heartbeat(g, 200, 0).node++ }, sameTopics, false},
+		{"a new partition", func(*group) {}, sameTopics + 1, true},
+	} {
+		g := stableGroup()
+		c.do(g)
+		if got := g.hasCause(coordinator, at(201), c.topics); got != c.want {
+			t.Errorf("%s: hasCause is %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestExpiryCause(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		ms               int
+		rebalances, want bool
+	}{
+		{"within the session", 900, false, false},
+		{"after the session", 1100, false, true},
+		{"within the rebalance timeout", 400, true, false},
+		{"after the rebalance timeout", 500, true, true},
+	} {
+		g := stableGroup()
+		if c.rebalances {
+			g.rebalanced(coordinator, at(200), epoch{2, sameTopics})
+		}
+		if got := g.mayExpire("m", coordinator, at(c.ms)); got != c.want {
+			t.Errorf("%s: mayExpire is %v, want %v", c.name, got, c.want)
+		}
+	}
+}
