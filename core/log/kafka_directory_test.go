@@ -109,6 +109,25 @@ func TestKafkaDeletedFilesAreRemoved(t *testing.T) {
 	}
 }
 
+// A log without a State keeps only the producer snapshots of its segments and of its end.
+func TestScanRemovesUnusedFiles(t *testing.T) {
+	disk := kafkaDirectory(t)
+	put(t, disk, "orders-0/00000000000000000000.log", records(3, 100, 1))
+	kept := map[string]bool{"00000000000000000001.snapshot": false,
+		"00000000000000000002.snapshot.tmp": false, "00000000000000000003.snapshot": true,
+		"00000000000000000000.log.cleaned": false, "notes.txt": true}
+	for name := range kept {
+		put(t, disk, "orders-0/"+name, []byte("something"))
+	}
+	withLog(t, disk, tiny(), func(*task.Task, *node, *log.Log) {
+		for name, want := range kept {
+			if _, err := disk.Bytes("orders-0/" + name); (err == nil) != want {
+				t.Errorf("%s: %v, want it kept: %v", name, err, want)
+			}
+		}
+	})
+}
+
 // Kafka creates its checkpoints empty, and some stay empty.
 func TestEmptyCheckpoints(t *testing.T) {
 	disk := kafkaDirectory(t)

@@ -183,8 +183,12 @@ func (l *RecoveredLog) keepsFile(name string) bool {
 		// Keep the snapshots of rolls, and that of the last clean shutdown.
 		return l.hasSegment(offset) || offset == l.live.End.Offset
 	}
-	return !strings.HasSuffix(name, ".tmp") && !strings.HasSuffix(name, filename.CleanedSuffix) &&
-		!strings.HasSuffix(name, filename.KafkaDeletedSuffix)
+	return !isTemporary(name)
+}
+
+func isTemporary(name string) bool {
+	return strings.HasSuffix(name, ".tmp") || strings.HasSuffix(name, filename.CleanedSuffix) ||
+		strings.HasSuffix(name, filename.KafkaDeletedSuffix)
 }
 
 func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
@@ -329,7 +333,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err := r.syncRecovered(l); err != nil {
 		return err
 	}
-	return r.removeKafkaDeleted(l, list)
+	return r.removeUnused(l, list)
 }
 
 // scanSegments reads the segments of a log without a State into its chain.
@@ -367,14 +371,21 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 	return scanned, nil
 }
 
-// removeKafkaDeleted removes the .deleted files that Kafka would have removed after
-// file.delete.delay.ms or at its next startup.
-func (r *recovery) removeKafkaDeleted(l *RecoveredLog, list files) error {
+// removeUnused removes the files that Kafka would have removed at its next startup: deleted
+// segments, temporary files, and producer snapshots that are neither at the base of a segment nor
+// at the log end offset. It follows syncRecovered.
+func (r *recovery) removeUnused(l *RecoveredLog, list files) error {
 	for _, e := range list {
-		if strings.HasSuffix(e.Name, filename.KafkaDeletedSuffix) {
-			if err := r.disk.Remove(l.Dir + "/" + e.Name); err != nil {
-				return err
-			}
+		unused := isTemporary(e.Name)
+		if offset, ok := filename.Parse(e.Name, filename.SnapshotSuffix); ok {
+			unused = offset != l.state.End.Offset && !slices.ContainsFunc(l.state.Segments,
+				func(s segment.State) bool { return s.Base == offset })
+		}
+		if !unused {
+			continue
+		}
+		if err := fileio.RemoveIfExists(r.disk, l.Dir+"/"+e.Name); err != nil {
+			return err
 		}
 	}
 	return nil

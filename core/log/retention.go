@@ -245,9 +245,13 @@ func (l *Log) removeObsolete() error {
 		return nil
 	}
 	l.chain.DirDirty = true
-	snapshot := filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)
-	if err := fileio.RemoveIfExists(l.home.Disk, snapshot); err != nil {
+	if err := l.removeSnapshot(s.Base); err != nil {
 		return err
 	}
 	return s.Remove()
+}
+
+// removeSnapshot removes the producer snapshot of a deleted segment, if it has one.
+func (l *Log) removeSnapshot(base kafka.Offset) error {
+	return fileio.RemoveIfExists(l.home.Disk, filename.Of(l.chain.Dir, base, filename.SnapshotSuffix))
 }

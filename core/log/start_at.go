@@ -132,6 +132,11 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
 		}
 	}
 	if !backwards {
+		for _, old := range before {
+			if err := l.removeSnapshot(old.Base); err != nil {
+				return err
+			}
+		}
 		return nil
 	}
 	// The log will reuse these offsets, so their old files must not reappear after a crash.

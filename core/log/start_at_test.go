@@ -2,6 +2,7 @@ package log_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -36,6 +37,9 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 				t.Fatal(err)
 			}
 			done = true
+			if deleted == 0 && offset > 0 {
+				checkNoOldFiles(t, disk, l)
+			}
 			checkStart(t, tt, l, offset)
 			for range 3 {
 				tt.Sleep(kafka.Milliseconds(20))
@@ -65,6 +69,19 @@ func TestStartAtCrashAnywhere(t *testing.T) {
 		})
 		again.Close()
 	})
+}
+
+// checkNoOldFiles checks that no segment, index or producer snapshot precedes the log's start.
+func checkNoOldFiles(t *rapid.T, disk *disktest.Disk, l *log.Log) {
+	entries, err := disk.List(l.Dir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if e.Name < fmt.Sprintf("%020d", l.LogStartOffset()) {
+			t.Fatalf("%s is left", e.Name)
+		}
+	}
 }
 
 func openForStart(t *rapid.T, tt *task.Task, disk *disktest.Disk, config log.Config) *log.Log {

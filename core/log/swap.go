@@ -7,8 +7,6 @@ import (
 
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
-	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
@@ -189,8 +187,7 @@ func (l *Log) renameFiles(group, output []*segment.Segment) error {
 			}
 			continue
 		}
-		name := filename.Of(l.chain.Dir, s.Base, filename.SnapshotSuffix)
-		if err := errors.Join(s.Remove(), fileio.RemoveIfExists(l.home.Disk, name)); err != nil {
+		if err := errors.Join(s.Remove(), l.removeSnapshot(s.Base)); err != nil {
 			return err
 		}
 	}
