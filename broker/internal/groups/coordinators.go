@@ -44,8 +44,8 @@ func (h *Handler) CleanupLoop(t *task.Task) {
 	}
 }
 
-// TopicsDeleted removes the offsets of deleted topics from the shard's coordinators. If a crash
-// interrupts it, offset retention removes the rest.
+// TopicsDeleted removes the offsets of deleted topics from the shard's coordinators. If it is
+// interrupted, CleanupLoop removes the rest.
 func (h *Handler) TopicsDeleted(names []string) {
 	if len(names) == 0 {
 		return

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
 
@@ -13,6 +14,9 @@ const (
 	expiredMax = 256
 	// offsetsSeenMax limits the offsets scanned per CleanUp, to a few milliseconds of work.
 	offsetsSeenMax = 50_000
+	// orphanAgeMs is how old an offset must be before CleanUp deletes it for its unknown topic. A new
+	// coordinator's metadata may briefly lack a topic that its predecessor knew.
+	orphanAgeMs = 60_000
 )
 
 // NextDeadline returns the time at which to call Expire, or kafka.Never.
@@ -38,7 +42,7 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// CleanUp deletes expired offsets and unused groups. Call it every
+// CleanUp deletes expired offsets, offsets of deleted topics and unused groups. Call it every
 // offsets.retention.check.interval.ms and, if the decision has More set, again after applying the
 // records.
 func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
@@ -64,11 +68,15 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 // cleanUp deletes a group's expired offsets, and then the group itself if it is idle and has no
 // offsets left. It returns the number of offsets scanned.
 func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Group) (seen int) {
+	seen, found := c.removeOrphans(s, room, id)
+	if found {
+		return seen // the next pass expires the other offsets
+	}
 	allExpired := true
 	if c.offsets.Has(id) {
 		from, ok := g.Expiry()
 		if !ok {
-			return 0
+			return seen
 		}
 		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Wall,
 			room, s.Decision)
@@ -77,6 +85,29 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 		s.Decision.Write(g.Tombstones()...)
 	}
 	return seen
+}
+
+// removeOrphans deletes a group's offsets of topics that no longer exist, which a crash, a failover
+// or a failed write has kept TopicsDeleted from deleting. It returns the number of offsets scanned,
+// and whether it found any such offset.
+func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) (seen int,
+	found bool) {
+	for key, value := range c.offsets.Of(id) {
+		seen++
+		if age := s.Wall - value.CommitTimestamp; value.TopicID.IsZero() || max(age, -age) < orphanAgeMs {
+			continue
+		}
+		if _, exists := s.Topics.TopicName(value.TopicID); exists {
+			continue
+		}
+		if room.Full() {
+			s.Decision.More = true
+			return seen, true
+		}
+		s.Decision.Write(&record.OffsetCommit{Group: id, Topic: key.Topic, Partition: key.Partition})
+		found = true
+	}
+	return seen, found
 }
 
 // Deletion tracks the removal of the offsets of topics that were deleted together. Several can be
