@@ -28,7 +28,7 @@ const (
 	tokensPerRequesterMax = 5_000
 	// tokenNamesBytesMax limits the total size of the principal names in one token.
 	tokenNamesBytesMax = 8 << 10
-	// expiredPerRequestMax limits the expired tokens that each token creation removes.
+	// expiredPerRequestMax limits the expired tokens that one decision removes.
 	expiredPerRequestMax = 100
 )
 
@@ -75,6 +75,12 @@ func (v View) newToken(caller *kafka.Caller, request *kmsg.CreateDelegationToken
 	token.MaxTimestamp = v.wallAfter(v.cappedPeriod(config.TokenLifetimeMs, request.MaxLifetimeMillis))
 	token.ExpirationTimestamp = min(token.MaxTimestamp, v.wallAfter(v.setting(config.TokenExpiryMs)))
 	return token, v.checkTokens()
+}
+
+// RemoveExpiredTokens returns records that remove a limited number of expired tokens.
+func (v View) RemoveExpiredTokens() []record.Record {
+	removals, _ := v.pruneTokens("")
+	return removals
 }
 
 // pruneTokens returns records that remove expired tokens, and reports whether a limit on unexpired

@@ -45,6 +45,8 @@ type activeController struct {
 	// ran. nextRelief is when it runs again.
 	impaired   []kafka.BrokerID
 	nextRelief kafka.Instant
+	// tokensWatched is set while a check for expired delegation tokens is scheduled.
+	tokensWatched bool
 }
 
 func newActiveController(m *Manager) *activeController {
@@ -53,6 +55,7 @@ func newActiveController(m *Manager) *activeController {
 	for _, decision := range controller.Decisions() {
 		c.decisions[decision.Key] = decision
 	}
+	c.watchTokens()
 	return c
 }
 
@@ -199,6 +202,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	}
 	assert.That(c.log.end() == end, "only the active controller writes to the metadata log")
 	c.image = next
+	c.watchTokens()
 	return nil
 }
 

@@ -98,10 +98,10 @@ type kafkaProducer struct {
 }
 
 const (
-	// takenProducersMin is the first producer ID, above any that this cluster has assigned.
-	takenProducersMin = 1 << 40
-	takenProducers    = 4
-	takenKeys         = 6
+	// ProducersMin is the first producer ID, above any that this cluster has assigned.
+	ProducersMin   = 1 << 40
+	takenProducers = 4
+	takenKeys      = 6
 )
 
 // drawLog generates a log that several producers wrote in the last minute.
@@ -122,7 +122,7 @@ func drawLog(draw *chance.Stream, empty kafkaLog, now kafka.Timestamp) *kafkaLog
 func newLogWriter(draw *chance.Stream, l kafkaLog, now kafka.Timestamp) *logWriter {
 	w := &logWriter{draw: draw, log: &l, at: now - 60_000}
 	for i := range w.producers {
-		w.producers[i] = kafkaProducer{id: takenProducersMin + kafka.ProducerID(i),
+		w.producers[i] = kafkaProducer{id: ProducersMin + kafka.ProducerID(i),
 			sequence: -1, last: -1}
 	}
 	l.epochs = []kafka.Offset{0}
@@ -157,7 +157,7 @@ func (w *logWriter) step() {
 	case p.current != nil && draw.OneIn(3):
 		w.endTransaction(p)
 		return
-	case p.current == nil && p.id > takenProducersMin:
+	case p.current == nil && p.id > ProducersMin:
 		w.beginTransaction(p)
 	}
 	w.append(p)

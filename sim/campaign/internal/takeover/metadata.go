@@ -2,6 +2,7 @@ package takeover
 
 import (
 	"fmt"
+	"math"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -95,7 +96,7 @@ func otherBroker() []record.Record {
 
 // revokedAccess returns access control records and their removals.
 func revokedAccess() (all []record.Record) {
-	for _, given := range accessRecords() {
+	for _, given := range accessRecords(math.MaxInt64) {
 		all = append(all, given)
 		switch r := given.(type) {
 		case *record.AccessControlEntryRecord:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -27,6 +28,8 @@ const (
 	unknownDir = "unknown-0"
 	deletedDir = "unknown-1.0123456789abcdef0123456789abcdef-delete"
 	unknownLog = "/00000000000000000000.log"
+	// tokenLifetime outlasts checkRoundTrip.
+	tokenLifetime = 24 * time.Hour
 )
 
 // RoundTrip changes a stopped broker's disk as if Apache Kafka had used it.
@@ -69,8 +72,8 @@ func (w *Workload) checkRoundTrip(n *harness.Node) {
 	if m := metadatalog.Read(n); m.Image != nil {
 		kept := len(slices.DeleteFunc(slices.Collect(m.Image.Access()),
 			func(r record.Record) bool { return reserved.IsQuotaRecord(r) || reserved.IsSecurityRecord(r) }))
-		if kept != len(accessRecords()) {
-			n.Fail("of %d access control records the broker kept %d", len(accessRecords()), kept)
+		if given := len(accessRecords(0)); kept != given {
+			n.Fail("of %d access control records the broker kept %d", given, kept)
 		}
 	}
 }
@@ -146,13 +149,14 @@ func appendShutdownRecords(n *harness.Node) {
 			all = append(all, change)
 		}
 	}
-	all = append(append(all, accessRecords()...), &record.FeatureLevelRecord{
+	expiry := n.Wall() + kafka.Timestamp(tokenLifetime.Milliseconds())
+	all = append(append(all, accessRecords(expiry)...), &record.FeatureLevelRecord{
 		Name: controller.MetadataVersionFeature, Level: controller.MetadataVersionMin})
 	metadatalog.Append(n, &m, all)
 }
 
 // accessRecords returns access control and quota records.
-func accessRecords() []record.Record {
+func accessRecords(tokenExpiry kafka.Timestamp) []record.Record {
 	ann, client := "ann", "client"
 	quota := func(name string, clients ...record.QuotaEntity) record.Record {
 		return &record.ClientQuotaRecord{Entity: clients, Name: name, Value: 0x43b0000000000000} // 2^60
@@ -166,6 +170,6 @@ func accessRecords() []record.Record {
 		&record.AccessControlEntryRecord{ID: record.UUID{1}, ResourceType: 2, ResourceName: "*",
 			PatternType: 3, Principal: "User:*", Host: "*", Operation: 2, PermissionType: 3},
 		&record.UserScramCredentialRecord{Name: "ann", Mechanism: 1, Iterations: 4096},
-		&record.DelegationTokenRecord{Owner: "User:ann", TokenID: "t"},
+		&record.DelegationTokenRecord{Owner: "User:ann", TokenID: "t", ExpirationTimestamp: tokenExpiry},
 	}
 }
