@@ -3,7 +3,9 @@ package broker
 import (
 	"errors"
 	"iter"
+	"slices"
 
+	"odradek/broker/coordinators"
 	"odradek/broker/quorum"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -89,3 +91,13 @@ func (s *Shard) FailedLogDirs() (paths []string) {
 	}
 	return paths
 }
+
+// Coordinators returns the shard's group, transaction and share coordinators.
+func (s *Shard) Coordinators() []*coordinators.Coordinator {
+	r := s.router
+	return slices.Concat(r.CoordinatorsOf(&r.Kinds.Group), r.CoordinatorsOf(&r.Kinds.Transaction),
+		r.CoordinatorsOf(&r.Kinds.Share))
+}
+
+// ShareUsage counts the share sessions that the shard has registered, and its locked records.
+func (s *Shard) ShareUsage() (sessions int, locked int64) { return s.share.Usage() }

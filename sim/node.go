@@ -194,6 +194,9 @@ func (n *Node) Buffered() (bytes int64) {
 // Connections returns the number of connections that the program has open.
 func (n *Node) Connections() int { return n.host.Connections() }
 
+// ConnectionsWith returns how many of the program's open connections are with another node.
+func (n *Node) ConnectionsWith(other *Node) int { return n.host.ConnectionsWith(other.host) }
+
 // Spawn starts a task on a shard of the node's program, as if the program had spawned the task
 // itself. It returns false if the node is down.
 func (n *Node) Spawn(shard int, name string, fn func(t *task.Task, w *env.World)) bool {

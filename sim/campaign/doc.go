@@ -31,6 +31,7 @@
 //	modelcheck, quotas, security  clients that check each response as it arrives
 //	scenarios, corruption         scripted failures
 //	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults
+//	cleanup                       everything that should expire or be deleted eventually is
 //
 // To add a workload, implement harness.Workload in a new package and add it in Run.addClients;
 // internal/txn/workload.go is an example. Read run.go and phases.go first. See docs/simulation.md.

@@ -144,7 +144,7 @@ func (r *Run) runIndependentScenarios() {
 // runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.
 func (r *Run) runIdleScenarios() {
 	h := r.harness
-	h.World.RunFor(idleTime)
+	r.cleanup.Idle(idleTime)
 	h.CheckLeaks()
 	h.Idled = true
 	r.fileRot.AfterHeal(r.scanner.Scan)
@@ -192,4 +192,5 @@ func (r *Run) runFinalChecks() {
 		scenarios.UpgradeGroup(h)
 		timeliness.Check(h)
 	}
+	r.cleanup.Finish()
 }

@@ -6,6 +6,7 @@ import (
 	"odradek/sim/campaign/internal/admin"
 	"odradek/sim/campaign/internal/badinput"
 	"odradek/sim/campaign/internal/causes"
+	"odradek/sim/campaign/internal/cleanup"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/consumergroups"
 	"odradek/sim/campaign/internal/corruption"
@@ -39,6 +40,7 @@ type Run struct {
 	fileRot   *corruption.FileRot
 	nodeRot   *corruption.NodeFileRot
 	oldDisk   *scenarios.DiskRollback
+	cleanup   *cleanup.Checker
 	// checker is nil for a single node.
 	checker *invariants.Checker
 	// follower is nil in most runs.
@@ -54,6 +56,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	r := &Run{harness: h, bitRot: corruption.NewBitRot(h), oldDisk: scenarios.NewDiskRollback(h)}
 	h.Corruption = r.bitRot
 	r.fileRot, r.nodeRot = corruption.NewFileRot(h), corruption.NewNodeFileRot(h)
+	r.cleanup = cleanup.New(h)
 	invariants.CheckSettings(h)
 	scenarios.MoveControllers(h)
 	r.addClients()

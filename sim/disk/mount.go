@@ -42,6 +42,24 @@ func (d *Disk) Open() int {
 	return open
 }
 
+// OpenDeleted returns the last names of the deleted files that are still open or pinned.
+func (d *Disk) OpenDeleted() (names []string) {
+	note := func(n *inode) {
+		if n.names == 0 {
+			names = append(names, n.label)
+		}
+	}
+	for _, m := range d.mounts {
+		for _, f := range m.files {
+			note(f.node)
+		}
+		for _, n := range m.pinned {
+			note(n)
+		}
+	}
+	return names
+}
+
 // closeAll closes and unpins the files of a dead process.
 func (d *Disk) closeAll() {
 	d.Thaw()

@@ -267,6 +267,16 @@ func (h *Host) linger() time.Duration {
 // Connections returns the number of open connections.
 func (h *Host) Connections() int { return len(h.endpoints) }
 
+// ConnectionsWith returns the number of connections that the host has open with another host.
+func (h *Host) ConnectionsWith(other *Host) (count int) {
+	for _, e := range h.endpoints {
+		if e.peer != nil && e.peer.host == other {
+			count++
+		}
+	}
+	return count
+}
+
 // settle records whether a planned fault took effect. If it did, settle adds it to the event log.
 func (n *Network) settle(kind fault.Kind, fired bool, h *Host) {
 	n.plan.Settle(kind, fired)

@@ -53,6 +53,14 @@ func (h *Handler) AddMetrics(into *stats.Snapshot) {
 	}
 }
 
+// Usage counts the registered share sessions and the locked records.
+func (h *Handler) Usage() (sessions int, locked int64) {
+	for _, g := range h.groupTotals() {
+		locked += g.Acquired
+	}
+	return len(h.registry.sessions), locked
+}
+
 // groupTotal sums the loaded share partitions of a group.
 type groupTotal struct {
 	name    string

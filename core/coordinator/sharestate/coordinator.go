@@ -127,6 +127,14 @@ func (c *Coordinator) Expire(coordinator.Moment) (d coordinator.Decision) { retu
 // Len returns the number of share partitions that have state.
 func (c *Coordinator) Len() int { return c.partitions.Len() }
 
+// Keys returns the share partitions that have state, for inspection.
+func (c *Coordinator) Keys() (keys []record.Key) {
+	for key := range c.partitions.Entries() {
+		keys = append(keys, key)
+	}
+	return keys
+}
+
 // Verify implements coordinator.Verifier.
 func (c *Coordinator) Verify() {
 	assert.That(c.records >= c.Len(), "pruning keeps a record of every share partition")

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"iter"
 	"slices"
 
 	"odradek/core/coordinator/txn/record"
@@ -68,4 +69,15 @@ func (c *Coordinator) list(q *kmsg.ListTransactionsRequest) kmsg.Response {
 		response.TransactionStates = append(response.TransactionStates, state)
 	}
 	return response
+}
+
+// Stored yields the state of each transactional ID, for inspection. The caller must not modify it.
+func (c *Coordinator) Stored() iter.Seq2[string, *record.Value] {
+	return func(yield func(string, *record.Value) bool) {
+		for id, e := range c.ids.Entries() {
+			if !yield(id, e.value) {
+				return
+			}
+		}
+	}
 }

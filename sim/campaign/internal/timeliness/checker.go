@@ -74,16 +74,15 @@ func Check(r *harness.Run) {
 	}
 }
 
-// prepare synchronizes the clocks, and restarts the brokers with short intervals and with the
-// default timeouts, under which an idle cluster is stable.
-func (c *checker) prepare() {
-	var flags []config.Entry
+// Settings returns the settings that run periodic tasks at the given interval and expire unused
+// state after idleExpiry. They restore the default timeouts, under which an idle cluster is stable.
+func Settings(interval time.Duration) (flags []config.Entry) {
 	set := func(value any, names ...string) {
 		for _, name := range names {
 			flags = append(flags, config.Entry{Name: name, Value: fmt.Sprint(value)})
 		}
 	}
-	set(housekeeping.Milliseconds(), config.RetentionCheckMs, config.CleanerBackoffMs,
+	set(interval.Milliseconds(), config.RetentionCheckMs, config.CleanerBackoffMs,
 		config.OffsetsRetentionCheckIntervalMs, config.TransactionCleanupIntervalMs,
 		"log.segment.delete.delay.ms")
 	set(idleExpiry.Milliseconds(), config.ProducerIDExpirationMs, config.TransactionalIDExpirationMs)
@@ -98,9 +97,14 @@ func (c *checker) prepare() {
 			set(d.Default, d.Name)
 		}
 	}
+	return flags
+}
+
+// prepare synchronizes the clocks, and restarts the brokers with Settings.
+func (c *checker) prepare() {
 	c.advanceClocks(0)
 	for _, n := range c.Run.Cluster.All {
-		if err := n.AddFlags(flags...); err != nil {
+		if err := n.AddFlags(Settings(housekeeping)...); err != nil {
 			n.Fail("its settings are rejected: %v", err)
 		}
 		c.Do("a node restarts", func(t *task.Task) { c.restart(t, n, n.Stop) })

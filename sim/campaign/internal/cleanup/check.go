@@ -1,0 +1,148 @@
+package cleanup
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/timeliness"
+	"odradek/sim/chance"
+)
+
+const (
+	// One in expiryOneIn single-node runs, and one in clusterExpiryOneIn cluster runs, reach the
+	// expired stage.
+	expiryOneIn, clusterExpiryOneIn = 4, 6
+	// housekeeping is the interval of the brokers' periodic tasks in that stage.
+	housekeeping = 500 * time.Millisecond
+	day          = 24 * time.Hour
+	// timeoutMax exceeds every transaction timeout. lifetimeMax is the retention of offsets, and no
+	// other state is kept longer. It outlasts the first clock jump, so that retention cannot hide the
+	// offsets of deleted topics.
+	timeoutMax, lifetimeMax = 30 * day, 60 * day
+	// cleanupTimeout is how long a leftover may remain at the end of a run. It exceeds the session
+	// timeouts, record locks and request timeouts of all clients.
+	cleanupTimeout = 3 * time.Minute
+	// pollMin and pollMax bound the growing pause between two surveys.
+	pollMin, pollMax = 10 * time.Millisecond, 2 * time.Second
+)
+
+// Checker checks one run.
+type Checker struct {
+	run *harness.Run
+	// trimmed holds each node's last process that wrote a metadata snapshot after the faults, and
+	// installed the last one that received a snapshot from the quorum leader.
+	trimmed, installed map[*harness.Node]int
+}
+
+// New returns the Checker of a run that has not started yet.
+func New(r *harness.Run) *Checker {
+	c := &Checker{run: r, trimmed: map[*harness.Node]int{}, installed: map[*harness.Node]int{}}
+	r.OnEvent(c.watchSnapshots)
+	return c
+}
+
+// Idle runs the world for d, which must cover two retention checks. It fails the run if a process
+// has a leftover from beginning to end. It does not influence the run.
+func (c *Checker) Idle(d time.Duration) {
+	before := c.takeSurvey(idle)
+	c.run.World.RunFor(d)
+	if len(before) == 0 || c.run.World.Failure() != nil {
+		return
+	}
+	for _, l := range c.takeSurvey(idle) {
+		if !l.scheduled && slices.ContainsFunc(before, l.same) {
+			l.report(d)
+		}
+	}
+}
+
+// Finish ends all clients, and fails the run unless the nodes then remove every leftover. It must
+// be the last step of a run.
+func (c *Checker) Finish() {
+	r := c.run
+	if r.World.Failure() != nil || r.Cluster.Any((*harness.Node).RefusesToStart) {
+		return
+	}
+	for _, client := range clientsOf(r) {
+		client.KeepDown()
+		client.Kill()
+	}
+	c.await(departed)
+	draw, oneIn := chance.New(r.Shape.Seed, "cleanup"), uint64(expiryOneIn)
+	if r.Shape.Nodes > 1 {
+		oneIn = clusterExpiryOneIn
+	}
+	// With bit rot, another startup may fail.
+	if r.World.Failure() == nil && !r.Shape.BitRot && draw.OneIn(oneIn) {
+		c.expire()
+	}
+}
+
+// expire restarts the nodes with short intervals, and lets every retention time pass.
+func (c *Checker) expire() {
+	r := c.run
+	for _, n := range r.Cluster.All {
+		if err := n.AddFlags(expirySettings()...); err != nil {
+			n.Fail("its settings are rejected: %v", err)
+		}
+	}
+	c.advanceClocks(timeoutMax)
+	r.RestartAll(shape.Kill, nil)
+	c.await(abandoned)
+	// Retention starts only when a group has become empty or a transaction has ended.
+	c.advanceClocks(lifetimeMax + day)
+	c.await(expired)
+	r.Sometimes("campaign: every retention time passes", true)
+}
+
+func expirySettings() []config.Entry {
+	number := func(name string, n int64) config.Entry {
+		return config.Entry{Name: name, Value: strconv.FormatInt(n, 10)}
+	}
+	short := housekeeping.Milliseconds()
+	return append(timeliness.Settings(housekeeping),
+		number(config.OffsetsRetentionMinutes, int64(lifetimeMax/time.Minute)),
+		number(config.SharePruneIntervalMs, short), number(config.MetadataSnapshotBytes, 1),
+		number(config.ConsumerMinHeartbeatIntervalMs, 1), number(config.ConsumerMinSessionTimeoutMs, 1),
+		number(config.ConsumerHeartbeatIntervalMs, short),
+		number(config.ConsumerSessionTimeoutMs, 2*short))
+}
+
+// advanceClocks sets the nodes' clocks to d after the latest time that any clock has shown.
+func (c *Checker) advanceClocks(d time.Duration) {
+	var latest kafka.Timestamp
+	for _, m := range c.run.World.Nodes() {
+		latest = max(latest, m.Wall())
+		for _, jump := range m.Jumps() {
+			latest = max(latest, jump.From)
+		}
+	}
+	for _, m := range c.run.Cluster.Machines() {
+		m.JumpClock(d + kafka.Milliseconds(int64(latest-m.Wall())))
+	}
+}
+
+// await runs the world until the only leftovers are those whose removal is scheduled.
+func (c *Checker) await(at stage) {
+	r := c.run
+	began := r.World.Now()
+	for pause := pollMin; r.World.Failure() == nil; pause = min(2*pause, pollMax) {
+		left := slices.DeleteFunc(c.takeSurvey(at), func(l leftover) bool { return l.scheduled })
+		waited := r.World.Now().Since(began)
+		if len(left) == 0 {
+			return
+		}
+		if waited > cleanupTimeout {
+			for _, l := range left {
+				l.report(waited)
+			}
+			return
+		}
+		r.World.RunFor(pause)
+	}
+}

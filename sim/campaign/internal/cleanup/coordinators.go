@@ -1,0 +1,113 @@
+package cleanup
+
+import (
+	"odradek/core/coordinator/group"
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/sharestate"
+	"odradek/core/coordinator/txn"
+	txnrecord "odradek/core/coordinator/txn/record"
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// surveyCoordinators inspects the state of the node's coordinators.
+func (s *survey) surveyCoordinators() {
+	for _, shard := range s.shards {
+		for _, c := range shard.Coordinators() {
+			switch machine := c.Machine().(type) {
+			case *txn.Coordinator:
+				s.surveyTransactions(machine)
+			case *group.Coordinator:
+				s.surveyGroups(machine)
+			case *sharestate.Coordinator:
+				s.surveyShareState(machine)
+			default:
+				if s.stage >= abandoned {
+					s.add(ruleResources, "not loaded %s-%d", c.Topic, c.Partition)
+				}
+			}
+		}
+	}
+}
+
+func (s *survey) surveyTransactions(c *txn.Coordinator) {
+	for id, v := range c.Stored() {
+		if v.State.Prepared() || v.State == txnrecord.Ongoing && s.stage >= abandoned ||
+			s.hasExpired(v.Updated) {
+			s.add(ruleTransactions, "the transactional ID %q in state %v, with epoch %d since time %d",
+				id, v.State, v.Epoch, v.Updated)
+		}
+	}
+}
+
+func (s *survey) surveyGroups(c *group.Coordinator) {
+	if s.stage < abandoned {
+		return
+	}
+	var groups []string
+	hasOffsets := map[string]bool{}
+	member := func(group, id string) { s.add(ruleGroups, "the member %q of group %q", id, group) }
+	for r := range c.Stored() {
+		switch r := r.(type) {
+		case *record.GroupMetadata:
+			groups = append(groups, r.Group)
+			for _, m := range r.Value.Members {
+				member(r.Group, m.MemberID)
+			}
+		case *record.ConsumerGroupMetadata:
+			groups = append(groups, r.GroupID)
+		case *record.StreamsGroupMetadata:
+			groups = append(groups, r.GroupID)
+		case *record.ConsumerGroupMemberMetadata:
+			member(r.GroupID, r.MemberID)
+		case *record.ShareGroupMemberMetadata:
+			member(r.GroupID, r.MemberID)
+		case *record.StreamsGroupMemberMetadata:
+			member(r.GroupID, r.MemberID)
+		case *record.OffsetCommit:
+			hasOffsets[r.Group] = true
+			s.surveyOffset(r)
+		}
+	}
+	for _, id := range groups {
+		if s.stage == expired && !hasOffsets[id] {
+			s.add(ruleGroups, "the empty group %q", id)
+		}
+	}
+}
+
+func (s *survey) surveyOffset(r *record.OffsetCommit) {
+	if v := r.Value; !v.TopicID.IsZero() && s.image.TopicByID(v.TopicID) == nil {
+		s.add(ruleGroups, "an offset of group %q for the deleted topic %q", r.Group, r.Topic)
+	} else if s.hasExpired(max(v.CommitTimestamp, v.ExpireTimestamp)) {
+		s.add(ruleGroups, "an expired offset of group %q for %s-%d", r.Group, r.Topic, r.Partition)
+	}
+}
+
+func (s *survey) surveyShareState(c *sharestate.Coordinator) {
+	if s.stage < abandoned {
+		return
+	}
+	for _, key := range c.Keys() {
+		if s.image.Partition(key.Partition) == nil {
+			s.add(ruleGroups, "share state of group %q for a deleted topic", key.Group)
+		} else if !s.Run.Cluster.Any(func(n *harness.Node) bool { return hasShareGroup(n, key.Group) }) {
+			s.add(ruleGroups, "share state of the deleted group %q", key.Group)
+		}
+	}
+	if s.stage == expired && c.Redundant() > 0 {
+		s.add(ruleGroups, "%d superseded records in %s", c.Redundant(), kafka.ShareGroupStateTopic)
+	}
+}
+
+// hasShareGroup reports whether a node is the coordinator of an existing share group.
+func hasShareGroup(n *harness.Node, id string) bool {
+	for _, shard := range n.Shards() {
+		for _, c := range shard.Coordinators() {
+			if machine, ok := c.Machine().(*group.Coordinator); ok && machine.ShareGroup(id) != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
