@@ -46,7 +46,7 @@ const importOrder = `
 	sim < internal/explore, internal/simwhy < cmd;
 	internal/base/branchcount < cmd;
 	internal/base/readable, internal/base/units < sim;
-	internal/base/textplot < cmd;
+	internal/base/textplot < internal/simwhy;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

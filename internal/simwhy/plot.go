@@ -5,28 +5,19 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/textplot"
 	"odradek/sim/page"
 )
 
-// The size of the text plot, in characters.
-const plotColumns, plotRows = 64, 5
+const plotColumns = textplot.Columns
 
 // plot draws the likelihood from time 0 to p.Until, with the letters of the needed faults below it.
 // Of several letters in one column, the later ones move to the right.
 func plot(points []Point, p *page.Analysis) string {
-	blocks := []rune(" ▁▂▃▄▅▆▇█")
-	levels := len(blocks) - 1
 	var b strings.Builder
-	for row := plotRows - 1; row >= 0; row-- {
-		line := make([]rune, plotColumns)
-		for column := range line {
-			at := p.Until * kafka.Instant(column) / (plotColumns - 1)
-			height := (interpolate(points, at)*plotRows*levels + certain/2) / certain
-			line[column] = blocks[max(0, min(levels, height-row*levels))]
-		}
-		label := map[int]string{0: "0%", plotRows - 1: "100%"}[row]
-		fmt.Fprintf(&b, "%6s │%s\n", label, strings.TrimRight(string(line), " "))
-	}
+	b.WriteString(textplot.Area(certain, "0%", "100%", func(column int) int {
+		return interpolate(points, p.Until*kafka.Instant(column)/(plotColumns-1))
+	}))
 	axis := ""
 	for _, m := range p.Needs {
 		column := int((min(m.To, p.Until)*(plotColumns-1) + p.Until - 1) / p.Until)
