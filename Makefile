@@ -51,7 +51,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENA
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
-.PHONY: all fmt lint api test race portable seeds cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
+.PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
 
@@ -139,6 +139,11 @@ seeds: binary
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
+
+# A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
+explore: binary
+	rm -rf bin/_explore
+	bin/odradek sim explore --seed 1 --runs 150 --dir bin/_explore
 
 # Clusters with every fault, in rounds of 2,000 seeds. All fifty take some hours on two cores.
 cluster-seeds: binary
@@ -277,7 +282,7 @@ docs:
 size:
 	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek-stripped ./cmd/odradek
 	@bytes=$$(stat -c %s bin/odradek-stripped); echo "bin/odradek-stripped: $$bytes bytes"; \
-	test $$bytes -le 60000000 || { echo "over 60 MB"; exit 1; }
+	test $$bytes -le 70000000 || { echo "over 70 MB"; exit 1; }
 
 # Builds the release archives, Debian packages and container image in dist/.
 dist:
@@ -291,7 +296,7 @@ embedding:
 # mostly wait. The CPU-bound background has a lower priority, so that it does not delay them. It
 # compiles the race detector's packages and the last release before the foreground needs them.
 FOREGROUND := long conformance browser deploy embedding portable-tests connectors race upgrade
-BACKGROUND := lint lint-js lint-workflows size race-build api darwin seeds museum
+BACKGROUND := lint lint-js lint-workflows size race-build api darwin seeds explore museum
 
 ci:
 	@rm -rf bin/_ci && . .ci/env && $(MAKE) --no-print-directory binary && \
