@@ -34,9 +34,9 @@ type job struct {
 	outcome chan Outcome
 }
 
-// Do searches until the runs are used up or ctx is done. It does not wait for the runs that are then
-// in progress, and discards them. A run cannot be stopped, so one that does not end is reported as a
-// failure and ends the search.
+// Do searches until the runs are used up or ctx is done. It does not wait for the runs that are
+// then in progress, and discards them. A run cannot be stopped, so one that does not end is
+// reported as a failure and ends the search.
 func (s *Search) Do(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -75,7 +75,7 @@ func TestTransactions(t *testing.T) {
 		runs = append(runs, seedRun{withTransactions(seed + 1), "short"})
 	}
 	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
-		if !strings.Contains(r.Shape, "clients with transactions") {
+		if !strings.Contains(r.Shape, "transactional clients") {
 			t.Errorf("seed %d has no transactions: %s", r.Report.Seed, r.Shape)
 		}
 	})

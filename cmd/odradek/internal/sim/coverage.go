@@ -254,7 +254,8 @@ func suits(workload string, nodes int) bool {
 }
 
 // runCampaign runs a campaign on a build with coverage, which writes its counters to data.
-func (r *coverageRun) runCampaign(ctx context.Context, binary, data string, c reach.Campaign) error {
+func (r *coverageRun) runCampaign(ctx context.Context, binary, data string,
+	c reach.Campaign) error {
 	command := exec.CommandContext(ctx, binary, "sim", "run", "--seeds", r.seeds, "--jobs",
 		strconv.Itoa(r.jobs), "--workload", c.Workload, "--nodes", strconv.Itoa(c.Nodes))
 	command.Env = append(os.Environ(), "GOCOVERDIR="+data)

@@ -25,7 +25,7 @@ func exploreCommand(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "explore",
 		Short: "Search for failures, guided by what earlier runs reached",
-		Long: `Search for failing runs. The search keeps a corpus of runs that reached something new: a state
+		Long: `Search for failing runs, with a corpus of runs that reached something new: a state
 transition, a transition soon after a fault, or an abstract state of the cluster. It replays such a
 run up to that moment and injects a crash, power loss, partition or stall at each of the next steps.
 

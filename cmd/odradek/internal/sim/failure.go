@@ -8,6 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/readable"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/page"
@@ -52,7 +53,7 @@ func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
 	result := campaign.Do(c)
 	report := result.Report
 	if report.Recording == nil { // the run failed during setup
-		fmt.Fprintf(r.console.Out, "\n%s\n", report.Failure)
+		fmt.Fprintf(r.console.Out, "\n%s\n", readable.Text(report.Failure.Error()))
 		return nil
 	}
 	run := &page.Run{Report: report, Shape: result.Shape, Events: story.Events(report.Recording)}

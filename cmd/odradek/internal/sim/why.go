@@ -47,7 +47,7 @@ func whyCommand(c *console.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "why (--seed N | --replay FILE) [flags]",
 		Short: "Find when a run's failure became likely, and which faults it needs",
-		Long: `Explain a failing run. The command repeats the run up to many points in time, continues each
+		Long: `Explain a failing run. This repeats the run up to many points in time, continues each
 with new randomness, and plots how often the same failure follows. It then replays the run with
 fewer faults and clients to find those that the failure needs.
 

@@ -4,6 +4,4 @@
 // It finds the branches in the syntax tree (branches.go), builds the simulator with a counter in
 // each (build.go), runs workloads on that build (measure.go), and compares the shares with the
 // target and with the listed reasons (report.go, reasons.go). The counters do not change a run.
-//
-// See docs/simulation-coverage.md.
 package reach
