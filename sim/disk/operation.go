@@ -53,12 +53,15 @@ type frozenPage struct {
 // latency returns a random duration for an operation on the given number of pages, plus the
 // remaining time of any stall.
 func (d *Disk) latency(base time.Duration, pages int) time.Duration {
-	t := base + time.Duration(pages)*perPage + d.noise.Tail(base/2)
+	tail := d.noise.Tail(base / 2)
+	t := base + time.Duration(pages)*perPage + tail
 	if v, slow := d.plan.Draw(fault.DiskSlowOperation, d.node); slow {
 		t *= time.Duration(10 + v%90)
 		d.plan.Fired(fault.DiskSlowOperation)
 		d.slowUntil = max(d.slowUntil, d.after(t))
 		d.disturb(disturbance.DiskSlow, t)
+	} else if tail >= disturbance.JitterMin {
+		d.disturb(disturbance.Jitter, t)
 	}
 	return t + max(0, d.stallUntil.Since(d.scheduler.Now()))
 }

@@ -91,6 +91,8 @@ func (n *Network) latency(from, to *Host) time.Duration {
 	d = min(d+l.added, latencyMax)
 	if d > healthy {
 		from.disturb(to, disturbance.Delay, d)
+	} else if d-base >= disturbance.JitterMin {
+		from.disturb(to, disturbance.Jitter, d)
 	}
 	return d
 }

@@ -3,6 +3,7 @@ package disturbance
 import (
 	"math/bits"
 	"strings"
+	"time"
 )
 
 // Kind is a type of disturbance, or a set of them.
@@ -48,6 +49,11 @@ const (
 	// StaleDNS lasts while one node resolves the other's name to a wrong address.
 	StaleDNS
 
+	// Jitter lasts for a message or disk operation whose random latency has a tail of at least
+	// JitterMin. It is not a fault, and continues after the faults end, but it can outlast a short
+	// timeout.
+	Jitter
+
 	// All is the set of all kinds.
 	All Kind = 1<<iota - 1
 )
@@ -59,9 +65,13 @@ const (
 	Failures = Down | Shutdown | DiskError | DiskFull | NoDescriptors | Reset | StaleDNS
 )
 
+// JitterMin is the shortest latency tail that is recorded.
+const JitterMin = 5 * time.Millisecond
+
 var kindNames = [...]string{"down", "shutting down", "paused", "CPU busy", "clock jump",
 	"slow disk", "disk error", "full disk", "no file descriptors", "corrupt disk", "power loss",
-	"network partition", "network delay", "half-open connection", "connection reset", "stale DNS"}
+	"network partition", "network delay", "half-open connection", "connection reset", "stale DNS",
+	"latency tail"}
 
 // String describes the kinds in the set.
 func (k Kind) String() string {

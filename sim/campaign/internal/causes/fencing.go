@@ -11,12 +11,8 @@ import (
 var fencingRule = rule{"fencing-has-cause",
 	"A broker is fenced only because of a fault on it, on the controller or between them."}
 
-const (
-	// heartbeatTime bounds the round trip of a heartbeat without faults.
-	heartbeatTime = 20 * time.Millisecond
-	// probeTime bounds the delay from a refused probe of a broker to the controller's decision.
-	probeTime = time.Second
-)
+// probeTime bounds the delay from a refused probe of a broker to the controller's decision.
+const probeTime = time.Second
 
 // checkBrokers checks the brokers that are no longer active.
 func (c change) checkBrokers() {
@@ -51,7 +47,7 @@ func (c change) explainFencing(b *image.Broker) (found disturbance.Entries, ok b
 		return nil, true
 	}
 	session := timeout{limit: kafka.Milliseconds(c.settings.SessionMs),
-		healthy: kafka.Milliseconds(c.settings.HeartbeatMs) + heartbeatTime}
+		healthy: kafka.Milliseconds(c.settings.HeartbeatMs) + roundTripTime}
 	from := session.since(c.decided)
 	found = append(c.During(from, c.now(), n), c.since(from, disturbance.All, node(n))...)
 	for _, e := range found.During(c.decided.Plus(-probeTime), c.now(), refusal) {

@@ -21,9 +21,10 @@ func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.Leade
 	}
 	const exits = disturbance.Down | disturbance.Shutdown
 	t, settings := &w.terms[i], w.processes[candidate].settings
-	// The leader holds a fetch for up to half of the timeout, and the follower then flushes.
+	// The leader holds a fetch for up to half of the timeout. A follower keeps fetching while it
+	// flushes.
 	fetch := timeout{limit: kafka.Milliseconds(settings.FetchMs)}
-	fetch.healthy = fetch.limit/2 + fetchTime
+	fetch.healthy = fetch.limit/2 + roundTripTime
 	found := w.ofTerm(t, fetch.since(t.last), w.now())
 	switch {
 	case w.since(t.began, exits, node(t.leader)).Has(exits):

@@ -15,6 +15,9 @@ const (
 	resumeTime = 1500 * time.Millisecond
 )
 
+// roundTripTime bounds a request between two nodes that meets no disturbance, not even Jitter.
+const roundTripTime = 15 * time.Millisecond
+
 // timeout is a failure detector, such as a broker's session.
 type timeout struct {
 	// limit is the silence after which the detector fires.
@@ -43,6 +46,7 @@ func (t timeout) explainedBy(found disturbance.Entries, from, to kafka.Instant) 
 		}
 		lost = append(lost, e)
 	}
-	lost = lost.During(from.Plus(-2*t.limit), to, disturbance.Delays|disturbance.Failures)
+	lost = lost.During(from.Plus(-2*t.limit), to,
+		disturbance.Delays|disturbance.Failures|disturbance.Jitter)
 	return lost.Duration() >= (t.limit-t.healthy)/2
 }

@@ -33,6 +33,9 @@ func TestTimeoutNeedsRecentAndLongEnoughFaults(t *testing.T) {
 		{"a reset and a long timeout", long, list{during(disturbance.Reset, 59_700, 59_700)}, false},
 		{"a reset and a short timeout", short, list{during(disturbance.Reset, 59_700, 59_700)}, true},
 		{"a startup after a crash", short, list{during(disturbance.Down, 59_000, 59_010)}, true},
+		{"latency tails", short, list{during(disturbance.Jitter, 59_700, 59_760),
+			during(disturbance.Jitter, 59_800, 59_860)}, true},
+		{"one latency tail", short, list{during(disturbance.Jitter, 59_700, 59_760)}, false},
 		{"a clock jump", short, list{during(disturbance.ClockJump, 59_900, 59_900)}, false},
 		{"a timeout below the healthy silence", timeout{time.Second, 2 * time.Second}, nil, true},
 	} {
