@@ -75,6 +75,9 @@ type Search struct {
 	// unrelated counts the failed runs that no bug explains.
 	unrelated int
 	tallies   map[*Bug]*tally
+	// bySeed holds the bugs that are enabled in a seed and its branches. A branch repeats the prefix
+	// of its parent only if it has the same bugs.
+	bySeed map[uint64][]*Bug
 }
 
 // tally is what a search has learned about a bug.
@@ -91,7 +94,7 @@ type tally struct {
 // bug stays enabled until then, so that it can still be found alone.
 const blamedMax = 3
 
-// done reports whether the bug is disabled.
+// done reports whether the bug is disabled in new seeds.
 func (t *tally) done() bool {
 	return t.blamed >= blamedMax || t.found != nil && len(t.found.others) == 0
 }
@@ -109,18 +112,18 @@ const progressSteps = 10
 
 // Do searches until the budget is used up or no bug is left.
 func (s *Search) Do() error {
-	s.tallies = map[*Bug]*tally{}
+	s.tallies, s.bySeed = map[*Bug]*tally{}, map[uint64][]*Bug{}
 	for _, b := range s.Bugs {
 		s.tallies[b] = &tally{}
 	}
 	for s.used < s.Budget {
-		enabled, before := s.choose(), s.used
-		if len(enabled) == 0 {
+		left, before := s.choose(), s.used
+		if len(left) == 0 {
 			break
 		}
-		recipe, result, err := s.step(enabled)
+		recipe, result, err := s.step(left)
 		if err == nil && !result.Passed() {
-			err = s.explain(recipe, result, enabled)
+			err = s.explain(recipe, result)
 		}
 		if err != nil {
 			return err
@@ -132,7 +135,7 @@ func (s *Search) Do() error {
 	return nil
 }
 
-// choose returns the bugs for the next run: all that are left, except that those which share a
+// choose returns the bugs for a new seed: all that are left, except that those which share a
 // function take turns.
 func (s *Search) choose() (enabled []*Bug) {
 	left := slices.DeleteFunc(slices.Clone(s.Bugs),
@@ -148,12 +151,16 @@ func (s *Search) choose() (enabled []*Bug) {
 	return enabled
 }
 
-// step executes the method's next run. It charges the run's CPU time, and the time that the method
-// takes to choose the run and to learn from it.
+// step executes the method's next run, with the given bugs if its seed is new. It charges the run's
+// CPU time, and the time that the method takes to choose the run and to learn from it.
 func (s *Search) step(enabled []*Bug) (explore.Recipe, Result, error) {
 	began := time.Now()
 	recipe := s.Method.Next()
 	s.used += time.Since(began)
+	if inherited, known := s.bySeed[recipe.Seed]; known {
+		enabled = inherited
+	}
+	s.bySeed[recipe.Seed] = enabled
 	result, err := s.Execute(Run{recipe, numbers(enabled), s.Method.Add != nil, cpuLimit})
 	if err != nil {
 		return recipe, result, err
@@ -173,7 +180,8 @@ func (s *Search) step(enabled []*Bug) (explore.Recipe, Result, error) {
 }
 
 // explain finds the cause of a failed run, records it and saves the run.
-func (s *Search) explain(recipe explore.Recipe, failed Result, enabled []*Bug) error {
+func (s *Search) explain(recipe explore.Recipe, failed Result) error {
+	enabled := s.bySeed[recipe.Seed]
 	reached := slices.DeleteFunc(slices.Clone(enabled),
 		func(b *Bug) bool { return !slices.Contains(failed.Reached, b.Number) })
 	c, err := attribute(s.replay, recipe, enabled, reached)
@@ -182,6 +190,10 @@ func (s *Search) explain(recipe explore.Recipe, failed Result, enabled []*Bug) e
 	}
 	var name, what string
 	switch {
+	case c.bug != nil && s.tallies[c.bug].done():
+		// The bug was kept only to repeat a prefix. It must not hide the others again.
+		s.bySeed[recipe.Seed] = without(enabled, c.bug)
+		return nil
 	case c.bug != nil:
 		t := s.tallies[c.bug]
 		if t.blamed++; t.found == nil || len(c.others) == 0 {

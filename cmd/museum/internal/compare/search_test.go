@@ -169,6 +169,32 @@ func TestBugsInOneFunctionTakeTurns(t *testing.T) {
 	}
 }
 
+func TestBranchesKeepTheBugsOfTheirSeed(t *testing.T) {
+	f := &fake{needs: map[uint64][]int{102: {3}}}
+	s := newSearch(t, 3, f.execute)
+	s.Bugs[1].Functions = []string{"f1"}
+	seeds := []uint64{101, 101, 102, 101, 103, 102, 102}
+	s.Budget = time.Duration(len(seeds)) * runCPU
+	s.Method.Next = func() explore.Recipe {
+		return explore.Recipe{Seed: seeds[s.runs], Nodes: 1, Workload: "mixed"}
+	}
+	s.Method.Add = func(explore.Recipe, explore.Outcome) {}
+	const found = "b3 found at 3h0m0s, run 3; fake-3-bug-3.json has seed 102"
+	if got := results(t, s); got != found {
+		t.Errorf("got %s, want %s", got, found)
+	}
+	var enabled [][]int
+	for _, r := range f.runs {
+		if r.Observe {
+			enabled = append(enabled, slices.Sorted(slices.Values(r.Bugs)))
+		}
+	}
+	// Bug 3 leaves a seed when it fails that seed after it has been found.
+	if got, want := fmt.Sprint(enabled), "[[1 3] [1 3] [2 3] [1 3] [2] [2 3] [2]]"; got != want {
+		t.Errorf("the runs have the bugs %s, want %s", got, want)
+	}
+}
+
 func TestMinimizeFindsEveryPair(t *testing.T) {
 	bugs := newSearch(t, 11, nil).Bugs
 	for i, a := range bugs {
