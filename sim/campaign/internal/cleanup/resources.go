@@ -12,13 +12,9 @@ import (
 
 // surveyResources finds what the node still holds for clients that have exited.
 func (s *survey) surveyResources() {
+	s.surveyShareSessions()
 	if s.stage < departed {
 		return
-	}
-	for _, shard := range s.shards {
-		if sessions, locked := shard.ShareUsage(); sessions > 0 || locked > 0 {
-			s.add(ruleResources, "%d share sessions and %d locked records", sessions, locked)
-		}
 	}
 	for _, client := range clientsOf(s.Run) {
 		if s.ConnectionsWith(client) > 0 {
@@ -32,6 +28,24 @@ func (s *survey) surveyResources() {
 		_, task, _ := strings.Cut(story, ": ")
 		if name, _, _ := strings.Cut(task, ", "); isTransient(name) {
 			s.add(ruleResources, "the task %s", task)
+		}
+	}
+}
+
+// surveyShareSessions finds share sessions that have outlived their connections, and record locks
+// that have outlived all clients. A client opens at most one session per connection.
+func (s *survey) surveyShareSessions() {
+	connections := 0
+	for _, client := range clientsOf(s.Run) {
+		connections += s.ConnectionsWith(client)
+	}
+	for _, shard := range s.shards {
+		sessions, locked := shard.ShareUsage()
+		if sessions > connections {
+			s.add(ruleResources, "more share sessions than client connections")
+		}
+		if locked > 0 && s.stage >= departed {
+			s.add(ruleResources, "%d locked records", locked)
 		}
 	}
 }
