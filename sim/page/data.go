@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
 	"odradek/sim/story"
 )
 
@@ -92,8 +93,8 @@ func newData(run *Run) *data {
 	}
 	d.Texts, d.Analysis = texts.list, run.Analysis
 	if s := run.Story; s != nil {
-		d.Story = &failureStory{Rule: s.Rule, Expected: s.Expected, Came: s.Came, About: s.About,
-			Lines: []storyLine{}}
+		d.Story = &failureStory{Rule: s.Rule, Expected: s.Expected, Came: s.Came,
+			About: readable.Line(s.About), Lines: []storyLine{}}
 		for _, line := range s.Lines {
 			d.Story.Lines = append(d.Story.Lines,
 				storyLine{int64(line.At), line.Node, strings.ReplaceAll(line.Text, "->", "→"), line.Events})

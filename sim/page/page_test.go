@@ -7,9 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/kafka"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/story"
+	"odradek/sim/trace"
 )
 
 // written performs a run and returns it with its page.
@@ -78,6 +80,17 @@ func TestPageHasTheAnalysis(t *testing.T) {
 	err := json.Unmarshal([]byte(between(t, b.String(), `id="data">`, "</script>")), &d)
 	if err != nil || !reflect.DeepEqual(d.Analysis, run.Analysis) {
 		t.Errorf("got %+v (%v), want %+v", d.Analysis, err, run.Analysis)
+	}
+}
+
+// The script opens the partition whose name equals the story's subject, so both have one form.
+func TestNamesAreReadable(t *testing.T) {
+	topic, recording := "\x1b"+strings.Repeat("x", 200), &trace.Recording{}
+	recording.Partitions.Assign(0, kafka.TopicPartition{}, topic, trace.Assignment{})
+	d := newData(&Run{Report: &sim.Report{Recording: recording},
+		Story: &story.Story{About: topic + "-0"}})
+	if want := `\x1bx{200}-0`; d.Story.About != want || d.Partitions[0].Name != want {
+		t.Errorf("got subject %q and partition %q, want %q", d.Story.About, d.Partitions[0].Name, want)
 	}
 }
 

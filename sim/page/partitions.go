@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
 	"odradek/sim/story"
 	"odradek/sim/trace"
 )
@@ -44,7 +45,7 @@ type assignment struct {
 func newPartitions(recorded *trace.Partitions, texts *interned) []partition {
 	partitions, uses := []partition{}, map[string]int{}
 	for _, h := range recorded.Histories {
-		name := fmt.Sprintf("%s-%d", h.Topic, h.Partition)
+		name := readable.Line(fmt.Sprintf("%s-%d", h.Topic, h.Partition))
 		if uses[name]++; uses[name] > 1 {
 			name = fmt.Sprintf("%s~%d", name, uses[name])
 		}
