@@ -16,17 +16,20 @@ const textMax = 150
 // textOf returns the story line for an event.
 func (p *picker) textOf(i int) string {
 	e := &p.events[i]
-	text := e.Text
 	switch e.Kind {
 	case Question:
-		text = p.exchange(i)
+		return truncate(p.exchange(i))
 	case Fault:
-		text = faultText(e)
+		return faultText(e)
 	case Failure:
-		text = "rule violated: " + p.failure.Rule
+		return "rule violated: " + p.failure.Rule
 	}
+	return truncate(e.Text)
+}
+
+func truncate(text string) string {
 	if len(text) > textMax {
-		text = strings.ToValidUTF8(text[:textMax], "") + "..."
+		return strings.ToValidUTF8(text[:textMax], "") + "..."
 	}
 	return text
 }
@@ -83,15 +86,16 @@ func (e *Event) partAbout(subject string) string {
 	return ""
 }
 
-// faultText returns the text of a fault with a short description after its name.
+// faultText returns the text of a fault with a short description after its name. The description
+// does not count towards textMax, so that it never displaces the fault's parameters.
 func faultText(e *Event) string {
-	n := e.note
+	n, text := e.note, truncate(e.Text)
 	kind, known := fault.ParseKind(n.Kind)
 	if !known {
-		return e.Text
+		return text
 	}
 	doc, _, _ := strings.Cut(kind.Describe().Doc, ":")
-	return n.Kind + " (" + doc + ")" + strings.TrimPrefix(e.Text, n.Kind)
+	return n.Kind + " (" + doc + ")" + strings.TrimPrefix(text, n.Kind)
 }
 
 // String formats the story in about 15 lines.

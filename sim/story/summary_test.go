@@ -52,3 +52,13 @@ func TestMessageText(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultKeepsItsParameters(t *testing.T) {
+	const where = `disk-stall-then-outage at step 0 after "response: EndTxn" on broker-1`
+	note := trace.RecordedNote{Note: trace.Note{Kind: "node.after-transition", Subject: where},
+		Alarm: true}
+	p := &picker{events: []Event{noteEvent(&note)}}
+	if got := p.textOf(0); len(got) <= textMax || !strings.HasSuffix(got, where) {
+		t.Errorf("got %q, want a description and then %q", got, where)
+	}
+}
