@@ -14,6 +14,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim"
 	"odradek/sim/fault"
+	"odradek/sim/trace"
 )
 
 // The toy's store is corrupted if it is killed in [migrationFrom, migrationTo).
@@ -159,6 +160,15 @@ func TestResultDependsOnlyOnRuns(t *testing.T) {
 		if got.Runs > stopAt+parallel.Jobs {
 			t.Errorf("interrupted after %d runs, but used %d", stopAt, got.Runs)
 		}
+	}
+}
+
+func TestCauseCountsEqualFaults(t *testing.T) {
+	w := &describer{original: &sim.Report{Names: []string{"a", "b"}, Recording: &trace.Recording{},
+		Decisions: []fault.Decision{{Kind: fault.NodeKill, Node: 1, Value: 1},
+			{Kind: fault.DiskLostPages, Value: 2}, {Kind: fault.DiskLostPages, Value: 3}}}}
+	if got, want := w.cause(0, 1), "disk.lost-pages on a (2 times), node.kill on b"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -119,10 +119,16 @@ func (w *describer) cause(from, to kafka.Instant) string {
 	if len(listed) == 0 || len(listed) > listedMax {
 		listed, noun = nil, "fault"
 	}
-	var parts []string
+	var names, parts []string
 	for _, d := range listed {
 		f := w.describe(d)
-		parts = append(parts, strings.TrimSuffix(f.Kind.String()+" on "+f.Node, " on "))
+		names = append(names, strings.TrimSuffix(f.Kind.String()+" on "+f.Node, " on "))
+	}
+	for _, c := range countNames(names) {
+		if c.Count > 1 {
+			c.Name += fmt.Sprintf(" (%d times)", c.Count)
+		}
+		parts = append(parts, c.Name)
 	}
 	if rest := len(faults) - len(listed); rest > 0 {
 		parts = append(parts, units.Plural(int64(rest), noun))

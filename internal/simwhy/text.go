@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 	"odradek/sim/page"
 )
@@ -183,10 +184,7 @@ func countsText(counts []Count) string {
 }
 
 // clock formats an instant as seconds, with a precision of 0.1 ms.
-func clock(at kafka.Instant) string {
-	d := units.RoundDuration(time.Duration(at))
-	return fmt.Sprintf("%d.%04ds", d/time.Second, d%time.Second/(100*time.Microsecond))
-}
+func clock(at kafka.Instant) string { return readable.Seconds(time.Duration(at), 4) }
 
 // wrap breaks a paragraph into lines.
 func wrap(text string) string {
