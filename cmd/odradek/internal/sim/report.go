@@ -5,7 +5,17 @@ import (
 
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
+	"odradek/sim"
 )
+
+// runName names a run. It mentions the branches of a finding, whose seed alone is another run.
+func runName(c sim.Config) string {
+	name := fmt.Sprintf("seed %d", c.Seed)
+	if len(c.Branches) > 0 {
+		name += " with " + units.Plural(int64(len(c.Branches)), "branch")
+	}
+	return name
+}
 
 // printReport prints a run in human-readable form.
 func (r *simRun) printReport(row *runResult) {
@@ -14,9 +24,13 @@ func (r *simRun) printReport(row *runResult) {
 	for _, line := range report.Watched {
 		fmt.Fprintln(out, line)
 	}
+	if r.trace != "" && len(report.Watched) == 0 {
+		fmt.Fprintf(r.console.Err, "--trace %s selects nothing: the run has %s\n", r.trace,
+			units.Plural(int64(report.Events), "event"))
+	}
 	faults := faultsFired(report)
-	fmt.Fprintf(out, "seed %d: %s. Clients ran %s in %s of simulated time, with %s.\n", report.Seed,
-		row.result.Verdict, units.Plural(int64(row.result.Operations), "operation"),
+	fmt.Fprintf(out, "%s: %s. Clients ran %s in %s of simulated time, with %s.\n",
+		runName(r.config), row.result.Verdict, units.Plural(int64(row.result.Operations), "operation"),
 		units.Elapsed(report.Simulated), units.Plural(faults, "injected fault"))
 	fmt.Fprintf(out, "\n%s\ntrace: %s, hash %s\n", row.result.Shape,
 		units.Plural(int64(report.Events), "event"), report.Hash)

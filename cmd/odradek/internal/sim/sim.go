@@ -161,6 +161,7 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 		if r.config.WatchFrom, r.config.WatchTo, err = parseRange("trace", r.trace); err != nil {
 			return err
 		}
+		r.config.WatchTo = max(r.config.WatchTo, r.config.WatchTo+1) // exclusive; must not overflow
 	}
 	if !one {
 		if r.trace != "" || r.explain || r.shrink || r.html != "" ||

@@ -123,14 +123,15 @@ func (w *simWhy) explain(ctx context.Context, c sim.Config) (err error) {
 		}
 	}
 	if !*w.asJSON {
-		fmt.Fprintf(w.console.Out, "Seed %d violates %s: %s\n\n", c.Seed, run.Story.Rule, run.Story.Came)
+		fmt.Fprintf(w.console.Out, "The run of %s violates %s: %s\n\n", runName(c), run.Story.Rule,
+			run.Story.Came)
 	}
 	analysis := w.analyze(ctx, c, failed)
-	err = w.print(c.Seed, analysis)
-	if html != nil {
+	if html != nil { // first, because printing to a closed pipe ends the process
 		run.Analysis = analysis.Page()
-		err = errors.Join(err, finishPage(w.console, html, run))
+		err = finishPage(w.console, html, run)
 	}
+	err = errors.Join(err, w.print(c.Seed, analysis))
 	if err == nil && ctx.Err() != nil {
 		return clierr.ErrInterrupted
 	}
@@ -143,7 +144,9 @@ func (w *simWhy) print(seed uint64, analysis *simwhy.Analysis) (err error) {
 		text, err = console.EncodeJSON(newJSONAnalysis(seed, analysis))
 		text += "\n"
 	}
-	fmt.Fprint(w.console.Out, text)
+	if err == nil {
+		_, err = fmt.Fprint(w.console.Out, text)
+	}
 	return err
 }
 
