@@ -219,6 +219,10 @@ func (j *Journal) Ready(dataBytes int) error {
 	return j.checkSpace(size)
 }
 
+// Fits reports whether an entry with dataBytes of data is within the maximum size. If it is not,
+// Ready and AwaitReady never succeed for it.
+func (j *Journal) Fits(dataBytes int) bool { return sizeOf(dataBytes) <= j.options.FileBytes/2 }
+
 // sizeOf returns the size of a frame that holds a single entry with dataBytes of data.
 func sizeOf(dataBytes int) int64 {
 	return int64(padded(frameHeaderSize + entryHeaderSize + dataBytes))

@@ -100,10 +100,12 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	err := c.propose(t, records)
 	basis := c.image.Provenance().LastOffset
 	c.unlock()
-	if errors.Is(err, errNotLeader) {
+	switch {
+	case errors.Is(err, errNotLeader):
 		return nil // the outcome is unknown: some records may have been written
-	}
-	if err != nil {
+	case errors.Is(err, errTooLarge):
+		decision.Fail(response, kafka.ErrPolicyViolation) // as for the controller's own size limits
+	case err != nil:
 		decision.Fail(response, kafka.ErrKafkaStorageError)
 	}
 	if _, changesISR := q.(*kmsg.AlterPartitionRequest); changesISR && c.awaitCommitted(t, basis) {

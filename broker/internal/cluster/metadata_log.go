@@ -62,6 +62,10 @@ func (l *metadataLog) epoch() kafka.LeaderEpoch {
 // errNotLeader means that this node has lost the quorum leadership.
 var errNotLeader = errors.New("another node is the active controller")
 
+// errTooLarge means that a change was rejected because one of its batches exceeds the journal's
+// size limit.
+var errTooLarge = errors.New("the change is too large for the metadata log")
+
 // transactionsLevelMin is the first metadata.version with transactions, 3.6-IV1. Source: Kafka,
 // MetadataVersion.isMetadataTransactionSupported.
 const transactionsLevelMin = 13
@@ -110,6 +114,12 @@ func encodeBatches(records []record.Record, level int16, batchMax int,
 func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 	bytes := int64(0)
 	for _, b := range batches {
+		// Check every batch first: a failure after the first append would halt the node.
+		if !l.manager.store.Metadata.Journal.Fits(len(b)) {
+			l.manager.World.Log.Warn("metadata change rejected: a batch is too large for the journal",
+				"bytes", len(b))
+			return errTooLarge
+		}
 		bytes += int64(len(b))
 	}
 	if len(batches) > 1 {
