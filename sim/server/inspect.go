@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/replica"
 )
 
@@ -30,3 +31,7 @@ func (n *Node) AddFlags(flags ...config.Entry) error {
 	n.config.Settings.Flags = slices.Concat(n.config.Settings.Flags, flags)
 	return n.MoveController(n.config.ControllerPort)
 }
+
+// ShardMetadata returns the metadata that a running shard has applied. Unlike Shards it also works
+// during startup.
+func (n *Node) ShardMetadata(shard int) *image.Image { return n.shards[shard].Metadata() }

@@ -75,7 +75,7 @@ func (c *checker) watchLog(n *harness.Node, w *env.World) {
 		case "group member timed out":
 			c.checkExpiry(n, id, fmt.Sprint(attribute(attrs, "member")))
 		case "group rebalance started":
-			c.checkRebalance(n, n.Shards()[w.Shards.Self()].Metadata(), id, attrs)
+			c.checkRebalance(n, n.ShardMetadata(w.Shards.Self()), id, attrs)
 		case "group rebalanced":
 			g.generations = append(g.generations, &generation{node: n.Index(), began: c.now(),
 				number: number(attrs, "generation"), members: int(number(attrs, "members"))})
