@@ -12,6 +12,7 @@ import (
 	"odradek/internal/logging"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
+	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
 	"odradek/sim/network"
 	"odradek/sim/schedule"
@@ -340,6 +341,9 @@ func (n *Node) end(host func(), disks func(*disk.Disk)) {
 func (n *Node) restartDelay() time.Duration {
 	if n.world.calm {
 		return 10 * time.Millisecond
+	}
+	if n.world.plan.On(fault.DiskErrorAtCallSite) { // the node restarts dozens of times
+		return 10*time.Millisecond + n.noise.Tail(10*time.Millisecond)
 	}
 	return 10*time.Millisecond + n.noise.Tail(500*time.Millisecond)
 }

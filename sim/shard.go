@@ -1,12 +1,15 @@
 package sim
 
 import (
+	"fmt"
 	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/chance"
+	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 	"odradek/sim/network"
 	"odradek/sim/schedule"
 	"odradek/sim/trace"
@@ -134,9 +137,30 @@ func (p *pipe) send(message any) {
 		p.messages, p.first = p.messages[:0], 0
 	}
 	p.messages = append(p.messages, message)
-	at := max(p.lastArrival, s.Now().Plus(pipeLatency+p.noise.Tail(2*pipeLatency)))
+	at := max(p.lastArrival, s.Now().Plus(pipeLatency+p.noise.Tail(2*pipeLatency)+p.lateness()))
 	p.lastArrival = at
 	s.At(at, schedule.Mail, p, p.to.lane, uint64(p.from.index), uint64(p.to.index))
+}
+
+// A late message is delayed by less than 1<<lateMessageBits microseconds. Every order of magnitude
+// from 1<<lateMessageBitsMin is equally likely.
+const lateMessageBitsMin, lateMessageBits = 8, 17
+
+// lateness returns the delay that fault.NodeLateMessage adds to a message.
+func (p *pipe) lateness() time.Duration {
+	n := p.from.node
+	value, late := n.world.plan.Draw(fault.NodeLateMessage, n.index)
+	if !late {
+		return 0
+	}
+	pick := chance.New(value, "late message")
+	bits := lateMessageBitsMin + pick.Below(lateMessageBits-lateMessageBitsMin+1)
+	delay := time.Duration(pick.Below(1<<bits)) * time.Microsecond
+	n.world.plan.Fired(fault.NodeLateMessage)
+	n.disturbances().Add(disturbance.Node(n.index), disturbance.Paused, delay)
+	n.world.alarm(p.from.lane.Name, fault.NodeLateMessage.String(),
+		fmt.Sprintf("to shard %d for %v", p.to.index, delay), 0, 0)
+	return delay
 }
 
 // Act handles the arrival of a message.

@@ -72,6 +72,8 @@ type Disk struct {
 	countedCrash  *countedCrash
 	targets       []*target
 	pendingErrors []pendingError
+	// callSites counts the operations of each call site. It is nil before FailAtCallSites.
+	callSites map[callSite]int
 	// broken and readable are set by Break.
 	broken, readable bool
 	// crashCounter is the counter that the imminent crash increments; see countCrash.

@@ -286,7 +286,11 @@ func (f *file) Preallocate(size int64) error {
 	if !f.mount.begin(place) {
 		return nil
 	}
-	if err := f.node.preallocate(size); err != nil {
+	_, err := f.mount.disk.failsAtCallSite(f.name)
+	if err == nil {
+		err = f.node.preallocate(size)
+	}
+	if err != nil {
 		f.size = f.node.size
 		return err
 	}
@@ -303,6 +307,9 @@ func (f *file) Reserve(position kafka.Position, length int64) error {
 	place := &f.node.kind.places[Reserve]
 	if !f.mount.begin(place) {
 		return nil
+	}
+	if _, err := f.mount.disk.failsAtCallSite(f.name); err != nil {
+		return err
 	}
 	if err := f.node.reserve(int64(position) + length); err != nil {
 		return err

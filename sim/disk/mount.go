@@ -116,7 +116,7 @@ func (m *Mount) injectError(verb Verb, name string) error {
 	if m.lane.Gone() {
 		return nil
 	}
-	if len(d.pendingErrors) > 0 || d.broken {
+	if len(d.pendingErrors) > 0 || d.broken || d.callSites != nil {
 		if _, err := d.failsNow(verb, d.kindOf(name), name); err != nil {
 			return err
 		}

@@ -120,5 +120,5 @@ func (d *Disk) failsNow(verb Verb, kind *fileKind, subject string) (value uint64
 			Subject: subject})
 		return value, d.injectedError()
 	}
-	return 0, nil
+	return d.failsAtCallSite(subject)
 }

@@ -58,6 +58,8 @@ const (
 	DiskNoInodes
 	DiskLostWrite
 	DiskMisdirectedWrite
+	DiskErrorAtCallSite
+	NodeLateMessage
 	// Kinds is the number of kinds.
 	Kinds
 )
@@ -253,4 +255,9 @@ var catalogue = [Kinds]Entry{
 	DiskMisdirectedWrite: {"disk.misdirected-write",
 		"a write succeeds, but overwrites other blocks instead (workload lost-writes)",
 		300_000, Called, true},
+	DiskErrorAtCallSite: {"disk.error-at-call-site",
+		"an I/O error that is equally likely at every call site (workload io-errors)",
+		150_000, Called, true},
+	NodeLateMessage: {"node.late-message",
+		"messages from one shard to another are delayed (workload races)", 10_000, Called, true},
 }
