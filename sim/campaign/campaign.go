@@ -7,6 +7,7 @@ import (
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/queues"
+	"odradek/sim/campaign/internal/requests"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/transitions"
 	"odradek/sim/campaign/internal/txn"
@@ -44,16 +45,19 @@ func Do(c sim.Config) *Result {
 func do(c sim.Config, collector *transitions.Collector) (*Result, *sim.World) {
 	s := shape.Draw(c.Seed, c.Workload)
 	s.SetNodes(c.Nodes)
+	s.ApplyVariant()
 	s.DrawTraits()
 	groupfuzz.Draw(s)
 	txn.Draw(s)
 	queues.Draw(s)
 	s.DrawCoordinatorTopics()
 	s.DrawStreams()
+	requests.Draw(s)
 	if !c.Faults.Has(fault.DiskBitRot) {
 		s.NoBitFlips, s.BitRotAtRest = true, 0
 	}
-	c.Faults = s.Faults(s.LimitTransitions(c.Faults))
+	c.Faults = s.Faults(s.LimitTransitions(s.VariantFaults(c.Faults)))
+	c.Swarm = c.Swarm && s.Variant == ""
 	r, err := compose(c, s)
 	if err != nil {
 		return &Result{Verdict: check.Fail, Report: &sim.Report{Seed: c.Seed,
@@ -72,8 +76,10 @@ func Runner(c sim.Config) *sim.Report {
 	return result.Report
 }
 
-// Everything returns the default set of faults. Only some shapes use bit rot.
-func Everything() fault.Set { return fault.Everything().With(fault.DiskBitRot) }
+// Everything returns the default set of faults. Only some shapes use the optional kinds.
+func Everything() fault.Set {
+	return fault.Everything().With(fault.DiskBitRot, fault.DiskErrorAtCallSite, fault.NodeLateMessage)
+}
 
 // NodesOf returns a seed's default broker count. Most runs have one, which is fastest and covers
 // the single-node cases; the others have three or five.

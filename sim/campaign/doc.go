@@ -28,6 +28,7 @@
 //	queues                        share groups
 //	streamsgroups                 streams groups
 //	badinput, groupfuzz           invalid and unusual requests
+//	requests                      generated requests of every API, in runs of their own
 //	modelcheck, quotas, security  clients that check each response as it arrives
 //	scenarios, corruption         scripted failures
 //	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults

@@ -6,6 +6,7 @@ import (
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/corruption"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/requests"
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/timeliness"
@@ -21,6 +22,10 @@ const idleTime = 3 * time.Second
 // execute runs all phases, from the creation of the first topic to the verdict.
 func (r *Run) execute() *Result {
 	defer r.harness.Release()
+	if r.harness.Shape.Variant == shape.Requests {
+		requests.Run(r.harness)
+		return r.conclude()
+	}
 	r.setup()
 	if !r.harness.Healed {
 		r.injectFaults()

@@ -53,12 +53,16 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.Variant == shape.Requests {
+		return &Run{harness: h}, nil // the workload adds its own clients
+	}
 	r := &Run{harness: h, bitRot: corruption.NewBitRot(h), oldDisk: scenarios.NewDiskRollback(h)}
 	h.Corruption = r.bitRot
 	r.fileRot, r.nodeRot = corruption.NewFileRot(h), corruption.NewNodeFileRot(h)
 	r.cleanup = cleanup.New(h)
 	invariants.CheckSettings(h)
 	scenarios.MoveControllers(h)
+	scenarios.FailCallSites(h)
 	r.addClients()
 	degradation.Watch(h)
 	invariants.WatchResponses(h)

@@ -23,9 +23,18 @@ const (
 	Queues = shape.Queues
 	// Disks gives brokers several log directories, fails them and moves replicas between them.
 	Disks = shape.Disks
+	// IOErrors runs the clients of Mixed or Disks, and fails the disk operations of one node evenly
+	// over their call sites.
+	IOErrors = shape.IOErrors
+	// Races runs the clients of Mixed, Transactions, Queues or Disks, and delays messages between
+	// shards, disk operations and connections.
+	Races = shape.Races
+	// Requests sends generated requests of every API, many of them invalid or unauthorized.
+	Requests = shape.Requests
 )
 
 // Workloads returns the names of all workloads.
 func Workloads() []string {
-	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks}
+	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks, IOErrors, Races,
+		Requests}
 }

@@ -141,11 +141,12 @@ func (r *Run) Follow(d time.Duration, quiet bool) {
 // Followed reports whether a branch has ended the fault phase.
 func (r *Run) Followed() bool { return r.pace.followed }
 
-// disruptive returns the fault kinds that a suspension covers: all except the effects of a crash.
+// disruptive returns the fault kinds that a suspension covers: all except the effects of a crash,
+// and the errors at call sites, which hit only one node.
 func disruptive() fault.Set {
 	kinds := fault.Set(0).With(fault.NodeCrashInRecovery, fault.DiskStartError)
 	for _, k := range fault.All() {
-		if k.Describe().Moment != fault.Crashing {
+		if k.Describe().Moment != fault.Crashing && k != fault.DiskErrorAtCallSite {
 			kinds = kinds.With(k)
 		}
 	}

@@ -29,7 +29,7 @@ func Draw(s *shape.Shape) {
 	draw := chance.New(s.Seed, "share groups")
 	eligible := s.IsMixed() && !s.MayLoseRecords() && !s.BitRot && !s.LosesJournal &&
 		s.Takeover == 0 && s.ModelClients == 0 && s.GroupFuzzers == 0 && !s.RandomSettings
-	if s.Workload != shape.Queues && !(eligible && draw.OneIn(mixedOneIn)) {
+	if s.Workload != shape.Queues && !(eligible && draw.OneIn(s.Odds(mixedOneIn))) {
 		return
 	}
 	if s.ShareGroups = 1; !s.IsMixed() && draw.OneIn(3) {

@@ -174,7 +174,7 @@ func (c *aclClient) connect(t *task.Task, to env.Address) *client.Conn {
 	if conn := c.conns[to]; conn != nil && conn.Err() == nil {
 		return conn
 	}
-	options, login := c.Options(), plainLogin(restrictedUser(c.user))
+	options, login := c.Options(), PlainLogin(restrictedUser(c.user))
 	options.LoginAt = func(env.Address) *config.Login { return &login }
 	conn, err := client.Dial(t, options, to, t.Now().Plus(client.DialPatience))
 	if err != nil {

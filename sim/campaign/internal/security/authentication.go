@@ -98,7 +98,7 @@ func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	user, mechanism := c.freshUser(), sasl.SCRAM(1+op.Below(2))
 	as := config.Login{Mechanism: mechanism.String(), User: user, Password: freshPassword}
-	admin := c.mustLogIn(t, plainLogin(nodeUser), false)
+	admin := c.mustLogIn(t, PlainLogin(nodeUser), false)
 	alters := func(q kmsg.Request) bool {
 		_, response := rpc.Call(t, admin, q)
 		reply, ok := response.(*kmsg.AlterUserSCRAMCredentialsResponse)
@@ -135,7 +135,7 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 
 // expireToken creates a delegation token, authenticates with it and removes it.
 func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
-	owner := c.mustLogIn(t, plainLogin("alice"), false)
+	owner := c.mustLogIn(t, PlainLogin("alice"), false)
 	create := &kmsg.CreateDelegationTokenRequest{Version: rpc.DrawVersion(op, 1, 3)}
 	_, response := rpc.Call(t, owner, create)
 	token, ok := response.(*kmsg.CreateDelegationTokenResponse)

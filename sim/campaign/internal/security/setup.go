@@ -53,7 +53,8 @@ func Add(r *harness.Run) {
 
 func passwordOf(user string) string { return user + "-secret" }
 
-func plainLogin(user string) config.Login {
+// PlainLogin returns the credentials of a user of a secured run.
+func PlainLogin(user string) config.Login {
 	return config.Login{Mechanism: config.MechanismPlain, User: user, Password: passwordOf(user)}
 }
 
@@ -104,7 +105,7 @@ func loginAt(r *harness.Run, to env.Address) *config.Login {
 	if !r.Shape.Traits.InterBrokerSASL || r.Cluster.Any(forClients) {
 		return nil
 	}
-	return new(plainLogin(nodeUser))
+	return new(PlainLogin(nodeUser))
 }
 
 func signingKey(owner string) ed25519.PrivateKey {

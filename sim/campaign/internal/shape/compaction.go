@@ -19,7 +19,7 @@ const Forever = "9223372036854775807"
 // that may lose records get no compacted topics, because the check for lost records looks for
 // offset gaps, which compaction also creates.
 func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
-	if !draw.OneIn(compactedOneIn) || s.MayLoseRecords() {
+	if !draw.OneIn(s.Odds(compactedOneIn)) || s.MayLoseRecords() {
 		return nil
 	}
 	s.KeepsTombstones = draw.OneIn(2)

@@ -15,6 +15,9 @@ func (s *Shape) String() string {
 		count(s.Shards, "shard"), count(s.Journal.FilesMax, "file"),
 		units.ByteSize(s.Journal.FileBytes))
 	text += s.Roles.describe(s.Nodes) + s.Durability.String()
+	if s.Variant != "" {
+		text += "; based on workload " + s.Workload
+	}
 	if s.BackgroundFlush {
 		text += "; flush.policy=background"
 	}

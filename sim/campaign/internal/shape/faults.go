@@ -46,7 +46,8 @@ const transitionsOneIn = 4
 // which scripts its own faults.
 func (s *Shape) LimitTransitions(allowed fault.Set) fault.Set {
 	draw := chance.New(s.Seed, "transitions")
-	if s.Workload == Failover || s.Nodes < 2 && s.Workload != Disks && !draw.OneIn(transitionsOneIn) {
+	if s.Workload == Failover ||
+		s.Nodes < 2 && s.Workload != Disks && s.Variant == "" && !draw.OneIn(transitionsOneIn) {
 		return allowed.Without(fault.NodeAfterTransition)
 	}
 	return allowed

@@ -56,7 +56,7 @@ const groupsOneIn = 3
 // drawGroups chooses the groups, from a separate random stream. Runs with record loss or bit rot
 // get no groups, because the guarantees of groups do not hold once records are lost.
 func (s *Shape) drawGroups(draw chance.Stream) {
-	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(groupsOneIn) {
+	if s.BitRot || s.MayLoseRecords() || s.LosesJournal || !draw.OneIn(s.Odds(groupsOneIn)) {
 		return
 	}
 	// test long topic names, which are an input of the group's metadata hash

@@ -14,7 +14,7 @@ const lowerOneIn = 4
 // interleavings.
 func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	draw := chance.New(s.Seed, "limit of "+name)
-	if !draw.OneIn(lowerOneIn) {
+	if !draw.OneIn(s.Odds(lowerOneIn)) {
 		return usual
 	}
 	scale := draw.Below(uint64(bits.Len(uint(usual/lowest))) + 1)

@@ -19,6 +19,8 @@ type Shape struct {
 	Seed uint64
 	// Workload is one of the names in workload.go.
 	Workload string
+	// Variant is the selected workload if it is a variant of Workload; see variant.go.
+	Variant string
 	// Nodes is the broker count, and Shards the initial shard count of each.
 	Nodes, Shards int
 	// DynamicQuorum is set if only the first node starts as a voter.
@@ -116,7 +118,9 @@ const faultTimeMax = 30 * time.Second
 func Draw(seed uint64, workload string) *Shape {
 	draw := chance.New(seed, "campaign")
 	s := &Shape{Seed: seed, Workload: workload, Nodes: 1, Shards: 1 + int(draw.Below(4))}
-	s.BackgroundFlush = s.IsMixed() && draw.OneIn(5)
+	s.drawVariant()
+	workload = s.Workload
+	s.BackgroundFlush = s.IsMixed() && s.Variant != IOErrors && draw.OneIn(5)
 	s.BitRot = s.IsMixed() && !s.BackgroundFlush && draw.OneIn(8)
 	s.FaultDuration = min(2*time.Second+draw.Tail(2*time.Second), faultTimeMax)
 	s.ThinkTime = 2*time.Millisecond + draw.Tail(8*time.Millisecond)
@@ -133,7 +137,7 @@ func Draw(seed uint64, workload string) *Shape {
 		s.Probers = 1
 	}
 	if examining := draw.Fork("examiner"); !s.BackgroundFlush && !s.BitRot &&
-		(examining.OneIn(3) || workload == Model) {
+		s.Variant == "" && (examining.OneIn(3) || workload == Model) {
 		s.ModelClients, s.ModelRecordsOnly = 1, examining.OneIn(2)
 	}
 	long := draw.Fork("long values")
@@ -169,7 +173,7 @@ func Draw(seed uint64, workload string) *Shape {
 	}
 	s.drawTakeover(draw.Fork("takeover"))
 	following := draw.Fork("following")
-	s.HasFollower = !s.BitRot && s.ModelClients == 0 && following.OneIn(followerOneIn)
+	s.HasFollower = !s.BitRot && s.ModelClients == 0 && following.OneIn(s.Odds(followerOneIn))
 	if other := draw.Fork("any settings"); s.Takeover == 0 && other.OneIn(randomSettingsOneIn) {
 		s.RandomSettings = true
 		s.addRandomSettings(&other)

@@ -27,7 +27,7 @@ type Streams struct {
 // Runs that may lose acknowledged records have none.
 func (s *Shape) DrawStreams() {
 	draw := chance.New(s.Seed, "streams group")
-	wanted := s.Workload == Queues && draw.OneIn(3) || s.IsMixed() && draw.OneIn(8)
+	wanted := s.Workload == Queues && draw.OneIn(3) || s.IsMixed() && draw.OneIn(s.Odds(8))
 	if !wanted || s.BitRot || s.MayLoseRecords() || s.LosesJournal || s.Takeover != 0 ||
 		s.ModelClients > 0 || s.GroupFuzzers > 0 {
 		return

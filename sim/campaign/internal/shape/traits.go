@@ -42,7 +42,7 @@ type Traits struct {
 func (s *Shape) DrawTraits() {
 	has := func(name string, oneIn uint64) bool {
 		draw := chance.New(s.Seed, name)
-		return draw.OneIn(oneIn)
+		return draw.OneIn(s.Odds(oneIn))
 	}
 	several := s.Nodes > 1
 	// After a lost response the model cannot know whether a topic was auto-created.

@@ -9,6 +9,9 @@ const (
 	Failover     = "failover"
 	Queues       = "queues"
 	Disks        = "disks"
+	IOErrors     = "io-errors"
+	Races        = "races"
+	Requests     = "requests"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

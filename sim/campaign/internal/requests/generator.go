@@ -1,0 +1,164 @@
+package requests
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/wire"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+)
+
+// generator fills in one request.
+type generator struct {
+	*sender
+	op  *chance.Stream
+	api wire.API
+	// One field in unusualOneIn gets an unusual value.
+	unusualOneIn uint64
+	// The plausible fields of a request refer to this group, member and transactional ID.
+	group, member, transaction string
+	// joins is set if the member ignores what it has been issued.
+	joins bool
+	// resource is the type of the latest configuration resource, and settingDefault the default of
+	// its latest setting.
+	resource       kmsg.ConfigResourceType
+	settingDefault string
+}
+
+func newGenerator(s *sender, op *chance.Stream, api wire.API) *generator {
+	g := &generator{sender: s, op: op, api: api, unusualOneIn: pick[uint64](op, 1000, 20, 8, 4),
+		group:  pick(op, "classic", "consumer", "share", "streams"),
+		member: pick(op, "a", "a", "b"), transaction: pick(op, "txn-1", "txn-2"), joins: op.OneIn(4)}
+	for _, kind := range []struct{ api, group string }{{"Share", "share"}, {"Streams", "streams"},
+		{"Consumer", "consumer"}, {"Join", "classic"}, {"Sync", "classic"}} {
+		if strings.Contains(api.Name, kind.api) && !op.OneIn(8) {
+			g.group = kind.group
+		}
+	}
+	return g
+}
+
+// scope returns the owner of an issued field.
+func (g *generator) scope(field string) string {
+	switch field {
+	case "MemberID", "MemberEpoch", "Generation":
+		return g.group + "/" + g.member
+	case "ProducerID", "ProducerEpoch":
+		return g.transaction
+	}
+	return ""
+}
+
+// request returns a request of a random version.
+func (g *generator) request() kmsg.Request {
+	request := rpc.EmptyRequest(g.api.Key)
+	request.SetVersion(pick(g.op, g.api.Max, rpc.DrawVersion(g.op, g.api.ServedFrom, g.api.Max)))
+	g.fill("", reflect.ValueOf(request).Elem())
+	g.restrain(request)
+	return request
+}
+
+func (g *generator) unusual() bool { return g.op.OneIn(g.unusualOneIn) }
+
+// fill sets a field. The elements of a list have the list's name.
+func (g *generator) fill(name string, field reflect.Value) {
+	usual, other := g.valuesOf(name)
+	switch kind := field.Kind(); {
+	case kind == reflect.Struct:
+		if defaults, ok := field.Addr().Interface().(interface{ Default() }); ok && name != "" {
+			defaults.Default()
+		}
+		for i := range field.NumField() {
+			if name := field.Type().Field(i).Name; name != "Version" && name != "UnknownTags" {
+				g.fill(name, field.Field(i))
+			}
+		}
+	case kind == reflect.Pointer:
+		if g.isAbsent(usual) == g.unusual() {
+			field.Set(reflect.New(field.Type().Elem()))
+			g.fill(name, field.Elem())
+		}
+	case kind == reflect.Slice && field.Type().Elem().Kind() != reflect.Uint8:
+		g.fillList(name, field, g.isAbsent(usual))
+	case g.unusual():
+		g.fillUnusual(name, field, other)
+	case g.recall(name, field), g.fillFromState(name, field):
+	case kind == reflect.Bool:
+		field.SetBool(g.op.OneIn(4))
+	case len(usual) > 0:
+		set(field, pick(g.op, usual...))
+	}
+}
+
+// recall sets a field to the value that a broker has issued, if there is one.
+func (g *generator) recall(name string, field reflect.Value) bool {
+	joins := g.joins && (strings.HasSuffix(g.api.Name, "GroupHeartbeat") ||
+		g.api.Key == wire.KeyJoinGroup || g.api.Key == wire.KeyInitProducerID)
+	return !joins && g.known.recall(g.scope(name), name, field)
+}
+
+// isAbsent decides whether a plausible request omits a nullable field or a list.
+func (g *generator) isAbsent(usual []string) bool {
+	return len(usual) > 0 && pick(g.op, usual...) == absent
+}
+
+// fillList sets a list. An unusual one is null, empty or repeats an element.
+func (g *generator) fillList(name string, list reflect.Value, isAbsent bool) {
+	length, unusual := pick(g.op, 1, 1, 1, 2), g.unusual()
+	if isAbsent != (unusual && g.op.OneIn(2)) {
+		if length = 0; g.op.OneIn(2) {
+			return
+		}
+	}
+	list.Set(reflect.MakeSlice(list.Type(), length, length))
+	for i := range length {
+		g.fill(name, list.Index(i))
+	}
+	if unusual && length > 0 {
+		list.Set(reflect.Append(list, list.Index(0)))
+	}
+}
+
+// fillUnusual sets a field to one of its listed unusual values, or to an extreme of its type.
+func (g *generator) fillUnusual(name string, field reflect.Value, listed []string) {
+	switch {
+	case len(listed) > 0 && (!g.op.OneIn(3) || isDuration(name)):
+		set(field, pick(g.op, listed...))
+	case field.Kind() == reflect.Bool:
+		field.SetBool(true)
+	case field.Kind() == reflect.String:
+		field.SetString(pick(g.op, "", "", " ", "unknown", "not/legal", ".", strings.Repeat("x", 250),
+			strings.Repeat("x", wire.TextBytesMax)))
+	case field.Kind() == reflect.Slice:
+		field.SetBytes(pick(g.op, nil, []byte{}, []byte("unknown"), []byte{0, 1, 0xff, 0xff, 0xff}))
+	case field.Kind() == reflect.Array:
+		field.Set(reflect.ValueOf([16]byte{15: pick[byte](g.op, 0, 1, 200)}))
+	case field.CanInt() && g.op.OneIn(2) && g.recall(name, field):
+		field.SetInt(field.Int() + pick[int64](g.op, -1, 1))
+	default:
+		largest := int64(math.MaxInt64) >> (64 - field.Type().Bits())
+		set(field, fmt.Sprint(pick(g.op, -2, -1, 0, 1, 2, 7, largest, -largest-1)))
+	}
+}
+
+// isDuration reports whether a field limits how long a request waits, which must stay short.
+func isDuration(name string) bool { return name == "TimeoutMillis" || name == "MaxWaitMillis" }
+
+// set parses a value into a field. It leaves the field unchanged if the value is not of its type.
+func set(field reflect.Value, text string) {
+	number, err := strconv.ParseInt(text, 10, 64)
+	switch value := reflect.ValueOf(number); {
+	case field.Kind() == reflect.String:
+		field.SetString(text)
+	case field.Kind() == reflect.Slice:
+		field.SetBytes([]byte(text))
+	case err == nil && value.CanConvert(field.Type()):
+		field.Set(value.Convert(field.Type()))
+	}
+}
