@@ -124,7 +124,15 @@ func TestRegressions(t *testing.T) {
 	if !*runRegressions {
 		t.Skip("takes 40 s; `make seeds` runs it with -regressions")
 	}
-	runAll(t, regressions(t, "regressions.txt", defaultConfig), func(*campaign.Result) {})
+	runs := regressions(t, "regressions.txt", defaultConfig)
+	for _, workload := range []string{campaign.Requests, campaign.Races} {
+		runs = append(runs, regressions(t, workload+".txt", func(seed uint64) sim.Config {
+			c := defaultConfig(seed)
+			c.Nodes, c.Workload = 1, workload
+			return c
+		})...)
+	}
+	runAll(t, runs, func(*campaign.Result) {})
 }
 
 // childSeeds is the environment variable that makes a child process print its hashes for the
