@@ -121,7 +121,7 @@ func printShares(c *console.Console, r *reach.Report) error {
 			share = fmt.Sprintf("%d of %d runs of %s", s.Hits, s.Runs, s.Best)
 		}
 		if s.Reason != "" {
-			share += "; " + s.Reason
+			share += fmt.Sprintf("; %s: %s", s.Status, s.Reason)
 		}
 		fmt.Fprintf(c.Out, "%s:%d: %s: %s (%s)\n", s.File, s.Line, s.Function, s.Code, share)
 	}
@@ -131,11 +131,13 @@ func printShares(c *console.Console, r *reach.Report) error {
 	}
 	fmt.Fprintln(c.Out)
 	table := &console.Table{Columns: []string{"kind", "branches",
-		fmt.Sprintf("reached in %d%% of runs", reach.TargetPercent), "explained", "unexplained"}}
+		fmt.Sprintf("reached in %d%% of runs", reach.TargetPercent), "unreachable", "not yet",
+		"unexplained"}}
 	for _, kind := range append(reach.Kinds(), all) {
 		n := counts[kind]
-		table.Add(string(kind), n[reach.Reached]+n[reach.Explained]+n[reach.Unexplained],
-			n[reach.Reached], n[reach.Explained], n[reach.Unexplained])
+		table.Add(string(kind), n[reach.Reached]+n[reach.Unreachable]+n[reach.NotYet]+
+			n[reach.Unexplained], n[reach.Reached], n[reach.Unreachable], n[reach.NotYet],
+			n[reach.Unexplained])
 	}
 	return c.Print(table, false)
 }

@@ -16,21 +16,27 @@ type Rule struct {
 	Line   int
 	Text   string
 	Reason string
+	status Status
 	file   string
 	// functions holds patterns for path.Match. An empty list matches every function.
 	functions []string
 }
 
-// parseReasons parses the text of ReasonsFile. An unindented line is a reason, and each indented
-// line below it is a rule: a file, optionally followed by functions. A # starts a comment line.
+// parseReasons parses the text of ReasonsFile. An unindented line is "STATUS: REASON", and each
+// indented line below it is a rule: a file, optionally followed by functions. A # starts a comment
+// line.
 func parseReasons(text string) (rules []Rule, err error) {
-	reason := ""
+	var status, reason string
 	for i, line := range strings.Split(text, "\n") {
 		fields := strings.Fields(line)
 		switch {
 		case len(fields) == 0 || strings.HasPrefix(fields[0], "#"):
 		case strings.HasPrefix(line, fields[0]):
-			reason = strings.TrimSpace(line)
+			status, reason, _ = strings.Cut(strings.TrimSpace(line), ": ")
+			if reason == "" || Status(status) != Unreachable && Status(status) != NotYet {
+				return nil, fmt.Errorf(`%s:%d: a reason must follow "%s: " or "%s: "`, ReasonsFile, i+1,
+					Unreachable, NotYet)
+			}
 		case reason == "":
 			return nil, fmt.Errorf("%s:%d: the rule has no reason above it", ReasonsFile, i+1)
 		default:
@@ -40,7 +46,7 @@ func parseReasons(text string) (rules []Rule, err error) {
 				}
 			}
 			rules = append(rules, Rule{Line: i + 1, Text: strings.Join(fields, " "), Reason: reason,
-				file: fields[0], functions: fields[1:]})
+				status: Status(status), file: fields[0], functions: fields[1:]})
 		}
 	}
 	return rules, nil

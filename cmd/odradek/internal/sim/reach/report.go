@@ -16,9 +16,11 @@ type Status string
 const (
 	// Reached branches meet the target.
 	Reached Status = "reached"
-	// Explained branches miss the target for a listed reason.
-	Explained Status = "explained"
-	// Unexplained branches miss the target without one.
+	// Unreachable branches are outside what the simulator runs, for a listed reason.
+	Unreachable Status = "unreachable"
+	// NotYet branches miss the target until a workload produces what their reason names.
+	NotYet Status = "not yet"
+	// Unexplained branches miss the target without a reason.
 	Unexplained Status = "unexplained"
 )
 
@@ -30,7 +32,7 @@ type Share struct {
 	// Hits of the campaign's Runs reached the branch.
 	Hits, Runs int
 	Status     Status
-	// Reason is set if Status is Explained.
+	// Reason is set if Status is Unreachable or NotYet.
 	Reason string
 }
 
@@ -60,15 +62,18 @@ func newReport(branches []Branch, tallies []Tally,
 	for _, b := range branches {
 		share := bestShare(b, tallies)
 		if share.Status != Reached {
-			if share.Reason, err = annotation(b, read); err != nil {
+			annotated, err := annotation(b, read)
+			if err != nil {
 				return nil, err
 			}
-			i := slices.IndexFunc(rules, func(rule Rule) bool { return rule.covers(&b) })
-			if share.Reason == "" && i >= 0 {
-				share.Reason, used[i] = rules[i].Reason, true
-			}
-			if share.Reason != "" {
-				share.Status = Explained
+			// A single run that reaches a branch disproves that it is unreachable.
+			i := slices.IndexFunc(rules, func(rule Rule) bool {
+				return rule.covers(&b) && (share.Hits == 0 || rule.status == NotYet)
+			})
+			if annotated != "" && share.Hits == 0 {
+				share.Status, share.Reason = Unreachable, annotated
+			} else if i >= 0 {
+				share.Status, share.Reason, used[i] = rules[i].status, rules[i].Reason, true
 			}
 		}
 		r.Shares = append(r.Shares, share)

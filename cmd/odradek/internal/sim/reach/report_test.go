@@ -1,0 +1,130 @@
+package reach
+
+import (
+	"bytes"
+	"io/fs"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// reportOn reports on the one branch of a file.
+func reportOn(body, reasons string, tallies ...Tally) (*Report, error) {
+	files := map[string]string{"p/p.go": string(fileWith(body)), ReasonsFile: reasons}
+	branches, _, err := parseFile("p/p.go", fileWith(body))
+	if err != nil {
+		return nil, err
+	}
+	return newReport(branches, tallies, func(name string) (string, error) { return files[name], nil })
+}
+
+const handler = "if err != nil {\n\treturn err\n}"
+
+// tallyOf returns a campaign in which some runs reached the branch of handler.
+func tallyOf(workload string, hits, runs int) Tally {
+	return Tally{Campaign{workload, 1}, runs, map[string]int{"p/p.go Log.Append if err != nil": hits}}
+}
+
+func TestBestCampaign(t *testing.T) {
+	for _, test := range []struct {
+		name    string
+		tallies []Tally
+		best    string
+		status  Status
+	}{
+		{"exactly 2%", []Tally{tallyOf("a", 2, 100)}, "a", Reached},
+		{"below 2%", []Tally{tallyOf("a", 2, 101)}, "a", Unexplained},
+		{"a single run", []Tally{tallyOf("a", 1, 10)}, "a", Unexplained},
+		{"no run", []Tally{tallyOf("a", 0, 10)}, "", Unexplained},
+		{"highest share", []Tally{tallyOf("a", 9, 100), tallyOf("b", 2, 10)}, "b", Reached},
+		{"single run first", []Tally{tallyOf("a", 1, 2), tallyOf("b", 2, 100)}, "b", Reached},
+		{"single run last", []Tally{tallyOf("a", 2, 100), tallyOf("b", 1, 2)}, "a", Reached},
+	} {
+		r, err := reportOn(handler, "", test.tallies...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Shares[0]; got.Best.Workload != test.best || got.Status != test.status {
+			t.Errorf("%s: got %q, %s", test.name, got.Best.Workload, got.Status)
+		}
+	}
+}
+
+func TestReasons(t *testing.T) {
+	const annotated = "//sim:unreached noted\n" + handler
+	const both = "# comment\nunreachable: first\n\tp/p.go\nnot yet: second\n\tp/*\n"
+	for _, test := range []struct {
+		name, body, reasons string
+		hits                int
+		status              Status
+		reason              string
+		stale               int
+	}{
+		{"function", handler, "not yet: why\n\tp/p.go Other Log.*", 0, NotYet, "why", 0},
+		{"other function", handler, "not yet: why\n\tp/p.go Other", 0, Unexplained, "", 0},
+		{"other file", handler, "not yet: why\n\tp/q.go", 0, Unexplained, "", 0},
+		{"first rule applies", handler, both, 0, Unreachable, "first", 1},
+		{"reached once", handler, both, 1, NotYet, "second", 1},
+		{"reached often", handler, both, 2, Reached, "", 2},
+		{"annotation", annotated, "", 0, Unreachable, "noted", 0},
+		{"wrong annotation", annotated, "", 1, Unexplained, "", 0},
+	} {
+		r, err := reportOn(test.body, test.reasons, tallyOf("a", test.hits, 100))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := r.Shares[0]
+		if got.Status != test.status || got.Reason != test.reason || len(r.Stale) != test.stale {
+			t.Errorf("%s: got %s, %q, stale rules %v", test.name, got.Status, got.Reason, r.Stale)
+		}
+	}
+}
+
+func TestInvalidReasons(t *testing.T) {
+	for reasons, want := range map[string]string{
+		"\tp/p.go":               ":1: the rule has no reason",
+		"\nrare: why":            ":2: a reason must follow",
+		"not yet:":               ":1: a reason must follow",
+		"not yet: why\n\tp/[.go": `:2: "p/[.go"`,
+	} {
+		if _, err := parseReasons(reasons); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", reasons, err, want)
+		}
+	}
+}
+
+func TestCheckedInReasonsNameExistingFiles(t *testing.T) {
+	s := &Source{root: "../../../../.."}
+	text, err := s.read(ReasonsFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rules, err := parseReasons(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, rule := range rules {
+		if files, err := fs.Glob(os.DirFS(s.root), rule.file); err != nil || len(files) == 0 {
+			t.Errorf("%s:%d: no file matches %s", ReasonsFile, rule.Line, rule.file)
+		}
+	}
+}
+
+func TestSavedTalliesAddUp(t *testing.T) {
+	var file bytes.Buffer
+	for _, tally := range []Tally{tallyOf("a", 1, 10), tallyOf("b", 2, 20), tallyOf("a", 4, 40)} {
+		if err := WriteTally(&file, tally); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := ReadTallies(nil, &file)
+	if want := []Tally{tallyOf("a", 5, 50), tallyOf("b", 2, 20)}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	for _, invalid := range []string{"{}", "{", `{"runs":1,"reached":null}`} {
+		if _, err := ReadTallies(nil, strings.NewReader(invalid)); err == nil {
+			t.Errorf("%s is accepted", invalid)
+		}
+	}
+}
