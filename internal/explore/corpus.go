@@ -129,14 +129,3 @@ func (f *feature) offer(w witness, draw *chance.Stream) {
 
 // cheapEvents is the length of a prefix that costs little compared with the end of a run.
 const cheapEvents = 30_000
-
-// takeStale removes and returns the first stale run that is wanted.
-func (c *Corpus) takeStale(wanted func(*Recipe) bool) (r Recipe, found bool) {
-	for i := range c.Stale {
-		if r = c.Stale[i]; wanted(&r) {
-			c.Stale = slices.Delete(c.Stale, i, i+1)
-			return r, true
-		}
-	}
-	return Recipe{}, false
-}

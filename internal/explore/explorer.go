@@ -42,6 +42,9 @@ type Explorer struct {
 	draw       chance.Stream
 	// fresh counts the new seeds. They go to the targets in turn.
 	fresh int
+	// repeating holds the IDs of the stale runs in progress. They stay in the corpus until their
+	// outcomes are added, because a search may end first.
+	repeating map[string]bool
 }
 
 // New creates an explorer. There must be at least one target.
@@ -51,14 +54,18 @@ func New(o Options) *Explorer {
 	}
 	// A search that continues a corpus must not repeat the seeds that built it.
 	draw := chance.New(chance.Combine(o.Seed, o.Corpus.Runs), "explore")
-	return &Explorer{corpus: o.Corpus, targets: o.Targets, candidates: candidates(), draw: draw}
+	return &Explorer{corpus: o.Corpus, targets: o.Targets, candidates: candidates(), draw: draw,
+		repeating: map[string]bool{}}
 }
 
 // Next returns a run to execute. It may be called again before that run's outcome is added.
 func (e *Explorer) Next() Recipe {
 	if e.draw.OneIn(2) {
-		if r, found := e.corpus.takeStale(e.wants); found {
-			return r
+		for _, r := range e.corpus.Stale {
+			if e.wants(&r) && !e.repeating[r.ID()] {
+				e.repeating[r.ID()] = true
+				return r
+			}
 		}
 	}
 	// Try every target before the first branch.
@@ -75,6 +82,11 @@ func (e *Explorer) Next() Recipe {
 // Add records the outcome of a run. A run that did not pass is not branched from, because its
 // branches would mostly repeat its failure.
 func (e *Explorer) Add(r Recipe, o Outcome) {
+	if id := r.ID(); e.repeating[id] {
+		delete(e.repeating, id)
+		e.corpus.Stale = slices.DeleteFunc(e.corpus.Stale,
+			func(stale Recipe) bool { return stale.Seed == r.Seed && stale.ID() == id })
+	}
 	if e.corpus.Runs++; o.Passed() {
 		e.corpus.add(&run{Recipe: r, Effects: o.Effects}, o.Features, &e.draw)
 	}

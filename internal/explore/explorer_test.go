@@ -83,8 +83,8 @@ func TestSearchChainsSecondEvents(t *testing.T) {
 
 func TestSearchDoesNotDependOnJobs(t *testing.T) {
 	one, _ := search(t, Options{Seed: 1, Targets: DefaultTargets()}, 1, 200)
-	eight, _ := search(t, Options{Seed: 1, Targets: DefaultTargets()}, 8, 200)
-	if diff := cmp.Diff(one, eight); diff != "" || len(one) != 200 {
+	many, _ := search(t, Options{Seed: 1, Targets: DefaultTargets()}, 64, 200)
+	if diff := cmp.Diff(one, many); diff != "" || len(one) != 200 {
 		t.Errorf("%d runs:\n%s", len(one), diff)
 	}
 }
@@ -144,6 +144,14 @@ func TestCorpusPersists(t *testing.T) {
 	if rebuilt.Coverage().Total() > 0 || len(rebuilt.Stale) == 0 {
 		t.Fatalf("another build has %+v and %d stale runs", rebuilt.Coverage(), len(rebuilt.Stale))
 	}
+	// Runs that are chosen but not executed stay stale.
+	stale, interrupted := len(rebuilt.Stale), New(Options{Targets: oneNode, Corpus: rebuilt})
+	for range lookahead {
+		interrupted.Next()
+	}
+	if len(rebuilt.Stale) != stale {
+		t.Errorf("%d of %d stale runs are left", len(rebuilt.Stale), stale)
+	}
 	repeated, _ := search(t, Options{Targets: oneNode, Corpus: rebuilt}, 1, 300)
 	if !slices.ContainsFunc(repeated, wasRun) || len(rebuilt.Stale) > 0 {
 		t.Errorf("%d stale runs were not repeated", len(rebuilt.Stale))
@@ -154,6 +162,7 @@ func TestCorruptCorpusIsRejected(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "corpus.json")
 	for _, text := range []string{"", `{"format": 1, "feat`, `{"format": 2}`, `{}`,
 		`{"format": 1, "features": [null]}`, `{"format": 1, "features": [{"witnesses": [{"run": 0}]}]}`,
+		`{"format": 1, "recipes": [{"seed": 1, "nodes": 0, "workload": "mixed"}]}`,
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 			t.Fatal(err)

@@ -2,11 +2,11 @@ package explore
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -121,30 +121,56 @@ const findingFormat = 1
 
 // ParseFinding parses and validates a file written by Save.
 func ParseFinding(text []byte) (f Finding, err error) {
-	if err := json.Unmarshal(text, &struct{ Format *int }{&f.Format}); err != nil || f.Format == 0 {
-		return f, errors.Join(errors.New("not a finding of `odradek sim explore`"), err)
+	var required struct {
+		Format int             `json:"format"`
+		Seed   json.RawMessage `json:"seed"`
 	}
-	if f.Format != findingFormat {
-		return f, fmt.Errorf("the file has format %d, but this version reads only format %d", f.Format,
-			findingFormat)
+	switch err := json.Unmarshal(text, &required); {
+	case err != nil:
+		return f, fmt.Errorf("%s: %w", notAFinding, locate(text, err))
+	case required.Format != 0 && required.Format != findingFormat:
+		return f, fmt.Errorf("the file has format %d, but this version reads only format %d",
+			required.Format, findingFormat)
+	case required.Format == 0 || required.Seed == nil || string(required.Seed) == "null":
+		return f, errors.New(notAFinding + ": it needs a format and a seed")
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&f); err != nil {
-		return f, err
+		return f, locate(text, err)
 	}
 	return f, f.Validate()
 }
 
-// Save writes the recipe to a file that `odradek sim run --replay` accepts.
-func (r Recipe) Save(path string) error { return Finding{Recipe: r}.Save(path) }
+const notAFinding = "not a finding of `odradek sim explore`"
 
-// Save writes the finding to a file.
-func (f Finding) Save(path string) error {
-	f.Format = findingFormat
-	text, err := json.MarshalIndent(f, "", "  ")
-	if err != nil {
+// locate adds the line to a JSON error, and omits the names of Go types.
+func locate(text []byte, err error) error {
+	line := func(offset int64) int { return 1 + bytes.Count(text[:offset], []byte("\n")) }
+	if syntax, is := errors.AsType[*json.SyntaxError](err); is {
+		return fmt.Errorf("line %d: %w", line(syntax.Offset), err)
+	}
+	wrong, is := errors.AsType[*json.UnmarshalTypeError](err)
+	if !is {
 		return err
 	}
-	return os.WriteFile(path, append(text, '\n'), 0o666)
+	name, hint := wrong.Field[strings.LastIndex(wrong.Field, ".")+1:], ""
+	if name == "at" || name == "follow" || name == "lasts" {
+		hint = "; write a whole number of nanoseconds"
+	}
+	return fmt.Errorf("line %d: %s cannot be a JSON %s%s", line(wrong.Offset),
+		cmp.Or(name, "the file"), wrong.Value, hint)
+}
+
+// Save replaces the file at path with the finding, which `odradek sim run --replay` accepts.
+func (f Finding) Save(path string) error {
+	f.Format = findingFormat
+	return saveJSON(path, "  ", f)
+}
+
+// String returns the contents of the finding's file, on one line.
+func (f Finding) String() string {
+	f.Format = findingFormat
+	text, _ := json.Marshal(f) // every field can be encoded
+	return string(text)
 }

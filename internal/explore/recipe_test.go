@@ -25,6 +25,13 @@ func TestFindingRoundTrip(t *testing.T) {
 	if diff := cmp.Diff(want, readFinding(t, path)); diff != "" {
 		t.Error(diff)
 	}
+	// A write that fails leaves the earlier file.
+	if err := os.Mkdir(path+".tmp", 0o777); err != nil {
+		t.Fatal(err)
+	}
+	if (Finding{}).Save(path) == nil || readFinding(t, path).Seed != want.Seed {
+		t.Error("the file was overwritten in place")
+	}
 }
 
 func TestInvalidFindings(t *testing.T) {
@@ -32,6 +39,11 @@ func TestInvalidFindings(t *testing.T) {
 		{`"format": 1,`, ``, "not a finding"},
 		{`"format": 1`, `"format": 2`, "format 2"},
 		{`}}]}`, `}}]} {}`, "not a finding"},
+		{`"seed": 18446744073709551615,`, ``, "needs a format and a seed"},
+		{`18446744073709551615`, `null`, "needs a format and a seed"},
+		{`18446744073709551615`, `1.8e19`, "line 1: seed cannot be a JSON number 1.8e19"},
+		{`"lasts": 9`, `"lasts": "9ms"`, "line 3: lasts cannot be a JSON string; write a whole"},
+		{`"quiet": true,`, `"quiet": true,,`, "line 2: invalid character"},
 		{`"nodes": 3`, `"nodes": 0`, "nodes"},
 		{`"queues"`, `"queue"`, "unknown workload"},
 		{`"disk.full"`, `"disk"`, "unknown fault"},

@@ -19,15 +19,21 @@ type storedCorpus struct {
 	Recipes []*run `json:"recipes"`
 }
 
-// Save replaces the file at path with the corpus. A crash leaves the old or the new contents.
+// Save replaces the file at path with the corpus.
 func (c *Corpus) Save(path string) error {
-	stored := storedCorpus{Format: corpusFormat, Corpus: c, Recipes: number(c.Features)}
+	return saveJSON(path, "",
+		storedCorpus{Format: corpusFormat, Corpus: c, Recipes: number(c.Features)})
+}
+
+// saveJSON replaces a file. A crash or a full disk leaves the old or the new contents.
+func saveJSON(path, indent string, contents any) error {
 	file, err := os.Create(path + ".tmp")
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(file).Encode(stored), file.Sync(),
-		file.Close()); err != nil {
+	encoder := json.NewEncoder(file)
+	encoder.SetIndent("", indent)
+	if err := errors.Join(encoder.Encode(contents), file.Sync(), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
 	return os.Rename(file.Name(), path)
@@ -60,7 +66,7 @@ func LoadCorpus(path, build string) (*Corpus, error) {
 	}
 	stored := storedCorpus{Corpus: NewCorpus("")}
 	if err = json.Unmarshal(text, &stored); err == nil {
-		err = stored.link()
+		err = stored.link(build)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a valid corpus: %w", path, err)
@@ -74,10 +80,18 @@ func LoadCorpus(path, build string) (*Corpus, error) {
 	return c, nil
 }
 
-// link restores the pointers that the file does not hold.
-func (s storedCorpus) link() error {
+// link validates the corpus and restores the pointers that the file does not hold.
+func (s storedCorpus) link(build string) error {
 	if s.Format != corpusFormat {
 		return fmt.Errorf("it has format %d instead of %d", s.Format, corpusFormat)
+	}
+	for i, r := range s.Recipes {
+		if r == nil || s.Build != build {
+			continue
+		}
+		if err := r.Validate(); err != nil {
+			return fmt.Errorf("run %d: %w", i, err)
+		}
 	}
 	for _, f := range s.Features {
 		if f == nil || len(f.Witnesses) == 0 {

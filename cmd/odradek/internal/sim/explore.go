@@ -32,7 +32,7 @@ run up to that moment and injects a crash, power loss, partition or stall at eac
 Each failure is saved as a small file in the directory's findings subdirectory; replay it with
 sim run --replay. The exit status is 1 if a run failed or was undecided. The corpus is saved in the
 same directory, also after an interrupt, and the next search continues from it. With --runs, the
-same --seed and corpus give the same search on up to 8 jobs.
+same --seed and corpus give the same search, whatever --jobs is.
 
 --json prints one line per object. Its type is finding (with file, rule and reason), progress or
 summary (both with runs, failures, elapsed_ms, simulated_ms, transitions, pairs and states).`,
@@ -132,15 +132,14 @@ func (r *exploration) run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, r.dir.close()) }()
 	r.report, r.savedAt = newExploreReport(r), r.console.Now()
-	search := explore.Search{Jobs: r.jobs, Runs: r.runs, Execute: explore.Run, Completed: r.completed,
-		Explorer: explore.New(explore.Options{Seed: r.seed, Targets: r.targets, Corpus: r.dir.corpus})}
-	limited, cancel := cmdline.WithTimeout(ctx, r.time)
-	defer cancel()
-	err = search.Do(limited)
+	explorer := explore.New(explore.Options{Seed: r.seed, Targets: r.targets, Corpus: r.dir.corpus})
+	search := explore.Search{Explorer: explorer, Jobs: r.jobs, Runs: r.runs, Time: r.time,
+		Execute: explore.Run, Completed: r.completed}
+	err = search.Do(ctx)
 	r.report.sample()
 	// Save first: printing may end the process if its reader has exited.
-	err = errors.Join(err, r.dir.saveCorpus())
-	r.report.finish()
+	err = cmp.Or(err, r.dir.saveCorpus())
+	printErr := r.report.finish()
 	switch {
 	case err != nil:
 		return err
@@ -149,7 +148,7 @@ func (r *exploration) run(ctx context.Context) (err error) {
 	case r.report.failures > 0:
 		return &clierr.Error{Message: units.Plural(int64(r.report.failures), "run") + " did not pass"}
 	}
-	return nil
+	return printErr
 }
 
 // completed handles the outcome of one run.
@@ -157,6 +156,7 @@ func (r *exploration) completed(recipe explore.Recipe, o explore.Outcome) error 
 	if r.report.count(o) {
 		path, err := r.dir.saveFinding(recipe, o)
 		if err != nil {
+			r.report.unsaved(recipe, o)
 			return err
 		}
 		r.report.finding(path, o)

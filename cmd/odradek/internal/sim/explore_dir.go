@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -86,7 +87,15 @@ func buildID() (string, error) {
 	return fmt.Sprintf("%x", sum.Sum(nil)), err
 }
 
+// saveCorpus fails if the path no longer leads to the locked directory, since another search may
+// own the one that is there now.
 func (d *exploreDir) saveCorpus() error {
+	locked, lockedErr := d.lock.Stat()
+	if current, err := os.Stat(d.path()); cmp.Or(lockedErr, err) != nil ||
+		!os.SameFile(locked, current) {
+		return &clierr.Error{Cause: err,
+			Message: "cannot save the corpus: " + d.path() + " was moved or removed during the search"}
+	}
 	if err := d.corpus.Save(d.path(corpusFile)); err != nil {
 		return clierr.File(err)
 	}

@@ -76,13 +76,21 @@ func (p *exploreReport) sample() {
 
 func (p *exploreReport) finding(path string, o explore.Outcome) {
 	if *p.asJSON {
-		p.printJSON(map[string]string{"type": "finding", "file": path, "rule": o.Rule,
-			"reason": o.Reason})
+		_ = p.printJSON(map[string]string{"type": "finding", "file": path, "rule": o.Rule,
+			"reason": o.Reason}) // finish reports output that cannot be written
 		return
 	}
 	p.status.Clear()
 	fmt.Fprintf(p.console.Out, "%s: odradek sim run %s\n  %s\n", o.Verdict,
 		cmdline.Quote("--replay", path), console.Escape(o.Summary()))
+}
+
+// unsaved prints a finding that could not be written, so that it is not lost.
+func (p *exploreReport) unsaved(recipe explore.Recipe, o explore.Outcome) {
+	p.status.Clear()
+	fmt.Fprintf(p.console.Err, "%s: %s\nCannot write the finding. Save this line in a file for "+
+		"sim run --replay:\n%s\n", o.Verdict, console.Escape(o.Summary()),
+		explore.Finding{Recipe: recipe, Hash: o.Hash})
 }
 
 func (p *exploreReport) progress() {
@@ -94,7 +102,7 @@ func (p *exploreReport) progress() {
 	}
 	if now := p.console.Now(); *p.asJSON && now.Sub(p.printedAt) >= jsonProgressInterval {
 		p.printedAt = now
-		p.printTotals("progress")
+		_ = p.printTotals("progress") // finish reports output that cannot be written
 	} else if !*p.asJSON {
 		clock := elapsed.Round(time.Second).String()
 		if p.time > 0 {
@@ -107,11 +115,10 @@ func (p *exploreReport) progress() {
 	}
 }
 
-// finish prints the summary.
-func (p *exploreReport) finish() {
+// finish prints the summary. It returns an error if the output cannot be written.
+func (p *exploreReport) finish() error {
 	if p.status.Clear(); *p.asJSON {
-		p.printTotals("summary")
-		return
+		return p.printTotals("summary")
 	}
 	corpus, out := p.dir.corpus, p.console.Out
 	reached := corpus.Coverage()
@@ -124,14 +131,16 @@ func (p *exploreReport) finish() {
 		fmt.Fprintf(out, "%d did not pass, in %d different way(s); see %s.\n", p.failures,
 			len(p.bySignature), p.dir.path(findingsDir))
 	}
-	fmt.Fprintf(out, "The corpus in %s covers %s, %s of fault and transition, and %s (%s new).\n",
+	_, err := fmt.Fprintf(out,
+		"The corpus in %s covers %s, %s of fault and transition, and %s (%s new).\n",
 		p.dirName, units.Plural(int64(reached.Transitions), "transition"),
 		units.Plural(int64(reached.Pairs), "pair"), units.Plural(int64(reached.States), "cluster state"),
 		units.Count(int64(reached.Total()-p.before.Total())))
+	return err
 }
 
-func (p *exploreReport) printTotals(kind string) {
-	p.printJSON(struct {
+func (p *exploreReport) printTotals(kind string) error {
+	return p.printJSON(struct {
 		Type        string `json:"type"`
 		Runs        int    `json:"runs"`
 		Failures    int    `json:"failures"`
@@ -142,9 +151,10 @@ func (p *exploreReport) printTotals(kind string) {
 		p.dir.corpus.Coverage()})
 }
 
-func (p *exploreReport) printJSON(line any) {
+func (p *exploreReport) printJSON(line any) error {
 	text, _ := console.EncodeJSON(line) // strings and numbers can always be encoded
-	fmt.Fprintln(p.console.Out, text)
+	_, err := fmt.Fprintln(p.console.Out, text)
+	return err
 }
 
 // plotCoverage draws a history, which must not be empty.
