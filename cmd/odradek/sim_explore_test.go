@@ -32,7 +32,8 @@ func TestExploreContinuesItsCorpus(t *testing.T) {
 func TestReplayOfAFinding(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "finding.json")
 	if err := os.WriteFile(path, []byte(`{"format": 1, "hash": "0", "seed": 42, "nodes": 1,
-		"workload": "mixed", "branches": [{"at": 1000000000, "seed": 1, "follow": 1000000}]}`),
+		"workload": "mixed", "branches": [{"at": 1000000000, "seed": 1, "follow": 1000000,
+		"event": {"after": "mistyped", "effect": "kill"}}]}`),
 		0o666); err != nil {
 		t.Fatal(err)
 	}
@@ -41,6 +42,7 @@ func TestReplayOfAFinding(t *testing.T) {
 		t.Errorf("status %d: %s%s", status, output, notes)
 	}
 	clitest.ExpectText(t, notes, "This run differs")
+	clitest.ExpectText(t, notes, "1 second event in")
 	_, notes, _ = runCommand(false, "", "sim", "run", "--replay", path, "--nodes", "3")
 	clitest.ExpectText(t, notes, "cannot be used with --nodes")
 }

@@ -1,12 +1,14 @@
 package sim
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/internal/base/readable"
 	"odradek/sim"
@@ -22,17 +24,20 @@ const (
 )
 
 // printShrunk minimizes a failing run and prints the decisions (faults and client operations) that
-// remain. It returns the config that replays the minimized run.
-func (r *simRun) printShrunk(row *runResult) sim.Config {
+// remain. It returns the config that replays the minimized run. An interrupt ends the search early.
+func (r *simRun) printShrunk(ctx context.Context, row *runResult) sim.Config {
 	failed := row.result.Report
 	c := r.config
 	bar, tries, until := console.NewProgress(r.console), 0, r.console.Now().Add(shrinkTimeout)
 	shrunk := sim.Shrink(campaign.Runner, c, failed, shrinkTriesMax, func() bool {
 		bar.Show(func() string { return fmt.Sprintf("%d smaller runs tried", tries) })
 		tries++
-		return r.console.Now().Before(until)
+		return ctx.Err() == nil && r.console.Now().Before(until)
 	})
 	bar.Clear()
+	if shrunk.Tries >= shrinkTriesMax || ctx.Err() != nil || !r.console.Now().Before(until) {
+		fmt.Fprintln(r.console.Err, "Shrinking stopped early, so a smaller run may fail too.")
+	}
 	fmt.Fprintf(r.console.Out, "\nIt still fails with %d of %d decisions, found in %d runs. "+
 		"Save them in a file and replay them with\n  %s --decisions FILE\n",
 		len(shrunk.Decisions), len(failed.Decisions), shrunk.Tries, r.replay(c.Seed))
@@ -64,11 +69,18 @@ func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
 		fmt.Fprintf(r.console.Out, "\n%s", run.Story)
 		if !r.shrink {
 			fmt.Fprintf(r.console.Out, "\nTo minimize the failing run:\n  %[1]s --shrink\nTo show all "+
-				"violations and the full event log:\n  %[1]s --explain\n",
-				r.replay(r.seed))
+				"violations and the full event log:\n  %[1]s --explain\n", r.command())
 		}
 	}
 	return writePage(r.console, r.html, run)
+}
+
+// command returns the command line that repeats this run.
+func (r *simRun) command() string {
+	if r.decisions == "" {
+		return r.replay(r.seed)
+	}
+	return r.replay(r.seed) + " " + cmdline.Quote("--decisions", r.decisions)
 }
 
 // writePage writes the HTML timeline to the file of --html, if that is set.

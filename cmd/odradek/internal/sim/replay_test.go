@@ -1,6 +1,15 @@
 package sim
 
-import "testing"
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"odradek/cmd/odradek/internal/console"
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/fault"
+)
 
 // The replay command has every flag that changes the course of a run.
 func TestReplayCommandKeepsFlags(t *testing.T) {
@@ -9,5 +18,26 @@ func TestReplayCommandKeepsFlags(t *testing.T) {
 		"--without disk.full,node.kill --intensity 4"
 	if got := r.replay(7); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestReplayCommandKeepsDecisions(t *testing.T) {
+	r := simRun{selection: selection{file: "f.json"}, decisions: "d.txt"}
+	if got, want := r.command(), "odradek sim run --replay f.json --decisions d.txt"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAnInterruptEndsShrinking(t *testing.T) {
+	var output strings.Builder
+	r := simRun{console: console.New()}
+	r.console.Out, r.console.Err = &output, &output
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	r.printShrunk(ctx, &runResult{result: &campaign.Result{Report: &sim.Report{
+		Failure: &sim.Failure{}, Decisions: []fault.Decision{{Kind: fault.NodeKill, Value: 1}}}}})
+	if text := output.String(); !strings.Contains(text, "stopped early") ||
+		!strings.Contains(text, "1 of 1 decisions, found in 0 runs") {
+		t.Error(text)
 	}
 }

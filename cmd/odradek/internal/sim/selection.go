@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -9,9 +10,11 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/textfile"
+	"odradek/internal/base/units"
 	"odradek/internal/explore"
 	"odradek/sim"
 	"odradek/sim/campaign"
+	"odradek/sim/fault"
 )
 
 // selection holds the flags that select a run: a seed and its options, or a finding.
@@ -72,6 +75,33 @@ func (s *selection) load(command *cobra.Command) (sim.Config, error) {
 	}
 	s.seed = s.finding.Seed
 	return s.finding.Config(), nil
+}
+
+// noteDeviations reports how a run differs from what its finding describes.
+func (s *selection) noteDeviations(w io.Writer, report *sim.Report) {
+	if s.finding.Hash == report.Hash {
+		return
+	}
+	if s.finding.Hash != "" {
+		fmt.Fprintf(w, "This run differs from the one in %s: the code or the file has changed since "+
+			"it was found.\n", s.file)
+	}
+	var missing int64
+	for _, b := range s.finding.Branches {
+		if b.Event != nil {
+			missing++
+		}
+	}
+	// Random faults of this kind count too, so this can miss an event but not accuse one.
+	for _, f := range report.Faults {
+		if f.Kind == fault.NodeAfterTransition {
+			missing -= f.Fired
+		}
+	}
+	if missing > 0 {
+		fmt.Fprintf(w, "%s in %s did not occur. An event needs its transition on its node, between "+
+			"the branch and the end of the fault phase.\n", units.Plural(missing, "second event"), s.file)
+	}
 }
 
 // recipe returns the run of a seed with the flags' options.

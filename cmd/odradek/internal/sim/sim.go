@@ -2,8 +2,8 @@ package sim
 
 import (
 	"cmp"
+	"context"
 	"errors"
-	"fmt"
 	"os"
 	"runtime"
 	"runtime/pprof"
@@ -71,7 +71,7 @@ was reached and the number of crashes before, during and after it).`,
 			}
 			gctune.SetGCPercent(gctune.SimulatorGCPercent)
 			if r.selectsOne(command) {
-				return r.profiled(r.runSeed)
+				return r.profiled(func() error { return r.runSeed(command.Context()) })
 			}
 			defer runtime.KeepAlive(gctune.UseHugePages(cmp.Or(r.jobs, runtime.GOMAXPROCS(0))))
 			return r.profiled(func() error { return r.runCampaign(command.Context()) })
@@ -198,7 +198,7 @@ func parseRange(flag, text string) (first, last uint64, err error) {
 }
 
 // runSeed runs one seed and prints its report.
-func (r *simRun) runSeed() error {
+func (r *simRun) runSeed(ctx context.Context) error {
 	logged := r.config
 	logged.Log = r.explain
 	row := r.simulate(logged)
@@ -207,13 +207,12 @@ func (r *simRun) runSeed() error {
 	} else {
 		r.printReport(row)
 	}
-	if found := r.finding.Hash; found != "" && r.decisions == "" && found != row.result.Report.Hash {
-		fmt.Fprintf(r.console.Err, "This run differs from the one in %s: the code or the file has "+
-			"changed since it was found.\n", r.file)
+	if r.decisions == "" {
+		r.noteDeviations(r.console.Err, row.result.Report)
 	}
 	c := r.config
 	if row.bad() && r.shrink {
-		c = r.printShrunk(row)
+		c = r.printShrunk(ctx, row)
 	}
 	if err := r.replayRecorded(c, row.bad() && (r.shrink || !*r.asJSON)); err != nil {
 		return err
