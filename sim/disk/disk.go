@@ -183,8 +183,11 @@ func (d *Disk) Resume() {
 }
 
 // DelayWrites adds a delay to each durable write and file sync, as a saturated device does. Zero
-// removes the delay.
+// removes the delay, except from the operations in flight.
 func (d *Disk) DelayWrites(delay time.Duration) {
+	if d.writeDelay > 0 {
+		d.disturb(disturbance.DiskSlow, d.writeDelay)
+	}
 	d.writeDelay = delay
 	d.disturbWhile(disturbance.DiskSlow, &d.writeDelay, delay > 0)
 }
