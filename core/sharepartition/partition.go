@@ -62,7 +62,8 @@ type Partition struct {
 	// storedEnd is the highest end of any stored range.
 	storedEnd kafka.Offset
 	write     Write
-	writing   bool
+	// requested is set from RequestWrite until the next write begins.
+	writing, requested bool
 }
 
 // summary is derived from the spans after each edit.
@@ -114,5 +115,5 @@ func (p *Partition) Counts() Counts { return p.counts }
 // Idle reports whether the partition has no locks, backoffs, pending dead letters or unstored
 // changes. Discarding it and reloading it from its stored state would then lose nothing.
 func (p *Partition) Idle() bool {
-	return p.deadline == kafka.Never && p.counts.Archiving == 0 && !p.dirty && !p.writing
+	return p.deadline == kafka.Never && p.counts.Archiving == 0 && !p.Dirty() && !p.writing
 }

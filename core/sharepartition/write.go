@@ -16,18 +16,19 @@ type Write struct {
 	Ranges []Range
 }
 
-// Dirty reports whether there are changes that are not yet part of any write.
-func (p *Partition) Dirty() bool { return p.dirty }
+// Dirty reports whether there are changes that are not yet part of any write, or a write was
+// requested.
+func (p *Partition) Dirty() bool { return p.dirty || p.requested }
 
-// RequestWrite makes the partition dirty even if nothing has changed.
-func (p *Partition) RequestWrite() { p.dirty = true }
+// RequestWrite makes the partition dirty until the next BeginWrite, even if nothing has changed.
+func (p *Partition) RequestWrite() { p.requested = true }
 
 // BeginWrite returns a write with all changes since the previous one. The caller must either retry
 // it until it succeeds and then call EndWrite, or discard the partition. The result is valid until
 // EndWrite.
 func (p *Partition) BeginWrite() *Write {
 	assert.That(!p.writing, "one state write is in flight at a time")
-	p.writing, p.dirty = true, false
+	p.writing, p.dirty, p.requested = true, false, false
 	w := &p.write
 	*w = Write{Start: p.start, Finished: p.counts.Finished, Ranges: w.Ranges[:0]}
 	for i := range p.spans {
