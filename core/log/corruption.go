@@ -101,7 +101,8 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	copies = matching(stored, copies)
 	good := slices.Concat(copies...)
 	same := bytes.Equal(good, stored)
-	if len(good) != len(stored) || !l.fits(c, copies, same) {
+	if len(good) != len(stored) || !l.fits(c, copies, same) ||
+		l.config.Replicated && followsForeign(c, stored, good) {
 		return ErrDifferentCopy
 	}
 	if err := l.overwrite(t, c, good); err != nil {

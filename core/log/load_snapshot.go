@@ -13,8 +13,10 @@ import (
 
 // loadSnapshot loads the producer state from the newest snapshot at or below end, and returns the
 // snapshot's offset. Without one it returns the base offset of the first segment. It skips corrupt
-// snapshots, because the state can be rebuilt from the batches.
-func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error) {
+// snapshots, because the state can be rebuilt from the batches. current is the latest state.
+func (l *Log) loadSnapshot(
+	t *task.Task, end kafka.Offset, current *producer.Table,
+) (kafka.Offset, error) {
 	entries, err := l.home.Disk.List(l.chain.Dir)
 	if err != nil {
 		return 0, err
@@ -24,7 +26,7 @@ func (l *Log) loadSnapshot(t *task.Task, end kafka.Offset) (kafka.Offset, error)
 		if !ok || offset > end {
 			continue
 		}
-		known, intact, err := l.readSnapshot(t, offset)
+		known, intact, err := l.readSnapshot(t, offset, current)
 		if err != nil {
 			return 0, err
 		}
@@ -46,9 +48,10 @@ func (l *Log) canReplayFrom(offset kafka.Offset, known *producer.Table) bool {
 	return offset >= l.compaction.firstDirty || known.OpenTransactions() == 0
 }
 
-// readSnapshot returns the producers at an offset, if there is an intact snapshot of it.
+// readSnapshot returns the producers at an offset, if there is an intact snapshot of it that is
+// consistent with the current state.
 func (l *Log) readSnapshot(
-	t *task.Task, offset kafka.Offset,
+	t *task.Task, offset kafka.Offset, current *producer.Table,
 ) (known producer.Table, intact bool, err error) {
 	var bytes []byte
 	for _, pending := range l.snapshots {
@@ -63,6 +66,6 @@ func (l *Log) readSnapshot(
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return producer.Table{}, false, err
 	}
-	intact = known.DecodeSnapshot(bytes) == nil
+	intact = known.DecodeSnapshot(bytes) == nil && !current.Contradicts(&known, offset)
 	return known, intact, nil
 }

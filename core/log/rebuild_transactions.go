@@ -50,8 +50,14 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	var appended []producer.AbortedTransaction
 	x.Appended = &appended
 	defer func() { x.Appended = nil }()
-	end := s.Next
-	found, err := l.traceAborted(t, s)
+	end, sum := s.Next, x.Sum()
+	found, err := l.traceAborted(t, s, true)
+	if err == nil && x.Suspect && index.SumOf(producer.DropAborted(slices.Clone(found), end,
+		math.MaxInt64)) != sum {
+		// Either compaction has removed transactions, or the snapshot is wrong although its CRC is
+		// valid, as after a lost or misdirected write. Only the batches can tell.
+		found, err = l.traceAborted(t, s, false)
+	}
 	if err == nil {
 		err = l.acquireQuiet(t, at)
 	}
@@ -81,12 +87,13 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 
 // traceAborted returns the transactions that a segment's markers have aborted, in their order.
 func (l *Log) traceAborted(
-	t *task.Task, s *segment.Segment,
+	t *task.Task, s *segment.Segment, useSnapshots bool,
 ) (found []producer.AbortedTransaction, err error) {
 	// Accept any intact snapshot. An old one may list a transaction as open although compaction has
 	// since removed the transaction's marker. That is harmless: such a transaction has no records
 	// left, so no aborted record is missed.
-	known, err := l.producersAtStart(t, s, func(kafka.Offset, *producer.Table) bool { return true })
+	known, err := l.producersAtStart(t, s,
+		func(kafka.Offset, *producer.Table) bool { return useSnapshots })
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +115,7 @@ func (l *Log) producersAtStart(
 	first := len(segments) - 1
 	for ; first >= 0; first-- {
 		base, intact := segments[first].Base, false
-		if known, intact, err = l.readSnapshot(t, base); err != nil {
+		if known, intact, err = l.readSnapshot(t, base, &l.producers); err != nil {
 			return producer.Table{}, err
 		}
 		if intact && usable(base, &known) {

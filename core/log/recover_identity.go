@@ -2,6 +2,7 @@ package log
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"odradek/core/env"
@@ -18,7 +19,8 @@ import (
 // directory would be moved aside. To prevent that, recovery compares the ID with an expected ID,
 // which comes from the journal or, if the journal does not know the directory, from the cluster
 // metadata. Topic IDs are random, so an ID that differs from the expected one in only a character
-// or two is corrupt. Any other ID belongs to an earlier or later topic of the same name.
+// or two is corrupt. So is the ID of a topic with another name, which a lost or misdirected write
+// can leave in the file. Any other ID belongs to an earlier or later topic of the same name.
 
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
 // to be rewritten. If that file is missing or malformed and nothing else identifies the directory,
@@ -26,7 +28,7 @@ import (
 func (r *recovery) identify(
 	dir string, seen inspection,
 ) (id kafka.TopicID, corrupt bool, err error) {
-	_, partition, _ := filename.ParseDir(dir)
+	topic, partition, _ := filename.ParseDir(dir)
 	text := seen.metadata
 	if id, err = textfile.ParseMetadata(dir, text); err != nil {
 		text, err = textfile.Read(r.task, r.disk, dir+"/"+filename.PartitionMetadata)
@@ -37,8 +39,11 @@ func (r *recovery) identify(
 	if err != nil && !textfile.IsMissingOrMalformed(err) {
 		return id, false, err
 	}
-	if _, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); known {
-		return id, false, err
+	if l, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); known {
+		if l.state.Topic == "" || l.state.Topic == topic {
+			return id, false, err
+		}
+		text, err = nil, fmt.Errorf("%w: %s has the topic ID of %s", ErrTextFile, dir, l.state.Topic)
 	}
 	for _, l := range r.logsNamed(dir) {
 		if l.isDeferred() && err != nil {

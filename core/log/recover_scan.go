@@ -66,10 +66,13 @@ func (r *recovery) readDeleted(dir string) error {
 		return nil // without a readable partition.metadata, the directory was already partly removed
 	}
 	dot := strings.LastIndexByte(dir, '.')
-	_, partition, _ := filename.ParseDir(dir[:dot])
+	topic, partition, _ := filename.ParseDir(dir[:dot])
 	l, _ := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition})
 	if l == nil || l.Dir != "" || l.isDeferred() {
 		return nil
+	}
+	if l.state.Topic != "" && !strings.HasPrefix(l.state.Topic, topic) { // long names are shortened
+		return nil // partition.metadata is corrupt, and names another topic
 	}
 	// If the partition was reassigned away from this node and back, the -delete directory belongs to
 	// the earlier log, and the current log must survive. The number in the directory's name (see

@@ -244,7 +244,7 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 	}
 	known := l.producers
 	l.producers.Clear()
-	from, err := l.loadSnapshot(t, end)
+	from, err := l.loadSnapshot(t, end, &known)
 	if err != nil {
 		return err
 	}

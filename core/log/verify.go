@@ -23,7 +23,8 @@ import (
 //	leader epoch  as in the leader epoch cache
 //	magic         2
 //
-// A base offset that moves within a gap left by compaction cannot be detected.
+// A base offset that moves within a gap left by compaction cannot be detected. For batches of
+// another log, see foreign.go.
 
 const (
 	// verifyStepBytes is how much is read and checked before other tasks run. Batches are checked in
@@ -129,6 +130,9 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 		if err := v.seek(from); err != nil {
 			return err
 		}
+	}
+	if err := v.checkStart(); err != nil {
+		return err
 	}
 	return v.advance(from, maxBytes)
 }
@@ -336,6 +340,12 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 			position, h = position+h.Size, next // the next batch may be the corrupt one, so include both
 		}
 	}
+	return v.isolateThrough(position, h, cause)
+}
+
+// isolateThrough records a corrupt range from the cursor through the batch at a position, whose
+// header is h, and moves past it.
+func (v *verifier) isolateThrough(position int64, h batchfile.Header, cause error) error {
 	end, err := v.nextIntact(position, h)
 	if err != nil || !v.log.isValid(&v.cursor) {
 		return errors.Join(err, interruptedIf(err == nil))

@@ -57,7 +57,7 @@ func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 		current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
 		for d := range s.recovered() {
 			for _, known := range d.Recovered.Logs {
-				if p := img.Partition(known.Partition); has(p) {
+				if p := img.Partition(known.Partition); has(p) && hasOwnTopicID(img, known) {
 					current[known.Partition] = s.currentCopy(known.Partition, p)
 				}
 			}
@@ -75,6 +75,13 @@ func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 		return s.findLost(t, img)
 	})
 	return aside, err
+}
+
+// hasOwnTopicID reports whether a log's topic ID, which must be in the metadata, belongs to the
+// topic that its directory names. If not, partition.metadata is corrupt, and opening the log would
+// serve its records as those of another topic.
+func hasOwnTopicID(img *image.Image, known *log.RecoveredLog) bool {
+	return img.TopicByID(known.Partition.Topic).Name == known.Topic
 }
 
 // dropOthers discards the recovered logs that are unassigned or outdated. It returns the new names

@@ -7,6 +7,7 @@ import (
 
 	"odradek/broker/internal/shard"
 	"odradek/controller"
+	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -52,7 +53,10 @@ func (s *Store) Recover(t *task.Task) error {
 
 func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 	found, err := log.RecoverWithin(t, d.Disk, s.filesPerDir()*s.World.Shards.Count())
-	if err != nil {
+	if errors.Is(err, journal.ErrCorrupt) && s.Node.Cluster != nil {
+		return fmt.Errorf("%w; check the disk and, if other nodes have its replicas, restart the node "+
+			"with an empty log directory", err)
+	} else if err != nil {
 		return err
 	}
 	w := s.World

@@ -43,6 +43,17 @@ func checksumOf(entries []byte) (sum Checksum) {
 	return sum
 }
 
+// Sum returns the checksum that the entries should have, even if the file is corrupt.
+func (x *Transactions) Sum() Checksum { return x.sum }
+
+// SumOf returns the checksum of an index with the given entries.
+func SumOf(list []producer.AbortedTransaction) (sum Checksum) {
+	for _, a := range list {
+		sum += checksumOf(encodeAborted(a))
+	}
+	return sum
+}
+
 const transactionsPerBlock = indexBlockBytes / TransactionEntrySize
 
 // ErrUnverified means that a transaction index has to be rebuilt before it is used.

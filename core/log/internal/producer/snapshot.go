@@ -98,6 +98,37 @@ func (tb *Table) DecodeSnapshot(bytes []byte) error {
 	return nil
 }
 
+// Contradicts reports whether snapshot cannot be the state at an offset of the log whose current
+// state is tb. A snapshot file names neither its log nor its offset, so after a lost or misdirected
+// write it can hold another snapshot with a valid CRC.
+func (tb *Table) Contradicts(snapshot *Table, offset kafka.Offset) bool {
+	for now := tb.oldest; now != nil; now = now.next {
+		if then := snapshot.byID[now.id]; now.transactionStart >= 0 && now.transactionStart < offset &&
+			(then == nil || then.transactionStart < 0) {
+			return true
+		}
+	}
+	for then := snapshot.oldest; then != nil; then = then.next {
+		last := kafka.NoOffset
+		if b := then.last(); b != nil {
+			last = b.LastOffset
+		}
+		if last >= offset || then.transactionStart >= offset {
+			return true
+		}
+		now := tb.byID[then.id]
+		if now == nil {
+			continue
+		}
+		for i := range now.count {
+			if at := now.batch(i).LastOffset; last < at && at < offset {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // ReadSnapshot returns the contents of a .snapshot file.
 func ReadSnapshot(t *task.Task, disk env.Disk, name string) ([]byte, error) {
 	return fileio.ReadAll(t, disk, name, snapshotBytesMax)

@@ -35,3 +35,39 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		}
 	})
 }
+
+func TestContradicts(t *testing.T) {
+	// state applies one batch per character: a and b are idempotent producers, T is a transactional
+	// one, and a dot is a batch without a producer.
+	state := func(log string) *Table {
+		var table Table
+		for offset, c := range log {
+			b := batch.NewBuilder().At(kafka.Offset(offset), 0)
+			if c != '.' {
+				b.Producer(kafka.ProducerID(c), 0, 0)
+			}
+			if c == 'T' {
+				b.Transactional()
+			}
+			b.Append(3, nil, nil)
+			table.Apply(b.Build())
+		}
+		return &table
+	}
+	const offset = 3
+	for _, c := range []struct {
+		name, current, snapshot string
+		want                    bool
+	}{
+		{"the right snapshot", "aTabT", "aTa", false},
+		{"a transaction that starts at the offset", "aaaT", "aaa", false},
+		{"a producer that has since expired", "a..a", "ab.", false},
+		{"a later snapshot", "aTaa", "aTaa", true},
+		{"an earlier snapshot", "aTab", "aT", true},
+		{"a snapshot without the open transaction's producer", "aTab", "a.a", true},
+	} {
+		if got := state(c.current).Contradicts(state(c.snapshot), offset); got != c.want {
+			t.Errorf("%s: Contradicts returns %v", c.name, got)
+		}
+	}
+}
