@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/broker/internal/cluster"
+	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -22,6 +23,9 @@ func (s *Shard) enqueueImage(update cluster.ImageUpdate) {
 func (s *Shard) applyUpdates(t *task.Task) {
 	for len(s.updates) > 0 {
 		step := s.updates
+		if s.skipsRecoveredLog(step[0].Image, step[len(step)-1].Image) {
+			step = step[:1]
+		}
 		changes := make([]image.Changes, len(step))
 		for i := range step {
 			changes[i] = step[i].Changes
@@ -32,6 +36,27 @@ func (s *Shard) applyUpdates(t *task.Task) {
 		s.updates = s.updates[len(step):]
 	}
 	s.updates = nil
+}
+
+// skipsRecoveredLog reports whether first is the image for which startup has kept the recovered
+// logs, and last no longer assigns one of them to this node. If the two were merged, that log would
+// never be opened, and so never be deleted.
+func (s *Shard) skipsRecoveredLog(first, last *image.Image) bool {
+	if first == last || s.ctx.Image.Provenance().LastOffset >= 0 {
+		return false
+	}
+	assigned := func(p *image.Partition) bool {
+		return p != nil && slices.Contains(p.Replicas, s.ctx.Node.NodeID)
+	}
+	for topic := range first.Topics() {
+		for i, p := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if assigned(p) && !assigned(last.Partition(id)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // applyImage switches the shard to an image: it opens new partitions, removes deleted ones and
