@@ -17,7 +17,7 @@ func DefaultTargets() (all []Target) {
 			sizes = []int{1, 3, 5}
 		case campaign.Replication:
 			sizes = []int{3, 5}
-		case campaign.Failover:
+		case campaign.Failover, campaign.LostWrites:
 			sizes = []int{3}
 		case campaign.Model:
 			sizes = []int{1}

@@ -43,6 +43,9 @@ func Do(c sim.Config) *Result {
 
 // do executes one run. collector may be nil. The world is nil if the run's settings are invalid.
 func do(c sim.Config, collector *transitions.Collector) (*Result, *sim.World) {
+	if c.Workload == LostWrites {
+		c.Nodes = max(3, c.Nodes)
+	}
 	s := shape.Draw(c.Seed, c.Workload)
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
@@ -53,7 +56,7 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *sim.World) {
 	s.DrawCoordinatorTopics()
 	s.DrawStreams()
 	requests.Draw(s)
-	if !c.Faults.Has(fault.DiskBitRot) {
+	if !c.Faults.Has(fault.DiskBitRot) || c.Workload == LostWrites {
 		s.NoBitFlips, s.BitRotAtRest = true, 0
 	}
 	c.Faults = s.Faults(s.LimitTransitions(s.VariantFaults(c.Faults)))
@@ -78,7 +81,8 @@ func Runner(c sim.Config) *sim.Report {
 
 // Everything returns the default set of faults. Only some shapes use the optional kinds.
 func Everything() fault.Set {
-	return fault.Everything().With(fault.DiskBitRot, fault.DiskErrorAtCallSite, fault.NodeLateMessage)
+	return fault.Everything().With(fault.DiskBitRot, fault.DiskErrorAtCallSite, fault.NodeLateMessage,
+		fault.DiskLostWrite, fault.DiskMisdirectedWrite)
 }
 
 // NodesOf returns a seed's default broker count. Most runs have one, which is fastest and covers

@@ -31,6 +31,7 @@
 //	requests                      generated requests of every API, in runs of their own
 //	modelcheck, quotas, security  clients that check each response as it arrives
 //	scenarios, corruption         scripted failures
+//	lostwrites                    a disk that loses and misdirects writes
 //	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults
 //	cleanup                       everything that should expire or be deleted eventually is
 //

@@ -72,6 +72,7 @@ func (r *Run) injectFaults() {
 	r.fileRot.Start()
 	r.nodeRot.Start()
 	r.oldDisk.Start()
+	r.lostWrite.Start()
 	scenarios.LimitBandwidth(h)
 	scenarios.InjectStaleDNS(h)
 	h.RunFaults()
@@ -101,6 +102,10 @@ func (r *Run) drainClients() {
 // runScenarios runs the scripted scenarios after healing.
 func (r *Run) runScenarios() {
 	h := r.harness
+	if h.Shape.Workload == shape.LostWrites {
+		r.lostWrite.AfterHeal()
+		return
+	}
 	h.AwaitReplicas()
 	r.nodeRot.AfterHeal(r.checker)
 	r.bitRot.AfterHeal()

@@ -15,6 +15,7 @@ import (
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/lostwrites"
 	"odradek/sim/campaign/internal/modelcheck"
 	"odradek/sim/campaign/internal/queues"
 	"odradek/sim/campaign/internal/quotas"
@@ -41,6 +42,7 @@ type Run struct {
 	nodeRot   *corruption.NodeFileRot
 	oldDisk   *scenarios.DiskRollback
 	cleanup   *cleanup.Checker
+	lostWrite *lostwrites.Workload
 	// checker is nil for a single node.
 	checker *invariants.Checker
 	// follower is nil in most runs.
@@ -68,6 +70,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	invariants.WatchResponses(h)
 	r.checker = invariants.Start(h)
 	causes.Watch(h)
+	r.lostWrite = lostwrites.New(h, r.checker)
 	return r, nil
 }
 

@@ -31,10 +31,12 @@ const (
 	Races = shape.Races
 	// Requests sends generated requests of every API, many of them invalid or unauthorized.
 	Requests = shape.Requests
+	// LostWrites has a node whose disk loses and misdirects writes. It uses at least three brokers.
+	LostWrites = shape.LostWrites
 )
 
 // Workloads returns the names of all workloads.
 func Workloads() []string {
 	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks, IOErrors, Races,
-		Requests}
+		Requests, LostWrites}
 }

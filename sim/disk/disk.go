@@ -91,6 +91,10 @@ type Disk struct {
 	// Spare, when set, reports whether a byte is exempt from bit flips because no program could detect
 	// a flip in it.
 	Spare func(name string, content []byte, at kafka.Position) bool
+	// SilentFault, when set, is called for each write that reaches the device. It returns
+	// fault.DiskLostWrite or fault.DiskMisdirectedWrite with a random number, which is 0 for no fault.
+	SilentFault func(name string) (fault.Kind, uint64)
+	badBlocks   []BadBlock
 	// crashed holds the time of each crash.
 	crashed []kafka.Instant
 }

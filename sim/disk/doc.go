@@ -11,6 +11,7 @@
 //   - A failed sync marks its pages clean without persisting them. Reads return them until they
 //     are evicted, and the next sync succeeds.
 //   - A read of an uncached page waits for the device.
+//   - On request, a write that succeeds is lost or misdirected; see silent.go.
 //
 // Sync persists only the data written before it started, which exposes programs that assume more.
 // Unsynced data must reach the platter only through a power loss or a writeback that the fault

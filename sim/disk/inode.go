@@ -288,7 +288,7 @@ func (n *inode) evict(i int) bool {
 // reclaim frees the file's space once nothing refers to it.
 func (n *inode) reclaim() {
 	if n.names == 0 && n.handles == 0 && n.pins == 0 && len(n.ranges) == 0 && !n.freed {
-		n.freed = true
+		n.freed, n.kind.deleted = true, n
 		n.disk.used -= int64(n.blocks)
 	}
 }

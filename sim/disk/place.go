@@ -87,6 +87,8 @@ type fileKind struct {
 	name string
 	// places is indexed by Verb.
 	places [verbs]Reached
+	// deleted is the file that was freed last. A lost write can expose its blocks.
+	deleted *inode
 }
 
 // kindOf returns the kind of a path, which need not exist.

@@ -69,7 +69,7 @@ func (o *operation) finishSync() {
 		n.failures++
 		return
 	}
-	n.settle(o.frozen)
+	n.store(o.frozen)
 	n.settleSize(o.size)
 }
 
@@ -128,7 +128,7 @@ func (w *writeBehind) Act(*schedule.Event) {
 		w.file.failures++
 		return
 	}
-	w.file.settle(w.frozen)
+	w.file.store(w.frozen)
 	w.file.disk.crashAt(&w.file.kind.places[StartWriteback], After)
 }
 
@@ -149,9 +149,7 @@ func (o *operation) finishThrough() {
 		o.tear(o.failure)
 		return
 	}
-	for i := range len(o.data) / pageSize {
-		o.file.through(int(o.position/pageSize)+i, o.data[i*pageSize:(i+1)*pageSize])
-	}
+	o.file.storeThrough(int(o.position/pageSize), o.data)
 	d := o.file.disk
 	d.throughs++
 	o.file.lastThrough = through{number: d.throughs, ended: d.scheduler.Now(),

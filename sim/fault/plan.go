@@ -80,6 +80,9 @@ func New(c Config) *Plan {
 		if k.Rare() {
 			off = noRare
 		}
+		if k == DiskLostWrite || k == DiskMisdirectedWrite {
+			off = false // only a workload that is about these faults draws them
+		}
 		switch {
 		case !c.Allowed.Has(k) || c.Swarm && off:
 		case c.Swarm:

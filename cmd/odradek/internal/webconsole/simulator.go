@@ -15,6 +15,7 @@ var workloadDescriptions = map[string]string{
 	campaign.Failover:     "Leader changes at critical moments.",
 	campaign.Queues:       "Share groups and streams groups.",
 	campaign.Disks:        "Failing disks, and replicas that move between them.",
+	campaign.LostWrites:   "A disk that silently loses and misdirects writes. For 3 or 5 nodes.",
 }
 
 // simulatorOptions lets the console run simulations with this binary.

@@ -11,6 +11,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/reserved"
 	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -46,6 +47,7 @@ func (a *admin) operate(t *task.Task, op *chance.Stream) {
 	// Leave the voter set unchanged in runs that move a controller to another port; see
 	// scenarios/controller_port.go.
 	case kind == 0 && a.Run.Shape.Traits.MovesController:
+	case kind == 0 && a.Run.Shape.Workload == shape.LostWrites: // the intact voters stay a majority
 	case kind == 0 && several:
 		a.changeVoters(t, op)
 	case kind == 0:

@@ -60,6 +60,9 @@ type Checker struct {
 	restored *harness.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *harness.Node
+	// uncleanElections holds the leader epochs that an operator has asked to end with an unclean
+	// election.
+	uncleanElections map[kafka.TopicPartition]kafka.LeaderEpoch
 	// nextPoll caches the method value c.poll, to avoid an allocation per poll.
 	nextPoll func()
 }

@@ -47,3 +47,19 @@ func (c *Checker) mayRecover(p *image.Partition) bool {
 		c.run.Cluster.Node(p.LastKnownELR[0]).LostLogDir ||
 		c.rolledBack != nil && c.rolledBack.ID == p.LastKnownELR[0]
 }
+
+// UncleanElectionRequested permits a replica outside the ISR and the ELR to lead a partition after
+// the given leader epoch. That replica must still have all committed records.
+func (c *Checker) UncleanElectionRequested(id kafka.TopicPartition, epoch kafka.LeaderEpoch) {
+	if c.uncleanElections == nil {
+		c.uncleanElections = map[kafka.TopicPartition]kafka.LeaderEpoch{}
+	}
+	c.uncleanElections[id] = epoch
+}
+
+// awaitsUncleanElection reports whether UncleanElectionRequested applies to a partition's state.
+func (c *Checker) awaitsUncleanElection(topic kafka.TopicID, index int, p *image.Partition) bool {
+	epoch, ok := c.uncleanElections[kafka.TopicPartition{Topic: topic,
+		Partition: kafka.Partition(index)}]
+	return ok && epoch == p.LeaderEpoch
+}

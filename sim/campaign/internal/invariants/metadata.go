@@ -85,7 +85,8 @@ func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 			// both add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != UncleanTopic && !c.mayRecover(was) {
+				topic.Name != UncleanTopic && !c.mayRecover(was) &&
+				!c.awaitsUncleanElection(topic.ID, i, was) {
 				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)

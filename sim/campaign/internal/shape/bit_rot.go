@@ -31,7 +31,7 @@ func (s *Shape) ClusterRot() Rot {
 func (s *Shape) scrubSettings() []config.Entry {
 	draw := chance.New(s.Seed, "scrub")
 	switch {
-	case s.ClusterRot() == RotScrubbed, s.RotsFiles(),
+	case s.ClusterRot() == RotScrubbed, s.RotsFiles(), s.Workload == LostWrites,
 		s.Nodes == 1 && s.ModelClients == 0 && (s.BitRot && draw.OneIn(2) || draw.OneIn(32)):
 		return []config.Entry{{Name: config.ScrubBytesPerSecond, Value: "1000000000"},
 			{Name: config.ScrubIntervalMs, Value: "1000"}}

@@ -34,7 +34,7 @@ func (s *Shape) SetNodes(nodes int) {
 		s.FakePeers = 1
 	}
 	joins := chance.New(s.Seed, "joins")
-	s.DynamicQuorum = joins.OneIn(3) && s.Workload != Failover
+	s.DynamicQuorum = joins.OneIn(3) && s.Workload != Failover && s.Workload != LostWrites
 	s.prepareExpiry()
 }
 

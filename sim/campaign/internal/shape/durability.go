@@ -24,6 +24,9 @@ type Durability struct {
 func (s *Shape) drawDurability() {
 	draw := chance.New(s.Seed, "durability")
 	s.Durability = Durability{BackgroundFlush: draw.OneIn(5), DefaultMinISR: draw.OneIn(5)}
+	if s.Workload == LostWrites { // every committed record needs a durable copy on an intact disk
+		s.Durability = Durability{}
+	}
 	if s.Durability.BackgroundFlush {
 		s.Settings = append(s.Settings,
 			config.Entry{Name: config.FlushPolicy, Value: config.FlushBackground})

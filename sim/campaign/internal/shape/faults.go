@@ -12,6 +12,9 @@ import (
 // Faults returns the allowed faults that apply to this shape.
 func (s *Shape) Faults(allowed fault.Set) fault.Set {
 	allowed = s.Durability.faults(allowed)
+	if s.Workload != LostWrites {
+		allowed = allowed.Without(fault.DiskLostWrite, fault.DiskMisdirectedWrite)
+	}
 	if s.BackgroundFlush {
 		allowed = allowed.Without(fault.NodePowerLoss, fault.NodeOutage, fault.NodeCrashInIO,
 			fault.NodeCrashInRecovery, fault.NodeCrashAtPlace, fault.NodeChase, fault.DiskSyncError,

@@ -13,7 +13,8 @@ import (
 type Traits struct {
 	// AutoCreatesTopics enables topic auto-creation.
 	AutoCreatesTopics bool
-	// UnregistersBrokers makes the admin unregister running brokers.
+	// UnregistersBrokers makes the admin unregister running brokers. That removes them from the ELR,
+	// so LostWrites omits it: the faulty disk could then get the only copy of committed records.
 	UnregistersBrokers bool
 	// CancelsReassignments makes the admin cancel reassignments in progress.
 	CancelsReassignments bool
@@ -47,7 +48,7 @@ func (s *Shape) DrawTraits() {
 	several := s.Nodes > 1
 	// After a lost response the model cannot know whether a topic was auto-created.
 	s.Traits = Traits{AutoCreatesTopics: has("topics by use", 4) && s.ModelClients == 0,
-		UnregistersBrokers:   several && has("forgets", 4),
+		UnregistersBrokers:   several && has("forgets", 4) && s.Workload != LostWrites,
 		CancelsReassignments: several && (has("cancels", 4) || s.Workload == Replication),
 		Balances:             several && has("balances", 4),
 		MovesController:      s.DynamicQuorum && has("moves", 2),

@@ -12,6 +12,7 @@ const (
 	IOErrors     = "io-errors"
 	Races        = "races"
 	Requests     = "requests"
+	LostWrites   = "lost-writes"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

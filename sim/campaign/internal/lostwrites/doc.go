@@ -1,0 +1,7 @@
+// Package lostwrites is the workload in which one node of a cluster has a disk that loses and
+// misdirects writes while reporting success.
+//
+// No client check is relaxed. The node must repair itself, or refuse to start with an error that
+// names a remedy, and all replicas must end up with the same batches. The damage that no node can
+// detect is listed in limits.go. Read workload.go first. See docs/corruption.md.
+package lostwrites

@@ -1,0 +1,97 @@
+package lostwrites
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/disk"
+)
+
+// Two kinds of damage leave a disk in a state that is valid, only older, so that a starting node
+// cannot detect them:
+//
+//   - the loss of a journal's last frame, which looks like a crash before that commit;
+//   - a quorum-state whose block still holds an earlier version of the file.
+//
+// The node then has forgotten an acknowledgement or a vote, which is harmless only while the other
+// nodes are available. The workload therefore undoes this damage at startup, except in
+// loseJournalEnd.
+
+func isJournal(name string) bool { return crashpoints.FileKindOf(name) == "journal" }
+
+// isJournalEnd reports whether a block belongs to the last frame of a shard's journal.
+func isJournalEnd(d *disk.Disk, b disk.BadBlock) bool {
+	if !isJournal(b.Name) {
+		return false
+	}
+	shard, _, _ := strings.Cut(b.Name, "-")
+	last, _ := d.LastThrough(shard + "-")
+	return b.InLastThrough(last)
+}
+
+func isQuorumState(b disk.BadBlock) bool {
+	return strings.HasPrefix(path.Base(b.Name), "quorum-state")
+}
+
+// onBoot undoes the undetectable damage before the victim reads its disk.
+func (w *Workload) onBoot(n *harness.Node, world *env.World) {
+	if n != w.victim || world.Shards.Self() != 0 || !w.Pending() {
+		return
+	}
+	for _, b := range slices.Backward(n.Disk().BadBlocks()) {
+		if isQuorumState(b) && b.Stale || w.caughtUp == nil && isJournalEnd(n.Disk(), b) {
+			b.Restore()
+		} else if isQuorumState(b) {
+			w.checker.QuorumStateLost(n)
+		}
+	}
+	w.noteVisible()
+}
+
+// loseJournalEnd cuts the victim's power if it has just lost its last commit and the other nodes
+// have everything. It ends all other faults, and the cluster must then lose nothing.
+func (w *Workload) loseJournalEnd() {
+	r, n := w.run, w.victim
+	lost := func(b disk.BadBlock) bool { return isJournalEnd(n.Disk(), b) }
+	if r.Healed || !slices.ContainsFunc(n.Disk().BadBlocks(), lost) || !w.survivesLoss() {
+		return
+	}
+	r.Sometimes("campaign: a node loses its last commit undetectably", true)
+	r.Heal()
+	n.PowerLoss()
+	w.caughtUp = w.checker.DiskRestored(n, false)
+}
+
+// survivesLoss reports whether all nodes serve, and two others have whatever the victim may forget.
+func (w *Workload) survivesLoss() bool {
+	if w.run.Cluster.Any(func(n *harness.Node) bool {
+		return len(n.Shards()) == 0 || n.Doomed() || n.WasStopped(n.Incarnations())
+	}) {
+		return false
+	}
+	for topic := range w.run.NewestImage().Topics() {
+		for _, p := range topic.Partitions() {
+			if slices.Contains(p.Replicas, w.victim.ID) && len(p.ISR) < 3 {
+				return false
+			}
+		}
+	}
+	return w.votersHaveMetadata()
+}
+
+// votersHaveMetadata reports whether all other voters run, and have flushed all metadata that any
+// node has.
+func (w *Workload) votersHaveMetadata() bool {
+	c := w.run.Cluster
+	return !c.Any(func(n *harness.Node) bool {
+		own := n.Quorum()
+		return n != w.victim && n.IsController() && (own == nil || c.Any(func(other *harness.Node) bool {
+			q := other.Quorum()
+			return q != nil && q.Log.LogEndOffset() > own.Log.FlushedEndOffset()
+		}))
+	})
+}

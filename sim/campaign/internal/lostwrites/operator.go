@@ -1,0 +1,160 @@
+package lostwrites
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/disk"
+	"odradek/sim/trace"
+)
+
+const (
+	// operateEvery is the interval at which the operator inspects the victim.
+	operateEvery = 5 * time.Millisecond
+	// failedStartsMin is the number of failed startups after which the operator intervenes.
+	failedStartsMin = 3
+	// reportTime is enough for running brokers to report their logs to the controller.
+	reportTime = time.Second
+)
+
+// operate applies the documented remedies for the damage that the victim cannot repair by itself,
+// from the end of the faults until the victim is repaired.
+func (w *Workload) operate() {
+	if w.repaired {
+		return
+	}
+	if w.run.Healed {
+		w.replaceDisk()
+		w.provideBackups()
+	}
+	w.run.World.RunAt(w.run.World.Now().Plus(operateEvery), w.operate)
+}
+
+// replaceDisk empties the victim's disk if the victim keeps refusing to start.
+func (w *Workload) replaceDisk() {
+	r, n := w.run, w.victim
+	if n.Serves() || n.Up() || n.LastWord() == nil ||
+		min(n.CutShort(), n.Incarnations()-n.StartsAtHeal) < failedStartsMin {
+		return
+	}
+	n.KeepDown()
+	if r.QuorumLeader() == nil || !w.votersHaveMetadata() {
+		return
+	}
+	if !w.justifiesRefusal(n.LastWord()) {
+		n.Violation("IL-StartsAfterLostWrites", "Only a corrupt journal or meta.properties, or a log "+
+			"that cannot be replayed, keeps a node from starting.", "it exits with: %v", n.LastWord())
+	}
+	r.Sometimes("campaign: a disk is replaced after lost writes", true)
+	w.checker.DiskLost(n)
+	for _, name := range n.Disk().Names("") {
+		n.Disk().RemoveAll(name)
+	}
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "loses",
+		Subject: "its disk"})
+	n.StartsAtHeal = n.Incarnations()
+	n.ComeBack()
+	var operator *harness.Actor
+	operator = r.AddAuxiliary("recovery-operator", func(t *task.Task) {
+		for !w.repaired {
+			if t.Sleep(reportTime); !r.Cluster.Any(func(n *harness.Node) bool { return !n.Serves() }) {
+				t.Sleep(reportTime)
+				w.electUncleanly(t, operator)
+			}
+		}
+		operator.Client.Close()
+	})
+}
+
+// electUncleanly requests an unclean election for each partition whose only candidate was on the
+// replaced disk. The ELR is empty if the other replicas were fenced when the partition was created.
+func (w *Workload) electUncleanly(t *task.Task, operator *harness.Actor) {
+	request := kmsg.NewPtrElectLeadersRequest()
+	request.SetVersion(2)
+	request.ElectionType, request.TimeoutMillis = 1, rpc.AdminTimeoutMillis
+	for topic := range w.run.NewestImage().Topics() {
+		var offline []int32
+		for i, p := range topic.Partitions() {
+			if p.Leader == kafka.NoBroker && len(p.ELR) == 0 && w.isWholeISR(p.ISR) {
+				offline = append(offline, int32(i))
+				w.checker.UncleanElectionRequested(
+					kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}, p.LeaderEpoch)
+			}
+		}
+		if offline != nil {
+			request.Topics = append(request.Topics,
+				kmsg.ElectLeadersRequestTopic{Topic: topic.Name, Partitions: offline})
+		}
+	}
+	if request.Topics != nil {
+		w.run.Sometimes("campaign: an unclean election follows a replaced disk", true)
+		operator.Call(t, request)
+	}
+}
+
+func (w *Workload) isWholeISR(isr []kafka.BrokerID) bool {
+	return slices.Equal(isr, []kafka.BrokerID{w.victim.ID})
+}
+
+// justifiesRefusal reports whether a startup error is about a file that a fault has hit.
+func (w *Workload) justifiesRefusal(reason error) bool {
+	return slices.ContainsFunc(w.victim.Disk().BadBlocks(), func(b disk.BadBlock) bool {
+		switch {
+		case errors.Is(reason, journal.ErrCorrupt), errors.Is(reason, journal.ErrMissing):
+			return path.Dir(b.Name) == "journal"
+		case errors.Is(reason, broker.ErrMetaProperties):
+			return strings.HasPrefix(b.Name, "meta.properties")
+		}
+		return errors.Is(reason, log.ErrCorrupt) && path.Ext(b.Name) == ".log" &&
+			strings.Contains(reason.Error(), path.Dir(b.Name))
+	})
+}
+
+// provideBackups supplies a stray for each corrupt range of which the victim has the only copy.
+func (w *Workload) provideBackups() {
+	d := w.victim.Disk()
+	for _, shard := range w.victim.Shards() {
+		for id, own := range shard.Replicas() {
+			for _, c := range own.Log.Corruptions() {
+				if w.backedUp[c] || !w.isOnlyCopy(own, c) {
+					continue
+				}
+				w.backedUp[c] = true
+				stray := fmt.Sprintf("%s.backup%d-stray/", own.Log.Dir(), len(w.backedUp))
+				d.Put(stray+path.Base(c.File), d.Intended(c.File))
+				d.Put(stray+"partition.metadata", fmt.Appendf(nil, "version: 0\ntopic_id: %s", id.Topic))
+				w.run.Sometimes("campaign: a backup repairs a lost write", true)
+			}
+		}
+	}
+}
+
+// isOnlyCopy reports whether the victim is a partition's only ISR member, and no other replica can
+// supply a corrupt range: their logs end before it, or compaction may have changed it.
+func (w *Workload) isOnlyCopy(own *replica.Replica, c *log.Corruption) bool {
+	if !own.Leads() || !w.isWholeISR(own.ISR()) {
+		return false
+	}
+	for _, n := range w.run.Cluster.Brokers {
+		other := n.Replica(own.Topic, own.Partition.Partition)
+		if n != w.victim && (!n.Serves() ||
+			other != nil && other.Log.LogEndOffset() >= c.End && !w.isCompacted(own)) {
+			return false
+		}
+	}
+	return true
+}

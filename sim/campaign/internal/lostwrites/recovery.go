@@ -1,0 +1,135 @@
+package lostwrites
+
+import (
+	"bytes"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// AfterHeal exposes all remaining damage and expects the victim to repair it.
+func (w *Workload) AfterHeal() {
+	r, n := w.run, w.victim
+	r.AwaitReplicas()
+	if w.caughtUp != nil {
+		w.caughtUp()
+	}
+	if w.draw.OneIn(2) {
+		n.PowerLoss()
+	}
+	r.AwaitReplicas()
+	n.Disk().EvictAll()
+	w.noteVisible()
+	r.World.RunFor(scrubTime)
+	var left harness.Blocker
+	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
+		if r.AwaitReplicas(); r.World.Failure() != nil {
+			return
+		}
+		if left = w.difference(); left == (harness.Blocker{}) {
+			break
+		} else if r.World.Now() >= until {
+			n.Violation(left.Rule, "After lost and misdirected writes, all replicas end up with the "+
+				"same batches.", "%s", left.Reason)
+			return
+		}
+		r.World.RunFor(scrubTime / 4)
+	}
+	r.World.RunFor(harness.SettleTime) // a leadership transfer may be in flight
+	r.AwaitReplicas()
+	w.repaired = true
+	w.checker.CompareReplicas()
+	if r.AwaitQuorum(); r.World.Failure() == nil {
+		w.checker.CheckEpochs()
+	}
+}
+
+// scrubTime is enough for a complete pass of the scrub, which starts once a second.
+const scrubTime = 1500 * time.Millisecond
+
+// difference describes a replica of the victim that is corrupt or differs from another replica.
+func (w *Workload) difference() harness.Blocker {
+	const rule = "IL-ReplicasIdentical"
+	for _, shard := range w.victim.Shards() {
+		for id, own := range shard.Replicas() {
+			if all := own.Log.Corruptions(); len(all) > 0 {
+				return harness.Blockerf(rule, "%v", all[0])
+			}
+			if !isIntact(segments(w.victim, own), own.Log.LogStartOffset()) {
+				return harness.Blockerf(rule, "%s has a corrupt batch", own.Log.Dir())
+			}
+			for _, n := range w.run.Cluster.Brokers {
+				other := n.Replica(own.Topic, id.Partition)
+				if n == w.victim || other == nil || other.Partition != id || w.isCompacted(own) {
+					continue
+				}
+				if at := firstDifference(w.victim, own, n, other); at != kafka.NoOffset {
+					return harness.Blockerf(rule, "%s differs from the replica of %s at offset %d",
+						own.Log.Dir(), n.Name(), at)
+				}
+			}
+		}
+	}
+	return harness.Blocker{}
+}
+
+// isCompacted reports whether a partition's replicas may have been compacted differently.
+// invariants.Checker.CompareReplicas compares the records of those.
+func (w *Workload) isCompacted(r *replica.Replica) bool {
+	policy, _ := w.run.NewestImage().Config(image.TopicResource(r.Topic)).Get(config.CleanupPolicy)
+	return strings.Contains(policy, config.CleanupCompact)
+}
+
+// isIntact reports whether all batches have a valid CRC. Deleted records are not repaired, so it
+// ignores a defect that may precede the log start offset.
+func isIntact(batches []byte, start kafka.Offset) bool {
+	for next := kafka.Offset(0); len(batches) > 0; {
+		b, rest, err := batch.Next(batches)
+		if err != nil || b.Check() != nil {
+			return next < start
+		}
+		batches, next = rest, b.NextOffset()
+	}
+	return true
+}
+
+// firstDifference returns the offset of the first committed batch of b that a lacks, or NoOffset.
+func firstDifference(m *harness.Node, a *replica.Replica, n *harness.Node,
+	b *replica.Replica) kafka.Offset {
+	from := max(a.Log.LogStartOffset(), b.Log.LogStartOffset())
+	end := min(a.HighWatermark(), b.HighWatermark())
+	got := segments(m, a)
+	for want := segments(n, b); len(want) > 0; {
+		one, rest, err := batch.Next(want)
+		if err != nil {
+			break
+		}
+		if want = rest; one.BaseOffset() < from || one.NextOffset() > end {
+			continue
+		}
+		var found bool
+		if _, got, found = bytes.Cut(got, one); !found {
+			return one.BaseOffset()
+		}
+	}
+	return kafka.NoOffset
+}
+
+// segments returns the concatenated segment files of a replica.
+func segments(n *harness.Node, r *replica.Replica) (all []byte) {
+	for _, name := range n.Disk().Names(r.Log.Dir()) {
+		if path.Ext(name) == ".log" {
+			contents, _ := n.Disk().Contents(r.Log.Dir() + "/" + name)
+			all = slices.Concat(all, contents)
+		}
+	}
+	return all
+}

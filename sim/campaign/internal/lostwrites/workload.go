@@ -1,0 +1,150 @@
+package lostwrites
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+	"odradek/sim/disk"
+	"odradek/sim/fault"
+)
+
+const (
+	// tickTime is the typical interval at which the workload reacts to new damage.
+	tickTime = 40 * time.Millisecond
+	// faultsPerTickMax limits a burst of faults.
+	faultsPerTickMax = 2
+	// One run in losesEndOneIn aims at the end of the journal.
+	losesEndOneIn = 5
+)
+
+// Workload injects the faults into one node, the victim, and checks that the cluster recovers.
+type Workload struct {
+	run     *harness.Run
+	checker *invariants.Checker
+	draw    chance.Stream
+	// victim is nil in the runs of other workloads.
+	victim *harness.Node
+	// odds holds, for each kind of file, the n for which one in n of its writes may fail. 0 means
+	// none.
+	odds map[string]uint64
+	// losesEnd is set if the run aims at the end of the journal; see loseJournalEnd.
+	losesEnd bool
+	// burst counts the faults since the last tick.
+	burst int
+	// backedUp holds the corrupt ranges for which the operator has provided a backup.
+	backedUp map[*log.Corruption]bool
+	// repaired is set once the victim is known to have no damage left.
+	repaired bool
+	// caughtUp is set once the victim has lost writes undetectably; see limits.go.
+	caughtUp func()
+}
+
+// New returns the workload of a run. It does nothing unless the shape selects it.
+func New(r *harness.Run, checker *invariants.Checker) *Workload {
+	w := &Workload{run: r, checker: checker, draw: chance.New(r.Shape.Seed, "lost writes"),
+		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{}}
+	if r.Shape.Workload == shape.LostWrites {
+		w.victim = r.Cluster.Brokers[w.draw.Below(uint64(len(r.Cluster.Brokers)))]
+		w.losesEnd = w.draw.OneIn(losesEndOneIn)
+		r.Corruption = w
+		r.OnBoot(w.onBoot)
+	}
+	return w
+}
+
+// Pending implements harness.InjectedCorruption.
+func (w *Workload) Pending() bool { return !w.repaired && len(w.victim.Disk().BadBlocks()) > 0 }
+
+// Affects implements harness.InjectedCorruption.
+func (w *Workload) Affects(id kafka.TopicPartition) bool {
+	for _, t := range w.run.Ledger.Topics {
+		if t.ID == id.Topic && w.Pending() {
+			return slices.ContainsFunc(w.victim.Disk().BadBlocks(), func(b disk.BadBlock) bool {
+				return path.Dir(b.Name) == log.DirName(t.Name, id.Partition)
+			})
+		}
+	}
+	return false
+}
+
+// Start injects faults until the fault phase ends.
+func (w *Workload) Start() {
+	if w.victim != nil {
+		w.victim.Disk().SilentFault = w.decide
+		w.tick()
+		w.operate()
+	}
+}
+
+// decide is called for each write that reaches the victim's device.
+func (w *Workload) decide(name string) (fault.Kind, uint64) {
+	r := w.run
+	if r.Healed || w.burst >= faultsPerTickMax || !w.targets(name) {
+		return fault.Operation, 0
+	}
+	for _, kind := range []fault.Kind{fault.DiskMisdirectedWrite, fault.DiskLostWrite} {
+		if value, happens := r.World.Plan().Draw(kind, w.victim.Index()); happens {
+			r.World.Plan().Fired(kind)
+			if w.burst++; isJournal(name) && w.losesEnd {
+				r.World.RunAt(r.World.Now().Plus(w.draw.Tail(100*time.Microsecond)), w.loseJournalEnd)
+			}
+			return kind, value
+		}
+	}
+	return fault.Operation, 0
+}
+
+// targets reports whether a write to a file may fail. Each run targets half of the kinds of files.
+// The journal has by far the most writes and its corruption can stop the node, so it is targeted
+// less often.
+func (w *Workload) targets(name string) bool {
+	if isJournal(name) && w.losesEnd {
+		return w.draw.OneIn(8) && w.survivesLoss()
+	}
+	kind := crashpoints.FileKindOf(name)
+	odds, known := w.odds[kind]
+	if !known {
+		draw := chance.New(w.run.Shape.Seed, "lost writes to "+kind)
+		switch {
+		case isJournal(name):
+			odds = [...]uint64{0, 0, 64}[draw.Below(3)]
+		case path.Ext(name) == ".log":
+			odds = [...]uint64{0, 1, 1, 4}[draw.Below(4)]
+		default:
+			odds = [...]uint64{0, 0, 1, 8}[draw.Below(4)]
+		}
+		w.odds[kind] = odds
+	}
+	return odds > 0 && w.draw.OneIn(odds)
+}
+
+// tick exposes recent damage, most often by evicting the page cache.
+func (w *Workload) tick() {
+	r, n := w.run, w.victim
+	if r.Healed {
+		return
+	}
+	if w.burst > 0 {
+		switch w.burst = 0; w.draw.Below(8) {
+		case 0:
+			n.PowerLoss()
+		case 1, 2, 3, 4, 5:
+			n.Disk().EvictAll()
+		}
+		w.noteVisible()
+	}
+	r.World.RunAt(r.World.Now().Plus(tickTime+w.draw.Tail(tickTime)), w.tick)
+}
+
+func (w *Workload) noteVisible() {
+	w.run.Sometimes("campaign: a lost or misdirected write becomes visible",
+		slices.ContainsFunc(w.victim.Disk().BadBlocks(), disk.BadBlock.Visible))
+}

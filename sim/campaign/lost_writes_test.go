@@ -1,0 +1,35 @@
+package campaign_test
+
+import (
+	"testing"
+
+	"odradek/internal/base/suite"
+	"odradek/sim"
+	"odradek/sim/campaign"
+	"odradek/sim/fault"
+)
+
+// A cluster survives a disk that loses and misdirects writes.
+func TestLostWrites(t *testing.T) {
+	config := func(seed uint64) sim.Config {
+		c := defaultConfig(seed)
+		c.Workload = campaign.LostWrites
+		return c
+	}
+	runs := regressions(t, "lost-writes.txt", config)
+	hits := map[string]int64{}
+	runAll(t, runs[:suite.Size(quickRuns, len(runs))], func(r *campaign.Result) {
+		for _, f := range r.Report.Faults {
+			hits[f.Kind.String()] += f.Fired
+		}
+		for _, site := range r.Report.Sites {
+			hits[site.Name] += int64(site.Hit)
+		}
+	})
+	for _, name := range []string{fault.DiskLostWrite.String(), fault.DiskMisdirectedWrite.String(),
+		"campaign: a lost or misdirected write becomes visible"} {
+		if hits[name] == 0 {
+			t.Errorf("never happened: %s", name)
+		}
+	}
+}
