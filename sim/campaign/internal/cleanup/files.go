@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/sim"
 	"odradek/sim/disk"
 )
@@ -107,7 +108,13 @@ func (s *survey) surveyLog(d *disk.Disk, dir string, start kafka.Offset) {
 					s.addFile(ruleFiles, "more than one producer snapshot without a segment:", dir+"/"+name)
 				}
 			}
-		case ".tmp", ".part", ".cleaned", ".swap", ".deleted":
+		case ".cleaned":
+			// A throttled cleaner can work on one segment for longer than the idle stage lasts.
+			if s.stage != idle || !slices.ContainsFunc(s.Run.Shape.Settings,
+				func(e config.Entry) bool { return e.Name == config.CleanerIOBytesPerSecond }) {
+				s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
+			}
+		case ".tmp", ".part", ".swap", ".deleted":
 			s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
 		}
 	}
