@@ -32,6 +32,11 @@ func TestClusters(t *testing.T) {
 		c.Workload = campaign.Replication
 		return c
 	})...)
+	runs = append(runs, regressions(t, "cluster-races.txt", func(seed uint64) sim.Config {
+		c := cluster(seed)
+		c.Workload = campaign.Races
+		return c
+	})...)
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}

@@ -24,6 +24,9 @@ type group struct {
 	// epochs lists the last committed rebalance and all later ones. Only the consumer and share
 	// protocols have them.
 	epochs []epoch
+	// classicTopics is the digest of the topics at the last rebalance if that was a classic one, and
+	// otherwise 0. A group can migrate to the consumer protocol without a rebalance.
+	classicTopics uint64
 	// deferred holds the logged causes that are accepted as they are, because they complete a change
 	// that may have been requested long before.
 	deferred map[string]bool
@@ -209,9 +212,9 @@ func (g *group) hasCause(node int, now kafka.Instant, topics uint64) bool {
 func (g *group) rebalanced(node int, now kafka.Instant, next epoch) {
 	g.rebalancedAt = now
 	if next.number > 0 {
-		g.epochs = append(g.epochs, next)
+		g.epochs, g.classicTopics = append(g.epochs, next), 0
 	} else {
-		g.epochs = nil
+		g.epochs, g.classicTopics = nil, next.topics
 	}
 	g.generations = slices.DeleteFunc(g.generations,
 		func(one *generation) bool { return one.node == node })

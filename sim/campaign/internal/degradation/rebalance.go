@@ -115,7 +115,9 @@ func (c *checker) checkRebalance(n *harness.Node, metadata *image.Image, id stri
 	g, logged := c.groups[id], fmt.Sprint(attribute(attrs, "cause"))
 	g.dropStaleChanges()
 	topics := digest(metadata, g.topics)
-	if !g.deferred[logged] && !g.hasCause(n.Index(), c.now(), topics) {
+	// The first epoch after a migration has no earlier one to compare its topics with.
+	migrated := number(attrs, "epoch") > 0 && g.classicTopics != 0 && g.classicTopics != topics
+	if !g.deferred[logged] && !migrated && !g.hasCause(n.Index(), c.now(), topics) {
 		c.run.Violation("rebalance-has-cause", rebalanceRule, n.Name(),
 			"group %q rebalances without a cause; the coordinator logs %q", id, logged)
 	}
