@@ -16,6 +16,9 @@ var workloadDescriptions = map[string]string{
 	campaign.Queues:       "Share groups and streams groups.",
 	campaign.Disks:        "Failing disks, and replicas that move between them.",
 	campaign.LostWrites:   "A disk that silently loses and misdirects writes. For 3 or 5 nodes.",
+	campaign.IOErrors:     "I/O errors at every call site of one broker.",
+	campaign.Races:        "Late messages between shards, and slow disks and links.",
+	campaign.Requests:     "Generated requests of every API, many of them invalid.",
 }
 
 // simulatorOptions lets the console run simulations with this binary.
