@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"odradek/cmd/museum/internal/compare"
+	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
-	"odradek/internal/explore"
 )
 
 // comparison compares `odradek sim explore` with plain seeds at equal CPU time.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 )
 
 // runResult is the output of cmd/museum/seeds for one run.

@@ -43,10 +43,10 @@ const importOrder = `
 	core/wire < jepsen/oracle;
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
-	sim < internal/explore, internal/simwhy < cmd;
+	sim < internal/app/explore, internal/app/simwhy < cmd;
 	internal/base/branchcount < cmd;
 	internal/base/readable, internal/base/units < sim;
-	internal/base/textplot < internal/simwhy;
+	internal/base/textplot < internal/app/simwhy;
 
 	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
 

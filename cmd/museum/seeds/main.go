@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 	"odradek/sim/campaign"
 )
 

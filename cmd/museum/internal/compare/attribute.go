@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 	"odradek/sim"
 )
 

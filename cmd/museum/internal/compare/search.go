@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/internal/app/explore"
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
-	"odradek/internal/explore"
 )
 
 // Bug is a planted bug or a mutant.

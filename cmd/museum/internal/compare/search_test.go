@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 )
 
 // runCPU is the CPU time of every fake run. The method's own time is negligible beside it.

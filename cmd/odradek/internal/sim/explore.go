@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/gctune"
+	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
-	"odradek/internal/explore"
 	"odradek/sim/campaign"
 )
 

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 )
 
 // exploreDir is the directory of `sim explore`, locked against other searches.

@@ -8,9 +8,9 @@ import (
 
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/app/explore"
 	"odradek/internal/base/textplot"
 	"odradek/internal/base/units"
-	"odradek/internal/explore"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/explore"
+	"odradek/internal/app/explore"
 )
 
 func openTestDir(t *testing.T, name string) *exploreDir {

@@ -2,7 +2,7 @@ package sim
 
 import (
 	"odradek/core/kafka"
-	"odradek/internal/simwhy"
+	"odradek/internal/app/simwhy"
 )
 
 // jsonAnalysis is the --json form of `sim why`.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/simwhy"
+	"odradek/internal/app/simwhy"
 	"odradek/sim"
 	"odradek/sim/fault"
 )

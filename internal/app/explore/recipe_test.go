@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"odradek/internal/base/suite"
 )
 
 const validFinding = `{"format": 1, "seed": 18446744073709551615, "nodes": 3, "workload": "queues",
@@ -81,3 +83,18 @@ func readFinding(t *testing.T, path string) Finding {
 	}
 	return f
 }
+
+// The findings in sim/seeds/findings once failed.
+func TestRecordedFindingsPass(t *testing.T) {
+	suite.LongOnly(t)
+	paths, err := filepath.Glob("../../../sim/seeds/findings/*.json")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("no findings: %v", err)
+	}
+	for _, path := range paths {
+		if o := Run(readFinding(t, path).Config()); !o.Passed() {
+			t.Errorf("%s: %s", path, o.Summary())
+		}
+	}
+}
+
