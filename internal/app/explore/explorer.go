@@ -9,8 +9,10 @@ import (
 )
 
 const (
-	// One run in freshOneIn starts from a new seed, because no branch changes a run's configuration.
+	// At least one run in freshOneIn starts from a new seed, because no branch changes a run's
+	// configuration. About half of the others do so too after warmupRuns runs per target.
 	freshOneIn = 6
+	warmupRuns = 10
 	// depthMax bounds the branches of one run.
 	depthMax = 6
 	// One branch in reseedOneIn has no second event, and one in noisyOneIn keeps the random faults
@@ -68,8 +70,7 @@ func (e *Explorer) Next() Recipe {
 			}
 		}
 	}
-	// Try every target before the first branch.
-	if e.corpus.Runs >= uint64(len(e.targets)) && !e.draw.OneIn(freshOneIn) {
+	if !e.needsSeed() {
 		if f := e.pickFeature(); f != nil {
 			return e.branchFrom(f)
 		}
@@ -77,6 +78,13 @@ func (e *Explorer) Next() Recipe {
 	target := e.targets[e.fresh%len(e.targets)]
 	e.fresh++
 	return Recipe{Seed: e.draw.Below(freshSeedsMax), Nodes: target.Nodes, Workload: target.Workload}
+}
+
+// needsSeed decides whether the next run is a new seed. Most early runs are: until many seeds have
+// run, another one reaches more than a branch does, and every feature appears to be rare.
+func (e *Explorer) needsSeed() bool {
+	warmup := warmupRuns * uint64(len(e.targets))
+	return e.draw.Below(warmup+e.corpus.Runs) < warmup || e.draw.OneIn(freshOneIn)
 }
 
 // Add records the outcome of a run. A run that did not pass is not branched from, because its
@@ -119,10 +127,13 @@ func (e *Explorer) pickFeature() (picked *feature) {
 }
 
 // weight favours the features that few runs reach and that few runs have branched from. Over time,
-// each gets a share of the branches that is inversely proportional to the square root of its Hits.
+// each gets a share of the branches that is inversely proportional to the square root of its Hits
+// and of the cost of a branch, which grows with the number of nodes and the length of the prefix.
 func (f *feature) weight() uint64 {
-	weight := 1 + (1<<40)/((f.Hits+1)*(f.Branches+4))
-	if !f.Witnesses[0].InFaults {
+	w := f.Witnesses[0]
+	cost := uint64(w.run.Nodes) + w.Events/cheapEvents
+	weight := 1 + (1<<40)/((f.Hits+1)*(f.Branches+4)*cost)
+	if !w.InFaults {
 		// A scenario's checks assume that no other fault occurs, so such a branch can only reseed.
 		return 1 + weight/16
 	}
