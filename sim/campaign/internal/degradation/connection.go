@@ -32,6 +32,8 @@ type connection struct {
 	dialled, active kafka.Instant
 	// pending are the requests that await a response, oldest first.
 	pending []*call
+	// unanswered is the scope of the latest requests with acks=0, for which the next request waits.
+	unanswered scope
 	// produced counts the bytes of the records sent.
 	produced int
 	// misused is set once the client has sent raw bytes or stopped reading.
@@ -60,12 +62,17 @@ func (c *connection) Sent(request kmsg.Request, expectResponse bool) {
 		c.produced += recordBytes(produce)
 	}
 	c.closable = c.closable || !expectResponse || c.isRejected(request)
+	s := scopeOf(c.node, request)
 	if !expectResponse {
+		c.unanswered.controller = c.unanswered.controller || s.controller
+		c.unanswered.cluster = c.unanswered.cluster || s.cluster
 		return
 	}
-	one := &call{conn: c, node: c.node.Index(), request: request, scope: scopeOf(c.node, request),
-		sent: c.now(), since: c.now()}
-	one.scope.cluster = one.scope.cluster || c.produced >= windowBytesMin
+	s.controller = s.controller || c.unanswered.controller
+	s.cluster = s.cluster || c.unanswered.cluster || c.produced >= windowBytesMin
+	c.unanswered = scope{}
+	one := &call{conn: c, node: c.node.Index(), request: request, scope: s, sent: c.now(),
+		since: c.now()}
 	c.pending = append(c.pending, one)
 	c.deadlines.noteSent(request)
 	if g := c.groupOf(request); g != nil {

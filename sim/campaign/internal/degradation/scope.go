@@ -39,9 +39,15 @@ func scopeOf(n *harness.Node, request kmsg.Request) (s scope) {
 	metadata := n.Shards()[0].Metadata()
 	switch request := request.(type) {
 	case *kmsg.ApiVersionsRequest, *kmsg.SASLHandshakeRequest, *kmsg.SASLAuthenticateRequest,
-		*kmsg.FetchRequest, *kmsg.ListOffsetsRequest, *kmsg.OffsetForLeaderEpochRequest,
+		*kmsg.FetchRequest, *kmsg.OffsetForLeaderEpochRequest,
 		*kmsg.DescribeConfigsRequest, *kmsg.DescribeProducersRequest, *kmsg.DescribeLogDirsRequest,
 		*kmsg.DescribeTopicPartitionsRequest, *kmsg.DescribeClusterRequest:
+	case *kmsg.ListOffsetsRequest:
+		for _, t := range request.Topics {
+			for _, p := range t.Partitions {
+				s.awaitsMetadata(n, metadata.Topic(t.Topic), p.Partition)
+			}
+		}
 	case *kmsg.MetadataRequest:
 		creates := request.AllowAutoTopicCreation || request.Version < 4
 		s.controller = creates && len(request.Topics) > 0
@@ -55,7 +61,7 @@ func scopeOf(n *harness.Node, request kmsg.Request) (s scope) {
 		*kmsg.AlterUserSCRAMCredentialsRequest, *kmsg.DescribeQuorumRequest:
 		s.controller = true
 	case *kmsg.ProduceRequest:
-		s.addProduce(n.Run, metadata, request)
+		s.addProduce(n, metadata, request)
 	default:
 		offsets := metadata.Topic(kafka.ConsumerOffsetsTopic)
 		id, ok := groupOf(request)
@@ -87,18 +93,31 @@ func groupOf(request kmsg.Request) (id string, ok bool) {
 	return "", false
 }
 
-func (s *scope) addProduce(r *harness.Run, metadata *image.Image, request *kmsg.ProduceRequest) {
-	s.cluster = request.TransactionID != nil // the leader verifies it with the coordinator
-	if request.Acks != -1 {
+// awaitsMetadata adds the controller if the node may not know a partition when the request arrives.
+// It then waits until the metadata that it has received is committed. topic may be nil.
+func (s *scope) awaitsMetadata(n *harness.Node, topic *image.Topic, index int32) {
+	if topic == nil {
+		s.controller = true
 		return
 	}
+	id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(index)}
+	s.controller = s.controller || n.Run.NewestImage().Partition(id) == nil
+	for _, shard := range n.Shards() {
+		s.controller = s.controller || shard.Metadata().Partition(id) == nil
+	}
+}
+
+func (s *scope) addProduce(n *harness.Node, metadata *image.Image, request *kmsg.ProduceRequest) {
+	s.cluster = request.TransactionID != nil // the leader verifies it with the coordinator
 	for _, t := range request.Topics {
 		topic := metadata.Topic(t.Topic)
 		if request.Version >= 13 {
 			topic = metadata.TopicByID(t.TopicID)
 		}
 		for _, p := range t.Partitions {
-			s.add(r, topic, p.Partition)
+			if s.awaitsMetadata(n, topic, p.Partition); request.Acks == -1 {
+				s.add(n.Run, topic, p.Partition)
+			}
 		}
 	}
 }
@@ -116,7 +135,7 @@ func (s *scope) add(r *harness.Run, topic *image.Topic, index int32) {
 	s.cluster = s.cluster || p.settledReplicas(r) == nil
 }
 
-// settledReplicas returns the partition's replicas if all are in the ISR and all that run know the
+// settledReplicas returns the partition's replicas if all are in the ISR, serve, and know the
 // partition at its epoch, and otherwise nil.
 func (p partition) settledReplicas(r *harness.Run) []kafka.BrokerID {
 	state := r.NewestImage().Partition(p.id)
@@ -125,8 +144,8 @@ func (p partition) settledReplicas(r *harness.Run) []kafka.BrokerID {
 	}
 	for _, id := range state.Replicas {
 		n := r.Cluster.Node(id)
-		if n == nil {
-			return nil
+		if n == nil || len(n.Shards()) == 0 {
+			return nil // only the controller can remove it from the ISR, or let it start
 		}
 		for _, shard := range n.Shards() {
 			known := shard.Metadata().Partition(p.id)

@@ -21,13 +21,18 @@ func (c *checker) checkLongPoll(t *task.Task) {
 	reader := c.NewClient()
 	defer reader.Close()
 	b := c.record(nil, make([]byte, 100))
+	began := t.Now()
 	end := c.write(t, b) + 1
+	// The first write to a topic may wait for a follower's retry. The other followers meanwhile fetch
+	// at growing intervals, so they learn the high watermark as much later.
+	slack := longPollSlack + t.Now().Since(began)
 	for range 3 {
 		n := c.replicas[c.draw.Below(uint64(len(c.replicas)))]
-		c.within(t, "T-ResponseDue", longPollSlack, "every replica knows the high watermark",
+		c.within(t, "T-ResponseDue", slack, "every replica knows the high watermark",
 			c.onAllReplicas(func(n *harness.Node) bool {
 				return n.Replica(c.Topic.Name, 0).HighWatermark() >= end
 			}))
+		slack = longPollSlack
 		conn := reader.Broker(t, n.ID)
 		if conn == nil {
 			continue
