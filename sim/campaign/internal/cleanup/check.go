@@ -86,6 +86,7 @@ func (c *Checker) Finish() {
 // expire restarts the nodes with short intervals, and lets every retention time pass.
 func (c *Checker) expire() {
 	r := c.run
+	r.Expiring = true
 	for _, n := range r.Cluster.All {
 		if err := n.AddFlags(expirySettings()...); err != nil {
 			n.Fail("its settings are rejected: %v", err)

@@ -18,7 +18,7 @@ func (s *survey) surveyCoordinators() {
 			case *txn.Coordinator:
 				s.surveyTransactions(machine)
 			case *group.Coordinator:
-				s.surveyGroups(machine)
+				s.surveyGroups(machine, s.hasOpenTransaction(c.Topic, c.Partition))
 			case *sharestate.Coordinator:
 				s.surveyShareState(machine)
 			default:
@@ -40,7 +40,16 @@ func (s *survey) surveyTransactions(c *txn.Coordinator) {
 	}
 }
 
-func (s *survey) surveyGroups(c *group.Coordinator) {
+// hasOpenTransaction reports whether a transaction is open in one of the node's logs. surveyProducers
+// reports those that must have ended.
+func (s *survey) hasOpenTransaction(topic string, p kafka.Partition) bool {
+	r := s.Replica(topic, p)
+	return r != nil && r.LastStableOffset() < r.HighWatermark()
+}
+
+// surveyGroups inspects a group coordinator. hanging is set if its log has an open transaction,
+// whose pending commits keep their groups and offsets from expiring, as in Kafka.
+func (s *survey) surveyGroups(c *group.Coordinator, hanging bool) {
 	if s.stage < abandoned {
 		return
 	}
@@ -66,20 +75,20 @@ func (s *survey) surveyGroups(c *group.Coordinator) {
 			member(r.GroupID, r.MemberID)
 		case *record.OffsetCommit:
 			hasOffsets[r.Group] = true
-			s.surveyOffset(r)
+			s.surveyOffset(r, hanging)
 		}
 	}
 	for _, id := range groups {
-		if s.stage == expired && !hasOffsets[id] {
+		if s.stage == expired && !hasOffsets[id] && !hanging {
 			s.add(ruleGroups, "the empty group %q", id)
 		}
 	}
 }
 
-func (s *survey) surveyOffset(r *record.OffsetCommit) {
+func (s *survey) surveyOffset(r *record.OffsetCommit, hanging bool) {
 	if v := r.Value; !v.TopicID.IsZero() && s.image.TopicByID(v.TopicID) == nil {
 		s.add(ruleGroups, "an offset of group %q for the deleted topic %q", r.Group, r.Topic)
-	} else if s.hasExpired(max(v.CommitTimestamp, v.ExpireTimestamp)) {
+	} else if !hanging && s.hasExpired(max(v.CommitTimestamp, v.ExpireTimestamp)) {
 		s.add(ruleGroups, "an expired offset of group %q for %s-%d", r.Group, r.Topic, r.Partition)
 	}
 }

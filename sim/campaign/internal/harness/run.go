@@ -38,6 +38,8 @@ type Run struct {
 	Stopping bool
 	// Idled is set once the brokers have been idle long enough to finish their housekeeping.
 	Idled bool
+	// Expiring is set once the cleanup check has shortened the brokers' timeouts.
+	Expiring bool
 	// HealthySince is the event after which every request must succeed, or 0.
 	HealthySince check.Event
 
