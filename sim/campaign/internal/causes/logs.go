@@ -48,10 +48,13 @@ type sample struct {
 	replica    *replica.Replica
 	resets     int
 	start, end kafka.Offset
+	inISR      bool
 }
 
-func sampleOf(id kafka.TopicPartition, r *replica.Replica) sample {
-	return sample{id, r, r.Log.Resets(), r.Log.LogStartOffset(), r.Log.LogEndOffset()}
+func (s *shardLogs) sampleOf(id kafka.TopicPartition, r *replica.Replica) sample {
+	p := s.newest.Partition(id)
+	return sample{id, r, r.Log.Resets(), r.Log.LogStartOffset(), r.Log.LogEndOffset(),
+		p != nil && slices.Contains(p.ISR, s.node.ID)}
 }
 
 func (s *shardLogs) scan() {
@@ -64,14 +67,14 @@ func (s *shardLogs) scan() {
 		return
 	}
 	for i, before := range s.logs {
-		if s.logs[i] = sampleOf(before.id, before.replica); s.logs[i].resets != before.resets {
+		if s.logs[i] = s.sampleOf(before.id, before.replica); s.logs[i].resets != before.resets {
 			s.checkReset(before)
 		}
 	}
 	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
 		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
 		for id, r := range shard.Replicas() {
-			s.logs = append(s.logs, sampleOf(id, r))
+			s.logs = append(s.logs, s.sampleOf(id, r))
 		}
 	}
 }
@@ -84,7 +87,7 @@ func (s *shardLogs) checkReset(was sample) {
 		return
 	}
 	left := p.left[s.node.ID]
-	if !slices.Contains(assigned.ISR, s.node.ID) && p.reassigned > left {
+	if (!was.inISR || !slices.Contains(assigned.ISR, s.node.ID)) && p.reassigned > left {
 		return // an interrupted initial replication may have missed tombstones
 	}
 	for _, id := range assigned.Replicas {
@@ -93,7 +96,8 @@ func (s *shardLogs) checkReset(was sample) {
 			other.Log.LogStartOffset() >= was.end {
 			return // the leader has deleted these records, so they are not fetched again
 		}
-		if id == r.Leader() && (s.damaged(n) || s.since(left, exits, node(n)).Has(exits)) {
+		if leads := id == r.Leader() || id == assigned.Leader; leads &&
+			(s.damaged(n) || s.since(left, exits, node(n)).Has(exits)) {
 			return // a leader that has restarted does not know which tombstones have expired
 		}
 	}
