@@ -73,7 +73,10 @@ func write(t *task.Task, a *harness.Actor, broker kafka.BrokerID) {
 	one.Topic, one.NumPartitions, one.ReplicationFactor = topic.Name, -1, -1
 	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
 		{Replicas: []int32{int32(broker)}}}
-	for ; ; t.Sleep(10 * harness.PollInterval) {
+	// The broker's clock may have jumped back, so that it would reject the client's timestamps.
+	one.Configs = []kmsg.CreateTopicsRequestTopicConfig{
+		{Name: "message.timestamp.type", Value: new("LogAppendTime")}}
+	for began := t.Now(); ; t.Sleep(10 * harness.PollInterval) {
 		create(t, a, one)
 		b, _ := a.Run.Builder.Build(client.Origin{},
 			client.Shape{Records: 1, ValueBytes: 20, Timestamp: a.World.Clock.Wall()}, client.Anonymous())
@@ -82,7 +85,16 @@ func write(t *task.Task, a *harness.Actor, broker kafka.BrokerID) {
 		request.SetVersion(rpc.ProduceVersionMin)
 		a.Client.Refresh()
 		_, response := rpc.Call(t, a.Client.Broker(t, broker), &request.ProduceRequest)
-		if r, ok := response.(*kmsg.ProduceResponse); ok && r.Topics[0].Partitions[0].ErrorCode == 0 {
+		r, ok := response.(*kmsg.ProduceResponse)
+		if !ok {
+			continue
+		}
+		code := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
+		if code == kafka.None {
+			return
+		}
+		if t.Now().Since(began) > harness.StepTimeout/2 {
+			a.Fail("broker %d keeps rejecting writes to %s with %v", broker, topic.Name, code)
 			return
 		}
 	}
