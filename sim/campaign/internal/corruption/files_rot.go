@@ -84,7 +84,7 @@ func (f *corruptFile) remains() bool {
 		return false
 	}
 	if strings.HasSuffix(f.kind, "index") && f.kind != transactionIndex &&
-		hasCorruptBatchBelow(f.segment(), l.LogStartOffset()) {
+		f.hasCorruptBatchBelow(l.LogStartOffset()) {
 		return false // deleted batches are not repaired, so this index is never rebuilt
 	}
 	now, exists := f.contents()
@@ -98,17 +98,18 @@ func (f *corruptFile) remains() bool {
 	return len(f.corrupt) > 0 && bytes.Equal(now, f.corrupt)
 }
 
-func hasCorruptBatchBelow(segment []byte, logStart kafka.Offset) bool {
-	for {
+// hasCorruptBatchBelow reports whether the segment of an index has a corrupt batch that may precede
+// an offset. Such a batch's own header cannot be trusted.
+func (f *corruptFile) hasCorruptBatchBelow(offset kafka.Offset) bool {
+	base, _ := strconv.ParseInt(strings.TrimSuffix(f.name, f.kind), 10, 64)
+	for next, segment := kafka.Offset(base), f.segment(); next < offset && len(segment) > 0; {
 		b, rest, err := batch.Next(segment)
-		if err != nil || b.BaseOffset() >= logStart {
-			return false
-		}
-		if b.Check() != nil {
+		if err != nil || b.Check() != nil {
 			return true
 		}
-		segment = rest
+		next, segment = b.NextOffset(), rest
 	}
+	return false
 }
 
 // isDeleted reports whether a file belongs to a segment below the log start offset.
