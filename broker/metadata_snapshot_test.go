@@ -101,3 +101,26 @@ func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
 		t.Errorf("the log starts at %d, want %d", l.LogStartOffset(), end+10)
 	}
 }
+
+// A log that is replaced by a later snapshot never ends earlier than it did. Otherwise a crash and
+// the loss of that snapshot would leave a log that looks intact, but lacks acknowledged records.
+func TestASnapshotReplacesTheLogWithoutTruncatingIt(t *testing.T) {
+	n := newTestNode(t, 1)
+	disk, l := n.shard.ctx.World.Disk.(*ringDisk), n.shard.cluster.MetadataLog()
+	end := l.LogEndOffset()
+	disk.Before = func(op disktest.Op) error {
+		if l.LogEndOffset() < end {
+			t.Errorf("before %v, the log ends at %d instead of %d", op, l.LogEndOffset(), end)
+		}
+		return nil
+	}
+	n.loop.Spawn("finish the install", func(on *task.Task) {
+		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end + 10, Epoch: 9}); err != nil {
+			t.Error(err)
+		}
+	})
+	n.runUntilIdle()
+	if l.LogEndOffset() != end+10 {
+		t.Errorf("the log ends at %d, want %d", l.LogEndOffset(), end+10)
+	}
+}
