@@ -94,11 +94,15 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		if stays(known.Partition) || d.failed != nil {
 			continue
 		}
-		dir, err := d.dropUnknown(t, known, slices.Contains(removed, known.Partition.Topic))
+		// Delete an empty log that currentCopy has ignored. After a crash, a log that was being moved
+		// aside counts as missing, which would keep the replica offline.
+		best, assigned := current[known.Partition]
+		ignored := assigned && best == nil && known.Err == nil && known.LogEndOffset() == 0
+		dir, err := d.dropUnknown(t, known, ignored || slices.Contains(removed, known.Partition.Topic))
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
 		}
-		if _, assigned := current[known.Partition]; assigned && dir != "" {
+		if assigned && dir != "" {
 			d.store.World.Log.Warn("moved an outdated copy of a partition aside", "directory", d.PathOf(dir),
 				"remedy", StrayRemedy)
 		} else if dir != "" {
