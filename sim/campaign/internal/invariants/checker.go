@@ -216,6 +216,9 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	shards := 0
 	for _, n := range c.run.Cluster.All {
 		if q := n.Quorum(); q != nil {
+			if refetchesLog(n, q) {
+				c.QuorumStateLost(n) // a crash may have kept it from copying the file to its new log
+			}
 			if !q.Loss.Vote { // skip a node that is still recovering its lost vote
 				c.checkQuorum(n, q.Told())
 			}
