@@ -98,6 +98,9 @@ func TestSwarmTurnsManyKindsOff(t *testing.T) {
 		if k.Rare() {
 			want = seeds / 12
 		}
+		if k == fault.DiskLostWrite || k == fault.DiskMisdirectedWrite {
+			want = seeds
+		}
 		if on < want*4/5 || on > want*6/5 {
 			t.Errorf("%s is on in %d of %d seeds, and not in some %d", k, on, seeds, want)
 		}

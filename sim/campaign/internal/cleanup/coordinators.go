@@ -40,8 +40,8 @@ func (s *survey) surveyTransactions(c *txn.Coordinator) {
 	}
 }
 
-// hasOpenTransaction reports whether a transaction is open in one of the node's logs. surveyProducers
-// reports those that must have ended.
+// hasOpenTransaction reports whether a transaction is open in one of the node's logs.
+// surveyProducers reports those that must have ended.
 func (s *survey) hasOpenTransaction(topic string, p kafka.Partition) bool {
 	r := s.Replica(topic, p)
 	return r != nil && r.LastStableOffset() < r.HighWatermark()
