@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/internal/app/explore"
 	"odradek/sim/campaign"
 	"odradek/sim/coverage"
 )
@@ -51,7 +52,7 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 			"odradek sim coverage --json | jq -r 'select(.code) | .file' | uniq -c",
 		),
 		RunE: func(command *cobra.Command, packages []string) error {
-			if err := r.check(); err != nil {
+			if err := r.check(command.Flags().Changed("seeds")); err != nil {
 				return err
 			}
 			if r.packages = packages; len(packages) == 0 {
@@ -76,20 +77,25 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 }
 
 // check validates the flags.
-func (r *coverageRun) check() (err error) {
+func (r *coverageRun) check(seedsSet bool) (err error) {
+	var recipes []explore.Recipe
 	for _, name := range r.workloads {
-		if all := campaign.Workloads(); !slices.Contains(all, name) {
-			return clierr.Usagef("--workload: unknown workload %q; valid workloads: %s", name,
-				strings.Join(all, ", "))
+		recipes = append(recipes, explore.Recipe{Workload: name, Nodes: 1})
+	}
+	for _, count := range r.nodes {
+		recipes = append(recipes, explore.Recipe{Workload: campaign.Mixed, Nodes: count})
+	}
+	for _, recipe := range recipes {
+		if err := recipe.Validate(); err != nil {
+			return clierr.Usagef("--%v", err)
 		}
 	}
 	switch {
-	case len(r.nodes) > 0 && slices.Min(r.nodes) < 1:
-		return clierr.Usagef("--nodes: a run needs at least 1 broker")
 	case !r.shares && (r.save != "" || len(r.load) > 0):
 		return clierr.Usagef("--save and --load require --shares")
-	case len(r.load) > 0 && (r.save != "" || len(r.workloads)+len(r.nodes) > 0):
-		return clierr.Usagef("--load runs nothing, so it excludes --save, --workload and --nodes")
+	case len(r.load) > 0 && (r.save != "" || seedsSet || len(r.workloads)+len(r.nodes) > 0):
+		return clierr.Usagef("--load runs nothing, so it excludes --save, --seeds, --workload and " +
+			"--nodes")
 	}
 	r.first, r.last, err = parseRange("seeds", r.seeds)
 	return err
@@ -225,6 +231,7 @@ func (r *coverageRun) noPackages() error {
 }
 
 // campaigns combines the selected workloads and broker counts. The arguments are their defaults.
+// It omits repetitions, and unsuitable combinations unless the flags name both parts.
 func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.Campaign) {
 	if len(r.workloads) > 0 {
 		workloads = r.workloads
@@ -234,8 +241,15 @@ func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.C
 	}
 	for _, workload := range workloads {
 		for _, count := range nodes {
-			if len(r.nodes) > 0 || suits(workload, count) {
-				list = append(list, reach.Campaign{Workload: workload, Nodes: count})
+			if !suits(workload, count) && (len(r.workloads) == 0 || len(r.nodes) == 0) {
+				continue
+			}
+			c := reach.Campaign{Workload: workload, Nodes: count}
+			if workload == campaign.LostWrites && count > 0 {
+				c.Nodes = max(3, count) // as campaign.Do does
+			}
+			if !slices.Contains(list, c) {
+				list = append(list, c)
 			}
 		}
 	}
@@ -245,7 +259,7 @@ func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.C
 // suits reports whether a workload is meant for a number of brokers. Zero lets the seed choose.
 func suits(workload string, nodes int) bool {
 	switch workload {
-	case campaign.Replication, campaign.Failover:
+	case campaign.Replication, campaign.Failover, campaign.LostWrites:
 		return nodes != 1
 	case campaign.Model:
 		return nodes <= 1

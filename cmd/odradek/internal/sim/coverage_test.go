@@ -1,0 +1,59 @@
+package sim
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/cmd/odradek/internal/console"
+	"odradek/sim/campaign"
+)
+
+// runShares runs `sim coverage --shares` and returns its standard error.
+func runShares(t *testing.T, out io.Writer, arguments ...string) (string, error) {
+	var stderr strings.Builder
+	command := coverageCommand(&console.Console{Out: out, Err: &stderr, Now: time.Now})
+	command.SilenceErrors, command.SilenceUsage = true, true
+	command.SetArgs(append(arguments, "--shares"))
+	err := command.ExecuteContext(t.Context())
+	return stderr.String(), err
+}
+
+func TestCoverageRejectsInvalidFlags(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"--nodes 0":             "--nodes: 0 is not between",
+		"--nodes 1,300":         "--nodes: 300 is not between",
+		"--workload mixd":       "--workload: unknown workload",
+		"--load f --seeds 1-10": "--load runs nothing",
+	} {
+		_, err := runShares(t, io.Discard, strings.Fields(arguments)...)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", arguments, err, want)
+		}
+	}
+}
+
+func TestCoverageCampaigns(t *testing.T) {
+	defaults := []string{campaign.Model, campaign.Failover, campaign.LostWrites}
+	for _, test := range []struct {
+		workloads []string
+		nodes     []int
+		want      string
+	}{
+		{nil, nil, "model 1,failover 3,lost-writes 3,"},
+		{nil, []int{1}, "model 1,"},
+		{nil, []int{3}, "failover 3,lost-writes 3,"},
+		{[]string{"failover", "failover"}, []int{1, 1}, "failover 1,"},
+		{[]string{"lost-writes"}, []int{1, 3}, "lost-writes 3,"},
+	} {
+		r, got := &coverageRun{workloads: test.workloads, nodes: test.nodes}, ""
+		for _, c := range r.campaigns(defaults, []int{1, 3}) {
+			got += fmt.Sprintf("%s %d,", c.Workload, c.Nodes)
+		}
+		if got != test.want {
+			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}
