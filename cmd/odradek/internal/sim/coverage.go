@@ -220,14 +220,14 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		})
 	}
 	if err == nil && len(blocks) == 0 {
-		return nil, r.noPackages()
+		return nil, noPackages(r.packages...)
 	}
 	return blocks, err
 }
 
-func (r *coverageRun) noPackages() error {
+func noPackages(patterns ...string) error {
 	return clierr.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
-		"broker/...", strings.Join(r.packages, " or "))
+		"broker/...", strings.Join(patterns, " or "))
 }
 
 // campaigns combines the selected workloads and broker counts. The arguments are their defaults.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
@@ -17,11 +18,15 @@ import (
 // reportShares implements `sim coverage --shares`. dir is a scratch directory.
 func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
 	source, err := reach.Load(ctx, r.root, r.packages)
+	if pattern, ok := errors.AsType[reach.NoPackageError](err); ok {
+		return noPackages(string(pattern))
+	}
 	if err != nil {
-		return clierr.Wrap("find the branches", err)
+		return clierr.Wrap("read the checkout", err)
 	}
 	if len(source.Branches) == 0 {
-		return r.noPackages()
+		return clierr.Usagef("%s has no probe and no error or retry branch",
+			strings.Join(r.packages, " and "))
 	}
 	var tallies []reach.Tally
 	if len(r.load) > 0 {
@@ -35,10 +40,7 @@ func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	report, err := source.Report(tallies)
-	if err != nil {
-		return clierr.Wrap("read the reasons", err)
-	}
+	report := source.Report(tallies)
 	if *r.asJSON {
 		return printSharesJSON(r.console, report)
 	}

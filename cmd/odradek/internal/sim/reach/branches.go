@@ -39,6 +39,8 @@ type Branch struct {
 	Code string
 	// ID identifies the branch even if other code moves its lines.
 	ID string
+	// annotation is the reason of the //sim:unreached directive that covers the branch, if any.
+	annotation string
 	// from is the byte offset at which the counter is inserted. A probe's condition is [from, to).
 	from, to int
 }

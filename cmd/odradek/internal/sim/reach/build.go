@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -28,10 +29,20 @@ type Source struct {
 	root     string
 	// instrumented maps the name of each file with branches to its text with counters.
 	instrumented map[string][]byte
+	rules        []Rule
+	// omitted lists the files that the simulator links but the patterns do not select.
+	omitted []string
 }
 
+// NoPackageError is a pattern that matches no package of the simulator.
+type NoPackageError string
+
+// Error returns the message.
+func (e NoPackageError) Error() string { return "no simulated package matches " + string(e) }
+
 // Load finds the branches of the packages that match the patterns, such as core/log or broker/...,
-// and that the simulator links. root is the directory of the checkout.
+// and that the simulator links. root is the directory of the checkout. Load also reads the reasons,
+// so that neither a mistake in them nor a later edit can spoil the report of a long measurement.
 func Load(ctx context.Context, root string, patterns []string) (*Source, error) {
 	s := &Source{root: root, instrumented: map[string][]byte{}}
 	list, err := s.goCommand(ctx, "list", "-deps", "-f",
@@ -39,24 +50,47 @@ func Load(ctx context.Context, root string, patterns []string) (*Source, error) 
 	if err != nil {
 		return nil, err
 	}
+	var files []string
 	for _, name := range slices.Sorted(strings.FieldsSeq(list)) {
-		name, inside := strings.CutPrefix(name, module+"/")
-		if !inside || !slices.ContainsFunc(patterns, func(p string) bool { return inPackages(name, p) }) {
+		if name, inside := strings.CutPrefix(name, module+"/"); inside {
+			files = append(files, name)
+		}
+	}
+	return s, s.load(os.DirFS(root), files, patterns)
+}
+
+// load reads the reasons, and those of the files that match a pattern.
+func (s *Source) load(checkout fs.FS, files, patterns []string) error {
+	for _, pattern := range patterns {
+		if !slices.ContainsFunc(files, func(name string) bool { return inPackages(name, pattern) }) {
+			return NoPackageError(pattern)
+		}
+	}
+	reasons, err := fs.ReadFile(checkout, ReasonsFile)
+	if err != nil {
+		return err
+	}
+	if s.rules, err = parseReasons(string(reasons)); err != nil {
+		return err
+	}
+	for _, name := range files {
+		if !slices.ContainsFunc(patterns, func(p string) bool { return inPackages(name, p) }) {
+			s.omitted = append(s.omitted, name)
 			continue
 		}
-		text, err := s.read(name)
+		text, err := fs.ReadFile(checkout, name)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if err := s.add(name, []byte(text)); err != nil {
-			return nil, err
+		if err := s.add(name, text); err != nil {
+			return err
 		}
 	}
 	if len(s.Branches) > branchcount.Max {
-		return nil, fmt.Errorf("%d branches exceed the limit of %d; select fewer packages",
+		return fmt.Errorf("%d branches exceed the limit of %d; select fewer packages",
 			len(s.Branches), branchcount.Max)
 	}
-	return s, nil
+	return nil
 }
 
 // inPackages reports whether a file belongs to a package that matches a pattern.
@@ -65,11 +99,6 @@ func inPackages(file, pattern string) bool {
 		return strings.HasPrefix(file, strings.TrimPrefix(tree, "./"))
 	}
 	return path.Dir(file) == path.Clean(pattern)
-}
-
-func (s *Source) read(file string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(s.root, filepath.FromSlash(file)))
-	return string(text), err
 }
 
 // add finds a file's branches and inserts their counters. It preserves the line numbers.
@@ -89,6 +118,9 @@ func (s *Source) add(name string, text []byte) error {
 				insertion{b.to, ")"})
 		} else {
 			insertions = append(insertions, insertion{b.from, fmt.Sprintf("branchcount.Hit(%d);", n)})
+		}
+		if b.annotation, err = annotation(b, string(text)); err != nil {
+			return err
 		}
 		s.Branches = append(s.Branches, b)
 	}

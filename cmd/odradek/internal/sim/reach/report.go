@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"slices"
 
 	"odradek/sim/coverage"
@@ -39,51 +40,38 @@ type Share struct {
 // Report holds the shares of all branches.
 type Report struct {
 	Shares []Share
-	// Stale lists the rules that explain none of the branches that they cover.
+	// Stale lists the rules that explain no branch, except those for packages that are not selected.
 	Stale []Rule
 }
 
 // Report compares measurements with the target.
-func (s *Source) Report(tallies []Tally) (*Report, error) {
-	return newReport(s.Branches, tallies, s.read)
-}
-
-func newReport(branches []Branch, tallies []Tally,
-	read func(file string) (string, error)) (*Report, error) {
-	text, err := read(ReasonsFile)
-	if err != nil {
-		return nil, err
-	}
-	rules, err := parseReasons(text)
-	if err != nil {
-		return nil, err
-	}
+func (s *Source) Report(tallies []Tally) *Report {
 	r, used := &Report{}, map[int]bool{}
-	for _, b := range branches {
+	for _, b := range s.Branches {
 		share := bestShare(b, tallies)
 		if share.Status != Reached {
-			annotated, err := annotation(b, read)
-			if err != nil {
-				return nil, err
-			}
 			// A single run that reaches a branch disproves that it is unreachable.
-			i := slices.IndexFunc(rules, func(rule Rule) bool {
+			i := slices.IndexFunc(s.rules, func(rule Rule) bool {
 				return rule.covers(&b) && (share.Hits == 0 || rule.status == NotYet)
 			})
-			if annotated != "" && share.Hits == 0 {
-				share.Status, share.Reason = Unreachable, annotated
+			if b.annotation != "" && share.Hits == 0 {
+				share.Status, share.Reason = Unreachable, b.annotation
 			} else if i >= 0 {
-				share.Status, share.Reason, used[i] = rules[i].status, rules[i].Reason, true
+				share.Status, share.Reason, used[i] = s.rules[i].status, s.rules[i].Reason, true
 			}
 		}
 		r.Shares = append(r.Shares, share)
 	}
-	for i, rule := range rules {
-		if !used[i] && slices.ContainsFunc(branches, func(b Branch) bool { return rule.covers(&b) }) {
+	slices.SortStableFunc(r.Shares, func(a, b Share) int {
+		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
+	})
+	for i, rule := range s.rules {
+		applies := func(file string) bool { return matches(rule.file, file) }
+		if !used[i] && !slices.ContainsFunc(s.omitted, applies) {
 			r.Stale = append(r.Stale, rule)
 		}
 	}
-	return r, nil
+	return r
 }
 
 // bestShare finds the campaign with the highest share. A single run never meets the target, so that
@@ -105,7 +93,8 @@ func bestShare(b Branch, tallies []Tally) Share {
 }
 
 // annotation returns the reason of the //sim:unreached directive that covers a branch, or "".
-func annotation(b Branch, read func(file string) (string, error)) (string, error) {
+func annotation(b Branch, text string) (string, error) {
+	read := func(string) (string, error) { return text, nil }
 	block := coverage.Block{File: b.File, From: b.Line, FromColumn: 1, To: b.Line, Statements: 1}
 	gaps, err := coverage.New([]coverage.Block{block}, read)
 	if err != nil || len(gaps.Gaps) == 0 {

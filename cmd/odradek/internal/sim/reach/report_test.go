@@ -2,21 +2,42 @@ package reach
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"reflect"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
-// reportOn reports on the one branch of a file.
+// sourceOf loads package p, whose one file has a function body, from a checkout that also has q.
+func sourceOf(body, reasons string, morePatterns ...string) (*Source, error) {
+	s := &Source{instrumented: map[string][]byte{}}
+	checkout := fstest.MapFS{"p/p.go": {Data: fileWith(body)}, ReasonsFile: {Data: []byte(reasons)}}
+	return s, s.load(checkout, []string{"p/p.go", "q/q.go"}, append(morePatterns, "p"))
+}
+
+// reportOn reports on the branches of a function body.
 func reportOn(body, reasons string, tallies ...Tally) (*Report, error) {
-	files := map[string]string{"p/p.go": string(fileWith(body)), ReasonsFile: reasons}
-	branches, _, err := parseFile("p/p.go", fileWith(body))
+	s, err := sourceOf(body, reasons)
 	if err != nil {
 		return nil, err
 	}
-	return newReport(branches, tallies, func(name string) (string, error) { return files[name], nil })
+	return s.Report(tallies), nil
+}
+
+func TestEveryPatternMustMatch(t *testing.T) {
+	if _, err := sourceOf(handler, "", "typo"); !errors.Is(err, NoPackageError("typo")) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestSharesAreInLineOrder(t *testing.T) {
+	r, err := reportOn(handler+"\nreturn ErrFull", "")
+	if err != nil || len(r.Shares) != 2 || r.Shares[0].Line > r.Shares[1].Line {
+		t.Errorf("got %+v, %v", r, err)
+	}
 }
 
 const handler = "if err != nil {\n\treturn err\n}"
@@ -62,8 +83,10 @@ func TestReasons(t *testing.T) {
 		stale               int
 	}{
 		{"function", handler, "not yet: why\n\tp/p.go Other Log.*", 0, NotYet, "why", 0},
-		{"other function", handler, "not yet: why\n\tp/p.go Other", 0, Unexplained, "", 0},
-		{"other file", handler, "not yet: why\n\tp/q.go", 0, Unexplained, "", 0},
+		{"other function", handler, "not yet: why\n\tp/p.go Other", 0, Unexplained, "", 1},
+		{"missing file", handler, "not yet: why\n\tp/q.go", 0, Unexplained, "", 1},
+		{"other package", handler, "not yet: why\n\tq/q.go", 0, Unexplained, "", 0},
+		{"several packages", handler, "not yet: why\n\t*/*.go", 2, Reached, "", 0},
 		{"first rule applies", handler, both, 0, Unreachable, "first", 1},
 		{"reached once", handler, both, 1, NotYet, "second", 1},
 		{"reached often", handler, both, 2, Reached, "", 2},
@@ -88,24 +111,24 @@ func TestInvalidReasons(t *testing.T) {
 		"not yet:":               ":1: a reason must follow",
 		"not yet: why\n\tp/[.go": `:2: "p/[.go"`,
 	} {
-		if _, err := parseReasons(reasons); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := sourceOf(handler, reasons); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", reasons, err, want)
 		}
 	}
 }
 
 func TestCheckedInReasonsNameExistingFiles(t *testing.T) {
-	s := &Source{root: "../../../../.."}
-	text, err := s.read(ReasonsFile)
+	checkout := os.DirFS("../../../../..")
+	text, err := fs.ReadFile(checkout, ReasonsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules, err := parseReasons(text)
+	rules, err := parseReasons(string(text))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, rule := range rules {
-		if files, err := fs.Glob(os.DirFS(s.root), rule.file); err != nil || len(files) == 0 {
+		if files, err := fs.Glob(checkout, rule.file); err != nil || len(files) == 0 {
 			t.Errorf("%s:%d: no file matches %s", ReasonsFile, rule.Line, rule.file)
 		}
 	}
