@@ -1,12 +1,15 @@
 package sim
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -41,24 +44,74 @@ func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
 		return err
 	}
 	report := source.Report(tallies)
+	defer warnAboutShares(r.console.Err, report, tallies) // below the long report
 	if *r.asJSON {
 		return printSharesJSON(r.console, report)
 	}
 	return printShares(r.console, report)
 }
 
-func loadTallies(names []string) (tallies []reach.Tally, err error) {
-	for _, name := range names {
-		file, err := os.Open(name)
-		if err != nil {
-			return nil, clierr.File(err)
-		}
-		tallies, err = reach.ReadTallies(tallies, file)
-		if err = errors.Join(err, file.Close()); err != nil {
-			return nil, clierr.Wrap("read the measurements in "+name, err)
+// warnAboutShares reports what limits the meaning of the figures.
+func warnAboutShares(w io.Writer, report *reach.Report, tallies []reach.Tally) {
+	for _, t := range report.Skipped {
+		fmt.Fprintf(w, "warning: skipped %s where another measurement has some of the same runs\n", t)
+	}
+	for _, t := range tallies {
+		if t.Failed > 0 {
+			fmt.Fprintf(w, "warning: %d of %d runs failed: odradek sim run %s\n", t.Failed, t.Runs, t)
 		}
 	}
+	if slices.ContainsFunc(tallies, func(t reach.Tally) bool { return t.Seeds == nil }) {
+		fmt.Fprintln(w, "warning: some measurements are in an older format: overlapping seeds count "+
+			"twice, and branches that were not measured appear as never reached")
+	}
+	unmeasured := func(s reach.Share) bool { return s.Status == reach.NotMeasured }
+	if slices.ContainsFunc(report.Shares, unmeasured) {
+		fmt.Fprintln(w, "warning: some branches were not measured: the saved runs are for other "+
+			"packages, or the code has changed")
+	}
+}
+
+func loadTallies(names []string) (tallies []reach.Tally, err error) {
+	for _, name := range names {
+		more, err := readTallies(name)
+		if err != nil {
+			return nil, err
+		}
+		if len(more) == 0 {
+			return nil, &clierr.Error{Message: name + " has no measurements",
+				Hint: "--save writes one when all seeds of a workload and node count have run"}
+		}
+		tallies = append(tallies, more...)
+	}
 	return tallies, nil
+}
+
+func readTallies(name string) ([]reach.Tally, error) {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, clierr.File(err)
+	}
+	tallies, err := reach.ReadTallies(bytes.NewReader(text))
+	if err != nil {
+		return nil, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+			Hint: "if --save wrote this file, delete that line; the other lines remain usable"}
+	}
+	return tallies, nil
+}
+
+// openSaved opens the file of --save. It refuses a file that --load could not read afterwards.
+func openSaved(name string) (*os.File, error) {
+	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+		if _, err := readTallies(name); err != nil {
+			return nil, err
+		}
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return nil, clierr.File(err)
+	}
+	return file, nil
 }
 
 // measureShares runs the campaigns on an instrumented build. It saves each as soon as it ends.
@@ -66,8 +119,8 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 	dir string) (tallies []reach.Tally, err error) {
 	var saved *os.File
 	if r.save != "" {
-		if saved, err = os.OpenFile(r.save, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644); err != nil {
-			return nil, clierr.File(err)
+		if saved, err = openSaved(r.save); err != nil {
+			return nil, err
 		}
 		defer func() { err = errors.Join(err, saved.Close()) }()
 	}
@@ -100,7 +153,7 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 			return nil, clierr.Wrap("measure the shares", err)
 		}
 		fmt.Fprintf(r.console.Err, "%s: %d runs reached %d branches\n", c, tally.Runs,
-			len(tally.Reached))
+			tally.BranchesReached())
 		tallies = append(tallies, tally)
 	}
 	return tallies, nil
@@ -119,7 +172,9 @@ func printShares(c *console.Console, r *reach.Report) error {
 			continue
 		}
 		share := "never reached"
-		if s.Hits > 0 {
+		if s.Status == reach.NotMeasured {
+			share = string(s.Status)
+		} else if s.Hits > 0 {
 			share = fmt.Sprintf("%d of %d runs of %s", s.Hits, s.Runs, s.Best)
 		}
 		if s.Reason != "" {
@@ -134,12 +189,14 @@ func printShares(c *console.Console, r *reach.Report) error {
 	fmt.Fprintln(c.Out)
 	table := &console.Table{Columns: []string{"kind", "branches",
 		fmt.Sprintf("reached in %d%% of runs", reach.TargetPercent), "unreachable", "not yet",
-		"unexplained"}}
+		"unexplained", "not measured"}}
 	for _, kind := range append(reach.Kinds(), all) {
-		n := counts[kind]
-		table.Add(string(kind), n[reach.Reached]+n[reach.Unreachable]+n[reach.NotYet]+
-			n[reach.Unexplained], n[reach.Reached], n[reach.Unreachable], n[reach.NotYet],
-			n[reach.Unexplained])
+		n, total := counts[kind], 0
+		for _, count := range n {
+			total += count
+		}
+		table.Add(string(kind), total, n[reach.Reached], n[reach.Unreachable], n[reach.NotYet],
+			n[reach.Unexplained], n[reach.NotMeasured])
 	}
 	return c.Print(table, false)
 }

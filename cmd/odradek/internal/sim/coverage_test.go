@@ -3,6 +3,8 @@ package sim
 import (
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -54,6 +56,38 @@ func TestCoverageCampaigns(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}
+
+// savedFile writes a file for --load or --save.
+func savedFile(t *testing.T, text string) string {
+	name := filepath.Join(t.TempDir(), "shares.jsonl")
+	if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+const savedLine = `{"workload":"mixed","nodes":1,"seeds":{"first":1,"last":2},"runs":2,` +
+	`"failed":1,"reached":{}}` + "\n"
+
+func TestUnusableSavedFiles(t *testing.T) {
+	for _, name := range []string{savedFile(t, ""), t.TempDir()} {
+		if _, err := loadTallies([]string{savedFile(t, savedLine), name}); err == nil {
+			t.Errorf("--load accepts %s", name)
+		}
+	}
+	if _, err := openSaved(savedFile(t, savedLine[:20])); err == nil {
+		t.Error("--save appends to a truncated line")
+	}
+}
+
+func TestSharesWarnings(t *testing.T) {
+	stderr, err := runShares(t, io.Discard, "core/log", "--load", savedFile(t, savedLine))
+	for _, want := range []string{"1 of 2 runs failed", "not measured"} {
+		if err != nil || !strings.Contains(stderr, want) {
+			t.Errorf("got %v and %q, want %q", err, stderr, want)
 		}
 	}
 }

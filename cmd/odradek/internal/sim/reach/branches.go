@@ -39,6 +39,8 @@ type Branch struct {
 	Code string
 	// ID identifies the branch even if other code moves its lines.
 	ID string
+	// repeats counts the branches of the function that have this Code, including this one.
+	repeats int
 	// annotation is the reason of the //sim:unreached directive that covers the branch, if any.
 	annotation string
 	// from is the byte offset at which the counter is inserted. A probe's condition is [from, to).
@@ -68,6 +70,9 @@ func parseFile(name string, text []byte) (branches []Branch, packageEnd int, err
 			f.function = functionName(function)
 			ast.Inspect(function.Body, f.visit)
 		}
+	}
+	for i := range f.branches {
+		f.branches[i].repeats = f.repeats[branchID(&f.branches[i], 1)]
 	}
 	return f.branches, f.offset(file.Name.End()), nil
 }
@@ -146,12 +151,20 @@ func (f *finder) fallback(body []ast.Stmt) {
 }
 
 func (f *finder) add(kind Kind, code string, first, from, to token.Pos) {
-	id := f.name + " " + f.function + " " + code
-	if f.repeats[id]++; f.repeats[id] > 1 {
-		id += fmt.Sprint(" #", f.repeats[id])
+	b := Branch{Kind: kind, File: f.name, Function: f.function, Line: f.files.Position(first).Line,
+		Code: code, from: f.offset(from), to: f.offset(to)}
+	f.repeats[branchID(&b, 1)]++
+	b.ID = branchID(&b, f.repeats[branchID(&b, 1)])
+	f.branches = append(f.branches, b)
+}
+
+// branchID returns the ID of the nth branch that has the file, function and code of b.
+func branchID(b *Branch, n int) string {
+	id := b.File + " " + b.Function + " " + b.Code
+	if n > 1 {
+		id += fmt.Sprint(" #", n)
 	}
-	f.branches = append(f.branches, Branch{Kind: kind, File: f.name, Function: f.function,
-		Line: f.files.Position(first).Line, Code: code, ID: id, from: f.offset(from), to: f.offset(to)})
+	return id
 }
 
 func (f *finder) offset(p token.Pos) int { return f.files.Position(p).Offset }

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 )
@@ -32,14 +30,6 @@ type Run struct {
 	Branches []int
 }
 
-// Tally is the measurement of one campaign.
-type Tally struct {
-	Campaign
-	Runs int `json:"runs"`
-	// Reached counts the runs that reached each branch, by Branch.ID.
-	Reached map[string]int `json:"reached"`
-}
-
 // Measurement runs campaigns on an instrumented build.
 type Measurement struct {
 	Source *Source
@@ -57,7 +47,7 @@ type Measurement struct {
 func (m *Measurement) Measure(ctx context.Context, c Campaign) (Tally, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	tally := Tally{Campaign: c, Reached: map[string]int{}}
+	tally := m.Source.newTally(c, Seeds{m.First, m.Last})
 	var lock sync.Mutex
 	var started uint64
 	next := func() (seed uint64, ok bool) {
@@ -69,7 +59,9 @@ func (m *Measurement) Measure(ctx context.Context, c Campaign) (Tally, error) {
 	done := func(run Run) {
 		lock.Lock()
 		defer lock.Unlock()
-		tally.Runs++
+		if tally.Runs++; run.Failure != "" {
+			tally.Failed++
+		}
 		for _, n := range run.Branches {
 			tally.Reached[m.Source.Branches[n].ID]++
 		}
@@ -109,30 +101,4 @@ func (m *Measurement) runSeeds(ctx context.Context, c Campaign, next func() (uin
 		done(run)
 	}
 	return errors.Join(in.Close(), process.Wait())
-}
-
-// WriteTally appends a tally to a file of JSON lines.
-func WriteTally(w io.Writer, t Tally) error { return json.NewEncoder(w).Encode(t) }
-
-// ReadTallies adds the tallies that WriteTally wrote to a list. It sums those of the same campaign.
-func ReadTallies(list []Tally, r io.Reader) ([]Tally, error) {
-	for lines := json.NewDecoder(r); lines.More(); {
-		t := Tally{Reached: map[string]int{}}
-		if err := lines.Decode(&t); err != nil {
-			return nil, err
-		}
-		if t.Runs < 1 || t.Reached == nil {
-			return nil, errors.New("a measurement has no runs")
-		}
-		i := slices.IndexFunc(list, func(other Tally) bool { return other.Campaign == t.Campaign })
-		if i < 0 {
-			list = append(list, t)
-			continue
-		}
-		list[i].Runs += t.Runs
-		for id, runs := range t.Reached {
-			list[i].Reached[id] += runs
-		}
-	}
-	return list, nil
 }

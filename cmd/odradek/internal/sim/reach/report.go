@@ -23,6 +23,8 @@ const (
 	NotYet Status = "not yet"
 	// Unexplained branches miss the target without a reason.
 	Unexplained Status = "unexplained"
+	// NotMeasured branches had no counter in any of the measurements.
+	NotMeasured Status = "not measured"
 )
 
 // Share is a branch and the campaign that reaches it most often.
@@ -42,14 +44,20 @@ type Report struct {
 	Shares []Share
 	// Stale lists the rules that explain no branch, except those for packages that are not selected.
 	Stale []Rule
+	// Skipped lists the tallies that do not count for some branches, because they overlap another.
+	Skipped []Tally
 }
 
 // Report compares measurements with the target.
 func (s *Source) Report(tallies []Tally) *Report {
-	r, used := &Report{}, map[int]bool{}
+	r, used, skipped := &Report{}, map[int]bool{}, make([]bool, len(tallies))
 	for _, b := range s.Branches {
-		share := bestShare(b, tallies)
-		if share.Status != Reached {
+		share := bestShare(b, totals(&b, tallies, skipped))
+		if share.Status == NotMeasured {
+			for i, rule := range s.rules {
+				used[i] = used[i] || rule.covers(&b) // the branch may need the rule
+			}
+		} else if share.Status != Reached {
 			// A single run that reaches a branch disproves that it is unreachable.
 			i := slices.IndexFunc(s.rules, func(rule Rule) bool {
 				return rule.covers(&b) && (share.Hits == 0 || rule.status == NotYet)
@@ -71,16 +79,23 @@ func (s *Source) Report(tallies []Tally) *Report {
 			r.Stale = append(r.Stale, rule)
 		}
 	}
+	for i, t := range tallies {
+		if skipped[i] {
+			r.Skipped = append(r.Skipped, t)
+		}
+	}
 	return r
 }
 
 // bestShare finds the campaign with the highest share. A single run never meets the target, so that
 // a short campaign does not meet it by chance.
-func bestShare(b Branch, tallies []Tally) Share {
+func bestShare(b Branch, campaigns []Share) Share {
+	if len(campaigns) == 0 {
+		return Share{Branch: b, Status: NotMeasured}
+	}
 	best := Share{Branch: b, Status: Unexplained}
-	for _, t := range tallies {
-		share := Share{Branch: b, Best: t.Campaign, Hits: t.Reached[b.ID], Runs: t.Runs,
-			Status: Unexplained}
+	for _, share := range campaigns {
+		share.Status = Unexplained
 		if share.Hits > 1 && share.Hits*100 >= share.Runs*TargetPercent {
 			share.Status = Reached
 		}

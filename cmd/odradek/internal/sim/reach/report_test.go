@@ -1,11 +1,9 @@
 package reach
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
-	"reflect"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -44,7 +42,8 @@ const handler = "if err != nil {\n\treturn err\n}"
 
 // tallyOf returns a campaign in which some runs reached the branch of handler.
 func tallyOf(workload string, hits, runs int) Tally {
-	return Tally{Campaign{workload, 1}, runs, map[string]int{"p/p.go Log.Append if err != nil": hits}}
+	return Tally{Campaign: Campaign{workload, 1}, Seeds: &Seeds{1, uint64(runs)}, Runs: runs,
+		Reached: map[string]int{"p/p.go Log.Append if err != nil": hits}}
 }
 
 func TestBestCampaign(t *testing.T) {
@@ -130,24 +129,6 @@ func TestCheckedInReasonsNameExistingFiles(t *testing.T) {
 	for _, rule := range rules {
 		if files, err := fs.Glob(checkout, rule.file); err != nil || len(files) == 0 {
 			t.Errorf("%s:%d: no file matches %s", ReasonsFile, rule.Line, rule.file)
-		}
-	}
-}
-
-func TestSavedTalliesAddUp(t *testing.T) {
-	var file bytes.Buffer
-	for _, tally := range []Tally{tallyOf("a", 1, 10), tallyOf("b", 2, 20), tallyOf("a", 4, 40)} {
-		if err := WriteTally(&file, tally); err != nil {
-			t.Fatal(err)
-		}
-	}
-	got, err := ReadTallies(nil, &file)
-	if want := []Tally{tallyOf("a", 5, 50), tallyOf("b", 2, 20)}; !reflect.DeepEqual(got, want) {
-		t.Errorf("got %v, %v", got, err)
-	}
-	for _, invalid := range []string{"{}", "{", `{"runs":1,"reached":null}`} {
-		if _, err := ReadTallies(nil, strings.NewReader(invalid)); err == nil {
-			t.Errorf("%s is accepted", invalid)
 		}
 	}
 }

@@ -1,0 +1,138 @@
+package reach
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+)
+
+// Seeds is an inclusive range of seeds.
+type Seeds struct {
+	First uint64 `json:"first"`
+	Last  uint64 `json:"last"`
+}
+
+// Tally is the measurement of one campaign.
+type Tally struct {
+	Campaign
+	// Seeds is nil in the older format, whose Reached also omits the branches that no run reached.
+	Seeds *Seeds `json:"seeds,omitempty"`
+	Runs  int    `json:"runs"`
+	// Failed counts those of the runs that failed.
+	Failed int `json:"failed,omitempty"`
+	// Reached counts the runs that reached each branch with a counter, by Branch.ID.
+	Reached map[string]int `json:"reached"`
+}
+
+// newTally returns a tally without runs.
+func (s *Source) newTally(c Campaign, seeds Seeds) Tally {
+	t := Tally{Campaign: c, Seeds: &seeds, Reached: map[string]int{}}
+	for _, b := range s.Branches {
+		t.Reached[b.ID] = 0
+	}
+	return t
+}
+
+// String returns the flags that select the tally's runs.
+func (t Tally) String() string {
+	if t.Seeds == nil {
+		return t.Campaign.String()
+	}
+	return fmt.Sprintf("%s --seeds %d-%d", t.Campaign, t.Seeds.First, t.Seeds.Last)
+}
+
+// BranchesReached counts the branches that at least one run reached.
+func (t Tally) BranchesReached() (n int) {
+	for _, runs := range t.Reached {
+		n += min(runs, 1)
+	}
+	return n
+}
+
+// measures reports whether the tally's build had a counter in a branch. Branches with the same
+// condition are identified by their order, so their number must be the same too.
+func (t Tally) measures(b *Branch) bool {
+	_, hasLast := t.Reached[branchID(b, b.repeats)]
+	_, hasMore := t.Reached[branchID(b, b.repeats+1)]
+	return t.Seeds == nil || hasLast && !hasMore
+}
+
+// overlaps reports whether two tallies are known to have a run in common.
+func (t Tally) overlaps(other Tally) bool {
+	if t.Campaign != other.Campaign {
+		return false
+	}
+	if t.Seeds == nil || other.Seeds == nil {
+		return t.Runs == other.Runs && maps.Equal(t.Reached, other.Reached)
+	}
+	return t.Seeds.First <= other.Seeds.Last && other.Seeds.First <= t.Seeds.Last
+}
+
+// totals adds up the tallies of each campaign for one branch. No run counts twice: of tallies that
+// overlap, only the longest counts, or the last of the longest. totals marks the others in skipped.
+func totals(b *Branch, tallies []Tally, skipped []bool) (sums []Share) {
+	var candidates, counted []int
+	for i, t := range tallies {
+		if t.measures(b) {
+			candidates = append(candidates, i)
+		}
+	}
+	slices.SortFunc(candidates, func(i, j int) int {
+		return cmp.Or(cmp.Compare(tallies[j].Runs, tallies[i].Runs), cmp.Compare(j, i))
+	})
+	for _, i := range candidates {
+		if slices.ContainsFunc(counted, func(j int) bool { return tallies[i].overlaps(tallies[j]) }) {
+			skipped[i] = true
+		} else {
+			counted = append(counted, i)
+		}
+	}
+	slices.Sort(counted)
+	for _, i := range counted {
+		t := tallies[i]
+		n := slices.IndexFunc(sums, func(s Share) bool { return s.Best == t.Campaign })
+		if n < 0 {
+			n, sums = len(sums), append(sums, Share{Branch: *b, Best: t.Campaign})
+		}
+		sums[n].Hits += t.Reached[b.ID]
+		sums[n].Runs += t.Runs
+	}
+	return sums
+}
+
+// WriteTally appends a tally to a file of JSON lines, with a single write.
+func WriteTally(w io.Writer, t Tally) error { return json.NewEncoder(w).Encode(t) }
+
+// ReadTallies returns the tallies that WriteTally wrote.
+func ReadTallies(r io.Reader) (list []Tally, err error) {
+	for lines := json.NewDecoder(r); ; {
+		var t Tally
+		err := lines.Decode(&t)
+		if errors.Is(err, io.EOF) {
+			return list, nil
+		}
+		if err = cmp.Or(err, t.validate()); err != nil {
+			return nil, fmt.Errorf("line %d: %w", len(list)+1, err)
+		}
+		list = append(list, t)
+	}
+}
+
+func (t Tally) validate() error {
+	if t.Workload == "" || t.Nodes < 1 || t.Runs < 1 || t.Reached == nil {
+		return errors.New("not a measurement from --save")
+	}
+	if t.Seeds != nil && t.Seeds.Last-t.Seeds.First != uint64(t.Runs-1) {
+		return fmt.Errorf("%s cannot have %d runs", t, t.Runs)
+	}
+	for id, runs := range t.Reached {
+		if runs < 0 || runs > t.Runs {
+			return fmt.Errorf("%d of %d runs cannot have reached %s", runs, t.Runs, id)
+		}
+	}
+	return nil
+}
