@@ -58,7 +58,11 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 			if r.packages = packages; len(packages) == 0 {
 				r.packages = logicPackages
 			}
-			return r.run(command.Context())
+			err := r.run(command.Context())
+			if err != nil && command.Context().Err() != nil {
+				return clierr.ErrInterrupted // rather than the error of a killed child process
+			}
+			return err
 		},
 	}
 	flags := command.Flags()
@@ -119,19 +123,14 @@ type coverageRun struct {
 	root, module string
 }
 
-func (r *coverageRun) run(ctx context.Context) (err error) {
+func (r *coverageRun) run(ctx context.Context) error {
 	if err := r.findCheckout(ctx); err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "odradek-coverage-")
-	if err != nil {
-		return clierr.File(err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if r.shares {
-		return r.reportShares(ctx, dir)
+		return r.reportShares(ctx)
 	}
-	blocks, err := r.measure(ctx, dir)
+	blocks, err := inScratchDir(ctx, r.measure)
 	if err != nil {
 		return err
 	}
@@ -146,6 +145,18 @@ func (r *coverageRun) run(ctx context.Context) (err error) {
 		return printCoverageJSON(r.console, report)
 	}
 	return printCoverage(r.console, report)
+}
+
+// inScratchDir calls measure with a directory, which it then removes. The caller must print only
+// afterwards, because a closed pipe ends the process without running deferred calls.
+func inScratchDir[T any](ctx context.Context,
+	measure func(ctx context.Context, dir string) (T, error)) (result T, err error) {
+	dir, err := os.MkdirTemp("", "odradek-coverage-")
+	if err != nil {
+		return result, clierr.File(err)
+	}
+	result, err = measure(ctx, dir)
+	return result, errors.Join(err, os.RemoveAll(dir))
 }
 
 // findCheckout locates the Odradek module that contains the working directory.

@@ -18,8 +18,8 @@ import (
 	"odradek/sim/campaign"
 )
 
-// reportShares implements `sim coverage --shares`. dir is a scratch directory.
-func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
+// reportShares implements `sim coverage --shares`.
+func (r *coverageRun) reportShares(ctx context.Context) error {
 	source, err := reach.Load(ctx, r.root, r.packages)
 	if pattern, ok := errors.AsType[reach.NoPackageError](err); ok {
 		return noPackages(string(pattern))
@@ -35,10 +35,9 @@ func (r *coverageRun) reportShares(ctx context.Context, dir string) error {
 	if len(r.load) > 0 {
 		tallies, err = loadTallies(r.load)
 	} else {
-		tallies, err = r.measureShares(ctx, source, dir)
-	}
-	if ctx.Err() != nil {
-		return clierr.ErrInterrupted
+		tallies, err = inScratchDir(ctx, func(ctx context.Context, dir string) ([]reach.Tally, error) {
+			return r.measureShares(ctx, source, dir)
+		})
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -9,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/sim/campaign"
 )
@@ -89,5 +92,25 @@ func TestSharesWarnings(t *testing.T) {
 		if err != nil || !strings.Contains(stderr, want) {
 			t.Errorf("got %v and %q, want %q", err, stderr, want)
 		}
+	}
+}
+
+func TestCoverageReportsAnEarlyInterrupt(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	command := coverageCommand(&console.Console{Out: io.Discard, Err: io.Discard, Now: time.Now})
+	command.SilenceErrors, command.SilenceUsage = true, true
+	command.SetArgs([]string{"--shares"})
+	if err := command.ExecuteContext(ctx); !errors.Is(err, clierr.ErrInterrupted) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestScratchDirIsRemovedBeforeTheReport(t *testing.T) {
+	dir, err := inScratchDir(t.Context(), func(_ context.Context, dir string) (string, error) {
+		return dir, os.WriteFile(filepath.Join(dir, "runner"), nil, 0o644)
+	})
+	if _, missing := os.Stat(dir); err != nil || !errors.Is(missing, os.ErrNotExist) {
+		t.Errorf("got %v and %v", err, missing)
 	}
 }

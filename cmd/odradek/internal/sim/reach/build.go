@@ -45,7 +45,7 @@ func (e NoPackageError) Error() string { return "no simulated package matches " 
 // so that neither a mistake in them nor a later edit can spoil the report of a long measurement.
 func Load(ctx context.Context, root string, patterns []string) (*Source, error) {
 	s := &Source{root: root, instrumented: map[string][]byte{}}
-	list, err := s.goCommand(ctx, "list", "-deps", "-f",
+	list, err := s.goCommand(ctx, nil, "list", "-deps", "-f",
 		`{{range .GoFiles}}{{$.ImportPath}}/{{.}} {{end}}`, runnerPackage)
 	if err != nil {
 		return nil, err
@@ -153,15 +153,19 @@ func (s *Source) Build(ctx context.Context, dir string) (string, error) {
 	if err := os.WriteFile(overlay, text, 0o644); err != nil {
 		return "", err
 	}
-	_, err = s.goCommand(ctx, "build", "-overlay", overlay, "-o", binary, runnerPackage)
+	// An interrupted go command does not remove its work directory.
+	_, err = s.goCommand(ctx, []string{"GOTMPDIR=" + dir}, "build", "-overlay", overlay, "-o", binary,
+		runnerPackage)
 	return binary, err
 }
 
-// goCommand runs the go command in the checkout and returns its output.
-func (s *Source) goCommand(ctx context.Context, arguments ...string) (string, error) {
+// goCommand runs the go command in the checkout, with additional environment variables, and
+// returns its output.
+func (s *Source) goCommand(ctx context.Context, env []string, arguments ...string) (string, error) {
 	var stderr strings.Builder
 	command := exec.CommandContext(ctx, "go", arguments...)
 	command.Dir, command.Stderr = s.root, &stderr
+	command.Env = append(command.Environ(), env...)
 	out, err := command.Output()
 	if err != nil {
 		return "", fmt.Errorf("go %s: %w: %s", arguments[0], err, strings.TrimSpace(stderr.String()))
