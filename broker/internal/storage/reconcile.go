@@ -24,7 +24,9 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 			continue
 		}
 		for d := range s.recovered() {
-			checkMissingLog(d.Recovered, r)
+			// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to
+			// a deleted topic of the same name, and a crash interrupted the creation of the new topic.
+			checkMissingLog(d.Recovered, r, d.Recovered.FromKafka || r.LeaderEpoch > 0)
 			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
 				reusedNames[d.Index] = true
 			}
@@ -42,9 +44,29 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 // other brokers.
 func (s *Store) ReconcileInCluster(t *task.Task, img *image.Image, removed []kafka.TopicID) (
 	aside []string, err error) {
-	return s.reconcile(t, img, removed, func(p *image.Partition) bool {
+	for d := range s.recovered() {
+		for _, known := range d.Recovered.Logs {
+			if img.TopicByID(known.Partition.Topic) == nil { // its recovery point is not its successor's
+				d.Recovered.ForgetNamesake(known.Topic, known.Partition.Partition)
+			}
+		}
+	}
+	aside, err = s.reconcile(t, img, removed, func(p *image.Partition) bool {
 		return p != nil && slices.Contains(p.Replicas, s.Node.NodeID)
 	})
+	if err != nil {
+		return nil, err
+	}
+	for r := range s.replicas(img) {
+		for d := range s.recovered() {
+			// Only a candidate could lead with an empty log. Leader epochs do not show whether a recovery
+			// point is outdated, so only those of a clean shutdown count.
+			if s.isCandidate(r.Partition) && !s.HasLog(r.id) && s.RecoveryError(r.id) == nil {
+				checkMissingLog(d.Recovered, r, d.Recovered.Clean)
+			}
+		}
+	}
+	return aside, nil
 }
 
 // reconcile leaves at most one recovered log for each partition that the node has.
@@ -144,8 +166,9 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 
 // checkMissingLog keeps a partition offline if its log is missing and there is evidence that it had
 // records. An empty log would hide that loss. Without such evidence, the node is assumed to have
-// stopped just before it created the log.
-func checkMissingLog(found *log.Recovered, r assignedReplica) {
+// stopped just before it created the log. isCurrent is set if a recovery point with the partition's
+// name cannot be that of a deleted topic.
+func checkMissingLog(found *log.Recovered, r assignedReplica, isCurrent bool) {
 	topic, id := r.topic, r.id
 	switch dir := log.DirName(topic.Name, id.Partition); {
 	case found.WhyMissing(id) != nil:
@@ -153,9 +176,7 @@ func checkMissingLog(found *log.Recovered, r assignedReplica) {
 		found.Miss(topic.Name, id, "cannot read partition.metadata in %s; if the directory is a "+
 			"symbolic link, restore its target; otherwise write the lines \"version: 0\" and \"topic_id: "+
 			"%s\" to that file to recover the records", dir, topic.ID)
-	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && (found.FromKafka || r.LeaderEpoch > 0):
-		// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to a
-		// deleted topic of the same name, and a crash interrupted the creation of the new topic.
+	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && isCurrent:
 		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
 			"restore it or, to start with an empty log, remove its line from "+
 			"recovery-point-offset-checkpoint", dir,
