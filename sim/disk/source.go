@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/sim/internal/disturbance"
 )
 
 // PinRange marks a range as queued for sending. Truncate must not remove it.
@@ -29,6 +30,7 @@ func (f *file) PinnedBehind(position kafka.Position) bool {
 func (f *file) Pull(p []byte, position kafka.Position) (n int, waited time.Duration) {
 	first, end := f.node.span(int64(position), int64(len(p)))
 	if f.node.has(first, end, bad) {
+		f.mount.disk.disturb(disturbance.DiskError, 0)
 		return 0, 0
 	}
 	if f.node.has(first, end, cold) {

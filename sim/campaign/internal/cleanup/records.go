@@ -100,7 +100,9 @@ func maxTimestamp(contents []byte) kafka.Timestamp {
 		if err != nil {
 			return kafka.NoTimestamp
 		}
-		newest, contents = max(newest, b.MaxTimestamp()), rest
+		if contents = rest; b.RecordCount() > 0 { // an emptied batch keeps its old timestamp
+			newest = max(newest, b.MaxTimestamp())
+		}
 	}
 	return newest
 }
