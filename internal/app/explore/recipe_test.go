@@ -97,4 +97,3 @@ func TestRecordedFindingsPass(t *testing.T) {
 		}
 	}
 }
-
