@@ -48,13 +48,15 @@ type sample struct {
 	replica    *replica.Replica
 	resets     int
 	start, end kafka.Offset
-	inISR      bool
+	// epoch is the leader epoch at start.
+	epoch kafka.LeaderEpoch
+	inISR bool
 }
 
 func (s *shardLogs) sampleOf(id kafka.TopicPartition, r *replica.Replica) sample {
 	p := s.newest.Partition(id)
 	return sample{id, r, r.Log.Resets(), r.Log.LogStartOffset(), r.Log.LogEndOffset(),
-		p != nil && slices.Contains(p.ISR, s.node.ID)}
+		r.Log.EpochAt(r.Log.LogStartOffset()), p != nil && slices.Contains(p.ISR, s.node.ID)}
 }
 
 func (s *shardLogs) scan() {
@@ -92,9 +94,13 @@ func (s *shardLogs) checkReset(was sample) {
 	}
 	for _, id := range assigned.Replicas {
 		n := s.run.Cluster.Node(id)
-		if other := n.Replica(r.Topic, was.id.Partition); other != nil &&
-			other.Log.LogStartOffset() >= was.end {
+		other := n.Replica(r.Topic, was.id.Partition)
+		if other != nil && other.Log.LogStartOffset() >= was.end {
 			return // the leader has deleted these records, so they are not fetched again
+		}
+		if other != nil && other.Leads() && other.Log.LogStartOffset() <= was.start &&
+			other.Log.EpochAt(was.start) != was.epoch {
+			return // the whole log diverges, so the reset is a truncation
 		}
 		if leads := id == r.Leader() || id == assigned.Leader; leads &&
 			(s.damaged(n) || s.since(left, exits, node(n)).Has(exits)) {

@@ -64,7 +64,10 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		}
 		p.left[member] = c.now()
 		found, explained := p.proposedRemoval(member, before.PartitionEpoch)
-		if !explained && !c.mustGiveUp(member, after) {
+		// One change can complete a reassignment that removes the member, and start one that adds it.
+		readded := slices.Contains(after.AddingReplicas, member) &&
+			!slices.Contains(before.AddingReplicas, member)
+		if !explained && !readded && !c.mustGiveUp(member, after) {
 			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "it leaves the ISR %v of %s-%d, led "+
 				"by broker %d, with a lag timeout of %d ms", before.ISR, topic, id.Partition,
 				before.Leader, c.settings.LagMs)
