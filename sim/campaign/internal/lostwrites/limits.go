@@ -3,6 +3,7 @@ package lostwrites
 import (
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/core/env"
@@ -14,7 +15,8 @@ import (
 // Two kinds of damage leave a disk in a state that is valid, only older, so that a starting node
 // cannot detect them:
 //
-//   - the loss of a journal's last frame, which looks like a crash before that commit;
+//   - the loss of a journal's last frame, or of a batch that has bypassed that frame, which looks
+//     like a crash before that commit;
 //   - a quorum-state whose block still holds an earlier version of the file.
 //
 // The node then has forgotten an acknowledgement or a vote, which is harmless only while the other
@@ -37,13 +39,54 @@ func isQuorumState(b disk.BadBlock) bool {
 	return strings.HasPrefix(path.Base(b.Name), "quorum-state")
 }
 
+// position is a shard, and the number of journal writes that it had made at some time.
+type position struct {
+	shard, writes int
+}
+
+// noteWrite is called before each write. It counts the journal writes, and gives the bad blocks of
+// the previous write their positions.
+func (w *Workload) noteWrite(name string) {
+	for _, b := range w.victim.Disk().BadBlocks()[len(w.positions):] {
+		shard := w.shardOf(path.Dir(b.Name))
+		w.positions = append(w.positions, position{shard, w.journalWrites[shard]})
+	}
+	if isJournal(name) {
+		prefix, _, _ := strings.Cut(path.Base(name), "-")
+		if shard, err := strconv.Atoi(prefix); err == nil {
+			w.journalWrites[shard]++
+		}
+	}
+}
+
+// shardOf returns the victim's shard that has a log open. Shard 0 has the metadata log.
+func (w *Workload) shardOf(dir string) int {
+	for i, shard := range w.victim.Shards() {
+		for _, r := range shard.Replicas() {
+			if r.Log.Dir() == dir {
+				return i
+			}
+		}
+	}
+	return 0
+}
+
+// mayBeInLastCommit reports whether the ith bad block may belong to a batch that has bypassed its
+// shard's last frame. Such a batch is synced while that frame is written.
+func (w *Workload) mayBeInLastCommit(i int, b disk.BadBlock) bool {
+	at := w.positions[i]
+	return path.Ext(b.Name) == ".log" && w.journalWrites[at.shard] <= at.writes+1
+}
+
 // onBoot undoes the undetectable damage before the victim reads its disk.
 func (w *Workload) onBoot(n *harness.Node, world *env.World) {
 	if n != w.victim || world.Shards.Self() != 0 || !w.Pending() {
 		return
 	}
-	for _, b := range slices.Backward(n.Disk().BadBlocks()) {
-		if isQuorumState(b) && b.Stale || w.caughtUp == nil && isJournalEnd(n.Disk(), b) {
+	w.noteWrite("")
+	for i, b := range slices.Backward(n.Disk().BadBlocks()) {
+		if isQuorumState(b) && b.Stale ||
+			w.caughtUp == nil && (isJournalEnd(n.Disk(), b) || w.mayBeInLastCommit(i, b)) {
 			b.Restore()
 		} else if isQuorumState(b) {
 			w.checker.QuorumStateLost(n)

@@ -158,3 +158,17 @@ func (w *Workload) isOnlyCopy(own *replica.Replica, c *log.Corruption) bool {
 	}
 	return true
 }
+
+// rewriteJournalBase applies the remedy for a corrupt journal base that has no copy to repair it
+// from: a restart with a clean shutdown.
+func (w *Workload) rewriteJournalBase() {
+	n := w.victim
+	if slices.ContainsFunc(n.Disk().BadBlocks(), func(b disk.BadBlock) bool {
+		return strings.HasPrefix(b.Name, "journal/base") && b.Visible()
+	}) {
+		n.KeepDown()
+		n.Stop()
+		n.AwaitDown()
+		n.ComeBack()
+	}
+}

@@ -29,6 +29,7 @@ func (w *Workload) AfterHeal() {
 	n.Disk().EvictAll()
 	w.noteVisible()
 	r.World.RunFor(scrubTime)
+	w.rewriteJournalBase()
 	var left harness.Blocker
 	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
 		if r.AwaitReplicas(); r.World.Failure() != nil {

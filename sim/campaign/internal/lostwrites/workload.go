@@ -39,6 +39,10 @@ type Workload struct {
 	losesEnd bool
 	// burst counts the faults since the last tick.
 	burst int
+	// journalWrites counts the journal writes of each of the victim's shards. positions has an element
+	// for each of its bad blocks.
+	journalWrites map[int]int
+	positions     []position
 	// backedUp holds the corrupt ranges for which the operator has provided a backup.
 	backedUp map[*log.Corruption]bool
 	// repaired is set once the victim is known to have no damage left.
@@ -50,7 +54,8 @@ type Workload struct {
 // New returns the workload of a run. It does nothing unless the shape selects it.
 func New(r *harness.Run, checker *invariants.Checker) *Workload {
 	w := &Workload{run: r, checker: checker, draw: chance.New(r.Shape.Seed, "lost writes"),
-		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{}}
+		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{},
+		journalWrites: map[int]int{}}
 	if r.Shape.Workload == shape.LostWrites {
 		w.victim = r.Cluster.Brokers[w.draw.Below(uint64(len(r.Cluster.Brokers)))]
 		w.losesEnd = w.draw.OneIn(losesEndOneIn)
@@ -65,14 +70,18 @@ func (w *Workload) Pending() bool { return !w.repaired && len(w.victim.Disk().Ba
 
 // Affects implements harness.InjectedCorruption.
 func (w *Workload) Affects(id kafka.TopicPartition) bool {
-	for _, t := range w.run.Ledger.Topics {
-		if t.ID == id.Topic && w.Pending() {
-			return slices.ContainsFunc(w.victim.Disk().BadBlocks(), func(b disk.BadBlock) bool {
-				return path.Dir(b.Name) == log.DirName(t.Name, id.Partition)
-			})
+	var name string
+	if t := w.run.NewestImage().TopicByID(id.Topic); t != nil {
+		name = t.Name
+	}
+	for _, t := range w.run.Ledger.Topics { // it also has the deleted topics
+		if t.ID == id.Topic {
+			name = t.Name
 		}
 	}
-	return false
+	return w.Pending() && slices.ContainsFunc(w.victim.Disk().BadBlocks(), func(b disk.BadBlock) bool {
+		return path.Dir(b.Name) == log.DirName(name, id.Partition)
+	})
 }
 
 // Start injects faults until the fault phase ends.
@@ -87,7 +96,7 @@ func (w *Workload) Start() {
 // decide is called for each write that reaches the victim's device.
 func (w *Workload) decide(name string) (fault.Kind, uint64) {
 	r := w.run
-	if r.Healed || w.burst >= faultsPerTickMax || !w.targets(name) {
+	if w.noteWrite(name); r.Healed || w.burst >= faultsPerTickMax || !w.targets(name) {
 		return fault.Operation, 0
 	}
 	for _, kind := range []fault.Kind{fault.DiskMisdirectedWrite, fault.DiskLostWrite} {

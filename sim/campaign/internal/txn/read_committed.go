@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -49,8 +50,11 @@ func (r *committedReader) read(t *task.Task, a *harness.Actor) (got []committedR
 	}
 	got, err := r.process(&reply.Topics[0].Partitions[0])
 	if err != nil {
-		a.Fail("%s-%d: cannot decode the fetched records: %v", r.topic, r.partition.Partition, err)
-		return nil, false
+		if !errors.Is(err, batch.ErrCorrupt) && !errors.Is(err, batch.ErrShort) ||
+			!a.Run.MayBeCorrupt(r.partition) {
+			a.Fail("%s-%d: cannot decode the fetched records: %v", r.topic, r.partition.Partition, err)
+		}
+		return got, len(got) > 0 // the reader has advanced past these
 	}
 	return got, true
 }
@@ -64,7 +68,10 @@ func (r *committedReader) process(part *kmsg.FetchResponseTopicPartition) (got [
 	})
 	for rest := part.RecordBatches; len(rest) > 0; {
 		var b batch.Batch
-		if b, rest, err = batch.Next(rest); err != nil {
+		if b, rest, err = batch.Next(rest); err == nil {
+			err = b.Check()
+		}
+		if err != nil {
 			return got, err
 		}
 		for len(pending) > 0 && pending[0].FirstOffset <= int64(b.LastOffset()) {
