@@ -91,12 +91,7 @@ func TestASnapshotIsDurableBeforeItReplacesTheLog(t *testing.T) {
 		}
 		return nil
 	}
-	n.loop.Spawn("finish the install", func(on *task.Task) {
-		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end + 10, Epoch: 9}); err != nil {
-			t.Error(err)
-		}
-	})
-	n.runUntilIdle()
+	finishInstall(t, n, end+10)
 	if l.LogStartOffset() != end+10 {
 		t.Errorf("the log starts at %d, want %d", l.LogStartOffset(), end+10)
 	}
@@ -114,13 +109,19 @@ func TestASnapshotReplacesTheLogWithoutTruncatingIt(t *testing.T) {
 		}
 		return nil
 	}
+	finishInstall(t, n, end+10)
+	if l.LogEndOffset() != end+10 {
+		t.Errorf("the log ends at %d, want %d", l.LogEndOffset(), end+10)
+	}
+}
+
+// finishInstall completes the installation of a snapshot that ends at the given offset.
+func finishInstall(t *testing.T, n *testNode, end kafka.Offset) {
+	disk, l := n.shard.ctx.World.Disk, n.shard.cluster.MetadataLog()
 	n.loop.Spawn("finish the install", func(on *task.Task) {
-		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end + 10, Epoch: 9}); err != nil {
+		if err := quorum.FinishInstall(on, disk, l, raft.Position{End: end, Epoch: 9}); err != nil {
 			t.Error(err)
 		}
 	})
 	n.runUntilIdle()
-	if l.LogEndOffset() != end+10 {
-		t.Errorf("the log ends at %d, want %d", l.LogEndOffset(), end+10)
-	}
 }
