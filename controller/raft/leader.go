@@ -166,7 +166,10 @@ func (l *leader) fetch(n *Node, tag int, q *Fetch) {
 			q = &assumed
 		}
 		if n.Log.End() == q.Last.End && q.HighWatermark >= n.highWatermark && q.MaxWait > 0 {
-			l.parked = append(l.parked, parkedFetch{tag, q, n.now.Plus(q.MaxWait)})
+			// The follower may have a longer fetch timeout, for example during a rolling restart that
+			// changes it. Its next Fetch must still arrive before this node's CheckQuorum deadline.
+			wait := min(q.MaxWait, n.Timing.Fetch/2)
+			l.parked = append(l.parked, parkedFetch{tag, q, n.now.Plus(wait)})
 			return
 		}
 	}

@@ -46,3 +46,19 @@ func TestFetchWithoutAHighWatermarkIsParked(t *testing.T) {
 		}
 	}
 }
+
+// A rolling restart that raises the fetch timeout gives the followers a longer one than the leader.
+// If the leader held their Fetches for as long as they ask, it would fail its own CheckQuorum.
+func TestLeaderWithAShorterFetchTimeoutKeepsLeading(t *testing.T) {
+	w := newWorld(3, 0, 1)
+	w.settle(10 * time.Second)
+	epoch := w.machine(1).node.State().Epoch
+	leader := w.machine(w.leaders[epoch])
+	leader.node.Timing.Fetch = longPoll / 2
+	leader.node.Excuse(longPoll) // the parked Fetches date from before the change
+	leader.propose("a")
+	w.settle(10 * time.Second)
+	if got := leader.node.State().Epoch; got != epoch || w.violation != "" {
+		t.Errorf("epoch %d, want %d: %s\n%v", got, epoch, w.violation, w)
+	}
+}
