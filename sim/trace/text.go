@@ -33,6 +33,7 @@ var wordings = map[string]wording{
 	"disk failed":                 {"disk failed", " on shard $A: $S"},
 	"is offline":                  {"offline at startup", ": $S"},
 	"append":                      {"append", " to $S, offsets $A to $B"},
+	"journal wait ends":           {"wait for journal space ends", " (bytes: $A)"},
 	"transaction ends":            {"transaction marker", " in $S-$A at offset $B"},
 	"compacted":                   {"compacted", " $S, offsets $A to $B"},
 	"can't be compacted":          {"compaction failed", " for $S-$A"},

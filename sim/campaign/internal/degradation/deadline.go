@@ -15,8 +15,7 @@ const (
 	// replicationTimePerByte extends the deadline of a Produce that queues behind a burst. It
 	// corresponds to 5 MB/s.
 	replicationTimePerByte = 200 * time.Nanosecond
-	// With journal files of tinyJournalBytes, a few batches fill the journal, and a request may also
-	// have to wait for a checkpoint of all logs.
+	// With journal files of tinyJournalBytes, a few batches fill the journal.
 	tinyJournalBytes = 64 << 10
 	// timePerRoleChange bounds the work to create or open a replica.
 	timePerRoleChange = 5 * time.Millisecond
@@ -33,6 +32,8 @@ type deadlines struct {
 	produced []producedBytes
 	// movedAt is when a replica last switched to another log directory.
 	movedAt kafka.Instant
+	// journalWaitedAt is when an append last finished waiting for space in a journal.
+	journalWaitedAt kafka.Instant
 	// roleChanges lists when a replica became a leader or a follower.
 	roleChanges []kafka.Instant
 	// rebalances holds the longest rebalance timeout that a member of each group has sent, in ms.
@@ -48,8 +49,9 @@ type producedBytes struct {
 // due returns the time allowed for a request that has now taken the given time.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
 	due := harness.LatencyMax
-	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes {
-		due += harness.LatencyMax
+	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes ||
+		d.run.World.Now().Since(d.journalWaitedAt) < took {
+		due += harness.LatencyMax // a full journal waits for a checkpoint, which syncs every new segment
 	}
 	if d.run.World.Now().Since(d.movedAt) < took {
 		due += harness.LatencyMax // a directory switch pauses appends and partition changes
