@@ -22,21 +22,21 @@ func cluster(seed uint64) sim.Config {
 // A three-node cluster keeps acknowledged records whichever nodes crash.
 func TestClusters(t *testing.T) {
 	runs := regressions(t, "clusters.txt", cluster)
-	runs = append(runs, regressions(t, "five.txt", func(seed uint64) sim.Config {
-		c := defaultConfig(seed)
-		c.Nodes = 5
-		return c
-	})...)
-	runs = append(runs, regressions(t, "replication.txt", func(seed uint64) sim.Config {
-		c := cluster(seed)
-		c.Workload = campaign.Replication
-		return c
-	})...)
-	runs = append(runs, regressions(t, "cluster-races.txt", func(seed uint64) sim.Config {
-		c := cluster(seed)
-		c.Workload = campaign.Races
-		return c
-	})...)
+	for _, list := range []struct {
+		file, workload string
+		nodes          int
+	}{
+		{"five.txt", "", 5},
+		{"replication.txt", campaign.Replication, 3},
+		{"replication-five.txt", campaign.Replication, 5},
+		{"cluster-races.txt", campaign.Races, 3},
+	} {
+		runs = append(runs, regressions(t, list.file, func(seed uint64) sim.Config {
+			c := defaultConfig(seed)
+			c.Nodes, c.Workload = list.nodes, list.workload
+			return c
+		})...)
+	}
 	for seed := range uint64(clusterSeeds) {
 		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}

@@ -26,6 +26,8 @@ const (
 	replicaEpochFrom = 10
 	// alterBackoff is the delay before retrying a failed request.
 	alterBackoff = 50 * time.Millisecond
+	// joinBackoffMax limits the delay before a rejected ISR expansion is proposed again.
+	joinBackoffMax = time.Second
 	// unsupportedBackoff is the delay before retrying a request that a Kafka controller rejects.
 	unsupportedBackoff = 5 * time.Second
 	// alterTimeout is the request timeout.
@@ -60,6 +62,20 @@ func (m *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 		epoch = b.Epoch
 	}
 	return b != nil && b.Active() && b.Epoch == epoch
+}
+
+// joinBackoff delays a partition's ISR expansions after the controller has rejected one. Only the
+// controller knows that a follower's disk is full or stalled, and the follower keeps fetching.
+// Without a backoff, every fetch would cause another proposal, which the high watermark waits for.
+type joinBackoff struct {
+	pause time.Duration
+	until kafka.Instant
+}
+
+// extend doubles the backoff.
+func (b *joinBackoff) extend(now kafka.Instant) {
+	b.pause = min(max(2*b.pause, alterBackoff), joinBackoffMax)
+	b.until = now.Plus(b.pause)
 }
 
 // ISRLoop proposes ISR changes until the shard stops.
@@ -144,10 +160,12 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		switch code {
 		case kafka.None, kafka.ErrNewLeaderElected, kafka.ErrUnknownTopicID,
 			kafka.ErrUnknownTopicOrPartition, kafka.ErrFencedLeaderEpoch, kafka.ErrInvalidUpdateVersion:
-			// Nothing to do: the next metadata update for the partition clears the proposal.
+			// The next metadata update for the partition clears the proposal.
+			item.hosted.joins = joinBackoff{}
 		case kafka.ErrInvalidRequest:
 			item.hosted.abandonHandOver(item.proposal)
 		case kafka.ErrIneligibleReplica:
+			item.hosted.joins.extend(t.Now())
 			item.hosted.Refused(item.proposal)
 		default:
 			item.hosted.Unanswered(item.proposal)

@@ -15,6 +15,8 @@ type partition struct {
 	sweep *sweepEntry
 	// isrCheckQueued is set while the partition is in Manager.caughtUp.
 	isrCheckQueued bool
+	// joins delays ISR expansions after the controller has rejected one.
+	joins joinBackoff
 	// fetcher is nil unless the replica is a follower.
 	fetcher *fetcher
 	// followed is the leader epoch under which the partition is being fetched.

@@ -157,7 +157,9 @@ func (p *partition) propose(m *Manager, now kafka.Instant, lag time.Duration) *r
 			return proposal
 		}
 	}
-	return p.Propose(now, lag, m.mayJoin)
+	return p.Propose(now, lag, func(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
+		return now >= p.joins.until && m.mayJoin(id, epoch)
+	})
 }
 
 // abandonHandOver discards a hand-over proposal (an ISR without the leader) after an Apache Kafka
