@@ -269,13 +269,9 @@ func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.C
 
 // suits reports whether a workload is meant for a number of brokers. Zero lets the seed choose.
 func suits(workload string, nodes int) bool {
-	switch workload {
-	case campaign.Replication, campaign.Failover, campaign.LostWrites:
-		return nodes != 1
-	case campaign.Model:
-		return nodes <= 1
-	}
-	return true
+	return nodes == 0 || slices.ContainsFunc(explore.DefaultTargets(), func(t explore.Target) bool {
+		return t.Workload == workload && (t.Nodes == 1) == (nodes == 1)
+	})
 }
 
 // runCampaign runs a campaign on a build with coverage, which writes its counters to data.
