@@ -52,15 +52,20 @@ func (c *ControlPlane) observe(n *harness.Node) {
 	if t == nil || t.leader != n || t.ended {
 		return
 	}
-	if t.ended = q == nil || !q.Leads() || n.Incarnations() != t.process; t.ended {
+	if t.ended = q == nil || n.Incarnations() != t.process; t.ended {
 		return
 	}
-	t.last, t.voters = now, t.voters[:0]
+	// The last turn counts too: a leader resigns at once if a new voter set has no live majority.
+	t.voters = t.voters[:0]
 	for _, v := range q.Voters() {
 		if voter := c.run.Cluster.Node(v.ID); voter != nil {
 			t.voters = append(t.voters, voter)
 		}
 	}
+	if t.ended = !q.Leads(); t.ended {
+		return
+	}
+	t.last = now
 	if shards := n.Shards(); t.active == kafka.Never && len(shards) > 0 {
 		if _, decides := shards[0].DecidesFrom(); decides {
 			t.active = now
