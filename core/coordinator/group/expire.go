@@ -97,7 +97,8 @@ func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) 
 		if age := s.Wall - value.CommitTimestamp; value.TopicID.IsZero() || max(age, -age) < orphanAgeMs {
 			continue
 		}
-		if _, exists := s.Topics.TopicName(value.TopicID); exists {
+		// A tombstone would also discard pending offsets, which may be those of a recreated topic.
+		if _, exists := s.Topics.TopicName(value.TopicID); exists || c.offsets.Unstable(id, key) {
 			continue
 		}
 		if room.Full() {
