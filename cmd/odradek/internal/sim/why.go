@@ -107,6 +107,7 @@ func (w *simWhy) explain(ctx context.Context, c sim.Config) (err error) {
 	c.Record = true
 	result := campaign.Do(c)
 	failed := result.Report
+	w.noteDeviations(w.console.Err, failed)
 	switch {
 	case result.Verdict != check.Fail:
 		return &clierr.Error{Message: fmt.Sprintf("the run does not fail (verdict: %s), so there is "+
