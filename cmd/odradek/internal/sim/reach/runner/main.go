@@ -7,8 +7,8 @@ import (
 
 	"odradek/cmd/odradek/internal/gctune"
 	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/internal/app/explore"
 	"odradek/internal/base/branchcount"
-	"odradek/sim"
 	"odradek/sim/campaign"
 )
 
@@ -16,12 +16,12 @@ func main() {
 	gctune.SetGCPercent(gctune.SimulatorGCPercent)
 	out := json.NewEncoder(os.Stdout)
 	for {
-		c := sim.Config{Faults: campaign.Everything(), Swarm: true, Intensity: 1}
-		if _, err := fmt.Scanln(&c.Workload, &c.Nodes, &c.Seed); err != nil {
+		var r explore.Recipe
+		if _, err := fmt.Scanln(&r.Workload, &r.Nodes, &r.Seed); err != nil {
 			return
 		}
-		report := campaign.Runner(c)
-		run := reach.Run{Seed: c.Seed, Branches: branchcount.Take()}
+		report := campaign.Runner(r.Config())
+		run := reach.Run{Seed: r.Seed, Branches: branchcount.Take()}
 		if report.Failure != nil {
 			run.Failure = report.Failure.Error()
 		}
