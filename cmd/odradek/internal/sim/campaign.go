@@ -48,13 +48,15 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 	if jobs <= 0 {
 		jobs = runtime.GOMAXPROCS(0)
 	}
+	starting, stop := context.WithCancel(ctx)
+	defer stop()
 	seeds, rows := make(chan uint64), make(chan *runResult)
 	go func() {
 		defer close(seeds)
 		for seed := r.first; ; seed++ {
 			select {
 			case seeds <- seed:
-			case <-ctx.Done():
+			case <-starting.Done():
 				return
 			}
 			if seed == r.last {
@@ -78,7 +80,7 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 		working.Wait()
 		close(rows)
 	}()
-	s := r.collectResults(rows)
+	s := r.collectResults(rows, stop)
 	if ctx.Err() != nil {
 		fmt.Fprintf(r.console.Err, "interrupted after %d of %d seeds\n", s.runs, r.last-r.first+1)
 	}
@@ -90,7 +92,7 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 		return &clierr.Error{Message: fmt.Sprintf("%d of %d seeds failed, %d are undecided",
 			len(s.failed), s.runs, len(s.undecided))}
 	}
-	return nil
+	return r.out.err
 }
 
 // summary aggregates the results of a campaign.
@@ -105,8 +107,9 @@ type summary struct {
 	places            []disk.Reached
 }
 
-// collectResults prints and aggregates results as runs complete.
-func (r *simRun) collectResults(rows <-chan *runResult) *summary {
+// collectResults prints and aggregates results as runs complete. It calls stop once the output
+// cannot be written.
+func (r *simRun) collectResults(rows <-chan *runResult, stop func()) *summary {
 	s := &summary{began: r.console.Now()}
 	total := r.last - r.first + 1
 	bar := console.NewProgress(r.console)
@@ -121,6 +124,9 @@ func (r *simRun) collectResults(rows <-chan *runResult) *summary {
 		} else if row.bad() {
 			bar.Clear()
 			r.list(row)
+		}
+		if r.out.err != nil {
+			stop()
 		}
 	}
 	bar.Clear()
@@ -160,7 +166,7 @@ func (r *simRun) list(row *runResult) {
 	} else if len(row.result.Open) > 0 {
 		reason = row.result.Open[0]
 	}
-	fmt.Fprintf(r.console.Out, "%s: %s\n  %s\n", row.result.Verdict, r.replay(report.Seed),
+	fmt.Fprintf(&r.out, "%s: %s\n  %s\n", row.result.Verdict, r.replay(report.Seed),
 		readable.Text(reason))
 }
 
@@ -214,5 +220,5 @@ func (r *simRun) printJSON(row *runResult) {
 	if err != nil {
 		line.Reason = err.Error() // not expected: every field of jsonRow can be encoded
 	}
-	fmt.Fprintf(r.console.Out, "%s\n", text)
+	fmt.Fprintf(&r.out, "%s\n", text)
 }

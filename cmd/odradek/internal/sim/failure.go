@@ -38,11 +38,11 @@ func (r *simRun) printShrunk(ctx context.Context, row *runResult) sim.Config {
 	if shrunk.Tries >= shrinkTriesMax || ctx.Err() != nil || !r.console.Now().Before(until) {
 		fmt.Fprintln(r.console.Err, "Shrinking stopped early, so a smaller run may fail too.")
 	}
-	fmt.Fprintf(r.console.Out, "\nIt still fails with %d of %d decisions, found in %d runs. "+
+	fmt.Fprintf(&r.out, "\nIt still fails with %d of %d decisions, found in %d runs. "+
 		"Save them in a file and replay them with\n  %s --decisions FILE\n",
 		len(shrunk.Decisions), len(failed.Decisions), shrunk.Tries, r.replay(c.Seed))
 	for _, decision := range shrunk.Decisions {
-		fmt.Fprintln(r.console.Out, decision)
+		fmt.Fprintln(&r.out, decision)
 	}
 	c.Replay = shrunk.Decisions
 	return c
@@ -58,7 +58,7 @@ func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
 	result := campaign.Do(c)
 	report := result.Report
 	if report.Recording == nil { // the run failed during setup
-		fmt.Fprintf(r.console.Out, "\n%s\n", readable.Text(report.Failure.Error()))
+		fmt.Fprintf(&r.out, "\n%s\n", readable.Text(report.Failure.Error()))
 		return nil
 	}
 	run := &page.Run{Report: report, Shape: result.Shape, Events: story.Events(report.Recording)}
@@ -66,9 +66,9 @@ func (r *simRun) replayRecorded(c sim.Config, printFailure bool) error {
 		run.Story = story.Of(report, run.Events)
 	}
 	if printFailure && run.Story != nil {
-		fmt.Fprintf(r.console.Out, "\n%s", run.Story)
+		fmt.Fprintf(&r.out, "\n%s", run.Story)
 		if !r.shrink {
-			fmt.Fprintf(r.console.Out, "\nTo minimize the failing run:\n  %[1]s --shrink\nTo show all "+
+			fmt.Fprintf(&r.out, "\nTo minimize the failing run:\n  %[1]s --shrink\nTo show all "+
 				"violations and the full event log:\n  %[1]s --explain\n", r.command())
 		}
 	}

@@ -30,8 +30,8 @@ func TestReplayCommandKeepsDecisions(t *testing.T) {
 
 func TestAnInterruptEndsShrinking(t *testing.T) {
 	var output strings.Builder
-	r := simRun{console: console.New()}
-	r.console.Out, r.console.Err = &output, &output
+	r := simRun{console: console.New(), out: checkedWriter{to: &output}}
+	r.console.Err = &output
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	r.printShrunk(ctx, &runResult{result: &campaign.Result{Report: &sim.Report{

@@ -2,11 +2,26 @@ package sim
 
 import (
 	"fmt"
+	"io"
 
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 	"odradek/sim"
 )
+
+// checkedWriter keeps the first error of a writer, and writes nothing after it.
+type checkedWriter struct {
+	to  io.Writer
+	err error
+}
+
+// Write implements io.Writer.
+func (w *checkedWriter) Write(p []byte) (n int, _ error) {
+	if w.err == nil {
+		n, w.err = w.to.Write(p)
+	}
+	return n, w.err
+}
 
 // runName names a run. It mentions the branches of a finding, whose seed alone is another run.
 func runName(c sim.Config) string {
@@ -19,7 +34,7 @@ func runName(c sim.Config) string {
 
 // printReport prints a run in human-readable form.
 func (r *simRun) printReport(row *runResult) {
-	out := r.console.Out
+	out := &r.out
 	report := row.result.Report
 	for _, line := range report.Watched {
 		fmt.Fprintln(out, line)

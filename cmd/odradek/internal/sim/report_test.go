@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,6 +29,19 @@ func TestReport(t *testing.T) {
 		command.SetArgs([]string{c.flag, c.value, "--trace", c.trace})
 		if err := command.Execute(); err != nil || !strings.HasPrefix(out.String(), c.want) {
 			t.Errorf("%+v: got %v and\n%s", c, err, &out)
+		}
+	}
+}
+
+func TestUnwritableOutputIsAnError(t *testing.T) {
+	reader, closed := io.Pipe()
+	reader.Close()
+	for _, args := range []string{"--seed 42", "--seeds 1-1000000000 --nodes 1 --json --jobs 1"} {
+		command := runCommand(&console.Console{Out: closed, Err: io.Discard, Now: time.Now})
+		command.SetArgs(strings.Fields(args))
+		command.SilenceUsage, command.SilenceErrors = true, true
+		if err := command.Execute(); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("%s: got %v", args, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"runtime/pprof"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -69,6 +70,7 @@ was reached and the number of crashes before, during and after it).`,
 			if err := r.check(command); err != nil {
 				return err
 			}
+			r.out = checkedWriter{to: c.Out}
 			gctune.SetGCPercent(gctune.SimulatorGCPercent)
 			if r.selectsOne(command) {
 				return r.profiled(func() error { return r.runSeed(command.Context()) })
@@ -142,6 +144,8 @@ type simRun struct {
 	// cpuProfile and allocProfile are files to write, or empty.
 	cpuProfile, allocProfile string
 
+	// out is the console's standard output.
+	out    checkedWriter
 	config sim.Config
 	// first and last are the inclusive seed range of a campaign.
 	first, last uint64
@@ -214,10 +218,12 @@ func (r *simRun) runSeed(ctx context.Context) error {
 	if row.bad() && r.shrink {
 		c = r.printShrunk(ctx, row)
 	}
-	if err := r.replayRecorded(c, row.bad() && (r.shrink || !*r.asJSON)); err != nil {
-		return err
+	err := r.replayRecorded(c, row.bad() && (r.shrink || !*r.asJSON))
+	// A closed pipe counts as success, so it must not replace the verdict.
+	if err = errors.Join(err, r.out.err); err == nil || errors.Is(err, syscall.EPIPE) {
+		return cmp.Or(verdictOf(row), err)
 	}
-	return verdictOf(row)
+	return err
 }
 
 // decisionsBytesMax limits the size of a --decisions file.
