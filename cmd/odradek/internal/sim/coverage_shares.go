@@ -60,10 +60,6 @@ func warnAboutShares(w io.Writer, report *reach.Report, tallies []reach.Tally) {
 			fmt.Fprintf(w, "warning: %d of %d runs failed: odradek sim run %s\n", t.Failed, t.Runs, t)
 		}
 	}
-	if slices.ContainsFunc(tallies, func(t reach.Tally) bool { return t.Seeds == nil }) {
-		fmt.Fprintln(w, "warning: some measurements are in an older format: overlapping seeds count "+
-			"twice, and branches that were not measured appear as never reached")
-	}
 	unmeasured := func(s reach.Share) bool { return s.Status == reach.NotMeasured }
 	if slices.ContainsFunc(report.Shares, unmeasured) {
 		fmt.Fprintln(w, "warning: some branches were not measured: the saved runs are for other "+

@@ -42,7 +42,7 @@ const handler = "if err != nil {\n\treturn err\n}"
 
 // tallyOf returns a campaign in which some runs reached the branch of handler.
 func tallyOf(workload string, hits, runs int) Tally {
-	return Tally{Campaign: Campaign{workload, 1}, Seeds: &Seeds{1, uint64(runs)}, Runs: runs,
+	return Tally{Campaign: Campaign{workload, 1}, Seeds: Seeds{1, uint64(runs)}, Runs: runs,
 		Reached: map[string]int{"p/p.go Log.Append if err != nil": hits}}
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 )
 
@@ -19,9 +18,8 @@ type Seeds struct {
 // Tally is the measurement of one campaign.
 type Tally struct {
 	Campaign
-	// Seeds is nil in the older format, whose Reached also omits the branches that no run reached.
-	Seeds *Seeds `json:"seeds,omitempty"`
-	Runs  int    `json:"runs"`
+	Seeds Seeds `json:"seeds"`
+	Runs  int   `json:"runs"`
 	// Failed counts those of the runs that failed.
 	Failed int `json:"failed,omitempty"`
 	// Reached counts the runs that reached each branch with a counter, by Branch.ID.
@@ -30,7 +28,7 @@ type Tally struct {
 
 // newTally returns a tally without runs.
 func (s *Source) newTally(c Campaign, seeds Seeds) Tally {
-	t := Tally{Campaign: c, Seeds: &seeds, Reached: map[string]int{}}
+	t := Tally{Campaign: c, Seeds: seeds, Reached: map[string]int{}}
 	for _, b := range s.Branches {
 		t.Reached[b.ID] = 0
 	}
@@ -39,9 +37,6 @@ func (s *Source) newTally(c Campaign, seeds Seeds) Tally {
 
 // String returns the flags that select the tally's runs.
 func (t Tally) String() string {
-	if t.Seeds == nil {
-		return t.Campaign.String()
-	}
 	return fmt.Sprintf("%s --seeds %d-%d", t.Campaign, t.Seeds.First, t.Seeds.Last)
 }
 
@@ -58,18 +53,13 @@ func (t Tally) BranchesReached() (n int) {
 func (t Tally) measures(b *Branch) bool {
 	_, hasLast := t.Reached[branchID(b, b.repeats)]
 	_, hasMore := t.Reached[branchID(b, b.repeats+1)]
-	return t.Seeds == nil || hasLast && !hasMore
+	return hasLast && !hasMore
 }
 
-// overlaps reports whether two tallies are known to have a run in common.
+// overlaps reports whether two tallies have a run in common.
 func (t Tally) overlaps(other Tally) bool {
-	if t.Campaign != other.Campaign {
-		return false
-	}
-	if t.Seeds == nil || other.Seeds == nil {
-		return t.Runs == other.Runs && maps.Equal(t.Reached, other.Reached)
-	}
-	return t.Seeds.First <= other.Seeds.Last && other.Seeds.First <= t.Seeds.Last
+	return t.Campaign == other.Campaign &&
+		t.Seeds.First <= other.Seeds.Last && other.Seeds.First <= t.Seeds.Last
 }
 
 // totals adds up the tallies of each campaign for one branch. No run counts twice: of tallies that
@@ -126,7 +116,7 @@ func (t Tally) validate() error {
 	if t.Workload == "" || t.Nodes < 1 || t.Runs < 1 || t.Reached == nil {
 		return errors.New("not a measurement from --save")
 	}
-	if t.Seeds != nil && t.Seeds.Last-t.Seeds.First != uint64(t.Runs-1) {
+	if t.Seeds.Last-t.Seeds.First != uint64(t.Runs-1) {
 		return fmt.Errorf("%s cannot have %d runs", t, t.Runs)
 	}
 	for id, runs := range t.Reached {

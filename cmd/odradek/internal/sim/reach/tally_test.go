@@ -28,11 +28,6 @@ func TestEachRunCountsOnceForTheBranchesThatItMeasured(t *testing.T) {
 	same := func(first, last uint64, hits int) Tally {
 		return measured(t, handler, first, last, hits)
 	}
-	older := func(hits int) Tally {
-		tally := same(1, 10, hits)
-		tally.Seeds = nil
-		return tally
-	}
 	for _, test := range []struct {
 		name                string
 		tallies             []Tally
@@ -45,8 +40,6 @@ func TestEachRunCountsOnceForTheBranchesThatItMeasured(t *testing.T) {
 		{"overlap", []Tally{same(1, 50, 4), same(50, 59, 1)}, 4, 50, 1},
 		{"other branches", []Tally{same(1, 10, 2), measured(t, other, 11, 500, 9)}, 2, 10, 0},
 		{"other branches, same seeds", []Tally{same(1, 10, 2), measured(t, other, 1, 10, 9)}, 2, 10, 0},
-		{"older format", []Tally{older(1), older(2)}, 3, 20, 0},
-		{"older format twice", []Tally{older(1), older(1)}, 1, 10, 1},
 	} {
 		r, err := reportOn(handler, "", test.tallies...)
 		if err != nil {
