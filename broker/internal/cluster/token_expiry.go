@@ -27,7 +27,8 @@ func (c *activeController) watchTokens() {
 func (c *activeController) removeExpiredTokens(t *task.Task) {
 	for !c.resigned && !c.manager.Stopping {
 		before := c.image.Provenance().LastOffset
-		if !c.runDecision(t, controller.View.RemoveExpiredTokens) ||
+		// Until it is the manager's controller, c is starting and proposes without its lock.
+		if c.manager.controller != c || !c.runDecision(t, controller.View.RemoveExpiredTokens) ||
 			c.image.Provenance().LastOffset == before {
 			c.tokensWatched = false
 			c.watchTokens()
