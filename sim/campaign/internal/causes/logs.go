@@ -102,9 +102,14 @@ func (s *shardLogs) checkReset(was sample) {
 			other.Log.EpochAt(was.start) != was.epoch {
 			return // the whole log diverges, so the reset is a truncation
 		}
-		if leads := id == r.Leader() || id == assigned.Leader; leads &&
-			(s.damaged(n) || s.since(left, exits, node(n)).Has(exits)) {
+		if id != r.Leader() && id != assigned.Leader {
+			continue
+		}
+		if s.damaged(n) || s.since(left, exits, node(n)).Has(exits) {
 			return // a leader that has restarted does not know which tombstones have expired
+		}
+		if other != nil && p.joined[id] > left && other.Log.ExpiredEndOffset() > was.end {
+			return // nor does one that has skipped compacted offsets while it was catching up
 		}
 	}
 	s.fail(replicationRule, s.node, s.since(left, disturbance.All, node(s.node)),

@@ -23,15 +23,16 @@ type partition struct {
 	reassigned kafka.Instant
 	// unclean is set once a leader has been elected that may lack committed records.
 	unclean bool
-	// left records when each broker last left the ISR.
-	left     map[kafka.BrokerID]kafka.Instant
-	removals []removal
+	// left and joined record when each broker last left and joined the ISR.
+	left, joined map[kafka.BrokerID]kafka.Instant
+	removals     []removal
 }
 
 func (w *watcher) partition(id kafka.TopicPartition) *partition {
 	p := w.partitions[id]
 	if p == nil {
-		p = &partition{left: map[kafka.BrokerID]kafka.Instant{}}
+		p = &partition{left: map[kafka.BrokerID]kafka.Instant{},
+			joined: map[kafka.BrokerID]kafka.Instant{}}
 		w.partitions[id] = p
 	}
 	return p
@@ -71,6 +72,11 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "it leaves the ISR %v of %s-%d, led "+
 				"by broker %d, with a lag timeout of %d ms", before.ISR, topic, id.Partition,
 				before.Leader, c.settings.LagMs)
+		}
+	}
+	for _, member := range after.ISR {
+		if !slices.Contains(before.ISR, member) {
+			p.joined[member] = c.now()
 		}
 	}
 	if old := before.Leader; old != kafka.NoBroker && old != after.Leader &&
