@@ -19,7 +19,7 @@ func (c change) checkBrokers() {
 	for b := range c.before.Brokers() {
 		if n := c.run.Cluster.Node(b.ID); n != nil && b.Active() && c.wasInactive(b.ID) {
 			if found, ok := c.explainFencing(b); !ok {
-				c.fail(fencingRule, n, found, "it is fenced, with a session timeout of %d ms and a "+
+				c.fail(fencingRule, n, found, "is fenced, with a session timeout of %d ms and a "+
 					"heartbeat interval of %d ms", c.settings.SessionMs, c.settings.HeartbeatMs)
 			}
 		}

@@ -26,7 +26,7 @@ const (
 func (w *watcher) checkReplacement(n *harness.Node, topic string) {
 	if !w.damaged(n) && !w.since(0, disturbance.DiskError, node(n)).Has(disturbance.All) {
 		w.fail(replicationRule, n, w.since(w.now().Plus(-resumeTime), disturbance.All, node(n)),
-			"it replaces a log of %s, although its disks have lost nothing", topic)
+			"replaces a log of %s, although its disks have lost nothing", topic)
 	}
 }
 
@@ -113,6 +113,6 @@ func (s *shardLogs) checkReset(was sample) {
 		}
 	}
 	s.fail(replicationRule, s.node, s.since(left, disturbance.All, node(s.node)),
-		"it discards offsets %d to %d of %s-%d, which broker %d leads with the ISR %v", was.start,
+		"discards offsets %d to %d of %s-%d, which broker %d leads with the ISR %v", was.start,
 		was.end-1, r.Topic, was.id.Partition, r.Leader(), assigned.ISR)
 }

@@ -69,7 +69,7 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		readded := slices.Contains(after.AddingReplicas, member) &&
 			!slices.Contains(before.AddingReplicas, member)
 		if !explained && !readded && !c.mustGiveUp(member, after) {
-			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "it leaves the ISR %v of %s-%d, led "+
+			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "leaves the ISR %v of %s-%d, led "+
 				"by broker %d, with a lag timeout of %d ms", before.ISR, topic, id.Partition,
 				before.Leader, c.settings.LagMs)
 		}
@@ -83,7 +83,7 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		!mayBePreferredElection(before, after) && !c.mustGiveUp(old, after) {
 		n := c.run.Cluster.Node(old)
 		c.fail(electionRule, n, c.since(c.decided.Plus(-resumeTime), disturbance.All, node(n)),
-			"broker %d replaces it as the leader of %s-%d", after.Leader, topic, id.Partition)
+			"is replaced by broker %d as the leader of %s-%d", after.Leader, topic, id.Partition)
 	}
 	p.removals = slices.DeleteFunc(p.removals,
 		func(r removal) bool { return r.version < after.PartitionEpoch })

@@ -32,7 +32,7 @@ func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.Leade
 	case t.last.Since(t.began) < fetch.limit: // a rival in the same election has won its pre-vote
 	case fetch.explainedBy(found, t.last, w.now()), w.impaired(t.leader, t.last):
 	default:
-		w.fail(quorumRule, candidate, found, "it starts epoch %d although %s has led since %v, with a "+
+		w.fail(quorumRule, candidate, found, "starts epoch %d although %s has led since %v, with a "+
 			"fetch timeout of %v", epoch, t.leader.Name(), time.Duration(t.began), fetch.limit)
 	}
 }

@@ -119,10 +119,11 @@ func (w *watcher) since(from kafka.Instant, kinds disturbance.Kind,
 // rule is a named guarantee.
 type rule struct{ name, expected string }
 
-// fail reports a degradation of n, with the disturbances that were too few to explain it.
+// fail reports a degradation of n, with the disturbances that were too few to explain it. The
+// message begins with the node's name, which format continues.
 func (w *watcher) fail(r rule, n *harness.Node, found disturbance.Entries, format string,
 	args ...any) {
 	name := func(index int) string { return w.run.World.Nodes()[index].Name() }
-	n.Violation(r.name, r.expected, "%s; recent faults on the nodes and links involved: %s",
-		fmt.Sprintf(format, args...), found.Describe(name))
+	n.Violation(r.name, r.expected, "%s %s; recent faults on the nodes and links involved: %s",
+		n.Name(), fmt.Sprintf(format, args...), found.Describe(name))
 }
