@@ -1,8 +1,9 @@
 package network
 
 import (
-	"odradek/sim/internal/disturbance"
 	"slices"
+
+	"odradek/sim/internal/disturbance"
 )
 
 // ResetSilent resets the connections that are half-open or whose other end is gone, as TCP
