@@ -17,13 +17,28 @@ var replicationRule = rule{"re-replication-has-cause",
 const (
 	// replacedEvent is the broker's trace event for replacing a corrupt or missing log.
 	replacedEvent = "fetched again"
+	// unassignedEvent is the trace event for removing a log whose replica has been reassigned.
+	unassignedEvent = "moved away"
 	// scanInterval is the minimum time between two scans of a shard's logs.
 	scanInterval = 5 * time.Millisecond
 )
 
+// unassignment is the removal of one of a topic's logs from a node, after a reassignment.
+type unassignment struct {
+	topic string
+	at    kafka.Instant
+}
+
 // checkReplacement checks a node that considers one of its logs corrupt or missing. Neither a crash
-// nor a power loss justifies that.
+// nor a power loss justifies that, unless it interrupted the log's removal: the directory is then
+// gone although the journal knows the log, and a replica that is assigned again starts empty anyway.
 func (w *watcher) checkReplacement(n *harness.Node, topic string) {
+	for _, u := range w.processes[n].unassigned {
+		if u.topic == topic &&
+			len(w.ledger.During(u.at, u.at.Plus(resumeTime), disturbance.Down, node(n))) > 0 {
+			return
+		}
+	}
 	if !w.damaged(n) && !w.since(0, disturbance.DiskError, node(n)).Has(disturbance.All) {
 		w.fail(replicationRule, n, w.since(w.now().Plus(-resumeTime), disturbance.All, node(n)),
 			"replaces a log of %s, although its disks have lost nothing", topic)

@@ -30,6 +30,8 @@ type process struct {
 	booted kafka.Instant
 	// settings is nil until the node has first joined the quorum.
 	settings *config.Cluster
+	// unassigned includes the removals by earlier processes.
+	unassigned []unassignment
 }
 
 type growth struct {
@@ -59,6 +61,9 @@ func Watch(r *harness.Run) {
 		switch kind {
 		case broker.ISRChanges:
 			w.noteProposals(n)
+		case unassignedEvent:
+			p := w.processes[n]
+			p.unassigned = append(p.unassigned, unassignment{subject, w.now()})
 		case replacedEvent:
 			w.checkReplacement(n, subject)
 		}

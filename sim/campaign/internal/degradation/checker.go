@@ -45,6 +45,8 @@ type process struct {
 	withdrawn bool
 	// truncatedAt is when the broker last truncated a log.
 	truncatedAt kafka.Instant
+	// deposedAt is when the node last stopped leading the quorum.
+	deposedAt kafka.Instant
 }
 
 // Watch enables the package's rules for all actors of a run.
@@ -96,6 +98,8 @@ func (c *checker) onEvent(n *harness.Node, kind, _ string) {
 		c.processes[n].servesFrom = c.now()
 	case "withdrawn":
 		c.processes[n].withdrawn = true
+	case "leads the quorum no more":
+		c.processes[n].deposedAt = c.now()
 	case broker.LogIsCut:
 		c.processes[n].truncatedAt = c.now()
 	case replica.Leader.String(), replica.Follower.String():

@@ -154,8 +154,8 @@ func (c *connection) hasCloseCause(how error) bool {
 		return true
 	case c.now().Since(c.active) >= idleTimeout:
 		return true
-	case c.to == c.node.PeersAddress() &&
-		(p.servesFrom > c.dialled || c.control.During(c.active, c.now()).Has(disturbance.Down)):
+	case c.to == c.node.PeersAddress() && (p.servesFrom > c.dialled || p.deposedAt >= c.active ||
+		c.control.During(c.active, c.now()).Has(disturbance.Down)):
 		return true // the node has not found its cluster yet, or was deposed as the controller
 	case !errors.Is(how, env.ErrReset):
 		return false
