@@ -31,7 +31,7 @@ type unassignment struct {
 
 // checkReplacement checks a node that considers one of its logs corrupt or missing. Neither a crash
 // nor a power loss justifies that, unless it interrupted the log's removal: the directory is then
-// gone although the journal knows the log, and a replica that is assigned again starts empty anyway.
+// gone although the journal knows the log. A replica that is assigned again starts empty anyway.
 func (w *watcher) checkReplacement(n *harness.Node, topic string) {
 	for _, u := range w.processes[n].unassigned {
 		if u.topic == topic &&
