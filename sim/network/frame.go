@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/internal/base/admission"
+	"odradek/sim/internal/disturbance"
 )
 
 // arrivals is the kernel's receive buffer.
@@ -182,6 +184,7 @@ func (e *endpoint) fits(length int64) bool {
 func (s *Stack) wait(e *endpoint) {
 	if !e.heldByBytes {
 		e.heldByBytes = true
+		e.host.disturbUntil(e.peer.host, disturbance.MemoryWait, e, kafka.Never)
 		s.waiting = append(s.waiting, e)
 		e.stuck = s.lane.Loop.NewTimer(s.evictPartial)
 		e.stuck.Set(s.lane.Loop.Now().Plus(stuckTime))
@@ -208,6 +211,7 @@ func (s *Stack) unwait(e *endpoint) {
 		return
 	}
 	e.heldByBytes = false
+	e.host.disturbUntil(e.peer.host, disturbance.MemoryWait, e, 0)
 	e.stuck.Stop()
 	for i, w := range s.waiting {
 		if w == e {

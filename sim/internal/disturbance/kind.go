@@ -54,8 +54,12 @@ const (
 	// timeout.
 	Jitter
 
-	// All is the set of all kinds.
+	// All is the set of the kinds above.
 	All Kind = 1<<iota - 1
+
+	// MemoryWait lasts while a frame waits for its receiver to release other frames. It explains
+	// nothing by itself, but shows that a request depends on those of other connections.
+	MemoryWait = All + 1
 )
 
 const (

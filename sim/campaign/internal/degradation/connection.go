@@ -200,7 +200,11 @@ func (one *call) lateness() string {
 func (one *call) explained() disturbance.Entries {
 	c, now := one.conn, one.conn.now()
 	from := one.since.Plus(-lookback)
-	peers, controller := one.scope.peers(c.node)
+	s := one.scope
+	// The requests that occupy the broker's request memory may be waiting for any node.
+	s.cluster = s.cluster || len(c.run.Cluster.All) > 1 &&
+		len(c.ledger.During(one.since, now, disturbance.MemoryWait, c.link())) > 0
+	peers, controller := s.peers(c.node)
 	nodes := c.ledger.During(from, now, delaying, peers...)
 	if controller {
 		nodes = append(nodes, c.control.During(from, now, c.node)...)
