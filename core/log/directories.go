@@ -84,9 +84,6 @@ func (l *Log) Ready(dataBytes int) error {
 	return l.home.Journal.Ready(dataBytes)
 }
 
-// JournalWaitEvent is the trace event for the end of a wait for space in the journal.
-const JournalWaitEvent = "journal wait ends"
-
 // AwaitReady waits until Ready no longer reports congestion, or until the deadline.
 func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) error {
 	for {
@@ -96,7 +93,7 @@ func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) er
 		home, since := l.home, t.Now()
 		err := home.Journal.AwaitReady(t, dataBytes, deadline)
 		if t.Now() > since && home.trace != nil {
-			home.trace.Event(JournalWaitEvent, "", int64(dataBytes), 0)
+			home.trace.Event("journal wait ends", "", int64(dataBytes), 0)
 		}
 		if err == nil && l.home == home && !l.mayAppend() {
 			if err = home.files.Await(t, l.chain.Active(), deadline); err == nil {

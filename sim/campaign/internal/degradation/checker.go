@@ -7,7 +7,6 @@ import (
 	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/log"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/causes"
 	"odradek/sim/campaign/internal/harness"
@@ -104,7 +103,7 @@ func (c *checker) onEvent(n *harness.Node, kind, _ string) {
 		c.processes[n].truncatedAt = c.now()
 	case replica.Leader.String(), replica.Follower.String():
 		c.deadlines.roleChanges = append(c.deadlines.roleChanges, c.now())
-	case log.JournalWaitEvent:
+	case "journal wait ends":
 		c.deadlines.journalWaitedAt = c.now()
 	case "replica moved":
 		c.deadlines.movedAt = c.now()
