@@ -13,7 +13,8 @@ func TestOnlyAnIdleShardReleasesItsP(t *testing.T) {
 	for _, step := range []struct {
 		gap  time.Duration
 		want int
-	}{{time.Second, 100}, {time.Millisecond, idleSleeps - 1}, {time.Millisecond, 0}, {idleGap, 100}} {
+	}{{time.Second, 100}, {0, busyCredits - 1}, {time.Millisecond, 0}, {2 * creditTime, 53},
+		{2 * creditTime, 100}} {
 		idle := 0
 		for range 100 {
 			if now = now.Add(step.gap); d.beginSleep(now) {

@@ -123,10 +123,16 @@ func Start(c Config) (*Node, error) {
 // shard needs a second P for background computation. The garbage collector, the disk workers and
 // signal handling share one more. With the portable backend, RaiseGOMAXPROCS does nothing.
 func RaiseGOMAXPROCS(shards int) {
-	if wanted := 2*shards + 1; rawSystemCalls && runtime.GOMAXPROCS(0) < wanted {
+	if wanted := processorsFor(shards); rawSystemCalls && runtime.GOMAXPROCS(0) < wanted {
 		runtime.GOMAXPROCS(wanted)
 	}
 }
+
+func processorsFor(shards int) int { return 2*shards + 1 }
+
+// runningShards counts the shards of all nodes in the process. processors is a recent value of
+// GOMAXPROCS, which takes a lock to read.
+var runningShards, processors atomic.Int64
 
 // Shard returns the shard with the given index. Callers use its Post method to run code, such as
 // signal handling, on the shard's thread.

@@ -93,12 +93,7 @@ func (p *poller) poll() int {
 	return n
 }
 
-// sleep waits for events for at most the given duration. It uses a regular system call, which
-// releases the P (the Go scheduler's processor) to the garbage collector and other goroutines.
-//
-// RawSyscall would be no faster, and would need a runtime.Gosched each time the sleep is
-// interrupted. Every io_uring completion interrupts it, so those calls would double the cost of a
-// journal commit.
+// sleep waits for events for at most the given duration. It may return early without any.
 func (p *poller) sleep(timeout time.Duration) int {
 	n, errno := p.wait(timeout)
 	if !p.millisOnly && (errno == unix.ENOSYS || errno == unix.EPERM) {
@@ -116,6 +111,8 @@ func (p *poller) wait(timeout time.Duration) (int, unix.Errno) {
 	call := unix.Syscall6
 	if p.idle.beginSleep(time.Now()) {
 		call = blockingSyscall
+	} else if hasSpareProcessors() {
+		call, timeout = unix.RawSyscall6, min(timeout, heldSleepMax)
 	}
 	events := uintptr(unsafe.Pointer(unsafe.SliceData(p.events)))
 	if timeout == forever || p.millisOnly {
@@ -131,6 +128,11 @@ func (p *poller) wait(timeout time.Duration) (int, unix.Errno) {
 	n, _, errno := call(unix.SYS_EPOLL_PWAIT2, uintptr(p.epoll), events,
 		uintptr(len(p.events)), uintptr(unsafe.Pointer(&p.timeout)), 0, 0)
 	return int(n), errno
+}
+
+// hasSpareProcessors reports whether the process has enough Ps even if every shard keeps one.
+func hasSpareProcessors() bool {
+	return int(processors.Load()) >= processorsFor(int(runningShards.Load()))
 }
 
 // interrupter lets any thread interrupt a poller's sleep.

@@ -81,7 +81,7 @@ type sending struct {
 type realFile interface {
 	env.File
 	Descriptor() int
-	// MayBlock reports whether sending a cached range could wait for a write.
+	// MayBlock reports whether sending a range could wait for the device. Call it before each send.
 	MayBlock(position kafka.Position, length int64) bool
 	// PinRange keeps a range readable until UnpinRange. Any shard may call either method.
 	PinRange(position kafka.Position, length int64)

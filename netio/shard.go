@@ -3,6 +3,7 @@ package netio
 import (
 	"container/list"
 	"fmt"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync/atomic"
@@ -75,6 +76,9 @@ type Shard struct {
 	trimAt kafka.Instant
 	// more is set if tasks were still ready to run at the end of the last turn.
 	more bool
+	// loaded is set if the last turn had several events. More are then likely to be ready, and a poll
+	// gets them at less cost than a sleep. Otherwise the poll would be a wasted system call.
+	loaded bool
 	// closing is set during shutdown. It blocks new connections, frames and messages.
 	closing bool
 	// stop is set by any thread to stop the shard.
@@ -190,6 +194,8 @@ func (s *Shard) run(boot func(w *env.World)) {
 		dedicateThread(s.index)
 	}
 	defer s.node.running.Done()
+	runningShards.Add(1)
+	defer runningShards.Add(-1)
 	defer s.shutDown()
 	defer s.catch()
 	if !s.openDisk() {
@@ -217,10 +223,14 @@ func (s *Shard) openDisk() bool {
 
 // step runs one turn: poll, sleep if idle, deliver frames and messages, run tasks, send.
 func (s *Shard) step() {
-	events := s.poller.poll()
-	if events == 0 && !s.busy() {
+	events, busy := 0, s.busy()
+	if busy || s.loaded {
+		events = s.poller.poll()
+	}
+	if events == 0 && !busy {
 		events = s.sleep()
 	}
+	s.loaded = events > 1
 	now := s.clock.read()
 	s.loop.Advance(now) // callbacks compute deadlines from the current time
 	s.workLeft, s.sendLeft = workPerTurnMax, allBytesPerTurnMax
@@ -239,9 +249,11 @@ func (s *Shard) step() {
 	}
 	s.notifyAllClosed()
 	s.resumeWaiting()
+	s.mail.wakeReceivers() // closing a connection can send messages too
 	if now >= s.trimAt {
 		s.trimAt = now.Plus(trimInterval)
 		s.memory.trim()
+		processors.Store(int64(runtime.GOMAXPROCS(0)))
 	}
 }
 
@@ -256,7 +268,7 @@ func (s *Shard) sleep() int {
 	s.waker.asleep.Store(true)
 	defer s.waker.asleep.Store(false)
 	if s.posts.pending.Load() || !s.mail.empty() || s.stop.Load() {
-		return 0 // work arrived before asleep was set, so no interrupt will follow
+		return s.poller.poll() // work arrived before asleep was set, so no interrupt will follow
 	}
 	next := s.loop.NextDeadline()
 	if s.memory.canTrim() {
@@ -265,7 +277,7 @@ func (s *Shard) sleep() int {
 	timeout := forever
 	if next != kafka.Never {
 		if timeout = next.Since(s.clock.read()); timeout <= 0 {
-			return 0
+			return s.poller.poll()
 		}
 	}
 	n := s.poller.sleep(timeout)
