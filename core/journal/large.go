@@ -37,9 +37,20 @@ func (j *Journal) largeWanted() int64 {
 	return int64(padded(int(j.longestState))) + 2*env.BlockSize
 }
 
+// freeLarge counts the free large files of at least size bytes. A State can outgrow the others.
+func (j *Journal) freeLarge(size int64) (count int) {
+	for _, f := range j.large {
+		if f.size >= size {
+			count++
+		}
+	}
+	return count
+}
+
 // lacksLarge reports whether fewer large files are free than may soon be needed.
 func (j *Journal) lacksLarge() bool {
-	return j.largeWanted() > 0 && len(j.large) < j.writers.long+1
+	size := j.largeWanted()
+	return size > 0 && j.freeLarge(size) < j.writers.long+1
 }
 
 // mustCreateLarge reports whether the janitor should create a large file now.
@@ -80,15 +91,26 @@ func (j *Journal) AwaitReadyForSwap(t *task.Task, stateBytes int) error {
 // blocked. Appending the State without a free file could stall the commits of all logs until the
 // disk has space. On a full disk PrepareState returns env.ErrNoSpace.
 func (j *Journal) PrepareState(t *task.Task, stateBytes int) (waited bool, err error) {
-	if sizeOf(stateBytes) <= j.writers.regularMax || len(j.large) > 0 {
+	size := sizeOf(stateBytes) + env.BlockSize
+	if sizeOf(stateBytes) <= j.writers.regularMax || j.freeLarge(size) > 0 {
 		return false, nil
 	}
-	f, err := j.createDurable(t, withMargin(sizeOf(stateBytes)+env.BlockSize))
+	return true, j.addLarge(t, withMargin(size))
+}
+
+// addLarge creates a free large file, in place of a smaller one if there is any.
+func (j *Journal) addLarge(t *task.Task, size int64) error {
+	f, err := j.createDurable(t, size)
 	if err != nil {
-		return true, fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
+		return fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
 	}
-	j.large = append(j.large, f)
-	return true, nil
+	at := slices.IndexFunc(j.large, func(f *journalFile) bool { return f.size < size })
+	if at < 0 {
+		j.large = append(j.large, f)
+		return nil
+	}
+	f, j.large[at] = j.large[at], f
+	return j.remove(f)
 }
 
 // withMargin adds 25% to the size of a new large file, because the next State may be larger.
@@ -125,16 +147,12 @@ func (j *Journal) takeFreeLarge(size int64) *journalFile {
 // createLarge adds a free large file. A full disk is not a failure, because a large file that is in
 // use will eventually be released.
 func (j *Journal) createLarge(t *task.Task) error {
-	f, err := j.createDurable(t, j.largeWanted())
+	err := j.addLarge(t, j.largeWanted())
 	if isFull(err) {
 		j.noSpace = true
 		return nil
 	}
-	if err != nil {
-		return fmt.Errorf("create a large journal file for shard %d: %w", j.shard, err)
-	}
-	j.large = append(j.large, f)
-	return nil
+	return err
 }
 
 // takeLarge puts a large file at the front of j.ready. size is the size of the frame to be written
