@@ -63,8 +63,12 @@ func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bo
 }
 
 // RecoveryPoint returns the offset up to which a partition was durable at the last clean shutdown
-// of Apache Kafka or this node, or NoOffset if the checkpoint has no entry for it.
+// of Apache Kafka or this node, or NoOffset if the checkpoint has no entry for it. The saved State
+// of the metadata log takes precedence, because a controller's checkpoint has no checksum.
 func (r *Recovered) RecoveryPoint(topic string, partition kafka.Partition) kafka.Offset {
+	if topic == kafka.MetadataTopic && r.metadataEnd > 0 {
+		return r.metadataEnd
+	}
 	return textfile.OffsetOf(r.kafka.recovery, topic, partition)
 }
 

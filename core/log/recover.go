@@ -42,6 +42,8 @@ type Recovered struct {
 	// missing has the States of the logs in Missing. They are carried over from run to run.
 	missing []*RecoveredLog
 	kafka   checkpoints
+	// metadataEnd is the end offset of the metadata log in a discarded State, or 0.
+	metadataEnd kafka.Offset
 	// FromKafka is set if the directory has logs that no run of this node has served.
 	FromKafka bool
 	// Clean is set after a clean shutdown of Kafka or Odradek. BrokerEpoch is then the broker's epoch

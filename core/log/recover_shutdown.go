@@ -56,6 +56,9 @@ func (r *recovery) saveStaleStates(past *journal.Past) error {
 	_, err := past.Visit(r.task, func(e journal.Entry) error {
 		if s, err := logstate.Decode(e.Data); err == nil && e.Kind == journal.State {
 			r.stale[e.Log] = &s
+			if e.Log.Topic == kafka.MetadataTopicID() {
+				r.found.metadataEnd = s.End.Offset
+			}
 		}
 		return nil
 	})

@@ -347,6 +347,20 @@ func TestAControllerNoticesACorruptLog(t *testing.T) {
 	}
 }
 
+func TestAControllerNoticesAMissingLogWithoutItsCheckpoint(t *testing.T) {
+	s := newReplicaSetWithControllers(t, "durable", "2")
+	n := s.all[3]
+	s.steps(n.Stop, func() {
+		n.Disk().RemoveAll("__cluster_metadata-0")
+		n.Disk().RemoveAll("recovery-point-offset-checkpoint")
+		n.ComeBack()
+		s.world.RunWhile(s.world.Now().Plus(time.Second), func() bool { return n.Quorum() == nil })
+		if q := n.Quorum(); q == nil || !q.Loss.Vote || q.Loss.Log == (raft.Position{}) {
+			t.Errorf("the controller may vote with an empty log; last error %v", n.LastWord())
+		}
+	})
+}
+
 func lastBatchAt(d *disk.Disk) int64 {
 	segment, _ := d.Contents(metadataSegment)
 	for rest := segment; ; {
