@@ -167,6 +167,9 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 				name := filename.Of(l.chain.Dir, pending[i].offset, filename.SnapshotSuffix)
 				err = l.replaceDerived(t, name, pending[i].bytes)
 			}
+			if err == nil && !l.needsSnapshotAt(pending[i].offset) {
+				err = l.removeSnapshot(pending[i].offset) // its segment was removed during the write
+			}
 			if err == nil {
 				l.chain.DirDirty, l.snapshotAt = true, max(l.snapshotAt, pending[i].offset)
 				return
@@ -182,13 +185,20 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 	return failed
 }
 
-// snapshotsNeeded returns the pending snapshots, except those of deleted segments and those that a
-// later one at the same offset supersedes.
+// needsSnapshotAt reports whether an offset begins a segment or is in the active one. It is not
+// once the segment has been deleted, or merged by compaction.
+func (l *Log) needsSnapshotAt(offset kafka.Offset) bool {
+	s := l.chain.Segments[l.chain.Find(offset)]
+	return offset == s.Base || offset > s.Base && s == l.chain.Active()
+}
+
+// snapshotsNeeded returns the pending snapshots that are still needed, except those that a later
+// one at the same offset supersedes.
 func (l *Log) snapshotsNeeded() []pendingSnapshot {
 	var needed []pendingSnapshot
 	for i, one := range l.snapshots {
 		superseded := i+1 < len(l.snapshots) && l.snapshots[i+1].offset == one.offset
-		if one.offset >= l.chain.Segments[0].Base && !superseded {
+		if l.needsSnapshotAt(one.offset) && !superseded {
 			needed = append(needed, one)
 		}
 	}

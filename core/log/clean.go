@@ -161,6 +161,8 @@ type pass struct {
 	// last offset in the dirty part.
 	upTo       kafka.Offset
 	lastMapped map[kafka.ProducerID]kafka.Offset
+	// scanning is the segment that scan holds open, or nil.
+	scanning *segment.Segment
 	// sinceYield counts the bytes read and written since the pass last yielded.
 	sinceYield int64
 	// keepHeaders has the result of keepsHeader for each batch of the current chunk.
@@ -284,6 +286,8 @@ func (p *pass) scan(
 	}
 	s.Acquire()
 	defer s.Release()
+	p.scanning = s
+	defer func() { p.scanning = nil }()
 	s.Pool.Pace(p.task)
 	if err := s.Open(); err != nil {
 		return err
@@ -365,14 +369,16 @@ func (p *pass) pace(bytes int64) error {
 	return p.check()
 }
 
-// check returns ErrInterrupted if the log has changed so that the pass must stop.
+// check returns ErrInterrupted if the log has changed so that the pass must stop. That includes the
+// deletion of the segment being read, whose disk space a throttled pass would otherwise hold.
 func (p *pass) check() error {
 	l := p.log
 	if err := l.home.Journal.Failed(); err != nil {
 		return err
 	}
 	return interruptedIf(l.closed || l.failed != nil || l.compaction.forbidden > 0 ||
-		l.compaction.generation != p.generation || l.move.copying)
+		l.compaction.generation != p.generation || l.move.copying ||
+		p.scanning != nil && p.scanning.Retired)
 }
 
 func interruptedIf(interrupted bool) error {

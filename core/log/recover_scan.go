@@ -375,14 +375,18 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 }
 
 // removeUnused removes the files that Kafka would have removed at its next startup: deleted
-// segments, temporary files, and producer snapshots that are neither at the base of a segment nor
-// at the log end offset. It follows syncRecovered.
+// segments, temporary files, indexes without a segment, and producer snapshots that are neither at
+// the base of a segment nor at the log end offset. It follows syncRecovered.
 func (r *recovery) removeUnused(l *RecoveredLog, list files) error {
 	for _, e := range list {
 		unused := isTemporary(e.Name)
-		if offset, ok := filename.Parse(e.Name, filename.SnapshotSuffix); ok {
-			unused = offset != l.state.End.Offset && !slices.ContainsFunc(l.state.Segments,
-				func(s segment.State) bool { return s.Base == offset })
+		for _, suffix := range []string{filename.IndexSuffix, filename.TimeIndexSuffix,
+			filename.TransactionIndexSuffix, filename.SnapshotSuffix} {
+			if offset, ok := filename.Parse(e.Name, suffix); ok {
+				unused = (suffix != filename.SnapshotSuffix || offset != l.state.End.Offset) &&
+					!slices.ContainsFunc(l.state.Segments,
+						func(s segment.State) bool { return s.Base == offset })
+			}
 		}
 		if !unused {
 			continue

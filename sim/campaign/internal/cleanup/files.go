@@ -109,8 +109,8 @@ func (s *survey) surveyLog(d *disk.Disk, dir string, start kafka.Offset) {
 				}
 			}
 		case ".cleaned":
-			// A throttled cleaner can work on one segment for longer than the idle stage lasts.
-			if s.stage != idle || !slices.ContainsFunc(s.Run.Shape.Settings,
+			// A throttled cleaner can work on one segment for longer than a survey waits.
+			if !slices.ContainsFunc(s.Run.Shape.Settings,
 				func(e config.Entry) bool { return e.Name == config.CleanerIOBytesPerSecond }) {
 				s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
 			}
