@@ -60,6 +60,7 @@ func (f *File) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	if err != nil {
 		return f.opError("write through", position, err)
 	}
+	f.startZeroStep()
 	return nil
 }
 

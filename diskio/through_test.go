@@ -74,11 +74,17 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 		if f.way == WayCached {
 			t.Skip("this file system takes no O_DIRECT")
 		}
-		for f.stepEnd > 0 {
-			_ = f.stepDone.Wait(tk, kafka.Never, "zeroing")
-		}
-		if f.frontier != f.end || f.end != size {
-			t.Errorf("zeroed to %d of %d", f.frontier, f.end)
+		for _, step := range []struct{ at, want int64 }{
+			{zeroLeadBytes + zeroStepBytes, env.BlockSize + zeroStepBytes + 2*zeroLeadBytes},
+			{size - 2*env.BlockSize, size},
+		} {
+			must(t, f.WriteThrough(tk, d.Buffer(env.BlockSize), kafka.Position(step.at)))
+			for f.stepEnd > 0 {
+				_ = f.stepDone.Wait(tk, kafka.Never, "zeroing")
+			}
+			if f.frontier != step.want {
+				t.Errorf("zeroed to %d after a write at %d, want %d", f.frontier, step.at, step.want)
+			}
 		}
 		must(t, f.WriteAt([]byte("x"), 0))
 		must(t, f.Preallocate(2*size))

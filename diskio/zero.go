@@ -10,7 +10,9 @@ import (
 
 const (
 	// zeroStepBytes is the size of one background write. It is small because commits queue behind it.
-	zeroStepBytes = 64 << 10
+	zeroStepBytes = 128 << 10
+	// zeroLeadBytes is how far zeroing stays ahead of the writes.
+	zeroLeadBytes = 4 * zeroStepBytes
 	// smallWriteBytesMax is the largest write that benefits from zeroing (see type zeroing). Zeroing
 	// saves one update of file system metadata. For a larger write, that update is short compared with
 	// the write itself, and shorter than zeroing the write's blocks.
@@ -21,9 +23,9 @@ const (
 // WriteThrough. The first write to an allocated block requires a durable update of file system
 // metadata. A small commit to zeroed blocks avoids that update and takes half the time.
 //
-// The zeros are written in steps of zeroStepBytes. A step delays a concurrent commit as much as the
-// metadata update would, so spreading the steps over time would gain nothing. Instead they run back
-// to back until the end of the file, after which commits are not delayed at all.
+// The zeros are written in steps, and only just ahead of the writes. Each step costs a device
+// flush, so zeroing a whole file at once would delay every commit for seconds. A step starts right
+// after a commit, when the next one is least likely to be waiting.
 //
 //	0            frontier        frontier+step            end
 //	| written or zeroed | being zeroed | allocated, not written |
@@ -34,10 +36,10 @@ const (
 type zeroing struct {
 	frontier int64
 	end      int64
+	// wanted is the position up to which the last WriteThrough has asked for zeros.
+	wanted int64
 	// stepEnd is the end of the step in flight, or 0 if there is none.
 	stepEnd int64
-	// smallWrites is set if the last WriteThrough was at most smallWriteBytesMax.
-	smallWrites bool
 	// writing is held by the worker during a step. It guards stopped, which disables zeroing
 	// permanently.
 	writing sync.Mutex
@@ -59,19 +61,21 @@ func (z *zeroing) expectZeroing(from, to int64) {
 }
 
 // claim moves the frontier past a range that is about to be written, after waiting for any step
-// that overlaps it. It then continues zeroing.
+// that overlaps it.
 func (f *File) claim(t *task.Task, start, end int64) {
 	for f.stepEnd > 0 && start < f.stepEnd && end > f.stepEnd-zeroStepBytes {
 		_ = f.stepDone.Wait(t, kafka.Never, "new blocks to be zeroed") // cannot fail without a deadline
 	}
 	f.frontier = max(f.frontier, end)
-	f.smallWrites = end-start <= smallWriteBytesMax
-	f.startZeroStep()
+	f.wanted = 0
+	if end-start <= smallWriteBytesMax {
+		f.wanted = end + zeroLeadBytes
+	}
 }
 
 // startZeroStep starts the next step if one is needed and none is in flight.
 func (f *File) startZeroStep() {
-	if !f.smallWrites || f.stepEnd > 0 || f.direct == 0 || f.frontier >= f.end {
+	if f.closed || f.stepEnd > 0 || f.direct == 0 || f.frontier >= min(f.wanted, f.end) {
 		return
 	}
 	from, to := f.frontier, min(f.frontier+zeroStepBytes, f.end)
@@ -108,9 +112,7 @@ func (f *File) onZeroStepDone(err error) {
 		f.end = 0
 		return
 	}
-	if !f.closed {
-		f.startZeroStep()
-	}
+	f.startZeroStep()
 }
 
 // stopZeroing permanently disables zeroing before the file is modified by anything but
