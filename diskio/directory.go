@@ -85,6 +85,7 @@ type Directory struct {
 	// reclaimer frees the blocks of large deleted files.
 	reclaimer *reclaimer
 	reserve   *spaceReserve
+	tracker   tracker
 	// copiesOnWrite is set on Btrfs.
 	copiesOnWrite bool
 	// files is the number of open files on all shards.
@@ -191,6 +192,7 @@ func (d *Directory) closeAndRemove(paths []string) error {
 		f.holds.Store(1)
 		f.release()
 	}
+	d.tracker.close()
 	for _, buffer := range d.buffers {
 		unmapBuffer(buffer)
 	}

@@ -106,6 +106,7 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 	f := &File{disk: d, name: name, fd: fd, index: len(d.files)}
 	f.size.Store(stat.Size)
 	f.holds.Store(1)
+	f.loaded.Store(flags&unix.O_CREAT == 0)
 	d.directory.setHeld(f, true)
 	d.files = append(d.files, f)
 	d.directory.files.Add(1)

@@ -16,8 +16,10 @@
 // to the kernel.
 //
 // A device may serve requests in order, so background I/O is kept small to protect commit latency:
-// deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and
-// readahead is disabled after a shard's first journal commit (read.go).
+// deleted files are freed in steps (reclaim.go), new blocks are zeroed in steps (zero.go), and only
+// the kernel's readahead is in flight after a shard's first journal commit (read.go).
+//
+// A tracked file knows whether any of its cached pages came from the device (track_linux.go).
 //
 // # Hung file systems
 //

@@ -14,7 +14,7 @@ import (
 )
 
 // File implements env.File. Only the shard that opened it may use it, except that any shard may
-// call Pin, Unpin, Descriptor, ReadNow, Resident and Prefetch while it is pinned.
+// call Pin, Unpin, Descriptor, ReadNow, Resident, MayBlock and Prefetch while it is pinned.
 type File struct {
 	disk *Disk
 	name string
@@ -27,6 +27,8 @@ type File struct {
 	holds atomic.Int64
 	pins
 	closed bool
+	// loaded is set if the file existed before it was opened, or has been prefetched from.
+	loaded atomic.Bool
 	// noNowait is set if RWF_NOWAIT is unsupported, as on tmpfs. Reads then use pread.
 	noNowait atomic.Bool
 	// changing is set while a write, truncation or allocation holds the inode lock; see MayBlock. It
@@ -35,6 +37,7 @@ type File struct {
 	through
 	zeroing
 	sequence
+	tracking
 }
 
 // Name returns the name with which the file was opened.
@@ -64,6 +67,7 @@ func (f *File) release() {
 	}
 	d := f.disk.directory
 	d.setHeld(f, false)
+	f.endTracking()
 	if !d.guarded() || !d.closers.submit(func(*worker) { f.closeDescriptors() }) {
 		f.closeDescriptors()
 	}
@@ -112,6 +116,7 @@ func (f *File) WriteAt(p []byte, position kafka.Position) error {
 		return f.opError("write", position, env.ErrClosed)
 	}
 	f.stopZeroing()
+	f.checkWrite(int64(position))
 	tries := 0
 	for at := int64(position); len(p) > 0; {
 		n, errno := f.write(p, at)
@@ -137,6 +142,7 @@ func (f *File) WriteVector(pieces [][]byte, position kafka.Position) error {
 		return f.opError("write", position, env.ErrClosed)
 	}
 	f.stopZeroing()
+	f.checkWrite(int64(position))
 	d := f.disk
 	at := int64(position)
 	skip := 0 // bytes of pieces[0] that are written already
@@ -195,6 +201,7 @@ func (f *File) Truncate(size int64) error {
 	f.beginChange()
 	defer f.endChange()
 	f.stopZeroing()
+	f.checkWrite(size)
 	err := f.disk.directory.reserve.retryIfFull(func() error { return unix.Ftruncate(f.fd, size) })
 	if err != nil {
 		return f.opError("truncate", kafka.Position(size), err)
@@ -271,6 +278,13 @@ func (f *File) StartWriteback(position kafka.Position, length int64) {
 		return
 	}
 	f.startWriteback(int64(position), length)
+}
+
+// Evict implements env.EvictingFile. Like StartWriteback, it is a hint to a worker.
+func (f *File) Evict(position kafka.Position, length int64) {
+	if !f.closed && length > 0 {
+		f.evict(int64(position), length)
+	}
 }
 
 // Sync makes everything written to the file so far durable.

@@ -47,9 +47,10 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 
 // MayBlock reports whether sending a range with sendfile could block the shard. That is so if the
 // range is not cached and the file is being modified. The modification holds the inode lock and may
-// hang, and the read would wait behind it. Any shard may call MayBlock.
+// hang, and the read would wait behind it. It is also so if a tracked file turns out to lack the
+// range, which ends its tracking. Call MayBlock before every sendfile, on any shard.
 func (f *File) MayBlock(position kafka.Position, length int64) bool {
-	return f.changing.Load() && !f.Resident(position, length)
+	return f.checkRead(int64(position), length) || f.changing.Load() && !f.Resident(position, length)
 }
 
 // beginChange marks the file as being modified, for MayBlock. It does nothing unless

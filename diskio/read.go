@@ -33,6 +33,7 @@ func (f *File) ReadNow(p []byte, position kafka.Position) (int, error) {
 	if !f.isOpen() {
 		return 0, f.opError("read", position, env.ErrClosed)
 	}
+	f.checkRead(int64(position), int64(len(p)))
 	read := 0
 	for read < len(p) {
 		n, errno := f.readSome(p[read:], int64(position)+int64(read))
@@ -98,11 +99,11 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 		if !errors.Is(err, env.ErrCold) {
 			return n, err
 		}
-		length := int64(len(p))
-		if !f.disk.hasCommitted {
+		length, starting := int64(len(p)), !f.disk.hasCommitted
+		if starting {
 			length = f.readaheadLength(int64(position), length)
 		}
-		if err := f.warm(t, position, length); err != nil {
+		if err := f.warm(t, position, length, starting && length >= readaheadBytesMin); err != nil {
 			return 0, err
 		}
 	}
@@ -167,12 +168,16 @@ func (f *File) Resident(position kafka.Position, length int64) bool {
 	// from the device. Also try to read the last byte: readahead completes in order, so if that
 	// succeeds, the whole range has arrived.
 	var one [1]byte
-	first, last := int64(position)/pageBytes, (int64(position)+length-1)/pageBytes
-	if cached < last-first+1 {
+	if cached < pagesOf(int64(position), length) {
 		return false
 	}
 	_, errno = f.readSome(one[:], int64(position)+length-1)
 	return errno == 0
+}
+
+// pagesOf returns the number of pages that a nonempty range touches.
+func pagesOf(position, length int64) int64 {
+	return (position+length-1)/pageBytes - position/pageBytes + 1
 }
 
 // probe reports whether a sample of the range's bytes is cached.
@@ -200,15 +205,18 @@ func (f *File) Prefetch(t *task.Task, position kafka.Position, length int64) err
 	if length = min(length, f.Size()-int64(position)); length <= 0 {
 		return nil
 	}
-	return f.warm(t, position, length)
+	return f.warm(t, position, length, false)
 }
 
-// warm loads a range into the page cache on a worker.
-func (f *File) warm(t *task.Task, position kafka.Position, length int64) error {
+// warm loads a range into the page cache on a worker. Unless atOnce is set, the kernel's readahead
+// limits how much is in flight, so that commits do not queue behind the whole range.
+func (f *File) warm(t *task.Task, position kafka.Position, length int64, atOnce bool) error {
 	f.hold()
 	err := f.disk.directory.onWorker(t, "a prefetch", func(w *worker) error {
 		defer f.release()
-		return w.load(f.fd, int64(position), length)
+		f.loaded.Store(true)
+		f.checkRead(int64(position), length)
+		return w.load(f.fd, int64(position), length, atOnce)
 	})
 	if err != nil {
 		return f.opError("read", position, err)

@@ -10,8 +10,8 @@ import (
 )
 
 // load blocks until a range is in the page cache.
-func (w *worker) load(fd int, position, length int64) error {
-	if length >= readaheadBytesMin {
+func (w *worker) load(fd int, position, length int64, atOnce bool) error {
+	if atOnce {
 		// Hint that the kernel should read the whole range at once, and as much again after it.
 		_ = unix.Fadvise(fd, position, 2*length, unix.FADV_WILLNEED)
 	}

@@ -12,7 +12,7 @@ import (
 // range as cached, so a cold read blocks its shard.
 
 // load blocks until a range is in the page cache.
-func (w *worker) load(fd int, position, length int64) error {
+func (w *worker) load(fd int, position, length int64, _ bool) error {
 	return w.readAndDiscard(fd, position, length)
 }
 

@@ -60,12 +60,22 @@ func (b *backend) setVector(i int, p []byte) {
 }
 
 func (f *File) startWriteback(position, length int64) {
+	// The next sync reports any failure.
+	f.hint(func() { _ = unix.SyncFileRange(f.fd, position, length, unix.SYNC_FILE_RANGE_WRITE) })
+}
+
+func (f *File) evict(position, length int64) {
+	// A failure only leaves the pages cached.
+	f.hint(func() { _ = unix.Fadvise(f.fd, position, length, unix.FADV_DONTNEED) })
+}
+
+// hint makes a call on a worker, unless the workers are overloaded.
+func (f *File) hint(call func()) {
 	f.hold()
-	queued := f.disk.directory.workers.hint(func(*worker) {
-		// The next sync reports any failure.
-		_ = unix.SyncFileRange(f.fd, position, length, unix.SYNC_FILE_RANGE_WRITE)
+	queued := f.disk.directory.workers.add(func(*worker) {
+		call()
 		f.release()
-	})
+	}, true)
 	if !queued {
 		f.release()
 	}
@@ -138,6 +148,3 @@ func raiseLimit(limit unix.Rlimit) (uint64, error) {
 	}
 	return limit.Cur, nil
 }
-
-// hint queues a job unless the workers are overloaded, and reports whether it did.
-func (w *workers) hint(job func(w *worker)) bool { return w.add(job, true) }

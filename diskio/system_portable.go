@@ -75,6 +75,8 @@ func soleOwner(fd int) (writable int, alone bool) { return fd, false }
 
 func (f *File) startWriteback(_, _ int64) {}
 
+func (f *File) evict(_, _ int64) {}
+
 func isBtrfs(int) bool { return false }
 
 func disableCopyOnWrite(int) {}

@@ -190,6 +190,30 @@ func (f *file) PinnedBehind(position kafka.Position) bool {
 	return ok && pinned.PinnedBehind(position)
 }
 
+// Track implements env.TrackedFile.
+func (f *file) Track() {
+	if inner, ok := f.File.(env.TrackedFile); ok && !f.closed {
+		// A hung disk leaves the file untracked.
+		_ = f.disk.try("track", f.Name(), func() error {
+			inner.Track()
+			return nil
+		}, nil)
+	}
+}
+
+// Tracked implements env.TrackedFile.
+func (f *file) Tracked() bool {
+	inner, ok := f.File.(env.TrackedFile)
+	return ok && !f.closed && !f.disk.hung && inner.Tracked()
+}
+
+// Evict implements env.EvictingFile.
+func (f *file) Evict(position kafka.Position, length int64) {
+	if inner, ok := f.File.(env.EvictingFile); ok && !f.disk.hung {
+		inner.Evict(position, length)
+	}
+}
+
 func (f *file) describe(verb string, err error) error {
 	return fmt.Errorf("%s %s: %w", verb, f.Name(), err)
 }

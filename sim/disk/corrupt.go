@@ -22,7 +22,7 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	}
 	d.harm.Flips++
 	d.disturb(disturbance.DiskCorrupt, 0)
-	n.cache[i] = flipped(n.cache[i])
+	n.cache[i], n.tracker = flipped(n.cache[i]), nil
 	if position < n.durableSize && n.platter[i] != nil {
 		n.platter[i] = flipped(n.platter[i])
 	}

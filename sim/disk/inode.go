@@ -59,6 +59,8 @@ type inode struct {
 	syncs   int
 	unclean bool
 	freed   bool
+	// tracker is the handle that is tracked, or nil; see cache.go.
+	tracker *file
 }
 
 // through describes a completed write-through. A disk numbers them in completion order.
@@ -105,6 +107,9 @@ func (n *inode) write(p []byte, position int64) (written int, err error) {
 // writable returns cache page i for writing, and marks it dirty. If whole is set, the caller must
 // overwrite the entire page, whose contents are undefined.
 func (n *inode) writable(i int, whole bool) (*page, error) {
+	if !whole {
+		n.warm(i, i+1)
+	}
 	g := n.cache[i]
 	if g == nil {
 		if i >= n.reserved {
@@ -267,6 +272,9 @@ func (n *inode) has(first, end int, any flags) bool {
 
 // warm marks [first, end) as in memory.
 func (n *inode) warm(first, end int) {
+	if n.has(first, end, cold) {
+		n.tracker = nil
+	}
 	for i := first; i < end; i++ {
 		n.flags[i] &^= cold
 	}

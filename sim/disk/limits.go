@@ -18,6 +18,8 @@ type Descriptors struct {
 	Refusals int
 	// OnSegmentOpened, if set, is called with a shard's number of open segments on one disk.
 	OnSegmentOpened func(segments int)
+	// OnSegmentCreated, if set, is called with the name of each new segment.
+	OnSegmentCreated func(name string)
 }
 
 // Descriptors returns the disk's descriptor table.
@@ -73,8 +75,15 @@ func (f *file) hold(change int) {
 		return
 	}
 	m.segments += change
-	if t := m.disk.descriptors; change > 0 && t != nil && t.OnSegmentOpened != nil && !m.lane.Gone() {
+	t := m.disk.descriptors
+	if change < 0 || t == nil || m.lane.Gone() {
+		return
+	}
+	if t.OnSegmentOpened != nil {
 		t.OnSegmentOpened(m.segments)
+	}
+	if t.OnSegmentCreated != nil && f.size == 0 {
+		t.OnSegmentCreated(f.name)
 	}
 }
 

@@ -308,6 +308,7 @@ func (m *Mount) handle(n *inode, name string) *file {
 	f := &file{mount: m, node: n, name: name, size: n.size, reportedFailures: n.failures,
 		place: len(m.files)}
 	n.handles++
+	n.tracker = nil
 	f.hold(1)
 	m.files = append(m.files, f)
 	return f

@@ -49,7 +49,7 @@ func Cases() []Case {
 	var all []Case
 	for _, group := range [][]Case{
 		nameCases(), directoryCases(), byteCases(), vectorCases(), truncateCases(),
-		durableCases(), throughCases(), residentCases(), handleCases(),
+		durableCases(), throughCases(), residentCases(), cacheCases(), handleCases(),
 		NetworkCases(),
 		loopCases(), worldCases(), shardCases(),
 	} {
