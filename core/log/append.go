@@ -126,6 +126,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
 		return l.writeFailed(err)
 	}
+	s.NoteAppend(b.BaseOffset(), l.home.Loop.Now(), l.home.limits.trackedBytes)
 	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
 	if aborted, ok := l.producers.Apply(b); ok {
 		l.noteAborted(s, aborted)

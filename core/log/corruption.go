@@ -41,8 +41,8 @@ type integrity struct {
 	// epochsDiffer is set once a peer has confirmed a batch whose leader epoch contradicts the leader
 	// epoch cache, which shows that the cache is wrong and not the batch.
 	epochsDiffer bool
-	// last is where the last call of Verify ended.
-	last cursor
+	// last describes the latest call of Verify.
+	last lastVerify
 	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
 	// rebuildSoon exists.
 	rebuilding   tasklock.Lock

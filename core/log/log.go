@@ -47,8 +47,10 @@ type Home struct {
 	newDirectories int
 	// verifyBuffer is reused by verifications. It is nil while in use.
 	verifyBuffer []byte
-	log          env.Log
-	rebuilt      RebuiltFiles
+	// readAheads counts the read-aheads in progress.
+	readAheads int
+	log        env.Log
+	rebuilt    RebuiltFiles
 }
 
 // limits are step sizes and thresholds, which the simulator varies.
@@ -56,6 +58,7 @@ type limits struct {
 	bufferedBytes, segmentsPerStep, producersPerStep             int
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
 	bypassedBytes, directoriesPerStep                            int
+	trackedBytes, followerCachedBytes                            int
 }
 
 func limitsOf(w *env.World) limits {
@@ -69,7 +72,9 @@ func limitsOf(w *env.World) limits {
 		groupSegments:    w.Limit("segments cleaned together", 1, groupSegmentsMax),
 		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
 
-		directoriesPerStep: w.Limit("directories per step", 1, directoriesPerStep),
+		directoriesPerStep:  w.Limit("directories per step", 1, directoriesPerStep),
+		trackedBytes:        w.Limit("bytes before a segment is tracked", 1, segment.TrackedBytesMin),
+		followerCachedBytes: w.Limit("cached bytes of a follower", 2, followerCachedBytes),
 	}
 }
 

@@ -272,6 +272,7 @@ func (l *Log) noteCold(s *segment.Segment, err error) {
 	var cold *fileio.ColdError
 	if errors.As(err, &cold) {
 		l.cold = coldRange{s, cold}
+		s.NoteCold()
 	}
 }
 

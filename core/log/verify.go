@@ -75,7 +75,7 @@ func (l *Log) isValid(c *cursor) bool {
 // the log ends there. ErrInterrupted means that the log changed, and the call can be retried. Other
 // errors mean that the disk cannot be read.
 func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offset, error) {
-	v := verifier{log: l, task: t, cursor: l.integrity.last}
+	v := verifier{log: l, task: t, cursor: l.integrity.last.cursor}
 	err := v.run(from, int64(maxBytes))
 	if awaitShedding(t, err) {
 		v.cursor = cursor{}
@@ -84,8 +84,14 @@ func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offse
 	if err != nil {
 		return from, err
 	}
-	l.integrity.last = v.cursor
+	l.integrity.last = lastVerify{v.cursor, v.read}
 	return v.Base, nil
+}
+
+// lastVerify is where the latest call of Verify ended, and how many bytes it read.
+type lastVerify struct {
+	cursor
+	bytes int64
 }
 
 // verifier checks the batches of one segment.
@@ -100,6 +106,8 @@ type verifier struct {
 	// window holds the file's bytes from windowAt on. read counts all bytes read.
 	window         []byte
 	windowAt, read int64
+	// until, if positive, is the position up to which the run expects to read.
+	until int64
 }
 
 func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
@@ -202,7 +210,7 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 			continue
 		}
 		if v.Base <= from {
-			first = v.Position
+			first, v.until = v.Position, v.Position+maxBytes+batch.HeaderSize
 		} else if h, _, err := v.header(v.Position); err == nil &&
 			v.Position+h.Size-first > maxBytes {
 			return nil
@@ -232,6 +240,9 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 		v.task.Yield()
 	}
 	want := min(verifyStepBytes, v.end.Position-position)
+	if left := v.until - position; left >= int64(need) {
+		want = min(want, left)
+	}
 	if int64(cap(v.window)) < want {
 		v.window = make([]byte, want)
 	}
@@ -413,23 +424,4 @@ func (l *Log) checkHeaders(
 		at, batches = index.Boundary{Base: h.Next, Position: at.Position + h.Size}, batches[h.Size:]
 	}
 	return at.Base, nil
-}
-
-// NoteRead records a read of [from, end), and reports whether the caller should call Verify first.
-// It should if the offsets are in a closed segment and were not recently passed to
-// NoteVerifiedRead.
-func (l *Log) NoteRead(from, end kafka.Offset, now kafka.Instant) (verify bool) {
-	if active := l.chain.Segments[len(l.chain.Segments)-1]; end > active.Base {
-		active.NoteActiveRead(now)
-		return false
-	}
-	s := l.chain.BatchesFrom(from)
-	return s != nil && s.NeedsVerification(from, end, now)
-}
-
-// NoteVerifiedRead records the offsets that one call of Verify has just covered.
-func (l *Log) NoteVerifiedRead(from, end kafka.Offset, now kafka.Instant) {
-	if s := l.chain.BatchesFrom(from); s != nil && from < end {
-		s.NoteVerified(from, end, now)
-	}
 }

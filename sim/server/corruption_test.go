@@ -162,7 +162,7 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	l := r.leader().Shards()[0].Replica(r.topic).Log
 	r.asClient("first", consume)
 	if l.NoteRead(5, 6, 0) || l.NoteRead(batchCount, batchCount+1, 0) {
-		t.Error("a verified range and the active segment must not need verification")
+		t.Error("a verified range and a recent append must not need verification")
 	}
 	if !l.NoteRead(4, 6, 0) {
 		t.Error("a partly verified range must need verification")

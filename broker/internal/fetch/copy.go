@@ -62,7 +62,7 @@ func (p *partition) load(t *task.Task, e *fetchEntry, records log.Range) (log.Ra
 	if h.World.Trace.Sometimes("a fetch copies records to release their file", !lent); lent {
 		e.outcome.records = records
 		e.outcome.pin()
-		return records, records.File.Prefetch(t, records.Position, records.Length)
+		return records, records.Load(t)
 	}
 	var err error
 	if records.Length > h.copiedPerLeg {

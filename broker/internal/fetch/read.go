@@ -212,7 +212,9 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
-		e.outcome.cold = !p.resident(records) || p.mustVerify(e, &limits, upTo)
+		now := p.handler.World.Loop.Now()
+		e.outcome.cold = !records.Resident(records.Position, records.Length, now) ||
+			p.mustVerify(e, &limits, upTo)
 		if !e.outcome.cold {
 			p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 		}
@@ -287,17 +289,6 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 		p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 	}
-}
-
-// tailBytes is the size of a segment's tail that is assumed to be in the page cache, because it was
-// written recently.
-const tailBytes = 1 << 20
-
-func (p *partition) resident(r log.Range) bool {
-	if r.Length == 0 || int64(r.Position) >= r.File.Size()-tailBytes {
-		return true
-	}
-	return r.File.Resident(r.Position, r.Length)
 }
 
 // diverges reports whether the reader's log diverges from this one, and sets the outcome if so. An

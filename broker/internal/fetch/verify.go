@@ -11,7 +11,7 @@ import (
 // where corruption is likely or would spread, so caught-up readers are normally not affected.
 // Records are verified if:
 //   - the range has to be read from disk;
-//   - a consumer reads a range of a closed segment that was not verified recently;
+//   - the range is cached, but may have come from disk; see log.Log.NoteRead;
 //   - the reader is a follower outside the ISR, or a peer that repairs its replica;
 //   - the reader fetches the same offset again, as it does after rejecting a batch.
 
@@ -45,7 +45,7 @@ func (p *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 		return true
 	}
 	next, now := e.outcome.records.NextOffset, p.handler.World.Loop.Now()
-	if !follows && p.Log.NoteRead(e.offset, next, now) {
+	if p.Log.NoteRead(e.offset, next, now) {
 		return true
 	}
 	read := lastRead{limits.follower, !follows && next < upTo, e.offset, now.Plus(rereadAfter)}

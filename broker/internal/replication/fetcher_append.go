@@ -61,6 +61,7 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 		item.hosted.awaitFlushed(t)
 		if item.isCurrent() {
 			item.hosted.Followed(kafka.Offset(item.response.HighWatermark))
+			item.hosted.evictUnread()
 		} else {
 			item.requested.invalidate()
 		}
@@ -70,6 +71,14 @@ func (f *fetcher) applyResponse(t *task.Task, response *kmsg.FetchResponse) bool
 	}
 	f.sizer.observe(received, f.stream.firstByte, t.Now())
 	return succeeded
+}
+
+// evictUnread frees the page cache that a follower's records take, unless consumers or the log
+// cleaner will read them.
+func (p *partition) evictUnread() {
+	if !p.manager.Node.Cluster.NearbyReads && !p.Rules.CompactedTopic {
+		p.Log.EvictReplicated()
+	}
 }
 
 // applyFailed handles an error in applying a response. Only a failure of this node's own disk

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/sharepartition"
@@ -18,8 +17,6 @@ const (
 	partitionBytesMax = 1 << 20
 	// copiedBytesMax limits the size of a response whose records are copied; see log.Range.Lend.
 	copiedBytesMax = 1 << 20
-	// tailBytes is the size of a segment's tail that is assumed to be in the page cache.
-	tailBytes = 1 << 20
 	// verifyInterval bounds how often redeliveries verify their records.
 	verifyInterval = 50 * time.Millisecond
 )
@@ -93,15 +90,13 @@ func (p *partition) readCached(found *scan, q *query) bool {
 		return true
 	}
 	end := found.batches[len(found.batches)-1].End
-	return isResident(found.chunk(q.First, end)) && !p.mustVerify(found, q, end)
+	sent, now := found.chunk(q.First, end), p.handler.World.Loop.Now()
+	return records.Resident(sent.Position, sent.Length, now) && !p.mustVerify(found, q, end)
 }
 
-func isResident(c env.Chunk) bool {
-	return int64(c.Position) >= c.File.Size()-tailBytes || c.File.Resident(c.Position, c.Length)
-}
-
-// mustVerify reports whether to check the batches for corruption first. As in Fetch, it checks old
-// segments. It also checks redeliveries and gaps in the offsets, because corruption can cause both.
+// mustVerify reports whether to check the batches for corruption first. As in Fetch, it checks
+// what may have come from disk. It also checks redeliveries and gaps in the offsets, because
+// corruption can cause both.
 func (p *partition) mustVerify(found *scan, q *query, end kafka.Offset) bool {
 	if !p.handler.Scrubber.VerifiesReads() {
 		return false
@@ -132,7 +127,7 @@ func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
 	found.file.Pin()
 	var copied []byte
 	if records.Lend() {
-		err = records.File.Prefetch(t, records.Position, records.Length)
+		err = records.Load(t)
 	} else if copied, err = records.ReadAll(t); err == nil && int64(len(copied)) < records.Length {
 		err = fmt.Errorf("%w: %s is too short", log.ErrCorrupt, records.File.Name())
 	}

@@ -55,6 +55,10 @@ type Segment struct {
 	Next kafka.Offset
 	// reads decides which reads are verified.
 	reads verifiedReads
+	// ReadingAhead is set while a task loads data for a sequential reader. Evicted is the position up
+	// to which a follower has dropped the file from the page cache.
+	ReadingAhead bool
+	Evicted      int64
 
 	Offsets index.Offsets
 	Times   index.Times
@@ -241,6 +245,7 @@ func (s *Segment) truncate(
 		return fmt.Errorf("truncate %s to %d: %w", s.Name, position, err)
 	}
 	s.reserved, s.blankTail = position, false
+	s.Evicted = min(s.Evicted, position)
 	s.dropCorruption(position)
 	s.synced, s.written = -1, min(s.written, position) // the truncation must be synced too
 	return s.reload(t, position, offset, scratch)

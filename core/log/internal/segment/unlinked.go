@@ -164,6 +164,7 @@ func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()
 	s.forgetOnlyCopy()
 	s.detached, s.File = append(s.detached, s.File), r.file
 	s.synced, s.written, s.reserved = r.synced, max(r.synced, 0), s.Size
+	s.reads = verifiedReads{}
 	switched()
 	dir := path.Dir(s.Name)
 	if err := s.Pool.SyncDir(t, dir); err != nil {
