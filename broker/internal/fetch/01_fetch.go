@@ -60,6 +60,10 @@ type fetch struct {
 	// waiting is set while the fetch watches its partitions. woken is set while the fetch is queued in
 	// Handler.wokenFetches. expired is set once the deadline has passed.
 	waiting, woken, expired bool
+	// parking is set while a leg may be waiting on the shard parkedOn, and recalled once the fetch has
+	// asked for it back; see park.go.
+	parking, recalled bool
+	parkedOn          int
 	// rejected counts the entries that failed in fetch.route and so belong to no leg.
 	rejected int
 	// rereads counts how often fetch.shrink has had entries read again to fit the response's size
@@ -89,6 +93,8 @@ type fetchLeg struct {
 	rereadFrom int
 	// barrier is set if the leg runs even without entries; see fetch.beginBarrier.
 	barrier bool
+	// parks is set if the leg waits on its shard when its first read finds nothing.
+	parks bool
 }
 
 func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrier }
@@ -217,6 +223,9 @@ func (f *fetch) read() {
 		if i == self {
 			leg.begin(f.handler)
 		} else {
+			if f.mayPark(leg) {
+				f.beginParking(i)
+			}
 			f.handler.sendEvents(i)
 			f.handler.World.Shards.Send(i, leg)
 		}
@@ -235,7 +244,8 @@ func (leg *fetchLeg) begin(h *Handler) {
 		}
 		return
 	}
-	cold := false
+	cold, parks := false, leg.parks
+	leg.parks = false
 	left := leg.limits
 	for _, i := range leg.entries {
 		e := &leg.fetch.entries[i]
@@ -251,9 +261,9 @@ func (leg *fetchLeg) begin(h *Handler) {
 	if cold {
 		leg.pin()
 		h.World.Loop.Spawn("cold fetch", leg.readCold)
-		return
+	} else if !parks || !leg.park() {
+		leg.finish()
 	}
-	leg.finish()
 }
 
 func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
@@ -339,7 +349,7 @@ func (f *fetch) legDone() {
 	if f.pendingLegs > 0 {
 		return
 	}
-	if f.endBarrier() {
+	if f.endParking() || f.endBarrier() {
 		f.unpin()
 		f.readAgain()
 		return
@@ -352,8 +362,7 @@ func (f *fetch) legDone() {
 	f.wait()
 }
 
-// isReady reports whether to respond now. min_bytes is capped at max_bytes. Source: Kafka,
-// KafkaApis.handleFetchRequest.
+// isReady reports whether to respond now.
 func (f *fetch) isReady() bool {
 	total, known := int64(0), f.session != nil && f.session.Len() > len(f.entries)
 	for i := range f.entries {
@@ -364,8 +373,15 @@ func (f *fetch) isReady() bool {
 		total += o.bytesAvailable
 		known = known || !o.unread
 	}
-	return total >= min(int64(f.request.MinBytes), f.bytesMax) || f.expired || !known ||
-		f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed ||
+	return total >= f.minBytes() || !known || f.mustRespond()
+}
+
+// minBytes returns min_bytes, capped at max_bytes. Source: Kafka, KafkaApis.handleFetchRequest.
+func (f *fetch) minBytes() int64 { return min(int64(f.request.MinBytes), f.bytesMax) }
+
+// mustRespond reports whether the fetch may no longer wait for records.
+func (f *fetch) mustRespond() bool {
+	return f.expired || f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed ||
 		f.ticket.Session.IsWoken()
 }
 

@@ -74,6 +74,10 @@ type Handler struct {
 	// remoteWatches holds the watches that other shards have on this one.
 	remoteWaiters map[uint64]*fetch
 	remoteWatches map[unwatchRequest]*remoteWatch
+	// parkedLegs holds the legs of other shards' fetches that wait on this one. wokenLegs lists those
+	// to read again at the end of the turn.
+	parkedLegs map[recall]*fetchLeg
+	wokenLegs  []*fetchLeg
 }
 
 // Dependencies are the components that a Handler uses.
@@ -93,7 +97,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		sessions: d.Sessions, quotas: d.Quotas,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
 		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
-		remoteWatches: map[unwatchRequest]*remoteWatch{}}
+		remoteWatches: map[unwatchRequest]*remoteWatch{}, parkedLegs: map[recall]*fetchLeg{}}
 	shards := ctx.World.Shards.Count()
 	h.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
 	h.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
@@ -111,11 +115,18 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, h.offsetForLeaderEpoch)
 }
 
+// beginRemote reads the leg of another shard's fetch.
+func (h *Handler) beginRemote(leg *fetchLeg) {
+	h.quotas.Timed(leg.fetch.raw.TimeQuota, func() { leg.begin(h) })
+}
+
 // Receive handles a message from another shard and reports whether it was for this package.
 func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *fetchLeg:
-		h.quotas.Timed(m.fetch.raw.TimeQuota, func() { m.begin(h) })
+		h.beginRemote(m)
+	case recall:
+		h.wakeLeg(m)
 	case fetchLegDone:
 		m.arrive()
 	case watchRequest:

@@ -29,7 +29,9 @@ func (f *fetch) wait() {
 		switch {
 		case len(leg.entries) == 0:
 		case i == h.Index():
-			f.watchLocal(leg)
+			if !leg.watch(f) {
+				f.wake()
+			}
 		default:
 			f.watchRemote(leg, i)
 		}
@@ -49,16 +51,24 @@ func (f *fetch) isEmpty() bool {
 	return true
 }
 
-func (f *fetch) watchLocal(leg *fetchLeg) {
+// watch registers a watcher with the leg's partitions, on their shard. It returns false if one has
+// changed since the last read.
+func (leg *fetchLeg) watch(owner replica.Watcher) bool {
 	for _, i := range leg.entries {
-		e := &f.entries[i]
+		e := &leg.fetch.entries[i]
 		hosted := leg.partitionOf(e)
 		if hosted == nil || !hosted.serves(&leg.limits) || leg.limits.mark(hosted) != e.outcome.mark {
-			f.wake()
-			continue
+			return false
 		}
-		e.watch.Owner = f
+		e.watch.Owner = owner
 		hosted.watchFor(&e.watch, leg.limits)
+	}
+	return true
+}
+
+func (leg *fetchLeg) unwatch() {
+	for _, i := range leg.entries {
+		leg.fetch.entries[i].watch.Unwatch()
 	}
 }
 
@@ -67,7 +77,9 @@ func (f *fetch) Moved(*replica.Watch) { f.wake() }
 
 // wake schedules a waiting fetch to read again at the end of the turn, at most once.
 func (f *fetch) wake() {
-	if f.waiting && !f.woken {
+	if f.parking {
+		f.recallLeg()
+	} else if f.waiting && !f.woken {
 		f.woken = true
 		f.handler.wokenFetches = append(f.handler.wokenFetches, f)
 	}
@@ -82,7 +94,8 @@ func (f *fetch) Expire() {
 // RetryWoken reads the woken fetches again and sends the queued events. It runs at the end of every
 // turn, after everything that can wake them.
 func (h *Handler) RetryWoken() {
-	for len(h.wokenFetches) > 0 {
+	for len(h.wokenFetches) > 0 || len(h.wokenLegs) > 0 {
+		h.resumeLegs()
 		woken := h.wokenFetches
 		h.wokenFetches = h.spareFetches[:0]
 		for i, f := range woken {
@@ -107,9 +120,7 @@ func (f *fetch) stopWaiting() {
 		switch {
 		case len(leg.entries) == 0:
 		case i == f.handler.Index():
-			for _, n := range leg.entries {
-				f.entries[n].watch.Unwatch()
-			}
+			leg.unwatch()
 		default:
 			f.handler.World.Shards.Send(i, unwatchRequest{f.handler.Index(), f.number})
 		}

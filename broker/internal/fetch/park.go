@@ -1,0 +1,104 @@
+package fetch
+
+import (
+	"slices"
+
+	"odradek/replica"
+)
+
+// Each message between shards may wake a thread. If all partitions of a fetch belong to one other
+// shard, as is usual for a follower, its leg waits there until there are records. That takes two
+// messages instead of the six of a remote watch:
+//
+//	connection's shard   leg                                 respond
+//	                        \                               /
+//	partitions' shard        read -> parked -> append -> read
+//
+// The connection's shard keeps the timer, and recalls the leg when the fetch must end its wait.
+
+// recall asks a shard to read a parked leg again and return it. It has no effect if the leg is not
+// parked.
+type recall struct {
+	origin int
+	fetch  uint64
+}
+
+// mayPark reports whether a leg for another shard should wait there if it finds nothing.
+func (f *fetch) mayPark(leg *fetchLeg) bool {
+	for i := range f.legs {
+		if other := &f.legs[i]; other.barrier || other != leg && other.isNeeded() {
+			return false
+		}
+	}
+	return f.rejected == 0 && f.minBytes() > 0 && !f.mustRespond()
+}
+
+// beginParking starts the wait of a fetch whose leg is about to be sent to a shard.
+func (f *fetch) beginParking(shard int) {
+	f.legs[shard].parks, f.parkedOn = true, shard
+	f.parking, f.recalled = true, false
+	f.timer.Set(f.deadline.Plus(emptyFetchDelay))
+	f.ticket.Session.AddWaiting(f)
+}
+
+// recallLeg ends the wait of the leg on the other shard.
+func (f *fetch) recallLeg() {
+	if !f.recalled {
+		f.recalled = true
+		f.handler.World.Shards.Send(f.parkedOn, recall{f.handler.Index(), f.number})
+	}
+}
+
+// endParking is called when the legs have returned. It reports whether idle partitions became
+// active while a leg could be parked. If so, the fetch must read again.
+func (f *fetch) endParking() (missed bool) {
+	if !f.parking {
+		return false
+	}
+	f.parking = false
+	f.timer.Stop()
+	f.ticket.Session.RemoveWaiting(f)
+	if f.state != nil {
+		f.checkContext()
+	}
+	return f.hasActivated()
+}
+
+// park keeps a leg on this shard if it has nothing to report, and reports whether it did.
+func (leg *fetchLeg) park() bool {
+	hasResult := func(i int) bool {
+		o := &leg.fetch.entries[i].outcome
+		return o.urgent() || o.bytesAvailable > 0
+	}
+	if slices.ContainsFunc(leg.entries, hasResult) {
+		return false
+	}
+	leg.handler.parkedLegs[leg.key()] = leg
+	if !leg.watch(leg) {
+		leg.Moved(nil)
+	}
+	return true
+}
+
+func (leg *fetchLeg) key() recall { return recall{leg.fetch.handler.Index(), leg.fetch.number} }
+
+// Moved implements replica.Watcher. It schedules a parked leg to be read at the end of the turn.
+func (leg *fetchLeg) Moved(*replica.Watch) { leg.handler.wakeLeg(leg.key()) }
+
+func (h *Handler) wakeLeg(key recall) {
+	if leg := h.parkedLegs[key]; leg != nil {
+		delete(h.parkedLegs, key)
+		h.wokenLegs = append(h.wokenLegs, leg)
+	}
+}
+
+// resumeLegs reads and returns the legs that have been woken. A read may wake further legs.
+func (h *Handler) resumeLegs() {
+	for i := 0; i < len(h.wokenLegs); i++ {
+		leg := h.wokenLegs[i]
+		leg.unwatch()
+		h.beginRemote(leg)
+	}
+	clear(h.wokenLegs)
+	h.wokenLegs = h.wokenLegs[:0]
+}
