@@ -57,6 +57,7 @@ func Watch(r *harness.Run) {
 	for _, n := range r.Cluster.All {
 		c.processes[n] = &process{servesFrom: kafka.Never}
 		c.watchOpens(n)
+		c.deadlines.watchRolls(n)
 	}
 	r.OnBoot(func(n *harness.Node, w *env.World) {
 		if w.Shards.Self() == 0 {

@@ -1,6 +1,7 @@
 package degradation
 
 import (
+	"path"
 	"slices"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	// replicationTimePerByte extends the deadline of a Produce that queues behind a burst. It
 	// corresponds to 5 MB/s.
 	replicationTimePerByte = 200 * time.Nanosecond
+	// timePerSegment bounds the round trip in which a follower fetches and flushes one segment.
+	timePerSegment = 5 * time.Millisecond
 	// With journal files of tinyJournalBytes, a few batches fill the journal.
 	tinyJournalBytes = 64 << 10
 	// timePerRoleChange bounds the work to create or open a replica.
@@ -30,6 +33,8 @@ type deadlines struct {
 	run *harness.Run
 	// produced lists a cluster's Produce requests in the order of their responses.
 	produced []producedBytes
+	// rolls lists the segments that a cluster's nodes have created, oldest first.
+	rolls []roll
 	// movedAt is when a replica last switched to another log directory.
 	movedAt kafka.Instant
 	// journalWaitedAt is when an append last finished waiting for space in a journal.
@@ -44,6 +49,17 @@ type deadlines struct {
 type producedBytes struct {
 	at    kafka.Instant
 	bytes int
+}
+
+// roll is the creation of a segment.
+type roll struct {
+	at      kafka.Instant
+	replica replicaDir
+}
+
+type replicaDir struct {
+	node *harness.Node
+	dir  string
 }
 
 // due returns the time allowed for a request that has now taken the given time.
@@ -62,7 +78,7 @@ func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration 
 	case *kmsg.ShareFetchRequest:
 		due += milliseconds(request.MaxWaitMillis)
 	case *kmsg.ProduceRequest:
-		due += d.queueing(took)
+		due += d.queueing(took) + d.catchingUp(took)
 	case *kmsg.JoinGroupRequest:
 		due += milliseconds(d.rebalances[request.Group]) + initialDelayMax
 	case *kmsg.SyncGroupRequest:
@@ -100,6 +116,29 @@ func (d *deadlines) queueing(took time.Duration) (total time.Duration) {
 		total += time.Duration(one.bytes) * replicationTimePerByte
 	}
 	return total
+}
+
+// watchRolls records the segments that a node creates.
+func (d *deadlines) watchRolls(n *harness.Node) {
+	if d.run.Shape.Nodes > 1 {
+		n.Disk().Descriptors().OnSegmentCreated = func(name string) {
+			d.rolls = append(d.rolls, roll{d.run.World.Now(), replicaDir{n, path.Dir(name)}})
+		}
+	}
+}
+
+// catchingUp returns the time that one follower may have needed for the segments that it created
+// during a request. A fetch ends with its segment, so a backlog takes a round trip per segment.
+func (d *deadlines) catchingUp(took time.Duration) time.Duration {
+	counts, most := map[replicaDir]int{}, 0
+	for _, one := range slices.Backward(d.rolls) {
+		if d.run.World.Now().Since(one.at) > took {
+			break
+		}
+		counts[one.replica]++
+		most = max(most, counts[one.replica])
+	}
+	return time.Duration(most) * timePerSegment
 }
 
 func recordBytes(request *kmsg.ProduceRequest) (bytes int) {
