@@ -37,7 +37,7 @@ var harmless = map[string]string{
 		consume, queues work`,
 	"deletes only a directory that was new or empty": `sim run, sim coverage, jepsen kill,
 		jepsen failover, jepsen queue, jepsen streams, jepsen connect, bench idle, bench partitions,
-		bench bulk, bench distance`,
+		bench bulk, bench distance, bench replay, bench latency, bench mixed`,
 	"replaces only its own corpus": `sim explore`,
 	"changes only objects named odradek-bench-*": `bench records, bench commits, bench transactions,
 		bench committed, bench compaction, bench quota, bench queue`,

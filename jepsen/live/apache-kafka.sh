@@ -4,6 +4,7 @@
 #	CLASSPATH='/opt/kafka/libs/*' odradek jepsen failover --binary jepsen/live/apache-kafka.sh
 #
 # Topics get three replicas, as in an Odradek cluster. All timeouts keep Kafka's defaults.
+# For a single node, the caller sets STANDALONE_CONTROLLER to a free HOST:PORT.
 set -eu
 : "${CLASSPATH:?set it to the jars of Apache Kafka}"
 settings='process.roles=broker,controller
@@ -14,10 +15,22 @@ while [ $# -gt 0 ]; do
 	--*=*) setting=${1#--} && shift ;;
 	*) setting=${1#--}=$2 && shift 2 ;;
 	esac
-	case $setting in log.dirs=*) data=${setting#*=} ;; esac
+	case $setting in
+	log.dirs=*) data=${setting#*=} ;;
+	node.id=*) id=${setting#*=} ;;
+	listeners=*) listeners=${setting#*=} ;;
+	esac
 	settings="$settings
 $setting"
 done
+if [ -n "${STANDALONE_CONTROLLER:-}" ]; then # the last value of a setting applies
+	settings="$settings
+listeners=$listeners,CONTROLLER://$STANDALONE_CONTROLLER
+controller.listener.names=CONTROLLER
+controller.quorum.voters=$id@$STANDALONE_CONTROLLER
+default.replication.factor=1
+offsets.topic.replication.factor=1"
+fi
 printf '%s\n' "$settings" >"$data.properties"
 if [ ! -e "$data/meta.properties" ]; then
 	java kafka.tools.StorageTool format -t odradekFailoverCluster -c "$data.properties"

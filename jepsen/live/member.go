@@ -22,7 +22,7 @@ type Member struct {
 }
 
 // Arguments returns the odradek serve arguments for this node in a cluster whose members are all
-// voters. For a single node, omit cluster; Peers is then unused.
+// voters. For a single node, omit cluster; the arguments then do not include Peers.
 func (m Member) Arguments(cluster ...Member) []string {
 	listeners := "PLAINTEXT://" + m.Clients
 	arguments := []string{"--node.id", fmt.Sprint(m.ID)}

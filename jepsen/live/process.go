@@ -86,8 +86,12 @@ func (p *Process) Launch() error {
 		return err
 	}
 	p.logStart = log.Size()
-	p.child, err = process.Start(exec.Command(p.Binary, arguments...),
-		process.Options{Name: "the broker", LogPath: p.logPath()})
+	command := exec.Command(p.Binary, arguments...)
+	if len(p.Cluster) == 0 && p.Self.Peers != "" {
+		// A single Apache Kafka node still needs a controller listener; see apache-kafka.sh.
+		command.Env = append(os.Environ(), "STANDALONE_CONTROLLER="+p.Self.Peers)
+	}
+	p.child, err = process.Start(command, process.Options{Name: "the broker", LogPath: p.logPath()})
 	return err
 }
 

@@ -67,6 +67,19 @@ func ReadMemory(pid int) (m Memory, _ error) {
 	return m, nil
 }
 
+// DiskReadBytes returns how many bytes a process has read from storage devices since it started.
+func DiskReadBytes(pid int) (bytes int64, _ error) {
+	counters, err := os.ReadFile(path(pid, "io"))
+	if err != nil {
+		return 0, err
+	}
+	_, value, _ := strings.Cut(string(counters), "\nread_bytes:")
+	if _, err := fmt.Sscan(value, &bytes); err != nil {
+		return 0, fmt.Errorf("process %d reports no disk reads: %w", pid, err)
+	}
+	return bytes, nil
+}
+
 // ResetPeak sets the peak RSS of a process to its current RSS.
 func ResetPeak(pid int) error { return os.WriteFile(path(pid, "clear_refs"), []byte("5"), 0) }
 

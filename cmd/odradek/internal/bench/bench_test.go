@@ -67,17 +67,6 @@ type sentFrames struct {
 
 func (s *sentFrames) Send(chunks []env.Chunk) { s.last = append(s.last[:0], chunks[0].Bytes...) }
 
-// A batch fills its size limit and has at least one record.
-func TestBuildBatch(t *testing.T) {
-	for _, c := range []struct{ batch, value, records int }{
-		{10, 100, 1}, {1000, 100, 8}, {1 << 20, 1024, 1014}} {
-		built, records := buildBatch(c.batch, c.value)
-		if records != int64(c.records) || c.batch > 10 && len(built) > c.batch {
-			t.Errorf("%d records in %d bytes for %+v", records, len(built), c)
-		}
-	}
-}
-
 // A compacted log must contain exactly the latest value of every key.
 func TestCompactedLogVerification(t *testing.T) {
 	record := func(key uint64, number uint32) *kgo.Record {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"
@@ -119,9 +120,9 @@ func (l *keyedLog) batch() *batch.Builder {
 func (l *keyedLog) put(b *batch.Builder) (int64, error) {
 	built := b.Build()
 	l.records += int64(b.Count())
-	return int64(len(built)), l.conn.Send(produceRequest(l.topic, l.partition, built),
+	return int64(len(built)), l.conn.Send(rawload.ProduceRequest(l.topic, l.partition, built),
 		func(frame []byte) error {
-			_, err := decodeProduce(frame)
+			_, err := rawload.DecodeProduce(frame)
 			return err
 		})
 }
@@ -131,8 +132,9 @@ func (l *keyedLog) putCanary() (offset int64, err error) {
 	b := l.batch()
 	b.Append(kafka.Timestamp(time.Now().UnixMilli()), []byte(canaryKey), []byte{})
 	l.records++
-	err = l.conn.Call(produceRequest(l.topic, l.partition, b.Build()), func(frame []byte) (err error) {
-		offset, err = decodeProduce(frame)
+	request := rawload.ProduceRequest(l.topic, l.partition, b.Build())
+	err = l.conn.Call(request, func(frame []byte) (err error) {
+		offset, err = rawload.DecodeProduce(frame)
 		return err
 	})
 	l.end = offset + 1

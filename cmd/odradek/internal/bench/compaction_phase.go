@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -35,7 +36,8 @@ func (b *compactionBench) phase(
 		}
 	}
 	begin := time.Now()
-	load := startSteady(ctx, b.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
+	load := rawload.StartSteady(ctx, b.connection.Dial,
+		rawload.Partitions(latencyTopic, b.latencyLeaders), b.rate)
 	for done := false; !done && err == nil; {
 		if err = clierr.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
 			done, err = finished(time.Since(begin))
@@ -53,7 +55,7 @@ func (b *compactionBench) phase(
 	}
 	p.elapsed, p.cpu = time.Since(begin), now.cpu-first.cpu
 	var loadErr error
-	p.latencies, loadErr = load.stop()
+	p.latencies, loadErr = load.Stop()
 	if err == nil {
 		err = loadErr
 	}

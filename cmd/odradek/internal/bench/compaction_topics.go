@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/units"
 )
 
@@ -31,7 +32,7 @@ func (b *compactionBench) createTopics(ctx context.Context) error {
 			dial:   b.connection.Dial,
 			newest: make([]uint32, keys)})
 	}
-	b.latencyLeaders, err = createTopic(ctx, b.admin, latencyTopic, steadyConnections,
+	b.latencyLeaders, err = createTopic(ctx, b.admin, latencyTopic, rawload.SteadyConnections,
 		b.connection.Timeout)
 	return err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"
@@ -148,10 +149,10 @@ func (l *queueLoad) fill(ctx context.Context, leaders []string, backlog int64) e
 			return err
 		}
 		pipeline := rawconn.NewPipeline(conn, fillInFlight)
-		request := produceRequest(queueTopic, int32(partition), records)
+		request := rawload.ProduceRequest(queueTopic, int32(partition), records)
 		for range batches {
 			if err := pipeline.Send(request, func(frame []byte) error {
-				_, err := decodeProduce(frame)
+				_, err := rawload.DecodeProduce(frame)
 				return err
 			}); err != nil {
 				return err

@@ -18,6 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/quotas"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -90,8 +91,8 @@ func (b *quotaBench) check() (err error) {
 		return err
 	case b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
 		return clierr.Usagef("--rate, --rounds, --connections and --time must be positive")
-	case g.batch > batchBytesMax:
-		return clierr.Usagef("--batch must be at most %d", batchBytesMax)
+	case g.batch > rawload.BatchBytesMax:
+		return clierr.Usagef("--batch must be at most %d", rawload.BatchBytesMax)
 	}
 	return nil
 }
@@ -101,7 +102,7 @@ func (b *quotaBench) run(ctx context.Context) (*console.Table, error) {
 	return withTopics(ctx, k, []string{recordsTopic, latencyTopic},
 		func(client *kgo.Client) (rows *console.Table, err error) {
 			adm := kadm.NewClient(client)
-			b.latencyLeaders, err = createTopic(ctx, adm, latencyTopic, steadyConnections, k.Timeout)
+			b.latencyLeaders, err = createTopic(ctx, adm, latencyTopic, rawload.SteadyConnections, k.Timeout)
 			if err != nil {
 				return nil, err
 			}
@@ -181,11 +182,12 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 	// Let the greedy client use up its quota's burst allowance before measuring.
 	wait.Sleep(ctx, b.greedy.time/2)
 	before, begin := done.bytes.Load(), time.Now()
-	other := startSteady(ctx, b.greedy.connection.Dial, latencyTopic, b.latencyLeaders, b.rate)
+	other := rawload.StartSteady(ctx, b.greedy.connection.Dial,
+		rawload.Partitions(latencyTopic, b.latencyLeaders), b.rate)
 	wait.Sleep(ctx, b.greedy.time)
 	p.bytes += done.bytes.Load() - before
 	p.elapsed += time.Since(begin)
-	latencies, err := other.stop()
+	latencies, err := other.Stop()
 	if err := cmp.Or(context.Cause(ctx), err); err != nil {
 		return err
 	}

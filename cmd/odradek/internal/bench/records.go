@@ -14,15 +14,13 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/rawconn"
 	"odradek/internal/base/units"
 )
 
 // recordsTopic is the topic of `odradek bench records`.
 const recordsTopic = "odradek-bench-records"
-
-// batchBytesMax is the default max.message.bytes.
-const batchBytesMax = 1<<20 + 12
 
 // recordsBench implements `odradek bench records`.
 type recordsBench struct {
@@ -76,8 +74,8 @@ func (b *recordsBench) check() error {
 	case b.connections < 1 || b.inFlight < 1 || b.record < 0 || b.time <= 0:
 		return clierr.Usagef("--connections, --in-flight and --time must be positive, and --record " +
 			"must not be negative")
-	case b.batch > batchBytesMax || b.record > int(b.batch):
-		return clierr.Usagef("--batch must be between --record and %d", batchBytesMax)
+	case b.batch > rawload.BatchBytesMax || b.record > int(b.batch):
+		return clierr.Usagef("--batch must be between --record and %d", rawload.BatchBytesMax)
 	case b.bytes < b.batch*units.ByteSize(b.connections):
 		return clierr.Usagef("--bytes must allow at least one batch of %v per connection", b.batch)
 	}
@@ -103,7 +101,7 @@ func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
 // createWorkers creates the topic, with one partition and one worker per connection.
 func (b *recordsBench) createWorkers(ctx context.Context, adm *kadm.Client, clientID string) error {
 	leaders, err := createTopic(ctx, adm, recordsTopic, b.connections, b.connection.Timeout)
-	records, count := buildBatch(int(b.batch), b.record)
+	records, count := rawload.BuildBatch(int(b.batch), b.record)
 	for i, leader := range leaders {
 		b.workers = append(b.workers,
 			&recordsWorker{partition: int32(i), leader: leader, records: records,

@@ -3,16 +3,13 @@ package bench
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/core/batch"
-	"odradek/core/kafka"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/rawconn"
 )
 
@@ -28,19 +25,6 @@ type recordsWorker struct {
 	written int64
 }
 
-// buildBatch returns a record batch and its record count. The batch is at most batchBytes long,
-// unless a single record exceeds that.
-func buildBatch(batchBytes, valueBytes int) (built []byte, records int64) {
-	random, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
-	b, now := batch.NewBuilder(), kafka.Timestamp(time.Now().UnixMilli())
-	// A record has up to 20 bytes of overhead.
-	for b.Count() == 0 || b.Size()+valueBytes+20 <= batchBytes {
-		_, _ = random.Read(value) // never fails
-		b.Append(now, nil, value)
-	}
-	return b.Build(), int64(b.Count())
-}
-
 // write produces at least the given number of bytes and waits for all acknowledgements.
 func (w *recordsWorker) write(
 	ctx context.Context, inFlight int, bytes int64, done *counters,
@@ -50,18 +34,13 @@ func (w *recordsWorker) write(
 		return err
 	}
 	conn.SetClientID(w.clientID)
-	pipeline := rawconn.NewPipeline(conn, inFlight)
-	request := produceRequest(recordsTopic, w.partition, w.records)
-	for size := int64(0); size < bytes && err == nil; size += int64(len(w.records)) {
-		err = pipeline.Queue(request, func(frame []byte) error {
-			_, err := decodeProduce(frame)
+	to := rawload.Partition{Topic: recordsTopic, Index: w.partition}
+	return rawload.Repeat(rawconn.NewPipeline(conn, inFlight), to, w.records,
+		rawload.BatchCount(w.records, bytes), func() {
 			w.written++
 			done.bytes.Add(int64(len(w.records)))
 			done.requests.Add(1)
-			return err
 		})
-	}
-	return errors.Join(err, pipeline.Close())
 }
 
 // read fetches for the given duration, restarting from offset 0 at the end of the log.

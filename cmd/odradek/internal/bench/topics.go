@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/wait"
 )
 
@@ -55,32 +54,10 @@ func createTopic(ctx context.Context, adm *kadm.Client, topic string, partitions
 func awaitLeaders(ctx context.Context, adm *kadm.Client, topic string, timeout time.Duration) (
 	leaders []string, err error) {
 	err = wait.Retry(ctx, leaderPoll, timeout, func(error) bool { return true }, func() error {
-		leaders, err = currentLeaders(ctx, adm, topic)
+		leaders, err = rawload.Leaders(ctx, adm, topic)
 		return err
 	})
 	return leaders, clierr.Wrap("find the leaders of "+topic, err)
-}
-
-func currentLeaders(ctx context.Context, adm *kadm.Client, topic string) ([]string, error) {
-	metadata, err := adm.Metadata(ctx, topic)
-	if err != nil {
-		return nil, err
-	}
-	var leaders []string
-	for _, p := range metadata.Topics[topic].Partitions.Sorted() {
-		for _, broker := range metadata.Brokers {
-			if broker.NodeID == p.Leader {
-				leaders = append(leaders, net.JoinHostPort(broker.Host, fmt.Sprint(broker.Port)))
-			}
-		}
-	}
-	if len(leaders) == 0 || len(leaders) != len(metadata.Topics[topic].Partitions) {
-		return nil, kerr.LeaderNotAvailable
-	}
-	// Metadata can name a broker that does not yet know that it is the leader, and still rejects
-	// requests. Send ListOffsets to check that every leader is ready.
-	ends, err := adm.ListEndOffsets(ctx, topic)
-	return leaders, errors.Join(err, ends.Error())
 }
 
 // deleteTopics deletes topics, ignoring any that do not exist.

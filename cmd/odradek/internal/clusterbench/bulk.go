@@ -1,10 +1,8 @@
 package clusterbench
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -14,21 +12,13 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
-	"odradek/internal/base/wait"
-	"odradek/jepsen/live"
 )
-
-// resumeTime is the wait between resuming a paused cluster and measuring it. The cluster needs it
-// to handle the timeouts that expired during the pause.
-const resumeTime = 3 * time.Second
 
 // bulkBench holds the flags of bench bulk.
 type bulkBench struct {
-	against           string
-	rounds, producers int
-	length, warmUp    time.Duration
-	// topics counts the topics created so far.
-	topics int
+	comparison[throughput]
+	producers, connections int
+	length                 time.Duration
 }
 
 func bulkCommand(c *console.Console) *cobra.Command {
@@ -38,73 +28,75 @@ func bulkCommand(c *console.Console) *cobra.Command {
 		Short: "Measure replicated produce throughput",
 		Long: `Start three nodes and produce 1 KiB records as fast as possible to 12 partitions with three
 replicas (franz-go, acks=all). Each round also measures how fast the disk writes and flushes three
-copies. Results are medians, and each ratio is the first row's throughput divided by that row's.
+copies, through the page cache and with direct I/O. Results are medians, and each ratio is the first
+row's throughput divided by that row's.
 
---against alternates with a cluster of another broker, which is paused between its turns. PROGRAM
-receives the arguments of odradek serve and must exec the broker; --set and --profile do not apply
-to it. For Apache Kafka, set CLASSPATH to its jars and use jepsen/live/apache-kafka.sh.`,
+--connections replaces franz-go by the load of odradek bench records: each connection sends prebuilt
+1 MiB batches to its own partition, with two requests in flight.
+
+` + againstHelp,
 		Example: cmdline.Examples("odradek bench bulk --dir /mnt/data",
-			"odradek bench bulk --against jepsen/live/apache-kafka.sh"),
+			"odradek bench bulk --against jepsen/live/apache-kafka.sh",
+			"odradek bench bulk --connections 6 --nodes 1"),
 	}
+	b.addFlags(command)
+	b.addNodesFlag(command)
 	flags := command.Flags()
-	flags.StringVar(&b.against, "against", "", "compare with a cluster of this `PROGRAM`")
-	flags.IntVar(&b.rounds, "rounds", 3, "measure `N` times")
 	flags.IntVar(&b.producers, "producers", 1, "run `N` producers")
+	flags.IntVar(&b.connections, "connections", 0,
+		"send prebuilt batches on `N` connections instead of running producers")
 	flags.DurationVar(&b.length, "time", 5*time.Second, "measure for this `TIME` in each round")
-	flags.DurationVar(&b.warmUp, "warm-up", 2*time.Minute,
-		"first load the --against cluster for this `TIME`")
 	return newCommand(c, command, b)
 }
 
 func (b *bulkBench) check() error {
-	if b.rounds < 1 || b.producers < 1 || b.length <= 0 || b.warmUp < 0 {
-		return clierr.Usagef("--rounds, --producers and --time must be positive, and --warm-up " +
-			"must not be negative")
+	switch {
+	case b.producers < 1 || b.length <= 0 || b.connections < 0:
+		return clierr.Usagef("--producers and --time must be positive, and --connections must not " +
+			"be negative")
+	case b.connections > 0 && b.producers > 1:
+		return clierr.Usagef("--connections and --producers cannot be combined")
 	}
-	if b.against != "" {
-		return checkProgram("--against", b.against)
-	}
-	return nil
+	return b.comparison.check()
 }
 
-// contender is one subject of the comparison: a cluster, or the disk alone.
-type contender = measure.Contender[throughput]
-
-func (b *bulkBench) measure(ctx context.Context, r *run) (_ *console.Table, err error) {
-	first, disk := &contender{Name: filepath.Base(r.binary)}, &contender{Name: "disk"}
-	contenders, clusters := []*contender{first, disk}, map[*contender]*cluster{}
-	first.Turn = func(ctx context.Context) (throughput, error) {
-		return b.saturate(ctx, clusters[first])
-	}
-	disk.Turn = func(ctx context.Context) (throughput, error) {
-		rate, err := flushRate(ctx, r.dir, b.length/2)
-		return throughput{mibPerSecond: rate}, err
-	}
-	if b.against != "" {
-		c, err := b.startOther(ctx, r)
-		if err != nil {
-			return nil, err
-		}
-		other := &contender{Name: filepath.Base(b.against),
-			Turn: func(ctx context.Context) (throughput, error) { return b.saturatePaused(ctx, c) }}
-		contenders, clusters[other] = append(contenders, other), c
-	}
-	if clusters[first], err = r.start(ctx, 0, promptDeletion); err != nil {
+func (b *bulkBench) measure(ctx context.Context, r *run) (*console.Table, error) {
+	b.loadPerTurn = rampUp(b.length) + b.length
+	contenders, err := b.start(ctx, r, b.saturate)
+	if err != nil {
 		return nil, err
 	}
-	for round := range b.rounds {
-		label := fmt.Sprintf("round %d of %d", round+1, b.rounds)
-		if err := measure.Round(ctx, r.progress, label, contenders...); err != nil {
-			return nil, err
-		}
+	contenders = slices.Insert(contenders, 1, b.disk(r, "disk", bufferedWrites))
+	if supportsDirectIO(r.dir) {
+		contenders = append(contenders, b.disk(r, "disk direct", directWrites))
 	}
-	return bulkTable(contenders, clusters)
+	if err := b.alternate(ctx, r, contenders); err != nil {
+		return nil, err
+	}
+	return b.table(contenders)
 }
 
-// bulkTable compares each contender with the first. The disk contender has no entry in clusters.
-func bulkTable(contenders []*contender, clusters map[*contender]*cluster) (*console.Table, error) {
+func (b *bulkBench) saturate(ctx context.Context, c *cluster, turn int) (throughput, error) {
+	load := saturation{topic: topic{fmt.Sprint("bulk-", turn), activePartitions},
+		producers: b.producers, length: b.length}
+	if b.connections > 0 {
+		load.prebuilt, load.topic.partitions = true, b.connections
+	}
+	return load.measure(ctx, c)
+}
+
+func (b *bulkBench) disk(r *run, name string, mode writeMode) *measure.Contender[throughput] {
+	turn := func(ctx context.Context) (throughput, error) {
+		rate, err := flushRate(ctx, r.dir, r.nodes, mode, b.length/2)
+		return throughput{mibPerSecond: rate}, err
+	}
+	return &measure.Contender[throughput]{Name: name, Turn: turn}
+}
+
+// table compares each contender with the first.
+func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console.Table, error) {
 	rows := &console.Table{Columns: []string{"measured", "mib per second", "slowest", "fastest",
-		"ratio", "cores", "peak memory", "full isr"}}
+		"ratio", "cores", "peak memory", "full isr", "cpu seconds per gib"}}
 	var baseline float64
 	for i, c := range contenders {
 		var rates, cores []float64
@@ -116,58 +108,17 @@ func bulkTable(contenders []*contender, clusters map[*contender]*cluster) (*cons
 		if i == 0 {
 			baseline = median(rates)
 		}
-		clusterCells := make([]any, 3)
-		if clusters[c] != nil {
-			_, peak, err := clusters[c].memory()
+		clusterCells := make([]any, 4)
+		if b.clusters[c] != nil {
+			_, peak, err := b.clusters[c].memory()
 			if err != nil {
 				return rows, err
 			}
-			clusterCells = []any{rounded(median(cores), 2), peak, fullISR}
+			clusterCells = []any{rounded(median(cores), 2), peak, fullISR,
+				rounded(medianOf(c.Results, throughput.cpuSecondsPerGiB), 2)}
 		}
 		rows.Add(append([]any{c.Name, rounded(median(rates), 1), rounded(slices.Min(rates), 1),
 			rounded(slices.Max(rates), 1), rounded(baseline/median(rates), 2)}, clusterCells...)...)
 	}
 	return rows, nil
-}
-
-// startOther starts, warms up and pauses the cluster of --against.
-func (b *bulkBench) startOther(ctx context.Context, r *run) (*cluster, error) {
-	c, err := r.startProgram(ctx, b.against, 0, []string{promptDeletion})
-	if err != nil {
-		return nil, err
-	}
-	for loaded := time.Duration(0); loaded < b.warmUp; loaded += rampUp(b.length) + b.length {
-		result, err := b.saturate(ctx, c)
-		if err != nil {
-			return nil, err
-		}
-		r.progress("warming up: %v", result)
-	}
-	return c, c.eachNode((*live.Process).Freeze)
-}
-
-// saturatePaused resumes a cluster, measures it once and pauses it again.
-func (b *bulkBench) saturatePaused(ctx context.Context, c *cluster) (result throughput, err error) {
-	if err := c.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, resumeTime) {
-		return result, cmp.Or(err, ctx.Err())
-	}
-	if err := c.awaitBrokers(ctx); err != nil {
-		return result, err
-	}
-	if result, err = b.saturate(ctx, c); err != nil {
-		return result, err
-	}
-	return result, c.eachNode((*live.Process).Freeze)
-}
-
-func (b *bulkBench) saturate(ctx context.Context, c *cluster) (throughput, error) {
-	b.topics++
-	load := saturation{topic: topic{fmt.Sprint("bulk-", b.topics), activePartitions},
-		producers: b.producers, length: b.length}
-	return load.measure(ctx, c)
-}
-
-func median(values []float64) float64 {
-	sorted := slices.Sorted(slices.Values(values))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }

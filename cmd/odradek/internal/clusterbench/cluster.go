@@ -7,18 +7,21 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/procfs"
+	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
 
 const (
-	// nodeCount is the size of a cluster, and the replication factor of its topics.
+	// nodeCount is the default size of a cluster.
 	nodeCount = 3
 	// pollInterval is the time between await's retries. It limits the precision of measured waits.
 	pollInterval = 50 * time.Millisecond
@@ -59,10 +62,10 @@ func (r *run) start(ctx context.Context, roundTrip time.Duration,
 // startProgram starts a cluster whose nodes run the given broker program. run.cleanUp closes it.
 func (r *run) startProgram(ctx context.Context, program string, roundTrip time.Duration,
 	arguments []string) (_ *cluster, err error) {
-	r.progress("starting %d nodes of %s", nodeCount, program)
+	r.progress("starting %s of %s", units.Plural(int64(r.nodes), "node"), program)
 	c := &cluster{run: r}
 	dir := filepath.Join(r.dir, fmt.Sprint("cluster-", len(r.clusters)+1))
-	c.nodes, c.stop, err = live.StartDistantCluster(ctx, program, dir, nodeCount, arguments, roundTrip)
+	c.nodes, c.stop, err = live.StartDistantCluster(ctx, program, dir, r.nodes, arguments, roundTrip)
 	if err != nil {
 		return nil, err
 	}
@@ -71,22 +74,42 @@ func (r *run) startProgram(ctx context.Context, program string, roundTrip time.D
 	}
 	c.admin = kadm.NewClient(c.client)
 	r.clusters = append(r.clusters, c)
+	if err := c.eachNode(checkExeced); err != nil {
+		return c, err
+	}
 	return c, c.awaitBrokers(ctx)
 }
 
-func (c *cluster) newClient(options ...kgo.Opt) (*kgo.Client, error) {
-	var seeds []string
-	for _, node := range c.nodes {
-		seeds = append(seeds, node.Self.Clients)
+// checkExeced fails if a node's process has started the broker as a child, whose CPU time and
+// signals the benchmark would miss. It kills the child, which would otherwise outlive the run.
+func checkExeced(node *live.Process) error {
+	children := procfs.Children(node.PID())
+	for _, child := range children {
+		_ = syscall.Kill(child, syscall.SIGKILL) // fails if it has exited
 	}
-	return kgo.NewClient(append(options, kgo.SeedBrokers(seeds...))...)
+	if len(children) > 0 {
+		return fmt.Errorf("%s must exec the broker instead of starting it as a child", node.Binary)
+	}
+	return nil
+}
+
+func (c *cluster) newClient(options ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(append(options, kgo.SeedBrokers(c.addresses()...))...)
+}
+
+// addresses returns the addresses of the nodes' client listeners.
+func (c *cluster) addresses() (all []string) {
+	for _, node := range c.nodes {
+		all = append(all, node.Self.Clients)
+	}
+	return all
 }
 
 // close kills the nodes and deletes their data.
 func (c *cluster) close() error {
 	c.client.Close()
 	return errors.Join(c.stop(), c.saveLogs(),
-		inParallel(nodeCount, func(i int) error { return os.RemoveAll(c.nodes[i].Dir) }))
+		inParallel(len(c.nodes), func(i int) error { return os.RemoveAll(c.nodes[i].Dir) }))
 }
 
 // eachNode calls f for each node until it fails.
@@ -129,6 +152,14 @@ func (c *cluster) await(ctx context.Context, operation string,
 	}
 }
 
+// stepError describes the error of an operation whose context expires after --timeout.
+func (c *cluster) stepError(ctx context.Context, operation string, err error) error {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return fmt.Errorf("%s: exceeded --timeout of %v", operation, c.run.timeout)
+	}
+	return fmt.Errorf("%s: %w", operation, err)
+}
+
 // awaitBrokers waits until all brokers are unfenced. It sends its own request, because kadm's
 // BrokerMetadata returns the client's cached list of brokers, which can be minutes old.
 func (c *cluster) awaitBrokers(ctx context.Context) error {
@@ -136,8 +167,8 @@ func (c *cluster) awaitBrokers(ctx context.Context) error {
 		request := kmsg.NewPtrMetadataRequest()
 		request.Topics = []kmsg.MetadataRequestTopic{} // nil would list every topic
 		metadata, err := request.RequestWith(ctx, c.client)
-		if err == nil && len(metadata.Brokers) < nodeCount {
-			return fmt.Errorf("%d of %d brokers are available", len(metadata.Brokers), nodeCount)
+		if err == nil && len(metadata.Brokers) < c.run.nodes {
+			return fmt.Errorf("%d of %d brokers are available", len(metadata.Brokers), c.run.nodes)
 		}
 		return err
 	})

@@ -18,7 +18,8 @@ func TestAwaitBrokersSeesABrokerThatJoinsAfterTheFirstResponse(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	c := &cluster{run: &run{timeout: time.Minute}, client: client, admin: kadm.NewClient(client)}
+	r := &run{nodes: nodeCount, timeout: time.Minute}
+	c := &cluster{run: r, client: client, admin: kadm.NewClient(client)}
 	for len(client.DiscoveredBrokers()) != nodeCount-1 {
 		// WithAuthorizedOps makes kadm bypass its metadata cache.
 		if _, err := c.admin.ListBrokers(kadm.WithAuthorizedOps(t.Context())); err != nil {

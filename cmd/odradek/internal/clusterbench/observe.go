@@ -20,6 +20,12 @@ import (
 // cores calls work, and returns the average number of cores that all nodes used in the meantime.
 func (c *cluster) cores(work func() error) (float64, error) {
 	began := time.Now()
+	used, err := c.cpuDuring(work)
+	return float64(used) / float64(time.Since(began)), err
+}
+
+// cpuDuring calls work, and returns the CPU time that all nodes used in the meantime.
+func (c *cluster) cpuDuring(work func() error) (time.Duration, error) {
 	before, err := c.cpuTime()
 	if err != nil {
 		return 0, err
@@ -28,7 +34,7 @@ func (c *cluster) cores(work func() error) (float64, error) {
 		return 0, err
 	}
 	after, err := c.cpuTime()
-	return float64(after-before) / float64(time.Since(began)), err
+	return after - before, err
 }
 
 func (c *cluster) cpuTime() (total time.Duration, err error) {

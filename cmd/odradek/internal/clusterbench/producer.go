@@ -24,8 +24,8 @@ func rampUp(length time.Duration) time.Duration { return length / 4 }
 // producer is a franz-go client with default settings, but without lingering or compression.
 type producer struct {
 	*kgo.Client
-	value   []byte
-	failure atomic.Pointer[error]
+	value []byte
+	firstFailure
 }
 
 func (c *cluster) newProducer(t topic, options ...kgo.Opt) (*producer, error) {
@@ -34,17 +34,20 @@ func (c *cluster) newProducer(t topic, options ...kgo.Opt) (*producer, error) {
 	return &producer{Client: client, value: randomBytes(recordBytes)}, err
 }
 
+// firstFailure keeps the first error of concurrent producers.
+type firstFailure struct{ failure atomic.Pointer[error] }
+
 // onResult is a callback for Produce that keeps the first error.
-func (p *producer) onResult(_ *kgo.Record, err error) {
+func (f *firstFailure) onResult(_ *kgo.Record, err error) {
 	if err != nil {
 		failure := fmt.Errorf("produce: %v", err)
-		p.failure.CompareAndSwap(nil, &failure)
+		f.failure.CompareAndSwap(nil, &failure)
 	}
 }
 
 // err returns the first error of any record.
-func (p *producer) err() error {
-	if failure := p.failure.Load(); failure != nil {
+func (f *firstFailure) err() error {
+	if failure := f.failure.Load(); failure != nil {
 		return *failure
 	}
 	return nil

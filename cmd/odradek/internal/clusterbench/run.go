@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -25,7 +26,8 @@ import (
 
 // Commands returns the subcommands of `odradek bench` that start a cluster.
 func Commands(c *console.Console) []*cobra.Command {
-	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c)}
+	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c),
+		replayCommand(c), latencyCommand(c), mixedCommand(c)}
 }
 
 // benchmark is the command-specific part of a cluster benchmark.
@@ -48,14 +50,16 @@ type run struct {
 
 	// arguments are the overrides as arguments for odradek serve.
 	arguments []string
-	dir       string
-	progress  measure.Progress
-	clusters  []*cluster
+	// nodes is the size of each cluster.
+	nodes    int
+	dir      string
+	progress measure.Progress
+	clusters []*cluster
 }
 
 // newCommand adds the common flags to command, and makes it run b.
 func newCommand(c *console.Console, command *cobra.Command, b benchmark) *cobra.Command {
-	r := &run{console: c, asJSON: console.JSONFlag(command)}
+	r := &run{console: c, nodes: nodeCount, asJSON: console.JSONFlag(command)}
 	flags := command.Flags()
 	flags.StringVar(&r.binary, "binary", "", "run this `PROGRAM` as each node (default: this one)")
 	flags.StringVar(&r.parentDir, "dir", "",
@@ -87,6 +91,9 @@ func (r *run) prepare() (err error) {
 	if r.arguments, err = settings.ServeArguments(r.overrides); err != nil {
 		return err
 	}
+	if slices.Contains(r.arguments, "--log.dirs") || slices.Contains(r.arguments, "--log.dir") {
+		return clierr.Usagef("--set cannot change the log directories; use --dir")
+	}
 	if r.binary == "" {
 		r.binary, err = os.Executable()
 		return err
@@ -109,6 +116,10 @@ func (r *run) execute(ctx context.Context, b benchmark) (err error) {
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 		defer stop()
 	}
+	// A closed output pipe must fail the write instead of ending the process before the cleanup.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
 	if r.dir, err = os.MkdirTemp(r.parentDir, "odradek-bench-"); err != nil {
 		return clierr.File(err)
 	}

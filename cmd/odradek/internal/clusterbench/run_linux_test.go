@@ -2,6 +2,7 @@ package clusterbench
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,11 +50,19 @@ func TestBenchmarksReportAndProfile(t *testing.T) {
 		{"partitions --partitions 3 --write --settle 0s", "fullIsrMs", "restart-node2.heap"},
 		{"bulk --rounds 1 --time 10ms", "peakMemory", "bulk-1-node3.cpu"},
 		{"distance --round-trip 2ms --acks 1 --time 10ms", "peakMemory", "distance-1-node1.cpu"},
+		{"bulk --nodes 1 --connections 1 --rounds 1 --time 10ms --warm-up 0s --against " + os.Args[0],
+			"peakMemory", "bulk-1-node1.cpu"},
+		{"replay --rounds 1 --bytes 3MiB", "cpuSecondsPerGib", "disk-1-node1.cpu"},
+		{"latency --nodes 1 --rounds 1 --time 200ms --bulk-time 10ms", "p99Us",
+			"after-bulk-1-node1.cpu"},
 	} {
 		t.Run(strings.Fields(c.line)[0], func(t *testing.T) {
 			t.Parallel()
 			profiles := t.TempDir()
 			row, err := runLine(t, c.line+" --profile "+profiles)
+			if errors.Is(err, errNotEvicted) {
+				t.Skip(err)
+			}
 			if value, _ := row[c.positive].(float64); err != nil || value <= 0 {
 				t.Errorf("got %v, %v", row, err)
 			}
@@ -66,12 +75,25 @@ func TestBenchmarksReportAndProfile(t *testing.T) {
 
 func TestErrorsNameTheirCause(t *testing.T) {
 	for line, want := range map[string]string{
-		"idle --partitions 5,4":       "ascending",
-		"idle --rate 0":               "--rate",
-		"partitions --partitions 0":   "--partitions",
-		"distance --acks 0":           "--acks",
-		"bulk --against /missing":     "--against: cannot run /missing",
-		"bulk --set num.partitions=x": "num.partitions",
+		"idle --partitions 5,4":              "ascending",
+		"idle --rate 0":                      "--rate",
+		"partitions --partitions 0":          "--partitions",
+		"distance --acks 0":                  "--acks",
+		"bulk --against /missing":            "--against: cannot run /missing",
+		"bulk --set num.partitions=x":        "num.partitions",
+		"bulk --set log.dirs=x":              "use --dir",
+		"bulk --nodes 2":                     "--nodes must be 1 or 3",
+		"bulk --connections -1":              "--connections",
+		"bulk --connections 2 --producers 2": "cannot be combined",
+		"replay --batch 2MiB":                "--batch",
+		"replay --bytes 1KiB":                "--bytes",
+		"replay --rounds 0":                  "--rounds",
+		"latency --rate 0":                   "--rate",
+		"latency --bulk-time 0s":             "--bulk-time",
+		"mixed --time 0s":                    "--time",
+		"mixed --samples 1":                  "--samples",
+		"mixed --backlog 1MiB":               "--backlog",
+		"mixed --warm-up -1s":                "--warm-up",
 	} {
 		if _, err := runLine(t, line); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/odradek/internal/rawload"
 	"odradek/internal/base/wait"
 )
 
@@ -27,9 +29,13 @@ type saturation struct {
 	producers int
 	// leaderOnly selects acks=1 instead of acks=all.
 	leaderOnly bool
-	length     time.Duration
+	// prebuilt replaces the producers by one raw connection per partition, which sends the same 1 MiB
+	// batch repeatedly.
+	prebuilt bool
+	length   time.Duration
 
 	sent, committed atomic.Int64
+	failure         firstFailure
 }
 
 // throughput is the result of measuring a saturation load.
@@ -42,6 +48,9 @@ type throughput struct {
 }
 
 func (t throughput) String() string { return fmt.Sprintf("%.1f MiB/s", t.mibPerSecond) }
+
+// cpuSecondsPerGiB returns the CPU time of all nodes per GiB of record values.
+func (t throughput) cpuSecondsPerGiB() float64 { return t.cores / (t.mibPerSecond / 1024) }
 
 // measure runs the load on a new topic, which it deletes afterwards.
 func (s *saturation) measure(ctx context.Context, c *cluster) (result throughput, err error) {
@@ -60,28 +69,16 @@ func (s *saturation) measure(ctx context.Context, c *cluster) (result throughput
 
 // load runs the producers for the ramp-up and the measurement.
 func (s *saturation) load(ctx context.Context, c *cluster) (result throughput, err error) {
-	var options []kgo.Opt
-	if s.leaderOnly {
-		options = []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
-	}
 	var senders sync.WaitGroup
 	defer senders.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var producers []*producer
-	for range s.producers {
-		p, err := c.newProducer(s.topic, options...)
-		if err != nil {
-			return result, err
-		}
-		senders.Go(func() {
-			<-ctx.Done()
-			p.Close()
-		})
-		producers = append(producers, p)
+	start := s.startProducers
+	if s.prebuilt {
+		start = s.startPrebuilt
 	}
-	for _, p := range producers {
-		senders.Go(func() { s.send(ctx, p) })
+	if err := start(ctx, c, &senders); err != nil {
+		return result, err
 	}
 	if _, err := s.watch(ctx, c, rampUp(s.length)); err != nil {
 		return result, err
@@ -92,15 +89,47 @@ func (s *saturation) load(ctx context.Context, c *cluster) (result throughput, e
 		return err
 	})
 	result.mibPerSecond = mibPerSecond((s.committed.Load()-before)*recordBytes, time.Since(began))
-	for _, p := range producers {
-		err = cmp.Or(err, p.err())
+	return result, cmp.Or(err, s.failure.err())
+}
+
+// startProducers starts franz-go producers that run until ctx is done.
+func (s *saturation) startProducers(ctx context.Context, c *cluster, g *sync.WaitGroup) error {
+	var options []kgo.Opt
+	if s.leaderOnly {
+		options = []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
 	}
-	return result, err
+	for range s.producers {
+		p, err := c.newProducer(s.topic, options...)
+		if err != nil {
+			return err
+		}
+		g.Go(func() {
+			<-ctx.Done()
+			p.Close()
+		})
+		g.Go(func() { s.send(ctx, p) })
+	}
+	return nil
+}
+
+// startPrebuilt starts raw connections that run until ctx is done.
+func (s *saturation) startPrebuilt(ctx context.Context, c *cluster, g *sync.WaitGroup) error {
+	partitions, err := c.partitions(ctx, s.topic)
+	if err != nil {
+		return err
+	}
+	batch, _ := rawload.BuildBatch(prebuiltBytes, recordBytes)
+	for _, to := range partitions {
+		g.Go(func() {
+			s.failure.onResult(nil, sendBatches(ctx, to, batch, math.MaxInt64, prebuiltInFlight))
+		})
+	}
+	return nil
 }
 
 // send produces until ctx is done.
 func (s *saturation) send(ctx context.Context, p *producer) {
-	for onResult := p.onResult; ctx.Err() == nil; {
+	for onResult := s.failure.onResult; ctx.Err() == nil; {
 		if s.leaderOnly && s.sent.Load()-s.committed.Load() > backlogRecordsMax {
 			time.Sleep(pollInterval)
 			continue

@@ -20,7 +20,7 @@ import (
 // topicPartitionsMax is the maximum partition count of a topic that growIdle creates.
 const topicPartitionsMax = 5000
 
-// topic is a topic with a replica on every node.
+// topic is the name and the partition count of a topic.
 type topic struct {
 	name       string
 	partitions int
@@ -41,10 +41,16 @@ func (c *cluster) growIdle(ctx context.Context, total int) error {
 	return c.awaitFullISR(ctx, c.idleTopics...)
 }
 
-// create creates a topic, and waits until its ISRs are full and its leaders serve requests.
+// create creates a topic with default settings and a replica on every node.
 func (c *cluster) create(ctx context.Context, t topic) error {
+	return c.createWith(ctx, t, len(c.nodes), nil)
+}
+
+// createWith creates a topic, and waits until its ISRs are full and its leaders serve requests.
+func (c *cluster) createWith(ctx context.Context, t topic, replicas int,
+	configs map[string]*string) error {
 	err := c.await(ctx, "create topic "+t.name, func(ctx context.Context) error {
-		response, err := c.admin.CreateTopic(ctx, int32(t.partitions), nodeCount, nil, t.name)
+		response, err := c.admin.CreateTopic(ctx, int32(t.partitions), int16(replicas), configs, t.name)
 		switch {
 		case errors.Is(err, kerr.TopicAlreadyExists): // an earlier attempt succeeded
 			return nil
@@ -86,7 +92,7 @@ func (c *cluster) checkISR(ctx context.Context, t topic) error {
 		full := 0
 		for _, described := range response.Topics {
 			for _, p := range described.Partitions {
-				if p.Leader >= 0 && len(p.ISR) == nodeCount {
+				if p.Leader >= 0 && len(p.ISR) == len(p.Replicas) {
 					full++
 				}
 			}
