@@ -106,6 +106,8 @@ type verifier struct {
 	// window holds the file's bytes from windowAt on. read counts all bytes read.
 	window         []byte
 	windowAt, read int64
+	// readAtYield is the value of read when the task last yielded.
+	readAtYield int64
 	// until, if positive, is the position up to which the run expects to read.
 	until int64
 }
@@ -236,7 +238,9 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 	if in := position - v.windowAt; in >= 0 && in+int64(need) <= int64(len(v.window)) {
 		return v.window[in:], nil
 	}
-	if v.read > 0 {
+	// Yield once per step, not per read: an urgent task loses its priority when it yields.
+	if v.read-v.readAtYield >= verifyStepBytes {
+		v.readAtYield = v.read
 		v.task.Yield()
 	}
 	want := min(verifyStepBytes, v.end.Position-position)
