@@ -1,6 +1,7 @@
 package network
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
@@ -19,8 +20,14 @@ func (h *Host) disturbUntil(to *Host, k disturbance.Kind, source any, until kafk
 }
 
 // noteHalfOpen records that the connection is half-open until its dialler closes it. The accepting
-// side only responds to requests, so it loses nothing by keeping its end open.
+// side only responds to requests, so keeping its end open costs it only the memory of a frame.
 func (e *endpoint) noteHalfOpen() {
+	for _, end := range []*endpoint{e, e.peer} {
+		end.stranded = true
+		if end.state == open && end.stack != nil {
+			end.stack.noteStrandedFrames()
+		}
+	}
 	dialler := e
 	if e.peer.number < e.number {
 		dialler = e.peer
@@ -28,6 +35,20 @@ func (e *endpoint) noteHalfOpen() {
 	if dialler.state != ended {
 		dialler.halfOpen = true
 		e.host.disturbUntil(e.peer.host, disturbance.HalfOpen, dialler, kafka.Never)
+	}
+}
+
+// noteStrandedFrames records that the connections that wait for memory are delayed until
+// evictPartial, if a half-open connection has begun a frame that it cannot complete.
+func (s *Stack) noteStrandedFrames() {
+	if !slices.ContainsFunc(s.host.endpoints, func(e *endpoint) bool {
+		return e.stack == s && e.stranded && (e.frame.frame != nil || e.heldByBytes)
+	}) {
+		return
+	}
+	until := s.host.network.scheduler.Now().Plus(stuckTime)
+	for _, e := range s.waiting {
+		e.host.disturbUntil(e.peer.host, disturbance.HalfOpen, e.stuck, until)
 	}
 }
 

@@ -44,8 +44,8 @@ type endpoint struct {
 	announced bool
 	// broken is set once no more data can flow in either direction.
 	broken bool
-	// halfOpen is set by noteHalfOpen.
-	halfOpen bool
+	// noteHalfOpen sets halfOpen at the dialler, and stranded at both ends.
+	halfOpen, stranded bool
 
 	queue               chunks
 	unsent              int64

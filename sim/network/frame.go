@@ -188,6 +188,7 @@ func (s *Stack) wait(e *endpoint) {
 		s.waiting = append(s.waiting, e)
 		e.stuck = s.lane.Loop.NewTimer(s.evictPartial)
 		e.stuck.Set(s.lane.Loop.Now().Plus(stuckTime))
+		s.noteStrandedFrames()
 	}
 }
 
@@ -212,6 +213,7 @@ func (s *Stack) unwait(e *endpoint) {
 	}
 	e.heldByBytes = false
 	e.host.disturbUntil(e.peer.host, disturbance.MemoryWait, e, 0)
+	e.host.disturbUntil(e.peer.host, disturbance.HalfOpen, e.stuck, 0)
 	e.stuck.Stop()
 	for i, w := range s.waiting {
 		if w == e {
