@@ -39,13 +39,15 @@ func (p *partition) serves(limits *fetchLimits) bool {
 // selectReadReplica reports whether the leader redirects a consumer. It picks the most caught-up
 // ISR member in the consumer's rack that has the offset, unless the leader itself is in that rack.
 func (p *partition) selectReadReplica(e *fetchEntry, rack string) bool {
+	// The leader's rack comes from its configuration. The image may show it as fenced before the
+	// partition has a new leader, and an idle partition would miss that change.
+	if own := p.handler.Node.Rack; !p.Leads() || own != nil && *own == rack {
+		return false
+	}
 	img, best := p.handler.Image, kafka.NoOffset
 	in := func(id kafka.BrokerID) bool {
 		b := img.Broker(id)
 		return b != nil && b.Active() && b.Rack != nil && *b.Rack == rack
-	}
-	if !p.Leads() || in(p.handler.Node.NodeID) {
-		return false
 	}
 	for _, id := range p.ISR() {
 		start, end, known := p.FollowerLog(id)
