@@ -15,7 +15,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 100
+    timeout-minutes: 150
     # .ci/servers and the conformance tests install Debian packages as root.
     container:
       image: buildpack-deps:bookworm
