@@ -59,7 +59,7 @@ func (v View) newToken(caller *kafka.Caller, request *kmsg.CreateDelegationToken
 		return nil, kafka.ErrDelegationTokenAuthorizationFailed
 	}
 	token := &record.DelegationTokenRecord{Owner: owner.String(), IssueTimestamp: v.Wall,
-		Requester: caller.Principal.String(), TokenID: kafka.TopicID(randomUUID(v.Random)).String()}
+		Requester: caller.Principal.String(), TokenID: newTopicID(v.Image, v.Random).String()}
 	users, bytes := owner.Type == kafka.UserType, len(token.Owner)+len(token.Requester)
 	for _, renewer := range request.Renewers {
 		name := kafka.User(renewer.PrincipalName).String()

@@ -78,7 +78,7 @@ func (v View) enabled(name string) bool {
 type Random interface{ Uint64() uint64 }
 
 // newTopicID returns a random version 4 UUID, as Kafka does. It is neither in use nor reserved, and
-// does not start with '-', which tools would parse as a flag.
+// does not start with '-', which tools would parse as a flag. Token IDs have the same form.
 func newTopicID(img *image.Image, random Random) kafka.TopicID {
 	for {
 		id := kafka.TopicID(randomUUID(random))
