@@ -36,6 +36,8 @@ type World struct {
 	ReadClock func() kafka.Instant
 	// Log receives events for the operator. It may be nil.
 	Log Log
+	// Objects is the store of tiered storage. It is nil if the node has none.
+	Objects ObjectStore
 }
 
 // Precise returns Clock.Now plus the time elapsed in the loop's current turn, for measuring work.

@@ -1,0 +1,107 @@
+package env
+
+import (
+	"errors"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Object store errors. Every implementation wraps one of these or ErrNotExist. Except after
+// ErrUnavailable, the failed call had no effect.
+var (
+	// ErrConflict means that the condition of a Put does not hold.
+	ErrConflict = errors.New("the object was changed concurrently")
+	// ErrDenied means that the store rejects the request until an operator acts: the credentials are
+	// invalid, the bucket does not exist, or the store does not support the request.
+	ErrDenied = errors.New("the object store rejected the request")
+	// ErrThrottled means that the store is overloaded or full.
+	ErrThrottled = errors.New("the object store is throttling requests")
+	// ErrUnavailable means that the request failed or timed out. The outcome of a Put or Delete is
+	// unknown, and it may still take effect later.
+	ErrUnavailable = errors.New("the object store is unavailable")
+	// ErrTooLarge means that an object exceeds GetRequest.BytesMax.
+	ErrTooLarge = errors.New("the object is too large")
+)
+
+// ObjectStore is a bucket, or a prefix of one. Keys are slash-separated, and no key is the parent
+// of another.
+//
+// A Put is atomic, and durable when it succeeds. Get and conditions see the latest write, whereas
+// List may be stale. Calls return by their deadline and do not retry. After an error or the task's
+// cancellation the store may still access the request's buffer, so the caller must not reuse it.
+type ObjectStore interface {
+	// Put creates or replaces an object, and returns its new version.
+	Put(t *task.Task, q PutRequest) (ObjectVersion, error)
+	// Get returns a whole object. The caller must verify the data.
+	Get(t *task.Task, q GetRequest) (Object, error)
+	// List returns keys in ascending byte order.
+	List(t *task.Task, q ListRequest) (ObjectPage, error)
+	// Delete removes an object. It succeeds if the object does not exist.
+	Delete(t *task.Task, q DeleteRequest) error
+}
+
+// ObjectVersion identifies the contents of an object, as an ETag does. It is never empty. Two
+// writes of the same bytes may have the same version.
+type ObjectVersion string
+
+// PutRequest is the argument of ObjectStore.Put.
+type PutRequest struct {
+	Key  string
+	Data []byte
+	// IfAbsent requires that the object does not exist. IfVersion, unless empty, requires that it
+	// exists with that version. Otherwise Put fails with ErrConflict.
+	IfAbsent  bool
+	IfVersion ObjectVersion
+	Deadline  kafka.Instant
+}
+
+// GetRequest is the argument of ObjectStore.Get.
+type GetRequest struct {
+	Key string
+	// BytesMax is the size above which Get fails with ErrTooLarge.
+	BytesMax int64
+	// Buffer is used for Object.Data if its capacity suffices. It may be nil.
+	Buffer   []byte
+	Deadline kafka.Instant
+}
+
+// Object is the result of ObjectStore.Get.
+type Object struct {
+	Data    []byte
+	Version ObjectVersion
+}
+
+// ListRequest is the argument of ObjectStore.List.
+type ListRequest struct {
+	// Prefix is empty or ends with a slash.
+	Prefix string
+	// Shallow lists all keys with another slash after Prefix as one entry for each subdirectory,
+	// whose key ends with that slash.
+	Shallow bool
+	// Token is empty, or the Next of the previous page.
+	Token string
+	// Limit is the maximum number of entries, from 1 to 1000.
+	Limit    int
+	Deadline kafka.Instant
+}
+
+// ObjectPage is the result of ObjectStore.List.
+type ObjectPage struct {
+	Entries []ObjectEntry
+	// Next is empty on the last page. Other pages may have fewer entries than the limit.
+	Next string
+}
+
+// ObjectEntry is a listed object or subdirectory.
+type ObjectEntry struct {
+	// Key includes ListRequest.Prefix.
+	Key  string
+	Size int64
+}
+
+// DeleteRequest is the argument of ObjectStore.Delete.
+type DeleteRequest struct {
+	Key      string
+	Deadline kafka.Instant
+}
