@@ -85,6 +85,7 @@ const importOrder = `
 	internal/base/loopback < jepsen/live;
 	internal/base/truncation < connect, jepsen/live;
 	core/env, internal/base/suite < core/env/envtest;
+	core/env < internal/objectstore/objecttest;
 	core/assert, internal/base/script < core/assert/golden;
 `
 
@@ -95,6 +96,7 @@ const testOrder = `
 		core/metadata/record, replica, controller, controller/raft, broker,
 		internal/app/admin/migration, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
+	internal/objectstore/objecttest < sim, internal/objectstore;
 	diskio, netio/certs, internal/base/procfs < netio;
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
