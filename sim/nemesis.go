@@ -367,6 +367,9 @@ func (w *World) Calm() {
 		}
 	}
 	w.network.Heal()
+	for _, end := range w.outages {
+		end()
+	}
 	for _, n := range w.nodes {
 		n.eachDisk((*disk.Disk).Heal)
 		if n.restarts && !n.Up() {

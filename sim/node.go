@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/logging"
+	"odradek/internal/simobjects"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
@@ -36,6 +37,8 @@ type Node struct {
 	disks []*disk.Disk
 	// LogDirs, when set, are the log directories of the next process.
 	LogDirs []LogDir
+	// Bucket, when set, is the object store of the next process. Nodes may share one.
+	Bucket *simobjects.Bucket
 	// Places, when set, lists the disk operations that the program is known to perform. Crashes target
 	// them.
 	Places []disk.Place
@@ -284,6 +287,7 @@ func (n *Node) newShard(index int) *shard {
 		Disk: n.mount(n.disk, lane), Shards: s, Trace: s, Halt: s.halt, Verifies: true, Log: s.log,
 	}
 	s.world.LogDirs = n.mountLogDirs(lane, s.world.Disk)
+	s.world.Objects = n.objects(s, life.Fork("objects"))
 	another := life.Fork("beside")
 	s.world.Beside = func(t *task.Task, work func()) {
 		// Simulate a worker thread by sleeping first and running the work afterwards. If another task

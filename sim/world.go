@@ -63,6 +63,8 @@ type World struct {
 	// pendingCrashes holds the planned crashes. It is not part of nemesis, because a startup can
 	// schedule a crash before Unleash creates the nemesis.
 	pendingCrashes []*pendingCrash
+	// outages end the outages of the object store that faults have started.
+	outages []func()
 	// awaited is the second event that is waiting for its transition, or nil.
 	awaited  *injection
 	reached  []disk.Reached

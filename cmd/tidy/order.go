@@ -34,6 +34,7 @@ const importOrder = `
 	# Real I/O implements core/env. Neither package imports the other or the broker.
 	core/env, core/wire < netio;
 	internal/base/admission < netio, sim;
+	core/env < internal/simobjects < sim;
 	core/env < internal/diskguard < netio, diskio, sim;
 	internal/base/dirstate < controller, internal/app/admin;
 	core/metadata/config < netio/certs, diskio/providers;
@@ -95,6 +96,7 @@ const testOrder = `
 	internal/base/script < core/compact, core/coordinator, core/sharepartition,
 		core/metadata/record, replica, controller, controller/raft, broker,
 		internal/app/admin/migration, cmd;
+	internal/simobjects < broker, internal/remote, internal/app/admin, node, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/objectstore/objecttest < sim, internal/objectstore;
 	diskio, netio/certs, internal/base/procfs < netio;

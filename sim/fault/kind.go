@@ -60,6 +60,12 @@ const (
 	DiskMisdirectedWrite
 	DiskErrorAtCallSite
 	NodeLateMessage
+	ObjectsDelay
+	ObjectsError
+	ObjectsLate
+	ObjectsOutage
+	ObjectsBadRead
+	NodeCrashAtObject
 	// Kinds is the number of kinds.
 	Kinds
 )
@@ -260,4 +266,20 @@ var catalogue = [Kinds]Entry{
 		150_000, Called, true},
 	NodeLateMessage: {"node.late-message",
 		"messages from one shard to another are delayed (workload races)", 10_000, Called, true},
+
+	ObjectsDelay: {"objects.delay",
+		"a request to the object store is slow or hangs", 20_000, Called, false},
+	ObjectsError: {"objects.error",
+		"a request to the object store fails before or after its effect", 30_000, Called, false},
+	ObjectsLate: {"objects.late",
+		"a write to the object store fails, but takes effect up to 30 s later", 30_000, Called, false},
+	ObjectsOutage: {"objects.outage",
+		"the object store temporarily rejects or ignores reads or writes of one node or all",
+		3_000, Called, false},
+	ObjectsBadRead: {"objects.bad-read",
+		"an object arrives truncated or with a flipped bit, or a listing is stale or short",
+		30_000, Called, false},
+	NodeCrashAtObject: {"node.crash-at-object",
+		"a kill or power loss before, during or after a write to the object store",
+		10_000, Called, false},
 }
