@@ -41,9 +41,12 @@ func (v View) Layers() config.Layers {
 	}
 }
 
-// TopicConfig returns the effective settings of a topic.
+// TopicConfig returns the effective settings of a topic. As in Kafka, remote.storage.enable has no
+// effect on an internal topic.
 func (v View) TopicConfig(topic string) config.TopicConfig {
-	return v.Layers().TopicConfig(v.Image.Config(image.TopicResource(topic)))
+	settings := v.Layers().TopicConfig(v.Image.Config(image.TopicResource(topic)))
+	settings.Remote.Enabled = settings.Remote.Enabled && !IsInternal(topic)
+	return settings
 }
 
 // GroupConfig returns the effective settings of a consumer protocol group.

@@ -138,7 +138,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
 	shareCoordinatorDefinitions(), streamsDefinitions(),
-	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions())
+	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions())
 
 // brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
 // configuration change looks up every setting of the node or topic.

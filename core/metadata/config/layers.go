@@ -45,6 +45,8 @@ type Static struct {
 	entries []Entry
 	// quorum is set by WithQuorum: the node runs a controller quorum even though it is the only voter.
 	quorum bool
+	// noStore is set by WithoutRemoteStorage.
+	noStore bool
 	// machineHost returns the machine's name or address. It is nil unless set by WithMachineHost.
 	machineHost func() string
 	jaas        jaasSources

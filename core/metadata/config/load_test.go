@@ -2,6 +2,7 @@ package config_test
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +58,10 @@ func TestDefaults(t *testing.T) {
 			PruneIntervalMs: 300_000, ColdSnapshotIntervalMs: 300_000, TopicPartitions: 50,
 			TopicMinISR: 2, TopicSegmentBytes: 100 << 20},
 		Streams: config.StreamsSettings{Protocol: true, MaxSize: 1<<31 - 1},
+		Remote: config.RemoteStorage{Enabled: true, URL: "file:odradek-data-remote",
+			TaskIntervalMs: 30_000, CopyBytesPerSecond: math.MaxInt64, FetchBytesPerSecond: math.MaxInt64,
+			FetchWaitMs: 500, ListOffsetsTimeoutMs: 30_000, FollowerStartsAtLastTiered: true,
+			CacheBytes: 1 << 30, DeletedRetentionMs: 86_400_000, RecoveryRequiresStore: true},
 		Cleaner: config.Cleaner{Enabled: true, BackoffMs: 15000, DedupeBytes: 134217728,
 			LoadFactor: 900_000, ReadBytes: 524288}}
 	if diff := cmp.Diff(want, node); diff != "" || len(warnings) > 0 {

@@ -127,16 +127,16 @@ var topicDefinitions = [...]Definition{
 		check: check{kind: throttledReplicas},
 		Doc: "The replicas that serve followers outside the ISR at leader.replication.throttled.rate:" +
 			" \"*\" for all, or a list of partition:broker. An entry may also name such a follower."},
-	{Name: LocalRetentionBytes, Type: Long, Default: "-2", Importance: Medium, Inert: true,
+	{Name: LocalRetentionBytes, Type: Long, Default: "-2", Importance: Medium,
 		check:    least(-2),
 		Synonyms: synonymOf("log.local.retention.bytes"),
-		Doc: "In Kafka, the size limit of a partition's local segments; -2 means retention.bytes." +
-			" It has no effect here: tiered storage is not supported."},
-	{Name: LocalRetentionMs, Type: Long, Default: "-2", Importance: Medium, Inert: true,
+		Doc: "The size in bytes above which a tiered partition deletes the local copies of its oldest" +
+			" uploaded segments. -2 means retention.bytes, which it must not exceed."},
+	{Name: LocalRetentionMs, Type: Long, Default: "-2", Importance: Medium,
 		check:    least(-2),
 		Synonyms: synonymOf("log.local.retention.ms"),
-		Doc: "In Kafka, the retention time of local segments; -2 means retention.ms. It has no" +
-			" effect here: tiered storage is not supported."},
+		Doc: "The time in milliseconds after which a tiered partition deletes the local copy of an" +
+			" uploaded segment. -2 means retention.ms, which it must not exceed."},
 	{Name: MaxCompactionLagMs, Type: Long, Default: longMax, Importance: Medium,
 		check:    least(1),
 		Synonyms: synonymOf("log.cleaner.max.compaction.lag.ms"),
@@ -179,15 +179,15 @@ var topicDefinitions = [...]Definition{
 		Doc: "In Kafka, whether new segment files are preallocated. It has no effect here: the" +
 			" journal is always preallocated, and segments reserve up to 8 MiB of disk space ahead of" +
 			" their writes."},
-	{Name: RemoteLogCopyDisable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "In Kafka, stops uploading segments to remote storage. It has no effect here: tiered" +
-			" storage is not supported."},
-	{Name: RemoteLogDeleteOnDisable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "In Kafka, deletes remote segments when tiered storage is disabled. It has no effect" +
-			" here: tiered storage is not supported."},
-	{Name: RemoteStorageEnable, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
-		Doc: "In Kafka, enables tiered storage for the topic. Only false is accepted: tiered storage" +
-			" is not supported."},
+	{Name: RemoteLogCopyDisable, Type: Boolean, Default: "false", Importance: Medium,
+		Doc: "Whether a tiered topic stops uploading segments. Its remote records remain readable until" +
+			" they expire. Local retention must then be -2 or equal the total retention."},
+	{Name: RemoteLogDeleteOnDisable, Type: Boolean, Default: "false", Importance: Medium,
+		Doc: "Whether remote.storage.enable may change to false, which deletes the records that are" +
+			" only in remote storage."},
+	{Name: RemoteStorageEnable, Type: Boolean, Default: "false", Importance: Medium,
+		Doc: "Whether closed segments are uploaded to remote storage; see remote.storage.url. A" +
+			" compacted topic is uploaded for restore only, and stays on the local disks in full."},
 	{Name: RetentionBytes, Type: Long, Default: "-1", Importance: Medium,
 		Synonyms: synonymOf("log.retention.bytes"),
 		Doc: "The size in bytes above which a partition's oldest segments are deleted, if" +

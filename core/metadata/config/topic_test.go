@@ -46,7 +46,7 @@ func TestDefinitionsAreValid(t *testing.T) {
 				t.Errorf("%s: there is no %s", d.Name, synonym.Name)
 			}
 		}
-		if d.Inert && !strings.Contains(d.Doc, "no effect") && d.Name != config.RemoteStorageEnable {
+		if d.Inert && !strings.Contains(d.Doc, "no effect") {
 			t.Errorf("%s has no effect and does not say so", d.Name)
 		}
 	}

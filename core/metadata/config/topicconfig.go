@@ -43,6 +43,7 @@ type TopicConfig struct {
 	Throttled Throttled
 	// DeadLetterEnabled is set if share groups may write dead letters to the topic.
 	DeadLetterEnabled bool
+	Remote            TopicRemote
 }
 
 // Throttled lists the replicas that are throttled on the follower side and on the leader side.
@@ -91,6 +92,7 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 		SegmentMs:              long(SegmentMs),
 		UncleanLeaderElection:  text(UncleanLeaderElection) == "true",
 		DeadLetterEnabled:      text(DeadLetterEnable) == "true",
+		Remote:                 l.topicRemote(topic),
 	}
 }
 
@@ -150,6 +152,7 @@ type Node struct {
 	Streams      StreamsSettings
 	Transactions TransactionSettings
 	Cleaner      Cleaner
+	Remote       RemoteStorage
 }
 
 // Node returns the node's effective settings. It fails if they are inconsistent, which cannot
@@ -171,6 +174,9 @@ func (l Layers) Node() (Node, error) {
 	cluster, err := l.cluster()
 	if err == nil {
 		err = l.checkAuthorization(cluster != nil)
+	}
+	if err == nil {
+		err = l.checkRemote(append([]string{directory}, directories...))
 	}
 	if err != nil {
 		return Node{}, err
@@ -210,6 +216,7 @@ func (l Layers) Node() (Node, error) {
 		Streams:                  l.StreamsSettings(),
 		Transactions:             l.TransactionSettings(),
 		Cleaner:                  l.cleaner(),
+		Remote:                   l.Remote(),
 	}
 	if rack, _, ok := l.BrokerValue(BrokerRack); ok {
 		node.Rack = &rack

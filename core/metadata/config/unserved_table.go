@@ -6,7 +6,8 @@ import "strings"
 const (
 	noThreads   = "configures thread pools or buffers that this broker does not have"
 	noPlugins   = "names a Java class, which this broker cannot load: remove it"
-	noRemote    = "configures tiered storage, which is not supported"
+	noRemote    = "tunes Kafka's implementation of tiered storage"
+	noRemoteLog = "names a Java plugin, whose remote records this broker cannot read"
 	noMetrics   = "configures Java metrics: use metrics.listener instead"
 	noQuotas    = "does not configure quotas: use `odradek quotas set`"
 	noFlushing  = "tunes Kafka's checkpoints; flush.policy controls when writes are flushed"
@@ -78,7 +79,6 @@ var unservedSettings = [...]unserved{
 	{name: FollowerThrottledRate, reason: onlyDynamic},
 	{name: "leader.imbalance.", reason: removed},
 	{name: "controlled.shutdown.", reason: removed},
-	{name: "follower.fetch.last.tiered.offset.enable", reason: noRemote},
 
 	{name: "num.replica.alter.log.dirs.threads", reason: noThreads},
 	{name: "alter.log.dirs.", reason: "is fixed: the throttle of moves has a window of 1 second"},
@@ -133,7 +133,8 @@ var unservedSettings = [...]unserved{
 		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
 	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
-	{name: "remote.log.storage.system.enable", harmless: "false", rejected: true, reason: noRemote},
+	{name: "remote.log.storage.manager.class.name", rejected: true, reason: noRemoteLog},
+	{name: "remote.storage.", rejected: true, catchAll: true, reason: noSuchName},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},
 	{name: "client.quota.callback.class", rejected: true, reason: noPlugins},

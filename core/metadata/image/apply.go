@@ -63,8 +63,7 @@ func (d *Delta) removeTopic(r *record.RemoveTopicRecord) error {
 	d.topics[r.TopicID] = nil
 	delete(d.named, topic.Name)
 	if resource := TopicResource(topic.Name); len(d.next.Config(resource).entries) > 0 {
-		d.next.configs = tree.Delete(d.next.configs, resource)
-		addKey(&d.resources, resource)
+		d.replaceConfig(resource, &Config{})
 	}
 	return nil
 }
@@ -132,7 +131,13 @@ func (d *Delta) clearTopicELR(id kafka.TopicID) {
 
 func (d *Delta) setConfig(r *record.ConfigRecord) {
 	resource := Resource{r.ResourceType, r.ResourceName}
-	config := d.next.Config(resource).With(r.Name, r.Value)
+	d.replaceConfig(resource, d.next.Config(resource).With(r.Name, r.Value))
+}
+
+func (d *Delta) replaceConfig(resource Resource, config *Config) {
+	if resource.Type == record.TopicResource {
+		d.next.tieredCount += config.tiered() - d.next.Config(resource).tiered()
+	}
 	if len(config.entries) == 0 {
 		d.next.configs = tree.Delete(d.next.configs, resource)
 	} else {

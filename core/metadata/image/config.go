@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 )
 
@@ -63,6 +64,14 @@ func (c *Config) Get(name string) (value string, ok bool) {
 		return "", false
 	}
 	return c.entries[at].Value, true
+}
+
+// tiered returns 1 if a topic's configuration enables tiered storage, and otherwise 0.
+func (c *Config) tiered() int {
+	if config.IsTiered(c) {
+		return 1
+	}
+	return 0
 }
 
 func (c *Config) find(name string) (at int, found bool) {

@@ -28,8 +28,10 @@ type Image struct {
 	// allocation.
 	nextProducerID kafka.ProducerID
 	partitionCount int
-	quorum         Quorum
-	acls           ACLs
+	// tieredCount is the number of topic configurations that enable tiered storage.
+	tieredCount int
+	quorum      Quorum
+	acls        ACLs
 }
 
 // Provenance identifies the last record that an image includes.
@@ -90,6 +92,9 @@ func (i *Image) TopicCount() int { return tree.Len(i.topics) }
 
 // PartitionCount returns the total number of partitions.
 func (i *Image) PartitionCount() int { return i.partitionCount }
+
+// TieredTopicCount returns, in constant time, the number of topics with remote.storage.enable=true.
+func (i *Image) TieredTopicCount() int { return i.tieredCount }
 
 // Partition returns a partition, or nil if it does not exist.
 func (i *Image) Partition(of kafka.TopicPartition) *Partition {

@@ -1,0 +1,173 @@
+package config
+
+import "errors"
+
+// Settings of tiered storage. Those that start with remote.storage. are Odradek's own; the others
+// are from Kafka 4.3.
+const (
+	RemoteSystemEnable         = "remote.log.storage.system.enable"
+	RemoteStorageURL           = "remote.storage.url"
+	remoteTaskIntervalMs       = "remote.log.manager.task.interval.ms"
+	remoteCopyBytesPerSecond   = "remote.log.manager.copy.max.bytes.per.second"
+	remoteFetchBytesPerSecond  = "remote.log.manager.fetch.max.bytes.per.second"
+	remoteFetchWaitMs          = "remote.fetch.max.wait.ms"
+	remoteListOffsetsTimeoutMs = "remote.list.offsets.request.timeout.ms"
+	followerStartsAtLastTiered = "follower.fetch.last.tiered.offset.enable"
+	remoteCacheBytes           = "remote.storage.cache.bytes"
+	remoteDeletedRetentionMs   = "remote.storage.deleted.retention.ms"
+	remoteRecoveryRequired     = "remote.storage.recovery.required"
+)
+
+// RemoteStorage holds a node's settings for tiered storage.
+type RemoteStorage struct {
+	// Enabled is set if the node has an object store.
+	Enabled bool
+	// URL locates the store, and is empty unless Enabled is set. ParseRemoteURL splits it.
+	URL string
+	// TaskIntervalMs is the time between checks for segments to upload or expire.
+	TaskIntervalMs int64
+	// CopyBytesPerSecond and FetchBytesPerSecond limit the whole node. math.MaxInt64 is unlimited.
+	CopyBytesPerSecond, FetchBytesPerSecond int64
+	// FetchWaitMs and ListOffsetsTimeoutMs limit how long a request waits for the store.
+	FetchWaitMs, ListOffsetsTimeoutMs int64
+	// FollowerStartsAtLastTiered is set if an empty follower copies only what is not uploaded.
+	FollowerStartsAtLastTiered bool
+	// CacheBytes limits the downloaded segments of the whole node.
+	CacheBytes int64
+	// DeletedRetentionMs is the grace period of topics that are deleted or no longer tiered.
+	DeletedRetentionMs int64
+	// RecoveryRequiresStore is set if an uncleanly elected leader must read its manifest to serve.
+	RecoveryRequiresStore bool
+}
+
+// TopicRemote holds a topic's settings for tiered storage.
+type TopicRemote struct {
+	Enabled, CopyDisabled, DeleteOnDisable bool
+	// LocalRetentionMs and LocalRetentionBytes are -1 for unlimited. The setting's value -2 is
+	// resolved to the total retention.
+	LocalRetentionMs, LocalRetentionBytes int64
+}
+
+func remoteDefinitions() []Definition {
+	return []Definition{
+		{Name: RemoteSystemEnable, Type: Boolean, Unset: true, Importance: Medium,
+			Doc: "Whether the node supports tiered storage. Defaults to true if " + RemoteStorageURL +
+				" is set or the node is standalone. Kafka's default is false."},
+		{Name: RemoteStorageURL, Type: String, Unset: true, Importance: High,
+			Doc: "The object store for tiered storage: s3://bucket/prefix, or file:///path outside the" +
+				" log directories. All nodes of a cluster must use the same store. A standalone node" +
+				" defaults to the path of its first log directory plus \"-remote\"."},
+		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
+			Doc: "The interval in milliseconds between checks for segments to upload or expire."},
+		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
+			Update: ClusterWide, check: least(1),
+			Doc: "The maximum rate in bytes per second at which a node uploads segments."},
+		{Name: remoteFetchBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
+			Update: ClusterWide, check: least(1),
+			Doc: "The maximum rate in bytes per second at which a node reads from remote storage."},
+		{Name: remoteFetchWaitMs, Type: Int, Default: "500", Importance: Medium,
+			Update: ClusterWide, check: least(1),
+			Doc: "The maximum time in milliseconds that a fetch waits for remote records. The download" +
+				" continues, so a later fetch finds them in the cache."},
+		{Name: remoteListOffsetsTimeoutMs, Type: Long, Default: "30000", Importance: Medium,
+			Update: ClusterWide, check: least(1),
+			Doc: "The maximum time in milliseconds that a ListOffsets request waits for remote storage," +
+				" unless the request has its own timeout."},
+		{Name: followerStartsAtLastTiered, Type: Boolean, Default: "true", Importance: Medium,
+			Update: ClusterWide,
+			Doc: "Whether an empty follower copies only the records that are not uploaded yet, instead" +
+				" of the leader's whole local log. Kafka's default is false."},
+		{Name: remoteCacheBytes, Type: Long, Default: "1073741824", Importance: Medium,
+			Update: ClusterWide, check: least(0),
+			Doc: "The disk space in bytes for a node's cache of downloaded segments, divided evenly" +
+				" among the shards."},
+		{Name: remoteDeletedRetentionMs, Type: Long, Default: "86400000", Importance: Medium,
+			Update: ClusterWide, check: least(0),
+			Doc: "The time in milliseconds for which remote records are kept after their topic is" +
+				" deleted or its tiering is disabled. They can be restored until then."},
+		{Name: remoteRecoveryRequired, Type: Boolean, Default: "true", Importance: Low,
+			Update: ClusterWide,
+			Doc: "Whether the leader of a tiered partition must read remote storage after an unclean" +
+				" election before it serves. If false, it can serve during an outage of the store, but may" +
+				" reuse offsets that are already uploaded."},
+	}
+}
+
+// WithoutRemoteStorage returns a copy of the settings for a node that has no object store.
+func (s *Static) WithoutRemoteStorage() *Static {
+	next := *s
+	next.noStore = true
+	return &next
+}
+
+// remoteURL returns the URL of the node's store, or "" if it has none.
+func (l Layers) remoteURL() string {
+	static, _ := l.Static.(*Static)
+	if static != nil && static.noStore || l.brokerText(RemoteSystemEnable) == "false" {
+		return ""
+	}
+	if url := l.brokerText(RemoteStorageURL); url != "" || l.Clustered() {
+		return url
+	}
+	_, directories, err := l.logDirs()
+	if err != nil {
+		return ""
+	}
+	return defaultRemoteURL(directories[0])
+}
+
+// Remote returns the node's settings for tiered storage, including the dynamic ones.
+func (l Layers) Remote() RemoteStorage {
+	url := l.remoteURL()
+	return RemoteStorage{
+		Enabled:                    url != "",
+		URL:                        url,
+		TaskIntervalMs:             l.brokerNumber(remoteTaskIntervalMs),
+		CopyBytesPerSecond:         l.brokerNumber(remoteCopyBytesPerSecond),
+		FetchBytesPerSecond:        l.brokerNumber(remoteFetchBytesPerSecond),
+		FetchWaitMs:                l.brokerNumber(remoteFetchWaitMs),
+		ListOffsetsTimeoutMs:       l.brokerNumber(remoteListOffsetsTimeoutMs),
+		FollowerStartsAtLastTiered: l.brokerText(followerStartsAtLastTiered) == "true",
+		CacheBytes:                 l.brokerNumber(remoteCacheBytes),
+		DeletedRetentionMs:         l.brokerNumber(remoteDeletedRetentionMs),
+		RecoveryRequiresStore:      l.brokerText(remoteRecoveryRequired) == "true",
+	}
+}
+
+// checkRemote validates the settings of the store.
+func (l Layers) checkRemote(directories []string) error {
+	if url := l.brokerText(RemoteStorageURL); url != "" {
+		return checkRemoteURL(url, directories)
+	}
+	if static, _ := l.Static.(*Static); static != nil && static.noStore {
+		return nil
+	}
+	if l.brokerText(RemoteSystemEnable) == "true" && l.remoteURL() == "" {
+		return errors.New(RemoteSystemEnable + "=true requires an object store: set " +
+			RemoteStorageURL + " to s3://bucket/prefix, or to file:///path of a directory that all" +
+			" nodes share")
+	}
+	return nil
+}
+
+func (l Layers) topicRemote(topic Overrides) TopicRemote {
+	local := func(name, total string) int64 {
+		if value := number(l.TopicValue(topic, name)); value != -2 {
+			return value
+		}
+		return max(number(l.TopicValue(topic, total)), -1)
+	}
+	return TopicRemote{
+		Enabled:             l.TopicValue(topic, RemoteStorageEnable) == "true",
+		CopyDisabled:        l.TopicValue(topic, RemoteLogCopyDisable) == "true",
+		DeleteOnDisable:     l.TopicValue(topic, RemoteLogDeleteOnDisable) == "true",
+		LocalRetentionMs:    local(LocalRetentionMs, RetentionMs),
+		LocalRetentionBytes: local(LocalRetentionBytes, RetentionBytes),
+	}
+}
+
+// IsTiered reports whether a topic's overrides enable tiered storage.
+func IsTiered(topic Overrides) bool {
+	value, _ := canonicalIn(topic, topicIndex[RemoteStorageEnable])
+	return value == "true"
+}

@@ -1,0 +1,83 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+)
+
+// RemoteLocation is a parsed remote.storage.url. Either Bucket or Directory is set.
+type RemoteLocation struct {
+	// Prefix has no slash at either end, and may be empty.
+	Bucket, Prefix string
+	// Directory is relative only for the default store of a relative log directory.
+	Directory string
+}
+
+// ParseRemoteURL parses s3://bucket/prefix, file:///absolute/path or file:relative/path. The text
+// is literal: percent signs are not decoded. Errors omit the URL, which may hold credentials.
+func ParseRemoteURL(url string) (RemoteLocation, error) {
+	if directory, ok := strings.CutPrefix(url, "file://"); ok {
+		if !path.IsAbs(directory) {
+			return RemoteLocation{}, errors.New("a file URL needs three slashes: file:///absolute/path")
+		}
+		return RemoteLocation{Directory: path.Clean(directory)}, nil
+	}
+	if directory, ok := strings.CutPrefix(url, "file:"); ok && directory != "" {
+		return RemoteLocation{Directory: path.Clean(directory)}, nil
+	}
+	rest, ok := strings.CutPrefix(url, "s3://")
+	bucket, prefix, _ := strings.Cut(rest, "/")
+	prefix = strings.TrimSuffix(prefix, "/")
+	switch {
+	case !ok || bucket == "":
+		return RemoteLocation{}, errors.New("expected s3://bucket/prefix or file:///absolute/path")
+	case strings.ContainsAny(rest, "@?#") || strings.Contains(bucket, ":"):
+		return RemoteLocation{}, errors.New("expected only s3://bucket/prefix: credentials, the" +
+			" endpoint and other options have their own settings")
+	case prefix != "" && path.Clean("/"+prefix) != "/"+prefix:
+		return RemoteLocation{}, errors.New(`the prefix must not have empty, "." or ".." elements`)
+	}
+	return RemoteLocation{Bucket: bucket, Prefix: prefix}, nil
+}
+
+// checkRemoteURL validates a configured URL against the node's log directories. It compares only
+// the text of the paths.
+func checkRemoteURL(url string, directories []string) error {
+	at, err := ParseRemoteURL(url)
+	if err != nil {
+		return fmt.Errorf("invalid %s: %w", RemoteStorageURL, err)
+	}
+	if at.Directory == "" {
+		return nil
+	}
+	if !path.IsAbs(at.Directory) {
+		return invalid(RemoteStorageURL, url, "expected file:///absolute/path")
+	}
+	for _, directory := range directories {
+		if contains(directory, at.Directory) || contains(at.Directory, directory) {
+			return invalid(RemoteStorageURL, url, "overlaps the log directory "+directory+
+				": choose a separate directory")
+		}
+	}
+	return nil
+}
+
+// contains reports whether inner is the directory outer or below it.
+func contains(outer, inner string) bool {
+	return strings.HasPrefix(path.Clean(inner)+"/", strings.TrimSuffix(path.Clean(outer), "/")+"/")
+}
+
+// defaultRemoteURL returns the URL of a sibling of a log directory, or "" if the path does not end
+// in a name.
+func defaultRemoteURL(logDir string) string {
+	logDir = path.Clean(logDir)
+	switch name := path.Base(logDir); {
+	case name == "." || name == ".." || name == "/":
+		return ""
+	case path.IsAbs(logDir):
+		return "file://" + logDir + "-remote"
+	}
+	return "file:" + logDir + "-remote"
+}
