@@ -380,7 +380,7 @@ func (a *alteration) checkResult() *fault {
 	if problem := CheckTopicName(a.resource.Name); problem != "" {
 		return faultf(kafka.ErrInvalidTopicException, "%s", problem)
 	}
-	if problem := checkTopicConfig(a.view.Layers(), result); problem != nil {
+	if problem := a.view.checkTopicConfig(a.resource.Name, result); problem != nil {
 		return problem
 	}
 	if a.view.Image.Topic(a.resource.Name) == nil {
@@ -440,7 +440,7 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 	if err := config.CheckBroker(layers); err != nil {
 		return faultf(code, "%v", err)
 	}
-	return nil
+	return a.view.checkTieredDefaults(a.resource, layers)
 }
 
 // readOnlySetting returns Kafka's error for a read-only setting. If the setting is read-only only

@@ -191,7 +191,7 @@ func (c *topicCreation) configs(topic *kmsg.CreateTopicsRequestTopic) (*image.Co
 		return nil, faultf(kafka.ErrInvalidConfig, "Null value not supported for topic configs: %s",
 			strings.Join(nulls, ","))
 	}
-	return overrides, checkTopicConfig(c.view.Layers(), overrides)
+	return overrides, c.view.checkTopicConfig(topic.Topic, overrides)
 }
 
 // assign returns the replicas of each partition, the preferred leader first.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 )
 
@@ -52,9 +51,17 @@ func onlySupports(role string, id kafka.BrokerID, supported record.Feature) stri
 
 // isVoter reports whether a node is a voter, according to the metadata log in a dynamic quorum and
 // otherwise the configuration.
-func (v View) isVoter(id kafka.BrokerID) bool {
+func (v View) isVoter(id kafka.BrokerID) bool { return slices.Contains(v.voters(), id) }
+
+func (v View) voters() (ids []kafka.BrokerID) {
 	if quorum := v.Image.Quorum(); quorum.KRaftVersion > 0 {
-		return slices.ContainsFunc(quorum.Voters, func(n record.VoterNode) bool { return n.ID == id })
+		for _, voter := range quorum.Voters {
+			ids = append(ids, voter.ID)
+		}
+		return ids
 	}
-	return slices.ContainsFunc(v.Layers().Voters(), func(n config.Voter) bool { return n.ID == id })
+	for _, voter := range v.Layers().Voters() {
+		ids = append(ids, voter.ID)
+	}
+	return ids
 }

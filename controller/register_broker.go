@@ -18,7 +18,9 @@ import (
 //     not apply if both have a log directory in common: only one process can open a directory, so
 //     the earlier one must have exited;
 //   - INVALID_REGISTRATION: the log directories are invalid or belong to another broker;
-//   - UNSUPPORTED_VERSION: the broker does not support a finalized feature level.
+//   - UNSUPPORTED_VERSION: the broker does not support a finalized feature level;
+//   - INVALID_CONFIG, POLICY_VIOLATION: the broker cannot serve the tiered topics; see
+//     TieringRejection.
 //
 // Source: KIP-631, KIP-858, KIP-966; Kafka's ClusterControlManager.
 func (v View) RegisterRequest(request *kmsg.BrokerRegistrationRequest, live bool) (
@@ -96,7 +98,7 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			return kafka.ErrUnsupportedVersion
 		}
 	}
-	return kafka.None
+	return v.admitToTiered(featuresOf(request))
 }
 
 // moveDirectories returns the changes for a broker that registers with a new log directory because

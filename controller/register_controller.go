@@ -40,6 +40,11 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 		controller.Features = append(controller.Features, record.Feature{Name: f.Name,
 			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
 	}
+	if code := v.admitToTiered(controller.Features); code != kafka.None {
+		response.ErrorCode = int16(code)
+		response.ErrorMessage = kmsg.StringPtr(v.TieringRejection(code).Error())
+		return nil, response
+	}
 	records := []record.Record{controller}
 	if before != nil && v.isVoter(id) {
 		records = append(records, v.completeUpgrade(before.Features, controller)...)

@@ -10,7 +10,7 @@ import (
 
 // checkTopicConfig validates a topic's overrides, individually and in combination. Source: Kafka,
 // LogConfig.validate.
-func checkTopicConfig(layers config.Layers, overrides *image.Config) *fault {
+func (v View) checkTopicConfig(name string, overrides *image.Config) *fault {
 	for _, entry := range overrides.Entries() {
 		if _, known := config.Topic(entry.Name); !known {
 			return faultf(kafka.ErrInvalidConfig, "Unknown topic config name: %s", entry.Name)
@@ -18,26 +18,21 @@ func checkTopicConfig(layers config.Layers, overrides *image.Config) *fault {
 	}
 	for _, entry := range overrides.Entries() {
 		definition, _ := config.Topic(entry.Name)
-		canonical, err := definition.Canonical(entry.Value)
-		if err != nil {
+		if _, err := definition.Canonical(entry.Value); err != nil {
 			return invalidConfig(err)
 		}
 		if len(entry.Value) > configValueBytesMax {
 			return faultf(kafka.ErrInvalidConfig, "The value of %s is longer than %d bytes",
 				entry.Name, configValueBytesMax)
 		}
-		if entry.Name == config.RemoteStorageEnable && canonical == "true" {
-			return faultf(kafka.ErrInvalidConfig, "Tiered Storage functionality is disabled in the"+
-				" broker. Topic cannot be configured with remote log storage.")
-		}
 	}
-	topic := layers.TopicConfig(overrides)
+	topic := v.Layers().TopicConfig(overrides)
 	if topic.MinCompactionLagMs > topic.MaxCompactionLagMs {
 		return faultf(kafka.ErrInvalidConfig,
 			"conflict topic config setting %s (%d) > %s (%d)", config.MinCompactionLagMs,
 			topic.MinCompactionLagMs, config.MaxCompactionLagMs, topic.MaxCompactionLagMs)
 	}
-	return nil
+	return v.checkTieredTopic(name, overrides, &topic)
 }
 
 // invalidConfig converts a validation error to INVALID_CONFIG.

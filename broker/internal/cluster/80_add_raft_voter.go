@@ -43,6 +43,11 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 				m.Node.Cluster.Controllers.Name)
 		return response
 	}
+	if err := m.View(m.metadataLoader.image).CheckTieringVoter(node.ID); err != nil {
+		response.ErrorCode = int16(kafka.ErrInvalidRequest)
+		response.ErrorMessage = kmsg.StringPtr(err.Error())
+		return response
+	}
 	code := kafka.ErrRequestTimedOut
 	if m.dialer.Reachable(t, at) {
 		code = m.quorum.Add(t, node)

@@ -58,11 +58,22 @@ func (m *Manager) awaitDynamicQuorum(t *task.Task) {
 // overwrite the registration. Source: KIP-919.
 func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := m.controllerRegistration()
-	for ; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
-		known := m.metadataLoader.image.Controller(m.Node.NodeID)
+	for checked := false; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
+		var err error
+		view := m.View(m.metadataLoader.image)
+		known := view.Image.Controller(m.Node.NodeID)
 		if known == nil || known.IncarnationID != q.IncarnationID {
-			// Ignore the result: the next iteration retries if the registration failed.
-			m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout))
+			// The next iteration retries after any other failure.
+			response := m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout))
+			if r, ok := response.(*kmsg.ControllerRegistrationResponse); ok {
+				err = view.TieringRejection(kafka.ErrorCode(r.ErrorCode))
+			}
+		} else if !checked {
+			checked, err = true, view.CheckTiering()
+		}
+		if err != nil {
+			m.Refuse(err)
+			return
 		}
 	}
 }
@@ -75,7 +86,8 @@ func (m *Manager) controllerRegistration() *kmsg.ControllerRegistrationRequest {
 	l := m.Node.Cluster.Controllers
 	q.Listeners = []kmsg.ControllerRegistrationRequestListener{{Name: l.Name, Host: l.AdvertisedHost,
 		Port: l.AdvertisedPort, SecurityProtocol: int16(l.Protocol)}}
-	for _, f := range append(Features(), record.Feature{Name: controller.ControllerFeature, Max: 1}) {
+	features := append(Features(), record.Feature{Name: controller.ControllerFeature, Max: 1})
+	for _, f := range m.withTiering(features) {
 		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
 			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
 	}

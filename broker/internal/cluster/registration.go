@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -42,7 +43,8 @@ func (m *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
 			t.Sleep(retryBackoff)
 		default:
-			return fmt.Errorf("the active controller rejected the broker registration: %w", code)
+			return fmt.Errorf("the active controller rejected the broker registration: %w",
+				cmp.Or(m.View(m.metadataLoader.image).TieringRejection(code), error(code)))
 		}
 	}
 	return errors.New("the node was stopped while waiting for an active controller")
@@ -96,7 +98,7 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	if m.hasSlowHeartbeats() {
 		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})
 	}
-	for _, f := range features {
+	for _, f := range m.withTiering(features) {
 		item := kmsg.NewBrokerRegistrationRequestFeature()
 		item.Name, item.MinSupportedVersion, item.MaxSupportedVersion = f.Name, f.Min, f.Max
 		q.Features = append(q.Features, item)
@@ -104,6 +106,14 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	q.Rack = m.Node.Rack
 	m.addLogDirs(q)
 	return q
+}
+
+// withTiering appends the feature of a node that has an object store.
+func (m *Manager) withTiering(features []record.Feature) []record.Feature {
+	if !m.Node.Remote.Enabled {
+		return features
+	}
+	return append(features, record.Feature{Name: controller.TieringFeature, Max: 1})
 }
 
 // Features returns the feature ranges that a cluster node supports.

@@ -73,7 +73,10 @@ func (m *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := m.checkDataHistory(t); err != nil {
 		return err
 	}
-	return m.registerWithEpoch(t, m.registration(listeners))
+	if err := m.registerWithEpoch(t, m.registration(listeners)); err != nil {
+		return err
+	}
+	return m.View(m.metadataLoader.image).CheckTiering() // a Kafka controller has not checked
 }
 
 // startBroker joins the cluster, reconciles the recovered logs, opens the assigned partitions, and
@@ -114,6 +117,9 @@ func (m *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	}
 	if m.Node.Cluster != nil {
 		return m.startBroker(t, listeners)
+	}
+	if err := m.View(m.metadataLoader.image).CheckTiering(); err != nil {
+		return nil, err
 	}
 	if aside, err = m.store.Reconcile(t, removed); err != nil {
 		return nil, err

@@ -46,6 +46,9 @@ type Context struct {
 // NewContext returns the context of a shard that has no metadata yet. notify receives the notices
 // for the operator, and may be nil.
 func NewContext(w *env.World, static *config.Static, notify func(error)) (*Context, error) {
+	if w.Objects == nil {
+		static = static.WithoutRemoteStorage()
+	}
 	node, err := config.StaticLayers(static).Node()
 	if err != nil {
 		return nil, err
