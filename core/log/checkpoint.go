@@ -71,7 +71,7 @@ func (l *Log) checkpoint(t *task.Task) error {
 	}
 	if l.config.FlushPolicy == Background {
 		l.releaseObsolete(before.Durable.Base, l.journalEncoded(encoded))
-		if l.logStartOffset > before.LogStartOffset {
+		if l.logStartOffset > before.LogStartOffset || l.offloadedEnd > before.OffloadedEnd {
 			l.journalStart() // the log start offset advanced during the sync
 		}
 	} else if waited {

@@ -105,7 +105,7 @@ func (d Dirt) Due() bool {
 func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 	d := Dirt{ratioMin: l.config.DirtyRatioMin, upTo: upTo}
 	if l.failed != nil || !l.config.Compact || l.compaction.uncleanable != nil || l.move.copying ||
-		l.home.Clock.Now() < l.compaction.backoffUntil {
+		l.home.Clock.Now() < l.compaction.backoffUntil || l.HasOffloaded() {
 		return d
 	}
 	d.from = l.compaction.firstDirty

@@ -57,7 +57,7 @@ func (l *Log) Corruptions() (all []*Corruption) {
 		return nil
 	}
 	for _, s := range l.chain.Segments {
-		s.EachCorruption(l.logStartOffset, func(c *segment.Corruption) {
+		s.EachCorruption(l.LocalStartOffset(), func(c *segment.Corruption) {
 			all = append(all, (*Corruption)(c))
 		})
 	}
@@ -66,7 +66,7 @@ func (l *Log) Corruptions() (all []*Corruption) {
 
 // record adds a corrupt range, unless another task has found it in the meantime.
 func (l *Log) record(s *segment.Segment, c *Corruption) {
-	if !s.AddCorruption(c.stored(), c, l.logStartOffset) {
+	if !s.AddCorruption(c.stored(), c, l.LocalStartOffset()) {
 		return
 	}
 	l.integrity.suspect = true

@@ -37,7 +37,7 @@ func (l *Log) oldestSegmentDeadline(highWatermark kafka.Offset) kafka.Timestamp 
 		end = l.chain.Segments[1].Base
 	}
 	switch {
-	case end > highWatermark || active && s.Size == 0:
+	case end > highWatermark || active && s.Size == 0 || l.HasOffloaded():
 		return NeverDue
 	case !active && end <= l.logStartOffset,
 		c.Delete && c.RetentionBytes >= 0 && l.chain.SizeBytes()-c.RetentionBytes >= s.Size:

@@ -37,6 +37,9 @@
 //	deleted  synced in segments  committed in the    in memory, not
 //	                             journal             yet durable
 //
+// With tiered storage, the records from logStartOffset to LocalStartOffset are only in remote
+// storage. The log keeps their leader epochs, but does not read them (tiered.go).
+//
 // # Recovery
 //
 // A State records the last journal entry whose effect is durable in the log's files

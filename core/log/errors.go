@@ -14,6 +14,8 @@ import (
 var (
 	// ErrOutOfRange means that an offset is below the log start offset or above the log end offset.
 	ErrOutOfRange = errors.New("offset out of range")
+	// ErrOffloaded means that an offset is only in remote storage.
+	ErrOffloaded = errors.New("the offset is in remote storage")
 	// ErrClosed means that the log was closed or removed.
 	ErrClosed = errors.New("the log is closed")
 	// ErrBadFollow means that a batch from the leader starts below the log end offset.

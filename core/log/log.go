@@ -121,6 +121,8 @@ type Log struct {
 	// logStartOffset is the first readable offset. Invariant: logStartOffset <= logEndOffset. It may
 	// be above flushedEndOffset.
 	logStartOffset kafka.Offset
+	// offloadedEnd is the offset below which records are only in remote storage; see tiered.go.
+	offloadedEnd kafka.Offset
 	// flushedStartOffset is the durable log start offset. Clients see this one, because a crash can
 	// revert logStartOffset. pendingStarts are the uncommitted advances, in order. Invariant:
 	// flushedStartOffset <= logStartOffset.
@@ -196,7 +198,8 @@ func (l *Log) Failed() error {
 	return l.home.Journal.Failed()
 }
 
-// LogStartOffset returns the first readable offset. Only StartAt decreases it.
+// LogStartOffset returns the first offset of the log, which may be in remote storage; see
+// LocalStartOffset. Only StartAt and ContinueAt decrease it.
 func (l *Log) LogStartOffset() kafka.Offset { return l.logStartOffset }
 
 // FlushedStartOffset returns the durable log start offset, which is the one to report to clients.
@@ -353,7 +356,7 @@ func (l *Log) state() logstate.State {
 		End:        logstate.Location{Base: active.Base, Position: active.Size, Offset: l.logEndOffset},
 		FirstDirty: l.compaction.firstDirty, Swaps: l.compaction.swaps,
 		Swapping: l.compaction.swapping, Aborted: l.recentlyAborted,
-		Deferred: l.chain.Status != segment.DirDurable,
+		Deferred: l.chain.Status != segment.DirDurable, OffloadedEnd: l.offloadedEnd,
 		Segments: make([]segment.State, 0, len(l.chain.Segments)),
 	}
 	for i, one := range l.chain.Segments {

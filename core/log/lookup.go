@@ -26,8 +26,8 @@ func notFound() Found {
 	return Found{kafka.NoOffset, kafka.NoTimestamp, kafka.NoLeaderEpoch, false}
 }
 
-// OffsetForTimestamp finds the first record below upTo whose timestamp is at
-// least timestamp. It decodes the records of a batch. Source: KIP-79.
+// OffsetForTimestamp finds the first local record below upTo whose timestamp is at least
+// timestamp. It decodes the records of a batch. Source: KIP-79.
 func (l *Log) OffsetForTimestamp(
 	t *task.Task, timestamp kafka.Timestamp, upTo kafka.Offset,
 ) (Found, error) {
@@ -35,12 +35,12 @@ func (l *Log) OffsetForTimestamp(
 		return notFound(), err
 	}
 	// Segments can be deleted or merged while this blocks, so track the progress by offset.
-	for next := l.logStartOffset; l.failed == nil && next < upTo; {
+	for next := l.LocalStartOffset(); l.failed == nil && next < upTo; {
 		s := l.chain.From(next)
 		if s == nil || s.Base >= upTo {
 			break
 		}
-		from, searched := max(next, l.logStartOffset), s.Next
+		from, searched := max(next, l.LocalStartOffset()), s.Next
 		if s.MaxTimestamp >= timestamp {
 			found, err := l.searchSegment(t, s, func(r recordAt) bool {
 				return r.offset >= from && r.timestamp >= timestamp

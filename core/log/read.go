@@ -50,6 +50,7 @@ func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 //
 // The error is that of Failed, or one of:
 //   - ErrOutOfRange: offset is below FlushedStartOffset or above LogEndOffset.
+//   - ErrOffloaded: offset is below LocalStartOffset.
 //   - env.ErrCold: the read would block. Use ReadCold.
 //   - env.ErrNoDescriptors: the file could not be opened, and the log stays online.
 //   - env.ErrIO: a disk read failed, and a retry may succeed.
@@ -67,6 +68,9 @@ func (l *Log) Read(
 	q := query{offset: offset, upTo: upTo, maxBytes: int64(maxBytes), atLeastOne: atLeastOne}
 	if offset >= upTo || offset < l.logStartOffset {
 		return q.emptyRange(), nil
+	}
+	if offset < l.offloadedEnd {
+		return Range{}, ErrOffloaded
 	}
 	if s := l.chain.Active(); s.BufferedBytes > 0 && upTo > s.FirstBuffered {
 		if err := s.Flush(); err != nil {

@@ -65,7 +65,7 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 	if !l.isValid(at) {
 		return ErrInterrupted
 	}
-	if c := s.CorruptionFrom(max(l.logStartOffset, s.Base)); c != nil {
+	if c := s.CorruptionFrom(max(l.LocalStartOffset(), s.Base)); c != nil {
 		return (*Corruption)(c)
 	}
 	err := s.Scan(t, 0, func(b segment.Scanned) error {

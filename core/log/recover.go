@@ -91,8 +91,8 @@ type RecoveredLog struct {
 	// bypass.go), and bypassedTo is the end position of that batch in its segment.
 	bypassed   journal.Sequence
 	bypassedTo int64
-	// bases are the base offsets of the segments, and start is the log start offset, as of the end of
-	// the journal.
+	// bases are the base offsets of the segments, and start is the local start offset, as of the end
+	// of the journal.
 	bases []kafka.Offset
 	start kafka.Offset
 	// live is the log's State as of the journal entry being replayed. chain is nil until the files are
@@ -124,8 +124,8 @@ type RecoveredLog struct {
 	checkpointed Left
 }
 
-// LogStartOffset returns the first offset of the recovered log.
-func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.LogStartOffset }
+// LogStartOffset returns the first local offset of the recovered log.
+func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.LocalStartOffset() }
 
 // LogEndOffset returns the end offset of the recovered log.
 func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.End.Offset }
@@ -323,7 +323,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		if s.Truncated {
 			l.newest = e.Sequence
 		}
-		l.start, l.bases = max(l.start, s.LogStartOffset), l.bases[:0]
+		l.start, l.bases = max(l.start, s.LocalStartOffset()), l.bases[:0]
 		for _, known := range s.Segments {
 			if len(l.bases) == 1 && known.Base <= l.start {
 				l.bases = l.bases[:0] // the previous segment is entirely below the log start offset
@@ -343,7 +343,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		}
 	case journal.LogStart:
 		l.newest = e.Sequence
-		l.start = max(l.start, e.Base)
+		l.start = max(l.start, e.Base, offloadedEndOf(&e))
 		first := kafka.Offset(e.Position)
 		l.bases = slices.DeleteFunc(l.bases, func(b kafka.Offset) bool { return b < first })
 		if len(l.bases) == 0 {
@@ -375,6 +375,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		}
 		if s.Incarnation == l.live.Incarnation {
 			s.LogStartOffset = max(s.LogStartOffset, l.live.LogStartOffset)
+			s.OffloadedEnd = max(s.OffloadedEnd, l.live.OffloadedEnd)
 		}
 		s.Swapping = nil // finishSwaps has completed the last swap
 		*l.live = s
@@ -383,6 +384,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		}
 	case journal.LogStart:
 		l.live.LogStartOffset = max(l.live.LogStartOffset, e.Base)
+		l.live.OffloadedEnd = max(l.live.OffloadedEnd, offloadedEndOf(&e))
 	case journal.Data:
 		b := batch.Batch(e.Data)
 		if err := b.Check(); err != nil {

@@ -31,6 +31,7 @@ func (r *recovery) finish(l *RecoveredLog) error {
 	}
 	if l.known {
 		l.state.LogStartOffset = max(l.state.LogStartOffset, l.live.LogStartOffset)
+		l.state.OffloadedEnd = max(l.state.OffloadedEnd, l.live.OffloadedEnd)
 	}
 	return nil
 }

@@ -234,10 +234,10 @@ func (r *recovery) scanUnsynced(l *RecoveredLog, list files) error {
 			return err
 		}
 	}
-	if c.End() < l.live.LogStartOffset {
+	if c.End() < l.live.LocalStartOffset() {
 		// The surviving records end below the log start offset, so continue from there. Leave the old
 		// segments to retention, because a crash may repeat this recovery.
-		if _, err := c.Add(l.live.LogStartOffset); err != nil {
+		if _, err := c.Add(l.live.LocalStartOffset()); err != nil {
 			return err
 		}
 		l.live.Epochs = nil // the lost batches may have had newer epochs
@@ -332,6 +332,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	}
 	l.live.Topic, l.live.FirstDirty = l.Topic, l.checkpointed.firstDirty
 	l.live.LogStartOffset = max(c.Segments[0].Base, min(start, c.End()))
+	l.assumeOffloaded()
 	l.state.Durable.Base = c.Segments[0].Base
 	if err := r.syncRecovered(l); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -103,10 +104,15 @@ func (l *Log) advanceStart(to kafka.Offset) {
 		"deleting records advances logStartOffset within the log")
 	l.logStartOffset = to
 	l.epochs.TruncateFromStart(to)
+	l.dropSegments()
+}
+
+// dropSegments journals the start offsets and deletes the segments below the local one.
+func (l *Log) dropSegments() {
 	l.notifyChange()
 	first := l.firstLive()
 	after := l.journalStart()
-	l.pendingStarts = append(l.pendingStarts, pendingStart{to, after})
+	l.pendingStarts = append(l.pendingStarts, pendingStart{l.logStartOffset, after})
 	if l.config.FlushPolicy == Background && first > 0 {
 		after = afterNextState
 		l.writer.RequestCheckpoint()
@@ -119,20 +125,25 @@ func (l *Log) advanceStart(to kafka.Offset) {
 	l.sweepSoon()
 }
 
-// firstLive returns the index of the segment that contains the log start offset.
+// firstLive returns the index of the segment that contains the local start offset.
 func (l *Log) firstLive() int {
 	first := 0
-	for first+1 < len(l.chain.Segments) && l.chain.Segments[first+1].Base <= l.logStartOffset {
+	for first+1 < len(l.chain.Segments) && l.chain.Segments[first+1].Base <= l.LocalStartOffset() {
 		first++
 	}
 	return first
 }
 
-// journalStart appends a LogStart entry with the log start offset and its segment.
+// journalStart appends a LogStart entry with the log start offset and the first segment. Its data
+// is offloadedEnd, if the log has remote records.
 func (l *Log) journalStart() journal.Sequence {
 	base := l.chain.Segments[l.firstLive()].Base
+	var data []byte
+	if l.HasOffloaded() {
+		data = binary.LittleEndian.AppendUint64(nil, uint64(l.offloadedEnd))
+	}
 	return l.writer.Append(journal.LogStart,
-		l.logStartOffset, kafka.Position(base), nil, l.logEndOffset)
+		l.logStartOffset, kafka.Position(base), data, l.logEndOffset)
 }
 
 // RetentionStep deletes a limited number of segments that exceed retention.ms or retention.bytes or
@@ -169,6 +180,9 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 
 // deletable returns how many of the oldest segments may be deleted.
 func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, error) {
+	if l.HasOffloaded() {
+		return 0, nil // the remote records are older, so they must be deleted first
+	}
 	excess := l.chain.SizeBytes() - l.config.RetentionBytes
 	for i, s := range l.chain.Segments {
 		end := s.Next
@@ -188,11 +202,16 @@ func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, e
 }
 
 func (l *Log) isTooOld(s *segment.Segment, now kafka.Timestamp) bool {
+	return ageOf(s, now) > l.config.RetentionMs
+}
+
+// ageOf returns the age in milliseconds of a segment's newest record.
+func ageOf(s *segment.Segment, now kafka.Timestamp) int64 {
 	newest := s.MaxTimestamp
 	if newest < 0 {
 		newest = s.Created // Kafka uses the file's modification time
 	}
-	return int64(now-newest) > l.config.RetentionMs
+	return int64(now - newest)
 }
 
 // sweepSoon starts a task that removes the files of obsolete segments, if their deletion is

@@ -41,7 +41,7 @@ func (l *Log) Left() (left Left, ok bool) {
 		return *l.foundOffline, true
 	}
 	return Left{topic: l.topic, partition: l.partition, recoveryPoint: l.logEndOffset,
-		logStartOffset: l.logStartOffset, firstDirty: l.compaction.firstDirty,
+		logStartOffset: l.LocalStartOffset(), firstDirty: l.compaction.firstDirty,
 		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, l.lastState != nil
 }
 
@@ -108,7 +108,7 @@ func (r *RecoveredLog) left() Left {
 	s := *r.state
 	s.SyncedSequence, s.Truncated = 0, false
 	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.End.Offset,
-		logStartOffset: s.LogStartOffset, firstDirty: s.FirstDirty, state: s.Encode(nil),
+		logStartOffset: s.LocalStartOffset(), firstDirty: s.FirstDirty, state: s.Encode(nil),
 		absent: r.absent}
 }
 

@@ -38,7 +38,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	if l.chain.Segments[0].Base <= offset && offset < l.logStartOffset {
+	if l.chain.Segments[0].Base <= offset && offset < l.LocalStartOffset() {
 		// The segments still contain the offset. If it is within a batch, the log ends at that batch's
 		// base offset.
 		l.setStart(offset)
@@ -47,6 +47,9 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 		}
 	}
 	if offset == l.logEndOffset {
+		if l.HasOffloaded() {
+			l.advanceStart(offset)
+		}
 		if err := l.AwaitFlushed(t, offset, kafka.Never); err != nil {
 			return err
 		}
@@ -60,7 +63,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 		return err
 	}
 	if err == nil {
-		err = l.startWith(t, s)
+		err = l.startWith(t, s, nil)
 	}
 	return l.startFailed(offset, err)
 }
@@ -77,10 +80,11 @@ func (l *Log) startFailed(offset kafka.Offset, err error) error {
 // setStart sets the log start offset. Recovery assumes that the offset never decreases within one
 // incarnation of a log, so a decrease gives the log a new incarnation number.
 func (l *Log) setStart(offset kafka.Offset) {
-	if offset < l.logStartOffset {
+	if offset < l.LocalStartOffset() {
 		l.incarnation = l.home.Journal.Unique()
 	}
 	l.logStartOffset, l.flushedStartOffset, l.pendingStarts = offset, offset, nil
+	l.offloadedEnd = 0
 }
 
 // removeAllObsolete removes the obsolete segments without delay, because new segments may reuse
@@ -104,8 +108,8 @@ func (l *Log) removeAllObsolete(t *task.Task) error {
 
 // startWith replaces the segments of an empty log by the newly created segment s. It syncs the new
 // files, commits a State, and only then removes the old files, so that the change is atomic across
-// a crash.
-func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
+// a crash. install, if not nil, completes the log's state just before that commit.
+func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error {
 	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
 	sync := func() error { return l.chain.Sync(t) }
 	if err := fileio.Retry(t, sync); err != nil {
@@ -122,6 +126,9 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment) error {
 	l.producers.Clear()
 	l.tail.Clear()
 	l.reads.Clear()
+	if install != nil {
+		install()
+	}
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.endPoint()
 	if err := l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 		return err

@@ -31,8 +31,8 @@ func (l *Log) LastStableOffset(highWatermark kafka.Offset) kafka.Offset {
 	if first < 0 {
 		return highWatermark
 	}
-	// Return at least the log start offset: the transaction's first records may have been deleted.
-	return min(highWatermark, max(first, l.logStartOffset))
+	// Return at least the local start offset: the transaction's first records may have been deleted.
+	return min(highWatermark, max(first, l.LocalStartOffset()))
 }
 
 // OpenTransactions returns the number of transactions without a marker.

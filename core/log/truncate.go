@@ -21,7 +21,7 @@ import (
 // records or remove the log. Truncate waits for responses that are still sending those records; a
 // stalled connection is closed after connections.max.idle.ms.
 //
-// An offset within a batch removes the whole batch. An offset below the log start offset is raised
+// An offset within a batch removes the whole batch. An offset below the local start offset is raised
 // to it; use StartAt to go further back. ErrCorrupt means that a batch that would be kept is
 // corrupt. The log is then either unchanged or offline (see Failed).
 //
@@ -32,7 +32,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
-	l.acquireToTruncate(t, max(offset, l.logStartOffset))
+	l.acquireToTruncate(t, max(offset, l.LocalStartOffset()))
 	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	l.truncating = true
 	defer func() { l.truncating = false }()
 	end := l.logEndOffset
-	if err := l.truncate(t, max(offset, l.logStartOffset)); err != nil {
+	if err := l.truncate(t, max(offset, l.LocalStartOffset())); err != nil {
 		err = fmt.Errorf("truncate %s to %d: %w", l.chain.Dir, offset, err)
 		if !errors.Is(err, ErrCorrupt) || l.logEndOffset != end {
 			l.home.Journal.Fail(err)

@@ -22,6 +22,9 @@ const (
 	// exist yet. Odradek 0.2 would report that directory as lost; the new version number makes it
 	// reject the State instead.
 	deferredVersion = 4
+	// offloadedVersion appends OffloadedEnd to the layout of version 3. Only logs with records in
+	// remote storage have it, so that releases without tiered storage reject just those.
+	offloadedVersion = 5
 )
 
 // ErrState means that a State entry is malformed.
@@ -31,9 +34,13 @@ var ErrState = errors.New("malformed log state")
 // little, since a State is written a few times a minute and read only at startup.
 func (s *State) Encode(dst []byte) []byte {
 	w := writer{slices.Grow(dst, smallStateSize)}
-	if s.Deferred {
+	offloaded := s.OffloadedEnd > s.LogStartOffset
+	switch {
+	case offloaded: // the directory is durable before anything is offloaded
+		w.number(offloadedVersion)
+	case s.Deferred:
 		w.number(deferredVersion)
-	} else {
+	default:
 		w.number(stateVersion)
 	}
 	w.number(int64(s.Policy))
@@ -63,6 +70,9 @@ func (s *State) Encode(dst []byte) []byte {
 		w.number(int64(base))
 	}
 	w.transactions(s)
+	if offloaded {
+		w.number(int64(s.OffloadedEnd))
+	}
 	return w.bytes
 }
 
@@ -70,7 +80,7 @@ func (s *State) Encode(dst []byte) []byte {
 func Decode(bytes []byte) (s State, err error) {
 	r := reader{bytes: bytes}
 	version := r.Number()
-	if version < 1 || version > deferredVersion {
+	if version < 1 || version > offloadedVersion {
 		return State{}, fmt.Errorf("%w: version %d", ErrState, version)
 	}
 	s.Deferred = version == deferredVersion
@@ -101,6 +111,9 @@ func Decode(bytes []byte) (s State, err error) {
 	}
 	if s.Version = version; version >= FirstTransactionalVersion {
 		r.transactions(&s)
+	}
+	if version == offloadedVersion {
+		s.OffloadedEnd = kafka.Offset(r.Number())
 	}
 	if r.short || len(r.bytes) != 0 {
 		return State{}, fmt.Errorf("%w: wrong length", ErrState)

@@ -46,6 +46,9 @@ type State struct {
 	// Aborted are the aborted transactions that may be missing from the .txnindex files. The entry
 	// counts in Segments exclude them.
 	Aborted []producer.AbortedTransaction
+	// OffloadedEnd is the offset below which records are only in remote storage. It has no effect
+	// unless it is above LogStartOffset.
+	OffloadedEnd kafka.Offset
 	// Version is the version that the State was decoded from.
 	Version int64
 }
@@ -82,6 +85,9 @@ func (s *State) Apply(b batch.Batch, end kafka.Offset) {
 	e.Extend(end, b.LeaderEpoch(), b.BaseOffset())
 	s.Epochs = e.Entries
 }
+
+// LocalStartOffset returns the first offset that the segments must have.
+func (s *State) LocalStartOffset() kafka.Offset { return max(s.LogStartOffset, s.OffloadedEnd) }
 
 // TrimEpochs removes the epochs below the log start offset.
 func (s *State) TrimEpochs() {

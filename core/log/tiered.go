@@ -1,0 +1,273 @@
+package log
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"odradek/core/assert"
+	"odradek/core/env"
+	"odradek/core/journal"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
+	"odradek/core/task"
+)
+
+// A tiered log offloads old segments: it deletes their files, but keeps their offsets and leader
+// epochs. Its owner copies them to remote storage first, and reads them from there.
+//
+//	LogStartOffset          LocalStartOffset                    LogEndOffset
+//	      |    remote only         |          local segments         |
+//	------+~~~~~~~~~~~~~~~~~~~~~~~~+=================================+
+//
+// While a log has offloaded records, RetentionStep deletes no segment and the log is not compacted.
+// Source: KIP-405.
+
+// LocalStartOffset returns the first offset that Read serves.
+func (l *Log) LocalStartOffset() kafka.Offset { return max(l.logStartOffset, l.offloadedEnd) }
+
+// HasOffloaded reports whether some records are only in remote storage.
+func (l *Log) HasOffloaded() bool { return l.offloadedEnd > l.logStartOffset }
+
+// Offload deletes the closed segments that end at or below an offset, without moving the log start
+// offset. It reports whether it deleted any, and does not block.
+func (l *Log) Offload(end kafka.Offset) bool {
+	if !l.isIdle() || l.compaction.running || l.isSwapping() {
+		return false
+	}
+	// Recovery must not have to replay appends into a deleted segment to find the log's end.
+	base := l.chain.Segments[l.chain.Find(min(end, l.SyncedEndOffset()))].Base
+	if base <= l.LocalStartOffset() {
+		return false
+	}
+	l.offloadedEnd = base
+	l.dropSegments()
+	return true
+}
+
+// isIdle reports whether segments may be rolled or deleted now.
+func (l *Log) isIdle() bool { return l.Failed() == nil && !l.truncating && !l.move.frozen }
+
+// LocalRetention limits the local part of a tiered log. A negative value means no limit.
+type LocalRetention struct{ Ms, Bytes int64 }
+
+// ExpiredLocally returns the end of the oldest closed segments that exceed a local retention. If
+// the active segment exceeds it too, it is rolled first. The log must not have failed.
+func (l *Log) ExpiredLocally(now kafka.Timestamp, limit LocalRetention) (kafka.Offset, error) {
+	excess := l.chain.SizeBytes() - limit.Bytes
+	for _, s := range l.chain.Segments {
+		expired := limit.Bytes >= 0 && excess >= s.Size || limit.Ms >= 0 && ageOf(s, now) > limit.Ms
+		if !expired && s.Next > l.LocalStartOffset() {
+			return s.Base, nil
+		}
+		excess -= s.Size
+	}
+	var err error
+	if l.isIdle() {
+		err = l.Roll()
+	}
+	return l.chain.Active().Base, err
+}
+
+// RollIfOld rolls the active segment once it is older than segment.ms, so that it can be uploaded
+// even if no more records arrive.
+func (l *Log) RollIfOld(now kafka.Timestamp) error {
+	if !l.isIdle() {
+		return nil
+	}
+	if s := l.chain.Active(); int64(now-s.Created) <= l.config.SegmentMs-s.Jitter {
+		return nil
+	}
+	return l.Roll()
+}
+
+// ClosedEndAfter returns the end of the last batch in the first closed segment that has a batch at
+// or after an offset. It returns NoOffset if there is no such segment.
+func (l *Log) ClosedEndAfter(offset kafka.Offset) kafka.Offset {
+	if l.failed != nil {
+		return kafka.NoOffset
+	}
+	s := l.chain.BatchesFrom(offset)
+	if s == nil || s == l.chain.Active() {
+		return kafka.NoOffset
+	}
+	return s.Next
+}
+
+// DurableEndOffset returns the first offset that a power loss may take away.
+func (l *Log) DurableEndOffset() kafka.Offset {
+	if l.config.FlushPolicy == Background {
+		return l.SyncedEndOffset()
+	}
+	return l.flushedEndOffset
+}
+
+// BytesFrom returns the size of the local batches from an offset on.
+func (l *Log) BytesFrom(t *task.Task, offset kafka.Offset) (int64, error) {
+	r, err := l.ReadCold(t, max(offset, l.LocalStartOffset()), l.logEndOffset, 1, true)
+	if err != nil || r.Length == 0 {
+		return 0, err
+	}
+	bytes := -int64(r.Position)
+	for _, s := range l.chain.Segments[l.chain.Find(r.segment.Base):] {
+		bytes += s.Size
+	}
+	return bytes, nil
+}
+
+// MaxTimestamp returns the largest timestamp in the local segments, or NoTimestamp.
+func (l *Log) MaxTimestamp() kafka.Timestamp {
+	newest := kafka.NoTimestamp
+	for _, s := range l.chain.Segments {
+		newest = max(newest, s.MaxTimestamp)
+	}
+	return newest
+}
+
+// Rewrites returns a number that changes whenever compaction, truncation or repair changes existing
+// batches.
+func (l *Log) Rewrites() int64 {
+	return l.compaction.swaps + int64(l.compaction.generation)
+}
+
+// ProducerSnapshotAt returns the producer state at a batch boundary, in the format of a .snapshot
+// file. It returns ErrInterrupted if the log changed meanwhile.
+func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error) {
+	l.maintenance.Acquire(t) // no snapshot is then between memory and its file
+	defer l.maintenance.Release()
+	if l.Failed() != nil || end <= l.LocalStartOffset() || end > l.logEndOffset {
+		return nil, ErrInterrupted
+	}
+	segments, rewrites := slices.Clone(l.chain.Segments), l.Rewrites()
+	var known producer.Table
+	from := l.chain.Find(end)
+	for intact := false; ; from-- {
+		var err error
+		known, intact, err = l.readSnapshot(t, segments[from].Base, &l.producers)
+		if err != nil {
+			return nil, err
+		} else if intact && l.canReplayFrom(segments[from].Base, &known) {
+			break
+		} else if known = (producer.Table{}); from == 0 {
+			break // as after a truncation, an unknown producer may start at any sequence
+		}
+	}
+	for _, s := range segments[from:] {
+		if s.Base >= end {
+			break
+		} else if s.Retired {
+			return nil, ErrInterrupted
+		}
+		if err := replayProducers(t, s, &known, end); err != nil {
+			return nil, err
+		}
+	}
+	return known.EncodeSnapshot(), interruptedIf(rewrites != l.Rewrites())
+}
+
+// replayProducers applies a segment's batches below end to a producer state.
+func replayProducers(t *task.Task, s *segment.Segment, to *producer.Table, end kafka.Offset) error {
+	err := s.Scan(t, 0, func(b segment.Scanned) error {
+		if b.Batch.NextOffset() > end {
+			return errStop
+		}
+		_, _ = to.Apply(b.Batch) // the .txnindex files have the aborts
+		return nil
+	})
+	if err == errStop {
+		return nil
+	}
+	return err
+}
+
+// EpochStart is a leader epoch and its first offset.
+type EpochStart struct {
+	Epoch kafka.LeaderEpoch
+	Start kafka.Offset
+}
+
+// RemotePrefix describes the records [Start, End) in remote storage.
+type RemotePrefix struct {
+	Start, End kafka.Offset
+	// Epochs are in ascending order.
+	Epochs []EpochStart
+	// Producers is the result of ProducerSnapshotAt for End, or nil.
+	Producers []byte
+}
+
+// ContinueAt deletes all local records and continues the log after a remote prefix. It blocks and
+// fails as StartAt does. A crash leaves an earlier part of the old log, an empty log at offset 0,
+// or the result.
+func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
+	assert.That(0 <= prefix.Start && prefix.Start <= prefix.End, "a prefix is a range of offsets")
+	var known producer.Table
+	if prefix.Producers != nil {
+		if err := known.DecodeSnapshot(prefix.Producers); err != nil {
+			return err
+		}
+	}
+	// A log that started at End without its prefix would look as if the records had been deleted.
+	if err := l.StartAt(t, 0); err != nil || prefix.End == 0 {
+		return err
+	}
+	l.forbidSwaps(t)
+	defer l.allowSwaps()
+	l.truncating = true
+	defer func() { l.truncating = false }()
+	l.acquireToTruncate(t, 0)
+	defer l.maintenance.Release()
+	if err := l.Failed(); err != nil {
+		return err
+	}
+	if err := l.ensureDirectory(); err != nil {
+		return l.writeFailed(err)
+	}
+	s, err := l.chain.AddUnordered(prefix.End)
+	if errors.Is(err, env.ErrNoSpace) {
+		return err
+	}
+	if err == nil {
+		err = l.startWith(t, s, func() { l.installPrefix(&prefix, known) })
+	}
+	return l.startFailed(prefix.End, err)
+}
+
+func (l *Log) installPrefix(prefix *RemotePrefix, known producer.Table) {
+	l.logStartOffset, l.flushedStartOffset, l.offloadedEnd = prefix.Start, prefix.Start, prefix.End
+	for _, e := range prefix.Epochs {
+		l.epochs.Entries = append(l.epochs.Entries, leaderepoch.Entry(e))
+	}
+	l.epochs.TruncateFromEnd(prefix.End)
+	l.epochs.TruncateFromStart(prefix.Start)
+	l.producers = known
+	l.snapshots = []pendingSnapshot{{prefix.End, known.EncodeSnapshot()}}
+	l.writer.RequestCheckpoint()
+}
+
+// offloadedEndOf returns the offloadedEnd in a LogStart entry, or 0.
+func offloadedEndOf(e *journal.Entry) kafka.Offset {
+	if len(e.Data) != 8 {
+		return 0
+	}
+	return kafka.Offset(binary.LittleEndian.Uint64(e.Data))
+}
+
+// assumeOffloaded treats the offsets before the first segment of a log without a State as
+// offloaded, as far back as leader-epoch-checkpoint does not show them to be deleted. The files do
+// not say whether the log is tiered, and a start offset that is too high would make the leader
+// delete the remote records. Open reverts the assumption if the log is not tiered.
+func (l *RecoveredLog) assumeOffloaded() {
+	s := l.live
+	if l.Partition.Topic == kafka.MetadataTopicID() || s.LogStartOffset != l.chain.Segments[0].Base {
+		return
+	}
+	start := kafka.Offset(0)
+	if l.hasEpochs && len(s.Epochs) > 0 {
+		start = s.Epochs[0].Start
+	}
+	if start < s.LogStartOffset {
+		s.LogStartOffset, s.OffloadedEnd = start, s.LogStartOffset
+	}
+}
