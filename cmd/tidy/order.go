@@ -29,6 +29,7 @@ const importOrder = `
 	replica, controller < broker;
 	internal/base/opaque < core/coordinator;
 	internal/base/textsum < core/journal;
+	core/batch, core/env, internal/base/textsum < internal/remote < broker, internal/app/admin;
 	internal/base/logholes < core/log;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.

@@ -47,7 +47,7 @@ func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statedir" && name != "statetest"
 	}
-	return inBroker(dir)
+	return inBroker(dir) || dir == "internal/remote"
 }
 
 func inBroker(dir string) bool {

@@ -32,3 +32,13 @@ func (b Batch) SetMaxTimestamp(timestampType TimestampType, timestamp kafka.Time
 	binary.BigEndian.PutUint64(b[maxTimestampAt:], uint64(timestamp))
 	b.reseal(before)
 }
+
+// ClearProducer makes the batch one of a producer that is neither idempotent nor transactional. A
+// control batch must have no records.
+func (b Batch) ClearProducer() {
+	h := b.header()
+	h.attributes &^= transactionalFlag | controlFlag
+	h.producerID, h.producerEpoch = kafka.NoProducerID, kafka.NoProducerEpoch
+	h.baseSequence = kafka.NoSequence
+	assemble(h, b)
+}

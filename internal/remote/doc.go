@@ -1,0 +1,23 @@
+// Package remote defines what tiered storage keeps in an object store, and how it is changed.
+// Brokers, the simulator and the command line all use it, so it is deterministic.
+//
+//	cluster                     Owner: the cluster that may write, and its generation
+//	probes/NAME                 scratch objects that test conditional writes
+//	topics/DIR/topic            Topic: name, settings and state
+//	topics/DIR/P/manifest       Manifest: the segments of partition P
+//	topics/DIR/P/NAME.segment   Segment: record batches and a trailer
+//	topics/DIR/P/NAME.page      older entries of the manifest
+//
+// Segments and pages are immutable, and their names are never reused. The other objects change only
+// by compare-and-swap (CAS), which is the commit point of every operation.
+//
+// # Invariants
+//
+//   - A manifest's segments are contiguous, and each ends with a batch that ends at its End.
+//   - An object is stored before a manifest refers to it, and deleted only after a commit that
+//     does not refer to it and fences its writer.
+//   - A writer that does not know that its commit succeeded never reuses the objects of that commit.
+//   - The Writer of a manifest never decreases.
+//
+// Read manifest.go first, then bucket.go and orphans.go. See docs/tiered-storage.md.
+package remote

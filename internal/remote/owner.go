@@ -1,0 +1,86 @@
+package remote
+
+import (
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// Owner identifies the only cluster that may write to the bucket.
+type Owner struct {
+	ClusterID string `json:"cluster_id"`
+	// Generation starts at 1. It increases when a restore claims the bucket, and when the owner's
+	// metadata has lost changes. It fences the writers of earlier generations.
+	Generation int64 `json:"generation"`
+	// Witnesses are random IDs in the owner's metadata. They tell it from another cluster with the
+	// same cluster ID, which has none of them.
+	Witnesses []ID `json:"witnesses"`
+	// Version is that of the stored object, or empty if there is none.
+	Version env.ObjectVersion `json:"-"`
+}
+
+// Owner reads the bucket's owner. It fails with env.ErrNotExist if there is none.
+func (b *Bucket) Owner(t *task.Task) (o Owner, err error) {
+	o.Version, err = b.Read(t, OwnerKey, &o)
+	return o, err
+}
+
+// SwapOwner replaces the owner with o.Version by o, and updates o.Version.
+func (b *Bucket) SwapOwner(t *task.Task, o *Owner) error {
+	version, err := b.Swap(t, OwnerKey, o.Version, o)
+	if err == nil {
+		o.Version = version
+	}
+	return err
+}
+
+// TopicState is a stage in the life of a topic's directory:
+//
+//	Live <--> Deleted --> Purging --> (gone)
+//	 ^ |         |
+//	 | v         |
+//	Restoring <--'
+type TopicState string
+
+// The states of a topic. Leaders write only to a Live or Restoring one.
+const (
+	Live TopicState = "live"
+	// Deleted means that the topic was deleted or is no longer tiered. It can still be restored.
+	Deleted TopicState = "deleted"
+	// Purging means that the objects are being deleted.
+	Purging TopicState = "purging"
+	// Restoring means that a restore has claimed the directory, and may not have created the topic yet.
+	Restoring TopicState = "restoring"
+)
+
+// Topic describes the topic whose records a directory has.
+type Topic struct {
+	ID    ID         `json:"id"`
+	Name  string     `json:"name"`
+	State TopicState `json:"state"`
+	// Generation is that of the Owner that last wrote the object.
+	Generation        int64 `json:"generation"`
+	Partitions        int32 `json:"partitions"`
+	ReplicationFactor int16 `json:"replication_factor"`
+	// Configs are the topic's overrides.
+	Configs map[string]string `json:"configs"`
+	// DeletedAt is when the state became Deleted.
+	DeletedAt kafka.Timestamp `json:"deleted_at,omitempty"`
+	// Version is that of the stored object, or empty if there is none.
+	Version env.ObjectVersion `json:"-"`
+}
+
+// Topic reads the topic in a directory from TopicPrefix. Its ID may be that of a restored topic.
+func (b *Bucket) Topic(t *task.Task, prefix string) (topic Topic, err error) {
+	topic.Version, err = b.Read(t, TopicKey(prefix), &topic)
+	return topic, err
+}
+
+// SwapTopic replaces the object with topic.Version by topic, and updates topic.Version.
+func (b *Bucket) SwapTopic(t *task.Task, topic *Topic) error {
+	version, err := b.Swap(t, TopicKey(TopicPrefix(kafka.TopicID(topic.ID))), topic.Version, topic)
+	if err == nil {
+		topic.Version = version
+	}
+	return err
+}
