@@ -2,6 +2,7 @@
 // Brokers, the simulator and the command line all use it, so it is deterministic.
 //
 //	cluster                     Owner: the cluster that may write, and its generation
+//	backups/GENERATION          Backup: the metadata other than tiered topics
 //	probes/NAME                 scratch objects that test conditional writes
 //	topics/DIR/topic            Topic: name, settings and state
 //	topics/DIR/P/manifest       Manifest: the segments of partition P

@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"slices"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -15,8 +17,30 @@ type Owner struct {
 	// Witnesses are random IDs in the owner's metadata. They tell it from another cluster with the
 	// same cluster ID, which has none of them.
 	Witnesses []ID `json:"witnesses"`
+	// Metadata is set by the active controller.
+	Metadata Position `json:"metadata,omitzero"`
 	// Version is that of the stored object, or empty if there is none.
 	Version env.ObjectVersion `json:"-"`
+}
+
+// Position identifies the last batch of the metadata from which a controller wrote an object.
+type Position struct {
+	// Generation is that of the writer. The position is void in an object of another generation.
+	Generation int64             `json:"generation"`
+	Offset     kafka.Offset      `json:"offset"`
+	Epoch      kafka.LeaderEpoch `json:"epoch"`
+	Timestamp  kafka.Timestamp   `json:"timestamp"`
+}
+
+// Is reports whether a cluster is the owner. has reports whether the cluster has a topic or a
+// directory with an ID. A client passes the topic IDs of a Metadata response for all topics,
+// including internal ones, and the directory IDs of a DescribeQuorum response.
+//
+// Copies of a cluster's disks all pass this test, so a claim that must fence the other copies needs
+// a new generation even if the result is true.
+func (o *Owner) Is(clusterID string, has func(ID) bool) bool {
+	return o.ClusterID == clusterID &&
+		slices.ContainsFunc(o.Witnesses, func(id ID) bool { return id != ID{} && has(id) })
 }
 
 // Owner reads the bucket's owner. It fails with env.ErrNotExist if there is none.
@@ -66,6 +90,11 @@ type Topic struct {
 	Configs map[string]string `json:"configs"`
 	// DeletedAt is when the state became Deleted.
 	DeletedAt kafka.Timestamp `json:"deleted_at,omitempty"`
+	// WaitedMs is the part of the grace period that controllers have counted on their monotonic
+	// clocks. It lags behind, so a Deleted topic is never purged early if a wall clock jumps.
+	WaitedMs int64 `json:"waited_ms,omitempty"`
+	// Metadata is set by the active controller, and is void while the state is Restoring.
+	Metadata Position `json:"metadata,omitzero"`
 	// Version is that of the stored object, or empty if there is none.
 	Version env.ObjectVersion `json:"-"`
 }

@@ -7,6 +7,7 @@ import "errors"
 const (
 	RemoteSystemEnable         = "remote.log.storage.system.enable"
 	RemoteStorageURL           = "remote.storage.url"
+	RemoteEncryptionKey        = "remote.storage.encryption.key"
 	remoteTaskIntervalMs       = "remote.log.manager.task.interval.ms"
 	remoteCopyBytesPerSecond   = "remote.log.manager.copy.max.bytes.per.second"
 	remoteFetchBytesPerSecond  = "remote.log.manager.fetch.max.bytes.per.second"
@@ -57,6 +58,10 @@ func remoteDefinitions() []Definition {
 			Doc: "The object store for tiered storage: s3://bucket/prefix, or file:///path outside the" +
 				" log directories. All nodes of a cluster must use the same store. A standalone node" +
 				" defaults to the path of its first log directory plus \"-remote\"."},
+		{Name: RemoteEncryptionKey, Type: Password, Unset: true, Importance: Medium,
+			Doc: "The passphrase that encrypts SCRAM credentials and sensitive settings in the metadata" +
+				" backup in remote storage. Without it, the backup omits them. Set the same value on all" +
+				" controllers. Records are not encrypted."},
 		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "The interval in milliseconds between checks for segments to upload or expire."},
 		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
