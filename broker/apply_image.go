@@ -107,6 +107,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	s.telemetry.NoteChanges(changes.Configs)
 	s.groups.TopicsDeleted(deleted)
 	s.persister.TopicsDeleted(deleted)
+	s.janitor.ImageApplied(before, changes)
 }
 
 func isBroker(r image.Resource) bool { return r.Type == record.BrokerResource }

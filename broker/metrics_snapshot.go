@@ -27,6 +27,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 				other.deadLetters.AddMetrics(into)
 			}
 		})
+		s.janitor.AddMetrics(&all[0])
 		s.cluster.AddMetrics(t, &all[0])
 		done(all)
 	})

@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/fetch"
 	"odradek/broker/internal/groups"
+	"odradek/broker/internal/janitor"
 	"odradek/broker/internal/logdirs"
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/partitions"
@@ -41,6 +42,7 @@ type Shard struct {
 	dialer       *dial.Dialer
 	member       *membership.Member
 	cluster      *cluster.Manager
+	janitor      *janitor.Janitor
 	partitions   *partitions.Table
 	replication  *replication.Manager
 	logDirs      *logdirs.Manager
@@ -83,6 +85,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.cluster = cluster.New(ctx, cluster.Dependencies{Host: up, Store: s.store, Member: s.member,
 		Dialer: s.dialer, Access: s.access, Quotas: s.quotas, Scrubber: s.scrubber,
 		Sessions: s.sessions}, c.FirstUsers)
+	s.janitor = janitor.New(ctx, s.cluster)
 	s.partitions = partitions.New(ctx, s.store, up)
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber})

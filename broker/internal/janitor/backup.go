@@ -1,0 +1,170 @@
+package janitor
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+
+	"odradek/controller"
+	"odradek/core/acl"
+	"odradek/core/assert"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// backupState is what a term knows about its generation's backup.
+type backupState struct {
+	// stale is set if the metadata has changed since the latest backup was built.
+	stale bool
+	// digest identifies the contents that the term has stored, and is zero after a failure.
+	digest [sha256.Size]byte
+	// notBefore limits the rate of backups.
+	notBefore kafka.Instant
+	failure   failure
+	sealer    *remote.Sealer
+	warned    bool
+}
+
+// updateBackup uploads the backup if it has changed, and returns when to call it again.
+func (m *term) updateBackup(t *task.Task) (due kafka.Instant) {
+	b, img := &m.backup, m.image()
+	if img == nil || !b.stale || !m.View(img).HasTieredTopics() {
+		b.failure = failure{}
+		return kafka.Never
+	}
+	if due = max(b.notBefore, b.failure.retryAt); t.Now() < due {
+		return due
+	}
+	if m.rewound == m.owner.Generation {
+		return t.Now().Plus(retryPauseMin)
+	}
+	err := m.uploadBackup(t, img)
+	if m.note(&b.failure, err); err != nil {
+		clear(b.digest[:])
+		return b.failure.retryAt
+	}
+	b.stale = false
+	b.notBefore = t.Now().Plus(min(kafka.Milliseconds(m.Node.Remote.TaskIntervalMs), waitMax))
+	return kafka.Never
+}
+
+func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
+	var backup remote.Backup
+	var secrets remote.Secrets
+	var digest [sha256.Size]byte
+	view := m.View(img)
+	m.World.Beside(t, func() {
+		backup, secrets = collect(view)
+		text, err := json.Marshal([]any{backup, secrets})
+		assert.That(err == nil, "a backup has only plain fields")
+		digest = sha256.Sum256(text)
+	})
+	if digest == m.backup.digest {
+		return nil
+	}
+	if err := m.seal(t, view, &backup, &secrets); err != nil {
+		return err
+	}
+	old, err := m.bucket.Backup(t, m.owner.Generation)
+	switch {
+	case err != nil && !isLost(err):
+		return err
+	case m.image() == nil || err == nil && m.contradicts(old.Metadata):
+		return m.rewind()
+	}
+	backup.Version, backup.Metadata = old.Version, positionOf(img, m.owner.Generation)
+	if err := m.bucket.SwapBackup(t, &backup); err != nil {
+		return err
+	}
+	m.backup.digest = digest
+	return nil
+}
+
+// seal adds the encrypted secrets to a backup, or their counts if there is no key.
+func (m *term) seal(t *task.Task, view controller.View, backup *remote.Backup,
+	secrets *remote.Secrets) (err error) {
+	if len(secrets.Credentials)+len(secrets.Configs) == 0 {
+		return nil
+	}
+	passphrase, _, _ := view.Layers().BrokerValue(config.RemoteEncryptionKey)
+	if passphrase == "" {
+		backup.OmittedCredentials, backup.OmittedConfigs = len(secrets.Credentials), len(secrets.Configs)
+		if !m.backup.warned {
+			m.backup.warned = true
+			m.World.Log.Warn("the metadata backup in remote storage omits credentials and passwords",
+				"remedy", "to include them, set "+config.RemoteEncryptionKey+" on all controllers")
+		}
+		return nil
+	}
+	sealer := m.backup.sealer
+	salt := binary.BigEndian.AppendUint64([]byte(m.ClusterID), m.bucket.Random.Uint64())
+	iterations := m.World.Limit("iterations of the backup's key", 1, remote.SealIterations)
+	m.World.Beside(t, func() {
+		if sealer == nil {
+			sealer, err = remote.NewSealer(passphrase, salt, iterations)
+		}
+		if err == nil {
+			backup.Sealed = sealer.Seal(secrets)
+		}
+	})
+	m.backup.sealer = sealer
+	return err
+}
+
+// collect extracts a backup from the metadata. It runs on a worker thread.
+func collect(view controller.View) (b remote.Backup, secrets remote.Secrets) {
+	img := view.Image
+	b.ClusterID, b.NextProducerID = view.ClusterID, img.NextProducerID()
+	for topic := range img.Topics() {
+		if !controller.IsInternal(topic.Name) && !view.IsTiered(topic.Name) {
+			d := describe(img, topic.ID)
+			b.Topics = append(b.Topics, remote.BackupTopic{ID: d.ID, Name: d.Name, Configs: d.Configs,
+				Partitions: d.Partitions, ReplicationFactor: d.ReplicationFactor})
+		}
+	}
+	for r, settings := range img.Configs() {
+		isDefault := r == image.ClusterResource()
+		if !isDefault && r.Type != record.GroupResource && r.Type != record.ClientMetricsResource {
+			continue
+		}
+		for _, e := range settings.Entries() {
+			c := remote.Config{ResourceType: int8(r.Type), Resource: r.Name, Name: e.Name, Value: e.Value}
+			if isDefault && isSensitive(e.Name) {
+				secrets.Configs = append(secrets.Configs, c)
+			} else {
+				b.Configs = append(b.Configs, c)
+			}
+		}
+	}
+	for e := range img.ACLs().From(acl.Entry{}) {
+		b.ACLs = append(b.ACLs, remote.ACL{ResourceType: int8(e.Resource), Resource: e.Name,
+			PatternType: int8(e.Type), Principal: e.Principal, Host: e.Host,
+			Operation: int8(e.Operation), Permission: int8(e.Permission)})
+	}
+	for q := range img.Quotas() {
+		quota := remote.Quota{Name: q.Name, Bits: uint64(q.Value)}
+		for _, e := range q.Entity {
+			quota.Entity = append(quota.Entity, remote.QuotaEntity(e))
+		}
+		b.Quotas = append(b.Quotas, quota)
+	}
+	for c := range img.Credentials() {
+		secrets.Credentials = append(secrets.Credentials, remote.Credential{User: c.Name,
+			Mechanism: c.Mechanism, Iterations: c.Iterations, Salt: c.Salt, StoredKey: c.StoredKey,
+			ServerKey: c.ServerKey})
+	}
+	return b, secrets
+}
+
+// isSensitive reports whether a broker setting may be a secret. As in Kafka, an unknown one may.
+func isSensitive(name string) bool {
+	definition, known := config.Broker(name)
+	if !known {
+		definition, known = config.Dynamic(name)
+	}
+	return !known || definition.Type == config.Password
+}

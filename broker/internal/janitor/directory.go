@@ -1,0 +1,312 @@
+package janitor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// directory is what a term knows about a topic's directory in the bucket.
+type directory struct {
+	prefix string
+	// tiered lists the topics that want the directory. There are several only if a topic and its
+	// restored copy both exist. ended lists its topics in Janitor.ended.
+	tiered, ended []kafka.TopicID
+	// topic is valid if read is set. written is set if the term also wrote it, with no failure since.
+	topic         remote.Topic
+	read, written bool
+	// reported is set once the directory has been logged as unknown. gone is set if it is empty and
+	// unwanted.
+	reported, gone bool
+	// since is when the term last wrote the topic or, during a purge, deleted an object.
+	since kafka.Instant
+	// manifestsDeleted is set once a purge has passed its first stage, and empty if its latest listing
+	// found nothing.
+	manifestsDeleted, empty bool
+	due                     kafka.Instant
+	failure                 failure
+}
+
+// visit updates a directory. It makes no request if there is nothing to do.
+func (m *term) visit(t *task.Task, d *directory, r *round) {
+	d.due = kafka.Never
+	held := isRestorable(d)
+	err := m.update(t, d, r)
+	if m.note(&d.failure, err); err != nil {
+		if _, refused := errors.AsType[*refusal](err); !refused {
+			d.read, d.written = false, false
+		}
+		d.due = d.failure.retryAt
+		r.interrupted = r.interrupted || remote.IsOutage(err) || errors.Is(err, errOutdated)
+		return
+	}
+	// The mirror of the offsets may have waited for this topic.
+	r.again = r.again || held && !isRestorable(d)
+	for _, id := range d.ended {
+		if i := slices.Index(m.ended, id); i >= 0 {
+			m.ended = slices.Delete(m.ended, i, i+1)
+		}
+	}
+}
+
+func (m *term) update(t *task.Task, d *directory, r *round) error {
+	differs := func(id kafka.TopicID) bool { return !d.written || id != kafka.TopicID(d.topic.ID) }
+	if !d.read || slices.ContainsFunc(d.tiered, differs) || slices.ContainsFunc(d.ended, differs) {
+		if err := m.read(t, d); err != nil || d.gone {
+			return err
+		}
+	}
+	img, id := m.image(), kafka.TopicID(d.topic.ID)
+	var err error
+	switch stored := img != nil && m.isStored(img, id); {
+	case img == nil:
+		return errOutdated
+	case d.topic.Generation > m.owner.Generation:
+		return m.laterGeneration(t, d)
+	case d.topic.State == remote.Purging &&
+		(d.topic.Generation == m.owner.Generation || len(d.tiered) > 0):
+		return m.purge(t, d, r)
+	case stored:
+		err = m.write(t, d, describe(img, id))
+	case d.topic.Generation < m.owner.Generation:
+		r.keep(d)
+	case d.topic.State == remote.Deleted:
+		err = m.await(t, d, r)
+	default:
+		err = m.markDeleted(t, d, r)
+	}
+	for _, other := range d.tiered {
+		if topic := img.TopicByID(other); err == nil && other != id && topic != nil &&
+			d.topic.State != remote.Purging {
+			return occupied(topic.Name, d)
+		}
+	}
+	return err
+}
+
+func occupied(name string, d *directory) error {
+	return &refusal{"a restored topic has taken over a topic's directory, so nothing is uploaded",
+		fmt.Sprintf("the directory %s of topic %s belongs to the topic with ID %s", d.prefix, name,
+			kafka.TopicID(d.topic.ID)),
+		"use the restored topic and delete this one, or finish the restore with `odradek remote restore`"}
+}
+
+// read reads the topic. If it is lost, read derives one that the caller can write.
+func (m *term) read(t *task.Task, d *directory) error {
+	topic, err := m.bucket.Topic(t, d.prefix)
+	if err == nil && d.written && topic.Version == d.topic.Version {
+		return nil
+	}
+	if version := topic.Version; isLost(err) {
+		topic, err = m.replace(t, d, version)
+		topic.Version = version
+	}
+	if err != nil {
+		return err
+	}
+	d.topic, d.read, d.written, d.manifestsDeleted = topic, true, false, false
+	if topic.Generation == m.owner.Generation && hasPosition(&topic) && m.contradicts(topic.Metadata) {
+		return m.rewind()
+	}
+	return nil
+}
+
+// replace returns a Live topic for a directory whose own is missing, or corrupt with a version.
+func (m *term) replace(t *task.Task, d *directory, corrupt env.ObjectVersion) (
+	remote.Topic, error) {
+	topic, err := m.reconstruct(t, d.prefix)
+	img := m.image()
+	if err != nil || img == nil {
+		return topic, cmp.Or(err, errOutdated)
+	}
+	if topic.Generation == 0 && corrupt == "" && len(d.tiered) == 0 {
+		d.gone = true
+		return topic, nil
+	}
+	if topic.ID == (remote.ID{}) { // there is no manifest
+		id, _ := anyID(d.prefix)
+		for known := range img.TopicsByID() {
+			if len(d.tiered) == 0 && remote.TopicPrefix(known.ID) == d.prefix {
+				id = known.ID
+			}
+		}
+		if len(d.tiered) > 0 {
+			id = d.tiered[0]
+		}
+		topic.ID = remote.ID(id)
+	}
+	if known := img.TopicByID(kafka.TopicID(topic.ID)); known != nil {
+		topic.Name = known.Name
+	}
+	if topic.Generation == 0 && corrupt == "" {
+		return topic, nil
+	}
+	if topic.Generation > m.owner.Generation || !m.isStored(img, kafka.TopicID(topic.ID)) {
+		return topic, nil
+	}
+	m.World.Log.Warn("replacing a lost or corrupt object in remote storage",
+		"key", remote.TopicKey(d.prefix), "topic", topic.Name)
+	return topic, m.resetLateManifests(t, kafka.TopicID(topic.ID))
+}
+
+// reconstruct derives the ID, the partition count and the generation of a lost topic from the other
+// objects. The ID is zero without a manifest, and so is the generation without any object.
+func (m *term) reconstruct(t *task.Task, prefix string) (topic remote.Topic, err error) {
+	id, _ := anyID(prefix)
+	partitions, err := m.partitions(t, id)
+	if err != nil {
+		return topic, err
+	}
+	topic.State = remote.Live
+	newest := remote.Writer{}
+	for _, p := range partitions {
+		topic.Partitions = max(topic.Partitions, int32(p.Partition)+1)
+		manifest, err := m.bucket.Manifest(t, p)
+		if err == nil && (topic.ID == remote.ID{} || manifest.Writer.Compare(newest) > 0) {
+			topic.ID, newest = manifest.Topic, manifest.Writer
+		} else if isLost(err) {
+			err = m.eachSegment(t, p, func(name remote.Name) bool {
+				topic.Generation = max(topic.Generation, name.Generation)
+				return true
+			})
+		}
+		if err != nil {
+			return topic, err
+		}
+	}
+	topic.Generation = max(topic.Generation, newest.Generation)
+	return topic, nil
+}
+
+// partitions lists the partitions that have objects.
+func (m *term) partitions(t *task.Task, id kafka.TopicID) (all []kafka.TopicPartition, err error) {
+	prefix := remote.TopicPrefix(id)
+	err = m.bucket.List(t, prefix, true, func(e env.ObjectEntry) (bool, error) {
+		name, isDirectory := strings.CutSuffix(e.Key[len(prefix):], "/")
+		if n, err := strconv.ParseUint(name, 10, 30); err == nil && isDirectory {
+			all = append(all, kafka.TopicPartition{Topic: id, Partition: kafka.Partition(n)})
+		}
+		return true, nil
+	})
+	return all, err
+}
+
+// eachSegment calls visit for a partition's segments and pages, until it returns false.
+func (m *term) eachSegment(t *task.Task, p kafka.TopicPartition,
+	visit func(remote.Name) bool) error {
+	prefix := remote.PartitionPrefix(p)
+	return m.bucket.List(t, prefix, false, func(e env.ObjectEntry) (bool, error) {
+		name, ok := remote.ParseName(e.Key[len(prefix):])
+		return !ok || visit(name), nil
+	})
+}
+
+// laterGeneration handles a topic that was written by a later owner than the term's.
+func (m *term) laterGeneration(t *task.Task, d *directory) error {
+	if o, err := m.bucket.Owner(t); err != nil || o.Version != m.owner.Version {
+		return errOutdated
+	}
+	if len(d.tiered) == 0 {
+		return nil
+	}
+	return &refusal{"a later owner has taken over a topic's directory, so nothing is uploaded",
+		fmt.Sprintf("%s has generation %d, but the bucket has generation %d", remote.TopicKey(d.prefix),
+			d.topic.Generation, m.owner.Generation),
+		"if no other cluster uses the prefix, take over with `odradek remote claim`"}
+}
+
+// markDeleted starts the grace period of a Live or Restoring topic that the metadata does not have
+// as tiered, if that is provably a user's decision.
+func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
+	img, id := m.image(), kafka.TopicID(d.topic.ID)
+	exists := img.TopicByID(id) != nil
+	switch {
+	case d.written || slices.Contains(d.ended, id):
+	case d.topic.State == remote.Restoring && !exists:
+		return nil // the restore has not created it yet
+	case exists && (d.topic.State == remote.Restoring || d.topic.Name == kafka.ConsumerOffsetsTopic):
+	case d.reported:
+		return nil
+	default:
+		// A reconstructed topic, or late writes into a purged directory, have only the owner's position.
+		order := unknown
+		if hasPosition(&d.topic) {
+			order = m.compare(t, d.topic.Metadata)
+		} else if !m.unproven {
+			order = followed
+		}
+		if order == contradicted {
+			return m.rewind()
+		} else if order == unknown {
+			r.keep(d)
+			return nil
+		}
+	}
+	next := d.topic
+	next.State, next.DeletedAt, next.WaitedMs = remote.Deleted, m.World.Clock.Wall(), 0
+	if err := m.write(t, d, next); err != nil {
+		return err
+	}
+	m.World.Log.Info("a topic's remote records will be purged unless it is restored",
+		"topic", next.Name, "directory", d.prefix, "after", m.gracePeriod())
+	return m.await(t, d, r)
+}
+
+// keep notes a topic that the term must leave alone.
+func (r *round) keep(d *directory) {
+	if !d.reported {
+		d.reported = true
+		r.kept, r.example = r.kept+1, cmp.Or(d.topic.Name, d.prefix)
+	}
+}
+
+// write stores a topic, unless the term has already stored an equal one.
+func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
+	old := &d.topic
+	if d.written && old.ID == next.ID && old.State == next.State && old.WaitedMs == next.WaitedMs &&
+		old.Partitions == next.Partitions && old.ReplicationFactor == next.ReplicationFactor &&
+		maps.Equal(old.Configs, next.Configs) {
+		return nil
+	}
+	img := m.image()
+	if img == nil {
+		return errOutdated
+	}
+	next.Generation, next.Version = m.owner.Generation, old.Version
+	next.Metadata = positionOf(img, next.Generation)
+	if err := m.bucket.SwapTopic(t, &next); err != nil {
+		return err
+	}
+	d.topic, d.written, d.since, d.manifestsDeleted = next, true, t.Now(), false
+	return nil
+}
+
+// describe returns the Live object of a topic in the metadata.
+func describe(img *image.Image, id kafka.TopicID) remote.Topic {
+	topic := img.TopicByID(id)
+	configs := map[string]string{}
+	for _, e := range img.Config(image.TopicResource(topic.Name)).Entries() {
+		configs[e.Name] = e.Value
+	}
+	return remote.Topic{ID: remote.ID(id), Name: topic.Name, State: remote.Live, Configs: configs,
+		Partitions: int32(topic.PartitionCount()), ReplicationFactor: replicationFactor(topic)}
+}
+
+// replicationFactor is that of the first partition, after any reassignment.
+func replicationFactor(topic *image.Topic) int16 {
+	p := topic.Partition(0)
+	if p == nil {
+		return 1
+	}
+	return int16(len(p.Replicas) - len(p.RemovingReplicas))
+}

@@ -1,0 +1,21 @@
+// Package janitor does the active controller's part of tiered storage. It is the only broker code
+// that writes a bucket's owner, topic objects and metadata backup, and that purges topics.
+//
+// A term is the janitor's work during one leadership of the quorum. It makes a pass after each
+// relevant metadata change and when a deadline is due, and has no task or timer in between:
+//
+//	check the owner -> update each topic's directory -> upload the backup
+//
+// # Invariants
+//
+//   - Nothing is written to a bucket that another cluster owns.
+//   - Only committed metadata is used, and the controller never waits for the store.
+//   - A topic is marked as deleted only in its own generation, and only with proof that this
+//     metadata history once had it tiered. Metadata that has lost changes starts a new generation.
+//   - Before a term relies on an object it rewrites it, also after each failure. Delayed writes of
+//     earlier terms and attempts then fail their conditions.
+//   - A deletion has no condition. A key that can be reused is therefore deleted only under a lease,
+//     and its directory is not reused until all leases and delayed requests have expired.
+//
+// Read janitor.go first, then owner.go and directory.go. See docs/tiered-storage.md.
+package janitor

@@ -1,0 +1,319 @@
+package janitor
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/broker/internal/cluster"
+	"odradek/broker/internal/shard"
+	"odradek/broker/stats"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+const (
+	// passPause is the minimum time between passes, which batches metadata changes.
+	passPause = 50 * time.Millisecond
+	// visitsMax limits the directories that are updated concurrently.
+	visitsMax = 8
+	// endedMax bounds Janitor.ended. The metadata log is the proof for the topics that do not fit.
+	endedMax = 1024
+)
+
+// Cluster is the part of cluster.Manager that this package uses.
+type Cluster interface {
+	LeadingImage() *image.Image
+	ConfirmLeadership(t *task.Task) bool
+	HasBatch(t *task.Task, p image.Provenance) (has, known bool)
+}
+
+// Janitor maintains the bucket while its node is the active controller. It does nothing on shards
+// other than 0, or without an object store.
+type Janitor struct {
+	*shard.Context
+	cluster Cluster
+	// term is the latest one, which may have ended.
+	term *term
+	// ended lists the topics that this process saw being deleted or losing their tiering, until their
+	// directories have been updated.
+	ended  []kafka.TopicID
+	purged int64
+}
+
+// New returns the Janitor of a shard.
+func New(ctx *shard.Context, c Cluster) *Janitor { return &Janitor{Context: ctx, cluster: c} }
+
+// ImageApplied is called after the shard has switched from before to its current image.
+func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
+	if j.World.Objects == nil || j.Index() != 0 {
+		return
+	}
+	j.noteEnded(before, changes.Configs)
+	img := j.cluster.LeadingImage()
+	switch {
+	case img == nil:
+		j.term = nil
+	case j.term == nil || j.term.epoch != img.Provenance().LeaderEpoch:
+		j.term = newTerm(j, img.Provenance().LeaderEpoch)
+		j.term.request()
+	case j.term.isNeeded(img) && isRelevant(before, j.Image, changes):
+		j.term.request()
+	}
+}
+
+func (j *Janitor) noteEnded(before *image.Image, changed []image.Resource) {
+	if cluster.IsFork(before, j.Image) { // a missing topic was lost, not deleted
+		j.ended = nil
+		return
+	}
+	for _, r := range changed {
+		if r.Type != record.TopicResource || !j.View(before).IsTiered(r.Name) {
+			continue
+		}
+		if old := before.Topic(r.Name); old != nil &&
+			(j.Image.TopicByID(old.ID) == nil || !j.View(j.Image).IsTiered(r.Name)) {
+			j.ended = append(j.ended[max(0, len(j.ended)+1-endedMax):], old.ID)
+		}
+	}
+}
+
+// isRelevant reports whether a change can affect the bucket. Elections and ISR changes cannot.
+func isRelevant(before, after *image.Image, changes image.Changes) bool {
+	return len(changes.Configs)+len(changes.Brokers) > 0 || !before.SharesAccess(after) ||
+		before.NextProducerID() != after.NextProducerID() ||
+		len(before.Quorum().Voters) != len(after.Quorum().Voters) ||
+		slices.ContainsFunc(changes.Topics, func(c image.TopicChange) bool {
+			return c.Old == nil || c.New == nil || c.Old.PartitionCount() != c.New.PartitionCount() ||
+				replicationFactor(c.Old) != replicationFactor(c.New)
+		})
+}
+
+// Failing reports whether this node is the active controller and cannot maintain the bucket. It is
+// false in a cluster that is not known to use tiered storage.
+func (j *Janitor) Failing() bool {
+	return j.isActive() && j.term.isFailing()
+}
+
+func (j *Janitor) isActive() bool {
+	if j.term == nil {
+		return false
+	}
+	img := j.term.image()
+	return img != nil && j.term.isNeeded(img)
+}
+
+// AddMetrics adds the active controller's metrics, once tiered storage is in use.
+func (j *Janitor) AddMetrics(into *stats.Snapshot) {
+	if !j.isActive() {
+		return
+	}
+	deleted := int64(0)
+	for _, d := range j.term.directories {
+		deleted += stats.One(d.written && d.topic.State != remote.Live)
+	}
+	into.Add(stats.One(j.term.owns), "odradek_remote_owner")
+	into.Add(stats.One(j.term.isFailing()), "odradek_remote_controller_failing")
+	into.Add(deleted, "odradek_remote_deleted_topics")
+	into.Add(j.purged, "odradek_remote_purged_topics_total")
+}
+
+// term is the janitor's state during one leadership of the quorum.
+type term struct {
+	*Janitor
+	epoch  kafka.LeaderEpoch
+	bucket *remote.Bucket
+	// running is set while the task exists. changed is set if the metadata has changed since the
+	// latest pass began.
+	running, changed bool
+	wake             task.Signal
+
+	ownership
+	// failure is the result of the latest check of the owner.
+	failure failure
+	// directories is sorted by prefix. listed is set once it includes those in the bucket.
+	directories []*directory
+	listed      bool
+	backup      backupState
+	// logged holds the failures that have been logged since everything last succeeded.
+	logged map[string]bool
+}
+
+func newTerm(j *Janitor, epoch kafka.LeaderEpoch) *term {
+	return &term{Janitor: j, epoch: epoch, logged: map[string]bool{},
+		bucket: &remote.Bucket{Store: j.World.Objects, Random: j.World.Random.Fork("janitor")}}
+}
+
+// image returns the committed metadata, or nil if the term has ended.
+func (m *term) image() *image.Image {
+	img := m.cluster.LeadingImage()
+	if img == nil || m.term != m || img.Provenance().LeaderEpoch != m.epoch {
+		return nil
+	}
+	return img
+}
+
+// isNeeded reports whether the cluster is known to use the bucket.
+func (m *term) isNeeded(img *image.Image) bool {
+	return m.owns || m.View(img).HasTieredTopics()
+}
+
+// request schedules a pass.
+func (m *term) request() {
+	m.changed = true
+	m.wake.Notify()
+	if !m.running {
+		m.running = true
+		m.World.Loop.Spawn("maintain remote storage", m.run)
+	}
+}
+
+func (m *term) run(t *task.Task) {
+	for due := t.Now(); m.image() != nil && (m.changed || due != kafka.Never); {
+		if !m.changed && t.Now() < due {
+			_ = m.wake.Wait(t, due, "work on remote storage") // the loop checks the deadline
+		} else if due = m.pass(t); m.changed || due != kafka.Never {
+			t.Sleep(passPause)
+		}
+	}
+	m.running = false
+}
+
+// pass brings the bucket up to date, and returns when the next pass is due.
+func (m *term) pass(t *task.Task) (due kafka.Instant) {
+	changed := m.changed
+	m.changed, m.backup.stale = false, m.backup.stale || changed
+	if m.failure.blocks(t.Now(), changed) {
+		return m.failure.retryAt
+	}
+	err := m.checkOwner(t)
+	if err == nil && !m.listed {
+		err = m.list(t)
+	}
+	if errors.Is(err, errUnused) {
+		m.failure = failure{}
+		return kafka.Never
+	}
+	if m.note(&m.failure, err); err != nil {
+		return m.failure.retryAt
+	}
+	due = min(m.visitAll(t, changed), m.updateBackup(t))
+	if len(m.logged) > 0 && !m.isFailing() && m.image() != nil {
+		clear(m.logged)
+		m.World.Log.Info("the controller can maintain remote storage again")
+	}
+	return due
+}
+
+// list adds the bucket's directories.
+func (m *term) list(t *task.Task) error {
+	err := m.eachDirectory(t, func(prefix string) error {
+		m.directory(prefix)
+		return nil
+	})
+	m.listed = err == nil
+	return err
+}
+
+// eachDirectory calls visit for the directories in the bucket that are named after a topic ID.
+func (m *term) eachDirectory(t *task.Task, visit func(prefix string) error) error {
+	return m.bucket.List(t, remote.TopicsPrefix, true, func(e env.ObjectEntry) (bool, error) {
+		if _, ok := anyID(e.Key); !ok {
+			return true, nil
+		}
+		return true, visit(e.Key)
+	})
+}
+
+// anyID returns a topic ID that has a directory.
+func anyID(prefix string) (id kafka.TopicID, ok bool) {
+	name := strings.TrimSuffix(strings.TrimPrefix(prefix, remote.TopicsPrefix), "/")
+	id, err := kafka.ParseTopicID(name + "AAAAAA")
+	return id, err == nil && remote.TopicPrefix(id) == prefix
+}
+
+// directory returns the state of a directory, which it adds if necessary.
+func (m *term) directory(prefix string) *directory {
+	i, found := slices.BinarySearchFunc(m.directories, prefix,
+		func(d *directory, prefix string) int { return strings.Compare(d.prefix, prefix) })
+	if !found {
+		m.directories = slices.Insert(m.directories, i, &directory{prefix: prefix})
+	}
+	return m.directories[i]
+}
+
+// assign gives each directory its topics in the metadata.
+func (m *term) assign(img *image.Image) {
+	for _, d := range m.directories {
+		d.tiered, d.ended = nil, nil
+	}
+	if view := m.View(img); view.HasTieredTopics() {
+		for topic := range img.TopicsByID() {
+			if m.isStored(img, topic.ID) {
+				d := m.directory(remote.TopicPrefix(topic.ID))
+				d.tiered = append(d.tiered, topic.ID)
+			}
+		}
+	}
+	for _, id := range m.ended {
+		d := m.directory(remote.TopicPrefix(id))
+		d.ended = append(d.ended, id)
+	}
+}
+
+// isStored reports whether a topic's leaders upload its records.
+func (m *term) isStored(img *image.Image, id kafka.TopicID) bool {
+	topic, view := img.TopicByID(id), m.View(img)
+	return topic != nil && (view.IsTiered(topic.Name) ||
+		topic.Name == kafka.ConsumerOffsetsTopic && view.HasTieredTopics())
+}
+
+// visitAll updates the directories, and returns when the next one is due.
+func (m *term) visitAll(t *task.Task, changed bool) (due kafka.Instant) {
+	img := m.image()
+	if img == nil {
+		return kafka.Never
+	}
+	m.assign(img)
+	round := round{sweepsLeft: visitsMax}
+	task.Each(t, "update a remote topic", len(m.directories), visitsMax, func(t *task.Task, i int) {
+		switch d := m.directories[i]; {
+		case d.failure.blocks(t.Now(), changed):
+			d.due = d.failure.retryAt
+		case round.interrupted:
+			d.due = t.Now().Plus(retryPauseMin)
+		default:
+			m.visit(t, d, &round)
+		}
+	})
+	if round.kept > 0 {
+		m.World.Log.Warn("remote storage has topics that this cluster does not know, and keeps them",
+			"topics", round.kept, "example", round.example, "remedy", "restore them with `odradek "+
+				"remote restore`, or delete them with `odradek remote purge`")
+	}
+	m.directories = slices.DeleteFunc(m.directories, func(d *directory) bool { return d.gone })
+	due = kafka.Never
+	for _, d := range m.directories {
+		due = min(due, d.due)
+	}
+	if round.again {
+		return t.Now()
+	}
+	return due
+}
+
+// round is the state that the visits of one pass share.
+type round struct {
+	// sweepsLeft limits the work on purges, so that they do not delay a new topic.
+	sweepsLeft int
+	// interrupted skips the remaining directories. again requests another pass.
+	interrupted, again bool
+	// kept counts the unknown topics that were found, and example names one.
+	kept    int
+	example string
+}
