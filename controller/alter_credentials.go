@@ -104,5 +104,6 @@ func (v View) newCredential(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 	case len(u.SaltedPassword) == 0: // anyone could authenticate with an empty one
 		return nil, faultf(code, "The salted password must not be empty")
 	}
-	return sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), nil
+	return withStoredKeys(
+		sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), u)
 }

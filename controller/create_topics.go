@@ -24,7 +24,7 @@ import (
 //   - v7: the response has the topic ID (KIP-516).
 //
 // Names are checked for collisions only against existing topics. As in Kafka, one request can
-// create both a.b and a_b.
+// create both a.b and a_b. A topic with a remote.Adoption is restored; see restore.go.
 //
 // Each topic produces a TopicRecord, then its ConfigRecords, then its PartitionRecords.
 func CreateTopics(v View, _ *kafka.Caller,
@@ -88,6 +88,8 @@ type topicCreation struct {
 	records []record.Record
 	// partitions counts the partitions that the request has created so far.
 	partitions int
+	// nextProducerID is the next producer ID after the topics that it has restored, or 0.
+	nextProducerID kafka.ProducerID
 }
 
 // checkSize rejects a request that creates too many partitions.
@@ -121,6 +123,10 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	if problem != nil {
 		return problem
 	}
+	adoption, problem := c.adoption(topic, overrides)
+	if problem != nil {
+		return problem
+	}
 	assignments, problem := c.assign(topic)
 	if problem != nil {
 		return problem
@@ -137,6 +143,9 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	}
 	c.partitions += len(assignments)
 	id := newTopicID(c.view.Image, c.view.Random)
+	if adoption != nil {
+		id = adoption.ID
+	}
 	c.records = append(c.records, &record.TopicRecord{Name: topic.Topic, TopicID: id})
 	for _, entry := range overrides.Entries() {
 		c.records = append(c.records, &record.ConfigRecord{ResourceType: record.TopicResource,
@@ -145,6 +154,9 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	for p, replicas := range assignments {
 		c.records = append(c.records, newPartition(c.view, id, kafka.Partition(p), replicas,
 			initialISR(c.view.Image, replicas)))
+	}
+	if adoption != nil {
+		c.adopt(adoption, c.records[len(c.records)-len(assignments):])
 	}
 	result.TopicID = id
 	result.NumPartitions = int32(len(assignments))

@@ -37,6 +37,7 @@ func DescribeCluster(v View, caller *kafka.Caller,
 	}
 	response.EndpointType = brokerEndpoints
 	response.ClusterID = v.ClusterID
+	v.describeWitnesses(&request.UnknownTags, &response.UnknownTags)
 	// Report this node as the controller. Every broker forwards requests to the active controller,
 	// which clients may be unable to reach.
 	response.ControllerID = int32(v.NodeID)

@@ -6,7 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/internal/base/script"
+	"odradek/internal/remote"
 )
 
 // resourceName returns the first argument, or "" if there is none. long:N stands for N letters.
@@ -108,6 +110,10 @@ func parseCreateTopics(head *script.Command, lines block) kmsg.Request {
 			setting := kmsg.NewCreateTopicsRequestTopicConfig()
 			setting.Name, setting.Value = parseSetting(c)
 			topic.Configs = append(topic.Configs, setting)
+		case "adopt":
+			id := kafka.TopicID{0: byte(c.IntOption("directory", 0)), 15: byte(c.IntOption("suffix", 0))}
+			remote.Adoption{ID: id, LeaderEpoch: kafka.LeaderEpoch(c.IntOption("epoch", 1)),
+				ProducerIDFloor: kafka.ProducerID(c.IntOption("floor", 0))}.Write(topic)
 		case "assign":
 			assignment := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()
 			assignment.Partition = int32(c.IntOption("partition", 0))

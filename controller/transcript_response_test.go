@@ -162,8 +162,12 @@ func formatRecord(ids *ids, entry record.Record) string {
 	case *record.RemoveTopicRecord:
 		return fmt.Sprintf("%s %s", r.Key(), ids.name(r.TopicID))
 	case *record.PartitionRecord:
-		return fmt.Sprintf("%s %s-%d replicas %v isr %v leader %d", r.Key(), ids.name(r.TopicID),
+		line := fmt.Sprintf("%s %s-%d replicas %v isr %v leader %d", r.Key(), ids.name(r.TopicID),
 			r.PartitionID, r.Replicas, r.ISR, r.Leader)
+		if r.RecoveryState == record.Recovering {
+			line += fmt.Sprintf(" recovering epoch %d id %s", r.LeaderEpoch, r.TopicID)
+		}
+		return line
 	case *record.ConfigRecord:
 		return fmt.Sprintf("%s %d %q %s=%s", r.Key(), r.ResourceType, r.ResourceName, r.Name,
 			text(r.Value))

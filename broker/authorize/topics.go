@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/acl"
 	"odradek/core/kafka"
+	"odradek/internal/remote"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -19,7 +20,9 @@ const (
 
 func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
 	denied := removeDenied(&q.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
-		return g.topic(t.Topic)
+		// A restore exposes the records of a topic that may have had another name and other ACLs.
+		_, restores := remote.ReadAdoption(&t)
+		return g.topic(t.Topic) && (!restores || g.mayAlterCluster())
 	})
 	noConfigs := []kmsg.CreateTopicsResponseTopicConfig{}
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.CreateTopicsResponse) {
@@ -41,6 +44,13 @@ func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
 			r.Topics = append(r.Topics, result)
 		}
 	})
+}
+
+// mayAlterCluster requires ALTER on the cluster, which the API's override does not replace.
+func (g *Guard) mayAlterCluster() bool {
+	strict := *g
+	strict.override = acl.Decision{}
+	return strict.require(acl.Alter, acl.Cluster, acl.ClusterName)
 }
 
 func (g *Guard) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response {

@@ -29,7 +29,7 @@ const importOrder = `
 	replica, controller < broker;
 	internal/base/opaque < core/coordinator;
 	internal/base/textsum < core/journal;
-	core/batch, core/env, internal/base/textsum < internal/remote < broker, internal/app/admin;
+	core/batch, core/env, internal/base/textsum < internal/remote < controller, internal/app/admin;
 	internal/base/logholes < core/log;
 
 	# Real I/O implements core/env. Neither package imports the other or the broker.
@@ -114,7 +114,7 @@ const testOrder = `
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
 		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
-		internal/base/dirstate, tests;
+		internal/base/dirstate, internal/remote, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/app/admin, internal/gateway, streams, connect, node, cmd,

@@ -73,7 +73,7 @@ var rights = [...]Rights{
 	KeyAPIVersions:    {Open: true},
 	KeyCreateTopics: {Topic: acl.Create, Instead: acl.Create,
 		Notes: "The response includes the topic's configuration only with DESCRIBE_CONFIGS on the" +
-			" topic."},
+			" topic. Restoring a topic from remote storage also requires ALTER on the cluster."},
 	KeyDeleteTopics:  {Topic: acl.Delete, Instead: acl.Delete},
 	KeyDeleteRecords: {Topic: acl.Delete},
 	KeyInitProducerID: {Cluster: acl.IdempotentWrite, TransactionalID: acl.Write, Topic: acl.Write,

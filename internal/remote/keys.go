@@ -24,6 +24,11 @@ func TopicPrefix(id kafka.TopicID) string {
 	return TopicsPrefix + id.String()[:directoryChars] + "/"
 }
 
+// SharesDirectory reports whether two topic IDs have the same TopicPrefix.
+func SharesDirectory(a, b kafka.TopicID) bool {
+	return [directoryBytes]byte(a[:]) == [directoryBytes]byte(b[:])
+}
+
 // RestoredID returns an ID for a restored topic. It differs from the original, because the topic
 // may have lost records and will reuse their offsets, but has the same TopicPrefix.
 func RestoredID(original kafka.TopicID, random uint64) kafka.TopicID {

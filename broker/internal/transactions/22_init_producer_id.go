@@ -7,6 +7,7 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/remote"
 )
 
 // InitProducerId (key 22) assigns an idempotent producer a new ID with epoch 0. For a transactional
@@ -49,6 +50,10 @@ type producerIDs struct{ next, end kafka.ProducerID }
 
 // takeProducerID returns an unused producer ID.
 func (h *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCode) {
+	if h.Image.NextProducerID()-h.producerIDs.next >= remote.StaleProducerIDs &&
+		h.Image.TieredTopicCount() > 0 {
+		h.producerIDs = producerIDs{} // after a restore, the lost cluster's producers may have these IDs
+	}
 	for h.producerIDs.next == h.producerIDs.end {
 		if code := h.refillProducerIDs(t); code != kafka.None {
 			return kafka.NoProducerID, code
