@@ -88,6 +88,8 @@ const importOrder = `
 	internal/base/truncation < connect, jepsen/live;
 	core/env, internal/base/suite < core/env/envtest;
 	core/env < internal/objectstore/objecttest;
+	internal/awsauth < connect;
+	core/env, core/metadata/config, internal/awsauth < internal/objectstore < node;
 	core/assert, internal/base/script < core/assert/golden;
 `
 
@@ -100,6 +102,7 @@ const testOrder = `
 	internal/simobjects < broker, internal/remote, internal/app/admin, node, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/objectstore/objecttest < sim, internal/objectstore;
+	internal/testserver < internal/objectstore;
 	diskio, netio/certs, internal/base/procfs < netio;
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
@@ -135,13 +138,15 @@ const moduleOrder = `
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
 	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
 		< connect/postgres, internal/testserver, jepsen/live, cmd, tests;
-	github.com/minio/minio-go/v7, github.com/parquet-go/parquet-go < connect/s3, internal/testserver;
+	github.com/minio/minio-go/v7
+		< connect/s3, internal/awsauth, internal/objectstore, internal/testserver;
+	github.com/parquet-go/parquet-go < connect/s3, internal/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;
 	golang.org/x/net/http/httpproxy < connect/internal/httptransport;
 	github.com/dchest/siphash < core/compact;
-	github.com/zeebo/xxh3 < core/coordinator, streams/internal/foreignkey;
+	github.com/zeebo/xxh3 < core/coordinator, internal/objectstore, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn,

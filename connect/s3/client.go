@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -10,8 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"regexp"
-	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -20,6 +17,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
 	"odradek/core/metadata/config"
+	"odradek/internal/awsauth"
 )
 
 // responseTimeout bounds the wait for a response once its request has been sent.
@@ -48,30 +46,19 @@ var clientSettings = []connect.Setting{
 	{Name: "s3.proxy.password", Type: connect.Password, Doc: "The password for the proxy."},
 }
 
-var regionName = regexp.MustCompile(`^[\w-]{1,63}$`)
-
 func endpoint(c connect.Config) (*url.URL, error) {
 	if err := s3utils.CheckValidBucketName(c.String("s3.bucket.name")); err != nil {
 		return nil, invalid("s3.bucket.name", err.Error())
 	}
 	region := c.String("s3.region")
-	if !regionName.MatchString(region) {
-		return nil, invalid("s3.region", "must be a region name, such as eu-west-1")
+	if err := awsauth.CheckRegion(region); err != nil {
+		return nil, invalid("s3.region", err.Error())
 	}
-	u, err := url.Parse(cmp.Or(c.String("store.url"), awsEndpoint("s3", region)))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
-		strings.TrimSuffix(u.String(), "/") != u.Scheme+"://"+u.Host {
-		return nil, invalid("store.url", "must be http(s)://HOST[:PORT], without a user or a path")
+	u, err := awsauth.Endpoint(c.String("store.url"), region)
+	if err != nil {
+		return nil, invalid("store.url", err.Error())
 	}
 	return u, nil
-}
-
-func awsEndpoint(service, region string) string {
-	address := "https://" + service + "." + region + ".amazonaws.com"
-	if strings.HasPrefix(region, "cn-") {
-		address += ".cn"
-	}
-	return address
 }
 
 func proxy(c connect.Config) (*url.URL, error) {
@@ -127,7 +114,9 @@ func openStore(ctx context.Context, task *connect.Task) (*store, error) {
 	if s.attributes, err = newAttributes(c); err != nil {
 		return nil, err
 	}
-	if options.Creds, err = newCredentials(c, access, s.transport); err != nil {
+	options.Creds, err = credentialOptions(c).Credentials(
+		awsauth.Access{Transport: s.transport, ReadFile: access.ReadFile, CheckURL: access.CheckURL})
+	if err != nil {
 		return nil, err
 	}
 	if s.client, err = minio.NewCore(u.Host, &options); err != nil {

@@ -2,24 +2,18 @@ package s3
 
 import (
 	"cmp"
-	"fmt"
-	"net/http"
-	"os"
-	"path/filepath"
-	"strings"
-
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"odradek/connect"
+	"odradek/internal/awsauth"
 )
 
 const (
 	providerClass = "s3.credentials.provider.class"
-	tokenVariable = "AWS_WEB_IDENTITY_TOKEN_FILE"
+	stsPrefix     = "s3.credentials.provider.sts."
 )
 
 // providers maps the simple names of Java's credentials providers to sources of credentials.
-var providers = map[string]string{
+var providers = map[string]awsauth.Source{
 	"": "default", "DefaultAWSCredentialsProviderChain": "default",
 	"DefaultCredentialsProvider": "default", "EnvironmentVariableCredentialsProvider": "keys",
 	"AWSStaticCredentialsProvider": "keys", "StaticCredentialsProvider": "keys",
@@ -42,98 +36,55 @@ var credentialSettings = []connect.Setting{
 		Doc: "Use the role of the instance, container or pod. Its endpoint must be an allowed host."},
 }
 
+var roleSettings = []connect.Setting{
+	{Name: stsPrefix + "role.arn", Aliases: []string{"sts.role.arn"},
+		Doc: "A role to assume with the credentials. The STS endpoint must be an allowed host."},
+	{Name: stsPrefix + "role.session.name", Aliases: []string{"sts.role.session.name"},
+		Default: "odradek-connect", Doc: "The name of the role's session."},
+	{Name: stsPrefix + "role.external.id", Aliases: []string{"sts.role.external.id"},
+		Type: connect.Password, Doc: "The external ID that the role requires."},
+	{Name: stsPrefix + "region", Doc: "The region of the STS endpoint. By default, s3.region."},
+}
+
+func credentialOptions(c connect.Config) awsauth.Options {
+	o := awsauth.Options{
+		Source:          providers[simpleName(c.String(providerClass))],
+		AccessKeyID:     c.String("aws.access.key.id"),
+		SecretAccessKey: c.String("aws.secret.access.key"),
+		SessionToken:    c.String("aws.session.token"),
+		File:            c.String("aws.credentials.file"),
+		Instance:        c.Bool("aws.instance.credentials.enable"),
+		RoleARN:         c.String(stsPrefix + "role.arn"),
+		RoleSessionName: c.String(stsPrefix + "role.session.name"),
+		RoleExternalID:  c.String(stsPrefix + "role.external.id"),
+		STSRegion:       cmp.Or(c.String(stsPrefix+"region"), c.String("s3.region")),
+		Names: awsauth.Names{Source: providerClass, AccessKeyID: "aws.access.key.id",
+			SecretAccessKey: "aws.secret.access.key", File: "aws.credentials.file",
+			Profile: "aws.profile", Instance: "aws.instance.credentials.enable",
+			Environment: "the worker's environment"},
+	}
+	if c.Has("aws.profile") {
+		o.Profile = c.String("aws.profile")
+	}
+	return o
+}
+
 func validateCredentials(c connect.Config) error {
-	static, file := c.String("aws.access.key.id") != "", c.String("aws.credentials.file") != ""
-	switch provider := providers[simpleName(c.String(providerClass))]; {
-	case provider == "":
+	o := credentialOptions(c)
+	switch regionErr := awsauth.CheckRegion(o.STSRegion); {
+	case o.Source == "":
 		return invalid(providerClass, "Java classes cannot be loaded; use DefaultCredentialsProvider "+
 			"with aws.access.key.id, aws.credentials.file or "+stsPrefix+"role.arn")
-	case provider == "instance" && !static && !file && !c.Bool("aws.instance.credentials.enable"):
+	case o.Source == "instance" && o.AccessKeyID == "" && o.File == "" && !o.Instance:
 		return invalid(providerClass,
 			"instance metadata is contacted only with aws.instance.credentials.enable=true")
-	case provider == "role" && c.String(stsPrefix+"role.arn") == "":
+	case o.Source == "role" && o.RoleARN == "":
 		return invalid(stsPrefix+"role.arn", "is required with AwsAssumeRoleCredentialsProvider")
-	case c.String(stsPrefix+"region") != "" && !regionName.MatchString(stsRegion(c)):
-		return invalid(stsPrefix+"region", "must be a region name, such as eu-west-1")
-	case static && c.String("aws.secret.access.key") == "":
-		return invalid("aws.secret.access.key", "is required with aws.access.key.id")
-	case !static && c.String("aws.secret.access.key")+c.String("aws.session.token") != "":
-		return invalid("aws.access.key.id", "is required with a secret or a session token")
-	case !file && provider != "file" && c.Has("aws.profile"):
-		return invalid("aws.credentials.file", "is required with aws.profile")
-	case static && file, (static || file) && c.Bool("aws.instance.credentials.enable"):
-		return invalid("aws.access.key.id", "set only one of aws.access.key.id, "+
-			"aws.credentials.file and aws.instance.credentials.enable")
+	case c.String(stsPrefix+"region") != "" && regionErr != nil:
+		return invalid(stsPrefix+"region", regionErr.Error())
+	}
+	if setting, reason := o.Conflict(); setting != "" {
+		return invalid(setting, reason)
 	}
 	return nil
-}
-
-// newCredentials uses the one source that c selects, and never falls back to another.
-func newCredentials(c connect.Config, access connect.Access, transport *http.Transport) (
-	base *credentials.Credentials, err error,
-) {
-	client := &http.Client{Transport: transport, Timeout: responseTimeout}
-	provider, token := providers[simpleName(c.String(providerClass))], os.Getenv(tokenVariable)
-	switch id, file := c.String("aws.access.key.id"), c.String("aws.credentials.file"); {
-	case c.Bool("aws.instance.credentials.enable"):
-		base = instanceRole(access, transport)
-	case id != "" || provider == "none":
-		base = credentials.NewStaticV4(
-			id, c.String("aws.secret.access.key"), c.String("aws.session.token"))
-	case file != "" || provider == "file":
-		base, err = fileKeys(c, access)
-	case provider == "web" && token == "":
-		err = fmt.Errorf("%s needs %s in the worker's environment", providerClass, tokenVariable)
-	case provider == "web", provider != "keys" && token != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "":
-		base = webIdentity(c, client, token)
-	default:
-		base, err = staticKeys("the worker's environment", os.Getenv)
-	}
-	if err != nil || c.String(stsPrefix+"role.arn") == "" {
-		return base, err
-	}
-	return assumeRole(c, client, base), nil
-}
-
-func fileKeys(c connect.Config, access connect.Access) (*credentials.Credentials, error) {
-	path, name := c.String("aws.credentials.file"), c.String("aws.profile")
-	if path == "" {
-		path = cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"),
-			filepath.Join(os.Getenv("HOME"), ".aws", "credentials"))
-		if !c.Has("aws.profile") {
-			name = cmp.Or(os.Getenv("AWS_PROFILE"), name)
-		}
-	}
-	contents, err := access.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("aws.credentials.file: %w", err)
-	}
-	profile := readProfile(string(contents), name)
-	return staticKeys(fmt.Sprintf("profile %q of %s", name, path),
-		func(key string) string { return profile[key] })
-}
-
-func staticKeys(source string, lookup func(string) string) (*credentials.Credentials, error) {
-	id, secret := lookup("AWS_ACCESS_KEY_ID"), lookup("AWS_SECRET_ACCESS_KEY")
-	if id == "" || secret == "" {
-		return nil, fmt.Errorf("%s lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY; add them, or set "+
-			"aws.access.key.id, aws.credentials.file or aws.instance.credentials.enable", source)
-	}
-	return credentials.NewStaticV4(id, secret, lookup("AWS_SESSION_TOKEN")), nil
-}
-
-// readProfile returns one section of a credentials file, with its keys in upper case. It replaces
-// the MinIO client's file reader, which would bypass connect.Access and run any credential_process
-// in the file.
-func readProfile(contents, name string) map[string]string {
-	profile, inside := map[string]string{}, false
-	for line := range strings.Lines(strings.TrimPrefix(contents, "\uFEFF")) {
-		if section, ok := strings.CutPrefix(strings.TrimSpace(line), "["); ok {
-			section, _, _ = strings.Cut(section, "]")
-			inside = strings.TrimPrefix(strings.TrimSpace(section), "profile ") == name
-		} else if key, value, ok := strings.Cut(line, "="); ok && inside {
-			profile[strings.ToUpper(strings.TrimSpace(key))] = strings.TrimSpace(value)
-		}
-	}
-	return profile
 }
