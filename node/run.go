@@ -21,6 +21,7 @@ import (
 	"odradek/internal/base/memlimit"
 	"odradek/internal/base/version"
 	"odradek/internal/logging"
+	"odradek/internal/objectstore"
 	"odradek/netio"
 	"odradek/netio/certs"
 	"odradek/node/internal/health"
@@ -49,6 +50,7 @@ type runner struct {
 	metrics      *metrics.Server
 	certificates *certs.Store
 	directories  *logdir.Set
+	objects      *objectstore.Store // nil without tiered storage
 	broker       broker.Config
 	// lackedDescriptors is when an open last failed for lack of file descriptors, or nil.
 	lackedDescriptors atomic.Pointer[time.Time]
@@ -91,6 +93,11 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		return err
 	}
 	watchers.Go(func() { r.certificates.Watch(ctx) })
+	if r.node.Remote.Enabled {
+		if r.objects, err = objectstore.Open(r.node.Remote); err != nil {
+			return nodeopts.Configf("%w", err)
+		}
+	}
 	r.directories, err = logdir.OpenAll(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
 			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
@@ -127,6 +134,9 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 // release frees the resources of a run that ended with err.
 func (r *runner) release(err error) {
 	r.metrics.Close() // close first: a metrics scrape uses the directories
+	if r.objects != nil {
+		r.objects.Close()
+	}
 	switch {
 	case r.directories == nil:
 	case err != nil && !r.isReady():
@@ -173,6 +183,9 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		Boot: func(w *env.World) {
 			w.Log = r.events()
 			w.Disk.(*logdir.Disks).Install(w)
+			if r.objects != nil {
+				w.Objects = r.objects.Bind(w.Network.(*netio.Shard).Post)
+			}
 			if r.options.Boot != nil {
 				r.options.Boot(w)
 			}

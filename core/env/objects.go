@@ -35,7 +35,8 @@ type ObjectStore interface {
 	Put(t *task.Task, q PutRequest) (ObjectVersion, error)
 	// Get returns a whole object. The caller must verify the data.
 	Get(t *task.Task, q GetRequest) (Object, error)
-	// List returns keys in ascending byte order.
+	// List returns keys in ascending byte order within a page. Some servers do not keep that order
+	// across pages, repeat a subdirectory, or list one that has no objects left.
 	List(t *task.Task, q ListRequest) (ObjectPage, error)
 	// Delete removes an object. It succeeds if the object does not exist.
 	Delete(t *task.Task, q DeleteRequest) error

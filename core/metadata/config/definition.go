@@ -138,7 +138,8 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
 	shareCoordinatorDefinitions(), streamsDefinitions(),
-	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions())
+	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions(),
+	remoteS3Definitions())
 
 // brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
 // configuration change looks up every setting of the node or topic.

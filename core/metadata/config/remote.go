@@ -39,6 +39,8 @@ type RemoteStorage struct {
 	DeletedRetentionMs int64
 	// RecoveryRequiresStore is set if an uncleanly elected leader must read its manifest to serve.
 	RecoveryRequiresStore bool
+	// S3 applies to an s3:// URL.
+	S3 RemoteS3
 }
 
 // TopicRemote holds a topic's settings for tiered storage.
@@ -136,6 +138,7 @@ func (l Layers) Remote() RemoteStorage {
 		CacheBytes:                 l.brokerNumber(remoteCacheBytes),
 		DeletedRetentionMs:         l.brokerNumber(remoteDeletedRetentionMs),
 		RecoveryRequiresStore:      l.brokerText(remoteRecoveryRequired) == "true",
+		S3:                         l.remoteS3(),
 	}
 }
 

@@ -37,6 +37,9 @@ func listDeleted(s *scene) {
 	}
 	s.delete("a/b/c/d")
 	s.lists(env.ListRequest{}, "a/b/e", "a/f/g")
+	if slices.Contains(s.quirks, KeepsDirectories) {
+		return
+	}
 	s.lists(env.ListRequest{Prefix: "a/b/", Shallow: true}, "a/b/e")
 	s.delete("a/b/e")
 	s.lists(env.ListRequest{Prefix: "a/", Shallow: true}, "a/f/")
@@ -52,7 +55,7 @@ func listWhileDeleting(s *scene) {
 		got = append(got, entry.Key)
 		s.delete(entry.Key)
 	})
-	if !slices.Equal(got, want) {
+	if !s.matches(got, want) {
 		s.test.Errorf("got %q, want %q", got, want)
 	}
 	s.lists(env.ListRequest{})
@@ -69,10 +72,21 @@ func (s *scene) lists(q env.ListRequest, want ...string) {
 				s.test.Errorf("list: %s has size %d, want %d", entry.Key, entry.Size, len(entry.Key))
 			}
 		})
-		if !slices.Equal(got, want) {
+		if !s.matches(got, want) {
 			s.test.Errorf("list %+v: got %q, want %q", q, got, want)
 		}
 	}
+}
+
+func (s *scene) matches(got, want []string) bool {
+	if slices.Contains(s.quirks, Unordered) {
+		slices.Sort(got)
+	}
+	if slices.Contains(s.quirks, RepeatsDirectories) {
+		got = slices.CompactFunc(slices.Clone(got),
+			func(a, b string) bool { return a == b && strings.HasSuffix(a, "/") })
+	}
+	return slices.Equal(got, want)
 }
 
 // pages calls visit for the entries of all pages.

@@ -15,9 +15,19 @@ import (
 // Body is a test case. It reports failures to the test and does not call FailNow.
 type Body func(t *task.Task, objects env.ObjectStore)
 
+// Quirk is a way in which the listings of some S3 servers differ from those of AWS.
+type Quirk int
+
+// Callers of env.ObjectStore must tolerate all of these.
+const (
+	Unordered          Quirk = iota // keys do not ascend from one page to the next
+	RepeatsDirectories              // a subdirectory can be on several pages
+	KeepsDirectories                // a subdirectory is listed after its last object is deleted
+)
+
 // Suite runs every case as a subtest. run must call body in a task, with an empty store, and return
 // after body has returned.
-func Suite(t *testing.T, run func(t *testing.T, body Body)) {
+func Suite(t *testing.T, run func(t *testing.T, body Body), quirks ...Quirk) {
 	for _, c := range []struct {
 		name string
 		body func(*scene)
@@ -32,7 +42,7 @@ func Suite(t *testing.T, run func(t *testing.T, body Body)) {
 		t.Run(c.name, func(test *testing.T) {
 			finished := false
 			run(test, func(t *task.Task, objects env.ObjectStore) {
-				c.body(&scene{test, t, objects})
+				c.body(&scene{test, t, objects, quirks})
 				finished = true
 			})
 			if !finished {
@@ -50,6 +60,7 @@ type scene struct {
 	test    testing.TB
 	task    *task.Task
 	objects env.ObjectStore
+	quirks  []Quirk
 }
 
 func (s *scene) deadline() kafka.Instant { return s.task.Now().Plus(patience) }
@@ -57,7 +68,7 @@ func (s *scene) deadline() kafka.Instant { return s.task.Now().Plus(patience) }
 // each runs count calls of work concurrently.
 func (s *scene) each(count int, work func(s *scene, i int)) {
 	task.Each(s.task, "a concurrent request", count, count, func(t *task.Task, i int) {
-		work(&scene{s.test, t, s.objects}, i)
+		work(&scene{s.test, t, s.objects, s.quirks}, i)
 	})
 }
 

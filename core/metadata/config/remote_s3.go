@@ -1,0 +1,90 @@
+package config
+
+// Settings of the S3 client for tiered storage.
+const (
+	RemoteS3Endpoint          = "remote.storage.s3.endpoint"
+	RemoteS3Region            = "remote.storage.s3.region"
+	remoteS3PathStyle         = "remote.storage.s3.path.style.access.enabled"
+	RemoteS3CAFile            = "remote.storage.s3.ca.file"
+	RemoteS3Checksum          = "remote.storage.s3.checksum"
+	RemoteS3CredentialsSource = "remote.storage.s3.credentials.source"
+	RemoteS3AccessKeyID       = "remote.storage.s3.access.key.id"
+	RemoteS3SecretAccessKey   = "remote.storage.s3.secret.access.key"
+	remoteS3SessionToken      = "remote.storage.s3.session.token"
+	RemoteS3CredentialsFile   = "remote.storage.s3.credentials.file"
+	RemoteS3Profile           = "remote.storage.s3.profile"
+	remoteS3RoleARN           = "remote.storage.s3.role.arn"
+	remoteS3RoleExternalID    = "remote.storage.s3.role.external.id"
+)
+
+// RemoteS3 holds the settings remote.storage.s3.*, some of which are secret. The zero value of each
+// field selects the setting's default.
+type RemoteS3 struct {
+	Endpoint, Region string
+	// VirtualHosts is set if the bucket is in the host of URLs instead of their path.
+	VirtualHosts     bool
+	CAFile, Checksum string
+
+	CredentialsSource                          string
+	AccessKeyID, SecretAccessKey, SessionToken string
+	CredentialsFile, Profile                   string
+	RoleARN, RoleExternalID                    string
+}
+
+func remoteS3Definitions() []Definition {
+	return []Definition{
+		{Name: RemoteS3Endpoint, Type: String, Unset: true, Importance: Medium,
+			Doc: "The S3 server for tiered storage, such as https://host:9000. Defaults to that of AWS."},
+		{Name: RemoteS3Region, Type: String, Unset: true, Importance: Medium,
+			Doc: "The region of the bucket. Defaults to the variable AWS_REGION, AWS_DEFAULT_REGION or" +
+				" else us-east-1."},
+		{Name: remoteS3PathStyle, Type: Boolean, Default: "true", Importance: Low,
+			Doc: "Whether the bucket is in the path of URLs instead of their host."},
+		{Name: RemoteS3CAFile, Type: String, Unset: true, Importance: Low,
+			Doc: "A PEM file with the certificate authorities of the S3 server. Defaults to the variable" +
+				" AWS_CA_BUNDLE, or else the system's authorities."},
+		{Name: RemoteS3Checksum, Type: String, Default: "crc32c", Importance: Low,
+			check: either("crc32c", "md5"),
+			Doc: "The checksum with which the S3 server verifies uploads. Use md5, which needs more CPU" +
+				" time, for a server that rejects or ignores CRC32C."},
+		{Name: RemoteS3CredentialsSource, Type: String, Default: "default", Importance: Medium,
+			check: either("default", "keys", "file", "web", "instance", "none"),
+			Doc: "The source of credentials if no access key or credentials file is set: keys (the" +
+				" variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY), web (AWS_WEB_IDENTITY_TOKEN_FILE" +
+				" and AWS_ROLE_ARN), default (keys if set, otherwise web), file (AWS_SHARED_CREDENTIALS_FILE" +
+				" or ~/.aws/credentials), instance (the role of the instance, container or pod) or none" +
+				" (unsigned requests). Only instance contacts instance metadata."},
+		{Name: RemoteS3AccessKeyID, Type: Password, Unset: true, Importance: Medium,
+			Doc: "The access key for the bucket."},
+		{Name: RemoteS3SecretAccessKey, Type: Password, Unset: true, Importance: Medium,
+			Doc: "The secret of the access key."},
+		{Name: remoteS3SessionToken, Type: Password, Unset: true, Importance: Low,
+			Doc: "The token of a temporary access key."},
+		{Name: RemoteS3CredentialsFile, Type: String, Unset: true, Importance: Low,
+			Doc: "An AWS credentials file with the access key. It is read at startup."},
+		{Name: RemoteS3Profile, Type: String, Unset: true, Importance: Low,
+			Doc: "The profile in the credentials file. Defaults to \"default\"."},
+		{Name: remoteS3RoleARN, Type: String, Unset: true, Importance: Low,
+			Doc: "A role to assume with the credentials."},
+		{Name: remoteS3RoleExternalID, Type: Password, Unset: true, Importance: Low,
+			Doc: "The external ID that the role requires."},
+	}
+}
+
+func (l Layers) remoteS3() RemoteS3 {
+	return RemoteS3{
+		Endpoint:          l.brokerText(RemoteS3Endpoint),
+		Region:            l.brokerText(RemoteS3Region),
+		VirtualHosts:      l.brokerText(remoteS3PathStyle) == "false",
+		CAFile:            l.brokerText(RemoteS3CAFile),
+		Checksum:          l.brokerText(RemoteS3Checksum),
+		CredentialsSource: l.brokerText(RemoteS3CredentialsSource),
+		AccessKeyID:       l.brokerText(RemoteS3AccessKeyID),
+		SecretAccessKey:   l.brokerText(RemoteS3SecretAccessKey),
+		SessionToken:      l.brokerText(remoteS3SessionToken),
+		CredentialsFile:   l.brokerText(RemoteS3CredentialsFile),
+		Profile:           l.brokerText(RemoteS3Profile),
+		RoleARN:           l.brokerText(remoteS3RoleARN),
+		RoleExternalID:    l.brokerText(remoteS3RoleExternalID),
+	}
+}

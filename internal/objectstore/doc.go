@@ -1,0 +1,14 @@
+// Package objectstore implements env.ObjectStore for an S3 bucket and for a directory.
+//
+// Open returns a Store, which all loops of a process share. Store.Bind connects it to a shard's
+// loop, and Run provides a loop for programs that have no shard. Each request runs on its own
+// goroutine and completes as an event of the loop.
+//
+// What it must never do: retry a request, make a request in Open, wait for a request in Close, or
+// report an error other than env.ErrUnavailable for a write that may have taken effect.
+//
+// Invariants: a call returns by its deadline even if the request hangs. The number of requests that
+// access the store, including abandoned ones, is limited.
+//
+// Read store.go first. Package objecttest has the contract test.
+package objectstore

@@ -1,0 +1,186 @@
+package objectstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+)
+
+// listLimitMax is S3's largest page.
+const listLimitMax = 1000
+
+// backend makes blocking requests with valid keys. It ignores their Deadline fields, and its errors
+// wrap those of env.ObjectStore.
+type backend interface {
+	put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, error)
+	get(ctx context.Context, q env.GetRequest) (env.Object, error)
+	list(ctx context.Context, q env.ListRequest) (env.ObjectPage, error)
+	delete(ctx context.Context, key string) error
+	close()
+}
+
+// Store is a bucket or a directory. It is safe for concurrent use.
+type Store struct {
+	url     string // without a final slash
+	backend backend
+	// slots has an element for each request in the backend, so that a hung file system blocks a
+	// limited number of threads.
+	slots chan struct{}
+}
+
+// Open returns the store at settings.URL. It reads local credentials and certificates, but does not
+// access the store.
+func Open(settings config.RemoteStorage) (*Store, error) {
+	at, err := config.ParseRemoteURL(settings.URL)
+	if err != nil {
+		return nil, fmt.Errorf("invalid %s: %w", config.RemoteStorageURL, err)
+	}
+	s := &Store{url: strings.TrimSuffix(settings.URL, "/")}
+	if at.Directory != "" {
+		s.slots = make(chan struct{}, directoryRequestsMax)
+		s.backend, err = openDirectory(at.Directory)
+	} else {
+		s.slots = make(chan struct{}, bucketRequestsMax)
+		s.backend, err = openBucket(at, settings.S3)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", s.url, err)
+	}
+	return s, nil
+}
+
+// Close closes idle connections. It does not wait for requests, which end with their tasks.
+func (s *Store) Close() { s.backend.close() }
+
+// Bind returns the store's client for one loop. Any goroutine may call post, which must run its
+// argument on the loop's thread between tasks, unless the loop has stopped.
+func (s *Store) Bind(post func(func()) bool) *Client { return &Client{s, post} }
+
+// Client implements env.ObjectStore for the tasks of one loop. It rejects a key with env.ErrDenied
+// if one of its elements is empty or starts with a dot.
+type Client struct {
+	store *Store
+	post  func(func()) bool
+}
+
+var _ env.ObjectStore = (*Client)(nil)
+
+// Put implements env.ObjectStore.
+func (c *Client) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
+	invalid := checkKey(q.Key)
+	if q.IfAbsent && q.IfVersion != "" {
+		invalid = fmt.Errorf("%w: an object cannot both be absent and have a version", env.ErrConflict)
+	}
+	return request(c, t, call{"put", q.Key, q.Deadline, invalid},
+		func(ctx context.Context) (env.ObjectVersion, error) { return c.store.backend.put(ctx, q) })
+}
+
+// Get implements env.ObjectStore.
+func (c *Client) Get(t *task.Task, q env.GetRequest) (env.Object, error) {
+	return request(c, t, call{"get", q.Key, q.Deadline, checkKey(q.Key)},
+		func(ctx context.Context) (env.Object, error) { return c.store.backend.get(ctx, q) })
+}
+
+// List implements env.ObjectStore.
+func (c *Client) List(t *task.Task, q env.ListRequest) (env.ObjectPage, error) {
+	var invalid error
+	switch parent, ok := strings.CutSuffix(q.Prefix, "/"); {
+	case q.Limit < 1 || q.Limit > listLimitMax:
+		invalid = fmt.Errorf("%w: the limit must be from 1 to %d", env.ErrDenied, listLimitMax)
+	case ok:
+		invalid = checkKey(parent)
+	case q.Prefix != "":
+		invalid = fmt.Errorf("%w: the prefix must end with a slash", env.ErrDenied)
+	}
+	return request(c, t, call{"list", q.Prefix, q.Deadline, invalid},
+		func(ctx context.Context) (env.ObjectPage, error) { return c.store.backend.list(ctx, q) })
+}
+
+// Delete implements env.ObjectStore.
+func (c *Client) Delete(t *task.Task, q env.DeleteRequest) error {
+	_, err := request(c, t, call{"delete", q.Key, q.Deadline, checkKey(q.Key)},
+		func(ctx context.Context) (any, error) { return nil, c.store.backend.delete(ctx, q.Key) })
+	return err
+}
+
+// Call runs a blocking function on a goroutine and returns its result. Other tasks run in the
+// meantime. If the task is cancelled, so is the function's context, but the task does not wait.
+func (c *Client) Call(t *task.Task, work func(ctx context.Context) error) error {
+	_, err := await(c, t, kafka.Never,
+		func(ctx context.Context) (any, error) { return nil, work(ctx) })
+	return err
+}
+
+// checkKey rejects keys that could leave a directory store or name its own files.
+func checkKey(key string) error {
+	if !fs.ValidPath(key) || strings.Contains("/"+key, "/.") || strings.ContainsRune(key, 0) {
+		return fmt.Errorf("%w: invalid key %q", env.ErrDenied, key)
+	}
+	return nil
+}
+
+// call describes a request. It fails at once if invalid is set.
+type call struct {
+	verb, key string
+	deadline  kafka.Instant
+	invalid   error
+}
+
+func request[T any](
+	c *Client, t *task.Task, q call, work func(context.Context) (T, error),
+) (T, error) {
+	var result, none T
+	start, err := t.Now(), q.invalid
+	if err == nil {
+		result, err = await(c, t, q.deadline, func(ctx context.Context) (T, error) {
+			select {
+			case c.store.slots <- struct{}{}:
+				defer func() { <-c.store.slots }()
+				return work(ctx)
+			case <-ctx.Done():
+				return none, ctx.Err() // the task no longer waits
+			}
+		})
+	}
+	if errors.Is(err, task.ErrDeadline) {
+		err = fmt.Errorf("%w: no response within %v", env.ErrUnavailable, max(q.deadline.Since(start), 0))
+	}
+	if err != nil {
+		return none, fmt.Errorf("%s %s/%s: %w", q.verb, c.store.url, q.key, err)
+	}
+	return result, nil
+}
+
+// await runs work on a goroutine, whose context is cancelled when the task stops waiting.
+func await[T any](
+	c *Client, t *task.Task, deadline kafka.Instant, work func(context.Context) (T, error),
+) (T, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	var result task.Future[T]
+	if deadline > t.Now() {
+		go func() {
+			value, err := work(ctx)
+			c.post(func() { result.Resolve(value, err) })
+		}()
+	}
+	return result.Await(t, deadline, "the object store")
+}
+
+// objectBuffer returns the memory for an object of the given size.
+func objectBuffer(q env.GetRequest, size int64) ([]byte, error) {
+	switch {
+	case size > q.BytesMax:
+		return nil, fmt.Errorf("%w: the limit is %d bytes", env.ErrTooLarge, q.BytesMax)
+	case size > int64(cap(q.Buffer)):
+		return make([]byte, size), nil
+	}
+	return q.Buffer[:size], nil
+}
