@@ -25,6 +25,7 @@ import (
 	"odradek/cmd/odradek/internal/queues"
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/cmd/odradek/internal/reassignments"
+	"odradek/cmd/odradek/internal/remote"
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
 	"odradek/cmd/odradek/internal/sim"
@@ -102,6 +103,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupInside, features.Command(c)),
 		inGroup(groupInside, migrate.Command(c)),
 		inGroup(groupInside, logdirs.Command(c)),
+		inGroup(groupInside, remote.Command(c)),
 		inGroup(groupInside, dump.Command(c)),
 		inGroup(groupInside, sim.Command(c)),
 		inGroup(groupInside, jepsen.Command(c)),

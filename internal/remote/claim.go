@@ -29,10 +29,7 @@ func (b *Bucket) Claim(t *task.Task, id kafka.TopicPartition, generation int64,
 
 func (b *Bucket) claim(t *task.Task, id kafka.TopicPartition, generation int64,
 	now kafka.Timestamp) (*Manifest, error) {
-	m, err := b.Manifest(t, id)
-	if errors.Is(err, env.ErrNotExist) {
-		m, err = NewManifest(id), b.checkUnused(t, id)
-	}
+	m, err := b.ManifestOrNew(t, id)
 	switch {
 	case err != nil:
 		return nil, err
@@ -57,15 +54,27 @@ func (b *Bucket) claim(t *task.Task, id kafka.TopicPartition, generation int64,
 // lost, or the partition's first upload was interrupted.
 var ErrManifestLost = errors.New("the partition has segments, but its manifest is missing")
 
-func (b *Bucket) checkUnused(t *task.Task, id kafka.TopicPartition) error {
-	return b.List(t, PartitionPrefix(id), false, func(e env.ObjectEntry) (bool, error) {
-		if e.Key == ManifestKey(id) { // it was created just now
-			return false, wrap("claim", e.Key, env.ErrConflict)
-		} else if _, ok := ParseName(e.Key[len(PartitionPrefix(id)):]); ok {
-			return false, wrap("read", ManifestKey(id), ErrManifestLost)
-		}
-		return true, nil
+// ManifestOrNew is like Manifest, but returns NewManifest if the partition has no objects. It fails
+// with ErrManifestLost if only the manifest is missing.
+func (b *Bucket) ManifestOrNew(t *task.Task, id kafka.TopicPartition) (*Manifest, error) {
+	m, err := b.Manifest(t, id)
+	if !errors.Is(err, env.ErrNotExist) {
+		return m, err
+	}
+	used := false
+	err = b.List(t, PartitionPrefix(id), false, func(e env.ObjectEntry) (bool, error) {
+		_, used = ParseName(e.Key[len(PartitionPrefix(id)):])
+		return !used, nil
 	})
+	if err != nil {
+		return nil, err
+	} else if !used {
+		return NewManifest(id), nil
+	}
+	if m, err = b.Manifest(t, id); errors.Is(err, env.ErrNotExist) { // it may be new
+		err = wrap("read", ManifestKey(id), ErrManifestLost)
+	}
+	return m, err
 }
 
 // endTransactions appends a segment with the markers that the last segment's transactions lack.

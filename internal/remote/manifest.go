@@ -136,6 +136,9 @@ func (m *Manifest) ID() kafka.TopicPartition {
 // IsStored reports whether the manifest exists in the bucket.
 func (m *Manifest) IsStored() bool { return m.version != "" }
 
+// SameCommit reports whether two manifests were read from the same commit.
+func (m *Manifest) SameCommit(other *Manifest) bool { return m.version == other.version }
+
 // Key returns the key of one of the partition's segments or pages.
 func (m *Manifest) Key(n Name) string { return PartitionPrefix(m.ID()) + n.String() }
 

@@ -1,0 +1,120 @@
+package remote
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/core/task"
+	"odradek/internal/app/admin/tiered"
+	"odradek/internal/base/units"
+	"odradek/internal/remote"
+)
+
+func verifyCommand(o *opener) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "verify TOPIC [flags]",
+		Short: "Download and check all of a topic's segments",
+		Long: `Download every segment of a topic, and check that the offsets are contiguous and that the
+checksums, record batches and leader epochs are intact. The cluster may keep running. The exit
+status is 1 if anything is damaged.
+
+Each partition has one row, followed by one for each damaged range of offsets. Piped output is
+tab-separated: topic, partition, start, end, status (ok, damaged or, for a range, unreadable),
+intact segments, their bytes, error, remedy.`,
+		Example: cmdline.Examples(
+			"odradek remote verify events",
+			"odradek remote verify events --remote.storage.url s3://bucket/prefix",
+		),
+		Args: cmdline.Args(1, 1, "a topic"),
+	}
+	id, asJSON := addIDFlag(command), console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		return o.withBucket(command, clusterOptional, func(t *task.Task, s *session) error {
+			d, partitions, err := s.readTopic(t, args[0], *id)
+			if err != nil {
+				return err
+			}
+			reader, status := s.newReader("verified", tiered.Bytes(partitions))
+			defer status.Clear()
+			verdicts, err := reader.Verify(t, partitions)
+			if status.Clear(); err != nil {
+				return clierr.Wrap("verify "+d.String(), err)
+			}
+			return s.report(args[0], d, verdicts, *asJSON)
+		})
+	}
+	return command
+}
+
+// newReader returns a reader that shows its progress.
+func (s *session) newReader(verb string, total int64) (*tiered.Reader, *console.Status) {
+	status, began, done := console.NewStatus(s.c), s.c.Now(), int64(0)
+	return &tiered.Reader{Bucket: s.bucket, Progress: func(bytes int64) {
+		done += bytes
+		status.Set(fmt.Sprintf("%s %v of %v, %s", verb, units.ByteSize(min(done, total)),
+			units.ByteSize(total), units.Rate(done, s.c.Now().Sub(began))))
+	}}, status
+}
+
+func (s *session) report(name string, d tiered.Directory, verdicts []tiered.Verdict,
+	asJSON bool) error {
+	rows := &console.Table{Empty: "no partitions", Columns: []string{"topic", "partition", "start",
+		"end", "status", "segments", "size", "error", "remedy"}}
+	terminal, damaged, details := s.c.OutTerminal && !asJSON, int64(0), ""
+	for _, v := range verdicts {
+		status := "ok"
+		if len(v.Faults) > 0 {
+			status, damaged = "damaged", damaged+1
+		}
+		rows.Add(name, int32(v.Partition), console.NonNegative(int64(v.Start)),
+			console.NonNegative(int64(v.End)), status, v.Segments, units.ByteSize(v.Bytes), nil, nil)
+		for _, f := range v.Faults {
+			remedy := remedyFor(name, v, f)
+			if !terminal {
+				rows.Add(name, int32(v.Partition), console.NonNegative(int64(f.Base)),
+					console.NonNegative(int64(f.End)), "unreadable", nil, nil, f.Err.Error(), remedy)
+			}
+			details += fmt.Sprintf("\npartition %d%s: %s\n  %s\n", v.Partition, rangeOf(f),
+				console.Escape(f.Err.Error()), console.Escape(remedy))
+		}
+	}
+	if terminal {
+		rows.Drop("topic", "error", "remedy")
+	}
+	if err := s.c.Print(rows, asJSON); err != nil {
+		return err
+	} else if terminal {
+		fmt.Fprint(s.c.Out, details)
+	}
+	if damaged > 0 {
+		return fmt.Errorf("%v has %s", d, units.Plural(damaged, "damaged partition"))
+	}
+	return clierr.Wrap("the records are intact, but the topic's name and settings are not", d.Err)
+}
+
+func rangeOf(f tiered.Fault) string {
+	if f.End < 0 {
+		return ""
+	}
+	return fmt.Sprintf(", offsets %d to %d", f.Base, f.End-1)
+}
+
+func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
+	const recover = "recover the object from a backup or an earlier version in the bucket"
+	switch {
+	case errors.Is(f.Err, remote.ErrFormat):
+		return "run this command with the release of Odradek that the cluster runs"
+	case errors.Is(f.Err, remote.ErrManifestLost):
+		return "if the partition's first upload is in progress, verify again later; otherwise " + recover
+	case f.End < 0:
+		return recover
+	}
+	return fmt.Sprintf("%s; or delete all records of the partition below offset %d with `%s`",
+		recover, f.End, cmdline.Quote("odradek", "delete-records", name, "--partition",
+			fmt.Sprint(v.Partition), "--before", fmt.Sprint(f.End)))
+}
