@@ -5,6 +5,7 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 )
@@ -37,6 +38,17 @@ func (c callbacks) BecameLeader(p *partitions.Hosted) {
 // LostLeadership implements partitions.Observer.
 func (c callbacks) LostLeadership(p *partitions.Hosted) { c.shard.router.LostLeadership(p) }
 
+// MayLead implements partitions.Observer.
+func (c callbacks) MayLead(p *partitions.Hosted, metadata *image.Partition) bool {
+	return c.shard.tiering.MayLead(p, metadata)
+}
+
+// Prefix implements replication.Tiering.
+func (c callbacks) Prefix(t *task.Task, p *partitions.Hosted, from kafka.Offset, latest bool) (
+	log.RemotePrefix, error) {
+	return c.shard.tiering.Prefix(t, p, from, latest)
+}
+
 // AssignmentChanged implements partitions.Observer.
 func (c callbacks) AssignmentChanged(p *partitions.Hosted) {
 	c.shard.replication.AssignmentChanged(p)
@@ -47,6 +59,7 @@ func (c callbacks) Removed(p *partitions.Hosted) {
 	c.shard.produce.ClearState(p)
 	c.shard.fetch.ClearState(p)
 	c.shard.replication.ClearState(p)
+	c.shard.tiering.ClearState(p)
 }
 
 // Reassigned implements partitions.Observer.

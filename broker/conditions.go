@@ -32,6 +32,7 @@ func (s *Shard) ownConditions() (c dirstate.Conditions) {
 	repairs := s.replication.RepairCounts()
 	c.AddIf(dirstate.CorruptReplicas, repairs.Pending > 0)
 	c.AddIf(dirstate.UnverifiedReplacements, repairs.Unverified > 0)
+	c.AddIf(dirstate.RemoteStorageFailing, s.tiering.Failing())
 	if s.ctx.Index() != 0 {
 		return c
 	}
@@ -39,6 +40,7 @@ func (s *Shard) ownConditions() (c dirstate.Conditions) {
 		func(d *storage.Dir) bool { return d.Failed() == nil && env.OutOfInodes(d.Disk) }))
 	c.AddIf(dirstate.OutOfDescriptors, s.outOfDescriptors != nil && s.outOfDescriptors())
 	c.AddIf(dirstate.HistoryConflict, s.cluster.HasHistoryConflict())
+	c.AddIf(dirstate.RemoteStorageFailing, s.janitor.Failing())
 	c.AddIf(dirstate.RecoveringMetadata, s.cluster.IsRecovering())
 	c.AddIf(dirstate.StrayLogs, s.store.CountStrays() > 0)
 	return c

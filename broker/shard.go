@@ -23,6 +23,7 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/share"
 	"odradek/broker/internal/storage"
+	"odradek/broker/internal/tiering"
 	"odradek/broker/internal/transactions"
 )
 
@@ -45,6 +46,7 @@ type Shard struct {
 	janitor      *janitor.Janitor
 	partitions   *partitions.Table
 	replication  *replication.Manager
+	tiering      *tiering.Manager
 	logDirs      *logdirs.Manager
 	router       *coordination.Router
 	persister    *persister.Client
@@ -88,7 +90,10 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.janitor = janitor.New(ctx, s.cluster)
 	s.partitions = partitions.New(ctx, s.store, up)
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,
-		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber})
+		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber,
+		Tiering: up})
+	s.tiering = tiering.New(ctx, tiering.Dependencies{Partitions: s.partitions,
+		Replication: s.replication, Cluster: s.cluster})
 	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster, s.conditions)
 	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
@@ -100,13 +105,13 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,
 		Sessions: s.sessions, Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})
 	s.deadLetters = deadletter.New(ctx, deadletter.Dependencies{Produce: s.produce,
-		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster})
+		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster, Tiering: s.tiering})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber,
-		Store: s.store})
+		Store: s.store, Tiering: s.tiering})
 	s.share = share.New(ctx, share.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Persister: s.persister, DeadLetters: s.deadLetters,
-		Replication: s.replication, Scrubber: s.scrubber})
+		Replication: s.replication, Scrubber: s.scrubber, Tiering: s.tiering})
 	s.telemetry = clientmetrics.New(ctx, c.Telemetry)
 	s.addRoutes(admin.New(ctx, s.partitions, s.cluster, c.Certificates, c.SetLogLevel))
 	ctx.World.Shards.Receive(s.receive)

@@ -78,6 +78,7 @@ func (s *Shard) stop(t *task.Task) []storage.Closed {
 	s.store.AwaitChanges(t)
 	s.finishApplying(t)
 	s.cluster.FinishMetadata(t)
+	s.tiering.Close()
 	closed := s.store.CloseLogs(t, s.partitions.RetireAll(), s.partitions.Owns)
 	if s.ctx.Serving && !s.partitions.HostsAll() {
 		return nil

@@ -235,10 +235,10 @@ func (r *Replica) Refused(p *Proposal) {
 // Unanswered marks a proposal whose outcome is unknown, so that Propose returns it for a retry.
 func (r *Replica) Unanswered(p *Proposal) { p.sent = false }
 
-// ForgetHighWatermark resets the high watermark to the log start offset. Call it on a new Replica
+// ForgetHighWatermark resets the high watermark to the local start offset. Call it on a new Replica
 // of a replicated partition, whose log may end with uncommitted records.
 func (r *Replica) ForgetHighWatermark() {
-	r.highWatermark = r.Log.LogStartOffset()
+	r.highWatermark = r.Log.LocalStartOffset()
 	r.notifyChange()
 }
 
@@ -270,7 +270,7 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 // end of its log to match the leader. Raising it to the log start offset is safe, because the
 // leader deletes only committed records.
 func (r *Replica) LogCut() {
-	r.highWatermark = min(max(r.highWatermark, r.Log.LogStartOffset()), r.Log.LogEndOffset())
+	r.highWatermark = min(max(r.highWatermark, r.Log.LocalStartOffset()), r.Log.LogEndOffset())
 	r.notifyChange()
 }
 

@@ -222,6 +222,9 @@ func (r *Replica) Watch(w *Watch) {
 	r.waiting.watches.add(w)
 }
 
+// NotifyWatchers notifies the owners of watches although the high watermark has not advanced.
+func (r *Replica) NotifyWatchers() { r.waiting.watches.notify() }
+
 // WatchEnd is like Watch but notifies on every append. It is used for follower fetches.
 func (r *Replica) WatchEnd(w *Watch) {
 	assert.That(r.role == Leader, "only a leader's log end is watched")

@@ -72,7 +72,10 @@ func (r *Replica) SetLeader(leader kafka.BrokerID, epoch kafka.LeaderEpoch) {
 }
 
 // Retire takes the replica offline permanently after its partition is deleted.
-func (r *Replica) Retire() {
+func (r *Replica) Retire() { r.Suspend() }
+
+// Suspend takes the replica offline until SetLeader is called with a higher epoch.
+func (r *Replica) Suspend() {
 	r.notifyChange()
 	if r.role == Leader {
 		r.endLeading(Offline)

@@ -37,6 +37,8 @@ func (l *Log) oldestSegmentDeadline(highWatermark kafka.Offset) kafka.Timestamp 
 		end = l.chain.Segments[1].Base
 	}
 	switch {
+	case l.HasOffloaded() && !c.Tiered:
+		return AlwaysDue
 	case end > highWatermark || active && s.Size == 0 || l.HasOffloaded():
 		return NeverDue
 	case !active && end <= l.logStartOffset,

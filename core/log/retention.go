@@ -160,6 +160,7 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 	if err := l.Failed(); err != nil {
 		return false, err
 	}
+	l.DropOffloaded()
 	more := l.producers.ExpireStep(now, l.config.ProducerExpirationMs,
 		l.home.limits.producersPerStep)
 	n, err := l.deletable(now, highWatermark)

@@ -34,28 +34,35 @@ func (l *Log) HasOffloaded() bool { return l.offloadedEnd > l.logStartOffset }
 // Offload deletes the closed segments that end at or below an offset, without moving the log start
 // offset. It reports whether it deleted any, and does not block.
 func (l *Log) Offload(end kafka.Offset) bool {
-	if !l.isIdle() || l.compaction.running || l.isSwapping() {
+	if !l.CanOffload(end) {
 		return false
 	}
-	// Recovery must not have to replay appends into a deleted segment to find the log's end.
-	base := l.chain.Segments[l.chain.Find(min(end, l.SyncedEndOffset()))].Base
-	if base <= l.LocalStartOffset() {
-		return false
-	}
-	l.offloadedEnd = base
+	l.offloadedEnd = l.keptBase(end)
 	l.dropSegments()
 	return true
+}
+
+// CanOffload reports whether Offload would delete a segment.
+func (l *Log) CanOffload(end kafka.Offset) bool {
+	return l.isIdle() && !l.compaction.running && !l.isSwapping() &&
+		l.keptBase(end) > l.LocalStartOffset()
+}
+
+// keptBase returns the base offset of the first segment that Offload keeps. It keeps unsynced ones,
+// from which recovery may have to rebuild the leader epochs.
+func (l *Log) keptBase(end kafka.Offset) kafka.Offset {
+	return l.chain.Segments[l.chain.Find(min(end, l.SyncedEndOffset()))].Base
 }
 
 // isIdle reports whether segments may be rolled or deleted now.
 func (l *Log) isIdle() bool { return l.Failed() == nil && !l.truncating && !l.move.frozen }
 
-// LocalRetention limits the local part of a tiered log. A negative value means no limit.
-type LocalRetention struct{ Ms, Bytes int64 }
+// Retention limits the age and the size of records. A negative value means no limit.
+type Retention struct{ Ms, Bytes int64 }
 
 // ExpiredLocally returns the end of the oldest closed segments that exceed a local retention. If
 // the active segment exceeds it too, it is rolled first. The log must not have failed.
-func (l *Log) ExpiredLocally(now kafka.Timestamp, limit LocalRetention) (kafka.Offset, error) {
+func (l *Log) ExpiredLocally(now kafka.Timestamp, limit Retention) (kafka.Offset, error) {
 	excess := l.chain.SizeBytes() - limit.Bytes
 	for _, s := range l.chain.Segments {
 		expired := limit.Bytes >= 0 && excess >= s.Size || limit.Ms >= 0 && ageOf(s, now) > limit.Ms
@@ -94,6 +101,24 @@ func (l *Log) ClosedEndAfter(offset kafka.Offset) kafka.Offset {
 		return kafka.NoOffset
 	}
 	return s.Next
+}
+
+// ClosedAfter returns the number and the size of the closed segments that end after an offset.
+func (l *Log) ClosedAfter(offset kafka.Offset) (segments, bytes int64) {
+	for _, s := range l.chain.Segments {
+		if s.Next > offset && s != l.chain.Active() {
+			segments, bytes = segments+1, bytes+s.Size
+		}
+	}
+	return segments, bytes
+}
+
+// DropOffloaded advances the log start offset to the local one, if the log is no longer tiered. If
+// the log is busy, a later RetentionStep does so.
+func (l *Log) DropOffloaded() {
+	if !l.config.Tiered && l.HasOffloaded() && l.isIdle() {
+		l.advanceStart(l.offloadedEnd)
+	}
 }
 
 // DurableEndOffset returns the first offset that a power loss may take away.

@@ -140,7 +140,7 @@ func (b *Bucket) Download(t *task.Task, m *Manifest, e Entry, buffer []byte) (
 	key := m.Key(e.Name)
 	err = b.retry(t, func(attempt int) error {
 		o, err := b.Store.Get(t, env.GetRequest{Key: key, BytesMax: e.Size, Buffer: buffer,
-			Deadline: t.Now().Plus(requestTimeout << (2 * attempt))})
+			Deadline: t.Now().Plus(requestTimeout << attempt)})
 		if buffer = nil; errors.Is(err, env.ErrTooLarge) {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		} else if err == nil {

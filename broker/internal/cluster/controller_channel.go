@@ -104,7 +104,11 @@ func (m *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Reque
 func (m *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) (response kmsg.Response) {
 	m.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
-		response = first.callController(t, isrChannel, q, t.Now().Plus(timeout))
+		if first.quorum == nil {
+			response = first.handleLocally(t, access.Self(), q)
+		} else {
+			response = first.callController(t, isrChannel, q, t.Now().Plus(timeout))
+		}
 	})
 	return response
 }

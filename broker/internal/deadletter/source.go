@@ -1,17 +1,23 @@
 package deadletter
 
 import (
+	"errors"
 	"slices"
+	"time"
 
 	"odradek/broker/internal/partitions"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/task"
 )
 
 // readBytesMax limits a read from the source log, unless a single batch is larger. Such a batch is
 // decoded on a worker thread. So is any compressed batch, because its decoded size is unknown.
 const readBytesMax = 64 << 10
+
+// remoteWait is how long a write waits for remote storage before it fails and is retried.
+const remoteWait = 2 * time.Second
 
 // copyRecords fills e's batch with dead letters that include copies of the source records. A
 // corrupt source batch is an error, rather than a dead letter without a copy, because it may still
@@ -43,16 +49,7 @@ func (w *Writer) copyRecords(t *task.Task, source *partitions.Hosted, e *encoder
 // read returns at least one batch, starting with the first that ends at or after offset.
 func (w *Writer) read(t *task.Task, source *partitions.Hosted, offset kafka.Offset) (
 	batches []batch.Batch, err error) {
-	found, err := w.replication.ReadVerified(t, source, offset, source.Log.LogEndOffset(),
-		readBytesMax, true)
-	if err != nil {
-		source.ReportReadError(err)
-		return nil, err
-	}
-	var bytes []byte
-	if found.Length > 0 {
-		bytes, err = found.ReadAll(t)
-	}
+	bytes, err := w.readBytes(t, source, offset)
 	for err == nil && len(bytes) > 0 {
 		var b batch.Batch
 		b, bytes, err = batch.Next(bytes)
@@ -62,6 +59,24 @@ func (w *Writer) read(t *task.Task, source *partitions.Hosted, offset kafka.Offs
 		err = kafka.ErrOffsetOutOfRange // the log was truncated during the read
 	}
 	return batches, err
+}
+
+// readBytes reads from the local log or from remote storage.
+func (w *Writer) readBytes(t *task.Task, source *partitions.Hosted, offset kafka.Offset) (
+	[]byte, error) {
+	found, err := w.replication.ReadVerified(t, source, offset, source.Log.LogEndOffset(),
+		readBytesMax, true)
+	switch {
+	case errors.Is(err, log.ErrOffloaded):
+		remote, err := w.tiering.ReadBytes(t, source, offset, readBytesMax, t.Now().Plus(remoteWait))
+		return remote.Copied, err
+	case err != nil:
+		source.ReportReadError(err)
+		return nil, err
+	case found.Length == 0:
+		return nil, nil
+	}
+	return found.ReadAll(t)
 }
 
 // decode verifies the batches that the encoder needs and passes them to it.

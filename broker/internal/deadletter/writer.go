@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/tiering"
 	"odradek/broker/stats"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -59,6 +60,7 @@ type Dependencies struct {
 	Replication coordination.Reader
 	Dialer      dial.Brokers
 	Cluster     coordination.Controller
+	Tiering     *tiering.Manager
 }
 
 // Writer writes the dead letters of the partitions that a shard leads.
@@ -67,6 +69,7 @@ type Writer struct {
 	produce     Appender
 	replication coordination.Reader
 	cluster     coordination.Controller
+	tiering     *tiering.Manager
 	remote      dial.Channel[outgoing, produceResult]
 
 	// writing counts the writes in progress. finished is notified when a write ends.
@@ -80,7 +83,8 @@ type Writer struct {
 // New returns the Writer of a shard.
 func New(ctx *shard.Context, d Dependencies) *Writer {
 	return &Writer{Context: ctx, produce: d.Produce, replication: d.Replication, cluster: d.Cluster,
-		remote: dial.NewChannel(ctx, d.Dialer, produceProtocol())}
+		tiering: d.Tiering,
+		remote:  dial.NewChannel(ctx, d.Dialer, produceProtocol())}
 }
 
 // Write writes dead letters and waits for their acknowledgement. It must run on the source's shard.

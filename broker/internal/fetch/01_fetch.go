@@ -52,6 +52,7 @@ type fetch struct {
 	names       []fetchName
 	legs        []fetchLeg
 	pendingLegs int
+	began       kafka.Instant
 	deadline    kafka.Instant
 	timer       *task.Timer
 	bytesMax    int64
@@ -108,7 +109,8 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 		k.Disconnect()
 		return
 	}
-	f.deadline = h.World.Loop.Now().Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
+	f.began = h.World.Loop.Now()
+	f.deadline = f.began.Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
 	f.bytesMax = min(int64(f.request.MaxBytes), h.fetchBytesMax())
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
 		f.rejectEach(kafka.ErrUnknownServerError) // as in Kafka
@@ -372,6 +374,9 @@ func (f *fetch) isReady() bool {
 		}
 		total += o.bytesAvailable
 		known = known || !o.unread
+	}
+	if total == 0 && f.awaitsRemote() {
+		return f.mustRespond()
 	}
 	return total >= f.minBytes() || !known || f.mustRespond()
 }

@@ -1,13 +1,16 @@
 package fetch
 
 import (
+	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/tiering"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -16,8 +19,8 @@ import (
 // ListOffsets (key 2) looks up offsets by timestamp, or by a sentinel such as earliest or latest.
 //
 // Results are never stale. Latest is the high watermark, or the last stable offset with
-// read_committed. There is no tiered storage, so the earliest local offset is the log start offset,
-// and there are no tiered or pending-upload offsets. A request for a partition that is being
+// read_committed. Lookups by timestamp include remote records, and unlike in Kafka so does the
+// lookup of the maximum timestamp. A request for a partition that is being
 // created is retried once; see produce/new_topic.go.
 //
 // Version 2 adds the isolation level, version 4 leader epochs (KIP-320), and version 7 the max
@@ -74,13 +77,18 @@ func (h *Handler) listOffsetsNow(t *task.Task,
 		}
 		response.Topics = append(response.Topics, result)
 	}
+	h.listEach(t, body, ids, requested, results)
+	return response
+}
+
+// listEach fills in the result of each partition. Lookups in remote storage run concurrently, and a
+// second pass collects them.
+func (h *Handler) listEach(t *task.Task, body *kmsg.ListOffsetsRequest, ids []kafka.TopicPartition,
+	requested []kmsg.ListOffsetsRequestTopicPartition,
+	results []*kmsg.ListOffsetsResponseTopicPartition) {
 	committed := body.IsolationLevel == 1
-	h.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
-		code kafka.ErrorCode, i int) {
-		found := noListedOffset()
-		if hosted != nil {
-			found, code = listOffset(t, hosted, requested[i], committed, kafka.BrokerID(body.ReplicaID))
-		}
+	remote := make([]*tiering.Lookup, len(ids))
+	store := func(i int, hosted *partitions.Hosted, found listedOffset, code kafka.ErrorCode) {
 		if code == kafka.None && !hosted.Leads() {
 			// leadership was lost during the lookup, so the offset may no longer exist
 			code = kafka.ErrNotLeaderOrFollower
@@ -92,8 +100,47 @@ func (h *Handler) listOffsetsNow(t *task.Task,
 		results[i].Offset = int64(found.offset)
 		results[i].Timestamp = int64(found.timestamp)
 		results[i].LeaderEpoch = int32(found.epoch)
+	}
+	h.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
+		code kafka.ErrorCode, i int) {
+		found := noListedOffset()
+		if hosted != nil {
+			found, code = listOffset(t, hosted, requested[i], committed, kafka.BrokerID(body.ReplicaID))
+		}
+		if code == needsLookup {
+			remote[i] = tiering.Of(hosted).Lookup(hosted, kafka.Timestamp(requested[i].Timestamp),
+				hosted.FetchLimit(committed), timeoutOf(body))
+		} else {
+			store(i, hosted, found, code)
+		}
 	})
-	return response
+	if !slices.ContainsFunc(remote, func(l *tiering.Lookup) bool { return l != nil }) {
+		return
+	}
+	h.partitions.AtPartitions(t, "ListOffsets", ids, func(t *task.Task, hosted *partitions.Hosted,
+		code kafka.ErrorCode, i int) {
+		if remote[i] == nil {
+			return
+		}
+		found, err := remote[i].Await(t)
+		if errors.Is(err, task.ErrDeadline) {
+			code = kafka.ErrRequestTimedOut
+		} else if err != nil && hosted != nil && !hosted.Retired {
+			code = kafka.ErrKafkaStorageError
+		}
+		store(i, hosted, listedOffset{found.Offset, found.Timestamp, found.Epoch}, code)
+	})
+}
+
+// needsLookup is returned by listOffset if the result may be in remote storage.
+const needsLookup = kafka.ErrOffsetMovedToTieredStorage
+
+// timeoutOf returns the request's timeout, or 0 if its version has none.
+func timeoutOf(body *kmsg.ListOffsetsRequest) time.Duration {
+	if body.Version < 10 {
+		return 0
+	}
+	return kafka.Milliseconds(int64(body.TimeoutMillis))
 }
 
 // countPartitions counts the occurrences of each partition.
@@ -130,8 +177,16 @@ func listOffset(t *task.Task, p *partitions.Hosted, q kmsg.ListOffsetsRequestTop
 		// because the high watermark may be held back by that follower.
 		return listedOffset{p.Log.LogEndOffset(), kafka.NoTimestamp, p.Epoch()}, kafka.None
 	}
+	if kafka.Timestamp(q.Timestamp) == kafka.EarliestLocalTimestamp &&
+		(p.Log.HasOffloaded() || p.HasFollower(from)) {
+		start := p.Log.LocalStartOffset()
+		return listedOffset{start, kafka.NoTimestamp, p.Log.EpochAt(start)}, kafka.None
+	}
 	if !p.IsSettled() && kafka.Timestamp(q.Timestamp) != kafka.EarliestTimestamp {
 		return noListedOffset(), kafka.ErrOffsetNotAvailable
+	}
+	if tiering.NeedsLookup(p, kafka.Timestamp(q.Timestamp)) {
+		return noListedOffset(), needsLookup
 	}
 	switch kafka.Timestamp(q.Timestamp) {
 	case kafka.LatestTimestamp:

@@ -22,6 +22,8 @@ func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 		return kafka.ErrUnknownLeaderEpoch
 	case e.offset < p.Log.LogStartOffset():
 		return kafka.ErrOffsetOutOfRange
+	case e.offset < p.Log.LocalStartOffset():
+		return kafka.ErrOffsetMovedToTieredStorage
 	case p.awaitsLogStart(e):
 		return kafka.ErrOffsetNotAvailable
 	}

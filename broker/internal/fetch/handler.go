@@ -7,6 +7,7 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
+	"odradek/broker/internal/tiering"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -44,6 +45,7 @@ type Handler struct {
 	cluster     Metadata
 	replication Replication
 	scrubber    Scrubber
+	tiering     *tiering.Manager
 
 	// states has the state of each hosted partition; see partitions.StateOf.
 	states []*partition
@@ -89,12 +91,13 @@ type Dependencies struct {
 	Cluster     Metadata
 	Replication Replication
 	Scrubber    Scrubber
+	Tiering     *tiering.Manager
 }
 
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions,
-		sessions: d.Sessions, quotas: d.Quotas,
+		sessions: d.Sessions, quotas: d.Quotas, tiering: d.Tiering,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
 		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
 		remoteWatches: map[unwatchRequest]*remoteWatch{}, parkedLegs: map[recall]*fetchLeg{}}

@@ -68,7 +68,7 @@ func (f *fetch) endParking() (missed bool) {
 func (leg *fetchLeg) park() bool {
 	hasResult := func(i int) bool {
 		o := &leg.fetch.entries[i].outcome
-		return o.urgent() || o.bytesAvailable > 0
+		return o.urgent() || o.bytesAvailable > 0 || o.pending
 	}
 	if slices.ContainsFunc(leg.entries, hasResult) {
 		return false

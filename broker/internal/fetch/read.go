@@ -62,6 +62,8 @@ type fetchOutcome struct {
 	unread bool
 	// cold is set if the read needs a task, for disk I/O or verification.
 	cold bool
+	// pending is set if the records are being read from remote storage.
+	pending bool
 	// bytesAvailable counts towards min_bytes. It is the size of the records, or the partition's limit
 	// if that limit cut the read short.
 	bytesAvailable int64
@@ -133,7 +135,7 @@ func (l *fetchLimits) mark(p *partition) kafka.Offset {
 		// On a leader, both offsets only grow, so their sum changes if either does.
 		return p.Log.LogEndOffset() + p.Log.FlushedStartOffset()
 	}
-	return p.HighWatermark()
+	return p.HighWatermark() + kafka.Offset(p.Wakeups)
 }
 
 // validate sets an entry's outcome, without records. It returns false for an error, a divergence or
@@ -201,6 +203,10 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		e.outcome.complete = limits.bytesLeft <= 0
 		return
 	}
+	if e.offset < p.Log.LocalStartOffset() {
+		p.readRemote(e, limits, atLeastOne)
+		return
+	}
 	records, err := p.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
 	switch {
 	case err == nil && !records.Lend(), errors.Is(err, env.ErrCold),
@@ -266,7 +272,10 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 		}
 	}
 	if err == nil && limits.committed && records.Length > 0 {
-		if err = p.findAborted(t, e); err != nil {
+		if err = p.findAborted(t, e); err == nil && e.offset < p.Log.LocalStartOffset() {
+			err = log.ErrInterrupted // the transaction index was deleted with its segment
+		}
+		if err != nil {
 			e.outcome.unpin()
 		}
 		if errors.Is(err, log.ErrInterrupted) && p.serves(&limits) {
@@ -280,6 +289,9 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 	case !p.serves(&limits):
 		e.outcome.unpin()
 		e.outcome = failedFetch(kafka.ErrNotLeaderOrFollower)
+	case errors.Is(err, log.ErrOffloaded):
+		e.outcome.drop()
+		e.outcome.complete = true // the next fetch reads from remote storage
 	case errors.Is(err, log.ErrOutOfRange):
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 	case err != nil:

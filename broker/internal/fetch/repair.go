@@ -16,6 +16,10 @@ import (
 func (p *partition) readForRepair(t *task.Task, e *fetchEntry, limits fetchLimits) {
 	limits.committed = false
 	if p.validate(e, limits) && e.offset < p.Log.LogEndOffset() {
+		if e.offset < p.Log.LocalStartOffset() {
+			p.awaitRemote(t, e, limits)
+			return
+		}
 		if p.readVerified(t, e, limits, true); e.outcome.code == kafka.None {
 			return
 		}

@@ -62,7 +62,7 @@ func (tbl *Table) cleanDirtiest(t *task.Task) bool {
 		tbl.cleaningFailed(hosted, err)
 		return false
 	}
-	dirt := hosted.Log.Dirt(tbl.World.Clock.Wall(), hosted.LastStableOffset())
+	dirt := hosted.Log.Dirt(tbl.World.Clock.Wall(), hosted.cleanableEnd())
 	if !hosted.isMaintainable() || !dirt.Due() { // the log changed while tbl.dirtiest was yielding
 		return false
 	}
@@ -118,11 +118,11 @@ func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 		if err := hosted.Log.RollForCompaction(now); err != nil {
 			return hosted, err
 		}
-		d := hosted.Log.Dirt(now, hosted.LastStableOffset())
+		d := hosted.Log.Dirt(now, hosted.cleanableEnd())
 		if d.Due() && (found == nil || d.Ratio() > highest.Ratio()) {
 			found, highest = hosted, d
 		}
-		hosted.skipUntil(compactionSweep, hosted.Log.CompactionDeadline(now, hosted.LastStableOffset()))
+		hosted.skipUntil(compactionSweep, hosted.Log.CompactionDeadline(now, hosted.cleanableEnd()))
 	}
 	return found, nil
 }

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"odradek/controller"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -34,6 +35,7 @@ func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
 		if hosted := tbl.byID[id]; hosted != nil {
 			tbl.paceChange(t)
 			hosted.configure(tbl.Node, settings)
+			hosted.Log.DropOffloaded()
 		}
 	}
 }
@@ -43,6 +45,11 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Log.SetConfig(logConfig(node, settings))
 	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
 	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
+	h.Remote, h.Retention = settings.Remote, log.Retention{Ms: -1, Bytes: -1}
+	h.Remote.Enabled = h.Remote.Enabled && !controller.IsInternal(h.Topic)
+	if settings.CleanupDelete {
+		h.Retention = log.Retention{Ms: settings.RetentionMs, Bytes: settings.RetentionBytes}
+	}
 	h.Rules.Compression, h.Rules.Level = compressionOf(settings)
 	h.Rules.TimestampType = batch.CreateTime
 	if settings.LogAppendTime {
@@ -85,6 +92,7 @@ func logConfig(node *config.Node, settings config.TopicConfig) log.Config {
 		RetentionMs:          settings.RetentionMs,
 		Delete:               settings.CleanupDelete,
 		Compact:              settings.CleanupCompact,
+		Tiered:               settings.Remote.Enabled,
 		Replicated:           node.Cluster != nil,
 		DirtyRatioMin:        int64(settings.MinCleanableDirtyRatio),
 		DeleteRetentionMs:    settings.DeleteRetentionMs,

@@ -58,7 +58,7 @@ func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
 }
 
 func (h *Hosted) isEmpty() bool {
-	return h.Log.Failed() == nil && h.Log.LogStartOffset() >= h.Log.LogEndOffset()
+	return h.Log.Failed() == nil && h.Log.LocalStartOffset() >= h.Log.LogEndOffset()
 }
 
 // DropAndKeep removes a partition from the shard, sets its log aside and logs the reason.

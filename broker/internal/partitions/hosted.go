@@ -1,9 +1,11 @@
 package partitions
 
 import (
+	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -25,6 +27,13 @@ type Hosted struct {
 	// CompactOnly is set if cleanup.policy is compact without delete.
 	CompactOnly bool
 
+	// Remote has the settings of tiered storage, and Retention those of cleanup.policy=delete.
+	Remote    config.TopicRemote
+	Retention log.Retention
+	// Wakeups counts the calls of WakeReaders.
+	Wakeups int64
+	// cleanerLimit is the offset below which the log may be compacted; see LimitCleaner.
+	cleanerLimit kafka.Offset
 	// Retired is set when the partition is removed or the node shuts down.
 	Retired bool
 	table   *Table
@@ -67,6 +76,23 @@ func (h *Hosted) isMaintainable() bool {
 	return !h.Retired && !h.Truncating && h.Role() != replica.Offline
 }
 
+// WakeReaders makes waiting fetches read again, because remote records have arrived.
+func (h *Hosted) WakeReaders() {
+	h.Wakeups++
+	h.NotifyWatchers()
+}
+
+// LimitCleaner keeps new compaction passes below an offset.
+func (h *Hosted) LimitCleaner(end kafka.Offset) {
+	if end != h.cleanerLimit {
+		h.cleanerLimit = end
+		h.markChanged()
+	}
+}
+
+// cleanableEnd returns the offset below which the log may be compacted.
+func (h *Hosted) cleanableEnd() kafka.Offset { return min(h.LastStableOffset(), h.cleanerLimit) }
+
 // UnderMinISR reports whether the ISR is smaller than the effective min.insync.replicas.
 func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
 
@@ -80,6 +106,9 @@ func (h *Hosted) FetchLimit(committed bool) kafka.Offset {
 
 // Metadata returns the partition in the image of its shard, or nil.
 func (h *Hosted) Metadata() *image.Partition { return h.table.Image.Partition(h.Partition) }
+
+// Shard returns the context of the shard that owns the partition.
+func (h *Hosted) Shard() *shard.Context { return h.table.Context }
 
 // LogAttrs returns log attributes for the topic and partition, followed by more.
 func (h *Hosted) LogAttrs(more ...any) []any {

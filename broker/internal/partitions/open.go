@@ -3,6 +3,7 @@ package partitions
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
@@ -68,7 +69,7 @@ const concurrentOpensMax = 128
 func (tbl *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *storage.Dir,
 	settings config.TopicConfig) *Hosted {
 	h := &Hosted{Replica: replica.New(topic, l, id, tbl.Node.NodeID), Dir: dir, table: tbl,
-		slot: tbl.slots.allocate()}
+		slot: tbl.slots.allocate(), cleanerLimit: math.MaxInt64}
 	if tbl.Node.Cluster != nil {
 		h.ForgetHighWatermark()
 		h.Restore(tbl.watermarks.loaded[id])

@@ -44,28 +44,51 @@ func (tbl *Table) SetRoles(t *task.Task, change image.TopicChange) {
 			continue
 		}
 		tbl.paceChange(t)
-		if !hosted.mayAssign(t) {
-			continue
-		}
-		if err := hosted.checkAssignment(tbl.assignmentOf(p)); err != nil {
-			tbl.World.Halt(err)
+		if !tbl.setRole(t, hosted, p) {
 			return
 		}
-		hosted.ReplicaCount = len(p.Replicas)
-		led := hosted.Leads()
-		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))
-		tbl.sorted.version++
-		tbl.observer.AssignmentChanged(hosted)
-		if hosted.Leads() == led {
-			continue
-		}
-		tbl.World.Trace.Event(hosted.Role().String(), hosted.Topic, int64(i), int64(p.LeaderEpoch))
-		if led {
-			tbl.endLeadership(hosted)
-		} else {
-			tbl.observer.BecameLeader(hosted)
-		}
 	}
+}
+
+// AssignRole gives a partition the role that the current image has for it.
+func (tbl *Table) AssignRole(t *task.Task, hosted *Hosted) {
+	tbl.BeginChange(t)
+	defer tbl.EndChange()
+	if p := hosted.Metadata(); p != nil && !hosted.Retired && !tbl.Stopping {
+		tbl.setRole(t, hosted, p)
+		tbl.observer.UpdateFetchers()
+	}
+}
+
+// setRole applies a partition's metadata. It returns false if it has halted the node.
+func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool {
+	if !hosted.mayAssign(t) {
+		return true
+	}
+	if err := hosted.checkAssignment(tbl.assignmentOf(p)); err != nil {
+		tbl.World.Halt(err)
+		return false
+	}
+	hosted.ReplicaCount = len(p.Replicas)
+	led := hosted.Leads()
+	if tbl.observer.MayLead(hosted, p) {
+		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))
+	} else {
+		hosted.Suspend()
+	}
+	tbl.sorted.version++
+	tbl.observer.AssignmentChanged(hosted)
+	if hosted.Leads() == led {
+		return true
+	}
+	tbl.World.Trace.Event(hosted.Role().String(), hosted.Topic, int64(hosted.Partition.Partition),
+		int64(p.LeaderEpoch))
+	if led {
+		tbl.endLeadership(hosted)
+	} else {
+		tbl.observer.BecameLeader(hosted)
+	}
+	return true
 }
 
 // checkAssignment returns an error if the metadata contradicts an assignment that the replica has

@@ -136,7 +136,7 @@ func (h *Hosted) CheckSchedules() error {
 	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():
 		return errors.New("retention skips the partition beyond its deadline")
 	case h.dueAt[compactionSweep] > now && h.isMaintainable() &&
-		h.Log.Dirt(now, h.LastStableOffset()).Due():
+		h.Log.Dirt(now, h.cleanableEnd()).Due():
 		return errors.New("compaction is due, but the cleaner skips the partition")
 	}
 	return nil

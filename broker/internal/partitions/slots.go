@@ -46,6 +46,14 @@ func StateOf[T any](states *[]*T, h *Hosted) *T {
 	return (*states)[h.slot]
 }
 
+// PeekState is like StateOf, but returns nil instead of creating the element.
+func PeekState[T any](states []*T, h *Hosted) *T {
+	if h.slot >= len(states) {
+		return nil
+	}
+	return states[h.slot]
+}
+
 // ClearState deletes the element of states for a partition. Every user of StateOf must call it from
 // Observer.Removed, or the slot's next partition inherits the state.
 func ClearState[T any](states []*T, h *Hosted) {

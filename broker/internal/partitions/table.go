@@ -6,6 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/metadata/image"
 	"odradek/core/order"
 	"odradek/core/task"
 	"odradek/internal/base/opaque"
@@ -16,6 +17,9 @@ type Observer interface {
 	// BecameLeader and LostLeadership are called when the node gains and loses leadership.
 	BecameLeader(p *Hosted)
 	LostLeadership(p *Hosted)
+	// MayLead is called before a replica takes its role. If it returns false, the replica goes offline
+	// until Table.AssignRole is called or the metadata changes again.
+	MayLead(p *Hosted, metadata *image.Partition) bool
 	// AssignmentChanged is called after a replica is given its leader and ISR, or is retired.
 	AssignmentChanged(p *Hosted)
 	// Removed is called when a partition has left the table, after its last AssignmentChanged.

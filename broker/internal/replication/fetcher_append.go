@@ -133,6 +133,8 @@ func (f *fetched) apply(t *task.Task) error {
 	switch code := kafka.ErrorCode(f.response.ErrorCode); {
 	case code == kafka.ErrOffsetOutOfRange:
 		return f.resetToLeaderStart(t)
+	case code == kafka.ErrOffsetMovedToTieredStorage:
+		return f.continueAfterRemote(t)
 	case code == kafka.ErrKafkaStorageError:
 		return errLeaderStorage
 	case code != kafka.None:
@@ -236,6 +238,9 @@ func (f *fetched) truncate(t *task.Task) error {
 		"partition", h.Partition.Partition, "leader", h.Leader(),
 		"from", h.Log.LogEndOffset(), "to", to,
 		"note", "none was acknowledged with acks=all, unless the leader election was unclean")
+	if to < h.Log.LocalStartOffset() && (h.Remote.Enabled || h.Log.HasOffloaded()) {
+		return f.resetLog(t, 0, 0) // starting at to would drop the remote records from the log
+	}
 	if to < h.Log.LogStartOffset() {
 		return f.resetLog(t, to, to) // the logs diverge below the local log start offset
 	}

@@ -51,7 +51,7 @@ func (f *fetched) admit(t *task.Task, b batch.Batch) (bool, error) {
 // isAdmitted reports whether a batch satisfies rule 2 above without a request to the leader.
 func (f *fetched) isAdmitted(b batch.Batch) bool {
 	l, epoch := f.hosted.Log, f.requested.leaderEpoch
-	if l.LogStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
+	if l.LocalStartOffset() >= l.LogEndOffset() && l.OpenTransactions() == 0 {
 		l.MarkVerified(epoch) // an empty log needs no tombstone or marker
 	}
 	return !l.LeavesGap(b) || l.IsVerified(epoch)

@@ -29,7 +29,7 @@ var errUnverified = errors.New("the replacement of the log is not verified")
 // starts the verification.
 func (f *fetched) mayDiscard(from kafka.Offset) error {
 	h := f.hosted
-	from = max(from, h.Log.LogStartOffset())
+	from = max(from, h.Log.LocalStartOffset())
 	if d := h.currentDiscard(); from >= h.Log.LogEndOffset() || d != nil && d.safe && d.first <= from {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (f *fetched) mayTruncate(to kafka.Offset) error {
 // yet, and in addition the high watermark checkpoint is missing, the disk was temporarily absent,
 // or the metadata quorum has forked (--lost-voters).
 func (p *partition) committedEnd(to kafka.Offset) kafka.Offset {
-	start := p.Log.LogStartOffset()
+	start := p.Log.LocalStartOffset()
 	forked := p.Epoch()-p.Log.LastLeaderEpoch() >= quorum.GenerationGap
 	if !p.matched && (forked || p.Dir.Returned || max(to, p.HighWatermark()) <= start) {
 		return p.Log.LogEndOffset()

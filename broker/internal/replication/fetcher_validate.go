@@ -43,7 +43,7 @@ func (p *partition) isPaused() bool {
 	if d := p.currentDiscard(); d != nil && !d.safe {
 		return true
 	}
-	return p.health.resigning ||
+	return p.health.resigning || p.bootstrap.loading ||
 		p.manager.World.Loop.Now() < p.health.pausedUntil && p.health.pausedEpoch == p.Epoch()
 }
 

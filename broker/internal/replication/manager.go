@@ -11,6 +11,7 @@ import (
 	"odradek/broker/peer"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/task"
 )
 
@@ -32,6 +33,12 @@ type Scrubber interface {
 	VerifiesReads() bool
 }
 
+// Tiering is the part of tiering.Manager that this package uses.
+type Tiering interface {
+	Prefix(t *task.Task, h *partitions.Hosted, from kafka.Offset, latest bool) (
+		log.RemotePrefix, error)
+}
+
 // Manager replicates the partitions of a shard: it runs the follower fetchers, maintains the ISR of
 // the partitions that the node leads, and repairs corrupt replicas.
 type Manager struct {
@@ -42,6 +49,7 @@ type Manager struct {
 	dialer     Dialer
 	cluster    Controller
 	scrubber   Scrubber
+	tiering    Tiering
 
 	// states has the state of each hosted partition; see partitions.StateOf.
 	states []*partition
@@ -74,12 +82,13 @@ type Dependencies struct {
 	Dialer     Dialer
 	Cluster    Controller
 	Scrubber   Scrubber
+	Tiering    Tiering
 }
 
 // New returns the Manager of a shard.
 func New(ctx *shard.Context, d Dependencies) *Manager {
 	m := &Manager{Context: ctx, store: d.Store, partitions: d.Partitions, dialer: d.Dialer,
-		cluster: d.Cluster, scrubber: d.Scrubber}
+		cluster: d.Cluster, scrubber: d.Scrubber, tiering: d.Tiering}
 	m.shards = shard.Register(ctx, m)
 	return m
 }

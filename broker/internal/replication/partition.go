@@ -25,6 +25,7 @@ type partition struct {
 	matched bool
 	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
+	bootstrap   bootstrap
 	// nextImpairedFetch is when a follower in a full or stalled directory fetches again.
 	nextImpairedFetch kafka.Instant
 }

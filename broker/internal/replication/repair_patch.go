@@ -90,7 +90,7 @@ var errUnconfirmed = errors.New("its batches are not known to be the committed o
 func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
 	source batchSource) (copies []batch.Batch, unconfirmed error) {
 	size := 0
-	for offset = max(offset, p.Log.LogStartOffset()); offset < c.End; {
+	for offset = max(offset, p.Log.LocalStartOffset()); offset < c.End; {
 		batches, highWatermark, err := source(t, offset, max(c.Length, patchFetchBytesMin))
 		if err != nil {
 			return copies, err

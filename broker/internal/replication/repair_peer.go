@@ -133,13 +133,17 @@ func (s repairSource) epochEnd(t *task.Task, epoch kafka.LeaderEpoch) (kafka.Lea
 	return kafka.LeaderEpoch(got.LeaderEpoch), kafka.Offset(got.EndOffset), nil
 }
 
-// logStart returns the log start offset of a peer that leads the partition.
+// logStart returns the local start offset of a peer that leads the partition. Earlier records are
+// deleted or in remote storage, so no replica needs them.
 func (s repairSource) logStart(t *task.Task) (kafka.Offset, error) {
 	q := kmsg.NewPtrListOffsetsRequest()
 	q.Version, q.ReplicaID = 6, int32(s.manager.Node.NodeID)
 	part := kmsg.NewListOffsetsRequestTopicPartition()
 	part.Partition, part.Timestamp = int32(s.id.Partition),
 		int64(kafka.EarliestTimestamp)
+	if m := s.manager; m.View(m.Image).IsTiered(s.topic) {
+		q.Version, part.Timestamp = 8, int64(kafka.EarliestLocalTimestamp)
+	}
 	part.CurrentLeaderEpoch = int32(s.epoch)
 	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{part}}}

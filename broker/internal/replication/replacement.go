@@ -38,7 +38,7 @@ func (p *partition) extent(t *task.Task) extent {
 }
 
 func (p *partition) openExtent(committed kafka.Offset) extent {
-	if committed <= p.Log.LogStartOffset() {
+	if committed <= p.Log.LocalStartOffset() {
 		committed = 0
 	}
 	return extent{committed: committed, end: p.Log.LogEndOffset(), epoch: p.Log.EpochAt(committed - 1)}

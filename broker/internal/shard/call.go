@@ -32,6 +32,19 @@ func Register[T any](ctx *Context, self T) Siblings[T] {
 	return &siblings[T]{ctx, self}
 }
 
+// Instance returns a shard's registered component of type T. Only that shard may use it.
+func Instance[T any](ctx *Context) T { return find[T](ctx.components) }
+
+func find[T any](components []any) (found T) {
+	for _, component := range components {
+		if found, ok := component.(T); ok {
+			return found
+		}
+	}
+	assert.Unreachable("every shard has the same components")
+	return found
+}
+
 // call is a function that runs in a task on another shard.
 type call struct {
 	name   string
@@ -79,13 +92,7 @@ func (s *siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
 
 func (s *siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
 	c := &call{name: name, origin: s.ctx.Index(), run: func(t *task.Task, components []any) {
-		for _, component := range components {
-			if sibling, ok := component.(T); ok {
-				fn(t, sibling)
-				return
-			}
-		}
-		assert.Unreachable("every shard has the same components")
+		fn(t, find[T](components))
 	}}
 	s.ctx.World.Shards.Send(shard, c)
 	return c

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/broker/internal/tiering"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/sharepartition"
@@ -40,7 +42,12 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 		return
 	}
 	h, found := p.handler, &p.handler.scan
-	cached := p.readCached(found, &q)
+	remote := q.First < p.hosted.Log.LocalStartOffset()
+	if remote && !p.readRemote(found, &q, o) {
+		p.settle()
+		return
+	}
+	cached := remote || p.readCached(found, &q)
 	if h.World.Trace.Sometimes("a share fetch reads from disk or verifies", !cached); !cached {
 		found = new(scan)
 		defer found.unpin()
@@ -50,7 +57,8 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 		}
 		if err != nil {
 			// The next refresh skips records that were deleted or compacted during the read.
-			if !errors.Is(err, log.ErrOutOfRange) && !errors.Is(err, log.ErrInterrupted) {
+			if !errors.Is(err, log.ErrOutOfRange) && !errors.Is(err, log.ErrInterrupted) &&
+				!errors.Is(err, log.ErrOffloaded) {
 				h.Replication.ReportVerified(p.hosted, q.First, q.First+1, err)
 				o.code = kafka.ErrKafkaStorageError
 			}
@@ -92,6 +100,21 @@ func (p *partition) readCached(found *scan, q *query) bool {
 	end := found.batches[len(found.batches)-1].End
 	sent, now := found.chunk(q.First, end), p.handler.World.Loop.Now()
 	return records.Resident(sent.Position, sent.Length, now) && !p.mustVerify(found, q, end)
+}
+
+// readRemote finds the batches in the cache of remote storage. It returns false if they are not
+// there yet, or after it has set an error.
+func (p *partition) readRemote(found *scan, q *query, o *outcome) bool {
+	r, err := p.handler.Tiering.Read(p.hosted, tiering.Query{Offset: q.First, UpTo: q.upTo,
+		BytesMax: q.bytesMax, AtLeastOne: q.atLeastOne})
+	if err == nil {
+		err = found.readRemote(&r, q)
+	}
+	if p.stalled = errors.Is(err, tiering.ErrPending); err != nil && !p.stalled &&
+		!errors.Is(err, env.ErrCold) { // the next read notices that too, and reloads the block
+		o.code = kafka.ErrKafkaStorageError
+	}
+	return err == nil
 }
 
 // mustVerify reports whether to check the batches for corruption first. As in Fetch, it checks

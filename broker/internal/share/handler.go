@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/tiering"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -44,6 +45,7 @@ type Dependencies struct {
 	DeadLetters *deadletter.Writer
 	Replication Replication
 	Scrubber    Scrubber
+	Tiering     *tiering.Manager
 }
 
 // Handler owns the share sessions and share partitions of a shard.

@@ -2,7 +2,9 @@ package share
 
 import (
 	"odradek/broker/internal/persister"
+	"odradek/broker/internal/tiering"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
 )
@@ -76,7 +78,13 @@ func (p *partition) initialOffset(t *task.Task) kafka.Offset {
 		return latest
 	}
 	since := max(0, p.handler.World.Clock.Wall()-kafka.Timestamp(policy.DurationMs))
-	found, err := h.Log.OffsetForTimestamp(t, since, latest)
+	var found log.Found
+	var err error
+	if tiering.NeedsLookup(h, since) {
+		found, err = p.handler.Tiering.Lookup(h, since, latest, 0).Await(t)
+	} else {
+		found, err = h.Log.OffsetForTimestamp(t, since, latest)
+	}
 	if err != nil && !p.isClosed() {
 		h.ReportReadError(err)
 		p.close(kafka.ErrKafkaStorageError)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"odradek/broker/internal/tiering"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -38,10 +39,31 @@ type scan struct {
 
 // read scans the batch headers in records until it has covered the offsets that q wants. With a nil
 // task it fails instead of blocking.
-func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err error) {
+func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) error {
+	next, err := s.readHeaders(t, records, nil, q)
+	if err == nil && q.committed {
+		return s.hideAborted(t, l, q.First, next)
+	}
+	return err
+}
+
+// readRemote is read for records from remote storage. It does not block.
+func (s *scan) readRemote(r *tiering.Records, q *query) error {
+	if _, err := s.readHeaders(nil, r.Range, r.Copied, q); err != nil || !q.committed {
+		return err
+	}
+	for _, a := range r.Aborted {
+		s.hide(a.ProducerID, a.FirstOffset, a.LastOffset)
+	}
+	return nil
+}
+
+// readHeaders scans records, or copied if that is not nil, and returns the offset that it reached.
+func (s *scan) readHeaders(t *task.Task, records log.Range, copied []byte, q *query) (
+	_ kafka.Offset, err error) {
 	*s = scan{file: records.File, batches: s.batches[:0], producers: s.producers[:0],
-		positions: append(s.positions[:0], records.Position), buffer: s.buffer}
-	var b batch.Batch
+		positions: append(s.positions[:0], records.Position), buffer: s.buffer, copied: copied}
+	b := batch.Batch(copied)
 	at, left, next := records.Position, records.Length, q.First
 	for size := int64(smallBatchBytes); left > 0 && next < q.End; left -= size {
 		if len(b) < batch.HeaderSize {
@@ -50,12 +72,12 @@ func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err 
 				length = min(scanBytes, left, int64(q.End-next)*size)
 			}
 			if b, err = s.fill(t, at, length); err != nil {
-				return err
+				return next, err
 			}
 		}
 		if len(b) < batch.HeaderSize || !fits(b, left, next, records.NextOffset) ||
 			len(s.batches) > 0 && b.BaseOffset() < next {
-			return fmt.Errorf("%w: %s at %d: invalid batch header", log.ErrCorrupt, s.file.Name(), at)
+			return next, fmt.Errorf("%w: invalid batch header at offset %d", log.ErrCorrupt, next)
 		}
 		s.hasGaps = s.hasGaps || b.BaseOffset() > next || b.RecordCount() == 0
 		size, next = b.SizeInHeader(), b.NextOffset()
@@ -63,10 +85,7 @@ func (s *scan) read(t *task.Task, l *log.Log, records log.Range, q *query) (err 
 		s.add(b, at)
 		b = b[min(size, int64(len(b))):]
 	}
-	if q.committed {
-		return s.hideAborted(t, l, q.First, next)
-	}
-	return nil
+	return next, nil
 }
 
 // fits reports whether a batch header is plausible: the batch's size is at most bytes, and its end
@@ -100,17 +119,22 @@ func (s *scan) add(b batch.Batch, end kafka.Position) {
 // hideAborted marks the batches of aborted transactions.
 func (s *scan) hideAborted(t *task.Task, l *log.Log, from, end kafka.Offset) error {
 	aborted, err := l.AbortedTransactions(t, nil, from, end)
-	if err == nil && from < l.LogStartOffset() && from < end {
+	if err == nil && from < l.LocalStartOffset() && from < end {
 		return log.ErrOutOfRange // the transaction index may have been deleted during the lookup
 	}
 	for _, a := range aborted {
-		for i := s.find(a.FirstOffset); i < len(s.batches) && s.batches[i].First < a.LastOffset; i++ {
-			if s.producers[i] == a.ProducerID {
-				s.batches[i].Hidden = true
-			}
-		}
+		s.hide(a.ProducerID, a.FirstOffset, a.LastOffset)
 	}
 	return err
+}
+
+// hide marks a producer's batches from the offset first up to the marker at last.
+func (s *scan) hide(producer kafka.ProducerID, first, last kafka.Offset) {
+	for i := s.find(first); i < len(s.batches) && s.batches[i].First < last; i++ {
+		if s.producers[i] == producer {
+			s.batches[i].Hidden = true
+		}
+	}
 }
 
 // find returns the index of the first batch that ends after offset.

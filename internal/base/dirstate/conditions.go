@@ -30,6 +30,8 @@ const (
 	UnverifiedReplacements
 	// StrayLogs means that logs were renamed to *-stray directories, and await an operator.
 	StrayLogs
+	// RemoteStorageFailing means that tiered storage cannot upload, delete or read some records.
+	RemoteStorageFailing
 )
 
 // conditionsTag is the tag of the field, whose value is a uvarint.

@@ -1,0 +1,21 @@
+// Package tiering moves the old records of a shard's partitions to an object store, and reads them
+// from there. Package remote defines the objects.
+//
+//	leader          upload.go, mirror.go   copies committed records, and commits the manifest
+//	                expire.go              applies the total retention, and deletes orphans
+//	                recover.go             adopts the manifest after an unclean election or a restore
+//	every replica   offload.go             deletes local segments that the manifest covers
+//	                cache.go, read.go      serves remote records
+//	                prefix.go              lets a follower start after the remote records
+//
+// # Invariants
+//
+//   - Only durable records below the last stable offset are uploaded. A deposed leader can
+//     therefore add only records that its cleanly elected successor has.
+//   - A local segment is deleted only after this replica has read a manifest that covers it and
+//     agrees with its log.
+//   - Objects are deleted only after the ISR has stored a log start offset above them.
+//   - Nothing but a read of remote records and an unclean election waits for the store.
+//
+// Read manager.go first, then lead.go. See docs/tiered-storage.md.
+package tiering

@@ -1,0 +1,153 @@
+package tiering
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// term is a leader's state for as long as no other broker leads.
+type term struct {
+	begun bool
+	// number is Hosted.LeadershipsLost at the beginning.
+	number int
+	// manifest is the last one that the leader has read and checked, or committed. It is nil after any
+	// failure, because the bucket may then have another.
+	manifest *remote.Manifest
+	// orphansAt is the time of the next scan for orphans. expired sums the segments that the manifest
+	// has dropped and that are not deleted yet.
+	orphansAt kafka.Instant
+	expired   remote.Entry
+	// rewriteTo is the offset that a pending rewrite of a mirror must reach, or 0.
+	rewriteTo kafka.Offset
+	// conflicted is set if the last attempt lost a CAS.
+	conflicted bool
+}
+
+// isCurrent reports whether the partition is still tiered and led in this term.
+func (r *term) isCurrent(p *partition) bool {
+	m := p.manager
+	return r.begun && p.Leads() && p.LeadershipsLost == r.number && m.isTiered(p.Hosted) &&
+		!m.Stopping && p.Log.Failed() == nil
+}
+
+func (p *partition) endTerm() {
+	p.term = term{}
+	p.LimitCleaner(noLimit)
+}
+
+// lead does a leader's work, and reports whether more is due at once.
+func (p *partition) lead(t *task.Task) (more bool, err error) {
+	r, limits := &p.term, &p.manager.limits
+	if !r.begun { // the previous leader may have left orphans
+		*r = term{begun: true, number: p.LeadershipsLost, orphansAt: t.Now().Plus(limits.orphanDelay)}
+	}
+	if err := p.Log.RollIfOld(p.manager.World.Clock.Wall()); err != nil {
+		p.Dir.Fail(err)
+	}
+	if r.manifest == nil {
+		err = p.loadManifest(t)
+	}
+	if err == nil {
+		err = p.expire(t)
+	}
+	if err == nil {
+		more, err = p.upload(t)
+	}
+	if err == nil {
+		err = p.deleteOrphans(t)
+	}
+	// A deposed leader's commit, or a late one of our own, causes one harmless conflict.
+	conflict, repeated := errors.Is(err, env.ErrConflict), r.conflicted
+	if r.conflicted = conflict; err != nil {
+		r.manifest, r.rewriteTo = nil, 0
+		p.LimitCleaner(noLimit)
+	}
+	if !r.isCurrent(p) {
+		return false, errChanged
+	} else if conflict && !repeated {
+		return true, nil
+	}
+	return more, err
+}
+
+// loadManifest reads the manifest, and checks that the log continues it.
+func (p *partition) loadManifest(t *task.Task) error {
+	m, err := p.readManifest(t)
+	switch {
+	case err != nil:
+		return err
+	case !p.term.isCurrent(p):
+		return errChanged
+	case m.ID() != p.Partition:
+		return errRestoredElsewhere(m.Topic)
+	case p.Log.HasOffloaded() && m.End < p.Log.LocalStartOffset():
+		return p.uncovered(m)
+	case m.End > p.Log.LogEndOffset():
+		err = fmt.Errorf("%w: the log ends at offset %d and the bucket at %d", errDiverged,
+			p.Log.LogEndOffset(), m.End)
+	default:
+		err = p.compare(t, m, m.End)
+	}
+	if errors.Is(err, errDiverged) && p.Topic == kafka.ConsumerOffsetsTopic {
+		// Group coordination never waits for the store, so here the log wins.
+		p.term.manifest, p.term.rewriteTo = m, max(p.Log.LogEndOffset(), 1)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	p.followStart(m)
+	p.term.manifest = m
+	return nil
+}
+
+func (p *partition) uncovered(m *remote.Manifest) error {
+	if !m.IsStored() {
+		return fmt.Errorf("%w: %s is missing, and the local log starts at offset %d", errUncovered,
+			remote.ManifestKey(p.Partition), p.Log.LocalStartOffset())
+	}
+	return fmt.Errorf("%w: it has the offsets %d to %d, and the local log starts at %d", errUncovered,
+		m.Start, m.End-1, p.Log.LocalStartOffset())
+}
+
+// nextManifest returns a copy of the leader's manifest to change and commit.
+func (p *partition) nextManifest(t *task.Task) (*remote.Manifest, error) {
+	if !p.term.isCurrent(p) {
+		return nil, errChanged
+	}
+	w, err := p.writer(t, p.term.manifest, p.Epoch())
+	if err != nil {
+		return nil, err
+	}
+	return p.term.manifest.Next(w), nil
+}
+
+// commit replaces the leader's manifest.
+func (p *partition) commit(t *task.Task, next *remote.Manifest) error {
+	if !p.term.isCurrent(p) {
+		return errChanged
+	}
+	if err := p.manager.bucket.Commit(t, next); err != nil {
+		return err
+	}
+	p.manager.World.Trace.Event(CommitEvent, p.Topic, int64(p.Partition.Partition), int64(next.End))
+	p.term.manifest, p.seen = next, next
+	p.scanForOrphansIn(p.manager.limits.orphanInterval)
+	return nil
+}
+
+// Trace events, with the topic, the partition and an offset. Simulations use them to time faults.
+const (
+	// UploadEvent is traced when a leader starts to store a segment, with its base offset.
+	UploadEvent = "remote segment is uploaded"
+	// CommitEvent is traced when a leader has committed a manifest, with its end offset.
+	CommitEvent = "remote manifest is committed"
+	// OffloadEvent is traced when a replica deletes local segments, with its local start offset.
+	OffloadEvent = "local segments are offloaded"
+	// AdoptEvent is traced when a leader replaces its log, with the manifest's end offset.
+	AdoptEvent = "remote manifest is adopted"
+)

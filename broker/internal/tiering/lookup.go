@@ -1,0 +1,212 @@
+package tiering
+
+import (
+	"errors"
+	"time"
+
+	"odradek/broker/internal/partitions"
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+const (
+	// lookupsMax limits a shard's concurrent lookups.
+	lookupsMax = 8
+	// searchBytes is how much of a segment a lookup copies at a time.
+	searchBytes = 1 << 20
+)
+
+// Lookup is a search that may need the store. It runs in its own task, so that the lookups of a
+// request overlap, and so that its caller can stop waiting.
+type Lookup struct {
+	result   task.Future[log.Found]
+	deadline kafka.Instant
+}
+
+// Await returns the result, or task.ErrDeadline.
+func (l *Lookup) Await(t *task.Task) (log.Found, error) {
+	return l.result.Await(t, l.deadline, "a lookup in remote storage")
+}
+
+// NeedsLookup reports whether ListOffsets for a timestamp, or a special value, needs Lookup.
+func NeedsLookup(h *partitions.Hosted, timestamp kafka.Timestamp) bool {
+	if timestamp == kafka.LatestTieredTimestamp || timestamp == kafka.EarliestPendingUpload {
+		return h.Remote.Enabled
+	}
+	return (timestamp >= 0 || timestamp == kafka.MaxTimestamp) &&
+		(h.Remote.Enabled || h.Log.HasOffloaded())
+}
+
+// Lookup starts to find the offset below upTo for a timestamp, in both the remote and the local
+// records. A timeout that is not positive stands for remote.list.offsets.request.timeout.ms.
+func (m *Manager) Lookup(h *partitions.Hosted, timestamp kafka.Timestamp, upTo kafka.Offset,
+	timeout time.Duration) *Lookup {
+	if timeout <= 0 {
+		timeout = kafka.Milliseconds(m.Node.Remote.ListOffsetsTimeoutMs)
+	}
+	p, l := m.of(h), &Lookup{deadline: m.World.Loop.Now().Plus(timeout)}
+	m.World.Loop.Spawn("look up a remote offset", func(t *task.Task) {
+		s := search{p, timestamp, l.deadline}
+		found, err := s.run(t)
+		for remote.IsOutage(err) && t.Now().Plus(failedTime) < l.deadline {
+			t.Sleep(failedTime)
+			found, err = s.run(t)
+		}
+		if remote.IsOutage(err) {
+			err = task.ErrDeadline
+		}
+		if found.Offset >= upTo && found.Timestamp != kafka.NoTimestamp {
+			found = notFound()
+		}
+		l.result.Resolve(found, err)
+	})
+	return l
+}
+
+func notFound() log.Found {
+	return log.Found{Offset: kafka.NoOffset, Timestamp: kafka.NoTimestamp, Epoch: kafka.NoLeaderEpoch}
+}
+
+// search is the state of a Lookup.
+type search struct {
+	*partition
+	timestamp kafka.Timestamp
+	deadline  kafka.Instant
+}
+
+// run searches the remote records and then the local ones. It starts again if records move from one
+// part to the other, or are deleted, in between.
+func (s *search) run(t *task.Task) (found log.Found, err error) {
+	if s.timestamp == kafka.LatestTieredTimestamp || s.timestamp == kafka.EarliestPendingUpload {
+		return s.uploaded(t)
+	}
+	for t.Now() < s.deadline {
+		local := s.Log.LocalStartOffset()
+		if s.Retired || s.Log.Failed() != nil {
+			return notFound(), log.ErrClosed
+		}
+		if found, err = s.searchRemote(t, local); err == nil && !found.Found {
+			found, err = s.searchLocal(t)
+			if local != s.Log.LocalStartOffset() {
+				continue
+			}
+		}
+		if !errors.Is(err, errChanged) && !errors.Is(err, log.ErrOutOfRange) {
+			return found, err
+		}
+		t.Yield()
+	}
+	return notFound(), task.ErrDeadline
+}
+
+func (s *search) searchLocal(t *task.Task) (found log.Found, err error) {
+	if s.timestamp == kafka.MaxTimestamp {
+		found, err = s.Log.OffsetOfMaxTimestamp(t, noLimit)
+	} else {
+		found, err = s.Log.OffsetForTimestamp(t, s.timestamp, noLimit)
+	}
+	if err != nil {
+		s.ReportReadError(err)
+	}
+	return found, err
+}
+
+// searchRemote searches the segments that start below the local start offset.
+func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found, err error) {
+	m := s.manager
+	if found = notFound(); !s.Log.HasOffloaded() {
+		return found, nil
+	}
+	if err := m.lookups.acquire(t, s.deadline); err != nil {
+		return found, err
+	}
+	defer m.lookups.release()
+	err = s.withManifest(t, local-1, func(manifest *remote.Manifest) error {
+		s.followStart(manifest)
+		timestamp := s.timestamp
+		if timestamp == kafka.MaxTimestamp {
+			if timestamp = manifest.Total().MaxTimestamp; timestamp < max(s.Log.MaxTimestamp(), 0) {
+				return nil
+			}
+		}
+		var failed error
+		err := m.bucket.Walk(t, manifest, s.Log.LogStartOffset(), func(e remote.Entry) remote.Step {
+			if e.Base >= local {
+				return remote.Stop
+			} else if e.MaxTimestamp < timestamp {
+				return remote.Skip
+			} else if e.Level == 0 {
+				if found, failed = s.searchSegment(t, e, timestamp); found.Found || failed != nil {
+					return remote.Stop
+				}
+			}
+			return remote.Enter
+		})
+		return errors.Join(err, failed)
+	})
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, errUncovered) {
+		m.readFailed(s.partition, err)
+	}
+	return found, err
+}
+
+// searchSegment returns the first record of a segment whose timestamp is at least the given one.
+func (s *search) searchSegment(t *task.Task, e remote.Entry, timestamp kafka.Timestamp) (
+	log.Found, error) {
+	found, from := notFound(), max(e.Base, s.Log.LogStartOffset())
+	matches := func(o kafka.Offset, at kafka.Timestamp) bool { return o >= from && at >= timestamp }
+	for offset := from; offset < e.End && !found.Found; {
+		r, err := s.readBytes(t, offset, searchBytes, s.deadline)
+		if err != nil {
+			return found, err
+		}
+		s.manager.World.Beside(t, func() {
+			var codecs batch.Codecs
+			err = (&remote.Segment{Batches: r.Copied}).Each(func(b batch.Batch) error {
+				if found.Found || b.MaxTimestamp() < timestamp {
+					return nil
+				}
+				offset, at, err := b.Find(&codecs, matches)
+				if err == nil && offset != kafka.NoOffset {
+					found = log.Found{Offset: offset, Timestamp: at, Epoch: b.LeaderEpoch(), Found: true}
+				}
+				return err
+			})
+		})
+		if offset = r.NextOffset; err != nil {
+			return notFound(), err
+		}
+	}
+	if b := s.find(from); b != nil && b.nextRead == 0 { // no consumer is reading it
+		b.finished = true
+	}
+	return found, nil
+}
+
+// uploaded returns the last uploaded offset, or the first one that is not uploaded.
+func (s *search) uploaded(t *task.Task) (found log.Found, err error) {
+	m := s.term.manifest
+	if m == nil || !s.term.isCurrent(s.partition) {
+		if err := s.manager.lookups.acquire(t, s.deadline); err != nil {
+			return notFound(), err
+		}
+		defer s.manager.lookups.release()
+		if m, err = s.refresh(t); err != nil {
+			return notFound(), err
+		}
+	}
+	found = notFound()
+	if s.timestamp == kafka.EarliestPendingUpload {
+		found.Offset = max(m.End, s.Log.FlushedStartOffset())
+	} else if len(m.Entries) > 0 {
+		found.Offset = m.End - 1
+	}
+	if found.Found = found.Offset != kafka.NoOffset; found.Found {
+		found.Epoch = s.Log.EpochAt(found.Offset)
+	}
+	return found, nil
+}

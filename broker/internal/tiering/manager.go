@@ -1,0 +1,204 @@
+package tiering
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+const (
+	// workersMax limits the partitions that a shard maintains at once. They mostly wait for the store.
+	workersMax = 16
+	// transfersMax limits the segments that a shard holds in memory for uploads and recovery.
+	transfersMax = 4
+	// memoryDivisor is the argument of MemoryShare for those segments, and for those of the cache.
+	memoryDivisor = 16
+)
+
+// Replication is the part of replication.Manager that this package uses.
+type Replication interface {
+	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool) (log.Range, error)
+	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
+}
+
+// Controller is the part of cluster.Manager that this package uses.
+type Controller interface {
+	AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest, timeout time.Duration) kmsg.Response
+}
+
+// Dependencies are the components that a Manager uses.
+type Dependencies struct {
+	Partitions  *partitions.Table
+	Replication Replication
+	Cluster     Controller
+}
+
+// Manager runs tiered storage for the partitions of a shard. It does nothing while no topic is
+// tiered.
+type Manager struct {
+	*shard.Context
+	Dependencies
+	shards shard.Siblings[*Manager]
+	// states has the state of each hosted partition; see partitions.StateOf.
+	states []*partition
+	// active is set while the metadata has a tiered topic, and running while loop runs.
+	active, running bool
+
+	// The other fields are set by start.
+	bucket *remote.Bucket
+	limits limits
+	// queue has the partitions that await one of the workers.
+	queue   []*partition
+	workers int
+	owner   cachedOwner
+	// probes serializes the probes of the store.
+	probes, transfers, lookups, recoveries slots
+	buffers                                [][]byte
+	cache                                  cache
+	// copyQuota and fetchQuota are used on shard 0 only.
+	copyQuota, fetchQuota quota
+	metrics               metrics
+}
+
+// limits are sizes and delays, which the simulator varies.
+type limits struct {
+	segmentBytes, stepBytes, mirrorSegments int
+	orphanDelay, orphanInterval             time.Duration
+}
+
+// New returns the Manager of a shard.
+func New(ctx *shard.Context, d Dependencies) *Manager {
+	m := &Manager{Context: ctx, Dependencies: d}
+	m.shards = shard.Register(ctx, m)
+	return m
+}
+
+// Of returns the Manager of the shard that owns a partition. Only that shard may use it.
+func Of(h *partitions.Hosted) *Manager { return shard.Instance[*Manager](h.Shard()) }
+
+// start prepares the Manager for its first tiered partition.
+func (m *Manager) start() {
+	if m.bucket != nil {
+		return
+	}
+	w := m.World
+	m.bucket = &remote.Bucket{Store: w.Objects, Random: w.Random.Fork("remote object names"),
+		Beside: w.Beside, PageEntries: w.Limit("entries of a remote page", 2, remote.DefaultPageEntries)}
+	if w.Objects == nil {
+		m.bucket.Store = noStore{}
+	}
+	seconds := func(name string, lowest int, usual time.Duration) time.Duration {
+		return time.Duration(w.Limit(name, lowest, int(usual/time.Second))) * time.Second
+	}
+	m.limits = limits{
+		segmentBytes:   w.Limit("bytes of a remote segment", 200, remote.SegmentBytes),
+		stepBytes:      w.Limit("bytes of a remote step", 100, stepBytes),
+		mirrorSegments: w.Limit("extra segments of a mirror", 2, mirrorSegmentsExtra),
+		orphanDelay:    seconds("seconds until remote orphans are deleted", 1, orphanDelay),
+		orphanInterval: seconds("seconds between scans for remote orphans", 5, orphanInterval),
+	}
+	size := m.limits.segmentBytes
+	m.transfers.limit = max(m.MemoryShare(memoryDivisor, transfersMax*size)/size, 1)
+	m.probes.limit, m.lookups.limit, m.recoveries.limit = 1, lookupsMax, recoveriesMax
+	m.cache.init(m)
+	m.metrics.init()
+}
+
+// ImageApplied is called when the shard has switched to a new image, before roles are assigned.
+func (m *Manager) ImageApplied() {
+	m.active = m.IsBroker() && m.View(m.Image).HasTieredTopics()
+	if m.active && !m.running {
+		m.start()
+		m.running = true
+		m.World.Loop.Spawn("tiered storage", m.loop)
+	}
+}
+
+// loop queues the tiered partitions at intervals. It ends after a round without tiered topics.
+func (m *Manager) loop(t *task.Task) {
+	for m.running && !m.Stopping {
+		t.Sleep(m.interval())
+		active := m.active
+		for i, h := range m.Partitions.All() {
+			if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
+				t.Yield()
+			}
+			if p := partitions.PeekState(m.states, h); p != nil || m.isTiered(h) {
+				m.enqueue(m.of(h))
+			}
+		}
+		m.metrics.dropDeleted(m.Image)
+		m.running = active || m.active
+	}
+}
+
+func (m *Manager) interval() time.Duration {
+	return kafka.Milliseconds(m.Node.Remote.TaskIntervalMs)
+}
+
+// isTiered reports whether a partition is copied to the store.
+func (m *Manager) isTiered(h *partitions.Hosted) bool {
+	return !h.Retired && (h.Remote.Enabled || m.active && h.Topic == kafka.ConsumerOffsetsTopic)
+}
+
+func (m *Manager) enqueue(p *partition) {
+	if p.queued || p.Retired {
+		return
+	}
+	p.queued, m.queue = true, append(m.queue, p)
+	if m.workers < workersMax {
+		m.workers++
+		m.World.Loop.Spawn("maintain tiered partitions", m.work)
+	}
+}
+
+// work maintains queued partitions. One with a backlog returns to the end of the queue.
+func (m *Manager) work(t *task.Task) {
+	for len(m.queue) > 0 && !m.Stopping {
+		p := m.queue[0]
+		m.queue[0], m.queue = nil, m.queue[1:]
+		if p.queued = p.maintain(t); p.queued {
+			m.queue = append(m.queue, p)
+		}
+		t.Yield()
+	}
+	if m.workers--; m.workers == 0 {
+		m.buffers = nil
+	}
+}
+
+// Close releases the cache's files at shutdown.
+func (m *Manager) Close() { m.cache.dropIf(func(*block) bool { return true }) }
+
+// slots is a semaphore.
+type slots struct {
+	limit, active int
+	free          task.Signal
+}
+
+// acquire takes a slot, or returns task.ErrDeadline.
+func (s *slots) acquire(t *task.Task, deadline kafka.Instant) error {
+	for s.active >= s.limit {
+		if err := s.free.Wait(t, deadline, "other requests to the object store"); err != nil {
+			return err
+		}
+	}
+	s.active++
+	return nil
+}
+
+// take waits for a slot.
+func (s *slots) take(t *task.Task) { _ = s.acquire(t, kafka.Never) } // no deadline, so no error
+
+func (s *slots) release() {
+	s.active--
+	s.free.Notify()
+}

@@ -1,0 +1,113 @@
+package tiering
+
+import (
+	"time"
+
+	"odradek/broker/internal/partitions"
+	"odradek/broker/stats"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/order"
+	"odradek/internal/base/opaque"
+)
+
+// metrics are the counters of a shard.
+type metrics struct {
+	topics opaque.Map[kafka.TopicID, *counters]
+	// failing counts the partitions with a problem.
+	failing        int64
+	readsFailUntil kafka.Instant
+	throttled      [2]time.Duration
+}
+
+// counters count the segments and bytes of a topic.
+type counters struct {
+	topic                                  string
+	copyBytes, copyRequests, copyErrors    int64
+	fetchBytes, fetchRequests, fetchErrors int64
+	deleteRequests, deleteErrors           int64
+}
+
+func (m *metrics) init() { m.topics = order.NewMap[kafka.TopicID, *counters](kafka.TopicID.Compare) }
+
+func (p *partition) counters() *counters {
+	topics := p.manager.metrics.topics
+	c, ok := topics.Get(p.Partition.Topic)
+	if !ok {
+		c = &counters{topic: p.Topic}
+		topics.Put(p.Partition.Topic, c)
+	}
+	return c
+}
+
+func (m *metrics) dropDeleted(img *image.Image) {
+	var deleted []kafka.TopicID
+	for id := range m.topics.Entries() {
+		if img.TopicByID(id) == nil {
+			deleted = append(deleted, id)
+		}
+	}
+	for _, id := range deleted {
+		m.topics.Delete(id)
+	}
+}
+
+// RemoteBytes returns the size of a partition's batches in the store. It is known only to a leader
+// that has read its manifest.
+func (m *Manager) RemoteBytes(h *partitions.Hosted) (bytes int64, known bool) {
+	p := partitions.PeekState(m.states, h)
+	if p == nil || p.seen == nil || !p.term.isCurrent(p) {
+		return 0, false
+	}
+	return p.seen.Total().Bytes, true
+}
+
+// AddMetrics adds the metrics of tiered storage to a snapshot, once a topic has been tiered.
+func (m *Manager) AddMetrics(into *stats.Snapshot) {
+	if m.bucket == nil {
+		return
+	}
+	const prefix = "kafka_server_brokertopicmetrics_remote"
+	for _, p := range m.states {
+		if p == nil || !p.term.isCurrent(p) {
+			continue
+		}
+		p.counters() // so that the counters start at 0
+		add := func(value int64, name string) { into.Add(value, prefix+name, "topic", p.Topic) }
+		uploaded := p.Log.LocalStartOffset()
+		if p.seen != nil {
+			total := p.seen.Total()
+			add(total.Bytes, "logsizebytes")
+			add(total.Segments, "logmetadatacount")
+			uploaded = max(uploaded, p.seen.End)
+		}
+		segments, bytes := p.Log.ClosedAfter(uploaded)
+		add(bytes*stats.One(!p.Remote.CopyDisabled), "copylagbytes")
+		add(segments*stats.One(!p.Remote.CopyDisabled), "copylagsegments")
+		add(p.term.expired.Bytes, "deletelagbytes")
+		add(p.term.expired.Segments, "deletelagsegments")
+	}
+	for _, c := range m.metrics.topics.Entries() {
+		add := func(value int64, name string) { into.Add(value, prefix+name+"_total", "topic", c.topic) }
+		add(c.copyBytes, "copybytes")
+		add(c.copyRequests, "copyrequests")
+		add(c.copyErrors, "copyerrors")
+		add(c.fetchBytes, "fetchbytes")
+		add(c.fetchRequests, "fetchrequests")
+		add(c.fetchErrors, "fetcherrors")
+		add(c.deleteRequests, "deleterequests")
+		add(c.deleteErrors, "deleteerrors")
+	}
+	var cached usage
+	for _, b := range m.cache.blocks {
+		cached.add(b, 1)
+	}
+	into.Add(cached.bytes, "odradek_remote_cache_bytes")
+	into.Add(m.metrics.failing, "odradek_remote_failing_partitions")
+	into.Add(m.bucket.Requests, "odradek_remote_requests_total")
+	into.Add(m.bucket.Failures, "odradek_remote_failed_requests_total")
+	into.Add(m.metrics.throttled[copying].Milliseconds(),
+		"odradek_remote_copy_throttle_milliseconds_total")
+	into.Add(m.metrics.throttled[fetching].Milliseconds(),
+		"odradek_remote_fetch_throttle_milliseconds_total")
+}

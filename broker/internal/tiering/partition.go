@@ -1,0 +1,171 @@
+package tiering
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/broker/internal/partitions"
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// partition is a hosted partition with the state that this package keeps for it.
+type partition struct {
+	*partitions.Hosted
+	manager *Manager
+	// queued is set from when the partition is queued until a worker has maintained it.
+	queued bool
+	// seen is the manifest that readers use, which may be outdated, or nil. reading is the read of the
+	// manifest in progress on their behalf, or nil.
+	seen    *remote.Manifest
+	reading *task.Future[*remote.Manifest]
+	// generation is the Owner's generation for which the topic was found to be writable, or 0.
+	generation int64
+	term       term
+	offloads   backoff
+	recovery   recovery
+	// blocks are the partition's entries in the cache. waiting is set while it is in cache.waiting.
+	blocks  []*block
+	waiting bool
+	// problem is why the last maintenance failed, or nil.
+	problem error
+}
+
+func (m *Manager) of(h *partitions.Hosted) *partition {
+	m.start()
+	p := partitions.StateOf(&m.states, h)
+	if p.Hosted == nil {
+		*p = partition{Hosted: h, manager: m}
+		p.recovery.epoch = kafka.NoLeaderEpoch
+	}
+	return p
+}
+
+// ClearState deletes this package's state for a removed partition.
+func (m *Manager) ClearState(h *partitions.Hosted) {
+	if p := partitions.PeekState(m.states, h); p != nil {
+		p.report(nil)
+		m.cache.dropIf(func(b *block) bool { return b.partition == p })
+		partitions.ClearState(m.states, h)
+	}
+}
+
+// maintain does the work that is due, and reports whether more is due at once. It makes no request
+// if there is none.
+func (p *partition) maintain(t *task.Task) (more bool) {
+	if p.recovery.running {
+		return false
+	}
+	tiered := p.manager.isTiered(p.Hosted) && p.Log.Failed() == nil
+	if !tiered || !p.term.isCurrent(p) {
+		p.endTerm()
+	}
+	if !tiered {
+		p.seen, p.generation = nil, 0
+		p.report(nil)
+		return false
+	}
+	var err error
+	if p.Leads() {
+		more, err = p.lead(t)
+	}
+	if err == nil { // after a failure, the store would probably fail again
+		err = p.offload(t)
+	}
+	p.report(err)
+	return more && err == nil
+}
+
+// isMirror reports whether the partition is compacted, and so stays local in full.
+func (p *partition) isMirror() bool {
+	return p.Topic == kafka.ConsumerOffsetsTopic || p.Rules.CompactedTopic && !p.Log.HasOffloaded()
+}
+
+// readManifest returns the current manifest, which is new if the bucket has none.
+func (p *partition) readManifest(t *task.Task) (*remote.Manifest, error) {
+	m, err := p.manager.bucket.Manifest(t, p.Partition)
+	if errors.Is(err, env.ErrNotExist) {
+		m, err = remote.NewManifest(p.Partition), nil
+	}
+	if err == nil {
+		p.seen = m
+	}
+	return m, err
+}
+
+// compare returns errDiverged unless the log and a manifest have the same records below an offset,
+// which must not be above the end of either.
+func (p *partition) compare(t *task.Task, m *remote.Manifest, end kafka.Offset) error {
+	last := end - 1
+	if last < max(m.Start, p.Log.LogStartOffset()) {
+		return nil
+	}
+	if local, stored := p.Log.EpochAt(last), m.EpochAt(last); local != stored &&
+		local != kafka.NoLeaderEpoch && stored != kafka.NoLeaderEpoch {
+		return fmt.Errorf("%w: offset %d has leader epoch %d in the log and %d in the bucket",
+			errDiverged, last, local, stored)
+	}
+	if end < m.End || m.LastBatch == 0 || last < p.Log.LocalStartOffset() {
+		return nil
+	}
+	// A node that runs on a backup of its disk reuses leader epochs.
+	data, _, err := p.readLocal(t, nil, last, p.Log.LogEndOffset(), 1)
+	if err != nil || len(data) == 0 {
+		return err
+	}
+	b, _, err := batch.Next(data)
+	if err != nil || b.BaseOffset() > last { // compaction has removed the batch
+		return err
+	}
+	if sum := remote.Fingerprint(b); b.NextOffset() != end || sum != 0 && sum != m.LastBatch {
+		return fmt.Errorf("%w: they have different records at offset %d", errDiverged, last)
+	}
+	return nil
+}
+
+// readLocal appends verified batches in [offset, end) to data: at least one, if there is any. It
+// returns the offset of the next read.
+func (p *partition) readLocal(t *task.Task, data []byte, offset, end kafka.Offset, bytesMax int) (
+	_ []byte, next kafka.Offset, err error) {
+	replication := p.manager.Replication
+	r, err := replication.ReadVerified(t, p.Hosted, offset, end, bytesMax, true)
+	if err == nil && r.Length > 0 {
+		data, err = appendRange(t, data, &r)
+	}
+	switch {
+	case p.Truncating || p.Log.Failed() != nil || offset < p.Log.LocalStartOffset(),
+		errors.Is(err, log.ErrOutOfRange):
+		return data, offset, errChanged
+	case err != nil:
+		replication.ReportVerified(p.Hosted, offset, offset+1, err)
+		return data, offset, fmt.Errorf("read the local log at offset %d: %w", offset, err)
+	}
+	return data, r.NextOffset, nil
+}
+
+// appendRange appends a range of a file to data, blocking on the disk.
+func appendRange(t *task.Task, data []byte, r *log.Range) ([]byte, error) {
+	r.File.Pin()
+	defer r.File.Unpin()
+	at := len(data)
+	data = slices.Grow(data, int(r.Length))[:at+int(r.Length)]
+	n, err := r.File.ReadAt(t, data[at:], r.Position)
+	if err == nil && int64(n) < r.Length {
+		err = fmt.Errorf("%w: %s is too short", log.ErrCorrupt, r.File.Name())
+	}
+	return data, err
+}
+
+// followStart advances the log start offset to that of a manifest, which a leader has deleted up
+// to. A replica that was offline may not know of the deletion.
+func (p *partition) followStart(m *remote.Manifest) {
+	start := min(m.Start, p.HighWatermark())
+	if start > p.Log.LogStartOffset() && m.ID() == p.Partition && !p.Truncating && !p.Retired {
+		_ = p.Log.DeleteRecords(start) // fails only if the log has
+	}
+}

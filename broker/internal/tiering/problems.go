@@ -1,0 +1,110 @@
+package tiering
+
+import (
+	"errors"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+var (
+	// errChanged ends work that a change of the log or its role has made pointless. It is no failure.
+	errChanged = errors.New("the partition has changed")
+
+	errNoStore      = errors.New("this node has no object store")
+	errUnregistered = errors.New("the controller has not registered the topic in the bucket")
+	errNotOwner     = errors.New("another cluster owns the bucket")
+	errFenced       = errors.New("a later leader has written the manifest")
+	errDiverged     = errors.New("the local log differs from the records in the bucket")
+	errUncovered    = errors.New("the manifest lacks records that are no longer local")
+)
+
+// remedy returns what an operator can do about an error.
+func remedy(err error) string {
+	switch {
+	case errors.Is(err, errNoStore):
+		return "set remote.storage.url to the store of the other nodes, and restart"
+	case errors.Is(err, errUnregistered):
+		return "see the active controller's log, and check that all nodes use the same store"
+	case errors.Is(err, errNotOwner):
+		return "use another remote.storage.url or, if the other cluster is lost, run " +
+			"`odradek remote restore` or `odradek remote claim`"
+	case errors.Is(err, errDiverged), errors.Is(err, errFenced):
+		return "if this persists, choose a history: to keep the bucket's, delete the topic and run " +
+			"`odradek remote restore`; to keep the local records only, disable tiering, run " +
+			"`odradek remote purge` and enable it again"
+	case errors.Is(err, errUncovered), errors.Is(err, env.ErrNotExist),
+		errors.Is(err, remote.ErrCorrupt):
+		return "check remote.storage.url, run `odradek remote verify` and put the objects back; or " +
+			"accept the loss with `odradek delete-records`"
+	case errors.Is(err, remote.ErrNoConditions):
+		return "use an object store that supports conditional writes"
+	case errors.Is(err, env.ErrDenied):
+		return "check the bucket, the credentials and their permissions"
+	case remote.IsOutage(err):
+		return "check the object store; local disks fill up until it is back"
+	}
+	return "see the other messages about this partition"
+}
+
+func isChange(err error) bool {
+	return errors.Is(err, errChanged) || errors.Is(err, log.ErrInterrupted) ||
+		errors.Is(err, log.ErrClosed)
+}
+
+// report records the result of a partition's maintenance or recovery, and logs a change.
+func (p *partition) report(err error) {
+	m, was := p.manager, p.problem
+	if p.Retired || m.Stopping {
+		err = nil
+	} else if isChange(err) {
+		return
+	}
+	p.problem = err
+	switch {
+	case was == nil && err != nil:
+		m.metrics.failing++
+	case was != nil && err == nil:
+		if m.metrics.failing--; !p.Retired {
+			m.World.Log.Info("tiered storage works again", p.LogAttrs()...)
+		}
+	}
+	if err != nil && (was == nil || remedy(was) != remedy(err)) {
+		m.logFailure("tiered storage is failing", p, err)
+	}
+}
+
+func (m *Manager) logFailure(message string, p *partition, err error) {
+	write := m.World.Log.Error
+	if remote.IsOutage(err) {
+		write = m.World.Log.Warn
+	}
+	write(message, p.LogAttrs("error", err, "remedy", remedy(err))...)
+}
+
+// readFailureLasts is how long a failed download counts as a fault of the node.
+const readFailureLasts = time.Minute
+
+// Failing reports whether a partition cannot be uploaded, offloaded or recovered, or a remote read
+// has failed recently.
+func (m *Manager) Failing() bool {
+	return m.metrics.failing > 0 || m.World.Loop.Now() < m.metrics.readsFailUntil
+}
+
+// noStore is the store of a node without one, which may still have tiered partitions.
+type noStore struct{}
+
+func (noStore) Put(*task.Task, env.PutRequest) (env.ObjectVersion, error) { return "", errNoStore }
+
+func (noStore) Get(*task.Task, env.GetRequest) (env.Object, error) {
+	return env.Object{}, errNoStore
+}
+
+func (noStore) List(*task.Task, env.ListRequest) (env.ObjectPage, error) {
+	return env.ObjectPage{}, errNoStore
+}
+
+func (noStore) Delete(*task.Task, env.DeleteRequest) error { return errNoStore }

@@ -1,0 +1,269 @@
+package tiering
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+
+	"odradek/broker/internal/partitions"
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// ErrPending means that remote records are not in the cache yet, or that the store is down. The
+// partition's watchers are notified when another read is worthwhile.
+var ErrPending = errors.New("the records are being read from remote storage")
+
+// copiedBytesMax limits the records that a read copies instead of lending their file.
+const copiedBytesMax = 256 << 10
+
+// Query selects batches as the arguments of log.Log.Read do.
+type Query struct {
+	Offset, UpTo kafka.Offset
+	BytesMax     int
+	AtLeastOne   bool
+}
+
+// Records are whole batches of one remote segment.
+type Records struct {
+	// Range locates them. Its File stays open until the caller blocks, and longer if pinned. If it is
+	// nil, Copied has the batches. The caller must not call the methods of Range or modify Copied.
+	log.Range
+	Copied []byte
+	// Aborted are the aborted transactions that overlap the records, in the order of their markers.
+	Aborted []remote.AbortedTransaction
+}
+
+// Read returns records below the local start offset, and reads ahead. It does not block. Any error
+// other than ErrPending means that an object is lost or corrupt, or that access is denied.
+func (m *Manager) Read(h *partitions.Hosted, q Query) (Records, error) {
+	p := m.of(h)
+	b, r, err := p.read(q)
+	if err != nil || r.Length == 0 {
+		return r, err
+	}
+	if b.ahead > 1 || q.Offset == b.nextRead || r.NextOffset == b.end {
+		b.readAhead()
+	}
+	b.nextRead = r.NextOffset
+	return r, nil
+}
+
+// read is Read without the read-ahead. It also returns the block, if there is one.
+func (p *partition) read(q Query) (*block, Records, error) {
+	c := &p.manager.cache
+	b := p.find(q.Offset)
+	switch {
+	case b == nil:
+		return c.request(p, q.Offset, false), Records{}, ErrPending
+	case b.loading || remote.IsOutage(b.err):
+		return b, Records{}, ErrPending
+	case b.err != nil:
+		return b, Records{}, b.err
+	}
+	r, err := b.read(q)
+	if errors.Is(err, env.ErrCold) {
+		b.loading = true
+		p.manager.World.Loop.Spawn("reload a remote block", b.reload)
+		return b, Records{}, ErrPending
+	} else if err != nil {
+		c.drop(b)
+		return c.request(p, q.Offset, false), Records{}, ErrPending
+	}
+	b.usedAt, b.finished = p.manager.World.Loop.Now(), r.NextOffset == b.end
+	if b.finished && len(c.waiting) > 0 {
+		c.freed.Notify()
+	}
+	return b, r, nil
+}
+
+// readAhead requests the blocks that follow, and lets each of them read twice as far ahead.
+func (b *block) readAhead() {
+	p := b.partition
+	// The caller is about to use the block's file, so the requests must not evict it.
+	finished := b.finished
+	b.finished = false
+	defer func() { b.finished = finished }()
+	for _, offset := range b.following[:min(b.ahead, len(b.following))] {
+		next := p.find(offset)
+		if next == nil && offset < p.Log.LocalStartOffset() {
+			next = p.manager.cache.request(p, offset, true)
+		}
+		if next == nil {
+			return
+		}
+		next.ahead, next.usedAt = max(next.ahead, min(2*b.ahead, aheadMax)), b.usedAt
+	}
+}
+
+// read locates batches in a loaded block. It fails with env.ErrCold if they are only on the disk.
+func (b *block) read(q Query) (r Records, err error) {
+	first, firstEnd, err := b.seek(func(at boundary) bool { return at.offset <= q.Offset },
+		func(end boundary) bool { return end.offset <= q.Offset })
+	if err != nil {
+		return r, err
+	}
+	lent := b.file != nil && b.partition.manager.cache.mayLend(b)
+	if !lent {
+		q.BytesMax = min(q.BytesMax, copiedBytesMax)
+	}
+	fits := func(end boundary) bool {
+		return end.position-first.position <= int64(q.BytesMax) && end.offset <= q.UpTo
+	}
+	last := firstEnd
+	if fits(firstEnd) {
+		last, _, err = b.seek(fits, fits)
+	} else if !q.AtLeastOne || firstEnd.offset > q.UpTo {
+		return Records{Range: log.Range{BaseOffset: q.Offset, NextOffset: q.Offset}}, nil
+	}
+	if err != nil {
+		return r, err
+	}
+	r.Range = log.Range{Position: kafka.Position(first.position), BaseOffset: first.offset,
+		Length: last.position - first.position, NextOffset: min(last.offset, q.UpTo), SegmentEnd: b.end}
+	for _, a := range b.aborted {
+		if a.FirstOffset < r.NextOffset && a.LastOffset >= q.Offset {
+			r.Aborted = append(r.Aborted, a)
+		}
+	}
+	if !lent {
+		r.Copied, err = b.bytes(first.position, r.Length)
+	} else if r.File = b.file; !b.file.Resident(r.Position, r.Length) {
+		err = env.ErrCold
+	}
+	return r, err
+}
+
+// seek returns the start and the end of the first batch whose end does not pass. If all do, it
+// returns the block's end twice. The search begins at the last index entry that passes indexed.
+func (b *block) seek(indexed, passes func(boundary) bool) (start, end boundary, _ error) {
+	i := sort.Search(len(b.index), func(i int) bool { return !indexed(b.index[i]) })
+	start = b.index[max(i-1, 0)]
+	from := start.position
+	window, err := b.bytes(from, min(indexInterval+batch.HeaderSize, b.size-from))
+	if err != nil {
+		return start, end, err
+	}
+	for start.position < b.size {
+		if i < len(b.index) && i > 0 && start.position == b.index[i].position {
+			// The batch at the next entry passes only if compaction has left a gap before it.
+			return b.seekFrom(i, passes)
+		}
+		header := batch.Batch(window[min(start.position-from, int64(len(window))):])
+		if len(header) < batch.HeaderSize || header.SizeInHeader() < batch.HeaderSize ||
+			header.SizeInHeader() > b.size-start.position {
+			return start, end, fmt.Errorf("%w: invalid batch header in the cache", log.ErrCorrupt)
+		}
+		start.offset = header.BaseOffset()
+		if end = (boundary{header.NextOffset(), start.position + header.SizeInHeader()}); !passes(end) {
+			return start, end, nil
+		}
+		start = end
+	}
+	return start, start, nil
+}
+
+// seekFrom continues a seek at an entry of the index.
+func (b *block) seekFrom(i int, passes func(boundary) bool) (start, end boundary, _ error) {
+	return b.seek(func(at boundary) bool { return at.position <= b.index[i].position }, passes)
+}
+
+// bytes returns part of the block without blocking.
+func (b *block) bytes(position, length int64) ([]byte, error) {
+	if b.file == nil {
+		return b.data[position:][:length], nil
+	}
+	data := make([]byte, length)
+	n, err := b.file.ReadNow(data, kafka.Position(position))
+	if err == nil && int64(n) < length {
+		err = fmt.Errorf("%w: a cached segment is too short", log.ErrCorrupt)
+	}
+	return data, err
+}
+
+// ReadBytes returns a copy of at least one batch, starting with the one that has a remote offset.
+// It blocks until the deadline at most, and then fails with task.ErrDeadline. It fails with
+// log.ErrOutOfRange if the offset is deleted.
+func (m *Manager) ReadBytes(t *task.Task, h *partitions.Hosted, offset kafka.Offset, bytesMax int,
+	deadline kafka.Instant) (Records, error) {
+	return m.of(h).readBytes(t, offset, bytesMax, deadline)
+}
+
+func (p *partition) readBytes(t *task.Task, offset kafka.Offset, bytesMax int,
+	deadline kafka.Instant) (Records, error) {
+	for !p.Retired && !p.manager.Stopping {
+		if offset < p.Log.LogStartOffset() {
+			return Records{}, log.ErrOutOfRange
+		}
+		b, r, err := p.read(Query{offset, noLimit, bytesMax, true})
+		if err == nil && r.File != nil {
+			if r.Copied, err = appendRange(t, nil, &r.Range); err != nil {
+				p.manager.cache.drop(b)
+			}
+			r.File = nil
+			return r, err
+		} else if !errors.Is(err, ErrPending) {
+			r.Copied = slices.Clone(r.Copied)
+			return r, err
+		} else if t.Now() >= deadline {
+			return Records{}, task.ErrDeadline
+		}
+		if b == nil {
+			t.SleepUntil(min(deadline, t.Now().Plus(retryPauseMin)))
+		} else {
+			_ = b.changed.Wait(t, deadline, "a download from the object store") // checked above
+		}
+	}
+	return Records{}, log.ErrClosed
+}
+
+// withManifest calls use with a manifest that has an offset. If an object is missing, it calls use
+// again with the current manifest. It fails with errChanged if the offset has been deleted.
+func (p *partition) withManifest(t *task.Task, offset kafka.Offset,
+	use func(*remote.Manifest) error) error {
+	var missing error
+	for m, fresh := p.seen, false; ; fresh = true {
+		covers := m != nil && m.Start <= offset && offset < m.End
+		if covers {
+			if missing = use(m); !errors.Is(missing, env.ErrNotExist) {
+				return missing
+			}
+		} else if m != nil {
+			p.followStart(m)
+		}
+		if offset < p.Log.LogStartOffset() {
+			return errChanged
+		} else if fresh {
+			return cmp.Or(missing, p.uncovered(m))
+		}
+		var err error
+		if m, err = p.refresh(t); err != nil {
+			return err
+		}
+	}
+}
+
+// refresh returns a manifest that was current during the call. Concurrent readers share requests.
+func (p *partition) refresh(t *task.Task) (*remote.Manifest, error) {
+	const reason = "a manifest from the object store"
+	if p.reading != nil { // that request may predate the change that the caller has noticed
+		if _, err := p.reading.Await(t, kafka.Never, reason); err != nil {
+			return nil, err
+		}
+	}
+	if p.reading != nil {
+		return p.reading.Await(t, kafka.Never, reason)
+	}
+	reading := new(task.Future[*remote.Manifest])
+	p.reading = reading
+	m, err := p.readManifest(t)
+	p.reading = nil
+	reading.Resolve(m, err)
+	return m, err
+}

@@ -1,0 +1,171 @@
+package tiering
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/remote"
+)
+
+// stepBytes is how much is copied between files and memory before other tasks run.
+const stepBytes = 256 << 10
+
+// upload copies the next closed segment, and reports whether it did.
+func (p *partition) upload(t *task.Task) (bool, error) {
+	m := p.term.manifest
+	if p.Remote.CopyDisabled {
+		p.LimitCleaner(noLimit)
+		return false, nil
+	}
+	if p.isMirror() {
+		return p.mirror(t)
+	}
+	p.LimitCleaner(noLimit)
+	end := p.Log.ClosedEndAfter(m.End)
+	// Below the log start offset, expire restarts the manifest once the ISR has that offset.
+	if end == kafka.NoOffset || end > p.uploadLimit() || m.End < p.Log.LogStartOffset() {
+		return false, nil
+	}
+	next, err := p.nextManifest(t)
+	if err != nil {
+		return false, err
+	}
+	producers, err := p.Log.ProducerSnapshotAt(t, end)
+	if err != nil {
+		p.ReportReadError(err)
+		return false, err
+	}
+	next.Mirror = false
+	return true, p.copy(t, &transfer{next: next, end: end, producers: producers})
+}
+
+// uploadLimit returns the offset below which records can no longer change or be lost.
+func (p *partition) uploadLimit() kafka.Offset {
+	return min(p.LastStableOffset(), p.Log.DurableEndOffset())
+}
+
+// transfer is the upload of the records from next.End to end, as several concurrent segments.
+type transfer struct {
+	next *remote.Manifest
+	end  kafka.Offset
+	// producers goes into the last segment, unless it is nil.
+	producers []byte
+	// whole requires that compaction has removed no record; see errCompacted.
+	whole bool
+	// pending counts the segments that are being stored, and err is the first of their errors.
+	pending int
+	stored  task.Signal
+	err     error
+}
+
+// copy uploads a transfer's segments and commits its manifest.
+func (p *partition) copy(t *task.Task, x *transfer) error {
+	rewrites := p.Log.Rewrites()
+	var err error
+	for more := true; more && err == nil && x.err == nil; {
+		if more, err = p.copySegment(t, x); !p.term.isCurrent(p) || p.Log.Rewrites() != rewrites {
+			err = errChanged
+		}
+	}
+	for x.pending > 0 {
+		_ = x.stored.Wait(t, kafka.Never, "uploads to the object store") // no deadline, so no error
+	}
+	if err = cmp.Or(x.err, err); err == nil {
+		err = p.commit(t, x.next)
+	}
+	if err != nil {
+		p.scanForOrphansIn(p.manager.limits.orphanDelay)
+		if !isChange(err) && !errors.Is(err, errCompacted) {
+			p.counters().copyErrors++
+		}
+	}
+	return err
+}
+
+// copySegment reads the next segment, and starts to store it. It reports whether more follow.
+func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) {
+	m := p.manager
+	m.transfers.take(t)
+	s, more, err := p.readSegment(t, x)
+	var u *remote.Upload
+	if err == nil && len(s.Batches) > 0 {
+		u, err = m.bucket.Prepare(t, s, x.next.End, x.next.Writer, m.World.Clock.Wall())
+	}
+	if errors.Is(err, batch.ErrCorrupt) {
+		err = fmt.Errorf("%w: %w", log.ErrCorrupt, err)
+		p.ReportReadError(err)
+	} else if err == nil && x.whole && (u == nil || u.Compacted) {
+		err = errCompacted
+	}
+	if err == nil && u != nil {
+		err = m.bucket.Append(t, x.next, u)
+	}
+	if err != nil || u == nil {
+		m.transfers.release()
+		return false, err
+	}
+	x.pending++
+	m.World.Loop.Spawn("upload a segment", func(t *task.Task) {
+		err := p.store(t, x, u, s.Batches)
+		x.pending, x.err = x.pending-1, cmp.Or(x.err, err)
+		m.transfers.release()
+		x.stored.Notify()
+	})
+	return more, nil
+}
+
+// readSegment reads the batches that follow a transfer's manifest, until they fill a segment.
+func (p *partition) readSegment(t *task.Task, x *transfer) (s remote.Segment, more bool, _ error) {
+	m, base := p.manager, x.next.End
+	if n := len(m.buffers); n > 0 {
+		s.Batches, m.buffers = m.buffers[n-1], m.buffers[:n-1]
+	}
+	offset := base
+	for more = true; more && len(s.Batches) < m.limits.segmentBytes; t.Yield() {
+		data, next, err := p.readLocal(t, s.Batches, offset, x.end, m.limits.stepBytes)
+		if err != nil {
+			return s, false, err
+		}
+		more = len(data) > len(s.Batches) && next < x.end
+		s.Batches, offset = data, next
+	}
+	aborted, err := p.Log.AbortedTransactions(t, nil, base, offset)
+	if base < p.Log.LocalStartOffset() {
+		return s, false, errChanged // a transaction index may have been deleted
+	} else if err != nil {
+		p.ReportReadError(err)
+		return s, false, err
+	}
+	for _, a := range aborted {
+		s.Aborted = append(s.Aborted, remote.AbortedTransaction{ProducerID: a.ProducerID,
+			FirstOffset: a.FirstOffset, LastOffset: a.LastOffset})
+	}
+	if !more {
+		s.Producers = x.producers
+	}
+	return s, more, nil
+}
+
+// store puts a segment within the quota, and recycles its buffer.
+func (p *partition) store(t *task.Task, x *transfer, u *remote.Upload, buffer []byte) error {
+	m := p.manager
+	needed := func() bool { return x.err == nil && p.term.isCurrent(p) }
+	if !m.awaitQuota(t, copying, u.Entry.Size, needed) {
+		return errChanged
+	}
+	m.World.Trace.Event(UploadEvent, p.Topic, int64(p.Partition.Partition), int64(u.Entry.Base))
+	p.counters().copyRequests++
+	reusable, err := m.bucket.Put(t, x.next, u)
+	if err == nil {
+		p.counters().copyBytes += u.Entry.Bytes
+	}
+	if reusable && len(m.buffers) < m.transfers.limit {
+		m.buffers = append(m.buffers, buffer[:0])
+	}
+	return err
+}
