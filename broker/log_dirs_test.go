@@ -27,6 +27,8 @@ type diskNode struct {
 	halted error
 	// home holds, for each partition, the name of the disk on which it was created.
 	home []string
+	// objects is the object store of the next process, or nil.
+	objects env.ObjectStore
 }
 
 // newDiskNode starts a node with the metadata on disk m, and one record in each partition.
@@ -58,7 +60,7 @@ func (n *diskNode) boot(metadata string, dirs ...string) {
 	n.testNode, n.halted, n.boots = h, nil, n.boots+1
 	h.wallOffset = 10_000 * kafka.Timestamp(n.boots)
 	w := &env.World{Loop: h.loop, Clock: h, Random: &counterRandom{n: 100 * n.boots}, Network: h,
-		Disk: n.disks[metadata], Shards: h, Trace: h,
+		Disk: n.disks[metadata], Shards: h, Trace: h, Objects: n.objects,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { n.halted = reason }}
 	for _, name := range dirs {

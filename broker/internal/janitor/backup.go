@@ -70,7 +70,7 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 		return err
 	}
 	old, err := m.bucket.Backup(t, m.owner.Generation)
-	switch {
+	switch err = m.confirm(t, remote.BackupKey(m.owner.Generation), err); {
 	case err != nil && !isLost(err):
 		return err
 	case m.image() == nil || err == nil && m.contradicts(old.Metadata):

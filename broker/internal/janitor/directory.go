@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -25,6 +22,8 @@ type directory struct {
 	// topic is valid if read is set. written is set if the term also wrote it, with no failure since.
 	topic         remote.Topic
 	read, written bool
+	// derived is set if topic replaces a lost object, and has not been written yet.
+	derived bool
 	// reported is set once the directory has been logged as unknown. gone is set if it is empty and
 	// unwanted.
 	reported, gone bool
@@ -105,110 +104,24 @@ func occupied(name string, d *directory) error {
 func (m *term) read(t *task.Task, d *directory) error {
 	topic, err := m.bucket.Topic(t, d.prefix)
 	if err == nil && d.written && topic.Version == d.topic.Version {
+		d.read = true
 		return nil
 	}
-	if version := topic.Version; isLost(err) {
-		topic, err = m.replace(t, d, version)
-		topic.Version = version
+	err = m.confirm(t, remote.TopicKey(d.prefix), err)
+	lost := isLost(err)
+	if lost {
+		topic, err = m.replacement(t, d, topic.Version)
 	}
 	if err != nil {
 		return err
 	}
-	d.topic, d.read, d.written, d.manifestsDeleted = topic, true, false, false
+	d.topic, d.read, d.written = topic, true, false
+	d.derived = lost && topic.Generation != 0
+	d.gone = lost && topic.Generation == 0 && len(d.tiered) == 0
 	if topic.Generation == m.owner.Generation && hasPosition(&topic) && m.contradicts(topic.Metadata) {
 		return m.rewind()
 	}
 	return nil
-}
-
-// replace returns a Live topic for a directory whose own is missing, or corrupt with a version.
-func (m *term) replace(t *task.Task, d *directory, corrupt env.ObjectVersion) (
-	remote.Topic, error) {
-	topic, err := m.reconstruct(t, d.prefix)
-	img := m.image()
-	if err != nil || img == nil {
-		return topic, cmp.Or(err, errOutdated)
-	}
-	if topic.Generation == 0 && corrupt == "" && len(d.tiered) == 0 {
-		d.gone = true
-		return topic, nil
-	}
-	if topic.ID == (remote.ID{}) { // there is no manifest
-		id, _ := anyID(d.prefix)
-		for known := range img.TopicsByID() {
-			if len(d.tiered) == 0 && remote.TopicPrefix(known.ID) == d.prefix {
-				id = known.ID
-			}
-		}
-		if len(d.tiered) > 0 {
-			id = d.tiered[0]
-		}
-		topic.ID = remote.ID(id)
-	}
-	if known := img.TopicByID(kafka.TopicID(topic.ID)); known != nil {
-		topic.Name = known.Name
-	}
-	if topic.Generation == 0 && corrupt == "" {
-		return topic, nil
-	}
-	if topic.Generation > m.owner.Generation || !m.isStored(img, kafka.TopicID(topic.ID)) {
-		return topic, nil
-	}
-	m.World.Log.Warn("replacing a lost or corrupt object in remote storage",
-		"key", remote.TopicKey(d.prefix), "topic", topic.Name)
-	return topic, m.resetLateManifests(t, kafka.TopicID(topic.ID))
-}
-
-// reconstruct derives the ID, the partition count and the generation of a lost topic from the other
-// objects. The ID is zero without a manifest, and so is the generation without any object.
-func (m *term) reconstruct(t *task.Task, prefix string) (topic remote.Topic, err error) {
-	id, _ := anyID(prefix)
-	partitions, err := m.partitions(t, id)
-	if err != nil {
-		return topic, err
-	}
-	topic.State = remote.Live
-	newest := remote.Writer{}
-	for _, p := range partitions {
-		topic.Partitions = max(topic.Partitions, int32(p.Partition)+1)
-		manifest, err := m.bucket.Manifest(t, p)
-		if err == nil && (topic.ID == remote.ID{} || manifest.Writer.Compare(newest) > 0) {
-			topic.ID, newest = manifest.Topic, manifest.Writer
-		} else if isLost(err) {
-			err = m.eachSegment(t, p, func(name remote.Name) bool {
-				topic.Generation = max(topic.Generation, name.Generation)
-				return true
-			})
-		}
-		if err != nil {
-			return topic, err
-		}
-	}
-	topic.Generation = max(topic.Generation, newest.Generation)
-	return topic, nil
-}
-
-// partitions lists the partitions that have objects.
-func (m *term) partitions(t *task.Task, id kafka.TopicID) (all []kafka.TopicPartition, err error) {
-	prefix := remote.TopicPrefix(id)
-	err = m.bucket.List(t, prefix, true, func(e env.ObjectEntry) (bool, error) {
-		name, isDirectory := strings.CutSuffix(e.Key[len(prefix):], "/")
-		if n, err := strconv.ParseUint(name, 10, 30); err == nil && isDirectory {
-			all = append(all, kafka.TopicPartition{Topic: id, Partition: kafka.Partition(n)})
-		}
-		return true, nil
-	})
-	return all, err
-}
-
-// eachSegment calls visit for a partition's segments and pages, until it returns false.
-func (m *term) eachSegment(t *task.Task, p kafka.TopicPartition,
-	visit func(remote.Name) bool) error {
-	prefix := remote.PartitionPrefix(p)
-	return m.bucket.List(t, prefix, false, func(e env.ObjectEntry) (bool, error) {
-		name, ok := remote.ParseName(e.Key[len(prefix):])
-		return !ok || visit(name), nil
-	})
 }
 
 // laterGeneration handles a topic that was written by a later owner than the term's.
@@ -242,7 +155,7 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 		order := unknown
 		if hasPosition(&d.topic) {
 			order = m.compare(t, d.topic.Metadata)
-		} else if !m.unproven {
+		} else if d.derived && !m.unproven {
 			order = followed
 		}
 		if order == contradicted {
@@ -264,7 +177,7 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 
 // keep notes a topic that the term must leave alone.
 func (r *round) keep(d *directory) {
-	if !d.reported {
+	if !d.reported && d.topic.Generation != 0 {
 		d.reported = true
 		r.kept, r.example = r.kept+1, cmp.Or(d.topic.Name, d.prefix)
 	}
@@ -287,7 +200,11 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 	if err := m.bucket.SwapTopic(t, &next); err != nil {
 		return err
 	}
-	d.topic, d.written, d.since, d.manifestsDeleted = next, true, t.Now(), false
+	if d.derived {
+		m.World.Log.Warn(replacedMessage, "key", remote.TopicKey(d.prefix), "topic", next.Name)
+	}
+	d.topic, d.since = next, t.Now()
+	d.written, d.derived, d.manifestsDeleted = true, false, false
 	return nil
 }
 

@@ -94,6 +94,15 @@ func isRelevant(before, after *image.Image, changes image.Changes) bool {
 		})
 }
 
+// Recheck makes the active controller read the owner and a topic again. An idle controller does not
+// notice that they are lost or claimed, so call it on shard 0 when a leader does.
+func (j *Janitor) Recheck(id kafka.TopicID) {
+	if j.isActive() && !slices.Contains(j.term.rechecks, id) {
+		j.term.rechecks = append(j.term.rechecks, id)
+		j.term.request()
+	}
+}
+
 // Failing reports whether this node is the active controller and cannot maintain the bucket. It is
 // false in a cluster that is not known to use tiered storage.
 func (j *Janitor) Failing() bool {
@@ -117,7 +126,7 @@ func (j *Janitor) AddMetrics(into *stats.Snapshot) {
 	for _, d := range j.term.directories {
 		deleted += stats.One(d.written && d.topic.State != remote.Live)
 	}
-	into.Add(stats.One(j.term.owns), "odradek_remote_owner")
+	into.Add(stats.One(j.term.owns && j.term.owner.Generation != 0), "odradek_remote_owner")
 	into.Add(stats.One(j.term.isFailing()), "odradek_remote_controller_failing")
 	into.Add(deleted, "odradek_remote_deleted_topics")
 	into.Add(j.purged, "odradek_remote_purged_topics_total")
@@ -139,7 +148,9 @@ type term struct {
 	// directories is sorted by prefix. listed is set once it includes those in the bucket.
 	directories []*directory
 	listed      bool
-	backup      backupState
+	// rechecks lists the topics that the next pass must read.
+	rechecks []kafka.TopicID
+	backup   backupState
 	// logged holds the failures that have been logged since everything last succeeded.
 	logged map[string]bool
 }
@@ -260,6 +271,10 @@ func (m *term) assign(img *image.Image) {
 			}
 		}
 	}
+	for _, id := range m.rechecks {
+		m.directory(remote.TopicPrefix(id)).read = false
+	}
+	m.rechecks = nil
 	for _, id := range m.ended {
 		d := m.directory(remote.TopicPrefix(id))
 		d.ended = append(d.ended, id)

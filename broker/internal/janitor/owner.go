@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker/internal/lineage"
 	"odradek/broker/quorum"
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -20,6 +21,8 @@ import (
 // witnessesMax limits the witnesses of each kind.
 const witnessesMax = 16
 
+const replacedMessage = "replaced a lost or corrupt object in remote storage"
+
 // ownership is what a term knows about the bucket's owner.
 type ownership struct {
 	// owner is the object that the term last wrote. Its Version is empty if a write may be pending.
@@ -30,11 +33,14 @@ type ownership struct {
 	rewound int64
 	// unproven is set if the metadata log no longer reaches back to the owner that the term found.
 	unproven bool
+	// replaces is set until a lost owner has been written again.
+	replaces bool
 }
 
 // checkOwner returns nil if this cluster owns the bucket, and updates or creates the owner.
 func (m *term) checkOwner(t *task.Task) error {
 	o, err := m.bucket.Owner(t)
+	err = m.confirm(t, remote.OwnerKey, err)
 	img := m.image()
 	switch lost := isLost(err); {
 	case img == nil:
@@ -52,7 +58,7 @@ func (m *term) checkOwner(t *task.Task) error {
 		return errOutdated
 	}
 	m.owns = true
-	current := witnesses(m.View(img).IsTiered, img)
+	current := witnesses(m.View(img))
 	if o.Version != "" && o.Version == m.owner.Version && o.Generation == m.owner.Generation &&
 		slices.Equal(o.Witnesses, current) {
 		return nil
@@ -63,6 +69,10 @@ func (m *term) checkOwner(t *task.Task) error {
 	o.Witnesses, o.Metadata, m.owner.Version = current, positionOf(img, o.Generation), ""
 	if err := m.bucket.SwapOwner(t, &o); err != nil {
 		return err
+	}
+	if m.replaces {
+		m.replaces = false
+		m.World.Log.Warn(replacedMessage, "key", remote.OwnerKey)
 	}
 	if o.Generation != m.owner.Generation {
 		m.directories, m.listed, m.backup = nil, false, backupState{stale: true}
@@ -80,10 +90,6 @@ func (m *term) logGeneration(generation int64) {
 	m.World.Log.Warn("the metadata may have lost changes, so remote storage starts a new generation",
 		"generation", generation, "remedy", "topics that the metadata lacks are kept; restore them "+
 			"with `odradek remote restore`, or delete them with `odradek remote purge`")
-}
-
-func isLost(err error) bool {
-	return errors.Is(err, env.ErrNotExist) || errors.Is(err, remote.ErrCorrupt)
 }
 
 // adopt checks an owner that another term or a restore wrote. It advances the generation if the
@@ -105,12 +111,12 @@ func (m *term) adopt(t *task.Task, o *remote.Owner, img *image.Image) error {
 			return nil
 		}
 	}
-	if !m.cluster.ConfirmLeadership(t) || m.image() == nil {
-		return errOutdated // the writer was a later controller
-	}
 	if o.Metadata.Generation == o.Generation && (o.Metadata.Epoch-m.epoch >= quorum.GenerationGap ||
 		m.owner.Generation != 0 && o.Generation > m.owner.Generation) {
 		return m.notOwner(img, o, "a copy or fork of this cluster")
+	}
+	if !m.cluster.ConfirmLeadership(t) || m.image() == nil {
+		return errOutdated // the writer was a later controller
 	}
 	m.rewound = o.Generation
 	o.Generation++
@@ -143,7 +149,7 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 	}
 	err := m.eachDirectory(t, func(prefix string) error {
 		topic, err := m.bucket.Topic(t, prefix)
-		if isLost(err) {
+		if err = m.confirm(t, remote.TopicKey(prefix), err); isLost(err) {
 			topic, err = m.reconstruct(t, prefix)
 		}
 		img := m.image()
@@ -170,21 +176,19 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 	if !proven || latest < m.owner.Generation || latest == m.rewound {
 		latest = max(latest, m.owner.Generation) + 1
 	}
-	if err == nil && (corrupt != "" || latest > 1 || proven) {
-		m.World.Log.Warn("replacing a lost or corrupt object in remote storage", "key", remote.OwnerKey)
-	}
-	m.owner.Version = ""
+	m.owner.Version, m.replaces = "", corrupt != "" || latest > 1 || proven
 	return remote.Owner{ClusterID: m.ClusterID, Generation: latest, Version: corrupt}, err
 }
 
 // witnesses returns IDs by which the cluster will recognize the bucket. Clients can see all but the
 // brokers' directories.
-func witnesses(isTiered func(topic string) bool, img *image.Image) []remote.ID {
+func witnesses(view controller.View) []remote.ID {
+	img := view.Image
 	var tiered, others []remote.ID
 	for topic := range img.TopicsByID() {
 		if topic.Name == kafka.ConsumerOffsetsTopic {
 			others = slices.Insert(others, 0, remote.ID(topic.ID))
-		} else if isTiered(topic.Name) {
+		} else if view.IsTiered(topic.Name) {
 			tiered = append(tiered, remote.ID(topic.ID))
 		} else {
 			others = append(others, remote.ID(topic.ID))

@@ -1,7 +1,6 @@
 package janitor
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -179,44 +178,4 @@ func (m *term) finishPurge(t *task.Task, d *directory) (err error) {
 		m.World.Log.Info("purged a topic's remote records", "topic", name, "directory", d.prefix)
 	}
 	return err
-}
-
-// resetLateManifests empties the manifests whose partitions have no segment at all. A leader that
-// was paused between its first upload and its commit leaves one behind after a purge.
-func (m *term) resetLateManifests(t *task.Task, id kafka.TopicID) error {
-	partitions, err := m.partitions(t, id)
-	for i := 0; err == nil && i < len(partitions); i++ {
-		err = m.resetLateManifest(t, partitions[i])
-	}
-	return err
-}
-
-func (m *term) resetLateManifest(t *task.Task, p kafka.TopicPartition) error {
-	manifest, err := m.bucket.Manifest(t, p)
-	if isLost(err) || err == nil && len(manifest.Entries) == 0 {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	found := false
-	err = m.eachSegment(t, p, func(remote.Name) bool {
-		found = true
-		return false
-	})
-	if err != nil || found {
-		return err
-	}
-	key := manifest.Key(manifest.Entries[0].Name) // the listing may be stale
-	_, err = m.bucket.Store.Get(t, env.GetRequest{Key: key, BytesMax: 1,
-		Deadline: t.Now().Plus(lease)})
-	if err == nil || errors.Is(err, env.ErrTooLarge) {
-		return nil
-	} else if !errors.Is(err, env.ErrNotExist) {
-		return fmt.Errorf("read %s: %w", key, err)
-	}
-	m.World.Log.Warn("emptying a manifest whose segments were purged", "key", remote.ManifestKey(p),
-		"start", manifest.Start, "end", manifest.End)
-	next := manifest.Next(manifest.Writer)
-	next.Restart(manifest.Start)
-	return m.bucket.Commit(t, next)
 }
