@@ -55,6 +55,9 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 		}
 	}
 	problems = append(problems, static.applyAliases(given)...)
+	if err := static.checkRemotePlugin(given); err != nil {
+		problems = append(problems, err)
+	}
 	if len(problems) == 0 {
 		if _, err := StaticLayers(static).Node(); err != nil {
 			problems = append(problems, redact(err, given...))

@@ -81,3 +81,22 @@ func defaultRemoteURL(logDir string) string {
 	}
 	return "file:" + logDir + "-remote"
 }
+
+// remotePlugin names the class that implements the store of Kafka's tiered storage.
+const remotePlugin = "remote.log.storage.manager.class.name"
+
+// checkRemotePlugin rejects the settings of a Kafka broker that uses tiered storage.
+func (s *Static) checkRemotePlugin(all []rawSetting) error {
+	var plugin rawSetting
+	for _, setting := range all {
+		if setting.name == remotePlugin {
+			plugin = setting
+		}
+	}
+	if on, _ := s.Get(RemoteSystemEnable); on != "true" || strings.TrimSpace(plugin.value) == "" {
+		return nil
+	}
+	return fmt.Errorf("%s: %w: %s names a Java plugin, whose remote records this broker cannot read:"+
+		" disable tiering for all topics in Kafka, then remove it and %s", plugin.place, ErrNotServed,
+		remotePlugin, RemoteSystemEnable)
+}

@@ -7,7 +7,6 @@ const (
 	noThreads   = "configures thread pools or buffers that this broker does not have"
 	noPlugins   = "names a Java class, which this broker cannot load: remove it"
 	noRemote    = "tunes Kafka's implementation of tiered storage"
-	noRemoteLog = "names a Java plugin, whose remote records this broker cannot read"
 	noMetrics   = "configures Java metrics: use metrics.listener instead"
 	noQuotas    = "does not configure quotas: use `odradek quotas set`"
 	noFlushing  = "tunes Kafka's checkpoints; flush.policy controls when writes are flushed"
@@ -133,7 +132,6 @@ var unservedSettings = [...]unserved{
 		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
 	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
-	{name: "remote.log.storage.manager.class.name", rejected: true, reason: noRemoteLog},
 	{name: "remote.storage.", rejected: true, catchAll: true, reason: noSuchName},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},

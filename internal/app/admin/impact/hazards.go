@@ -16,6 +16,7 @@ const (
 	retentionMs    = "retention.ms"
 	retentionBytes = "retention.bytes"
 	cleanupPolicy  = "cleanup.policy"
+	remoteEnable   = "remote.storage.enable"
 	// unknown stands for a value that the caller may not read.
 	unknown = "an unknown value"
 )
@@ -40,7 +41,7 @@ var hazards = []hazard{
 		"an out-of-sync replica can become the leader, which loses acknowledged records"},
 	{"remote.log.delete.on.disable", enables,
 		"disabling tiered storage will delete the records in remote storage"},
-	{"remote.storage.enable", func(old, next string) bool { return enables(next, old) },
+	{remoteEnable, func(old, next string) bool { return enables(next, old) },
 		"the records in remote storage can be deleted permanently"},
 }
 

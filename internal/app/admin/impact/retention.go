@@ -16,7 +16,8 @@ import (
 )
 
 func limitsRetention(name string) bool {
-	return name == retentionMs || name == retentionBytes || name == cleanupPolicy
+	return name == retentionMs || name == retentionBytes || name == cleanupPolicy ||
+		name == remoteEnable
 }
 
 // ofRetention measures the records that topics already hold beyond the limits in their future
@@ -28,8 +29,9 @@ func ofRetention(ctx context.Context, client *kgo.Client, future map[string]valu
 	defer cancel()
 	topics, _ := lookUp(listing, client, slices.Collect(maps.Keys(future)))
 	logs := measure(ctx, client, topics)
-	lost := expired(ctx, admin.OffsetQuery{Client: client, Topics: topics, Timeout: measureTimeout},
-		logs, future, now)
+	query := admin.OffsetQuery{Client: client, Topics: topics, Timeout: measureTimeout}
+	lost := expired(ctx, query, logs, future, now)
+	lost.addRemote(ctx, query, logs, future)
 	for _, name := range topics.Names() {
 		var records, old, excess int64
 		for p := range topics[name].Partitions {
@@ -92,4 +94,29 @@ func expired(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtent
 		})
 	}
 	return lost
+}
+
+// addRemote adds the records that are only in remote storage, for the topics that can lose them:
+// those that are not tiered in future, and those with a retention.bytes. Their size is unknown, so
+// a size limit may delete all of them.
+func (l losses) addRemote(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtents,
+	future map[string]values) {
+	var set kadm.TopicsSet
+	query.Topics.EachPartition(func(p kadm.PartitionDetail) {
+		configs := future[p.Topic]
+		limited := configs.number(retentionBytes) >= 0 && deletes(configs)
+		if (limited || !strings.EqualFold(configs[remoteEnable], "true")) &&
+			logs.Of(p.Topic, p.Partition).Records() > 0 {
+			set.Add(p.Topic, p.Partition)
+		}
+	})
+	ctx, cancel := limit(ctx)
+	defer cancel()
+	starts := query.List(ctx, admin.AssignmentOf(set), kafka.EarliestLocalTimestamp)
+	starts.Each(func(local kadm.ListedOffset) {
+		start := logs.Of(local.Topic, local.Partition).Start
+		if local.Err == nil && local.Offset > max(start, l[local.Topic][local.Partition].end) {
+			l.add(local.Topic, local.Partition, span{start, local.Offset})
+		}
+	})
 }

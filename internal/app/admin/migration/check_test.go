@@ -74,6 +74,10 @@ func (f fixture) apply(change string) {
 		set(&b.configs, kmsg.ConfigSourceDynamicBrokerConfig)
 	case "topic":
 		set(&f.cluster.topics[0].Configs, kmsg.ConfigSourceDynamicTopicConfig)
+	case "odradek":
+		for _, b := range f.cluster.brokers {
+			b.configs = append(b.configs, kadm.Config{Key: config.FlushPolicy, Value: new("durable")})
+		}
 	case "denied":
 		f.cluster.topics[0].Err = kerr.TopicAuthorizationFailed
 	case "feature":

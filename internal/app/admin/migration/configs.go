@@ -28,6 +28,10 @@ func classifySetting(name, value string) verdict {
 			return verdict{rejected: fmt.Errorf("%s=%s: the only supported authorizer is %s", name, value,
 				config.StandardAuthorizer)}
 		}
+		if name == config.RemoteSystemEnable && strings.EqualFold(value, "true") {
+			return verdict{rejected: fmt.Errorf("%s enables Kafka's tiered storage, whose remote records"+
+				" Odradek cannot read", name)}
+		}
 		return classifyValue(d, value)
 	}
 	if config.IsAlias(name) || strings.HasPrefix(name, config.Providers+".") {
@@ -198,7 +202,7 @@ func (c *checker) checkTopicConfigs() {
 		}
 		for _, setting := range t.Configs {
 			if setting.Source == kmsg.ConfigSourceDynamicTopicConfig {
-				found.add(checkTopicConfig(setting.Key, setting.MaybeValue()), t.Name)
+				found.add(c.checkTopicConfig(setting.Key, setting.MaybeValue()), t.Name)
 			}
 		}
 	}
@@ -208,7 +212,7 @@ func (c *checker) checkTopicConfigs() {
 	}
 }
 
-func checkTopicConfig(name, value string) Finding {
+func (c *checker) checkTopicConfig(name, value string) Finding {
 	d, known := config.Topic(name)
 	if !known {
 		return Finding{Status: Warning, Summary: name + " is unknown and has no effect",
@@ -216,8 +220,7 @@ func checkTopicConfig(name, value string) Finding {
 	}
 	switch v := classifyValue(d, value); {
 	case name == config.RemoteStorageEnable && strings.EqualFold(value, "true"):
-		return Finding{Status: Blocker, Summary: "records in tiered storage would be unreadable",
-			Remedy: "copy the records that you need to a local topic, then disable " + name}
+		return c.checkTieredTopic()
 	case v.rejected != nil:
 		return Finding{Status: Blocker, Summary: "the default would apply instead: " + v.rejected.Error(),
 			Remedy: "set a supported value with `odradek configs alter topic NAME`"}
@@ -225,4 +228,20 @@ func checkTopicConfig(name, value string) Finding {
 		return Finding{Status: Note, Summary: v.ignored}
 	}
 	return Finding{}
+}
+
+// checkTieredTopic reports a tiered topic. Odradek tiers only in a cluster without Kafka brokers.
+func (c *checker) checkTieredTopic() Finding {
+	const remedy = "copy the records that you need to a local topic, then disable " +
+		config.RemoteStorageEnable
+	switch {
+	case slices.ContainsFunc(c.cluster.brokers, func(b *runningBroker) bool { return !b.isOdradek() }):
+		return Finding{Status: Blocker, Summary: "records in tiered storage would be unreadable",
+			Remedy: remedy}
+	case c.node != nil && !c.node.Remote.Enabled:
+		return Finding{Status: Blocker, Summary: "tiered, but these settings have no object store",
+			Remedy: "set " + config.RemoteStorageURL + " as on the other nodes"}
+	}
+	return Finding{Status: Warning, Summary: "tiered by Odradek, which prevents going back to Kafka",
+		Remedy: "before you go back, " + remedy}
 }

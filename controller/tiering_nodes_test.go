@@ -1,0 +1,103 @@
+package controller_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/internal/base/script"
+)
+
+// featuresOf returns the features of a node that runs "kafka", "odradek", or Odradek with a "store".
+func featuresOf(kind string) []record.Feature {
+	features := append(controller.ClusterFeatures(), record.Feature{Name: "kraft.version", Max: 1})
+	if kind != "kafka" {
+		features = append(features, record.Feature{Name: controller.RecoveryFeature, Max: 1})
+	}
+	if kind == "store" {
+		features = append(features, record.Feature{Name: controller.TieringFeature, Max: 1})
+	}
+	return features
+}
+
+// register sends the registration of a command "broker ID KIND" or "controller ID KIND".
+func (n *node) register(c *script.Command) (records []record.Record, code int16) {
+	id, incarnation := int32(c.Int(0)), [16]byte{byte(n.next)}
+	b := &kmsg.BrokerRegistrationRequest{BrokerID: id, ClusterID: n.view.ClusterID,
+		IncarnationID: incarnation, LogDirs: [][16]byte{{9, byte(id)}}}
+	q := &kmsg.ControllerRegistrationRequest{ControllerID: id, IncarnationID: incarnation}
+	for _, f := range featuresOf(c.Arg(1)) {
+		b.Features = append(b.Features, kmsg.BrokerRegistrationRequestFeature{Name: f.Name,
+			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
+			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+	}
+	if c.Name == "broker" {
+		records, response := n.view.RegisterRequest(b, false)
+		return records, response.ErrorCode
+	}
+	records, response := controller.RegisterController(n.view, client(), q)
+	return records, response.ErrorCode
+}
+
+// setTiering sends a request that sets remote.storage.enable of a topic.
+func (n *node) setTiering(topic string, on bool) ([]record.Record, *string) {
+	records, response := controller.AlterConfigs(n.view, client(), &kmsg.AlterConfigsRequest{
+		Resources: []kmsg.AlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
+			ResourceName: topic, Configs: []kmsg.AlterConfigsRequestResourceConfig{
+				{Name: config.RemoteStorageEnable, Value: new(strconv.FormatBool(on))},
+				{Name: config.RemoteLogDeleteOnDisable, Value: new("true")}}}}})
+	return records, response.Resources[0].ErrorMessage
+}
+
+// TestTieringNodes runs scripts whose commands print only their errors.
+func TestTieringNodes(t *testing.T) {
+	format := script.Format{Prefixes: []string{"! "}}
+	script.Run(t, "testdata/tiering/*.txt", format, func(t *testing.T, commands script.Commands) {
+		var n *node
+		for c := range commands {
+			var records []record.Record
+			var err error
+			switch c.Name {
+			case "node":
+				var entries []config.Entry
+				for name, value := range c.Options() {
+					entries = append(entries, config.Entry{Name: name, Value: value})
+				}
+				n = newNode(t, entries...)
+			case "topic", "kafka-topic":
+				records = []record.Record{&record.TopicRecord{Name: c.Arg(0),
+					TopicID: kafka.TopicID{7, byte(n.next)}}, &record.ConfigRecord{
+					ResourceType: record.TopicResource, ResourceName: c.Arg(0),
+					Name: config.RemoteStorageEnable, Value: new(strconv.FormatBool(c.Name != "topic"))}}
+			case "delete":
+				records = []record.Record{&record.RemoveTopicRecord{TopicID: n.view.Image.Topic(c.Arg(0)).ID}}
+			case "enable", "disable":
+				var message *string
+				if records, message = n.setTiering(c.Arg(0), c.Name == "enable"); message != nil {
+					c.Printf("! %s", *message)
+				}
+			case "broker", "controller":
+				var code int16
+				if records, code = n.register(c); code != 0 {
+					c.Printf("! %v", kafka.ErrorCode(code))
+				}
+			case "add-voter":
+				err = n.view.CheckTieringVoter(kafka.BrokerID(c.Int(0)))
+			case "start":
+				err = n.view.CheckTiering()
+			default:
+				c.Fatalf("unknown command")
+			}
+			if n.apply(t, records); err != nil {
+				c.Printf("! %s", strings.ReplaceAll(err.Error(), "; ", ";\n! "))
+			}
+		}
+	})
+}
