@@ -1,7 +1,6 @@
 package partitions
 
 import (
-	"odradek/controller"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -46,7 +45,6 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
 	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
 	h.Remote, h.Retention = settings.Remote, log.Retention{Ms: -1, Bytes: -1}
-	h.Remote.Enabled = h.Remote.Enabled && !controller.IsInternal(h.Topic)
 	if settings.CleanupDelete {
 		h.Retention = log.Retention{Ms: settings.RetentionMs, Bytes: settings.RetentionBytes}
 	}
