@@ -93,7 +93,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber,
 		Tiering: up})
 	s.tiering = tiering.New(ctx, tiering.Dependencies{Partitions: s.partitions,
-		Replication: s.replication, Cluster: s.cluster})
+		Replication: s.replication, Cluster: s.cluster, Recheck: s.janitor.Recheck})
 	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster, s.conditions)
 	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,

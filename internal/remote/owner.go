@@ -73,7 +73,7 @@ const (
 	Deleted TopicState = "deleted"
 	// Purging means that the objects are being deleted.
 	Purging TopicState = "purging"
-	// Restoring means that a restore has claimed the directory, and may not have created the topic yet.
+	// Restoring means that a restore has claimed the directory. The topic may not exist yet.
 	Restoring TopicState = "restoring"
 )
 

@@ -14,8 +14,8 @@
 //     metadata history once had it tiered. Metadata that has lost changes starts a new generation.
 //   - Before a term relies on an object it rewrites it, also after each failure. Delayed writes of
 //     earlier terms and attempts then fail their conditions.
-//   - A deletion has no condition. A key that can be reused is therefore deleted only under a lease,
-//     and its directory is not reused until all leases and delayed requests have expired.
+//   - A deletion has no condition. A key that can be reused is therefore deleted only under a
+//     lease, and its directory is not reused until all leases and delayed requests have expired.
 //
 // Read janitor.go first, then owner.go and directory.go. See docs/tiered-storage.md.
 package janitor

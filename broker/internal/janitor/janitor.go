@@ -37,6 +37,7 @@ type Cluster interface {
 // other than 0, or without an object store.
 type Janitor struct {
 	*shard.Context
+	shards  shard.Siblings[*Janitor]
 	cluster Cluster
 	// term is the latest one, which may have ended.
 	term *term
@@ -47,7 +48,11 @@ type Janitor struct {
 }
 
 // New returns the Janitor of a shard.
-func New(ctx *shard.Context, c Cluster) *Janitor { return &Janitor{Context: ctx, cluster: c} }
+func New(ctx *shard.Context, c Cluster) *Janitor {
+	j := &Janitor{Context: ctx, cluster: c}
+	j.shards = shard.Register(ctx, j)
+	return j
+}
 
 // ImageApplied is called after the shard has switched from before to its current image.
 func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
@@ -94,13 +99,17 @@ func isRelevant(before, after *image.Image, changes image.Changes) bool {
 		})
 }
 
-// Recheck makes the active controller read the owner and a topic again. An idle controller does not
-// notice that they are lost or claimed, so call it on shard 0 when a leader does.
+// Recheck makes this node, if it is the active controller, read the owner and a topic again. An
+// idle controller does not notice that they are lost or claimed, but a leader on any shard does.
 func (j *Janitor) Recheck(id kafka.TopicID) {
-	if j.isActive() && !slices.Contains(j.term.rechecks, id) {
-		j.term.rechecks = append(j.term.rechecks, id)
-		j.term.request()
-	}
+	j.World.Loop.Spawn("recheck a remote topic", func(t *task.Task) {
+		j.shards.On(t, 0, "recheck a remote topic", func(_ *task.Task, first *Janitor) {
+			if m := first.term; first.isActive() && m.owns && !slices.Contains(m.rechecks, id) {
+				m.rechecks = append(m.rechecks, id)
+				m.request()
+			}
+		})
+	})
 }
 
 // Failing reports whether this node is the active controller and cannot maintain the bucket. It is

@@ -39,6 +39,8 @@ type Dependencies struct {
 	Partitions  *partitions.Table
 	Replication Replication
 	Cluster     Controller
+	// Recheck reports a topic whose registration may be lost or outdated.
+	Recheck func(kafka.TopicID)
 }
 
 // Manager runs tiered storage for the partitions of a shard. It does nothing while no topic is

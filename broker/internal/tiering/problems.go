@@ -63,6 +63,9 @@ func (p *partition) report(err error) {
 	} else if isChange(err) {
 		return
 	}
+	if errors.Is(err, errUnregistered) || errors.Is(err, remote.ErrCorrupt) {
+		m.Recheck(p.Partition.Topic)
+	}
 	p.problem = err
 	switch {
 	case was == nil && err != nil:
