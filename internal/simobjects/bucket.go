@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
@@ -36,6 +37,8 @@ type Bucket struct {
 	IgnoresConditions bool
 	// Requests counts the requests by verb, including those that fail.
 	Requests [verbs]int
+	// DisturbedUntil is when the last request of a Client that fails or is slow returns, by Client.Now.
+	DisturbedUntil kafka.Instant
 
 	// keys is sorted.
 	keys      []string

@@ -88,8 +88,12 @@ type Client struct {
 	Trace env.Trace
 }
 
-// outageLatency is the duration of a request that an outage rejects.
-const outageLatency = 2 * time.Millisecond
+const (
+	// outageLatency is the duration of a request that an outage rejects.
+	outageLatency = 2 * time.Millisecond
+	// slow is longer than any request without a fault.
+	slow = 150 * time.Millisecond
+)
 
 // do makes a request that the bucket handles by calling effect.
 func (c *Client) do(t *task.Task, q Request, deadline kafka.Instant,
@@ -115,6 +119,10 @@ func (c *Client) do(t *task.Task, q Request, deadline kafka.Instant,
 		})
 	}
 	due := t.Now().Plus(fate.Response)
+	if fate.Err != nil || fate.Garble != 0 || fate.Response > slow {
+		c.Bucket.DisturbedUntil = max(c.Bucket.DisturbedUntil,
+			c.Now().Plus(min(due, deadline).Since(t.Now())))
+	}
 	t.SleepUntil(min(due, deadline))
 	switch {
 	case due > deadline:

@@ -50,6 +50,7 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *sim.World) {
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
 	s.DrawTraits()
+	s.DrawTiering()
 	groupfuzz.Draw(s)
 	txn.Draw(s)
 	queues.Draw(s)

@@ -139,6 +139,9 @@ func (r *Run) runIndependentScenarios() {
 	if r.checker != nil {
 		r.checker.CompareReplicas()
 	}
+	scenarios.DamageBucket(h)
+	scenarios.IsolateBucket(h)
+	scenarios.ElectOverBucket(h)
 	scenarios.FailOver(h, r.checker)
 	scenarios.RaceTombstoneExpiry(h, r.checker)
 	scenarios.SaturateLink(h)
@@ -154,6 +157,7 @@ func (r *Run) runIndependentScenarios() {
 // runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.
 func (r *Run) runIdleScenarios() {
 	h := r.harness
+	r.tiered.Converge()
 	r.cleanup.Idle(idleTime)
 	h.CheckLeaks()
 	h.Idled = true
@@ -203,4 +207,5 @@ func (r *Run) runFinalChecks() {
 		timeliness.Check(h)
 	}
 	r.cleanup.Finish()
+	r.tiered.Finish()
 }

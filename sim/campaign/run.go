@@ -24,6 +24,7 @@ import (
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/streamsgroups"
 	"odradek/sim/campaign/internal/takeover"
+	"odradek/sim/campaign/internal/tiered"
 	"odradek/sim/campaign/internal/truncation"
 	"odradek/sim/campaign/internal/txn"
 	"odradek/sim/chance"
@@ -45,8 +46,9 @@ type Run struct {
 	lostWrite *lostwrites.Workload
 	// checker is nil for a single node.
 	checker *invariants.Checker
-	// follower is nil in most runs.
+	// follower and tiered are nil in most runs.
 	follower *truncation.Follower
+	tiered   *tiered.Workload
 }
 
 // compose creates the nodes, clients, scenarios and invariants of a shape.
@@ -109,6 +111,7 @@ func (r *Run) addClients() {
 	r.workloads = append(r.workloads, streamsgroups.Add(h))
 	r.disks = disks.Add(h)
 	r.workloads = append(r.workloads, r.disks)
+	r.tiered = tiered.Add(h)
 }
 
 func (r *Run) verifyWorkloads(t *task.Task, op *chance.Stream, a *harness.Actor) {

@@ -33,10 +33,13 @@ const (
 	Requests = shape.Requests
 	// LostWrites has a node whose disk loses and misdirects writes. It uses at least three brokers.
 	LostWrites = shape.LostWrites
+	// Tiered runs the clients of Mixed, Transactions, Queues, Disks or Replication on tiered topics,
+	// with an object store that fails.
+	Tiered = shape.Tiered
 )
 
 // Workloads returns the names of all workloads.
 func Workloads() []string {
 	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks, IOErrors, Races,
-		Requests, LostWrites}
+		Requests, LostWrites, Tiered}
 }

@@ -148,7 +148,11 @@ func (a *admin) countTemporary() (count int) {
 func (a *admin) createTemporary(t *task.Task, op *chance.Stream, name string) *history.Topic {
 	topic := a.Run.Ledger.Add(name, 1+int32(op.Below(3)), check.Event(a.Run.Recorder.Stamp()))
 	topic.Temporary = true
-	for _, entry := range shape.DrawSegments(op) {
+	settings := shape.DrawSegments(op)
+	if tiers := op.Fork("tiers"); tiers.OneIn(2) {
+		settings = a.Run.Shape.Tier(name, settings)
+	}
+	for _, entry := range settings {
 		topic.Setting(entry.Name).Value = entry.Value
 		topic.Setting(entry.Name).Since = check.Never
 	}
@@ -180,6 +184,9 @@ func (a *admin) create(t *task.Task, op *chance.Stream, topic *history.Topic) {
 		a.created(topic, reply.Topics[0].TopicID, check.Event(call.Returned))
 	case code == kafka.ErrTopicAlreadyExists && !topic.Temporary:
 		// An earlier attempt during setup succeeded.
+	case code == kafka.ErrInvalidConfig && a.Run.Shape.Nodes > 1 && !a.Run.TopicsCreated &&
+		strings.Contains(*reply.Topics[0].ErrorMessage, "has not registered an object store"):
+		// A voter has not started yet.
 	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
 		a.FailOnLoss("CreateTopics for %s failed with %v", topic.Name, code)
 	}
@@ -358,7 +365,7 @@ func (a *admin) traitStep(t *task.Task, op *chance.Stream) bool {
 		job func(*task.Task, *chance.Stream)
 	}{{has.AutoCreatesTopics, a.autoCreateTopic}, {has.UnregistersBrokers, a.unregisterBroker},
 		{has.CancelsReassignments, a.cancelReassignment}, {has.Balances, a.balance},
-		{has.AltersBrokerConfigs, a.changeDefault}} {
+		{has.AltersBrokerConfigs, a.changeDefault}, {a.Run.Shape.Tiering != nil, a.switchTiering}} {
 		if one.has {
 			jobs = append(jobs, one.job)
 		}

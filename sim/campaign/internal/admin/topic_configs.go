@@ -139,5 +139,6 @@ func (a *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 // such settings to be constant.
 func isPreservedSetting(name string) bool {
 	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
-		config.DeleteRetentionMs}, name)
+		config.DeleteRetentionMs, config.RemoteStorageEnable, config.RemoteLogDeleteOnDisable,
+		config.LocalRetentionMs, config.LocalRetentionBytes}, name)
 }

@@ -110,8 +110,8 @@ func (s *shardLogs) checkReset(was sample) {
 	for _, id := range assigned.Replicas {
 		n := s.run.Cluster.Node(id)
 		other := n.Replica(r.Topic, was.id.Partition)
-		if other != nil && other.Log.LogStartOffset() >= was.end {
-			return // the leader has deleted these records, so they are not fetched again
+		if other != nil && other.Log.LocalStartOffset() >= was.end {
+			return // the leader has deleted or offloaded these records, so they are not fetched again
 		}
 		if other != nil && other.Leads() && other.Log.LogStartOffset() <= was.start &&
 			other.Log.EpochAt(was.start) != was.epoch {

@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/sim"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/disk"
 )
 
@@ -31,7 +32,9 @@ func (s *survey) surveyDisks() {
 			s.surveyEntry(d.Disk, name)
 		}
 		for _, name := range d.Disk.OpenDeleted() {
-			s.addFile(ruleResources, "a descriptor of the deleted file", name)
+			if !harness.IsCacheFile(name) { // bounded, and kept for longer than a survey waits
+				s.addFile(ruleResources, "a descriptor of the deleted file", name)
+			}
 		}
 	}
 }
@@ -53,7 +56,7 @@ func (s *survey) surveyEntry(d *disk.Disk, name string) {
 	default:
 		// An offline log is kept as it is, for repair.
 		if r := s.Replica(topic, partition); r != nil && r.Log.Failed() == nil {
-			s.surveyLog(d, name, r.Log.LogStartOffset())
+			s.surveyLog(d, name, r.Log.LocalStartOffset())
 			s.surveyRetention(d, r)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *survey) hasExpired(used kafka.Timestamp) bool {
 
 // surveyRetention checks a leader's oldest segment against retention.ms and retention.bytes.
 func (s *survey) surveyRetention(d *disk.Disk, r *replica.Replica) {
-	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() || s.Run.Shape.BitRot {
+	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() || s.Run.Shape.BitRot ||
+		r.Log.HasOffloaded() { // see package tiered
 		return
 	}
 	settings := s.view.TopicConfig(r.Topic)

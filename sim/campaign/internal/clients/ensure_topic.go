@@ -27,6 +27,10 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 		setting.Name, setting.Value = entry[0], &entry[1]
 		one.Configs = append(one.Configs, setting)
 	}
+	for _, entry := range a.Run.Shape.Tier(name, nil) {
+		one.Configs = append(one.Configs,
+			kmsg.CreateTopicsRequestTopicConfig{Name: entry.Name, Value: &entry.Value})
+	}
 	q.Topics = append(q.Topics, one)
 	_, response := a.Call(t, q)
 	reply, ok := response.(*kmsg.CreateTopicsResponse)

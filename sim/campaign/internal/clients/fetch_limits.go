@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/rpc"
@@ -27,7 +28,8 @@ const fetchBytesSmall = 4096
 func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 	var cursors []*Cursor
 	for _, k := range c.pickCursors(op) {
-		if !k.Topic.Temporary && !k.Topic.Retention && !k.Topic.Compacted {
+		if !k.Topic.Temporary && !k.Topic.Retention && !k.Topic.Compacted &&
+			!(c.Run.Bucket != nil && k.Topic.Overrides(config.RemoteStorageEnable)) {
 			cursors = append(cursors, k)
 		}
 	}

@@ -44,13 +44,13 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 		return nil
 	}
 	part := &reply.Topics[0].Partitions[0]
-	switch kafka.ErrorCode(part.ErrorCode) {
-	case kafka.None:
-	case kafka.ErrKafkaStorageError, kafka.ErrNotLeaderOrFollower:
+	switch code := kafka.ErrorCode(part.ErrorCode); {
+	case code == kafka.None:
+	case code == kafka.ErrKafkaStorageError, code == kafka.ErrNotLeaderOrFollower,
+		code == kafka.ErrRequestTimedOut && a.Run.RemoteWait(request) > 0:
 		checkStorageError(a, k.Topic, k.Partition, call)
 		return nil
 	default:
-		code := kafka.ErrorCode(part.ErrorCode)
 		unknown := code == kafka.ErrUnknownTopicOrPartition
 		if k.Topic.DeleteSent == check.Never && k.Partition < k.Topic.Partitions &&
 			!a.Run.Tolerates(code) && (!unknown || k.mustBeKnown(call)) {

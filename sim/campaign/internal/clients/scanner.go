@@ -1,6 +1,8 @@
 package clients
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
@@ -144,7 +146,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		scan.Batches = []check.Batch{}
 	}
 	var all []client.Read
-	for k.Offset < scan.End {
+	for progressed := t.Now(); k.Offset < scan.End; {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(rpc.DrawVersion(op, fetchWithID, FetchVersionMax))
 		request.MaxBytes, request.SessionEpoch = 50<<20, -1
@@ -165,6 +167,9 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 		}
 		got, valid := DecodeRecords(s.Actor, k.Topic, k.Partition, part.RecordBatches)
 		some := got.Records
+		if valid && len(got.Batches) == 0 && s.awaitsDownload(t, k, progressed) {
+			continue
+		}
 		if valid && len(got.Batches) == 0 && k.Topic.Retention {
 			return false // the requested records are being deleted
 		}
@@ -182,7 +187,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 			some = some[1:] // the first batch may start before the fetch offset
 		}
 		all = append(all, some...)
-		k.Offset = got.Next(k.Offset)
+		k.Offset, progressed = got.Next(k.Offset), t.Now()
 	}
 	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
 		all = all[:len(all)-1] // appended during the scan, by an abandoned Produce request
@@ -192,6 +197,18 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	h := s.Run.Recorder.Of(k.Topic)
 	h.Scans = append(h.Scans, scan)
 	s.checkTimes(t, op, k, all, scan.LogStart)
+	return true
+}
+
+// downloadMax bounds the download of a segment without faults, even under a quota.
+const downloadMax = 15 * time.Second
+
+// awaitsDownload pauses and returns true if a download may explain an empty fetch.
+func (s *Scanner) awaitsDownload(t *task.Task, k *Cursor, since kafka.Instant) bool {
+	if t.Now().Since(since) > downloadMax || !s.Run.MayBeRemote(k.Topic.Name, k.Partition, k.Offset) {
+		return false
+	}
+	t.Sleep(time.Millisecond)
 	return true
 }
 

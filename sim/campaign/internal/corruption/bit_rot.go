@@ -96,7 +96,7 @@ func storedBatches(n *harness.Node, id kafka.TopicPartition) (all []storedBatch)
 			at += len(b)
 		}
 	}
-	return liveBatches(all, l.LogStartOffset(), l.LogEndOffset())
+	return liveBatches(all, l.LocalStartOffset(), l.LogEndOffset())
 }
 
 // liveBatches returns the batches in [start, end), omitting any batch whose offsets overlap those
@@ -115,7 +115,7 @@ func liveBatches(all []storedBatch, start, end kafka.Offset) []storedBatch {
 
 // remains reports whether the corrupt batch is still part of the node's log.
 func (f *flip) remains() bool {
-	if l := logOf(f.node, f.id); l != nil && l.LogStartOffset() >= f.next {
+	if l := logOf(f.node, f.id); l != nil && l.LocalStartOffset() >= f.next {
 		return false
 	}
 	return slices.ContainsFunc(f.node.Disks(), func(d *disk.Disk) bool { // include unmounted disks

@@ -69,7 +69,7 @@ func drawReplicated(r *harness.Run, draw *chance.Stream) (kafka.TopicPartition, 
 	var ids []kafka.TopicPartition
 	for id, leader := range r.Replicas(true) {
 		if p := r.NewestImage().Partition(id); p != nil && len(p.ISR) > 2 &&
-			p.Leader != kafka.NoBroker && leader.HighWatermark() > leader.Log.LogStartOffset() {
+			p.Leader != kafka.NoBroker && leader.HighWatermark() > leader.Log.LocalStartOffset() {
 			ids = append(ids, id)
 		}
 	}
@@ -203,7 +203,7 @@ func expectBatches(r *harness.Run, id kafka.TopicPartition, before []storedBatch
 		for _, want := range before {
 			if _, rest, found := bytes.Cut(stored, want.Batch); found {
 				stored = rest
-			} else if want.BaseOffset() >= l.LogStartOffset() {
+			} else if want.BaseOffset() >= l.LocalStartOffset() {
 				r.Violation("I-RepairKeepsRecords", "A repair loses and changes no batch.", n.Name(),
 					"%s lacks the batch at offset %d", l.Dir(), want.BaseOffset())
 				return

@@ -84,12 +84,12 @@ func (f *corruptFile) remains() bool {
 		return false
 	}
 	if strings.HasSuffix(f.kind, "index") && f.kind != transactionIndex &&
-		f.hasCorruptBatchBelow(l.LogStartOffset()) {
+		f.hasCorruptBatchBelow(l.LocalStartOffset()) {
 		return false // deleted batches are not repaired, so this index is never rebuilt
 	}
 	now, exists := f.contents()
 	if f.corrupt == nil {
-		if f.kind == leaderEpochs && l.LogEndOffset() == l.LogStartOffset() {
+		if f.kind == leaderEpochs && l.LogEndOffset() == l.LocalStartOffset() {
 			return false // an empty log has no epochs, and a recreated one starts without the file
 		}
 		// .txnindex and .snapshot files need not be recreated
@@ -112,13 +112,13 @@ func (f *corruptFile) hasCorruptBatchBelow(offset kafka.Offset) bool {
 	return false
 }
 
-// isDeleted reports whether a file belongs to a segment below the log start offset.
+// isDeleted reports whether a file belongs to a segment below the local start offset.
 func isDeleted(f partitionFile, l *log.Log) bool {
 	own, err := strconv.ParseInt(strings.TrimSuffix(f.name, f.kind), 10, 64)
 	return err == nil && slices.ContainsFunc(f.node.DiskOf(f.dir).Names(f.dir),
 		func(name string) bool {
 			base, err := strconv.ParseInt(strings.TrimSuffix(name, ".log"), 10, 64)
-			return err == nil && base > own && kafka.Offset(base) <= l.LogStartOffset()
+			return err == nil && base > own && kafka.Offset(base) <= l.LocalStartOffset()
 		})
 }
 
@@ -132,7 +132,7 @@ func filesOf(n *harness.Node, kind string) (all []partitionFile) {
 		for i := range topic.Partitions() {
 			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 			l := logOf(n, id)
-			if l == nil || l.SyncedEndOffset() <= l.LogStartOffset() || len(n.Copies(l.Dir())) > 1 {
+			if l == nil || l.SyncedEndOffset() <= l.LocalStartOffset() || len(n.Copies(l.Dir())) > 1 {
 				continue
 			}
 			for _, name := range n.DiskOf(l.Dir()).Names(l.Dir()) {

@@ -64,7 +64,7 @@ type replicaDir struct {
 
 // due returns the time allowed for a request that has now taken the given time.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
-	due := harness.LatencyMax
+	due := harness.LatencyMax + d.run.RemoteWait(request)
 	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes ||
 		d.run.World.Now().Since(d.journalWaitedAt) < took {
 		due += harness.LatencyMax // a full journal waits for a checkpoint, which syncs every new segment

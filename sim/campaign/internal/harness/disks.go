@@ -54,8 +54,10 @@ func (n *Node) DiskOf(name string) *disk.Disk {
 	return n.Disk()
 }
 
-// slowUntil returns the time at which the last disk operation delayed by a fault completes.
+// slowUntil returns the time at which the last operation delayed by a fault completes, on a disk or
+// in the object store.
 func (n *Node) slowUntil() (until kafka.Instant) {
+	until = n.Run.storeSlowUntil()
 	for _, d := range n.Disks() {
 		until = max(until, d.SlowUntil())
 	}

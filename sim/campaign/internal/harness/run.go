@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/internal/simobjects"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/history"
@@ -15,9 +16,11 @@ import (
 
 // Run is the state that all clients, scenarios and invariants of one run share.
 type Run struct {
-	World    *sim.World
-	Shape    *shape.Shape
-	Cluster  *Cluster
+	World   *sim.World
+	Shape   *shape.Shape
+	Cluster *Cluster
+	// Bucket is the object store of all nodes, or nil.
+	Bucket   *simobjects.Bucket
 	Ledger   *history.Ledger
 	Recorder history.Recorder
 	// BeforePowerLoss is the history before a power loss that was allowed to drop records, or nil.
@@ -62,6 +65,9 @@ func New(c sim.Config, s *shape.Shape, configure ...func(*shape.Shape, *server.C
 	r := &Run{World: sim.New(c), Shape: s, Ledger: history.NewLedger(s.Nodes > 1)}
 	if c.Record {
 		r.recordCalls()
+	}
+	if s.Tiering != nil {
+		r.Bucket = simobjects.New()
 	}
 	var err error
 	if r.Cluster, err = newCluster(r, configure); err != nil {

@@ -40,6 +40,7 @@ func retry(t *task.Task, attempt func() bool) {
 
 // setup creates the source topic last, so every broker that has it also has the group settings.
 func (o *operator) setup(t *task.Task) {
+	retry(t, func() bool { return o.Run.Bucket == nil || o.Run.TopicsCreated }) // nodes register first
 	retry(t, func() bool { return o.create(t, &o.shared.deadLetters) })
 	q := &kmsg.IncrementalAlterConfigsRequest{Version: 1}
 	for _, g := range o.shared.groups {

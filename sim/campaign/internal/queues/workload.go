@@ -75,6 +75,9 @@ func Add(r *harness.Run) harness.Workload {
 	draw := chance.New(r.Shape.Seed, "queues")
 	w := &workload{run: r, endSent: map[check.Hash]check.Event{}}
 	w.jobs.Topic, w.deadLetters.Topic = drawTopics(&draw, r.Shape.CleanerSettings != nil)
+	for _, t := range []*topic{&w.jobs, &w.deadLetters} {
+		t.Settings = r.Shape.Tier(t.Name, t.Settings)
+	}
 	w.watchNodes()
 	r.Ledger.Ignore(func(name string) bool {
 		return name == jobsTopic || name == deadLetterTopic || name == kafka.ShareGroupStateTopic

@@ -155,7 +155,7 @@ func (u *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 			u.kept = append(u.kept, sentPart(b))
 		}
 		if !u.WriteBatch(t, b, acks) {
-			u.Fail("Produce to topic %s timed out", invariants.UncleanTopic)
+			u.Fail("Produce to topic %s timed out", u.Topic.Name)
 		}
 		records += b.NextOffset() - b.BaseOffset()
 	}
@@ -225,9 +225,12 @@ func (u *uncleanElection) read(t *task.Task) {
 		if int64(k.Offset) >= part.HighWatermark {
 			break
 		}
+		if len(part.RecordBatches) == 0 && u.Run.Bucket != nil {
+			t.Sleep(client.RetryPause) // the records are being downloaded
+		}
 	}
 	if !slices.Equal(found, u.kept) {
-		u.Fail("after an unclean election the log's %d batches differ from the %d expected",
-			len(found), len(u.kept))
+		u.Fail("the %d batches of topic %s differ from the %d expected", len(found), u.Topic.Name,
+			len(u.kept))
 	}
 }

@@ -39,9 +39,11 @@ func (s *Shape) SetNodes(nodes int) {
 }
 
 // setting returns the value of an entry of Settings, or "".
-func (s *Shape) setting(name string) string {
-	if i := slices.IndexFunc(s.Settings, func(e config.Entry) bool { return e.Name == name }); i >= 0 {
-		return s.Settings[i].Value
+func (s *Shape) setting(name string) string { return valueOf(s.Settings, name) }
+
+func valueOf(list []config.Entry, name string) string {
+	if i := slices.IndexFunc(list, func(e config.Entry) bool { return e.Name == name }); i >= 0 {
+		return list[i].Value
 	}
 	return ""
 }

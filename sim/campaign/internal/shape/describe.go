@@ -36,7 +36,7 @@ func (s *Shape) String() string {
 	if s.HasFollower {
 		text += "; standalone follower log"
 	}
-	text += s.describeClients()
+	text += s.Tiering.describe() + s.describeClients()
 	for _, t := range s.Topics {
 		text += t.Describe()
 	}

@@ -19,7 +19,7 @@ func (s *Shape) Faults(allowed fault.Set) fault.Set {
 		allowed = allowed.Without(fault.NodePowerLoss, fault.NodeOutage, fault.NodeCrashInIO,
 			fault.NodeCrashInRecovery, fault.NodeCrashAtPlace, fault.NodeChase, fault.DiskSyncError,
 			fault.DiskWritebackError, fault.DiskThroughError, fault.DiskSyncDirError,
-			fault.DiskStartError, fault.DiskErrorAtPlace, fault.NodeLostAtWrite)
+			fault.DiskStartError, fault.DiskErrorAtPlace, fault.NodeLostAtWrite, fault.NodeCrashAtObject)
 	}
 	if s.Nodes < 2 {
 		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart)

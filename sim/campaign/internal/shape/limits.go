@@ -2,6 +2,7 @@ package shape
 
 import (
 	"math/bits"
+	"strings"
 
 	"odradek/sim/chance"
 )
@@ -14,6 +15,9 @@ const lowerOneIn = 4
 // interleavings.
 func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	draw := chance.New(s.Seed, "limit of "+name)
+	if t := s.Tiering; t != nil && t.Hurried && strings.HasPrefix(name, "seconds ") {
+		return lowest + int(draw.Below(2))
+	}
 	if !draw.OneIn(s.Odds(lowerOneIn)) {
 		return usual
 	}

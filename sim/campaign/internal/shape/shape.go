@@ -86,6 +86,8 @@ type Shape struct {
 	QueueNotes  string
 	// Streams is nil if there is no streams group.
 	Streams *Streams
+	// Tiering is nil if the nodes have no object store.
+	Tiering *Tiering
 }
 
 // Topic is an initial topic.

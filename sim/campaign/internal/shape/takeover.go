@@ -10,7 +10,8 @@ const takeoverOneIn = 14
 
 // drawTakeover decides whether the run starts from a Kafka log directory, and seeds it.
 func (s *Shape) drawTakeover(draw chance.Stream) {
-	if s.BitRot || s.ModelClients > 0 || !draw.OneIn(s.Odds(takeoverOneIn)) {
+	if s.BitRot || s.ModelClients > 0 || s.Variant == Tiered ||
+		!draw.OneIn(s.Odds(takeoverOneIn)) {
 		return
 	}
 	s.Takeover = draw.Uint64()

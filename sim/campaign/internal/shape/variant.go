@@ -15,6 +15,7 @@ var basesOf = map[string][]string{
 	IOErrors: {Mixed, Mixed, Disks},
 	Races:    {Mixed, Mixed, Queues, Queues, Transactions, Disks},
 	Requests: {Mixed},
+	Tiered:   {Mixed, Mixed, Mixed, Transactions, Transactions, Queues, Disks, Replication},
 }
 
 // drawVariant replaces a variant with one of its base workloads.
@@ -46,6 +47,8 @@ func (s *Shape) ApplyVariant() {
 		s.Shards = max(2, s.Shards)
 	case Requests:
 		s.Takeover, s.BitRot, s.BitRotAtRest = 0, false, 0
+	case Tiered:
+		s.LosesJournal = false // it also simulates a start of Apache Kafka
 	}
 }
 
@@ -69,7 +72,8 @@ func (s *Shape) VariantFaults(allowed fault.Set) fault.Set {
 		// The effects of a crash and bit rot, which the shape selects, need no further thinning.
 		always := k.Describe().Moment == fault.Crashing && k != fault.DiskStartError &&
 			k != fault.NodeCrashInRecovery || k == fault.DiskBitRot
-		if one := draw.Fork(k.String()); !always && !one.OneIn(3) {
+		// The faults of the object store are instead disabled in one run in three.
+		if one := draw.Fork(k.String()); !always && one.OneIn(3) == objectFaults().Has(k) {
 			others = others.Without(k)
 		}
 	}

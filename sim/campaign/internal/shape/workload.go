@@ -13,6 +13,7 @@ const (
 	Races        = "races"
 	Requests     = "requests"
 	LostWrites   = "lost-writes"
+	Tiered       = "tiered"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

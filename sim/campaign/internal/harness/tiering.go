@@ -1,0 +1,64 @@
+package harness
+
+import (
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+)
+
+// MayBeRemote reports whether a replica may have to read an offset from the object store.
+func (r *Run) MayBeRemote(topic string, partition int32, offset kafka.Offset) bool {
+	return r.Bucket != nil && r.Cluster.Any(func(n *Node) bool {
+		one := n.Replica(topic, kafka.Partition(partition))
+		return one == nil && !n.Serves() || one != nil && offset < one.Log.LocalStartOffset()
+	})
+}
+
+// RemoteWait returns how long a request may wait for the object store. It is 0 for one that needs
+// only local records, which is how the checks of delays cover O-Isolated.
+func (r *Run) RemoteWait(request kmsg.Request) time.Duration {
+	if r.Bucket == nil {
+		return 0
+	}
+	switch request := request.(type) {
+	case *kmsg.ShareFetchRequest:
+		return r.Shape.Tiering.FetchWait
+	case *kmsg.FetchRequest:
+		remote := request.SessionEpoch > 0 // the request omits most offsets
+		for _, t := range request.Topics {
+			for _, p := range t.Partitions {
+				remote = remote || r.MayBeRemote(t.Topic, p.Partition, kafka.Offset(p.FetchOffset))
+			}
+		}
+		if remote {
+			return r.Shape.Tiering.FetchWait
+		}
+	case *kmsg.ListOffsetsRequest:
+		for _, t := range request.Topics {
+			for _, p := range t.Partitions {
+				if at := kafka.Timestamp(p.Timestamp); at != kafka.LatestTimestamp &&
+					at != kafka.EarliestTimestamp && r.MayBeRemote(t.Topic, p.Partition, 0) {
+					return r.Shape.Tiering.ListTimeout
+				}
+			}
+		}
+	}
+	return 0
+}
+
+// IsCacheFile reports whether a file holds a downloaded segment. It has no name while in use.
+func IsCacheFile(name string) bool { return strings.Contains(name, "odradek.remote-cache-") }
+
+// storeRecovery is how long a broker may keep failing remote reads after the store's last fault.
+const storeRecovery = 2 * time.Second
+
+// storeSlowUntil returns the time by which the brokers have recovered from the store's faults.
+func (r *Run) storeSlowUntil() kafka.Instant {
+	if r.Bucket == nil || r.Bucket.DisturbedUntil == 0 {
+		return 0
+	}
+	return r.Bucket.DisturbedUntil.Plus(storeRecovery)
+}

@@ -1,0 +1,182 @@
+package tiered
+
+import (
+	"fmt"
+	"path"
+	"time"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/internal/remote"
+	"odradek/internal/simobjects"
+	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
+)
+
+const (
+	// convergenceTimeout exceeds the brokers' timeouts and backoffs.
+	convergenceTimeout = 5 * time.Minute
+	// pauseMin and pauseMax bound the growing pause between two searches for unfinished work.
+	pauseMin, pauseMax = 10 * time.Millisecond, 2 * time.Second
+	// idleTime is how long converged brokers are watched for requests.
+	idleTime = 2 * time.Second
+)
+
+// Converge waits until uploads and retention have caught up, and then compares the replicas with
+// the bucket and each other.
+func (w *Workload) Converge() {
+	if w == nil || !w.await(w.backlog) {
+		return
+	}
+	for id, leader := range w.run.Replicas(true) {
+		p := w.partitions[remote.PartitionPrefix(id)]
+		for n, r := range w.replicasOf(id) {
+			if r != leader {
+				w.compareProducers(leader, r, n)
+			} else if p != nil && p.Mirror && r.Log.ClosedEndAfter(p.End) == kafka.NoOffset {
+				w.compareMirror(n, r, p)
+			}
+		}
+	}
+}
+
+// Finish checks that the bucket ends up with no garbage, and that idle brokers then leave it alone.
+// All clients must have exited.
+func (w *Workload) Finish() {
+	if w == nil || !w.await(w.backlog) || !w.run.Shape.Tiering.Hurried || !w.await(w.garbage) {
+		return
+	}
+	r := w.run
+	w.await(func() string {
+		before := r.Bucket.Requests
+		r.World.RunFor(idleTime)
+		if r.Shape.Nodes > 1 { // a follower keeps polling a manifest that ends within its segment
+			before[simobjects.Get] = r.Bucket.Requests[simobjects.Get]
+		}
+		if r.Bucket.Requests != before {
+			return "idle brokers still make requests"
+		}
+		return ""
+	})
+}
+
+// await runs the world until unfinished returns "", and reports whether that has happened.
+func (w *Workload) await(unfinished func() string) bool {
+	r := w.run
+	// A corrupt batch of a single node is never uploaded.
+	if r.Bucket.IgnoresConditions || r.Shape.BitRot || r.Cluster.Any((*harness.Node).RefusesToStart) {
+		return false
+	}
+	began := r.World.Now()
+	for pause := pauseMin; r.World.Failure() == nil; pause = min(2*pause, pauseMax) {
+		left := unfinished()
+		if left == "" {
+			return true
+		}
+		if r.World.Now().Since(began) > convergenceTimeout {
+			w.fail(ruleConverges, "world", "after %v without faults, %s", convergenceTimeout, left)
+		}
+		r.World.RunFor(pause)
+	}
+	return false
+}
+
+// backlog describes a replica that has something to upload or delete, or returns "".
+func (w *Workload) backlog() string {
+	for _, n := range w.run.Cluster.Brokers {
+		if len(n.Shards()) == 0 {
+			return n.Name() + " does not serve"
+		}
+		for _, shard := range n.Shards() {
+			view := controller.View{Image: shard.Metadata(), Static: n.Static}
+			for id, r := range shard.Replicas() {
+				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) {
+					continue
+				}
+				mirrored := r.Topic == kafka.ConsumerOffsetsTopic && view.HasTieredTopics()
+				if !view.IsTiered(r.Topic) && !mirrored {
+					if r.Log.HasOffloaded() {
+						return fmt.Sprintf("%s on %s is not tiered, but has remote records", r.Log.Dir(), n.Name())
+					}
+					continue
+				}
+				if left := w.backlogOf(n, r, id, view.TopicConfig(r.Topic)); left != "" {
+					return fmt.Sprintf("%s on %s %s", r.Log.Dir(), n.Name(), left)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.TopicPartition,
+	settings config.TopicConfig) string {
+	p := w.partitions[remote.PartitionPrefix(id)]
+	if p == nil {
+		p = &stored{Manifest: new(remote.Manifest)}
+	}
+	start, uploadable := r.Log.LogStartOffset(), p.End
+	if r.Leads() {
+		uploadable = min(r.LastStableOffset(), r.Log.DurableEndOffset())
+		if end := r.Log.ClosedEndAfter(max(p.End, start)); end > start && end <= uploadable {
+			return fmt.Sprintf("is uploaded up to offset %d instead of %d", p.End, end)
+		}
+		if len(p.segments) > 0 && p.segments[0].End <= start {
+			return fmt.Sprintf("starts at offset %d, but its manifest has %v", start, p.segments[0].Name)
+		}
+	}
+	if settings.CleanupCompact {
+		return ""
+	}
+	if local := localSegments(n, r); len(local) > 0 && local[0].end <= uploadable {
+		data, _ := n.DiskOf(r.Log.Dir()).Contents(local[0].name)
+		newest := kafka.NoTimestamp
+		for _, b := range batchesOf(data) {
+			newest = max(newest, b.MaxTimestamp())
+		}
+		if len(data) > 0 && exceeds(n, newest, r.Log.SizeBytes()-int64(len(data)),
+			settings.Remote.LocalRetentionMs, settings.Remote.LocalRetentionBytes) {
+			return "keeps " + local[0].name + " beyond the local retention"
+		}
+	}
+	if r.Leads() && r.Log.HasOffloaded() && settings.CleanupDelete && len(p.segments) > 0 {
+		first := p.segments[0]
+		rest := p.Total().Bytes - first.Bytes
+		for _, b := range localBatches(n, r, p.End, r.Log.LogEndOffset()) {
+			rest += int64(len(b))
+		}
+		if exceeds(n, first.MaxTimestamp, rest, settings.RetentionMs, settings.RetentionBytes) {
+			return fmt.Sprintf("keeps %v beyond the retention", first.Name)
+		}
+	}
+	return ""
+}
+
+// exceeds reports whether a retention demands the deletion of the oldest segment, given its newest
+// timestamp and the size of the later ones.
+func exceeds(n *harness.Node, newest kafka.Timestamp, rest, ms, bytes int64) bool {
+	return bytes >= 0 && rest >= bytes || ms >= 0 && newest >= 0 && int64(n.Wall()-newest) > ms
+}
+
+// garbage describes an object that must be deleted, or returns "".
+func (w *Workload) garbage() string {
+	r := w.run
+	view := controller.View{Image: r.NewestImage(), Static: r.Cluster.Brokers[0].Static}
+	for _, key := range r.Bucket.Keys(remote.TopicsPrefix) {
+		topic := w.topic(key)
+		t := view.Image.TopicByID(kafka.TopicID(topic.ID))
+		dir, last := path.Split(key)
+		_, immutable := remote.ParseName(last)
+		switch {
+		case t != nil && (view.IsTiered(t.Name) || t.Name == kafka.ConsumerOffsetsTopic):
+			if p := w.partitions[dir]; immutable && (p == nil || !p.live[key]) && !w.late[key] {
+				return "the bucket has the orphan " + key
+			}
+		case topic.State != remote.Deleted || r.Shape.Tiering.GracePeriod < time.Minute:
+			return fmt.Sprintf("the bucket has %s of the former topic %q in state %q", key, topic.Name,
+				topic.State)
+		}
+	}
+	return ""
+}

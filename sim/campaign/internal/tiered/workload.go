@@ -1,0 +1,56 @@
+package tiered
+
+import (
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/internal/remote"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/chance"
+)
+
+// Coverage sites.
+const (
+	siteUploaded = "campaign: a segment is committed to the bucket"
+	siteExpired  = "campaign: retention.bytes trims a tiered topic"
+)
+
+const (
+	uncleanTopic = invariants.UncleanTopic
+	// In one run in unconditionalOneIn the store ignores conditions, so nothing may be uploaded.
+	unconditionalOneIn = 24
+)
+
+// Workload checks a run with an object store. The methods of a nil Workload do nothing.
+type Workload struct {
+	run *harness.Run
+	// partitions holds the manifests by their directories, and pages the decoded pages by their keys.
+	partitions map[string]*stored
+	pages      map[string][]remote.Entry
+	// sent holds the time of each key's last Put. late has the keys that appeared later than a hurried
+	// broker waits before it looks for orphans.
+	sent map[string]kafka.Instant
+	late map[string]bool
+}
+
+// Add adds the checks and their client. It returns nil for a run without an object store.
+func Add(r *harness.Run) *Workload {
+	if r.Bucket == nil {
+		return nil
+	}
+	w := &Workload{run: r, partitions: map[string]*stored{}, pages: map[string][]remote.Entry{},
+		sent: map[string]kafka.Instant{}, late: map[string]bool{}}
+	draw := chance.New(r.Shape.Seed, "tiered workload")
+	r.Bucket.IgnoresConditions = draw.OneIn(unconditionalOneIn)
+	r.Bucket.Observe(w.onChange)
+	r.OnBoot(func(n *harness.Node, world *env.World) {
+		world.Objects = watchedStore{world.Objects, w, n}
+	})
+	r.OnResponse(w.checkFetch)
+	r.Ledger.Ignore(func(name string) bool { return name == sizedTopic })
+	if draw.OneIn(2) {
+		r.AddActor("sized-producer", newSizedProducer)
+	}
+	r.World.RunAt(r.World.Now(), w.poll)
+	return w
+}
