@@ -217,7 +217,8 @@ conformance: binary
 # .ci/servers installs.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... -count 1
+		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... ./internal/objectstore \
+		-count 1
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1

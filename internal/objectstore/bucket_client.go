@@ -42,8 +42,10 @@ func openBucket(at config.RemoteLocation, s config.RemoteS3) (*bucket, error) {
 	if setting, reason := auth.Conflict(); setting != "" {
 		return nil, fmt.Errorf("%s: %s", setting, reason)
 	}
-	// A retry would turn a conditional write whose response was lost into a conflict.
-	b := &bucket{name: at.Bucket, useMD5: s.Checksum == "md5", host: endpoint.Host,
+	// MaxRetries counts attempts. A retry would turn a conditional write whose response was lost
+	// into a conflict.
+	b := &bucket{name: at.Bucket, host: endpoint.Host,
+		useMD5: s.Checksum == "md5" || s.Checksum == "" && !s3utils.IsAmazonEndpoint(*endpoint),
 		options: minio.Options{Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 1,
 			BucketLookup: minio.BucketLookupPath}}
 	if at.Prefix != "" {

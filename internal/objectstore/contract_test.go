@@ -3,14 +3,19 @@ package objectstore
 import (
 	"context"
 	"crypto/rand"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/objectstore/objecttest"
@@ -81,3 +86,42 @@ func check(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+// expect checks that err wraps want, and no other error of the contract, and contains text.
+func expect(t *testing.T, err, want error, text string) {
+	t.Helper()
+	ok := errors.Is(err, want) && strings.Contains(fmt.Sprint(err), text)
+	for _, other := range []error{env.ErrNotExist, env.ErrConflict, env.ErrDenied, env.ErrThrottled,
+		env.ErrUnavailable, env.ErrTooLarge} {
+		ok = ok && errors.Is(err, other) == errors.Is(want, other)
+	}
+	if !ok {
+		t.Errorf("got %v, want %v with %q", err, want, text)
+	}
+}
+
+// do makes one request, for a key in the directory "a". A Put writes its verb.
+func do(t *testing.T, s *Store, verb string) error { return doKey(t, s, verb, "a/b") }
+
+func doKey(t *testing.T, s *Store, verb, key string) error {
+	return Run(t.Context(), s, func(t *task.Task, c *Client) (err error) {
+		put := env.PutRequest{Key: key, Data: []byte(verb), Deadline: kafka.Never}
+		switch verb {
+		case "get":
+			_, err = c.Get(t, env.GetRequest{Key: key, BytesMax: 10, Deadline: kafka.Never})
+		case "list":
+			prefix := key[:strings.LastIndex(key, "/")+1]
+			_, err = c.List(t, env.ListRequest{Prefix: prefix, Limit: 10, Deadline: kafka.Never})
+		case "delete":
+			err = c.Delete(t, env.DeleteRequest{Key: key, Deadline: kafka.Never})
+		case "swap":
+			put.IfVersion = "version"
+			fallthrough
+		default:
+			_, err = c.Put(t, put)
+		}
+		return err
+	})
+}
+
+var verbs = []string{"put", "swap", "get", "list", "delete"}

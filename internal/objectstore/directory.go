@@ -45,8 +45,8 @@ func openDirectory(path string) (*directory, error) {
 
 func (d *directory) close() {}
 
-// openRoot returns fs.ErrNotExist if the store is empty because no Put has created it yet. A missing
-// parent is like a missing bucket: a volume may not be mounted.
+// openRoot returns fs.ErrNotExist if the store is empty because no Put has created it yet. A
+// missing parent is like a missing bucket: a volume may not be mounted.
 func (d *directory) openRoot() (*os.Root, error) {
 	root, err := os.OpenRoot(d.path + "/") // the slash makes a file fail with ENOTDIR
 	if errors.Is(err, fs.ErrNotExist) {

@@ -62,7 +62,7 @@ func TestDefaults(t *testing.T) {
 			TaskIntervalMs: 30_000, CopyBytesPerSecond: math.MaxInt64, FetchBytesPerSecond: math.MaxInt64,
 			FetchWaitMs: 500, ListOffsetsTimeoutMs: 30_000, FollowerStartsAtLastTiered: true,
 			CacheBytes: 1 << 30, DeletedRetentionMs: 86_400_000, RecoveryRequiresStore: true,
-			S3: config.RemoteS3{Checksum: "crc32c", CredentialsSource: "default"}},
+			S3: config.RemoteS3{CredentialsSource: "default"}},
 		Cleaner: config.Cleaner{Enabled: true, BackoffMs: 15000, DedupeBytes: 134217728,
 			LoadFactor: 900_000, ReadBytes: 524288}}
 	if diff := cmp.Diff(want, node); diff != "" || len(warnings) > 0 {

@@ -43,10 +43,11 @@ func remoteS3Definitions() []Definition {
 		{Name: RemoteS3CAFile, Type: String, Unset: true, Importance: Low,
 			Doc: "A PEM file with the certificate authorities of the S3 server. Defaults to the variable" +
 				" AWS_CA_BUNDLE, or else the system's authorities."},
-		{Name: RemoteS3Checksum, Type: String, Default: "crc32c", Importance: Low,
+		{Name: RemoteS3Checksum, Type: String, Unset: true, Importance: Low,
 			check: either("crc32c", "md5"),
-			Doc: "The checksum with which the S3 server verifies uploads. Use md5, which needs more CPU" +
-				" time, for a server that rejects or ignores CRC32C."},
+			Doc: "The checksum with which the S3 server verifies uploads. Defaults to crc32c on AWS." +
+				" Elsewhere it defaults to md5, which needs more CPU time, because some servers ignore" +
+				" CRC32C."},
 		{Name: RemoteS3CredentialsSource, Type: String, Default: "default", Importance: Medium,
 			check: either("default", "keys", "file", "web", "instance", "none"),
 			Doc: "The source of credentials if no access key or credentials file is set: keys (the" +

@@ -105,8 +105,9 @@ func ifVersionMissing(s *scene) {
 	s.lists(env.ListRequest{})
 }
 
-// The concurrent cases run this many writers, this many times.
-const writers, rounds = 8, 10
+// The concurrent cases run this many writers, this many times. SeaweedFS takes a second for each
+// contended write.
+const writers, rounds = 4, 4
 
 func concurrentCreate(s *scene) {
 	for round := range rounds {
