@@ -50,6 +50,9 @@ func (r *runner) configure(ctx context.Context) error {
 	}
 	r.configureSingleVoter()
 	r.configureWildcardHost(ctx)
+	if err := r.configureDefaultStore(); err != nil {
+		return err
+	}
 	r.memory = memlimit.Detect()
 	if r.node.Shards == 0 {
 		r.node.Shards = r.defaultShards()

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -48,7 +49,9 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 		c.check(err)
 		c.members = append(c.members, m)
 	}
-	c.configure(&o)
+	store, err := filepath.Abs(filepath.Join(dir, "remote"))
+	c.check(err)
+	c.configure(&o, store)
 	c.start(c.members)
 	for _, create := range o.topics {
 		create(c)
@@ -142,7 +145,7 @@ func (c *Cluster) Partition(id int32, more ...int32) {
 // Heal ends the network partition. Use WaitForISR to wait until the replicas have caught up.
 func (c *Cluster) Heal() { c.network.isolate(nil) }
 
-func (c *Cluster) configure(o *options) {
+func (c *Cluster) configure(o *options, store string) {
 	c.t.Helper()
 	var voters []string
 	for _, m := range c.members {
@@ -160,6 +163,7 @@ func (c *Cluster) configure(o *options) {
 			s[config.ControllerListenerNames] = "CONTROLLER"
 			s[config.QuorumVoters] = strings.Join(voters, ",")
 		}
+		s[config.RemoteStorageURL] = "file://" + store
 		m.config.Settings = s
 	}
 	for _, s := range o.settings {

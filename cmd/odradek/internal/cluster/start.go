@@ -22,6 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/webconsole"
+	"odradek/core/metadata/config"
 	"odradek/jepsen/live"
 )
 
@@ -37,6 +38,7 @@ type localCluster struct {
 	nodes   int
 	port    int
 	dir     string
+	store   string // the URL for tiered storage
 	web     *webconsole.Embedded
 }
 
@@ -47,7 +49,8 @@ func startCommand(c *console.Console) *cobra.Command {
 		Short: "Run a local multi-node cluster for testing",
 		Long: `Run a local cluster for testing, with one process per node. The nodes share the CPU cores,
 elect an active controller and replicate topics. Kill a node to watch a failover.
-Each node's controller listens on the node's port plus 1000.
+Each node's controller listens on the node's port plus 1000. Tiered topics are stored in the
+subdirectory "remote", which all nodes share.
 
 Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 		Example: cmdline.Examples(
@@ -64,6 +67,9 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 			if s.port < 1 || s.port+controllerPortOffset+s.nodes > 65535 {
 				return clierr.Usagef("--port must be between 1 and %d", 65535-controllerPortOffset-s.nodes)
 			}
+			if err := s.chooseStore(); err != nil {
+				return err
+			}
 			if err := s.web.Listen(command.Context()); err != nil {
 				return err
 			}
@@ -78,8 +84,26 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	flags.IntVar(&s.nodes, "nodes", 3, "run `N` nodes")
 	flags.IntVar(&s.port, "port", 9092, "`PORT` of the first node; the others use the following ports")
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
+	flags.StringVar(&s.store, config.RemoteStorageURL, "",
+		"store tiered topics at `URL`, such as s3://bucket/prefix")
 	s.web = webconsole.Embed(c, flags)
 	return command
+}
+
+// chooseStore selects a shared directory for tiered storage, unless the flag or the environment,
+// which the nodes inherit, names a store.
+func (c *localCluster) chooseStore() error {
+	const variable = "REMOTE_STORAGE_URL"
+	if c.store != "" || os.Getenv(config.EnvironmentPrefix+variable) != "" ||
+		os.Getenv(config.KafkaEnvironmentPrefix+variable) != "" {
+		return nil
+	}
+	dir, err := filepath.Abs(filepath.Join(c.dir, "remote"))
+	if err != nil {
+		return clierr.Wrap("locate the cluster directory", err)
+	}
+	c.store = "file://" + dir
+	return nil
 }
 
 // checkConsole rejects a web console that is exposed to the network or uses a node's port.
@@ -107,8 +131,11 @@ func (c *localCluster) arguments(node int) []string {
 	for n := 1; n <= c.nodes; n++ {
 		all = append(all, c.member(n))
 	}
-	return append([]string{"serve", "--log.dirs", filepath.Join(c.dir, fmt.Sprint("node-", node))},
-		c.member(node).Arguments(all...)...)
+	arguments := []string{"serve", "--log.dirs", filepath.Join(c.dir, fmt.Sprint("node-", node))}
+	if c.store != "" {
+		arguments = append(arguments, "--"+config.RemoteStorageURL, c.store)
+	}
+	return append(arguments, c.member(node).Arguments(all...)...)
 }
 
 // shellCommand returns the command line of a node, quoted for a shell.

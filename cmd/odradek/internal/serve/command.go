@@ -24,7 +24,7 @@ import (
 var shownSettings = []string{
 	config.Listeners, config.AdvertisedListeners, config.LogDirs, config.NodeID, config.NumPartitions,
 	config.AutoCreateTopicsEnable, config.FlushPolicy, config.Shards, "log.retention.hours",
-	"log.retention.bytes", "log.segment.bytes", "message.max.bytes",
+	"log.retention.bytes", "log.segment.bytes", "message.max.bytes", config.RemoteStorageURL,
 }
 
 // Command returns `odradek serve`.
