@@ -89,7 +89,7 @@ func (n *container) mount(volume, path string) string {
 		n.volumes[key] = n.t.TempDir()
 	}
 	dir := n.volumes[key]
-	n.mounts = append(n.mounts, path, dir)
+	n.mounts = append([]string{path, dir}, n.mounts...) // a later path may extend an earlier one
 	return dir
 }
 

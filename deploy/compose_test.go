@@ -21,7 +21,8 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	p := startPrometheus(t, first.localize(readFile(t, "compose/prometheus.yaml")),
 		readFile(t, "helm/monitoring/alerts.yaml"))
 	c.awaitReady()
-	first.shell("odradek topics create orders -p 3 --if-not-exists -b 127.0.0.1:19092")
+	first.shell("odradek topics create orders -p 3 --if-not-exists -b 127.0.0.1:19092 " +
+		"-c remote.storage.enable=true")
 	first.shell("echo before | odradek produce orders -b odradek-2:9092")
 	const outage = `ALERTS{alertstate="firing",
 		alertname=~"Odradek(NodeDown|BrokerFenced|UnderReplicated)"}`
@@ -37,6 +38,7 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	p.await("absent(" + outage + ")")
 	expectText(t, first.shell("odradek consume orders --until-end -b 127.0.0.1:39092"),
 		"before", "during")
+	last.shell("test -s /var/lib/kafka/data-remote/cluster")
 }
 
 func composeCluster(t *testing.T) (c *cluster, console *container) {
@@ -62,7 +64,7 @@ func composeCluster(t *testing.T) (c *cluster, console *container) {
 			}
 		}
 	}
-	c = newCluster(t)
+	c, named := newCluster(t), map[string]string{}
 	for _, host := range []string{"odradek-1", "odradek-2", "odradek-3"} {
 		service, n := project.Services[host], c.add(host, "9092", "9093", "9094", "9308")
 		n.command = []string{"odradek", "serve", "--container"} // what the image runs
@@ -72,7 +74,8 @@ func composeCluster(t *testing.T) (c *cluster, console *container) {
 			n.env = append(n.env, name+"="+value)
 		}
 		for _, v := range service.Volumes {
-			n.mount(v.Source, v.Target)
+			c.volumes[host+"/"+v.Source] = named[v.Source] // containers share a volume of one name
+			named[v.Source] = n.mount(v.Source, v.Target)
 		}
 		for _, p := range service.Ports {
 			c.addresses[p.HostIP+":"+p.Published] = n.localize(fmt.Sprint(":", p.Target))

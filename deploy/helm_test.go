@@ -16,6 +16,8 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 	needTools(t)
 	run(t, "helm", "lint", "--strict", "./helm")
 	run(t, "helm", "lint", "--strict", "./helm", "-f", "testdata/secure.yaml", "--set", features)
+	run(t, "helm", "template", "./helm", "--set", "tieredStorage.url=file:///shared/a,"+
+		"extraVolumeMounts[0].name=shared,extraVolumeMounts[0].mountPath=/shared")
 	const open = "external.enabled=true,external.allowUnauthenticated=true,external."
 	const console = "console.enabled=true,tls.secretName=a,"
 	for value, want := range map[string]string{
@@ -33,6 +35,13 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 		`rack.enabled=true,config.broker\.rack=a`:           "the chart sets broker.rack",
 		`podLabels.app\.kubernetes\.io/name=a`:              "remove it from podLabels",
 		"serviceAccount.annotations.a=b":                    "requires serviceAccount.create",
+
+		"tieredStorage.url=bucket":                        "schema",
+		"tieredStorage.secretName=a":                      "require tieredStorage.url",
+		"tieredStorage.url=file:///var/lib/kafka/data/r":  "all pods share",
+		"replicas=1,voters=1,tieredStorage.url=file:///r": "all pods share",
+
+		`tieredStorage.url=s3://a,config.remote\.storage\.url=s3://b`: "the chart sets remote.storage",
 
 		"external.enabled=true,tls.secretName=a": "without authentication",
 		open + "host=kafka.test":                 "put {id}",

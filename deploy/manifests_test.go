@@ -68,6 +68,7 @@ type containerSpec struct {
 			FieldRef         struct{ FieldPath string }
 			ResourceFieldRef struct{ Resource string }
 			ConfigMapKeyRef  struct{ Name, Key string }
+			SecretKeyRef     struct{ Name, Key string }
 		}
 	}
 	Ports []struct {
@@ -148,7 +149,8 @@ func (r release) container(c *cluster, host string, pod podSpec, spec containerS
 		from := e.ValueFrom
 		value := cmp.Or(strings.NewReplacer(references...).Replace(e.Value),
 			fields[from.FieldRef.FieldPath], fields[from.ResourceFieldRef.Resource],
-			r["ConfigMap/"+from.ConfigMapKeyRef.Name].Data[from.ConfigMapKeyRef.Key])
+			r["ConfigMap/"+from.ConfigMapKeyRef.Name].Data[from.ConfigMapKeyRef.Key],
+			r["Secret/"+from.SecretKeyRef.Name].Data[from.SecretKeyRef.Key])
 		references = append(references, "$("+e.Name+")", value)
 		n.env = append(n.env, e.Name+"="+value)
 	}

@@ -56,6 +56,8 @@ func imageTree(p programs) []entry {
 		{path: "tmp/", mode: 0o1777},
 		{path: "home/appuser/", mode: 0o755, owner: imageUser},
 		{path: "var/lib/kafka/data/", mode: 0o775, owner: imageUser},
+		// Not a declared volume: an anonymous one would be lost while a named log volume survives.
+		{path: "var/lib/kafka/data-remote/", mode: 0o775, owner: imageUser},
 		{path: "mnt/shared/config/", mode: 0o775, owner: imageUser},
 		{path: "etc/kafka/secrets/", mode: 0o775, owner: imageUser},
 		{path: "bin", mode: 0o777, link: "usr/bin"},

@@ -27,6 +27,8 @@ x-settings: &settings
   ODRADEK_INTER_BROKER_LISTENER_NAME: INTERNAL
   ODRADEK_METRICS_LISTENER: ":9308"
   ODRADEK_LOG_DIRS: /var/lib/kafka/data
+  # The nodes share this volume for tiered storage.
+  ODRADEK_REMOTE_STORAGE_URL: file:///var/lib/kafka/data-remote
   ODRADEK_DEFAULT_REPLICATION_FACTOR: "3"
   ODRADEK_MIN_INSYNC_REPLICAS: "2"
   # The default is one shard per CPU, and each has a journal of at least 128 MiB.
@@ -40,7 +42,7 @@ services:
       ODRADEK_NODE_ID: "1"
       ODRADEK_ADVERTISED_LISTENERS: INTERNAL://odradek-1:9092,HOST://127.0.0.1:19092
     ports: ["127.0.0.1:19092:9094"]
-    volumes: ["data-1:/var/lib/kafka/data"]
+    volumes: ["data-1:/var/lib/kafka/data", "remote:/var/lib/kafka/data-remote"]
 
   odradek-2:
     <<: *node
@@ -49,7 +51,7 @@ services:
       ODRADEK_NODE_ID: "2"
       ODRADEK_ADVERTISED_LISTENERS: INTERNAL://odradek-2:9092,HOST://127.0.0.1:29092
     ports: ["127.0.0.1:29092:9094"]
-    volumes: ["data-2:/var/lib/kafka/data"]
+    volumes: ["data-2:/var/lib/kafka/data", "remote:/var/lib/kafka/data-remote"]
 
   odradek-3:
     <<: *node
@@ -58,7 +60,7 @@ services:
       ODRADEK_NODE_ID: "3"
       ODRADEK_ADVERTISED_LISTENERS: INTERNAL://odradek-3:9092,HOST://127.0.0.1:39092
     ports: ["127.0.0.1:39092:9094"]
-    volumes: ["data-3:/var/lib/kafka/data"]
+    volumes: ["data-3:/var/lib/kafka/data", "remote:/var/lib/kafka/data-remote"]
 
   console:
     image: ${ODRADEK_IMAGE:-odradek:latest}
@@ -98,3 +100,4 @@ volumes:
   data-1:
   data-2:
   data-3:
+  remote:

@@ -27,6 +27,17 @@ storage:
   size: 100Gi
   className: ""
 
+# The object store for topics with remote.storage.enable=true.
+tieredStorage:
+  # s3://bucket/prefix, or file:///path on a volume in extraVolumeMounts that all pods share.
+  url: ""
+  # For a server other than AWS, such as https://host:9000.
+  endpoint: ""
+  region: ""
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a web identity, set
+  # serviceAccount.annotations instead.
+  secretName: ""
+
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. It enables TLS for clients and mTLS between nodes.
   secretName: ""

@@ -7,6 +7,7 @@ scaleDownGuard: true
 external: {type: LoadBalancer, host: "", port: 9095, firstNodePort: 0}
 rack: {topologyKey: topology.kubernetes.io/zone, spread: required}
 serviceAccount: {createRoles: true}
+tieredStorage: {url: ""}
 console:
   readOnly: true
   resources:

@@ -11,6 +11,27 @@ ssl.key.location: /etc/kafka/secrets/tls.key
 ssl.truststore.location: /etc/kafka/secrets/ca.crt
 {{- end }}
 
+{{- define "odradek.tieredStorage" -}}
+{{- $store := .Values.tieredStorage -}}
+{{- if hasPrefix "file://" $store.url -}}
+  {{- $path := print (trimPrefix "file://" $store.url | clean) "/" -}}
+  {{- $mounted := and (le (int .Values.replicas) 1) (hasPrefix "/var/lib/kafka/data/" $path) -}}
+  {{- range .Values.extraVolumeMounts -}}
+    {{- $mounted = or $mounted (hasPrefix (print (clean .mountPath) "/") $path) -}}
+  {{- end -}}
+  {{- if not $mounted -}}
+    {{- fail "a file URL in tieredStorage.url must be on a volume that all pods share; add it to extraVolumeMounts" -}}
+  {{- end -}}
+{{- else if and (not $store.url) (or $store.endpoint $store.region $store.secretName) -}}
+  {{- fail "tieredStorage.endpoint, region and secretName require tieredStorage.url" -}}
+{{- end -}}
+{{- range $name, $value := dict "url" $store.url "s3.endpoint" $store.endpoint "s3.region" $store.region }}
+{{- with $value }}
+remote.storage.{{ $name }}: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Settings that config cannot override. */}}
 {{- define "odradek.managed" -}}
 {{- $internal := ternary "PLAINTEXT" "SSL" (empty .Values.tls.secretName) -}}
@@ -22,6 +43,7 @@ listener.security.protocol.map: CLIENT:{{ $client }},CONTROLLER:{{ $internal }},
 # A subdirectory, because the root of a volume may contain lost+found.
 log.dirs: /var/lib/kafka/data/log
 metrics.listener: ":9308"
+{{- include "odradek.tieredStorage" . }}
 {{- if .Values.tls.secretName }}
 {{ include "odradek.keystore" . }}
 ssl.client.auth: required

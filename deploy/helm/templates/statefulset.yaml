@@ -108,6 +108,12 @@ spec:
             - name: ODRADEK_SHARDS
               valueFrom: {resourceFieldRef: {resource: requests.cpu, divisor: "1"}}
             {{- end }}
+            {{- with $secret := .Values.tieredStorage.secretName }}
+            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            - name: {{ . }}
+              valueFrom: {secretKeyRef: {name: {{ quote $secret }}, key: {{ . }}}}
+            {{- end }}
+            {{- end }}
             # For the CLI in `kubectl exec`.
             - name: ODRADEK_BOOTSTRAP
               value: {{ $host }}:9094
