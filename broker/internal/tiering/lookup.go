@@ -129,10 +129,13 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 		s.followStart(manifest)
 		timestamp := s.timestamp
 		if timestamp == kafka.MaxTimestamp {
-			if timestamp = manifest.Total().MaxTimestamp; timestamp < max(s.Log.MaxTimestamp(), 0) {
-				return nil
+			var err error
+			if timestamp, err = s.maxTimestamp(t, manifest); err != nil ||
+				timestamp < max(s.Log.MaxTimestamp(), 0) {
+				return err
 			}
 		}
+		matches := func(at kafka.Timestamp) bool { return at >= timestamp }
 		var failed error
 		err := m.bucket.Walk(t, manifest, s.Log.LogStartOffset(), func(e remote.Entry) remote.Step {
 			if e.Base >= local {
@@ -140,7 +143,8 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 			} else if e.MaxTimestamp < timestamp {
 				return remote.Skip
 			} else if e.Level == 0 {
-				if found, failed = s.searchSegment(t, e, timestamp); found.Found || failed != nil {
+				found, failed = s.searchSegment(t, e, timestamp, matches)
+				if found.Found || failed != nil {
 					return remote.Stop
 				}
 			}
@@ -154,11 +158,34 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 	return found, err
 }
 
-// searchSegment returns the first record of a segment whose timestamp is at least the given one.
-func (s *search) searchSegment(t *task.Task, e remote.Entry, timestamp kafka.Timestamp) (
-	log.Found, error) {
+// maxTimestamp returns the largest timestamp of the remote records that are not deleted.
+func (s *search) maxTimestamp(t *task.Task, m *remote.Manifest) (kafka.Timestamp, error) {
+	start, newest := s.Log.LogStartOffset(), kafka.NoTimestamp
+	partial := remote.Entry{MaxTimestamp: kafka.NoTimestamp}
+	err := s.manager.bucket.Walk(t, m, start, func(e remote.Entry) remote.Step {
+		if e.Base >= start {
+			newest = max(newest, e.MaxTimestamp)
+			return remote.Skip
+		} else if e.Level == 0 {
+			partial = e
+		}
+		return remote.Enter
+	})
+	if err == nil && partial.MaxTimestamp > newest {
+		_, err = s.searchSegment(t, partial, newest, func(at kafka.Timestamp) bool {
+			newest = max(newest, at)
+			return false
+		})
+	}
+	return newest, err
+}
+
+// searchSegment returns the first record of a segment whose timestamp matches. It skips the batches
+// that are older than a timestamp. match runs on a worker thread.
+func (s *search) searchSegment(t *task.Task, e remote.Entry, timestamp kafka.Timestamp,
+	match func(kafka.Timestamp) bool) (log.Found, error) {
 	found, from := notFound(), max(e.Base, s.Log.LogStartOffset())
-	matches := func(o kafka.Offset, at kafka.Timestamp) bool { return o >= from && at >= timestamp }
+	matches := func(o kafka.Offset, at kafka.Timestamp) bool { return o >= from && match(at) }
 	for offset := from; offset < e.End && !found.Found; {
 		r, err := s.readBytes(t, offset, searchBytes, s.deadline)
 		if err != nil {

@@ -16,7 +16,8 @@ import (
 const (
 	// workersMax limits the partitions that a shard maintains at once. They mostly wait for the store.
 	workersMax = 16
-	// transfersMax limits the segments that a shard holds in memory for uploads and recovery.
+	// transfersMax limits the segments that a shard holds in memory for uploads. Half as many are
+	// downloaded at once to start a follower or to recover.
 	transfersMax = 4
 	// memoryDivisor is the argument of MemoryShare for those segments, and for those of the cache.
 	memoryDivisor = 16
@@ -62,9 +63,9 @@ type Manager struct {
 	workers int
 	owner   cachedOwner
 	// probes serializes the probes of the store.
-	probes, transfers, lookups, recoveries slots
-	buffers                                [][]byte
-	cache                                  cache
+	probes, transfers, downloads, lookups, recoveries slots
+	buffers                                           [][]byte
+	cache                                             cache
 	// copyQuota and fetchQuota are used on shard 0 only.
 	copyQuota, fetchQuota quota
 	metrics               metrics
@@ -109,6 +110,7 @@ func (m *Manager) start() {
 	}
 	size := m.limits.segmentBytes
 	m.transfers.limit = max(m.MemoryShare(memoryDivisor, transfersMax*size)/size, 1)
+	m.downloads.limit = max(m.transfers.limit/2, 1)
 	m.probes.limit, m.lookups.limit, m.recoveries.limit = 1, lookupsMax, recoveriesMax
 	m.cache.init(m)
 	m.metrics.init()

@@ -58,7 +58,7 @@ func (m *Manager) ClearState(h *partitions.Hosted) {
 // maintain does the work that is due, and reports whether more is due at once. It makes no request
 // if there is none.
 func (p *partition) maintain(t *task.Task) (more bool) {
-	if p.recovery.running {
+	if p.recovery.running || p.IsUnresponsive() { // a hung disk would hold a worker
 		return false
 	}
 	tiered := p.manager.isTiered(p.Hosted) && p.Log.Failed() == nil

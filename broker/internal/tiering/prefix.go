@@ -65,7 +65,7 @@ func (p *partition) prefixThrough(t *task.Task, m *remote.Manifest, last remote.
 // download reads a segment without the cache.
 func (p *partition) download(t *task.Task, m *remote.Manifest, e remote.Entry) (
 	remote.Segment, error) {
-	p.manager.transfers.take(t)
-	defer p.manager.transfers.release()
+	p.manager.downloads.take(t)
+	defer p.manager.downloads.release()
 	return p.manager.bucket.Download(t, m, e, nil)
 }

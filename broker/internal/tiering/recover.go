@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -127,12 +128,17 @@ func (p *partition) adopt(t *task.Task, epoch kafka.LeaderEpoch) error {
 	if err == nil {
 		err = p.endTransactions(t, m, epoch)
 	}
+	if err == nil {
+		err = p.Log.AwaitFlushed(t, p.Log.LogEndOffset(), kafka.Never)
+	}
 	if err != nil {
 		return err
 	}
-	// Under the background flush policy, only a checkpoint makes the appends durable.
-	if err := p.Log.Checkpoint(t); err != nil {
-		return err
+	if p.Log.DurableEndOffset() < p.Log.LogEndOffset() { // the flush policy is background
+		if err := p.Log.Checkpoint(t); err != nil {
+			p.Dir.Fail(err)
+			return err
+		}
 	}
 	return p.Dir.Journal.Await(t, p.Dir.Journal.Appended(), kafka.Never)
 }
@@ -168,7 +174,9 @@ func (p *partition) setAside(t *task.Task) error {
 		return nil
 	}
 	name, err := p.Dir.CopyAside(t, p.Log, p.Topic, p.Partition, from)
-	if err == nil {
+	if errors.Is(err, env.ErrIO) {
+		p.Dir.Fail(err)
+	} else if err == nil {
 		m.World.Log.Warn("set records aside that differ from those in the bucket", p.LogAttrs("offset",
 			from, "end_offset", end, "directory", p.Dir.PathOf(name), "remedy", storage.StrayRemedy)...)
 	}
