@@ -267,3 +267,21 @@ func TestSeaweedFSErrors(t *testing.T) {
 	expect(t, do(t, s, "put"), env.ErrUnavailable, "BadDigest")
 	expect(t, do(t, open(t, settings), "get"), env.ErrNotExist, "")
 }
+
+// Segments are larger than the chunks of SeaweedFS, which affects its ETags.
+func TestSeaweedFSParallelSegments(t *testing.T) {
+	const count, size = 16, 9 << 20
+	run(t, open(t, settingsOf(testserver.S3(t))), func(main *task.Task, objects env.ObjectStore) {
+		task.Each(main, "segment", count, count, func(own *task.Task, i int) {
+			key, data := fmt.Sprint(i), bytes.Repeat([]byte{byte(i)}, size)
+			version, putErr := objects.Put(own,
+				env.PutRequest{Key: key, Data: data, Deadline: kafka.Never})
+			got, err := objects.Get(own, env.GetRequest{Key: key, BytesMax: size, Deadline: kafka.Never})
+			if err := errors.Join(putErr, err); err != nil || got.Version != version ||
+				!bytes.Equal(got.Data, data) {
+				t.Errorf("%s: wrote version %s, read %s with %d bytes: %v",
+					key, version, got.Version, len(got.Data), err)
+			}
+		})
+	})
+}

@@ -49,8 +49,10 @@ func (d *directory) write(ctx context.Context, q env.PutRequest) error {
 		return err
 	}
 	defer root.Close()
-	if err := d.prepare(root, temporaryDirectory); err != nil {
-		return err
+	if _, err := root.Lstat(temporaryDirectory); err != nil {
+		if err := d.prepare(root, temporaryDirectory); err != nil {
+			return err
+		}
 	}
 	d.sweep(root)
 	temporary := path.Join(temporaryDirectory, rand.Text())
