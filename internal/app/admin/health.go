@@ -146,6 +146,7 @@ const (
 	RecoveringMetadata
 	CorruptReplicas
 	StrayLogs
+	RemoteStorageFailing
 )
 
 func problemf(format string, args ...any) Problem {

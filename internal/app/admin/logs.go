@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/dirstate"
 )
 
 // PartitionID identifies a partition by topic name.
@@ -22,8 +23,31 @@ type PartitionID struct {
 	Partition int32
 }
 
-// LogExtent describes a leader's log: the offsets [Start, End) and their size. -1 means unknown.
-type LogExtent struct{ Start, End, Bytes int64 }
+// LogExtent describes a leader's log: the offsets [Start, End) and their size on its disk. -1 means
+// unknown.
+type LogExtent struct {
+	Start, End, Bytes int64
+	// Tiers is nil unless the partition is tiered.
+	Tiers *dirstate.Tiers
+}
+
+func unknownExtent() *LogExtent { return &LogExtent{Start: -1, End: -1, Bytes: -1} }
+
+// RemoteBytes returns the size in remote storage, or -1 if it is unknown or there is none.
+func (l LogExtent) RemoteBytes() int64 {
+	if l.Tiers != nil {
+		return l.Tiers.Remote
+	}
+	return -1
+}
+
+// TotalBytes is like Bytes, but includes the records that are only in remote storage.
+func (l LogExtent) TotalBytes() int64 {
+	if l.Tiers != nil {
+		return l.Tiers.Total
+	}
+	return l.Bytes
+}
 
 // Records returns the number of offsets, or -1. Compaction and transaction markers make it an upper
 // bound on the number of records.
@@ -46,7 +70,7 @@ type LogExtents struct {
 
 // Of returns the log of a partition.
 func (l *LogExtents) Of(topic string, partition int32) LogExtent {
-	return *cmp.Or(l.logs[PartitionID{topic, partition}], &LogExtent{-1, -1, -1})
+	return *cmp.Or(l.logs[PartitionID{topic, partition}], unknownExtent())
 }
 
 // DescribeLogs queries the leaders of the topics concurrently. Unlike kadm it does not wait for
@@ -55,7 +79,7 @@ func DescribeLogs(ctx context.Context, client *kgo.Client, topics kadm.TopicDeta
 	l := &LogExtents{logs: map[PartitionID]*LogExtent{}}
 	leaders := map[int32]bool{}
 	topics.EachPartition(func(p kadm.PartitionDetail) {
-		l.logs[PartitionID{p.Topic, p.Partition}] = &LogExtent{-1, -1, -1}
+		l.logs[PartitionID{p.Topic, p.Partition}] = unknownExtent()
 		leaders[p.Leader] = true
 	})
 	delete(leaders, -1)
@@ -102,9 +126,9 @@ func (l *LogExtents) query(ctx context.Context, broker kmsg.Requestor, id int32,
 		l.SizeErr = wrap(op, err)
 		return
 	}
-	for key, size := range replicaSizes(dirs) {
+	for key, replica := range currentReplicas(dirs) {
 		if log := l.logs[key]; log != nil {
-			log.Bytes = size
+			log.Bytes, log.Tiers = replica.Size, dirstate.ReadTiers(&replica.UnknownTags)
 		}
 	}
 }
@@ -203,13 +227,17 @@ func logDirsOf(response *kmsg.DescribeLogDirsResponse) (all []LogDir) {
 	return all
 }
 
-// replicaSizes yields the size in bytes of each current replica.
-func replicaSizes(response *kmsg.DescribeLogDirsResponse) iter.Seq2[PartitionID, int64] {
-	return func(yield func(PartitionID, int64) bool) {
+type describedReplica = kmsg.DescribeLogDirsResponseDirTopicPartition
+
+// currentReplicas yields the replicas that are not future ones.
+func currentReplicas(
+	response *kmsg.DescribeLogDirsResponse,
+) iter.Seq2[PartitionID, describedReplica] {
+	return func(yield func(PartitionID, describedReplica) bool) {
 		for _, d := range response.Dirs {
 			for _, t := range d.Topics {
 				for _, p := range t.Partitions {
-					if !p.IsFuture && !yield(PartitionID{t.Topic, p.Partition}, p.Size) {
+					if !p.IsFuture && !yield(PartitionID{t.Topic, p.Partition}, p) {
 						return
 					}
 				}

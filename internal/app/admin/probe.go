@@ -114,9 +114,9 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 		func(e dirstate.Entry) bool { return e.State&dirstate.Full != 0 }) {
 		b.DiskFull = new(true) // covers a separate metadata directory, which Dirs omits
 	}
-	for id, size := range replicaSizes(response) {
+	for id, replica := range currentReplicas(response) {
 		if log, leads := b.Logs[id]; leads {
-			log.Bytes = size
+			log.Bytes, log.Tiers = replica.Size, dirstate.ReadTiers(&replica.UnknownTags)
 			b.Logs[id] = log
 		}
 	}
@@ -141,7 +141,7 @@ func (b *BrokerHealth) probeLeaders(ctx context.Context, broker kmsg.Requestor,
 			switch key := (partitionKey{t.Topic, p.Partition}); kafka.ErrorCode(p.ErrorCode) {
 			case kafka.None:
 				if b.Logs != nil {
-					b.Logs[PartitionID{t.Topic, p.Partition}] = LogExtent{-1, p.Offset, -1}
+					b.Logs[PartitionID{t.Topic, p.Partition}] = LogExtent{Start: -1, End: p.Offset, Bytes: -1}
 				}
 			case kafka.ErrKafkaStorageError:
 				b.failed = append(b.failed, key)

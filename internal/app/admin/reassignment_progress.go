@@ -46,6 +46,7 @@ func (logs replicaLogs) progress(r Reassignment) CopyProgress {
 			p.Measured, largest = true, max(largest, size)
 		}
 	}
+	largest = units.ByteSize(logs.toCopy(int64(largest)))
 	for _, id := range r.Adding {
 		p.Copied, p.Total = p.Copied+min(sizes[id], largest), p.Total+largest
 	}

@@ -12,7 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/dirstate"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -96,7 +98,22 @@ func (w ReassignmentWait) check(ctx context.Context, client *kgo.Client) (p Reas
 }
 
 // replicaLogs are the logs of one partition on all brokers.
-type replicaLogs []kadm.DescribedLogDirPartition
+type replicaLogs []replicaLog
+
+type replicaLog struct {
+	kadm.DescribedLogDirPartition
+	tiers *dirstate.Tiers
+}
+
+// toCopy returns how much a new replica fetches, if the largest existing one has a size.
+func (logs replicaLogs) toCopy(largest int64) int64 {
+	for _, log := range logs {
+		if log.tiers != nil {
+			return log.tiers.Copied
+		}
+	}
+	return largest
+}
 
 // describeLogs returns the logs by partition name, omitting brokers that do not respond.
 func (plan ReassignmentPlan) describeLogs(ctx context.Context,
@@ -112,12 +129,16 @@ func (plan ReassignmentPlan) describeLogs(ctx context.Context,
 	var all sync.WaitGroup
 	for id := range brokers {
 		all.Go(func() {
-			dirs, _ := kadm.NewClient(client).DescribeBrokerLogDirs(ctx, id, set) // nil after an error
+			var dirs LogDirs
+			response, err := client.Broker(int(id)).RetriableRequest(ctx, logDirsRequest(set))
+			if err != nil || dirs.add(id, response.(*kmsg.DescribeLogDirsResponse)) != nil {
+				return
+			}
 			mu.Lock()
 			defer mu.Unlock()
-			dirs.EachPartition(func(log kadm.DescribedLogDirPartition) {
+			dirs.DescribedAllLogDirs[id].EachPartition(func(log kadm.DescribedLogDirPartition) {
 				name := partitionKey{log.Topic, log.Partition}.String()
-				logs[name] = append(logs[name], log)
+				logs[name] = append(logs[name], replicaLog{log, dirs.Tiers(log)})
 			})
 		})
 	}
@@ -126,25 +147,29 @@ func (plan ReassignmentPlan) describeLogs(ctx context.Context,
 }
 
 func (logs replicaLogs) hasFuture() bool {
-	return slices.ContainsFunc(logs, func(l kadm.DescribedLogDirPartition) bool { return l.IsFuture })
+	return slices.ContainsFunc(logs, func(l replicaLog) bool { return l.IsFuture })
 }
 
 func (logs replicaLogs) remaining(adding []int32) units.ByteSize {
-	largest, copied, copies := int64(0), int64(0), int64(len(adding))
+	largest := int64(0)
 	for _, log := range logs {
-		if largest = max(largest, log.Size); log.IsFuture {
-			copies++
-		}
-		if log.IsFuture || slices.Contains(adding, log.Broker) {
-			copied += log.Size
+		largest = max(largest, log.Size)
+	}
+	fetched := logs.toCopy(largest)
+	bytes := fetched * int64(len(adding))
+	for _, log := range logs {
+		if log.IsFuture { // a move between directories copies the whole local log
+			bytes += largest - log.Size
+		} else if slices.Contains(adding, log.Broker) {
+			bytes -= min(log.Size, fetched)
 		}
 	}
-	return units.ByteSize(largest*copies - copied)
+	return units.ByteSize(bytes)
 }
 
 func (logs replicaLogs) inLogDirs(target Placement) bool {
 	for i, dir := range target.LogDirs {
-		if dir != anyLogDir && !slices.ContainsFunc(logs, func(l kadm.DescribedLogDirPartition) bool {
+		if dir != anyLogDir && !slices.ContainsFunc(logs, func(l replicaLog) bool {
 			return l.Broker == target.Replicas[i] && path.Clean(l.Dir) == path.Clean(dir)
 		}) {
 			return false

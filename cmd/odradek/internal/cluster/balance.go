@@ -173,11 +173,11 @@ func (o *reassignOptions) run(ctx context.Context) error {
 
 // fetchSizes returns the size of each replica. It tolerates a failed request to the broker being
 // drained, which may be down but not yet fenced.
-func fetchSizes(ctx context.Context, adm *kadm.Client, drained kafka.BrokerID) (
+func fetchSizes(ctx context.Context, client *kgo.Client, drained kafka.BrokerID) (
 	replicaSizes, error) {
-	dirs, err := adm.DescribeAllLogDirs(ctx, nil)
+	dirs, err := admin.DescribeLogDirs(ctx, client, nil)
 	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
-		drained != kafka.NoBroker && dirs[int32(drained)] == nil {
+		drained != kafka.NoBroker && dirs.DescribedAllLogDirs[int32(drained)] == nil {
 		err = nil
 	}
 	if err != nil {
@@ -187,10 +187,12 @@ func fetchSizes(ctx context.Context, adm *kadm.Client, drained kafka.BrokerID) (
 	dirs.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(p kadm.DescribedLogDirPartition) {
 			name := fmt.Sprint(p.Topic, "-", p.Partition)
-			if sizes[name] == nil {
-				sizes[name] = map[int32]int64{}
+			s := sizes[name]
+			if s.local == nil {
+				s.local = map[int32]int64{}
 			}
-			sizes[name][d.Broker] = p.Size
+			s.local[d.Broker], s.tiers = p.Size, cmp.Or(dirs.Tiers(p), s.tiers)
+			sizes[name] = s
 		})
 	})
 	return sizes, nil

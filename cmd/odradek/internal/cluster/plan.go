@@ -52,7 +52,7 @@ func (o *reassignOptions) readLayout(ctx context.Context, client *kgo.Client, ad
 		return l, clierr.Wrap("fetch cluster metadata", err)
 	}
 	l.registered = admin.RegisteredBrokers(ctx, client).NodeIDs()
-	l.sizes, err = fetchSizes(ctx, adm, o.drained)
+	l.sizes, err = fetchSizes(ctx, client, o.drained)
 	return l, err
 }
 

@@ -89,7 +89,7 @@ func TestOutdatedPlan(t *testing.T) {
 }
 
 func TestResumedDrainShowsRemainingBytes(t *testing.T) {
-	layout := &clusterLayout{sizes: replicaSizes{"a-0": {1: 900, 2: 200}},
+	layout := &clusterLayout{sizes: replicaSizes{"a-0": {local: map[int32]int64{1: 900, 2: 200}}},
 		metadata: kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}},
 			Topics: kadm.TopicDetails{"a": {Topic: "a",
 				Partitions: kadm.PartitionDetails{0: {Topic: "a", Leader: 1, Replicas: []int32{2, 1}}}}}},

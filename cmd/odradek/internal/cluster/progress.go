@@ -7,17 +7,23 @@ import (
 
 	"odradek/cmd/odradek/internal/console"
 	"odradek/controller/balance"
+	"odradek/internal/base/dirstate"
 	"odradek/internal/base/units"
 )
 
 // sizesInterval is both the interval between requests for replica sizes and their timeout.
 const sizesInterval = 2 * time.Second
 
-// replicaSizes holds sizes in bytes by partition name and broker ID.
-type replicaSizes map[string]map[int32]int64
+// replicaSizes holds sizes by partition name.
+type replicaSizes map[string]partitionSizes
+
+type partitionSizes struct {
+	local map[int32]int64 // bytes by broker ID
+	tiers *dirstate.Tiers // nil unless the partition is tiered
+}
 
 func (s replicaSizes) largest(topic string, partition int32) (bytes int64) {
-	for _, size := range s[fmt.Sprint(topic, "-", partition)] {
+	for _, size := range s[fmt.Sprint(topic, "-", partition)].local {
 		bytes = max(bytes, size)
 	}
 	return bytes
@@ -26,8 +32,12 @@ func (s replicaSizes) largest(topic string, partition int32) (bytes int64) {
 // remaining returns the number of bytes that the new replicas still have to fetch.
 func (s replicaSizes) remaining(moves ...balance.Move) (bytes int64) {
 	for _, m := range moves {
+		sizes, fetched := s[fmt.Sprint(m.Topic, "-", m.Number)], s.largest(m.Topic, m.Number)
+		if sizes.tiers != nil {
+			fetched = sizes.tiers.Copied
+		}
 		for _, id := range m.New() {
-			bytes += s.largest(m.Topic, m.Number) - s[fmt.Sprint(m.Topic, "-", m.Number)][int32(id)]
+			bytes += max(0, fetched-sizes.local[int32(id)])
 		}
 	}
 	return bytes
@@ -41,7 +51,7 @@ func (r *reassignment) refreshSizes(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
 	defer cancel()
-	if sizes, err := fetchSizes(ctx, r.admin, r.drained); err == nil {
+	if sizes, err := fetchSizes(ctx, r.client, r.drained); err == nil {
 		r.sizes = sizes
 	}
 	r.sizedAt = r.Console.Now()

@@ -5,12 +5,14 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/selection"
+	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
 )
 
@@ -23,6 +25,9 @@ func Command(c *console.Console) *cobra.Command {
 		Long: `Show the used and free space of each broker's log directories. With --partitions or topic
 names, show the size of each partition. A replica that is being moved also appears in its target
 directory, as a future replica.
+
+Sizes are those on disk. For tiered topics, the table and --json add the size in remote storage,
+which is counted at each partition's leader.
 
 Piped output is tab-separated: broker, directory, partitions, bytes, free bytes, total bytes, error.
 With --partitions: broker, directory, topic, partition, bytes, lag.`,
@@ -38,7 +43,7 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 	command.Args = cobra.ArbitraryArgs
 	command.AddCommand(moveCommand(k))
 	command.RunE = func(command *cobra.Command, topics []string) error {
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+		return k.WithClients(command, func(ctx context.Context, cl *kgo.Client, adm *kadm.Client) error {
 			var set kadm.TopicsSet // nil selects all topics
 			if len(topics) > 0 {
 				_, details, err := selection.Topics(ctx, adm, topics...)
@@ -50,7 +55,7 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 					set.Add(d.Topic, d.Partitions.Numbers()...)
 				}
 			}
-			dirs, err := adm.DescribeAllLogDirs(ctx, set)
+			dirs, err := admin.DescribeLogDirs(ctx, cl, set)
 			if err != nil {
 				return clierr.Wrap("describe log directories", err)
 			}
@@ -59,7 +64,9 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 				rows = partitionSizes(dirs)
 			}
 			if !*asJSON && !c.OutTerminal {
-				rows.Drop("incoming", "future") // scripts rely on a fixed set of piped columns
+				rows.Drop("incoming", "future", "remote size") // scripts rely on fixed piped columns
+			} else if !dirs.HasTiers() {
+				rows.Drop("remote size")
 			}
 			return c.Print(rows, *asJSON)
 		})
@@ -67,23 +74,28 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 	return command
 }
 
-func directorySizes(dirs kadm.DescribedAllLogDirs) *console.Table {
+func directorySizes(dirs *admin.LogDirs) *console.Table {
 	rows := &console.Table{
-		Columns: []string{"broker", "directory", "partitions", "incoming", "size", "free", "total",
-			"error"},
+		Columns: []string{"broker", "directory", "partitions", "incoming", "size", "remote size",
+			"free", "total", "error"},
 		Empty: "no log directories",
 	}
 	for _, dir := range dirs.Sorted() {
-		held, incoming, failed := 0, 0, any(nil)
+		held, incoming, remote, failed := 0, 0, int64(0), any(nil)
 		dir.Topics.Each(func(p kadm.DescribedLogDirPartition) {
 			if held++; p.IsFuture {
 				incoming++
+			}
+			if tiers := dirs.Tiers(p); tiers != nil && remote >= 0 {
+				if remote += tiers.Remote; tiers.Remote < 0 {
+					remote = -1
+				}
 			}
 		})
 		if dir.Err != nil {
 			failed = clierr.Message(dir.Err)
 		}
-		rows.Add(dir.Broker, dir.Dir, held, incoming, units.ByteSize(dir.Size()),
+		rows.Add(dir.Broker, dir.Dir, held, incoming, units.ByteSize(dir.Size()), maybeSize(remote),
 			maybeSize(dir.UsableBytes), maybeSize(dir.TotalBytes), failed)
 	}
 	return rows
@@ -96,14 +108,20 @@ func maybeSize(n int64) any {
 	return units.ByteSize(n)
 }
 
-func partitionSizes(dirs kadm.DescribedAllLogDirs) *console.Table {
+func partitionSizes(dirs *admin.LogDirs) *console.Table {
 	rows := &console.Table{
-		Columns: []string{"broker", "directory", "topic", "partition", "size", "lag", "future"},
-		Empty:   "no partitions",
+		Columns: []string{"broker", "directory", "topic", "partition", "size", "remote size", "lag",
+			"future"},
+		Empty: "no partitions",
 	}
 	for _, dir := range dirs.Sorted() {
 		for _, p := range dir.Topics.Sorted() {
-			rows.Add(p.Broker, p.Dir, p.Topic, p.Partition, units.ByteSize(p.Size), p.OffsetLag, p.IsFuture)
+			var remote any
+			if tiers := dirs.Tiers(p); tiers != nil {
+				remote = maybeSize(tiers.Remote)
+			}
+			rows.Add(p.Broker, p.Dir, p.Topic, p.Partition, units.ByteSize(p.Size), remote, p.OffsetLag,
+				p.IsFuture)
 		}
 	}
 	return rows

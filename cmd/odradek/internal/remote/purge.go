@@ -28,6 +28,8 @@ type purge struct {
 	name, id            string
 	clusterLost, asJSON bool
 	guard               *safety.Guard
+	// reusable is set by checkUnused if a cluster may still have the topic.
+	reusable bool
 }
 
 func purgeCommand(o *opener) *cobra.Command {
@@ -111,7 +113,7 @@ func (p *purge) run(t *task.Task) error {
 func (p *purge) apply(t *task.Task, d tiered.Directory) (deleted int64, err error) {
 	status := console.NewStatus(p.c)
 	defer status.Clear()
-	err = tiered.Purge(t, p.bucket, d, func(objects int) {
+	err = tiered.Purge(t, p.bucket, d, p.reusable, func(objects int) {
 		deleted += int64(objects)
 		status.Set("deleted " + units.Plural(deleted, "object"))
 	})
@@ -120,6 +122,9 @@ func (p *purge) apply(t *task.Task, d tiered.Directory) (deleted int64, err erro
 			Hint: "check its state with `odradek remote list`, then repeat the command"}
 	}
 	fmt.Fprintf(p.c.Err, "purged %v: deleted %s\n", d, units.Plural(deleted, "object"))
+	if p.reusable {
+		fmt.Fprintln(p.c.Err, "it is listed as purging until the owner's controller removes the entry")
+	}
 	return deleted, nil
 }
 
@@ -128,10 +133,10 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	if errors.Is(d.Err, remote.ErrFormat) {
 		return d.Err
 	}
-	var tiers, owns bool
+	var exists, tiers, owns bool
 	if p.client != nil {
 		err := p.request(t, func(ctx context.Context) (err error) {
-			tiers, err = p.clusterTiers(ctx, d)
+			exists, tiers, err = p.lookUp(ctx, d)
 			owns = p.provesOwner(ctx, owner)
 			return err
 		})
@@ -139,6 +144,7 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 			return clierr.Wrap("check whether the cluster uses "+d.String(), err)
 		}
 	}
+	p.reusable = exists || !owns && !p.clusterLost
 	switch state := d.Topic.State; {
 	case state == remote.Purging:
 		return nil
@@ -161,8 +167,8 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	return nil
 }
 
-// clusterTiers reports whether the cluster has a tiered topic that uses a directory.
-func (p *purge) clusterTiers(ctx context.Context, d tiered.Directory) (bool, error) {
+// lookUp reports whether the cluster has a topic with a directory, and whether that is tiered.
+func (p *purge) lookUp(ctx context.Context, d tiered.Directory) (exists, tiers bool, _ error) {
 	name := p.name
 	for _, topic := range p.metadata.Topics { // the name of an unreadable directory is unverified
 		if remote.TopicPrefix(kafka.TopicID(topic.ID)) == d.Prefix {
@@ -172,24 +178,24 @@ func (p *purge) clusterTiers(ctx context.Context, d tiered.Directory) (bool, err
 	// A list of all topics would omit those that the user may not describe.
 	metadata, err := admin.ReadMetadata(ctx, p.client, name)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	switch topic := metadata.Topics[name]; {
 	case errors.Is(topic.Err, kerr.UnknownTopicOrPartition):
-		return false, nil
+		return false, false, nil
 	case topic.Err != nil || remote.TopicPrefix(kafka.TopicID(topic.ID)) != d.Prefix:
-		return false, topic.Err
+		return false, false, topic.Err
 	case name == kafka.ConsumerOffsetsTopic: // it is mirrored regardless of its configs
-		return d.Topic.State != remote.Deleted, nil
+		return true, d.Topic.State != remote.Deleted, nil
 	}
 	described, err := admin.DescribeConfigs(ctx, p.client, kmsg.ConfigResourceTypeTopic, name)
 	for _, resource := range described {
 		for _, c := range resource.Configs {
 			if c.Key == config.RemoteStorageEnable {
-				return c.MaybeValue() == "true", nil
+				return true, c.MaybeValue() == "true", nil
 			}
 		}
 		err = resource.Err
 	}
-	return false, err
+	return true, false, err
 }

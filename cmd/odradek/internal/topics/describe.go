@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
@@ -26,6 +27,9 @@ func describeCommand(k *connection.Connector) *cobra.Command {
 		Short: "Show partitions, replicas, offsets, sizes and settings",
 		Long: `Show a topic's partitions, replicas, offsets, sizes and settings.
 
+The size is that on the leader's disk. For a tiered topic, the table and --json add the first
+offset on that disk, the size in remote storage, and the total, which counts each record once.
+
 Piped output is tab-separated: topic, partition, leader, leader epoch, replicas, in-sync replicas
 (ISR), earliest offset, latest offset, bytes.`,
 		Example: cmdline.Examples(
@@ -39,13 +43,16 @@ Piped output is tab-separated: topic, partition, leader, leader epoch, replicas,
 		if *all == (len(names) > 0) {
 			return clierr.Usagef("specify either topic names or --all: %s", command.UseLine())
 		}
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+		return k.WithClients(command, func(ctx context.Context, cl *kgo.Client, adm *kadm.Client) error {
 			_, details, err := selection.Topics(ctx, adm, names...)
 			if err != nil {
 				return err
 			}
 			for i, d := range details {
-				rows := describePartitions(ctx, k.Console, adm, d)
+				rows := describePartitions(ctx, k.Console, cl, d)
+				if !k.Console.OutTerminal && !*asJSON {
+					rows.Drop(tieredColumns...) // scripts rely on fixed piped columns
+				}
 				if k.Console.OutTerminal && !*asJSON {
 					if i > 0 {
 						fmt.Fprintln(k.Console.Out)
@@ -91,39 +98,54 @@ func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []s
 	return out
 }
 
+var tieredColumns = []string{"remote size", "total size", "local start"}
+
 // describePartitions builds the partition table. Unavailable offsets and sizes are omitted, so that
 // the command still works when a partition has no leader.
 func describePartitions(
-	ctx context.Context, c *console.Console, adm *kadm.Client, d kadm.TopicDetail,
+	ctx context.Context, c *console.Console, client *kgo.Client, d kadm.TopicDetail,
 ) *console.Table {
+	adm := kadm.NewClient(client)
 	earliest, _ := adm.ListStartOffsets(ctx, d.Topic)
 	latest, err := adm.ListEndOffsets(ctx, d.Topic)
 	set := kadm.TopicsSet{}
 	set.Add(d.Topic, d.Partitions.Numbers()...)
-	dirs, _ := adm.DescribeAllLogDirs(ctx, set)
+	dirs, _ := admin.DescribeLogDirs(ctx, client, set)
+	var localStarts kadm.ListedOffsets
+	if dirs.HasTiers() {
+		localStarts, _ = adm.ListLocalLogStartOffsets(ctx, d.Topic)
+	}
 	rows := &console.Table{Columns: []string{
 		"topic", "partition", "leader", "epoch", "replicas", "in sync", "earliest", "latest", "size",
 	}}
+	rows.Columns = append(rows.Columns, tieredColumns...)
 	for _, p := range d.Partitions.Sorted() {
 		if admin.ListedOffset(latest, d.Topic, p.Partition) < 0 {
 			cause := cmp.Or(latest[d.Topic][p.Partition].Err, p.Err, err, admin.ErrMissingResult)
 			fmt.Fprintf(c.Err, "warning: the end offset of %s partition %d is unknown: %s\n", d.Topic,
 				p.Partition, clierr.Message(cause))
 		}
+		local, remote, total := leaderSizes(dirs, p)
 		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
 			console.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
-			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)),
-			leaderSize(dirs, p))
+			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)), local,
+			remote, total, console.NonNegative(admin.ListedOffset(localStarts, d.Topic, p.Partition)))
+	}
+	if !dirs.HasTiers() {
+		rows.Drop(tieredColumns...)
 	}
 	return rows
 }
 
-// leaderSize returns the size of the leader replica, or nil if it is unknown.
-func leaderSize(dirs kadm.DescribedAllLogDirs, p kadm.PartitionDetail) any {
-	for _, dir := range dirs[p.Leader] {
+// leaderSizes returns the sizes that the leader reports. Each is nil if it is unknown.
+func leaderSizes(dirs *admin.LogDirs, p kadm.PartitionDetail) (local, remote, total any) {
+	for _, dir := range dirs.DescribedAllLogDirs[p.Leader] {
 		if found, ok := dir.Topics.Lookup(p.Topic, p.Partition); ok && !found.IsFuture {
-			return units.ByteSize(found.Size)
+			if tiers := dirs.Tiers(found); tiers != nil && tiers.Remote >= 0 {
+				remote, total = units.ByteSize(tiers.Remote), units.ByteSize(tiers.Total)
+			}
+			return units.ByteSize(found.Size), remote, total
 		}
 	}
-	return nil
+	return nil, nil, nil
 }

@@ -39,7 +39,7 @@ func ofRetention(ctx context.Context, client *kgo.Client, future map[string]valu
 			records += max(0, log.Records())
 			old += lost[name][p].records()
 			if bytesMax := future[name].number(retentionBytes); bytesMax >= 0 && deletes(future[name]) {
-				excess += max(0, log.Bytes-bytesMax)
+				excess += max(0, max(log.Bytes, log.TotalBytes())-bytesMax)
 			}
 		}
 		var amounts []string

@@ -90,9 +90,15 @@ func OfTopicDeletion(ctx context.Context, client *kgo.Client, topics kadm.TopicD
 			// No objection: this is how a worker group or an application is removed.
 			i.effect("break the programs that still use it (%s)", reason)
 		}
+		tiered := false
 		for p := range topics[name].Partitions {
 			log := logs.Of(name, p)
 			lost.add(name, p, span{log.Start, log.Start + log.Records()})
+			tiered = tiered || log.Tiers != nil
+		}
+		if tiered {
+			i.effect("keep the uploaded records of topic %s in remote storage for "+
+				"remote.storage.deleted.retention.ms, unless `odradek remote purge` deletes them", name)
 		}
 	}
 	i.Add(lost.readers(ctx, client, true))
@@ -111,7 +117,8 @@ func contents(topic kadm.TopicDetail, logs *admin.LogExtents) string {
 	partitions, sized := int64(len(topic.Partitions)), true
 	for p := range topic.Partitions {
 		log := logs.Of(topic.Topic, p)
-		records, bytes, sized = records+max(0, log.Records()), bytes+log.Bytes, sized && log.Bytes >= 0
+		size := log.TotalBytes()
+		records, bytes, sized = records+max(0, log.Records()), bytes+size, sized && size >= 0
 		if log.Records() < 0 {
 			unknown++
 		}

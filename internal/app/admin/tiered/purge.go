@@ -19,13 +19,18 @@ var ErrChanged = errors.New("the topic has changed in the bucket")
 // Purge deletes a directory, unless its topic object has changed since d was read. The manifests go
 // first and the topic object last, so an interrupted purge leaves nothing that looks restorable,
 // and can be repeated. progress is called with the number of objects that were just deleted.
-func Purge(t *task.Task, b *remote.Bucket, d Directory, progress func(objects int)) error {
-	topic := d.Topic
-	topic.State = remote.Purging
-	if err := b.SwapTopic(t, &topic); errors.Is(err, env.ErrConflict) {
-		return ErrChanged
-	} else if err != nil {
-		return err
+//
+// reusable must be set if a cluster may still have the topic, and so could tier it again. The topic
+// object then stays for its controller, which waits for delayed deletions before any reuse.
+func Purge(t *task.Task, b *remote.Bucket, d Directory, reusable bool,
+	progress func(objects int)) error {
+	if topic := d.Topic; topic.State != remote.Purging {
+		topic.State = remote.Purging
+		if err := b.SwapTopic(t, &topic); errors.Is(err, env.ErrConflict) {
+			return ErrChanged
+		} else if err != nil {
+			return err
+		}
 	}
 	// The controller may finish the purge first, and then reuse the directory if the topic is tiered
 	// again. So keys are deleted only if the topic was still being purged after they were listed.
@@ -57,7 +62,7 @@ func Purge(t *task.Task, b *remote.Bucket, d Directory, progress func(objects in
 	if err == nil {
 		err = removeContents(t, b, d.Prefix, remove)
 	}
-	if err == nil {
+	if err == nil && !reusable {
 		err = remove([]string{remote.TopicKey(d.Prefix)})
 	}
 	if err != nil {

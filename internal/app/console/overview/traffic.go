@@ -48,7 +48,7 @@ func samplesOf(h *admin.Health) samples {
 			s := &sample{source: source{t.ID, p.Leader, p.LeaderEpoch, len(p.ISR)}}
 			if b := h.Brokers[p.Leader]; b != nil {
 				if log, ok := b.Logs[id]; ok && log.End >= 0 {
-					s.at, s.end, s.bytes = b.Sampled, log.End, log.Bytes
+					s.at, s.end, s.bytes = b.Sampled, log.End, log.TotalBytes()
 				}
 			}
 			all[id] = s

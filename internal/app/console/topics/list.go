@@ -15,6 +15,7 @@ var topicOrders = map[string]func(a, b *summary) int{
 	"replicas":   func(a, b *summary) int { return a.ReplicasMin - b.ReplicasMin },
 	"records":    func(a, b *summary) int { return cmp.Compare(a.Records.Sum, b.Records.Sum) },
 	"size":       func(a, b *summary) int { return cmp.Compare(a.Bytes.Sum, b.Bytes.Sum) },
+	"remote":     func(a, b *summary) int { return cmp.Compare(a.Remote.Sum, b.Remote.Sum) },
 	"health": func(a, b *summary) int {
 		return cmp.Or(b.Offline-a.Offline, b.UnderReplicated-a.UnderReplicated)
 	},
@@ -55,7 +56,7 @@ func list(r *web.Request) error {
 	page := listPage{Hidden: matches - len(rows), RefreshMillis: min(3000+partitions, 30_000)}
 	slices.SortFunc(rows, topicOrders["name"])
 	order := strings.TrimPrefix(r.Field("sort"), "-")
-	needsAll := order == "records" || order == "size"
+	needsAll := order == "records" || order == "size" || order == "remote"
 	if needsAll {
 		page.Logs = measure(r, true, rows...)
 	}

@@ -26,6 +26,7 @@ var partitionOrders = map[string]func(a, b partition) int{
 	"isr":       func(a, b partition) int { return len(a.ISR) - len(b.ISR) },
 	"records":   func(a, b partition) int { return cmp.Compare(a.Records(), b.Records()) },
 	"size":      func(a, b partition) int { return cmp.Compare(a.Bytes, b.Bytes) },
+	"remote":    func(a, b partition) int { return cmp.Compare(a.RemoteBytes(), b.RemoteBytes()) },
 }
 
 // Last returns the offset before the end, or the end if the log is empty.

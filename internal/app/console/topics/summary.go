@@ -29,6 +29,9 @@ type summary struct {
 	// Electable counts the partitions whose preferred leader is an in-sync follower.
 	Offline, UnderReplicated, Electable int
 	Records, Bytes                      total
+	// Remote is the size in remote storage. It is valid if Tiered is set.
+	Remote total
+	Tiered bool
 }
 
 // total is a sum over partitions. Sum is -1 if no value is known, and a lower bound if Partial.
@@ -55,7 +58,7 @@ func (t total) Prefix() string {
 
 func summarize(t kadm.TopicDetail) *summary {
 	s := &summary{TopicDetail: t, Records: total{Sum: -1}, Bytes: total{Sum: -1},
-		ReplicasMin: len(t.Partitions[0].Replicas)}
+		Remote: total{Sum: -1}, ReplicasMin: len(t.Partitions[0].Replicas)}
 	for _, p := range t.Partitions {
 		s.ReplicasMin = min(s.ReplicasMin, len(p.Replicas))
 		s.ReplicasMax = max(s.ReplicasMax, len(p.Replicas))
@@ -77,6 +80,8 @@ func (s *summary) healthy() bool { return s.Err == nil && s.Offline+s.UnderRepli
 type extents struct {
 	*admin.LogExtents
 	Pending bool
+	// Tiered is set if any of the topics is tiered.
+	Tiered bool
 }
 
 // SizesDenied reports whether the user may not describe log directories.
@@ -106,14 +111,18 @@ func measure(r *web.Request, wait bool, topics ...*summary) extents {
 		if logs.OffsetErr != nil {
 			client.ForceMetadataRefresh() // the leader may have a new address
 		}
+		measured := extents{LogExtents: logs}
 		for _, t := range topics {
 			for p := range t.Partitions {
 				log := logs.Of(t.Topic, p)
 				t.Records.add(log.Records())
 				t.Bytes.add(log.Bytes)
+				t.Remote.add(log.RemoteBytes())
+				t.Tiered = t.Tiered || log.Tiers != nil
 			}
+			measured.Tiered = measured.Tiered || t.Tiered
 		}
-		return extents{LogExtents: logs}
+		return measured
 	case <-slow:
 		return extents{LogExtents: &admin.LogExtents{}, Pending: true}
 	}
