@@ -95,7 +95,7 @@ const importOrder = `
 
 // testOrder lists the additional imports that tests may use.
 const testOrder = `
-	core/assert/golden < core/journal, core/log, jepsen, cmd;
+	core/assert/golden < core/journal, core/log, internal/remote, jepsen, cmd;
 	internal/base/script < core/compact, core/coordinator, core/sharepartition,
 		core/metadata/record, replica, controller, controller/raft, broker,
 		internal/app/admin/migration, cmd;

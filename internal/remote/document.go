@@ -48,10 +48,10 @@ func DecodeDocument(key string, data []byte, value any) error {
 		return fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	}
 	var e envelope
-	if err := json.Unmarshal(text, &e); err != nil {
+	// A later format may change the types of the other fields.
+	switch err := json.Unmarshal(text, &e); {
+	case err != nil && e.Format <= format:
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
-	}
-	switch {
 	case e.Format != format:
 		return fmt.Errorf("%w: format %d", ErrFormat, e.Format)
 	case e.Key != key:

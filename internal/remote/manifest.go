@@ -210,11 +210,11 @@ func (b *Bucket) Append(t *task.Task, next *Manifest, u *Upload) error {
 
 // Trim advances the start offset of an uncommitted manifest, and removes the segments below it.
 func (b *Bucket) Trim(t *task.Task, next *Manifest, start kafka.Offset) error {
-	if start >= next.End {
+	if start = max(start, next.Start); start >= next.End {
 		next.Restart(start)
 		return nil
 	}
-	next.Start = max(next.Start, start)
+	next.Start = start
 	for len(next.Epochs) > 1 && next.Epochs[1].Start <= start {
 		next.Epochs = next.Epochs[1:]
 	}

@@ -165,7 +165,7 @@ func DecodeSegment(e Entry, data []byte) (s Segment, err error) {
 	if e.Bytes < 0 || e.Bytes+abortedBytes+producerBytes != int64(footer) {
 		return s, fmt.Errorf("%w: invalid trailer", ErrCorrupt)
 	}
-	s.Batches = data[:e.Bytes]
+	s.Batches = data[:e.Bytes:e.Bytes]
 	for rest := data[e.Bytes:][:abortedBytes]; len(rest) > 0; rest = rest[abortedSize:] {
 		number := func(at int) int64 { return int64(binary.BigEndian.Uint64(rest[at:])) }
 		s.Aborted = append(s.Aborted, AbortedTransaction{kafka.ProducerID(number(0)),
