@@ -95,6 +95,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.tiering = tiering.New(ctx, tiering.Dependencies{Partitions: s.partitions,
 		Replication: s.replication, Cluster: s.cluster, Recheck: s.janitor.Recheck})
 	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster, s.conditions)
+	s.logDirs.Tiers = s.tiering.Sizes
 	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)
 	s.persister = persister.New(ctx, persister.Dependencies{Partitions: s.partitions,
 		Router: s.router, Dialer: s.dialer, Cluster: s.cluster})

@@ -23,7 +23,7 @@ type describedLog struct {
 // DescribeLogDirs (key 35) returns the capacity of each log directory and the size of its replicas.
 // The target copy of a move is reported as a future replica, and a failed directory as
 // KAFKA_STORAGE_ERROR. A tagged field lists the full and stalled directories, including that of the
-// metadata log.
+// metadata log, and another has the remote size of each tiered partition that the broker leads.
 //
 // Version 3 adds a top-level error (KIP-784), and version 4 the total and usable bytes (KIP-827).
 // Version 5 adds cordoned directories (KIP-1066), which this broker never reports.
@@ -80,11 +80,14 @@ func (m *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka
 func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
 	current := describedLog{topic: h.Topic, dir: h.Dir.Index}
 	current.entry.Partition, current.entry.Size = int32(h.Partition.Partition), h.Log.SizeBytes()
+	future := current
+	if tiers := m.Tiers(h); tiers != nil {
+		tiers.Write(&current.entry.UnknownTags)
+	}
 	mv, found := m.moves.Get(h.Partition)
 	if !found || mv.hosted != h {
 		return []describedLog{current}
 	}
-	future := current
 	future.dir, future.entry.IsFuture = mv.target.Index, true
 	future.entry.Size, future.entry.OffsetLag = mv.Progress()
 	return []describedLog{current, future}

@@ -32,6 +32,8 @@ type Manager struct {
 	cluster    Cluster
 	// conditions collects the node's faults from all shards.
 	conditions func(*task.Task) dirstate.Conditions
+	// Tiers returns the sizes of a tiered partition that the broker leads, or nil. It must be set.
+	Tiers func(*partitions.Hosted) *dirstate.Tiers
 
 	// moves has at most one entry for each partition. moving is set while moveLoop runs.
 	moves    opaque.Map[kafka.TopicPartition, *move]

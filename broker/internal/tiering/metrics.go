@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/order"
+	"odradek/internal/base/dirstate"
 	"odradek/internal/base/opaque"
 )
 
@@ -52,14 +53,27 @@ func (m *metrics) dropDeleted(img *image.Image) {
 	}
 }
 
-// RemoteBytes returns the size of a partition's batches in the store. It is known only to a leader
-// that has read its manifest.
-func (m *Manager) RemoteBytes(h *partitions.Hosted) (bytes int64, known bool) {
+// Sizes returns the sizes of a tiered partition, or nil unless this broker leads it.
+func (m *Manager) Sizes(h *partitions.Hosted) *dirstate.Tiers {
+	if !h.Leads() || !m.isTiered(h) || h.Log.Failed() != nil {
+		return nil
+	}
+	local := h.Log.SizeBytes()
+	sizes := &dirstate.Tiers{Remote: -1, Total: -1, Copied: local}
 	p := partitions.PeekState(m.states, h)
 	if p == nil || p.seen == nil || !p.term.isCurrent(p) {
-		return 0, false
+		return sizes
 	}
-	return p.seen.Total().Bytes, true
+	sizes.Remote, sizes.Total = p.seen.Total().Bytes, local
+	if h.Log.HasOffloaded() {
+		_, closed := h.Log.ClosedAfter(kafka.NoOffset)
+		_, pending := h.Log.ClosedAfter(p.seen.End)
+		tail := local - closed + pending
+		if sizes.Total = sizes.Remote + tail; m.Node.Remote.FollowerStartsAtLastTiered {
+			sizes.Copied = tail
+		}
+	}
+	return sizes
 }
 
 // AddMetrics adds the metrics of tiered storage to a snapshot, once a topic has been tiered.

@@ -26,6 +26,9 @@ var (
 		{dirstate.UnverifiedReplacements, CorruptReplicas, "keeps replicas until it can verify the " +
 			"leader's logs"},
 		{dirstate.StrayLogs, StrayLogs, "has set logs aside in *-stray directories"},
+		// This is no problem, so that an outage of the store does not stop a rolling restart.
+		{dirstate.RemoteStorageFailing, RemoteStorageFailing, "cannot upload or read some records " +
+			"in remote storage; its log has the cause and the remedy"},
 	}
 )
 

@@ -40,8 +40,8 @@ status is 1 if:
   - the quorum has no leader, a broker or voter is down or unreachable, or a partition is offline;
   - a disk is full, stalled or has failed, or a broker is out of inodes or file descriptors;
   - a broker is recovering corrupt metadata, or rejects a node with another metadata history.
-Corrupt replicas and logs that were set aside are warnings on stderr. The disk and quorum checks
-need Describe on the cluster.
+Corrupt replicas, logs that were set aside and failures of tiered storage are warnings on stderr.
+The disk and quorum checks need Describe on the cluster.
 
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
 the cluster-wide values quorum and healthy.`,

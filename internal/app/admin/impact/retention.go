@@ -97,16 +97,17 @@ func expired(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtent
 }
 
 // addRemote adds the records that are only in remote storage, for the topics that can lose them:
-// those that are not tiered in future, and those with a retention.bytes. Their size is unknown, so
-// a size limit may delete all of them.
+// those that are not tiered in future, and those that may exceed their retention.bytes. The sizes
+// of single segments are unknown, so a size limit may delete all of them.
 func (l losses) addRemote(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtents,
 	future map[string]values) {
 	var set kadm.TopicsSet
 	query.Topics.EachPartition(func(p kadm.PartitionDetail) {
 		configs := future[p.Topic]
-		limited := configs.number(retentionBytes) >= 0 && deletes(configs)
-		if (limited || !strings.EqualFold(configs[remoteEnable], "true")) &&
-			logs.Of(p.Topic, p.Partition).Records() > 0 {
+		log, bytesMax := logs.Of(p.Topic, p.Partition), configs.number(retentionBytes)
+		fits := log.RemoteBytes() >= 0 && log.TotalBytes() <= bytesMax
+		limited := bytesMax >= 0 && deletes(configs) && !fits
+		if (limited || !strings.EqualFold(configs[remoteEnable], "true")) && log.Records() > 0 {
 			set.Add(p.Topic, p.Partition)
 		}
 	})

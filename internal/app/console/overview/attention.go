@@ -33,8 +33,8 @@ var remedies = map[admin.ProblemKind]string{
 	admin.CorruptReplicas: "Repair is automatic. If this lasts, check the broker's log.",
 	admin.StrayLogs: "Inspect them with `odradek dump-log`, and delete those that are not " +
 		"needed.",
-	admin.RemoteStorageFailing: "Its log has the cause and the remedy. Check the object store, " +
-		"and its owner with `odradek remote list`. Local disks fill up while uploads fail.",
+	admin.RemoteStorageFailing: "Check the object store, and its owner with " +
+		"`odradek remote list`. Local disks fill up while uploads fail.",
 	admin.BrokerIsolated: "Check the network between it and the controller listeners.",
 	admin.VoterStale:     "Check that it is running and can reach the other controllers.",
 	admin.PartitionsOffline: "Reads and writes fail until an eligible replica returns. " +
