@@ -271,7 +271,10 @@ func TestSeaweedFSErrors(t *testing.T) {
 // Segments are larger than the chunks of SeaweedFS, which affects its ETags.
 func TestSeaweedFSParallelSegments(t *testing.T) {
 	const count, size = 16, 9 << 20
-	run(t, open(t, settingsOf(testserver.S3(t))), func(main *task.Task, objects env.ObjectStore) {
+	s := open(t, settingsOf(testserver.S3(t)))
+	// For its first 15 seconds the server delays a single write, and fails concurrent ones.
+	check(t, do(t, s, "put"))
+	run(t, s, func(main *task.Task, objects env.ObjectStore) {
 		task.Each(main, "segment", count, count, func(own *task.Task, i int) {
 			key, data := fmt.Sprint(i), bytes.Repeat([]byte{byte(i)}, size)
 			version, putErr := objects.Put(own,
