@@ -106,6 +106,9 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if err != nil {
 		return err
 	}
+	if err := r.directories.CheckKafkaTiering(); err != nil {
+		return err
+	}
 	r.broker = broker.Config{
 		Static:       r.static,
 		ClusterID:    r.config.ClusterID,

@@ -97,6 +97,6 @@ func (s *Static) checkRemotePlugin(all []rawSetting) error {
 		return nil
 	}
 	return fmt.Errorf("%s: %w: %s names a Java plugin, whose remote records this broker cannot read:"+
-		" disable tiering for all topics in Kafka, then remove it and %s", plugin.place, ErrNotServed,
+		" disable tiering for all topics in Kafka, then remove %s", plugin.place, ErrNotServed,
 		remotePlugin, RemoteSystemEnable)
 }
