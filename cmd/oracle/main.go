@@ -33,6 +33,7 @@ type target struct {
 	controllers []string
 	tag         string
 	secure      bool
+	tiered      bool
 }
 
 func (t *target) flags(command *cobra.Command) {
@@ -41,6 +42,8 @@ func (t *target) flags(command *cobra.Command) {
 		"controller listeners (host:port) of a three-node cluster; selects the cluster scripts")
 	command.Flags().BoolVar(&t.secure, "secure", false,
 		"run the scripts for a broker with SASL and an authorizer")
+	command.Flags().BoolVar(&t.tiered, "tiered", false,
+		"run the scripts for a broker with tiered storage")
 	command.Flags().StringVar(&t.tag, "tag", "",
 		"text added to topic names, to rerun the scripts on the same broker")
 }
@@ -53,14 +56,17 @@ func (t *target) transport() oracle.Transport {
 	return tcpTransport{t.bootstrap}
 }
 
-// play runs the named scripts in order. Without names, it runs all cluster scripts if --controllers
-// is set, all security scripts if --secure is set, and otherwise all single-broker scripts.
+// play runs the named scripts in order. Without names, it runs the scripts that --controllers,
+// --secure or --tiered selects, and otherwise all single-broker scripts.
 func (t *target) play(names []string, each func(name, transcript string) error) error {
 	if len(names) == 0 && len(t.controllers) > 0 {
 		names = oracle.ClusterNames()
 	}
 	if len(names) == 0 && t.secure {
 		names = oracle.SecureNames()
+	}
+	if len(names) == 0 && t.tiered {
+		names = oracle.TieredNames()
 	}
 	return eachScript(names, func(script oracle.Script) error {
 		transcript, err := oracle.RunAgain(script, t.tag, t.transport())

@@ -28,6 +28,11 @@ var Settings string
 //go:embed secure.properties
 var SecureSettings string
 
+// TieredSettings are added to the Settings for the scripts of TieredNames.
+//
+//go:embed tiered.properties
+var TieredSettings string
+
 // Difference is an exchange whose response differs from Kafka's.
 type Difference struct {
 	Script   string

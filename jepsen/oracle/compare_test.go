@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +12,7 @@ import (
 )
 
 func TestTranscriptsMatchThemselves(t *testing.T) {
-	for _, name := range suite.Sample(append(Names(), SecureNames()...), 4) {
+	for _, name := range suite.Sample(slices.Concat(Names(), SecureNames(), TieredNames()), 4) {
 		recorded, err := Recorded(name)
 		if err != nil {
 			t.Fatal(err)
@@ -123,7 +124,7 @@ func TestExemptionCoversOnlyItsExchange(t *testing.T) {
 func TestTranscriptsAreMachineIndependent(t *testing.T) {
 	suspicious := regexp.MustCompile(
 		`127\.0\.0\.1|\blocalhost:|/tmp/|/var/|\b1[78]\d{11}\b|:[1-6]\d{4}\b`)
-	for _, name := range append(Names(), SecureNames()...) {
+	for _, name := range slices.Concat(Names(), SecureNames(), TieredNames()) {
 		for _, exchange := range exchanges(mustRecorded(t, name)) {
 			for _, line := range exchange.lines {
 				if found := suspicious.FindString(line); found != "" {

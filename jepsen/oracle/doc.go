@@ -56,6 +56,11 @@
 //
 //	go run ./cmd/oracle record --secure --bootstrap 127.0.0.1:9092
 //
+// The "tiered-" scripts need one node that also has TieredSettings and tiered-kafka.properties,
+// which names two jars for its class path:
+//
+//	go run ./cmd/oracle record --tiered --bootstrap 127.0.0.1:9092
+//
 // Review the diff, and note unexpected behavior in surprises.md. `go run ./cmd/oracle compare`
 // reports where another broker differs. The tests of sim/oracle compare Odradek in the simulator.
 //

@@ -26,7 +26,7 @@ func RunAgain(script Script, tag string, transport Transport) (string, error) {
 		prefix += tag + "-"
 	}
 	var foreign []string
-	for _, name := range slices.Concat(Names(), ClusterNames(), SecureNames()) {
+	for _, name := range slices.Concat(Names(), ClusterNames(), SecureNames(), TieredNames()) {
 		foreign = append(foreign, name+"-")
 	}
 	r := &runner{transport: transport, prefix: prefix, conns: map[string]*connection{},

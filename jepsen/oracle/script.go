@@ -27,6 +27,9 @@ func ClusterNames() []string { return names("cluster-") }
 // SecureNames returns the scripts for a single broker that also has SecureSettings.
 func SecureNames() []string { return names("secure-") }
 
+// TieredNames returns the scripts for a single broker that also has TieredSettings.
+func TieredNames() []string { return names("tiered-") }
+
 // names returns the scripts with a name prefix such as "cluster-". The empty prefix selects names
 // without a dash.
 func names(prefix string) []string {

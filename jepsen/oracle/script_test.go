@@ -13,7 +13,7 @@ import (
 func loadAll(t *testing.T) []Script {
 	t.Helper()
 	var scripts []Script
-	for _, name := range append(Names(), SecureNames()...) {
+	for _, name := range slices.Concat(Names(), SecureNames(), TieredNames()) {
 		script, err := Load(name)
 		if err != nil {
 			t.Fatal(err)

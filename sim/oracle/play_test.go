@@ -49,6 +49,9 @@ func TestClusterResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlayCluste
 // This is like TestResponsesMatchKafka with SASL and an authorizer.
 func TestSecureResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlaySecure, 1, 2) }
 
+// This is like TestResponsesMatchKafka with tiered storage.
+func TestTieredResponsesMatchKafka(t *testing.T) { compare(t, oracle.PlayTiered, 1, 2) }
+
 func compare(t *testing.T, play func(uint64, int, func(name, transcript string) error) error,
 	seeds ...uint64) {
 	for i, seed := range seeds {

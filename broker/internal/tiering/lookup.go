@@ -59,7 +59,7 @@ func (m *Manager) Lookup(h *partitions.Hosted, timestamp kafka.Timestamp, upTo k
 		if remote.IsOutage(err) {
 			err = task.ErrDeadline
 		}
-		if found.Offset >= upTo && found.Timestamp != kafka.NoTimestamp {
+		if found.Offset >= upTo {
 			found = notFound()
 		}
 		l.result.Resolve(found, err)

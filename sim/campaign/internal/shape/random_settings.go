@@ -43,7 +43,7 @@ func ReservedTopicSettings() []string {
 	return []string{config.CleanupPolicy, "retention.", "delete.retention.", "min.insync.",
 		"unclean.", "max.message.", "message.timestamp.", "min.clean", "max.compaction.",
 		"min.compaction.",
-		// Tiered storage is unsupported, and local retention must not exceed total retention.
+		// The settings of tiered storage depend on each other and on an object store.
 		"remote.", "local.",
 	}
 }

@@ -1,0 +1,26 @@
+package oracle
+
+import (
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/internal/simobjects"
+	scripts "odradek/jepsen/oracle"
+	"odradek/sim"
+	"odradek/sim/server"
+)
+
+// PlayTiered is like Play for the scripts that need tiered storage.
+func PlayTiered(seed uint64, shards int, use func(name, transcript string) error) error {
+	world := sim.New(sim.Config{Seed: seed})
+	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards,
+		Settings: config.Sources{FileName: "settings", File: scripts.Settings + scripts.TieredSettings}})
+	if err != nil {
+		return err
+	}
+	broker.Bucket = simobjects.New()
+	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
+		on := &transport{task: t, world: w, broker: broker.Address()}
+		return playAll(on, scripts.TieredNames(), use)
+	})
+}
