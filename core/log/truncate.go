@@ -21,8 +21,8 @@ import (
 // records or remove the log. Truncate waits for responses that are still sending those records; a
 // stalled connection is closed after connections.max.idle.ms.
 //
-// An offset within a batch removes the whole batch. An offset below the local start offset is raised
-// to it; use StartAt to go further back. ErrCorrupt means that a batch that would be kept is
+// An offset within a batch removes the whole batch. An offset below the local start offset is
+// raised to it; use StartAt to go further back. ErrCorrupt means that a batch that would be kept is
 // corrupt. The log is then either unchanged or offline (see Failed).
 //
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.

@@ -12,8 +12,8 @@ import (
 )
 
 // Claim gives a partition's manifest to a restored topic, which fences all earlier leaders. id has
-// the new topic ID; see RestoredID. Claim ends the transactions that are open at the manifest's end,
-// and creates a manifest if there is none and the directory has no segment. It is idempotent.
+// the new topic ID; see RestoredID. Claim ends the transactions that are open at the manifest's
+// end, and creates a manifest if there is none and the directory has no segment. It is idempotent.
 //
 // The partition must then start in a leader epoch above the result's Writer.Epoch.
 func (b *Bucket) Claim(t *task.Task, id kafka.TopicPartition, generation int64,

@@ -17,7 +17,7 @@
 //   - A manifest's segments are contiguous, and each ends with a batch that ends at its End.
 //   - An object is stored before a manifest refers to it, and deleted only after a commit that
 //     does not refer to it and fences its writer.
-//   - A writer that does not know that its commit succeeded never reuses the objects of that commit.
+//   - A writer never reuses the objects of a commit that may have failed.
 //   - The Writer of a manifest never decreases.
 //
 // Read manifest.go first, then bucket.go and orphans.go. See docs/tiered-storage.md.

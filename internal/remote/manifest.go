@@ -75,7 +75,8 @@ type Manifest struct {
 	// MaxProducerID is the largest producer ID ever uploaded, or 0.
 	MaxProducerID kafka.ProducerID `json:"max_producer_id,omitempty"`
 	Epochs        []EpochStart     `json:"epochs"`
-	// Entries are contiguous. The first is a segment, so that retention needs no page until it deletes.
+	// Entries are contiguous. The first is a segment, so that retention needs no page until it
+	// deletes.
 	Entries []Entry `json:"entries"`
 
 	version env.ObjectVersion

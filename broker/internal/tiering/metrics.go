@@ -29,7 +29,9 @@ type counters struct {
 	deleteRequests, deleteErrors           int64
 }
 
-func (m *metrics) init() { m.topics = order.NewMap[kafka.TopicID, *counters](kafka.TopicID.Compare) }
+func (m *metrics) init() {
+	m.topics = order.NewMap[kafka.TopicID, *counters](kafka.TopicID.Compare)
+}
 
 func (p *partition) counters() *counters {
 	topics := p.manager.metrics.topics

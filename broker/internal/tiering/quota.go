@@ -28,7 +28,7 @@ type quota struct {
 }
 
 // take admits a transfer, or returns how long it has to wait.
-func (q *quota) take(now kafka.Instant, perSecond, bytes int64) time.Duration {
+func (q *quota) take(perSecond int64, now kafka.Instant, bytes int64) time.Duration {
 	if q.perSecond != perSecond {
 		*q = quota{perSecond: perSecond}
 	}
@@ -53,7 +53,7 @@ func (m *Manager) awaitQuota(t *task.Task, d direction, bytes int64, needed func
 		if _, perSecond := m.quotaOf(d); perSecond < math.MaxInt64 {
 			m.shards.On(t, 0, "take remote quota", func(t *task.Task, first *Manager) {
 				q, _ := first.quotaOf(d)
-				wait = min(q.take(t.Now(), perSecond, bytes), quotaPauseMax)
+				wait = min(q.take(perSecond, t.Now(), bytes), quotaPauseMax)
 			})
 		}
 		if wait == 0 {

@@ -21,7 +21,7 @@ func TestQuotaSpacesSegments(t *testing.T) {
 		{time.Hour, 1 << 20, 1 << 20, 0},
 		{time.Hour, 1 << 20, 1, time.Second}, // idle time is no credit
 	} {
-		if wait := q.take(kafka.Instant(step.at), step.perSecond, step.bytes); wait != step.wait {
+		if wait := q.take(step.perSecond, kafka.Instant(step.at), step.bytes); wait != step.wait {
 			t.Errorf("%+v: waits %v", step, wait)
 		}
 	}

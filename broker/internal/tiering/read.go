@@ -133,7 +133,7 @@ func (b *block) read(q Query) (r Records, err error) {
 		}
 	}
 	if !lent {
-		r.Copied, err = b.bytes(first.position, r.Length)
+		r.Copied, err = b.bytes(r.Position, r.Length)
 	} else if r.File = b.file; !b.file.Resident(r.Position, r.Length) {
 		err = env.ErrCold
 	}
@@ -146,7 +146,7 @@ func (b *block) seek(indexed, passes func(boundary) bool) (start, end boundary, 
 	i := sort.Search(len(b.index), func(i int) bool { return !indexed(b.index[i]) })
 	start = b.index[max(i-1, 0)]
 	from := start.position
-	window, err := b.bytes(from, min(indexInterval+batch.HeaderSize, b.size-from))
+	window, err := b.bytes(kafka.Position(from), min(indexInterval+batch.HeaderSize, b.size-from))
 	if err != nil {
 		return start, end, err
 	}
@@ -175,12 +175,12 @@ func (b *block) seekFrom(i int, passes func(boundary) bool) (start, end boundary
 }
 
 // bytes returns part of the block without blocking.
-func (b *block) bytes(position, length int64) ([]byte, error) {
+func (b *block) bytes(position kafka.Position, length int64) ([]byte, error) {
 	if b.file == nil {
 		return b.data[position:][:length], nil
 	}
 	data := make([]byte, length)
-	n, err := b.file.ReadNow(data, kafka.Position(position))
+	n, err := b.file.ReadNow(data, position)
 	if err == nil && int64(n) < length {
 		err = fmt.Errorf("%w: a cached segment is too short", log.ErrCorrupt)
 	}

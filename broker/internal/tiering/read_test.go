@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/remote"
 )
 
