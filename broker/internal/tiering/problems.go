@@ -28,7 +28,8 @@ func remedy(err error) string {
 	case errors.Is(err, errNoStore):
 		return "set remote.storage.url to the store of the other nodes, and restart"
 	case errors.Is(err, errUnregistered):
-		return "see the active controller's log, and check that all nodes use the same store"
+		return "see the active controller's log, and check that all nodes use the same store; if the " +
+			"object was lost, change a config of the topic so that the controller writes it again"
 	case errors.Is(err, errNotOwner):
 		return "use another remote.storage.url or, if the other cluster is lost, run " +
 			"`odradek remote restore` or `odradek remote claim`"
