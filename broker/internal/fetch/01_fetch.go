@@ -257,6 +257,9 @@ func (leg *fetchLeg) begin(h *Handler) {
 			continue
 		}
 		hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
+		if e.outcome.copied != nil { // remote records; see copy.go
+			left.bytesLeft = min(left.bytesLeft, h.copiedPerLeg)
+		}
 		left.bytesLeft -= e.outcome.bytes()
 		cold = cold || e.outcome.cold
 	}

@@ -20,10 +20,11 @@ func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 	switch {
 	case !p.HasFollower(id):
 		return kafka.ErrUnknownLeaderEpoch
+	case e.offset < p.Log.LocalStartOffset() && p.Log.HasOffloaded():
+		// also below the log start, where the follower would otherwise read a remote batch
+		return kafka.ErrOffsetMovedToTieredStorage
 	case e.offset < p.Log.LogStartOffset():
 		return kafka.ErrOffsetOutOfRange
-	case e.offset < p.Log.LocalStartOffset():
-		return kafka.ErrOffsetMovedToTieredStorage
 	case p.awaitsLogStart(e):
 		return kafka.ErrOffsetNotAvailable
 	}

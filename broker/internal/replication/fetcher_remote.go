@@ -28,6 +28,10 @@ type bootstrap struct {
 // continueAfterRemote restarts the log after the remote records, once they are known.
 func (f *fetched) continueAfterRemote(t *task.Task) error {
 	h, b := f.hosted, &f.hosted.bootstrap
+	if !h.Remote.Enabled {
+		h.pauseFetching()
+		return errUnverified // this broker or the leader has yet to apply a config change
+	}
 	if err := f.mayDiscard(0); err != nil {
 		return err
 	}
@@ -55,24 +59,18 @@ func (f *fetched) continueAfterRemote(t *task.Task) error {
 
 var errOtherHistory = errors.New("the leader's log differs from the records in remote storage")
 
-// loadPrefix finds remote records that the leader's local log continues. If the bucket's latest
-// records are of another history, it takes only those that the leader no longer has.
+// loadPrefix sets the result of a bootstrap, or pauses before the next attempt.
 func (p *partition) loadPrefix(t *task.Task) {
 	m := p.manager
 	var prefix log.RemotePrefix
-	err := m.withLeader(p.Partition, func(leader repairSource) error {
-		from, err := leader.logStart(t)
-		if err != nil {
+	err := m.bootstraps.run(t, func() error {
+		if p.Retired || m.Stopping || p.Epoch() != p.bootstrap.epoch {
+			return errEnded
+		}
+		return m.withLeader(p.Partition, func(leader repairSource) (err error) {
+			prefix, err = p.findPrefix(t, leader)
 			return err
-		}
-		for latest := m.Node.Remote.FollowerStartsAtLastTiered; ; latest = false {
-			if prefix, err = m.tiering.Prefix(t, p.Hosted, from, latest); err == nil {
-				err = leader.continues(t, &prefix)
-			}
-			if !latest || !errors.Is(err, errOtherHistory) {
-				return err
-			}
-		}
+		})
 	})
 	if errors.Is(err, errOtherHistory) {
 		m.World.Log.Error("cannot replicate a tiered partition", p.LogAttrs("error", err,
@@ -84,6 +82,25 @@ func (p *partition) loadPrefix(t *task.Task) {
 		t.Sleep(bootstrapPause)
 	}
 	p.bootstrap.loading = false
+}
+
+// findPrefix finds remote records that the leader's local log continues. If the bucket's latest
+// records are of another history, it takes only those that the leader no longer has.
+func (p *partition) findPrefix(t *task.Task, leader repairSource) (log.RemotePrefix, error) {
+	m := p.manager
+	from, err := leader.logStart(t)
+	if err != nil {
+		return log.RemotePrefix{}, err
+	}
+	for latest := m.Node.Remote.FollowerStartsAtLastTiered; ; latest = false {
+		prefix, err := m.tiering.Prefix(t, p.Hosted, from, latest)
+		if err == nil {
+			err = leader.continues(t, &prefix)
+		}
+		if !latest || !errors.Is(err, errOtherHistory) {
+			return prefix, err
+		}
+	}
 }
 
 // continues returns errOtherHistory unless the leader's log has the last record of a prefix.

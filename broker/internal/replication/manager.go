@@ -66,6 +66,8 @@ type Manager struct {
 	// verifications limits the concurrent verifications of a leader's log. It is separate from
 	// repairs, because a verification may wait for a leader's repair.
 	verifications slots
+	// bootstraps limits the followers that read their starting state from remote storage.
+	bootstraps slots
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
 	// cannotDisqualify is set while the controller does not support disqualification.

@@ -42,7 +42,7 @@ func (p *partition) acquire(t *task.Task, f *fetch, o *outcome) {
 		return
 	}
 	h, found := p.handler, &p.handler.scan
-	remote := q.First < p.hosted.Log.LocalStartOffset()
+	remote := q.First >= p.hosted.Log.LogStartOffset() && q.First < p.hosted.Log.LocalStartOffset()
 	if remote && !p.readRemote(found, &q, o) {
 		p.settle()
 		return

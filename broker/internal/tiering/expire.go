@@ -33,7 +33,8 @@ func (p *partition) expire(t *task.Task) error {
 	} else if !r.isCurrent(p) {
 		return errChanged
 	}
-	if start = min(start, p.HighWatermark()); start > p.Log.LogStartOffset() {
+	// An earlier leader may have deleted more than this replica knows of.
+	if start = min(max(start, m.Start), p.HighWatermark()); start > p.Log.LogStartOffset() {
 		// After a timeout the records stay deleted, and a later call finds the new low watermark.
 		_, _ = p.DeleteRecords(t, start, t.Now().Plus(p.manager.interval()))
 	}
@@ -76,7 +77,7 @@ func (p *partition) retainedStart(t *task.Task, m *remote.Manifest) (kafka.Offse
 	}
 	now := p.manager.World.Clock.Wall()
 	err := p.manager.bucket.Walk(t, m, 0, func(e remote.Entry) remote.Step {
-		if e.Level > 0 {
+		if e.Level > 0 && e.End > start {
 			return remote.Enter
 		}
 		if e.End > start && (limit.Bytes < 0 || excess < e.Bytes) &&
@@ -84,7 +85,7 @@ func (p *partition) retainedStart(t *task.Task, m *remote.Manifest) (kafka.Offse
 			return remote.Stop
 		}
 		start, excess = max(start, e.End), excess-e.Bytes
-		return remote.Enter
+		return remote.Skip
 	})
 	if limit != p.Retention {
 		return 0, errChanged

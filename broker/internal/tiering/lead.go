@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -53,26 +54,37 @@ func (p *partition) lead(t *task.Task) (more bool, err error) {
 		err = p.loadManifest(t)
 	}
 	if err == nil {
-		err = p.expire(t)
-	}
-	if err == nil {
-		more, err = p.upload(t)
-	}
-	if err == nil {
-		err = p.deleteOrphans(t)
+		more, err = p.advance(t)
 	}
 	// A deposed leader's commit, or a late one of our own, causes one harmless conflict.
 	conflict, repeated := errors.Is(err, env.ErrConflict), r.conflicted
 	if r.conflicted = conflict; err != nil {
-		r.manifest, r.rewriteTo = nil, 0
+		r.manifest = nil
+	}
+	if err != nil && !isChange(err) { // compaction must not depend on the store
+		r.rewriteTo = 0
 		p.LimitCleaner(noLimit)
 	}
 	if !r.isCurrent(p) {
 		return false, errChanged
 	} else if conflict && !repeated {
-		return true, nil
+		return true, errChanged
 	}
 	return more, err
+}
+
+// advance expires, uploads and deletes objects.
+func (p *partition) advance(t *task.Task) (more bool, _ error) {
+	expireErr := p.expire(t)
+	if interrupts(expireErr) {
+		return false, expireErr
+	}
+	more, err := p.upload(t)
+	if err != nil {
+		return false, err
+	}
+	err = p.deleteOrphans(t)
+	return more && !interrupts(err), cmp.Or(err, expireErr)
 }
 
 // loadManifest reads the manifest, and checks that the log continues it.
@@ -100,7 +112,11 @@ func (p *partition) loadManifest(t *task.Task) error {
 	} else if err != nil {
 		return err
 	}
-	p.followStart(m)
+	if p.followStart(m); len(m.Entries) == 0 && m.Start > p.Log.LogStartOffset() {
+		// Without records, nothing shows that the deletion was in this log's history.
+		m = m.Next(m.Writer)
+		m.Restart(p.Log.LogStartOffset())
+	}
 	p.term.manifest = m
 	return nil
 }

@@ -75,14 +75,17 @@ func (p *partition) offload(t *task.Task) error {
 	case p.Log.HasOffloaded() && m.End < p.Log.LocalStartOffset():
 		return p.uncovered(m)
 	}
-	compared := min(m.End, p.LastStableOffset())
-	if err := p.compare(t, m, compared); err != nil {
-		return err
-	} else if !p.mayOffload() || p.Log.Rewrites() != rewrites {
-		return errChanged
+	// Only the manifest's last batch proves that it has this log's records. A follower could not start
+	// after a mirror's last segment, which has no producer state.
+	covers := m.Start <= p.Log.LocalStartOffset() && m.End <= p.LastStableOffset() && !m.Mirror
+	if covers {
+		if err := p.compare(t, m, m.End); err != nil {
+			return err
+		} else if !p.mayOffload() || p.Log.Rewrites() != rewrites {
+			return errChanged
+		}
 	}
-	// A follower could not start after a mirror's last segment, which has no producer state.
-	if m.Mirror || !p.Log.Offload(min(compared, p.expiredLocally())) {
+	if !covers || !p.Log.Offload(min(m.End, p.expiredLocally())) {
 		p.offloads.extend()
 		return nil
 	}

@@ -24,7 +24,8 @@ type cachedOwner struct {
 // reads the topic's state again if fresh is set.
 func (p *partition) checkOwner(t *task.Task, fresh bool) (generation int64, err error) {
 	m := p.manager
-	if t.Now() >= m.owner.until {
+	cached := t.Now() < m.owner.until
+	if !cached {
 		owner, err := m.bucket.Owner(t)
 		if err != nil {
 			return 0, unregisteredIfAbsent(err)
@@ -46,9 +47,9 @@ func (p *partition) checkOwner(t *task.Task, fresh bool) (generation int64, err 
 		return 0, unregisteredIfAbsent(err)
 	case kafka.TopicID(topic.ID) != p.Partition.Topic:
 		return 0, errRestoredElsewhere(topic.ID)
-	case topic.Generation > owner.Generation && m.owner.until > 0:
+	case topic.Generation > owner.Generation && cached:
 		m.owner.until = 0
-		return 0, errChanged
+		return p.checkOwner(t, fresh)
 	case topic.Generation != owner.Generation ||
 		topic.State != remote.Live && topic.State != remote.Restoring:
 		return 0, fmt.Errorf("%w: it is %s in generation %d, and the bucket is in generation %d",

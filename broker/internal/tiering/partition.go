@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -74,11 +75,17 @@ func (p *partition) maintain(t *task.Task) (more bool) {
 	if p.Leads() {
 		more, err = p.lead(t)
 	}
-	if err == nil { // after a failure, the store would probably fail again
-		err = p.offload(t)
+	if !interrupts(err) {
+		err = cmp.Or(err, p.offload(t))
 	}
 	p.report(err)
-	return more && err == nil
+	return more || !p.manager.isTiered(p.Hosted) // there may be no further round to end the term
+}
+
+// interrupts reports whether an error ends a partition's maintenance for this round. Other errors,
+// such as a lost object, must not keep the remaining steps from freeing the disk.
+func interrupts(err error) bool {
+	return remote.IsOutage(err) || isChange(err) || errors.Is(err, env.ErrConflict)
 }
 
 // isMirror reports whether the partition is compacted, and so stays local in full.
@@ -161,10 +168,11 @@ func appendRange(t *task.Task, data []byte, r *log.Range) ([]byte, error) {
 	return data, err
 }
 
-// followStart advances the log start offset to that of a manifest, which a leader has deleted up
-// to. A replica that was offline may not know of the deletion.
+// followStart drops the remote records below a manifest's start, which a leader has deleted while
+// this replica was offline. It deletes nothing local, because the manifest may be of another
+// history.
 func (p *partition) followStart(m *remote.Manifest) {
-	start := min(m.Start, p.HighWatermark())
+	start := min(m.Start, p.Log.LocalStartOffset())
 	if start > p.Log.LogStartOffset() && m.ID() == p.Partition && !p.Truncating && !p.Retired {
 		_ = p.Log.DeleteRecords(start) // fails only if the log has
 	}

@@ -33,7 +33,7 @@ type Query struct {
 // Records are whole batches of one remote segment.
 type Records struct {
 	// Range locates them. Its File stays open until the caller blocks, and longer if pinned. If it is
-	// nil, Copied has the batches. The caller must not call the methods of Range or modify Copied.
+	// nil, Copied has the batches. The caller must not call the methods of Range.
 	log.Range
 	Copied []byte
 	// Aborted are the aborted transactions that overlap the records, in the order of their markers.
@@ -133,7 +133,9 @@ func (b *block) read(q Query) (r Records, err error) {
 		}
 	}
 	if !lent {
-		r.Copied, err = b.bytes(r.Position, r.Length)
+		if r.Copied, err = b.bytes(r.Position, r.Length); b.file == nil {
+			r.Copied = slices.Clone(r.Copied) // a stalled response must not hold the whole block
+		}
 	} else if r.File = b.file; !b.file.Resident(r.Position, r.Length) {
 		err = env.ErrCold
 	}
@@ -209,7 +211,6 @@ func (p *partition) readBytes(t *task.Task, offset kafka.Offset, bytesMax int,
 			r.File = nil
 			return r, err
 		} else if !errors.Is(err, ErrPending) {
-			r.Copied = slices.Clone(r.Copied)
 			return r, err
 		} else if t.Now() >= deadline {
 			return Records{}, task.ErrDeadline
