@@ -130,8 +130,9 @@ func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 	needTools(t)
 	r := render(t, "-f", "testdata/secure.yaml")
 	r.addCertificates(t)
-	c, targets := r.cluster(t), ""
+	c, targets, store := r.cluster(t), "", t.TempDir()
 	for _, n := range c.nodes {
+		n.env = append(n.env, "ODRADEK_REMOTE_STORAGE_URL=file://"+store)
 		n.start()
 		targets += n.localize(`":9308",`)
 	}
@@ -153,6 +154,7 @@ func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 	}
 	n.shell("echo one | odradek produce orders; odradek consume orders --group mail --max 1")
 	n.shell("! odradek topics create orders") // fails on purpose, so that the error metric has data
+	n.shell("odradek topics create events --if-not-exists -c remote.storage.enable=true")
 
 	p.checkRules(string(rules))
 	p.checkDashboard(r["ConfigMap/odradek-dashboard"].Data["odradek.json"], job)

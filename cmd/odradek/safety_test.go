@@ -51,7 +51,8 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 			listed[strings.TrimSpace(name)] = true
 		}
 	}
-	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges)
+	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges,
+		remoteChanges)
 	for _, command := range allCommands(newRoot(console.New())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {

@@ -421,6 +421,78 @@ tests:
               summary: a has logs that were set aside.
               description: Inspect the *-stray directories, and delete those that are not needed.
 
+  - name: RemoteStorageFailing
+    interval: 1m
+    input_series:
+      - series: odradek_remote_failing_partitions{job="odradek",instance="a"}
+        values: 0x9 3x60
+      - series: odradek_remote_controller_failing{job="odradek",instance="a"}
+        values: 0x9 1x60
+      - series: odradek_remote_controller_failing{job="odradek",instance="b"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekRemoteStorageFailing, eval_time: 19m}
+      - alertname: OdradekRemoteStorageFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a cannot maintain remote storage.
+              description: Its log has the cause and the remedy. Local disks fill up while uploads fail.
+          - exp_labels: {severity: warning, job: odradek, instance: b}
+            exp_annotations:
+              summary: b cannot maintain remote storage.
+              description: Its log has the cause and the remedy. Local disks fill up while uploads fail.
+
+  - name: RemoteReadsFailing
+    interval: 1m
+    input_series:
+      - series: kafka_server_brokertopicmetrics_remotefetcherrors_total{job="odradek",instance="a",topic="t"}
+        values: 0x9 1+1x60
+      - series: kafka_server_brokertopicmetrics_remotefetcherrors_total{job="odradek",instance="a",topic="once"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekRemoteReadsFailing, eval_time: 19m}
+      - alertname: OdradekRemoteReadsFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a, topic: t}
+            exp_annotations:
+              summary: a cannot read t from remote storage.
+              description: Check the object store, and run odradek remote verify.
+
+  - name: RemoteUploadLagGrowing
+    interval: 1m
+    input_series:
+      - series: kafka_server_brokertopicmetrics_remotecopylagbytes{job="odradek",instance="a",topic="t"}
+        values: 0x9 100+100x60
+      - series: kafka_server_brokertopicmetrics_remotecopylagbytes{job="odradek",instance="a",topic="burst"}
+        values: 0x9 2000-100x20 0x40
+    alert_rule_test:
+      - {alertname: OdradekRemoteUploadLagGrowing, eval_time: 39m}
+      - alertname: OdradekRemoteUploadLagGrowing
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a, topic: t}
+            exp_annotations:
+              summary: a uploads t more slowly than it grows.
+              description: Check the object store, the copy quota and odradek transactions hanging.
+
+  - name: RemoteStorageNotOwned
+    interval: 1m
+    input_series:
+      - series: odradek_remote_owner{job="odradek",instance="a"}
+        values: 1x9 0x60
+    alert_rule_test:
+      - {alertname: OdradekRemoteStorageNotOwned, eval_time: 19m}
+      - alertname: OdradekRemoteStorageNotOwned
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: odradek has not confirmed that it owns its remote storage.
+              description: Run odradek remote list. If another cluster is the owner, nothing is uploaded.
+
   - name: FileDescriptorsLow
     interval: 1m
     input_series:

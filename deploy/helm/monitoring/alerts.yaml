@@ -224,6 +224,42 @@ groups:
           summary: "{{ $labels.instance }} has logs that were set aside."
           description: Inspect the *-stray directories, and delete those that are not needed.
 
+      - alert: OdradekRemoteStorageFailing
+        expr: |-
+          odradek_remote_failing_partitions{job=~"odradek.*"} > 0
+          or odradek_remote_controller_failing{job=~"odradek.*"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot maintain remote storage."
+          description: Its log has the cause and the remedy. Local disks fill up while uploads fail.
+
+      - alert: OdradekRemoteReadsFailing
+        expr: |-
+          rate(kafka_server_brokertopicmetrics_remotefetcherrors_total{job=~"odradek.*"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read {{ $labels.topic }} from remote storage."
+          description: Check the object store, and run odradek remote verify.
+
+      - alert: OdradekRemoteUploadLagGrowing
+        expr: |-
+          deriv(kafka_server_brokertopicmetrics_remotecopylagbytes{job=~"odradek.*"}[15m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uploads {{ $labels.topic }} more slowly than it grows."
+          description: Check the object store, the copy quota and odradek transactions hanging.
+
+      - alert: OdradekRemoteStorageNotOwned
+        expr: odradek_remote_owner{job=~"odradek.*"} == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has not confirmed that it owns its remote storage."
+          description: Run odradek remote list. If another cluster is the owner, nothing is uploaded.
+
       - alert: OdradekFileDescriptorsLow
         expr: process_open_fds{job=~"odradek.*"} / process_max_fds{job=~"odradek.*"} > 0.9
         for: 5m

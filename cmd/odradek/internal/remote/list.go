@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -44,15 +45,15 @@ purge at, owner, owner's generation, error.`,
 }
 
 func (s *session) list(t *task.Task, asJSON bool) error {
-	all, err := tiered.Directories(t, s.bucket)
-	if err != nil {
-		return err
+	owner, unowned := s.readOwner(t)
+	if unowned != nil && !tiered.IsDamage(unowned) {
+		return unowned
 	}
-	owner, err := s.readOwner(t)
-	if err != nil && (len(all) == 0 || !tiered.IsDamage(err)) {
-		return err
-	} else if err != nil {
-		fmt.Fprintf(s.c.Err, "warning: %v\n", s.describeUnowned(err))
+	all, err := tiered.Directories(t, s.bucket)
+	if err != nil || unowned != nil && len(all) == 0 {
+		return cmp.Or(err, unowned)
+	} else if unowned != nil {
+		fmt.Fprintf(s.c.Err, "warning: %v\n", s.describeUnowned(unowned))
 	} else if s.metadata != nil && !s.isOwner(owner) {
 		fmt.Fprintf(s.c.Err, "warning: %s\n", s.describeForeign(owner))
 	}

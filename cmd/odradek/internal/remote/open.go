@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -124,21 +125,32 @@ func (s *session) request(t *task.Task, work func(ctx context.Context) error) er
 // readOwner returns the bucket's owner, or an error with a hint if it has none.
 func (s *session) readOwner(t *task.Task) (remote.Owner, error) {
 	owner, err := s.bucket.Owner(t)
-	if errors.Is(err, env.ErrNotExist) {
+	// A directory store denies access if its parent is missing.
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrDenied) && s.brokerPlace() != "" {
+		message := s.url + " has no tiered storage"
+		if errors.Is(err, env.ErrDenied) {
+			message = err.Error()
+		}
 		hint := "check the URL. A cluster writes to its store only once a topic has " +
 			config.RemoteStorageEnable + "=true"
-		if s.isBrokerDirectory() {
-			hint = "either no topic is tiered yet, or that directory is on the broker's machine: run" +
-				" the command there, or pass its path on this machine with --" + config.RemoteStorageURL
+		if place := s.brokerPlace(); place != "" {
+			hint = "either no topic is tiered yet, or that is a path " + place + ": run the command" +
+				" there, or pass --" + config.RemoteStorageURL + " file:///PATH"
 		}
-		err = &clierr.Error{Message: s.url + " has no tiered storage", Hint: hint, Cause: err}
+		err = &clierr.Error{Message: message, Hint: hint, Cause: err}
 	}
 	return owner, err
 }
 
-func (s *session) isBrokerDirectory() bool {
-	at, _ := config.ParseRemoteURL(s.url) // the store was opened with it
-	return !s.urlGiven && at.Directory != ""
+// brokerPlace says where the store's path is valid, if it is a directory that the broker has named.
+func (s *session) brokerPlace() string {
+	switch at, _ := config.ParseRemoteURL(s.url); { // the store was opened with it
+	case s.urlGiven || at.Directory == "":
+		return ""
+	case path.IsAbs(at.Directory):
+		return "on the broker's machine"
+	}
+	return "in the broker's working directory"
 }
 
 // isOwner reports whether the command is connected to a cluster with the owner's cluster ID.
@@ -146,8 +158,8 @@ func (s *session) isOwner(owner remote.Owner) bool {
 	return s.metadata != nil && s.metadata.Cluster == owner.ClusterID
 }
 
-// provesOwner is like isOwner, but also tells the owner from another cluster with its cluster ID. It
-// may be false for a user who may not describe all topics and the cluster.
+// provesOwner is like isOwner, but also tells the owner from another cluster with its cluster ID.
+// It may be false for a user who may not describe all topics and the cluster.
 func (s *session) provesOwner(ctx context.Context, owner remote.Owner) bool {
 	if !s.isOwner(owner) {
 		return false
@@ -177,8 +189,8 @@ func (s *session) checkOwner(t *task.Task) (remote.Owner, error) {
 		return owner, err
 	}
 	hint := "to use it anyway, pass --" + config.RemoteStorageURL + " " + cmdline.Quote(s.url)
-	if s.isBrokerDirectory() {
-		hint = "the broker's directory may be on another machine; " + hint
+	if place := s.brokerPlace(); place != "" {
+		hint = "the broker means that path " + place + "; " + hint
 	}
 	return owner, &clierr.Error{Message: s.describeForeign(owner), Hint: hint}
 }

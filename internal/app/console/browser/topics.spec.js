@@ -97,3 +97,20 @@ test.describe("secured", () => {
     }
   });
 });
+
+test.describe("with tiered storage", () => {
+  test.use({ settings: { "remote.log.manager.task.interval.ms": "100" } });
+
+  test("shows local and remote sizes", async ({ page, cluster }) => {
+    const topic = unique("events");
+    const configs = ["-c", "remote.storage.enable=true", "-c", "local.retention.ms=1"];
+    await cluster.run(["topics", "create", topic, ...configs]);
+    await cluster.run(["produce", topic], { input: "offloaded\n" });
+    await page.goto("/topics?sort=-remote");
+    await reloadUntil(page, page.getByRole("row", { name: /Tiered .* 0 B 77 B$/ }));
+    await page.getByRole("link", { name: "In sync" }).click();
+    await expect(page.getByRole("columnheader", { name: "Remote size" })).toBeVisible();
+    await page.getByTitle("Show the first record").click();
+    await expect(page.getByText("offloaded")).toBeVisible();
+  });
+});

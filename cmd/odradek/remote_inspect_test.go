@@ -1,0 +1,101 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"odradek/cmd/odradek/internal/clitest"
+)
+
+// startTieredBroker returns a broker whose topic "events" has 3 records, which are only remote.
+func startTieredBroker(t *testing.T, settings ...string) *testBroker {
+	b := startTestBroker(t, append(settings, "--remote.log.manager.task.interval.ms", "20")...)
+	b.createOffloaded(t)
+	return b
+}
+
+func (b *testBroker) createOffloaded(t *testing.T) {
+	b.mustRunAll(t, "topics create events -c remote.storage.enable=true -c local.retention.ms=1")
+	b.mustRun(t, "a\nb\nc\n", "produce", "events")
+	b.eventually(t, "odradek remote describe events --json", `"localStart":3,"logEnd":3,"lag":0`)
+}
+
+// expectLines runs each command, and matches its output with the pattern that follows it.
+func (b *testBroker) expectLines(t *testing.T, pairs ...string) {
+	t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		if got := b.runLine(t, pairs[i]); !regexp.MustCompile("(?s)" + pairs[i+1]).MatchString(got) {
+			t.Errorf("%s: got %s, want %s", pairs[i], got, pairs[i+1])
+		}
+	}
+}
+
+func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
+	t.Parallel()
+	b := startTieredBroker(t)
+	const store = " --remote.storage.url file://DATA-remote"
+	b.expectLines(t,
+		"tty odradek remote list", `belongs to cluster .*events .* live`,
+		"odradek topics describe events --json", `"size":0,"remoteSize":[1-9].*"localStart":3}`,
+		"odradek topics describe events", `^events(\t\d+){8}\n$`,
+		"odradek log-dirs events --json", `"size":0,"remoteSize":[1-9]`,
+		"odradek topics delete events --dry-run", `3 records, [1-9]\d+ B.*keep the uploaded records`,
+		"odradek consume events", "^a\nb\nc\n$",
+		"odradek remote describe other", `has no topic other.*exit status 1`,
+		"odradek remote list --remote.storage.url=", `empty.*exit status 2`)
+	b.stop(t)
+	b.expectLines(t,
+		"odradek remote describe events"+store, `^events\t0\t0\t3\t\d+\t\d\t\d+\t\t\t\t\n$`,
+		"odradek remote verify events"+store, `^events\t0\t0\t3\tok\t[^\n]*\n$`,
+		"odradek remote download events --to DATA-copy"+store, `^events\t0\t0\t3\t.*downloaded`,
+		"odradek dump-log DATA-copy/events-0", `^batch\t0\t0\t`)
+
+	segments, _ := filepath.Glob(b.dir + "-remote/topics/*/0/*.segment")
+	if err := os.Truncate(segments[0], 10); err != nil {
+		t.Fatal(err)
+	}
+	b.expectLines(t,
+		"odradek remote verify events"+store, `damaged.*delete-records events.*exit status 1`,
+		"odradek remote download events --to DATA-other"+store, `damaged.*exit status 1`,
+		"odradek remote purge events --yes"+store, `may use it.*--cluster-lost.*exit status 1`,
+		"odradek remote purge events --cluster-lost"+store, `pass --yes.*exit status 1`,
+		"odradek remote purge events --cluster-lost --yes"+store, `purged topic events`,
+		"odradek remote list"+store, `^$`)
+}
+
+var remoteChanges = []guardedChange{
+	{"remote purge events --id OLD", "cannot be restored", "remote list"},
+}
+
+func TestPurgeSparesTheLiveTopicOfTheSameName(t *testing.T) {
+	t.Parallel()
+	b := startTieredBroker(t)
+	old := strings.Split(b.runLine(t, "odradek remote list"), "\t")[1]
+	b.expectLines(t, "odradek remote purge events --yes --cluster-lost", `is tiered in the cluster`)
+	b.mustRunAll(t, "topics delete events")
+	b.eventually(t, "odradek remote list --json", `"state":"deleted".*"purgeAt":\d`)
+	b.createOffloaded(t)
+	b.expectLines(t,
+		"odradek remote purge events --yes", `2 topics are named events.*--id.*exit status 1`,
+		"odradek remote purge other --yes --id "+old, `that of topic events.*exit status 1`,
+		"odradek remote describe events --id "+old, `\t\t\t\t\n$`)
+	b.checkChanges(t, remoteChanges, "OLD", old)
+	b.expectLines(t, "odradek remote verify events", `^events\t0\t0\t3\tok\t[^\n]*\n$`)
+}
+
+func TestStoreOfAnotherClusterIsAWarning(t *testing.T) {
+	t.Parallel()
+	url := "file://" + startTieredBroker(t).dir + "-remote"
+	b := startTestBroker(t, "--remote.storage.url", url)
+	b.mustRunAll(t, "topics create mine -c remote.storage.enable=true")
+	b.eventually(t, "odradek cluster health", "warning: broker 1 cannot upload")
+	clitest.ExpectText(t, b.mustRun(t, "", "cluster", "health", "--json"), `"healthy":true`)
+	b.expectLines(t,
+		"odradek remote list", `belongs to cluster .*, but the broker is in cluster`,
+		"odradek remote verify events", `belongs to cluster .*exit status 1`,
+		"odradek remote purge events --yes --cluster-lost", `belongs to cluster .*exit status 1`,
+		"odradek remote purge events --yes -b "+b.address+" --remote.storage.url "+url, `may use it`)
+}
