@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/simobjects"
 )
 

@@ -107,8 +107,8 @@ func transactional(offset kafka.Offset, id kafka.ProducerID) batch.Batch {
 	return records(batch.NewBuilder().Transactional().Producer(id, 7, 0), offset, 1, 1)
 }
 
-// snapshot returns a .snapshot file in which producer i+1 has the i-th first offset, or none if that
-// is -1. Its checksum is not set.
+// snapshot returns a .snapshot file in which producer i+1 has the i-th first offset, or none if
+// that is -1. Its checksum is not set.
 func snapshot(firstOffsets ...kafka.Offset) []byte {
 	file := binary.BigEndian.AppendUint32([]byte{0, 1, 0, 0, 0, 0}, uint32(len(firstOffsets)))
 	for i, first := range firstOffsets {

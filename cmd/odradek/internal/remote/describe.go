@@ -22,9 +22,9 @@ func describeCommand(o *opener) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "describe TOPIC [flags]",
 		Short: "Show the uploaded offsets and sizes of a topic's partitions",
-		Long: `Show which offsets of each partition are in the store: from start up to, but excluding, end.
-If the topic is in the cluster, also show the first offset on the leader's disk, the log end
-offset, and the lag: the number of offsets that are not uploaded yet.
+		Long: `Show which offsets of each partition are in the store: from start to just before end. If
+the topic is in the cluster, also show the first offset on the leader's disk, the log end offset,
+and the lag: the number of offsets that are not uploaded yet.
 
 Piped output is tab-separated: topic, partition, start, end, newest timestamp, segments, bytes,
 local start, log end, lag, error.`,

@@ -36,10 +36,9 @@ func purgeCommand(o *opener) *cobra.Command {
 	var p purge
 	command := &cobra.Command{
 		Use:   "purge TOPIC [flags]",
-		Short: "Delete a topic's objects from the store for good",
-		Long: `Delete all objects of a topic, after which it cannot be restored. Use it for a deleted topic
-whose grace period is too long, or for a topic of a lost cluster. An interrupted purge can be
-repeated.
+		Short: "Delete a topic's objects from the store permanently",
+		Long: `Delete all objects of a topic, after which it cannot be restored. Use it to end the grace
+period of a deleted topic, or for a topic of a lost cluster. An interrupted purge can be repeated.
 
 A topic that the store's owner may still use is rejected: delete it in the cluster first. If that
 cluster no longer exists, pass --cluster-lost.
@@ -123,7 +122,7 @@ func (p *purge) apply(t *task.Task, d tiered.Directory) (deleted int64, err erro
 	}
 	fmt.Fprintf(p.c.Err, "purged %v: deleted %s\n", d, units.Plural(deleted, "object"))
 	if p.reusable {
-		fmt.Fprintln(p.c.Err, "it is listed as purging until the owner's controller removes the entry")
+		fmt.Fprintln(p.c.Err, "it stays listed as purging, because the owner may still have the topic")
 	}
 	return deleted, nil
 }
@@ -146,12 +145,10 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	}
 	p.reusable = exists || !owns && !p.clusterLost
 	switch state := d.Topic.State; {
-	case state == remote.Purging:
-		return nil
 	case tiers:
 		return &clierr.Error{Message: fmt.Sprintf("%v is tiered in the cluster; nothing was changed", d),
 			Hint: "delete the topic, or disable its tiering, first"}
-	case state == remote.Deleted || p.clusterLost:
+	case state == remote.Deleted || state == remote.Purging || p.clusterLost:
 		return nil
 	case !owns:
 		return &clierr.Error{

@@ -30,8 +30,8 @@ const (
 	neverGuess
 )
 
-// findTopic returns the directory of a topic. id may be empty. A directory whose topic object is
-// unreadable has no name, so only its ID or the cluster can select it.
+// findTopic returns the directory of a topic. id may be empty. A directory whose topic object is or
+// was unreadable has no name, so only its ID or the cluster can select it.
 func (s *session) findTopic(t *task.Task, name, id string, rule ambiguity) (
 	d tiered.Directory, err error) {
 	prefix := ""
@@ -50,11 +50,11 @@ func (s *session) findTopic(t *task.Task, name, id string, rule ambiguity) (
 	for _, d := range all {
 		isCurrent := d.Prefix == s.prefixInCluster(name)
 		switch {
-		case d.Prefix == prefix && d.Err == nil && d.Topic.Name != name:
+		case d.Prefix == prefix && d.Topic.Name != "" && d.Topic.Name != name:
 			return d, fmt.Errorf("--id %s is that of topic %s, not %s", id, d.Topic.Name, name)
 		case d.Prefix == prefix:
 			return d, nil
-		case prefix != "" || d.Topic.Name != name && !isCurrent:
+		case prefix != "" || name == "" || d.Topic.Name != name && !isCurrent:
 			continue
 		case isCurrent:
 			current = append(current, d)

@@ -21,6 +21,8 @@ const (
 	pathStyle          = "remote.storage.s3.path.style.access.enabled"
 	deletedRetentionMs = "remote.storage.deleted.retention.ms"
 	roleARN            = "remote.storage.s3.role.arn"
+	// hidden stands for a broker's sensitive value.
+	hidden = "\x00"
 )
 
 // storeFlags are named after the broker's settings. None is a secret, which other users could read
@@ -101,9 +103,13 @@ func (s *session) addBrokerSettings(ctx context.Context, given settings) error {
 		}
 	}
 	for _, f := range storeFlags {
-		if f.fromBroker && given[f.name] == "" && broker[f.name] != "" {
-			given[f.name] = broker[f.name]
+		if !f.fromBroker || given[f.name] != "" || broker[f.name] == "" {
+			continue
+		} else if broker[f.name] == hidden {
+			return &clierr.Error{Message: "the broker hides its " + f.name + ", which is from a config" +
+				" provider", Hint: "pass --" + f.name}
 		}
+		given[f.name] = broker[f.name]
 	}
 	return nil
 }
@@ -126,6 +132,8 @@ func (s *session) brokerSettings(ctx context.Context) (_ settings, err error) {
 			for _, c := range resource.Configs {
 				if c.Value != nil {
 					values[c.Key] = *c.Value
+				} else if c.Sensitive {
+					values[c.Key] = hidden
 				}
 			}
 		}
@@ -135,8 +143,8 @@ func (s *session) brokerSettings(ctx context.Context) (_ settings, err error) {
 			if dirs, err := q.RequestWith(ctx, broker); err == nil && len(dirs.Dirs) > 0 {
 				values[config.LogDirs] = dirs.Dirs[0].Dir
 			}
+			values[config.RemoteStorageURL] = values.remote().URL
 		}
-		values[config.RemoteStorageURL] = values.remote().URL
 		return values, nil
 	}
 	return nil, err

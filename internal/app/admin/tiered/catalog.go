@@ -36,7 +36,7 @@ func (d Directory) ID() kafka.TopicID { return kafka.TopicID(d.Topic.ID) }
 
 // String names the topic in a message.
 func (d Directory) String() string {
-	if d.Err != nil {
+	if d.Topic.Name == "" {
 		return "the topic with ID " + d.ID().String()
 	}
 	return fmt.Sprintf("topic %s (ID %v)", d.Topic.Name, d.ID())

@@ -119,7 +119,7 @@ func records(b *batch.Builder, base kafka.Offset, count int) batch.Batch {
 // segments returns segments of 3 offsets each.
 func segments(base kafka.Offset, count int) (all []remote.Segment) {
 	for i := range kafka.Offset(count) {
-		b := batch.NewBuilder().Compress(batch.Zstd, batch.DefaultLevel)
+		b := batch.NewBuilder().Compress(batch.Snappy, batch.DefaultLevel)
 		all = append(all, remote.Segment{Batches: records(b, base+3*i, 3)})
 	}
 	return all
@@ -278,7 +278,10 @@ func TestDownloadIsAtomicAndNeverOverwrites(t *testing.T) {
 
 func TestPurgeDeletesManifestsFirstAndTheTopicLast(t *testing.T) {
 	run(t, func(f *fixture) {
-		f.commit(nil, segments(0, deletedMax)...)
+		f.commit(nil, segments(0, 5)...)
+		for i := range deletedMax {
+			f.Tamper(fmt.Sprint(remote.PartitionPrefix(first), i, ".orphan"), []byte("x"))
+		}
 		f.Tamper("topics/other", []byte("kept"))
 		d, _ := f.read()
 		var steps []string
@@ -293,7 +296,8 @@ func TestPurgeDeletesManifestsFirstAndTheTopicLast(t *testing.T) {
 		d, _ = f.read()
 		f.expect(d.Topic.State, remote.Purging)
 		f.must(Purge(f.task, f.bucket(), d, false, func(int) {}))
-		f.expect(slices.Compact(steps), []string{"topic true", "manifest false", "records", "topic false"})
+		f.expect(slices.Compact(steps),
+			[]string{"topic true", "manifest false", "records", "topic false"})
 		f.expect(f.Keys(""), []string{"topics/other"})
 	})
 }
