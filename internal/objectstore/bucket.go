@@ -116,8 +116,8 @@ func (b *bucket) list(ctx context.Context, q env.ListRequest) (page env.ObjectPa
 		return page, errNotS3
 	}
 	for _, object := range result.Contents {
-		// Consoles create empty objects that end with a slash to represent folders.
-		if !strings.HasSuffix(object.Key, "/") {
+		// Other programs create objects that no request can name, such as "folder/" and ".DS_Store".
+		if checkKey(strings.TrimPrefix(object.Key, b.prefix)) == nil {
 			page.Entries = append(page.Entries, env.ObjectEntry{Key: object.Key, Size: object.Size})
 		}
 	}
@@ -188,12 +188,19 @@ func classifyResponse(response minio.ErrorResponse) error {
 		// A concurrent request may still fail, so this does not show that the condition is false.
 		kind = env.ErrThrottled
 	case code == "SlowDown", code == "QuotaExceeded", code == "XMinioAdminBucketQuotaExceeded",
+		strings.Contains(code, "Throttl"), // such as KMS.ThrottlingException, which may have status 400
 		status == http.StatusTooManyRequests, status == http.StatusInsufficientStorage:
 		kind = env.ErrThrottled
 	case code == minio.NoSuchBucket:
 		remedy = "; create the bucket, or correct " + config.RemoteStorageURL
-	case status == http.StatusMovedPermanently, code == minio.AuthorizationHeaderMalformed:
+	case status/100 == 3, code == minio.AuthorizationHeaderMalformed,
+		code == "IllegalLocationConstraintException":
 		remedy = fmt.Sprintf("; check %s and %s", config.RemoteS3Region, config.RemoteS3Endpoint)
+		if response.Region != "" {
+			remedy += fmt.Sprintf(" (the bucket is in %.63s)", response.Region)
+		}
+	case code == "InvalidObjectState":
+		remedy = "; restore the object from its archive class, and remove the rule that moved it there"
 	case code == "RequestTimeTooSkewed":
 		remedy = "; correct this machine's clock"
 	case status == http.StatusForbidden, status == http.StatusUnauthorized:

@@ -41,7 +41,10 @@ func TestResponsesAreClassifiedAndNotRetried(t *testing.T) {
 		{"swap", 409, "ConditionalRequestConflict", env.ErrThrottled, ""},
 		{"put get", 403, "SignatureDoesNotMatch", env.ErrDenied, "credentials are valid"},
 		{"get", 400, "ExpiredToken", env.ErrDenied, "ExpiredToken"},
-		{"get", 301, "PermanentRedirect", env.ErrDenied, "s3.region"},
+		{"get", 301, "PermanentRedirect", env.ErrDenied, "the bucket is in north"},
+		{"put", 307, "TemporaryRedirect", env.ErrDenied, "s3.region"},
+		{"get", 403, "InvalidObjectState", env.ErrDenied, "archive class"},
+		{"put get", 400, "KMS.ThrottlingException", env.ErrThrottled, ""},
 		{"swap", 501, "NotImplemented", env.ErrDenied, "conditional writes"},
 		{"put get", 503, "SlowDown", env.ErrThrottled, ""},
 		{"put", 507, "XMinioStorageFull", env.ErrThrottled, ""},
@@ -54,6 +57,7 @@ func TestResponsesAreClassifiedAndNotRetried(t *testing.T) {
 			var requests atomic.Int32
 			s := open(t, serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				requests.Add(1)
+				w.Header().Set("X-Amz-Bucket-Region", "north")
 				if w.WriteHeader(c.status); c.code == "" {
 					fmt.Fprint(w, "<html></html>")
 				} else {
@@ -115,6 +119,23 @@ func TestLostResponseIsAnUnknownOutcome(t *testing.T) {
 		expect(t, err, env.ErrUnavailable, "")
 	})
 	check(t, do(t, s, "get"))
+}
+
+// A purge would never finish if it listed an object that it cannot delete.
+func TestListingOmitsInvalidKeys(t *testing.T) {
+	s := open(t, serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, "<ListBucketResult><Name>bucket</Name>")
+		for _, key := range []string{"", "a/", "a/.DS_Store", "a//b", "a/b"} {
+			fmt.Fprintf(w, "<Contents><Key>some/prefix/%s</Key></Contents>", key)
+		}
+		fmt.Fprint(w, "</ListBucketResult>")
+	})))
+	run(t, s, func(main *task.Task, objects env.ObjectStore) {
+		page, err := objects.List(main, env.ListRequest{Limit: 10, Deadline: kafka.Never})
+		if err != nil || len(page.Entries) != 1 || page.Entries[0].Key != "a/b" {
+			t.Errorf("got %v, %v", page, err)
+		}
+	})
 }
 
 func TestAbandonedListingIsCancelled(t *testing.T) {

@@ -46,14 +46,19 @@ func openDirectory(path string) (*directory, error) {
 func (d *directory) close() {}
 
 // openRoot returns fs.ErrNotExist if the store is empty because no Put has created it yet. A
-// missing parent is like a missing bucket: a volume may not be mounted.
+// missing parent or link target is like a missing bucket: a volume may not be mounted.
 func (d *directory) openRoot() (*os.Root, error) {
 	root, err := os.OpenRoot(d.path + "/") // the slash makes a file fail with ENOTDIR
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(filepath.Dir(d.path)); errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w: directory %s does not exist; create or mount it, or correct %s",
-				env.ErrDenied, filepath.Dir(d.path), config.RemoteStorageURL)
+		missing, linkErr := os.Readlink(d.path)
+		if linkErr != nil {
+			missing = filepath.Dir(d.path)
+			if _, statErr := os.Stat(missing); !errors.Is(statErr, fs.ErrNotExist) {
+				return nil, err
+			}
 		}
+		return nil, fmt.Errorf("%w: directory %s does not exist; create or mount it, or correct %s",
+			env.ErrDenied, missing, config.RemoteStorageURL)
 	}
 	return root, err
 }

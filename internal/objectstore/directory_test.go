@@ -50,12 +50,13 @@ func TestOnlyAPutCreatesTheRoot(t *testing.T) {
 
 func TestUnusableRootIsDenied(t *testing.T) {
 	dir := t.TempDir()
-	check(t, os.WriteFile(dir+"/file", nil, 0o600))
+	check(t, errors.Join(os.WriteFile(dir+"/file", nil, 0o600), os.Symlink("unmounted", dir+"/link")))
 	for _, verb := range verbs {
+		expect(t, do(t, openPath(t, dir+"/link"), verb), env.ErrDenied, "unmounted does not exist")
 		expect(t, do(t, openPath(t, dir+"/unmounted/s"), verb), env.ErrDenied, "create or mount it")
 		expect(t, do(t, openPath(t, dir+"/file"), verb), env.ErrDenied, "not a directory")
 	}
-	expectFiles(t, dir, "[file]")
+	expectFiles(t, dir, "[file link]")
 }
 
 func TestKeysStayInsideTheRoot(t *testing.T) {
