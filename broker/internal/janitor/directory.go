@@ -144,7 +144,12 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 	img, id := m.image(), kafka.TopicID(d.topic.ID)
 	exists := img.TopicByID(id) != nil
 	switch {
-	case d.written || slices.Contains(d.ended, id):
+	case d.written:
+	case slices.Contains(d.ended, id):
+		// A change that the metadata has lost may have enabled tiering again.
+		if hasPosition(&d.topic) && m.compare(t, d.topic.Metadata) == contradicted {
+			return m.rewind()
+		}
 	case d.topic.State == remote.Restoring && !exists:
 		return nil // the restore has not created it yet
 	case exists && (d.topic.State == remote.Restoring || d.topic.Name == kafka.ConsumerOffsetsTopic):

@@ -130,6 +130,25 @@ func TestLostChangesStartANewGeneration(t *testing.T) {
 	}
 }
 
+func TestReplayedDeletionDoesNotProveALostChange(t *testing.T) {
+	n := newSite(t).newCluster()
+	id := n.filled("events")
+	n.commit(tier("events", false))
+	n.run(time.Second)
+	backup := &node{site: n.site, history: n.history}
+	n.commit(tier("events", true))
+	n.run(time.Second)
+	n.stopped = true
+	n.store.Tamper(remote.OwnerKey, firstOwner(n.site)) // as if the witnesses had not changed
+	for range 20 {
+		backup.append()
+	}
+	n = n.start(backup.history)
+	n.janitor.ended = []kafka.TopicID{id} // from the replay of the backup's log
+	n.run(3 * grace)
+	n.expect(id, remote.Live, 1, 5)
+}
+
 func firstOwner(s *site) []byte {
 	return s.changes[slices.IndexFunc(s.changes,
 		func(c simobjects.Change) bool { return c.Key == remote.OwnerKey })].New
