@@ -137,7 +137,8 @@ func (s *Static) apply(g rawSetting) (warning string, err error) {
 		return checkUnserved(g)
 	}
 	canonical, err := definition.Canonical(g.value)
-	if err != nil && strings.TrimSpace(g.value) == "" && isTLSSetting(g.name) {
+	if err != nil && strings.TrimSpace(g.value) == "" &&
+		(isTLSSetting(g.name) || strings.HasPrefix(g.name, "remote.")) {
 		return g.name + " is empty and has no effect", nil
 	}
 	if err != nil {

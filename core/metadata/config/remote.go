@@ -116,11 +116,11 @@ func (l Layers) remoteURL() string {
 	if url := l.brokerText(RemoteStorageURL); url != "" || l.Clustered() {
 		return url
 	}
-	_, directories, err := l.logDirs()
+	metadata, directories, err := l.logDirs()
 	if err != nil {
 		return ""
 	}
-	return defaultRemoteURL(directories[0])
+	return defaultRemoteURL(append(directories, metadata))
 }
 
 // Remote returns the node's settings for tiered storage, including the dynamic ones.

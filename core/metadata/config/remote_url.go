@@ -55,13 +55,21 @@ func checkRemoteURL(url string, directories []string) error {
 	if !path.IsAbs(at.Directory) {
 		return invalid(RemoteStorageURL, url, "expected file:///absolute/path")
 	}
-	for _, directory := range directories {
-		if contains(directory, at.Directory) || contains(at.Directory, directory) {
-			return invalid(RemoteStorageURL, url, "overlaps the log directory "+directory+
-				": choose a separate directory")
-		}
+	if directory := overlapped(directories, at.Directory); directory != "" {
+		return invalid(RemoteStorageURL, url, "overlaps the log directory "+directory+
+			": choose a separate directory")
 	}
 	return nil
+}
+
+// overlapped returns a directory that is, contains or is inside store, or "" if there is none.
+func overlapped(directories []string, store string) string {
+	for _, directory := range directories {
+		if contains(directory, store) || contains(store, directory) {
+			return directory
+		}
+	}
+	return ""
 }
 
 // contains reports whether inner is the directory outer or below it.
@@ -69,17 +77,18 @@ func contains(outer, inner string) bool {
 	return strings.HasPrefix(path.Clean(inner)+"/", strings.TrimSuffix(path.Clean(outer), "/")+"/")
 }
 
-// defaultRemoteURL returns the URL of a sibling of a log directory, or "" if the path does not end
-// in a name.
-func defaultRemoteURL(logDir string) string {
-	logDir = path.Clean(logDir)
-	switch name := path.Base(logDir); {
-	case name == "." || name == ".." || name == "/":
+// defaultRemoteURL returns the URL of a sibling of the first log directory, or "" if that has no
+// name or the sibling overlaps another one.
+func defaultRemoteURL(directories []string) string {
+	first := path.Clean(directories[0])
+	switch name, store := path.Base(first), first+"-remote"; {
+	case name == "." || name == ".." || name == "/" || overlapped(directories, store) != "":
 		return ""
-	case path.IsAbs(logDir):
-		return "file://" + logDir + "-remote"
+	case path.IsAbs(store):
+		return "file://" + store
+	default:
+		return "file:" + store
 	}
-	return "file:" + logDir + "-remote"
 }
 
 // remotePlugin names the class that implements the store of Kafka's tiered storage.
