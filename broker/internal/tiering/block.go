@@ -126,9 +126,14 @@ func (b *block) download(t *task.Task) error {
 			return errChanged
 		}
 		p.counters().fetchRequests++
-		s, err := m.bucket.Download(t, manifest, e, c.takeBuffer(e.Size))
+		buffer := c.takeBuffer(e.Size)
+		s, err := m.bucket.Download(t, manifest, e, buffer)
 		if err == nil {
 			p.counters().fetchBytes += e.Bytes
+			// Download clips the capacity, and retries into other memory.
+			if len(s.Batches) > 0 && &s.Batches[0] == &buffer[:1][0] {
+				s.Batches = buffer[:len(s.Batches)]
+			}
 			b.fill(t, &s)
 		}
 		return err
@@ -138,10 +143,11 @@ func (b *block) download(t *task.Task) error {
 // takeBuffer returns a buffer for a download. Full segments differ slightly in size, so a new one
 // has spare capacity.
 func (c *cache) takeBuffer(size int64) []byte {
-	if n := len(c.buffers); n > 0 && int64(cap(c.buffers[n-1])) >= size {
+	if n := len(c.buffers); n > 0 {
 		buffer := c.buffers[n-1]
-		c.buffers = c.buffers[:n-1]
-		return buffer
+		if c.buffers[n-1], c.buffers = nil, c.buffers[:n-1]; int64(cap(buffer)) >= size {
+			return buffer
+		}
 	}
 	return make([]byte, 0, size+size/8)
 }
@@ -158,7 +164,7 @@ func (b *block) fill(t *task.Task, s *remote.Segment) {
 		if b.closeFile(); !b.dropped {
 			b.data = s.Batches
 		}
-	} else if len(c.buffers) < aheadMax/2 {
+	} else if len(c.buffers) < aheadMax {
 		c.buffers = append(c.buffers, s.Batches[:0])
 	}
 }
