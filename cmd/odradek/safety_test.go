@@ -41,7 +41,7 @@ var harmless = map[string]string{
 		bench bulk, bench distance, bench replay, bench latency, bench mixed`,
 	"replaces only its own corpus": `sim explore`,
 	"changes only objects named odradek-bench-*": `bench records, bench commits, bench transactions,
-		bench committed, bench compaction, bench quota, bench queue`,
+		bench committed, bench compaction, bench quota, bench queue, bench tiered`,
 }
 
 func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {

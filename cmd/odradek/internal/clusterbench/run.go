@@ -27,7 +27,7 @@ import (
 // Commands returns the subcommands of `odradek bench` that start a cluster.
 func Commands(c *console.Console) []*cobra.Command {
 	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c),
-		replayCommand(c), latencyCommand(c), mixedCommand(c)}
+		replayCommand(c), latencyCommand(c), mixedCommand(c), tieredCommand(c)}
 }
 
 // benchmark is the command-specific part of a cluster benchmark.
