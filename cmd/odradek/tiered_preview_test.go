@@ -1,0 +1,43 @@
+package main
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/internal/base/wait"
+)
+
+func TestPreviewsOfATieredTopic(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t, "--remote.log.manager.task.interval.ms", "10",
+		"--log.retention.check.interval.ms", "10")
+	defer b.stop(t)
+	b.runLine(t, "odradek topics create t -c remote.storage.enable=true -c local.retention.ms=2")
+	b.runLine(t, `printf 'a\nb\nc\n' | odradek produce t`)
+	b.runLine(t, "odradek groups reset-offsets g -t t --to 1 --yes")
+	preview := func(configs string) string {
+		return b.runLine(t, "odradek topics alter t --dry-run "+configs)
+	}
+	var got string
+	err := wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+		got = preview("-c remote.storage.enable=false -c remote.log.delete.on.disable=true")
+		if !strings.Contains(got, "expire up to 3 records") {
+			return errors.New(got)
+		}
+		return nil
+	})
+	if err != nil || !strings.Contains(got, "lose 2 records that group g has not read") {
+		t.Fatalf("disabling: %s", got)
+	}
+	for configs, loses := range map[string]bool{
+		"-c local.retention.ms=1 -c local.retention.bytes=1": false,
+		"-c retention.bytes=10":                              true,
+	} {
+		got := preview(configs)
+		if strings.Contains(got, "expire up to 3 records") != loses || !strings.Contains(got, "dry run") {
+			t.Errorf("%s: %s", configs, got)
+		}
+	}
+}
