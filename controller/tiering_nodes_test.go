@@ -14,7 +14,7 @@ import (
 	"odradek/internal/base/script"
 )
 
-// featuresOf returns the features of a node that runs "kafka", "odradek", or Odradek with a "store".
+// featuresOf returns the features of "kafka", "odradek", or Odradek with a "store".
 func featuresOf(kind string) []record.Feature {
 	features := append(controller.ClusterFeatures(), record.Feature{Name: "kraft.version", Max: 1})
 	if kind != "kafka" {
