@@ -124,8 +124,8 @@ func (b *Bucket) Delete(t *task.Task, key string) error {
 	}))
 }
 
-// List calls visit for each entry below a prefix, in order, until it returns false or an error. See
-// env.ListRequest for shallow.
+// List calls visit for each entry below a prefix, until it returns false or an error. See
+// env.ObjectStore for the order, and env.ListRequest for shallow.
 func (b *Bucket) List(t *task.Task, prefix string, shallow bool,
 	visit func(env.ObjectEntry) (more bool, err error)) error {
 	for q := (env.ListRequest{Prefix: prefix, Shallow: shallow, Limit: listedMax}); ; {

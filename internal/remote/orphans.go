@@ -19,7 +19,8 @@ import (
 const deletionsMax = 8
 
 // DeleteOrphans deletes the orphans whose base offsets are at most through. The writer must not be
-// uploading to the partition. It returns the manifest that replaces m.
+// uploading to the partition. A store that lists out of order may hide some, unless through covers
+// all offsets. It returns the manifest that replaces m.
 func (b *Bucket) DeleteOrphans(t *task.Task, m *Manifest, w Writer, through kafka.Offset) (
 	_ *Manifest, deleted int, err error) {
 	var orphans []string

@@ -3,6 +3,7 @@ package clierr
 import (
 	"errors"
 	"os"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -31,8 +32,8 @@ var hints = map[*kerr.Error]string{
 		"`odradek topics describe NAME`",
 	kerr.NotEnoughReplicas: "the ISR is smaller than min.insync.replicas; see `odradek topics " +
 		"describe NAME`",
-	kerr.KafkaStorageError: "the broker's disk is full or has failed, or a partition is corrupt; " +
-		"check the broker log",
+	kerr.KafkaStorageError: "the broker's disk is full or has failed, or a partition or its remote " +
+		"storage is corrupt; check the broker log",
 	kerr.ClusterAuthorizationFailed:         "check the ACLs of this principal",
 	kerr.TopicAuthorizationFailed:           "check the ACLs of this principal",
 	kerr.GroupAuthorizationFailed:           "check the ACLs of this principal",
@@ -53,6 +54,9 @@ var hints = map[*kerr.Error]string{
 	kerr.DelegationTokenRequestNotAllowed: "authenticate with --user or --tls-cert",
 }
 
+// tieringDisabled is part of Kafka's message about a tiered topic on a broker without a store.
+const tieringDisabled = "Tiered Storage functionality is disabled"
+
 func hintFor(err error) string {
 	var unreachable *UnreachableError
 	if errors.As(err, &unreachable) && unreachable.Silent != "" {
@@ -67,7 +71,9 @@ func hintFor(err error) string {
 			"HOST:PORT or $ODRADEK_BOOTSTRAP"
 	}
 	var code *kerr.Error
-	if errors.As(err, &code) {
+	if errors.Is(err, kerr.InvalidConfig) && strings.Contains(err.Error(), tieringDisabled) {
+		return "start every node with --remote.storage.url s3://BUCKET/PREFIX or file:///PATH"
+	} else if errors.As(err, &code) {
 		return hints[code]
 	}
 	switch {
