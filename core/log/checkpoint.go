@@ -96,6 +96,9 @@ func (l *Log) syncFiles(t *task.Task) error {
 	if err := l.writeEpochs(t); err != nil {
 		return err
 	}
+	if err := l.markOffloaded(); err != nil {
+		return err
+	}
 	if err := l.chain.Sync(t); err != nil {
 		return err
 	}

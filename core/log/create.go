@@ -128,10 +128,6 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	known := found.state
 	l.logStartOffset, l.logEndOffset = known.LogStartOffset, known.End.Offset
 	l.offloadedEnd = known.OffloadedEnd
-	untiered := found.Adopted() && l.HasOffloaded() && !config.Tiered
-	if untiered { // see assumeOffloaded
-		l.logStartOffset = l.offloadedEnd
-	}
 	l.flushedEndOffset, l.flushedStartOffset = l.logEndOffset, l.logStartOffset
 	if l.snapshotAt = kafka.NoOffset; found.hasSnapshot || l.logEndOffset == 0 {
 		l.snapshotAt = l.logEndOffset
@@ -144,9 +140,6 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	l.incarnation = known.Incarnation
 	l.epochs.Entries, l.producers = known.Epochs, known.Producers
 	l.hasEpochs = found.hasEpochs
-	if untiered {
-		l.epochs.TruncateFromStart(l.logStartOffset)
-	}
 	l.compaction.firstDirty, l.compaction.swaps = known.FirstDirty, known.Swaps
 	l.compaction.expiredEnd = l.logEndOffset
 	if known.FirstDirty <= l.logEndOffset {
@@ -176,7 +169,7 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 	l.allowBypass() // safe, because the journal wrote a State with this durable point at startup
 	l.writer.Expect(found.stateBytes)
 	l.takeOverRebuilds(found)
-	if FlushPolicy(known.Policy) != config.FlushPolicy || found.renamed || untiered {
+	if FlushPolicy(known.Policy) != config.FlushPolicy || found.renamed {
 		// The flush policy or the directory's name has changed, so commit a new State. Recovery needs it
 		// to find the log's topic ID, and to know whether its appends are journaled.
 		if err := home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {

@@ -65,6 +65,9 @@ func (m *Move) completeCopy(t *task.Task) error {
 		err = fileio.Replace(t, disk, m.dir+"/"+filename.PartitionMetadata,
 			textfile.EncodeMetadata(l.partition.Topic))
 	}
+	if err == nil && l.HasOffloaded() {
+		err = fileio.Replace(t, disk, m.dir+"/"+filename.Offloaded, nil)
+	}
 	_, absent := fileio.List(t, disk, l.chain.Dir)
 	if err == nil && !errors.Is(absent, env.ErrNotExist) {
 		_, err = l.renameToStray(disk)

@@ -9,6 +9,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
@@ -39,6 +41,9 @@ func (l *Log) Offload(end kafka.Offset) bool {
 	}
 	l.offloadedEnd = l.keptBase(end)
 	l.dropSegments()
+	if !l.hasMarker {
+		l.writer.RequestCheckpoint()
+	}
 	return true
 }
 
@@ -279,13 +284,29 @@ func offloadedEndOf(e *journal.Entry) kafka.Offset {
 	return kafka.Offset(binary.LittleEndian.Uint64(e.Data))
 }
 
-// assumeOffloaded treats the offsets before the first segment of a log without a State as
-// offloaded, as far back as leader-epoch-checkpoint does not show them to be deleted. The files do
-// not say whether the log is tiered, and a start offset that is too high would make the leader
-// delete the remote records. Open reverts the assumption if the log is not tiered.
-func (l *RecoveredLog) assumeOffloaded() {
+// A log without a State, such as one that an operator has moved, would start at its first segment,
+// and as the leader it would then delete the remote records. A marker file prevents that.
+
+// markOffloaded creates the marker, unless the disk is full. The next sync makes it durable.
+func (l *Log) markOffloaded() error {
+	if l.hasMarker || !l.HasOffloaded() {
+		return nil
+	}
+	file, err := fileio.OpenOrCreate(l.home.Disk, l.chain.Dir+"/"+filename.Offloaded)
+	if errors.Is(err, env.ErrNoSpace) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	l.hasMarker, l.chain.DirDirty = true, true
+	return file.Close()
+}
+
+// assumeOffloaded treats the offsets before the first segment of a marked log without a State as
+// offloaded, as far back as leader-epoch-checkpoint does not show them to be deleted.
+func (l *RecoveredLog) assumeOffloaded(list files) {
 	s := l.live
-	if l.Partition.Topic == kafka.MetadataTopicID() || s.LogStartOffset != l.chain.Segments[0].Base {
+	if list.size(filename.Offloaded) < 0 || s.LogStartOffset != l.chain.Segments[0].Base {
 		return
 	}
 	start := kafka.Offset(0)

@@ -176,32 +176,25 @@ func TestProducerSnapshotWithoutFiles(t *testing.T) {
 	})
 }
 
-// A partition directory that was moved by hand has no State. It keeps its remote records if the
-// topic is tiered, and otherwise starts with its first segment.
+// A partition directory that was moved by hand has no State, but keeps its remote records.
 func TestOffloadedWithoutState(t *testing.T) {
-	for _, isTiered := range []bool{true, false} {
-		disk, local := disktest.New(), kafka.NoOffset
-		withLog(t, disk, tiered(), func(tt *task.Task, n *node, l *log.Log) {
-			err := errors.Join(appendEpochs(tt, l, 20), l.DeleteRecords(4))
-			l.Offload(40)
-			tt.Sleep(time.Second)
-			if local = l.LocalStartOffset(); err != nil || n.close(tt, l) != nil || local < 30 {
-				t.Errorf("local start offset %d, %v", local, err)
-			}
-		})
-		removeJournal(t, disk)
-		config, want := tiered(), kafka.Offset(4)
-		if config.Tiered = isTiered; !isTiered {
-			want = local
+	disk, local := disktest.New(), kafka.NoOffset
+	withLog(t, disk, tiered(), func(tt *task.Task, n *node, l *log.Log) {
+		err := errors.Join(appendEpochs(tt, l, 20), l.DeleteRecords(4))
+		l.Offload(40)
+		tt.Sleep(time.Second)
+		if local = l.LocalStartOffset(); err != nil || n.close(tt, l) != nil || local < 30 {
+			t.Errorf("local start offset %d, %v", local, err)
 		}
-		withLog(t, disk, config, func(tt *task.Task, _ *node, l *log.Log) {
-			if l.Failed() != nil || l.LogStartOffset() != want || l.LocalStartOffset() != local {
-				t.Errorf("tiered %v: it starts at %d, and locally at %d: %v", isTiered,
-					l.LogStartOffset(), l.LocalStartOffset(), l.Failed())
-			}
-			checkTiered(t, tt, l)
-		})
-	}
+	})
+	removeJournal(t, disk)
+	withLog(t, disk, tiered(), func(tt *task.Task, _ *node, l *log.Log) {
+		if l.Failed() != nil || l.LogStartOffset() != 4 || l.LocalStartOffset() != local {
+			t.Errorf("it starts at %d, and locally at %d: %v", l.LogStartOffset(), l.LocalStartOffset(),
+				l.Failed())
+		}
+		checkTiered(t, tt, l)
+	})
 }
 
 // Retention deletes nothing local before the remote records, and disabling drops those.

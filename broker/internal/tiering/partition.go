@@ -33,6 +33,8 @@ type partition struct {
 	// blocks are the partition's entries in the cache. waiting is set while it is in cache.waiting.
 	blocks  []*block
 	waiting bool
+	// tieredAt is when maintenance first found the partition tiered, or 0.
+	tieredAt kafka.Instant
 	// problem is why the last maintenance failed, or nil.
 	problem error
 }
@@ -67,10 +69,11 @@ func (p *partition) maintain(t *task.Task) (more bool) {
 		p.endTerm()
 	}
 	if !tiered {
-		p.seen, p.generation = nil, 0
+		p.seen, p.generation, p.tieredAt = nil, 0, 0
 		p.report(nil)
 		return false
 	}
+	p.tieredAt = cmp.Or(p.tieredAt, t.Now())
 	var err error
 	if p.Leads() {
 		more, err = p.lead(t)

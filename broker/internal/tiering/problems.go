@@ -56,12 +56,16 @@ func isChange(err error) bool {
 		errors.Is(err, log.ErrClosed)
 }
 
+// registrationTime is how long the controller may take to register a topic without a complaint.
+const registrationTime = 5 * time.Second
+
 // report records the result of a partition's maintenance or recovery, and logs a change.
 func (p *partition) report(err error) {
 	m, was := p.manager, p.problem
 	if p.Retired || m.Stopping {
 		err = nil
-	} else if isChange(err) {
+	} else if isChange(err) ||
+		errors.Is(err, errUnregistered) && m.World.Loop.Now().Since(p.tieredAt) < registrationTime {
 		return
 	}
 	if errors.Is(err, errUnregistered) || errors.Is(err, remote.ErrCorrupt) {

@@ -88,10 +88,12 @@ func ParseDir(name string) (topic string, partition kafka.Partition, ok bool) {
 const (
 	LeaderEpochs      = "leader-epoch-checkpoint"
 	PartitionMetadata = "partition.metadata"
-	RecoveryPoints    = "recovery-point-offset-checkpoint"
-	LogStartOffsets   = "log-start-offset-checkpoint"
-	CleanerOffsets    = "cleaner-offset-checkpoint"
-	CleanShutdown     = ".kafka_cleanshutdown"
+	// Offloaded is an empty file that marks a log whose earlier records may be in remote storage.
+	Offloaded       = "odradek.offloaded"
+	RecoveryPoints  = "recovery-point-offset-checkpoint"
+	LogStartOffsets = "log-start-offset-checkpoint"
+	CleanerOffsets  = "cleaner-offset-checkpoint"
+	CleanShutdown   = ".kafka_cleanshutdown"
 )
 
 // IsDeletedDir reports whether a name has the form <topic>-<partition>.<id>-delete. The suffix
