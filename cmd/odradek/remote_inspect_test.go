@@ -1,11 +1,17 @@
 package main
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/johannesboyne/gofakes3"
+	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"odradek/cmd/odradek/internal/clitest"
 )
@@ -20,7 +26,7 @@ func startTieredBroker(t *testing.T, settings ...string) *testBroker {
 func (b *testBroker) createOffloaded(t *testing.T) {
 	b.mustRunAll(t, "topics create events -c remote.storage.enable=true -c local.retention.ms=1")
 	b.mustRun(t, "a\nb\nc\n", "produce", "events")
-	b.eventually(t, "odradek remote describe events --json", `"localStart":3,"logEnd":3,"lag":0`)
+	b.eventually(t, "odradek topics describe events --json", `"localStart":3`)
 }
 
 // expectLines runs each command, and matches its output with the pattern that follows it.
@@ -38,6 +44,7 @@ func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
 	b := startTieredBroker(t)
 	const store = " --remote.storage.url file://DATA-remote"
 	b.expectLines(t,
+		"odradek remote describe events --json", `"localStart":3,"logEnd":3,"lag":0`,
 		"tty odradek remote list", `belongs to cluster .*events .* live`,
 		"odradek topics describe events --json", `"size":0,"remoteSize":[1-9].*"localStart":3}`,
 		"odradek topics describe events", `^events(\t\d+){8}\n$`,
@@ -84,6 +91,33 @@ func TestPurgeSparesTheLiveTopicOfTheSameName(t *testing.T) {
 		"odradek remote describe events --id "+old, `\t\t\t\t\n$`)
 	b.checkChanges(t, remoteChanges, "OLD", old)
 	b.expectLines(t, "odradek remote verify events", `^events\t0\t0\t3\tok\t[^\n]*\n$`)
+}
+
+func TestCommandsWaitForASlowBucket(t *testing.T) {
+	t.Parallel()
+	backend := s3mem.New()
+	if err := backend.CreateBucket("bucket"); err != nil {
+		t.Fatal(err)
+	}
+	s3 := gofakes3.New(backend).Server()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".segment") {
+			time.Sleep(100 * time.Millisecond) // longer than a fetch waits
+		}
+		s3.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	const unsigned = " --remote.storage.s3.credentials.source none"
+	b := startTieredBroker(t, strings.Fields("--remote.storage.url s3://bucket/logs"+unsigned+
+		" --remote.fetch.max.wait.ms 1 --remote.storage.s3.endpoint "+server.URL)...)
+	b.mustRunAll(t, "topics create dlq.jobs -c remote.storage.enable=true -c local.retention.ms=1"+
+		" -c errors.deadletterqueue.group.enable=true",
+		"queues create q --topic jobs --dead-letters dlq.jobs --config share.assignment.interval.ms=0",
+		"produce jobs", "queues work q --until-empty --reject-status 1 -- false")
+	b.eventually(t, "odradek topics describe dlq.jobs --json", `"localStart":1`)
+	b.expectLines(t,
+		"odradek queues redrive q --dry-run", `1 job would be republished\n$`,
+		"odradek remote verify events"+unsigned, `^events\t0\t0\t3\tok\t[^\n]*\n$`)
 }
 
 func TestStoreOfAnotherClusterIsAWarning(t *testing.T) {

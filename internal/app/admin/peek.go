@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,6 +32,12 @@ type Peeked struct {
 	// HighWatermark and LastStableOffset are the leader's.
 	HighWatermark, LastStableOffset int64
 }
+
+// ErrDownloading is the error for a result of which IsDownloading is true.
+var ErrDownloading = errors.New("the leader has not downloaded the record from remote storage yet")
+
+// IsDownloading reports whether the leader has returned nothing, although it has later records.
+func (p Peeked) IsDownloading() bool { return p.Bytes == 0 && p.Next < p.HighWatermark }
 
 // Fetch sends the request to the leader.
 func (p Peek) Fetch(ctx context.Context, client *kgo.Client) (Peeked, error) {

@@ -103,9 +103,13 @@ func (r *reader) incompleteError() error {
 		return nil
 	}
 	first := slices.Min(slices.Collect(maps.Keys(r.incomplete)))
+	hint := "`odradek topics describe " + r.topic + "` shows the leaders and the ISR; retry when " +
+		"the missing replicas are back, or wait for them with --follow"
+	if errors.Is(r.incomplete[first], kerr.KafkaStorageError) {
+		hint = "a disk or remote storage has failed; see `odradek cluster health` and the leader's log"
+	}
 	return &clierr.Error{Cause: r.incomplete[first],
 		Message: fmt.Sprintf("the output may be incomplete: %s of %s could not be read to the end",
 			units.Plural(int64(len(r.incomplete)), "partition"), r.topic),
-		Hint: "`odradek topics describe " + r.topic + "` shows the leaders and the ISR; retry when " +
-			"the missing replicas are back, or wait for them with --follow"}
+		Hint: hint}
 }

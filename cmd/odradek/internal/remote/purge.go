@@ -145,6 +145,8 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	}
 	p.reusable = exists || !owns && !p.clusterLost
 	switch state := d.Topic.State; {
+	case tiers && d.Topic.Name == kafka.ConsumerOffsetsTopic:
+		return fmt.Errorf("%v is mirrored while any topic is tiered; nothing was changed", d)
 	case tiers:
 		return &clierr.Error{Message: fmt.Sprintf("%v is tiered in the cluster; nothing was changed", d),
 			Hint: "delete the topic, or disable its tiering, first"}

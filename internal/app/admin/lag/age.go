@@ -112,6 +112,8 @@ func findAge(ctx context.Context, peek admin.Peek, end int64,
 			return age{err: errNoTimestamp}
 		case peeked.Next >= end:
 			return age{}
+		case peeked.IsDownloading():
+			return age{err: admin.ErrDownloading}
 		case peeked.Next <= peek.Offset:
 			return age{err: errNoRecord}
 		}

@@ -101,7 +101,7 @@ func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
 	var seen duplicateFilter
 	for _, s := range spans {
 		for s.Offset < s.end {
-			got, err := c.fetch(ctx, s.Location, chunkBytes)
+			got, err := c.fetchStored(ctx, s.Location, chunkBytes)
 			if err == nil && got.topicID != s.topicID {
 				err = errRecreated(s.Topic)
 			} else if err == nil && got.Next <= s.Offset {

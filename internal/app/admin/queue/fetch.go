@@ -2,6 +2,7 @@ package queue
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -50,6 +51,19 @@ func (c *Client) fetch(ctx context.Context, at Location, bytesMax int32) (got fe
 		return err
 	})
 	return got, wrap("read "+at.String(), err)
+}
+
+// fetchStored is like fetch, but waits for records that the leader has to download.
+func (c *Client) fetchStored(ctx context.Context, at Location, bytesMax int32) (
+	got fetched, err error) {
+	pending := func(err error) bool { return errors.Is(err, admin.ErrDownloading) }
+	err = retryIf(ctx, pending, func() error {
+		if got, err = c.fetch(ctx, at, bytesMax); err == nil && got.IsDownloading() {
+			err = wrap("read "+at.String(), admin.ErrDownloading)
+		}
+		return err
+	})
+	return got, err
 }
 
 // leader returns the ID of a topic and the leader of one of its partitions.

@@ -37,7 +37,8 @@ func TestSummary(t *testing.T) {
 	s.Records.add(-1)
 	s.Records.add(5)
 	want := &summary{TopicDetail: s.TopicDetail, ReplicasMin: 1, ReplicasMax: 3, Offline: 1,
-		UnderReplicated: 1, Electable: 1, Records: total{5, true}, Bytes: total{Sum: -1}}
+		UnderReplicated: 1, Electable: 1, Records: total{5, true}, Bytes: total{Sum: -1},
+		Remote: total{Sum: -1}}
 	if diff := cmp.Diff(want, s); diff != "" {
 		t.Error(diff)
 	}

@@ -18,7 +18,8 @@ const (
 	fetchWaitMillis = 500
 )
 
-var errNoData = errors.New("the leader returned no data below the end offset")
+var errNoData = errors.New("the leader returned no data below the end offset; it may be waiting " +
+	"for remote storage")
 
 // fetch is one partition's part of a Fetch request.
 type fetch struct {

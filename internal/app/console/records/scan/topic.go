@@ -24,6 +24,8 @@ const (
 	// for an election timeout.
 	attemptsMax  = 3
 	retryBackoff = 50 * time.Millisecond
+	// downloadAttemptsMax gives a leader about 5 s to download records from remote storage.
+	downloadAttemptsMax = 8
 
 	// The special timestamps of ListOffsets.
 	latest   = -1
@@ -229,7 +231,11 @@ func (t *Topic) onLeaders(
 		}
 		requests.Wait()
 		pending = slices.DeleteFunc(pending, func(p *Partition) bool { return !transient(p.Err) })
-		if len(pending) == 0 || attempt == attemptsMax || !t.prepareRetry(ctx, attempt) {
+		limit := attemptsMax
+		if slices.ContainsFunc(pending, func(p *Partition) bool { return p.Err == errNoData }) {
+			limit = downloadAttemptsMax
+		}
+		if len(pending) == 0 || attempt >= limit || !t.prepareRetry(ctx, attempt) {
 			return
 		}
 	}
