@@ -102,9 +102,17 @@ func (v View) describeWitnesses(request, response *kmsg.Tags) {
 		return
 	}
 	var known []remote.ID
+	add := func(dir record.UUID) {
+		if dir.IsAssigned() { // all clusters share the reserved IDs
+			known = append(known, remote.ID(dir))
+		}
+	}
+	for _, voter := range v.Image.Quorum().Voters {
+		add(voter.DirectoryID)
+	}
 	for broker := range v.Image.Brokers() {
 		for _, dir := range broker.LogDirs {
-			known = append(known, remote.ID(dir))
+			add(dir)
 		}
 	}
 	for _, id := range asked {

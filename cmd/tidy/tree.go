@@ -47,7 +47,7 @@ func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statedir" && name != "statetest"
 	}
-	return inBroker(dir) || dir == "internal/remote"
+	return inBroker(dir) || dir == "internal/remote" || dir == "internal/app/admin/restore"
 }
 
 func inBroker(dir string) bool {

@@ -54,6 +54,8 @@ type session struct {
 	bucket  *remote.Bucket
 	objects *objectstore.Client
 	url     string
+	// endpoint is that of S3, or empty for the default.
+	endpoint string
 	// urlGiven is set if the URL is from the command line instead of the broker.
 	urlGiven bool
 	// client and metadata are nil without a cluster. metadata has all topics, as of the start.
@@ -91,7 +93,7 @@ func (o *opener) withBucket(command *cobra.Command, use clusterUse,
 		return err
 	}
 	defer store.Close()
-	s.url = settings.URL
+	s.url, s.endpoint = settings.URL, given[config.RemoteS3Endpoint]
 	return objectstore.Run(command.Context(), store,
 		func(t *task.Task, objects *objectstore.Client) error {
 			s.objects = objects

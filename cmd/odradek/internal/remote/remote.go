@@ -30,6 +30,8 @@ or else to a web identity.`,
 		describeCommand(o),
 		verifyCommand(o),
 		downloadCommand(o),
+		restoreCommand(o),
+		claimCommand(o),
 		purgeCommand(o),
 	)
 }

@@ -115,39 +115,44 @@ func (s *session) addBrokerSettings(ctx context.Context, given settings) error {
 }
 
 // brokerSettings returns the settings of the first broker that responds, with the URL in effect.
-func (s *session) brokerSettings(ctx context.Context) (_ settings, err error) {
+func (s *session) brokerSettings(ctx context.Context) (values settings, err error) {
 	err = errors.New("no broker is available")
 	for _, b := range s.metadata.Brokers {
-		broker := s.client.Broker(int(b.NodeID))
-		all, failed := admin.DescribeConfigs(ctx, broker, kmsg.ConfigResourceTypeBroker,
-			strconv.Itoa(int(b.NodeID)))
-		if err = failed; err != nil {
-			continue
+		if values, err = s.settingsOf(ctx, b.NodeID); err == nil {
+			break
 		}
-		values := settings{}
-		for _, resource := range all {
-			if resource.Err != nil {
-				return nil, resource.Err
-			}
-			for _, c := range resource.Configs {
-				if c.Value != nil {
-					values[c.Key] = *c.Value
-				} else if c.Sensitive {
-					values[c.Key] = hidden
-				}
-			}
-		}
-		if values[config.RemoteStorageURL] == "" {
-			// A standalone node's default follows from its log directory. The setting may be relative.
-			q := &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}
-			if dirs, err := q.RequestWith(ctx, broker); err == nil && len(dirs.Dirs) > 0 {
-				values[config.LogDirs] = dirs.Dirs[0].Dir
-			}
-			values[config.RemoteStorageURL] = values.remote().URL
-		}
-		return values, nil
 	}
-	return nil, err
+	return values, err
+}
+
+func (s *session) settingsOf(ctx context.Context, id int32) (settings, error) {
+	broker := s.client.Broker(int(id))
+	all, err := admin.DescribeConfigs(ctx, broker, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)))
+	if err != nil {
+		return nil, err
+	}
+	values := settings{}
+	for _, resource := range all {
+		if resource.Err != nil {
+			return nil, resource.Err
+		}
+		for _, c := range resource.Configs {
+			if c.Value != nil {
+				values[c.Key] = *c.Value
+			} else if c.Sensitive {
+				values[c.Key] = hidden
+			}
+		}
+	}
+	if values[config.RemoteStorageURL] == "" {
+		// A standalone node's default follows from its log directory. The setting may be relative.
+		q := &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}
+		if dirs, err := q.RequestWith(ctx, broker); err == nil && len(dirs.Dirs) > 0 {
+			values[config.LogDirs] = dirs.Dirs[0].Dir
+		}
+		values[config.RemoteStorageURL] = values.remote().URL
+	}
+	return values, nil
 }
 
 // distrust returns the reason why the user must confirm an endpoint that a broker has named, or "".

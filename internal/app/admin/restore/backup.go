@@ -1,0 +1,244 @@
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/base/units"
+	"odradek/internal/remote"
+)
+
+// backup is the part of a metadata backup that the cluster lacks.
+type backup struct {
+	generation     int64
+	at             kafka.Timestamp
+	nextProducerID kafka.ProducerID
+	topics         []remote.BackupTopic
+	configs        []remote.Config
+	acls           []remote.ACL
+	quotas         []remote.Quota
+	credentials    []remote.Credential
+	// opened is set if the secrets are included.
+	opened   bool
+	state    backupState
+	failures []error
+}
+
+// backupState is stored for each generation into which metadata is restored. It keeps a later run
+// from bringing back what has been deleted since.
+type backupState struct {
+	// Source is the generation of the backup.
+	Source int64 `json:"source"`
+	// Users are those whose credentials the restore creates, which takes a request per mechanism.
+	Users []string `json:"users"`
+	// Finished is set once all but the secrets are restored, and Secrets once those are.
+	Finished bool `json:"finished"`
+	Secrets  bool `json:"secrets"`
+
+	version env.ObjectVersion
+}
+
+func backupStateKey(generation int64) string {
+	return "restores/" + strconv.FormatInt(generation, 10)
+}
+
+func (p *Plan) readBackupState(t *task.Task, generation int64) (s backupState, err error) {
+	version, err := p.client.Bucket.Read(t, backupStateKey(generation), &s)
+	if isLost(err) {
+		s, err = backupState{}, nil
+	}
+	s.version = version
+	return s, err
+}
+
+func (p *Plan) writeBackupState(t *task.Task) (err error) {
+	s := &p.backup.state
+	s.version, err = p.client.Bucket.Swap(t, backupStateKey(p.Generation), s.version, s)
+	return err
+}
+
+// chooseBackup returns the latest earlier generation with a complete backup, or 0. A cluster that
+// was lost during its own restore had only a part of the metadata.
+func (p *Plan) chooseBackup(t *task.Task) (int64, error) {
+	for _, generation := range slices.Backward(p.backups) {
+		if generation >= p.Generation {
+			continue
+		}
+		s, err := p.readBackupState(t, generation)
+		if s.Source > 0 && !s.Finished {
+			generation = s.Source
+		}
+		return generation, err
+	}
+	return 0, nil
+}
+
+// planBackup sets p.backup, unless there is no metadata to restore.
+func (p *Plan) planBackup(t *task.Task) error {
+	p.client.progressf("reading the metadata backup")
+	state, err := p.readBackupState(t, p.Generation)
+	if err != nil {
+		return err
+	}
+	source := cmp.Or(p.options.BackupGeneration, state.Source)
+	if source == 0 {
+		if source, err = p.chooseBackup(t); err != nil {
+			return err
+		} else if source == 0 {
+			p.warnf("the store has no metadata backup of an earlier generation, so no untiered topics, " +
+				"configs, ACLs, quotas or users are restored")
+			return nil
+		}
+	}
+	if source != state.Source {
+		if state = (backupState{Source: source, version: state.version}); p.Owned {
+			p.Risks = append(p.Risks, fmt.Sprintf("the metadata of generation %d brings back any ACLs, "+
+				"users and topics that you have deleted since", source))
+		}
+	}
+	stored, err := p.client.Bucket.Backup(t, source)
+	if isLost(err) {
+		return fmt.Errorf("%w; pass --backup-generation with another of %v, or restore the topics by "+
+			"name after creating their ACLs", err, p.backups)
+	} else if err != nil {
+		return err
+	}
+	b := &backup{generation: source, at: stored.Metadata.Timestamp,
+		nextProducerID: stored.NextProducerID, state: state}
+	if !state.Finished {
+		b.topics, b.configs, b.acls, b.quotas = stored.Topics, stored.Configs, stored.ACLs, stored.Quotas
+	}
+	if err := p.openSecrets(b, &stored); err != nil || state.Finished && !b.opened {
+		return err
+	}
+	p.backup = b
+	for _, plan := range []func(*task.Task) error{p.planConfigs, p.planACLs, p.planQuotas,
+		p.planCredentials} {
+		if err := plan(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Plan) openSecrets(b *backup, stored *remote.Backup) error {
+	switch {
+	case b.state.Secrets:
+	case stored.Sealed == nil && stored.OmittedCredentials+stored.OmittedConfigs > 0:
+		p.warnf("%s and %s are not in the backup, because the cluster had no encryption key",
+			units.Plural(int64(stored.OmittedCredentials), "SCRAM credential"),
+			units.Plural(int64(stored.OmittedConfigs), "sensitive config"))
+	case stored.Sealed != nil && p.options.Passphrase == "":
+		p.warnf("SCRAM credentials and sensitive configs are not restored without the encryption key; " +
+			"pass --encryption-key-file, now or in a later run")
+	case stored.Sealed != nil:
+		secrets, err := stored.Sealed.Open(p.options.Passphrase)
+		if err != nil {
+			return wrap(err, "decrypt %s", remote.BackupKey(b.generation))
+		}
+		b.opened, b.credentials = true, secrets.Credentials
+		b.configs = slices.Concat(b.configs, secrets.Configs)
+	}
+	return nil
+}
+
+// untieredIn returns the backup's generation if it has an untiered topic with a name, or else 0.
+func (b *backup) untieredIn(name string) int64 {
+	if b != nil && slices.ContainsFunc(b.topics,
+		func(topic remote.BackupTopic) bool { return topic.Name == name }) {
+		return b.generation
+	}
+	return 0
+}
+
+// planUntiered keeps the untiered topics that the cluster lacks and would create.
+func (p *Plan) planUntiered(t *task.Task) {
+	b := p.backup
+	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool {
+		_, exists := p.existing(topic.Name)
+		// The backup may be older than the topic's tiering.
+		return exists || slices.ContainsFunc(p.Topics, func(o *Topic) bool { return o.Name == topic.Name })
+	})
+	p.createUntiered(t, true)
+}
+
+// createUntiered creates or validates the untiered topics, and removes those that fail.
+func (p *Plan) createUntiered(t *task.Task, validate bool) {
+	b := p.backup
+	task.Each(t, "create a topic", len(b.topics), topicsMax, func(t *task.Task, i int) {
+		topic := &b.topics[i]
+		_, err := p.client.createTopic(t, newCreation(topic.Name, topic.Partitions,
+			cmp.Or(p.options.ReplicationFactor, topic.ReplicationFactor), withoutThrottles(topic.Configs)),
+			validate)
+		if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) {
+			b.failures = append(b.failures, wrap(err, "create the untiered topic %s", topic.Name))
+			topic.Name = ""
+		}
+	})
+	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool { return topic.Name == "" })
+}
+
+func (b *backup) effects() (effects []string) {
+	if len(b.topics) > 0 {
+		const shownMax = 10
+		var names []string
+		for _, topic := range b.topics[:min(len(b.topics), shownMax)] {
+			names = append(names, topic.Name)
+		}
+		if len(b.topics) > shownMax {
+			names = append(names, "...")
+		}
+		effects = append(effects, fmt.Sprintf("create %s EMPTY and without committed offsets: %s",
+			units.Plural(int64(len(b.topics)), "untiered topic"), strings.Join(names, ", ")))
+	}
+	count := func(n int, noun string) string { return units.Plural(int64(n), noun) }
+	return append(effects, fmt.Sprintf("restore %s, %s, %s and %s from the metadata of generation %d, "+
+		"as of %v", count(len(b.configs), "config"), count(len(b.acls), "ACL"),
+		count(len(b.quotas), "quota"), count(len(b.credentials), "SCRAM credential"), b.generation,
+		units.Timestamp(b.at)))
+}
+
+// prepareCluster restores what must be in place before any records are.
+func (p *Plan) prepareCluster(t *task.Task) error {
+	p.client.progressf("restoring configs, untiered topics and ACLs")
+	if err := p.writeBackupState(t); err != nil {
+		return err
+	}
+	for _, configs := range byResource(p.backup.configs) {
+		if err := p.setConfigs(t, configs, false); err != nil {
+			return err
+		}
+	}
+	p.createUntiered(t, false)
+	return p.createACLs(t, false)
+}
+
+// admitClients restores the rest of the metadata. The credentials come this late so that
+// applications cannot connect before their topics and offsets are there.
+func (p *Plan) admitClients(t *task.Task) error {
+	if slices.ContainsFunc(p.Topics, func(topic *Topic) bool { return isDenied(topic.Err) }) {
+		return errors.New("quotas, users and the ACLs of the cluster resource are not restored yet, so " +
+			"that you can grant yourself the missing permissions and run the command again")
+	}
+	p.client.progressf("restoring quotas and users")
+	err := p.setQuotas(t)
+	if err == nil {
+		err = p.createCredentials(t)
+	}
+	if err == nil {
+		err = p.createACLs(t, true)
+	}
+	if err != nil {
+		return err
+	}
+	b := p.backup
+	b.state.Finished, b.state.Secrets = len(b.failures) == 0, b.state.Secrets || b.opened
+	return p.writeBackupState(t)
+}
