@@ -63,7 +63,7 @@ const importOrder = `
 	# Libraries that are Kafka clients. Only their test packages link the broker.
 	core/batch, core/order < internal/gateway < sim, streams;
 	internal/gateway < internal/manifest < streams, internal/app/admin/streamsapp;
-	internal/app/admin < internal/app/admin/streamsapp < cmd;
+	internal/app/admin < internal/app/admin/streamsapp, internal/app/admin/restore < cmd;
 	internal/base/editdistance, internal/base/units < streams < jepsen/live;
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units
@@ -107,7 +107,7 @@ const testOrder = `
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
-	node < internal/base/truncation, internal/app/console;
+	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `
 

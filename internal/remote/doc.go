@@ -4,7 +4,9 @@
 //	cluster                     Owner: the cluster that may write, and its generation
 //	backups/GENERATION          Backup: the metadata other than tiered topics
 //	probes/NAME                 scratch objects that test conditional writes
+//	restores/GENERATION         which backup was restored into that generation
 //	topics/DIR/topic            Topic: name, settings and state
+//	topics/DIR/restore          the state of the topic's latest restore; see package restore
 //	topics/DIR/P/manifest       Manifest: the segments of partition P
 //	topics/DIR/P/NAME.segment   Segment: record batches and a trailer
 //	topics/DIR/P/NAME.page      older entries of the manifest

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"math"
 	"slices"
 
 	"odradek/core/env"
@@ -12,36 +13,35 @@ import (
 	"odradek/internal/base/textsum"
 )
 
-// Rebuild replaces a manifest that is lost, or refers to a lost object, by one that it derives from
-// the segments. It reads all that it keeps. The partition must have no leader.
+// Rebuild repairs a partition that Claim finds damaged, at the cost of records. The partition must
+// have no leader. An intact manifest loses its last segments, back to one that is readable.
 //
-// Every uploaded segment, even an orphan, has committed records. Writers disagree only if a later
-// one has reused offsets, so the result is the chain that leads backwards from the last segment of
-// the latest writer, and prefers later writers. It ends at the first gap. Deleted records reappear
-// if their segments still exist, and in a compacted log so may deleted keys.
+// Otherwise Rebuild derives a manifest from the segments, and reads all that it keeps. Every
+// segment, even an orphan, has committed records, and writers disagree only if a later one has
+// reused offsets. The result is the longest contiguous run that no later writer contradicts.
+// Deleted records reappear if their segments still exist, and in a compacted log so may old keys.
 func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 	now kafka.Timestamp) error {
 	old := new(Manifest)
 	version, err := b.Read(t, ManifestKey(id), old)
-	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) {
+	if isGone(err) || err == nil && (old.check() != nil || ManifestKey(old.ID()) != ManifestKey(id)) {
 		old = new(Manifest)
 	} else if err != nil {
 		return err
 	}
 	m := NewManifest(id)
 	m.version, m.Mirror, m.Writer, m.MaxProducerID = version, compacted, old.Writer, old.MaxProducerID
-	listed, err := b.listSegments(t, m)
+	chain, err := b.shorten(t, old)
+	if len(old.Entries) == 0 || isGone(err) {
+		chain, err = b.derive(t, m, now)
+	}
 	if err != nil {
 		return err
 	}
-	chain, err := b.chain(t, m, listed, now)
-	if err != nil {
-		return err
+	if m.Restart(old.Start); len(chain) > 0 {
+		m.Restart(chain[0].Entry.Base)
 	}
-	if m.Restart(max(old.Start, 0)); len(chain) > 0 {
-		m.Restart(chain[len(chain)-1].Entry.Base)
-	}
-	for _, u := range slices.Backward(chain) {
+	for _, u := range chain {
 		if err := b.Append(t, m, u); err != nil {
 			return err
 		}
@@ -50,6 +50,34 @@ func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 		return err
 	}
 	return b.Commit(t, m)
+}
+
+func isGone(err error) bool { return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) }
+
+// shorten returns a manifest's segments through the last one from which a log can continue.
+func (b *Bucket) shorten(t *task.Task, m *Manifest) (chain []*Upload, _ error) {
+	entries, err := b.Segments(t, m, m.Start, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	for ; len(entries) > 0; entries = entries[:len(entries)-1] {
+		if last := entries[len(entries)-1]; last.HasProducers {
+			if _, err := b.Download(t, m, last, nil); err == nil {
+				break
+			} else if !isGone(err) {
+				return nil, err
+			}
+		}
+	}
+	epochs := m.Epochs
+	for _, e := range entries {
+		u := &Upload{Entry: e}
+		for ; len(epochs) > 0 && epochs[0].Start < e.End; epochs = epochs[1:] {
+			u.Epochs = append(u.Epochs, epochs[0])
+		}
+		chain = append(chain, u)
+	}
+	return chain, nil
 }
 
 // listSegments returns entries with a name and a size, and raises m.Writer to their writers.
@@ -68,23 +96,23 @@ func (b *Bucket) listSegments(t *task.Task, m *Manifest) (listed []Entry, err er
 	return listed, err
 }
 
-// chain returns contiguous intact segments, the last one first.
-func (b *Bucket) chain(t *task.Task, m *Manifest, listed []Entry, now kafka.Timestamp) (
-	chain []*Upload, _ error) {
+// derive returns contiguous intact segments. It follows them backwards, and prefers later writers.
+func (b *Bucket) derive(t *task.Task, m *Manifest, now kafka.Timestamp) (chain []*Upload, _ error) {
+	listed, err := b.listSegments(t, m)
+	if err != nil {
+		return nil, err
+	}
 	slices.SortFunc(listed, func(a, b Entry) int {
-		return cmp.Or(b.Writer.Compare(a.Writer), cmp.Compare(b.End, a.End), cmp.Compare(a.Base, b.Base),
+		return cmp.Or(b.Writer.Compare(a.Writer), cmp.Compare(a.Base, b.Base), cmp.Compare(a.End, b.End),
 			cmp.Compare(a.Random, b.Random))
 	})
 	ending := map[kafka.Offset][]Entry{}
 	for _, e := range listed {
 		ending[e.End] = append(ending[e.End], e)
 	}
-	for candidates := listed; len(candidates) > 0; {
+	for candidates := rankTails(listed, m.Mirror); len(candidates) > 0; {
 		e := candidates[0]
 		candidates = candidates[1:]
-		if len(chain) > 0 && !m.Mirror && e.Writer.Compare(chain[len(chain)-1].Entry.Writer) > 0 {
-			continue // it is not part of the same history
-		}
 		u, err := b.examine(t, m, e, now)
 		if err != nil {
 			return nil, err
@@ -94,11 +122,47 @@ func (b *Bucket) chain(t *task.Task, m *Manifest, listed []Entry, now kafka.Time
 			chain, candidates = append(chain, u), ending[e.Base]
 		}
 	}
+	slices.Reverse(chain)
 	return chain, nil
 }
 
-// examine reads a segment whose checksum is unknown, and verifies its batches. It returns nil if the
-// segment is damaged.
+// rankTails returns the segments that may be the last one, those that end the longest runs first.
+// An interrupted upload leaves a short run after a gap. listed has the latest writer first.
+func rankTails(listed []Entry, mirror bool) (tails []Entry) {
+	// reach maps the end of a run to its start.
+	reach := map[kafka.Offset]kafka.Offset{}
+	byBase := func(a, b Entry) int { return cmp.Compare(a.Base, b.Base) }
+	for _, e := range slices.SortedStableFunc(slices.Values(listed), byBase) {
+		start, continues := reach[e.Base]
+		if !continues {
+			start = e.Base
+		}
+		if known, ok := reach[e.End]; !ok || start < known {
+			reach[e.End] = start
+		}
+	}
+	// A later writer began at the manifest's end, so an earlier segment beyond that is an orphan. That
+	// does not hold for a mirror, which is also rewritten.
+	limit, lowest := kafka.Offset(math.MaxInt64), kafka.Offset(math.MaxInt64)
+	for i, e := range listed {
+		if i > 0 && e.Writer != listed[i-1].Writer {
+			limit = lowest
+		}
+		if lowest = min(lowest, e.Base); mirror || e.End <= limit {
+			tails = append(tails, e)
+		}
+	}
+	slices.SortStableFunc(tails, func(a, b Entry) int {
+		if mirror && a.Generation != b.Generation {
+			return cmp.Compare(b.Generation, a.Generation)
+		}
+		return cmp.Compare(b.End-reach[b.End], a.End-reach[a.End])
+	})
+	return tails
+}
+
+// examine reads a segment whose checksum is unknown, and verifies its batches. It returns nil if
+// the segment is damaged.
 func (b *Bucket) examine(t *task.Task, m *Manifest, e Entry, now kafka.Timestamp) (
 	u *Upload, err error) {
 	key := m.Key(e.Name)
@@ -125,7 +189,7 @@ func (b *Bucket) examine(t *task.Task, m *Manifest, e Entry, now kafka.Timestamp
 		return nil
 	})
 	switch {
-	case errors.Is(err, ErrCorrupt) || errors.Is(err, env.ErrNotExist):
+	case isGone(err):
 		return nil, nil
 	case err != nil:
 		return nil, wrap("read", key, err)

@@ -23,7 +23,7 @@ func claimCommand(o *opener) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "claim [flags]",
 		Short: "Make the cluster the owner of the object store",
-		Long: `Take the store over from another cluster without restoring a topic, so that this cluster can
+		Long: `Take the store over from another cluster without restoring a topic, so that this one can
 upload. If the previous owner is still running, it is fenced and uploads nothing more. Its topics
 stay in the store until you restore or purge them.
 

@@ -26,9 +26,9 @@ import (
 // keyVariable also sets the broker's encryption key.
 const keyVariable = "ODRADEK_REMOTE_STORAGE_ENCRYPTION_KEY"
 
-const restoreHelp = `Recreate topics from the store, with their offsets, configs and committed offsets. A topic
-gets back what was uploaded, under a new topic ID. A deleted topic can be restored until its grace
-period ends.
+const restoreHelp = `Recreate topics with their configs and committed offsets. A topic
+gets back what was uploaded, with the same offsets and a new topic ID. A deleted topic can be
+restored until its grace period ends.
 
 --all restores every tiered topic that was live, and the metadata backup: configs, ACLs, quotas,
 untiered topics (empty), and SCRAM users if you have the encryption key. The key comes from
@@ -153,6 +153,9 @@ func (r *restoration) run(t *task.Task) error {
 	approved := false
 	if plan.HasWork() {
 		impact.Objections = append(objections, plan.Objections...)
+		if failed := plan.Err(); failed != nil && r.guard.MayAsk() {
+			fmt.Fprintf(r.c.Err, "these steps will be skipped:\n%v\n", failed)
+		}
 		if approved, err = r.approve(t, r.guard, impact); err != nil {
 			return err
 		}
@@ -250,8 +253,8 @@ func (r *restoration) summarize(plan *restore.Plan, err error) {
 		}
 	}
 	if restored > 0 || err == nil {
-		fmt.Fprintf(r.c.Err, "restored %s and the offsets of %s\n", units.Plural(restored, "tiered topic"),
-			units.Plural(int64(plan.Groups()), "group"))
+		fmt.Fprintf(r.c.Err, "restored %s and the offsets of %s\n",
+			units.Plural(restored, "tiered topic"), units.Plural(int64(plan.Groups()), "group"))
 		fmt.Fprintln(r.c.Err, "not restored: records and commits after the last upload, the progress of "+
 			"queues (share groups), transactional IDs and delegation tokens")
 	}

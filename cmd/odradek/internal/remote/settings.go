@@ -127,7 +127,8 @@ func (s *session) brokerSettings(ctx context.Context) (values settings, err erro
 
 func (s *session) settingsOf(ctx context.Context, id int32) (settings, error) {
 	broker := s.client.Broker(int(id))
-	all, err := admin.DescribeConfigs(ctx, broker, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(id)))
+	all, err := admin.DescribeConfigs(ctx, broker, kmsg.ConfigResourceTypeBroker,
+		strconv.Itoa(int(id)))
 	if err != nil {
 		return nil, err
 	}

@@ -123,6 +123,7 @@ func (p *Plan) setQuotas(t *task.Task) error {
 	return each(t, len(p.backup.quotas), func(t *task.Task, i int) error {
 		quota := p.backup.quotas[i]
 		entry := kmsg.AlterClientQuotasRequestEntry{Ops: []kmsg.AlterClientQuotasRequestEntryOp{
+			//tidy:allow float a protocol field that is only copied
 			{Key: quota.Name, Value: math.Float64frombits(quota.Bits)}}}
 		for _, e := range quota.Entity {
 			entry.Entity = append(entry.Entity,

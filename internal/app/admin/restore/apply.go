@@ -141,7 +141,7 @@ func (p *Plan) checkCreated(t *task.Task, topic *Topic) error {
 	})
 }
 
-// clamp limits offsets to the restored records. A later offset would skip the records that reuse it.
+// clamp limits offsets to the restored end, so that a group does not skip new records.
 func clamp(offsets []offset, partitions []Partition) []offset {
 	offsets = slices.DeleteFunc(offsets, func(o offset) bool {
 		return o.Partition < 0 || int(o.Partition) >= len(partitions)

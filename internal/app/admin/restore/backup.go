@@ -97,7 +97,7 @@ func (p *Plan) planBackup(t *task.Task) error {
 			return nil
 		}
 	}
-	if source != state.Source {
+	if source != state.Source || state.Finished && p.options.BackupGeneration > 0 {
 		if state = (backupState{Source: source, version: state.version}); p.Owned {
 			p.Risks = append(p.Risks, fmt.Sprintf("the metadata of generation %d brings back any ACLs, "+
 				"users and topics that you have deleted since", source))
@@ -164,7 +164,8 @@ func (p *Plan) planUntiered(t *task.Task) {
 	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool {
 		_, exists := p.existing(topic.Name)
 		// The backup may be older than the topic's tiering.
-		return exists || slices.ContainsFunc(p.Topics, func(o *Topic) bool { return o.Name == topic.Name })
+		return exists ||
+			slices.ContainsFunc(p.Topics, func(other *Topic) bool { return other.Name == topic.Name })
 	})
 	p.createUntiered(t, true)
 }
@@ -182,7 +183,8 @@ func (p *Plan) createUntiered(t *task.Task, validate bool) {
 			topic.Name = ""
 		}
 	})
-	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool { return topic.Name == "" })
+	b.topics = slices.DeleteFunc(b.topics,
+		func(topic remote.BackupTopic) bool { return topic.Name == "" })
 }
 
 func (b *backup) effects() (effects []string) {
@@ -199,8 +201,8 @@ func (b *backup) effects() (effects []string) {
 			units.Plural(int64(len(b.topics)), "untiered topic"), strings.Join(names, ", ")))
 	}
 	count := func(n int, noun string) string { return units.Plural(int64(n), noun) }
-	return append(effects, fmt.Sprintf("restore %s, %s, %s and %s from the metadata of generation %d, "+
-		"as of %v", count(len(b.configs), "config"), count(len(b.acls), "ACL"),
+	return append(effects, fmt.Sprintf("restore %s, %s, %s and %s from the metadata of generation "+
+		"%d, as of %v", count(len(b.configs), "config"), count(len(b.acls), "ACL"),
 		count(len(b.quotas), "quota"), count(len(b.credentials), "SCRAM credential"), b.generation,
 		units.Timestamp(b.at)))
 }

@@ -77,8 +77,10 @@ func (p *Plan) dynamicConfigs(t *task.Task, of remote.Config) (map[string]*strin
 		for _, resource := range r.Resources {
 			err = cmp.Or(err, codeError(resource.ErrorCode, resource.ErrorMessage))
 			for _, c := range resource.Configs {
-				if c.Source != kmsg.ConfigSourceDefaultConfig && c.Source != kmsg.ConfigSourceStaticBrokerConfig &&
-					(c.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig || of.Resource == "") {
+				inherited := c.Source == kmsg.ConfigSourceDefaultConfig ||
+					c.Source == kmsg.ConfigSourceStaticBrokerConfig ||
+					c.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig && of.Resource != ""
+				if !inherited {
 					values[c.Name] = c.Value
 				}
 			}

@@ -77,8 +77,8 @@ func errActive(group string) error {
 		"--no-offsets", group)
 }
 
-// commitOffsets commits the offsets of the pending topics. It does not wait for their partitions, so
-// that the offsets are there before a consumer can read.
+// commitOffsets commits the offsets of the pending topics. It does not wait for their partitions,
+// so that the offsets are there before a consumer can read.
 func (p *Plan) commitOffsets(t *task.Task) {
 	topics := p.pending()
 	groups := p.groupsOf(topics)

@@ -41,8 +41,8 @@ type Ownership struct {
 	metadata    *kmsg.MetadataResponse
 }
 
-// Ownership reads the bucket's owner and topics, and the cluster's metadata. It fails with ErrEmpty,
-// or if the cluster cannot restore.
+// Ownership reads the bucket's owner and topics, and the cluster's metadata. It fails with
+// ErrEmpty, or if the cluster cannot restore.
 func (c *Client) Ownership(t *task.Task) (o *Ownership, err error) {
 	o = &Ownership{client: c}
 	c.progressf("listing the topics in the store")
@@ -131,8 +131,8 @@ func (o *Ownership) Fencing() string {
 	case o.Previous.Generation > 0:
 		who = "cluster " + o.Previous.ClusterID
 	}
-	return fmt.Sprintf("this takes the store from %s. If that cluster is still running, it is FENCED: "+
-		"none of its topics can upload any more, and its disks will fill", who)
+	return fmt.Sprintf("this takes the store from %s. If that cluster is still running, it is "+
+		"FENCED: none of its topics can upload any more, and its disks will fill", who)
 }
 
 // Claim makes the cluster the owner, with the given topics as further witnesses. If it already is,

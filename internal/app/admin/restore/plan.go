@@ -29,9 +29,10 @@ type Options struct {
 	AcceptLoss bool
 	// SkipOffsets commits no offsets. A later restore of the same topic still can.
 	SkipOffsets bool
-	// BackupGeneration, unless 0, selects the metadata backup. Passphrase decrypts its secrets.
+	// BackupGeneration, unless 0, selects the metadata backup, even if that was restored before.
 	BackupGeneration int64
-	Passphrase       string
+	// Passphrase, unless empty, decrypts the backup's secrets.
+	Passphrase string
 	// Wait limits the time that partitions may take to serve. 0 is unlimited.
 	Wait time.Duration
 }
@@ -70,7 +71,7 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	}
 	p.eachTopic(t, "checking", p.inspect)
 	if len(options.Topics) == 0 {
-		p.Topics = slices.DeleteFunc(p.Topics, func(topic *Topic) bool { return topic.native })
+		p.dropNamesakes()
 	}
 	if err := p.planOffsets(t); err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (p *Plan) warnf(format string, args ...any) {
 // pending returns the topics that have neither failed nor been restored.
 func (p *Plan) pending() (topics []*Topic) {
 	for _, topic := range p.Topics {
-		if topic.Err == nil && !topic.Restored && !topic.native {
+		if topic.Err == nil && !topic.Restored {
 			topics = append(topics, topic)
 		}
 	}
@@ -229,6 +230,18 @@ func (p *Plan) selectLatest(name string, all []tiered.Directory) {
 	} else if len(live) == 1 {
 		p.Topics = append(p.Topics, &Topic{Name: name, directory: live[0]})
 	}
+}
+
+// dropNamesakes removes the cluster's own topics, and those whose name an earlier run has given to
+// another.
+func (p *Plan) dropNamesakes() {
+	restored := map[string]bool{}
+	for _, topic := range p.Topics {
+		restored[topic.Name] = restored[topic.Name] || topic.created
+	}
+	p.Topics = slices.DeleteFunc(p.Topics, func(topic *Topic) bool {
+		return topic.native || restored[topic.Name] && !topic.created
+	})
 }
 
 // Effects describes what Apply will do. Each entry completes "this will".

@@ -166,8 +166,8 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 			return nil, errDamaged(i, partition.Err)
 		default:
 			p.Risks = append(p.Risks, fmt.Sprintf("the manifest of partition %d of topic %s is rebuilt "+
-				"by reading all its segments. Deleted records may reappear, and segments before a gap are "+
-				"deleted", i, topic.Name))
+				"by reading all its segments. Deleted records may reappear, and the segments on one side "+
+				"of any gap are deleted", i, topic.Name))
 		}
 	}
 	return readable, nil
@@ -235,6 +235,7 @@ func newCreation(name string, partitions int32, replicas int16,
 	configs map[string]string) kmsg.CreateTopicsRequestTopic {
 	q := kmsg.NewCreateTopicsRequestTopic()
 	q.Topic, q.NumPartitions, q.ReplicationFactor = name, partitions, replicas
+	//tidy:allow map-keys the keys are sorted
 	for _, key := range slices.Sorted(maps.Keys(configs)) {
 		q.Configs = append(q.Configs,
 			kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: kmsg.StringPtr(configs[key])})
