@@ -99,6 +99,7 @@ const testOrder = `
 	internal/base/script < core/compact, core/coordinator, core/sharepartition,
 		core/metadata/record, replica, controller, controller/raft, broker,
 		internal/app/admin/migration, cmd;
+	internal/objectstore < internal/app/admin/restore;
 	internal/simobjects < broker, internal/remote, internal/app/admin, node, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/objectstore/objecttest < sim, internal/objectstore;

@@ -119,6 +119,9 @@ func (s *session) checkBrokers(t *task.Task, restoring bool) (objections []strin
 			return nil, &clierr.Error{Hint: "set it to true for the restore",
 				Message: fmt.Sprintf("broker %d has %s=false, so it could serve a restored topic without "+
 					"its records", b.NodeID, restore.RecoveryRequired)}
+		case strings.Contains(address, hidden):
+			objections = append(objections, fmt.Sprintf("broker %d hides the address of its store, so it "+
+				"may not be %s", b.NodeID, s.url))
 		case address != describeStore(s.url, s.endpoint):
 			objections = append(objections, fmt.Sprintf("broker %d uses the store %s, not %s", b.NodeID,
 				address, describeStore(s.url, s.endpoint)))

@@ -77,7 +77,7 @@ func restoreCommand(o *opener) *cobra.Command {
 	flags.Int64Var(&r.options.BackupGeneration, "backup-generation", 0,
 		"use the metadata backup of generation `N` instead of the latest")
 	flags.DurationVar(&r.options.Wait, "wait", 0,
-		"fail if a partition does not serve after this `DURATION`; 0 waits forever")
+		"fail if a partition does not serve after this `TIME`; 0 waits forever")
 	id, asJSON := addIDFlag(command), console.JSONFlag(command)
 	r.guard = safety.New(command, o.c, safety.Force("restore despite an objection, such as another "+
 		"store address on the brokers"))

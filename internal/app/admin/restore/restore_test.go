@@ -2,7 +2,6 @@ package restore_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,14 +52,16 @@ func TestLostClusterWithOpenTransactions(t *testing.T) {
 	old.produce(old.client, "events", 0, "a")
 	old.produce(committed, "events", 0, "b")
 	old.produce(aborted, "events", 0, "aborted")
-	time.Sleep(50 * time.Millisecond) // the next record starts a segment
-	old.produce(old.client, "events", 0, "c")
+	old.eventually(func() error {
+		_, err := os.Stat(filepath.Join(old.Dir(1), "events-0", "00000000000000000003.log"))
+		return err
+	})
 	old.setConfig("events", "segment.ms", "3600000") // so the markers are never uploaded
 	old.must(committed.EndTransaction(t.Context(), kgo.TryCommit))
 	old.must(aborted.EndTransaction(t.Context(), kgo.TryAbort))
 	old.produce(old.client, "events", 0, "lost", "lost", "lost")
 	old.commit("behind", "events", 0, 1)
-	old.commit("ahead", "events", 0, 9)
+	old.commit("ahead", "events", 0, 8)
 	old.awaitUploads(offsetsTopic)
 	id := old.topicID("events")
 	old.eventually(func() error { return old.checkUploaded(id, 0, 3) })
@@ -74,14 +75,12 @@ func TestLostClusterWithOpenTransactions(t *testing.T) {
 	}
 	plan := s.restore(restore.Options{Topics: []string{"events"}, ReplicationFactor: 3})
 	s.expectText(plan.Risks, "FENCED")
-	want, end := []string{"0:a", "1:b"}, plan.Topics[0].Partitions[0].End
-	if end == 6 { // the segment of c was closed too
-		want = append(want, "3:c")
-	} else if end != 5 {
-		t.Fatalf("got %+v, want the records and two markers", plan.Topics[0].Partitions)
+	want := []string{"0:a", "1:b"}
+	if p := plan.Topics[0].Partitions[0]; p.End != 5 || p.MaxTimestamp > p.Uploaded {
+		t.Fatalf("got %+v, want three records and two markers", p)
 	}
 	s.expectOffsets("behind", "events-0:1")
-	s.expectOffsets("ahead", fmt.Sprint("events-0:", end))
+	s.expectOffsets("ahead", "events-0:5")
 	s.WaitForISR("events")
 	s.expect("events", 1)
 	s.expect("events", 0, want...)

@@ -1,0 +1,41 @@
+package main
+
+import "testing"
+
+var restoreChanges = []guardedChange{
+	{"remote claim", "FENCED", "remote list"},
+	{"remote restore events", "topic events (1 partition", "topics list"},
+}
+
+func TestRestoreIntoAnotherCluster(t *testing.T) {
+	t.Parallel()
+	old := startTieredBroker(t)
+	old.stop(t)
+	url := "file://" + old.dir + "-remote"
+
+	startTestBroker(t).expectLines(t,
+		"odradek remote restore events", `has no tiered storage.*exit status 1`,
+		"odradek remote restore events --yes --remote.storage.url "+url,
+		`broker 1 uses the store .*nothing was changed.*--force.*exit status 1`)
+	startTestBroker(t, "--remote.storage.url", url, "--remote.storage.recovery.required",
+		"false").expectLines(t, "odradek remote restore --all", `without its records.*exit status 1`)
+
+	b := startTestBroker(t, "--remote.storage.url", url)
+	b.expectLines(t,
+		"odradek remote restore", `or pass --all.*exit status 2`,
+		"odradek remote restore events --all", `exit status 2`,
+		"odradek remote restore events --id x", `not a topic ID.*exit status 2`,
+		"odradek remote restore events -c remote.storage.enable=false", `exit status 2`,
+		"odradek remote restore events --replication-factor 0", `exit status 2`,
+		"odradek remote restore events typo --yes", `typo: the store has no such topic.*exit status 1`,
+		"odradek remote restore events", `FENCED.*pass --yes.*exit status 1`,
+		"odradek remote restore events --dry-run --json", `"endOffset":3,.*"id":null,"status":"planned"`)
+	b.checkChanges(t, restoreChanges)
+	b.expectLines(t,
+		"odradek consume events", "^a\nb\nc\n$",
+		"odradek remote restore events", `^events\t0\t0\t3\t.*\trestored\t.*nothing was changed`,
+		"odradek remote restore --all", `brings back.*pass --yes.*exit status 1`,
+		"odradek remote restore --all --yes", `restored 1 tiered topic`,
+		"odradek remote claim --json", `"generation":2,.*already owns`,
+		"odradek remote claim --new-generation --yes --json", `"generation":3,.*"previousGeneration":2`)
+}
