@@ -9,6 +9,7 @@
 # BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
+# TIME=5m         how long `make tiered-kill` injects faults
 # CASES=static    the cases of `make migration` or `make disk-faults`, as a regular expression (default: all)
 # SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
 
@@ -19,6 +20,7 @@ MINUTES  ?= 10
 FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
+TIME     := 5m
 
 # The commit of the last release, the baseline of `make api` and `make upgrade`.
 RELEASED ?= 9c6af99
@@ -52,6 +54,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENA
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
+.PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
 
@@ -214,7 +217,7 @@ conformance: binary
 
 # Tests the connectors against real servers with the race detector, and runs each fault of their kill
 # test once. Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
-# .ci/servers installs.
+# .ci/servers installs. Also runs a short `make tiered-kill`.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... ./internal/objectstore \
@@ -225,6 +228,18 @@ connectors: binary
 	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/file/internal/tail -run Logrotate -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
+	$(MAKE) --no-print-directory tiered-kill TIME=10s
+
+# Runs three nodes with tiered topics through kill -9 and store outages for TIME, deletes their disks
+# and restores the cluster. Needs SeaweedFS. The nodes' logs stay in bin/_artifacts.
+tiered-kill:
+	@mkdir -p bin; rm -rf bin/_artifacts
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 $(GO) test ./jepsen/live -count 1 \
+		-run TestTieredStorage -v -timeout 0 -artifacts -outputdir "$(CURDIR)/bin" -tiered-time $(TIME)
+
+# Measures remote reads, produce latency during uploads, and memory. Needs SeaweedFS.
+tiered-bench: binary
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" bin/odradek bench tiered
 
 # Starts nodes from the Compose file and the Helm chart, and checks the alerts and the dashboard.
 # Needs helm, docker-compose, prometheus and promtool, which .ci/servers installs.
