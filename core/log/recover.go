@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
+	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/segment"
 	"odradek/core/order"
@@ -120,6 +121,8 @@ type RecoveredLog struct {
 	hasSnapshot bool
 	// hasEpochs is set if leader-epoch-checkpoint matches the State.
 	hasEpochs bool
+	// offloadedEpochs are the entries of that file for a log that has neither a State nor a batch.
+	offloadedEpochs []leaderepoch.Entry
 	// checkpointed has the offsets from Kafka's checkpoints, for a log without a State.
 	checkpointed Left
 }

@@ -86,6 +86,9 @@ func (r *recovery) readEpochs(l *RecoveredLog) error {
 	entries, ok := leaderepoch.Parse(string(text))
 	known := leaderepoch.Cache{Entries: entries}
 	known.TruncateFromEnd(l.chain.End()) // the last epoch may have no batch
+	if ok && len(l.live.Epochs) == 0 {
+		l.offloadedEpochs = known.Entries
+	}
 	if !ok || !leaderepoch.Covers(known.Entries, l.live.Epochs) {
 		return nil
 	}

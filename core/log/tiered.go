@@ -310,7 +310,11 @@ func (l *RecoveredLog) assumeOffloaded(list files) {
 		return
 	}
 	start := kafka.Offset(0)
-	if l.hasEpochs && len(s.Epochs) > 0 {
+	if n := len(l.offloadedEpochs); n > 0 && l.offloadedEpochs[n-1].Start < s.LogStartOffset {
+		s.Epochs, start = l.offloadedEpochs, l.offloadedEpochs[0].Start
+	} else if l.hasEpochs && len(s.Epochs) == 0 {
+		return // no epoch has a record, so all were deleted
+	} else if l.hasEpochs {
 		start = s.Epochs[0].Start
 	}
 	if start < s.LogStartOffset {
