@@ -184,9 +184,7 @@ func (a *admin) create(t *task.Task, op *chance.Stream, topic *history.Topic) {
 		a.created(topic, reply.Topics[0].TopicID, check.Event(call.Returned))
 	case code == kafka.ErrTopicAlreadyExists && !topic.Temporary:
 		// An earlier attempt during setup succeeded.
-	case code == kafka.ErrInvalidConfig && a.Run.Shape.Nodes > 1 && !a.Run.TopicsCreated &&
-		strings.Contains(*reply.Topics[0].ErrorMessage, "has not registered an object store"):
-		// A voter has not started yet.
+	case a.Run.MayRejectTiering(code):
 	case rpc.RejectsChange(code) && !a.Run.Tolerates(code):
 		a.FailOnLoss("CreateTopics for %s failed with %v", topic.Name, code)
 	}

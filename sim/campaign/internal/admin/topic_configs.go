@@ -84,7 +84,7 @@ func (a *admin) changeSetting(t *task.Task, op *chance.Stream, s *history.Settin
 		undo()
 		s.Set(value, check.Event(call.Returned))
 		a.World.Trace.Sometimes(coverage.SettingDeleted, value == "")
-	case rpc.RejectsChange(code):
+	case rpc.RejectsChange(code) && !a.Run.MayRejectTiering(code):
 		a.FailOnLoss("setting %s=%s on %s failed with %v", s.Name, value, target.Name, code)
 	}
 }
@@ -130,7 +130,7 @@ func (a *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 			s.Set(values[i], check.Event(call.Returned))
 		}
 		a.World.Trace.Sometimes(coverage.SettingsReplaced, removed)
-	case rpc.RejectsChange(code):
+	case rpc.RejectsChange(code) && !a.Run.MayRejectTiering(code):
 		a.FailOnLoss("AlterConfigs for %s failed with %v", target.Name, code)
 	}
 }

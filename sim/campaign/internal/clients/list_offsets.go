@@ -47,7 +47,7 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 	switch code := kafka.ErrorCode(part.ErrorCode); {
 	case code == kafka.None:
 	case code == kafka.ErrKafkaStorageError, code == kafka.ErrNotLeaderOrFollower,
-		code == kafka.ErrRequestTimedOut && a.Run.RemoteWait(request) > 0:
+		code == kafka.ErrRequestTimedOut && a.Run.Bucket != nil && (at >= 0 || at == kafka.MaxTimestamp):
 		checkStorageError(a, k.Topic, k.Partition, call)
 		return nil
 	default:

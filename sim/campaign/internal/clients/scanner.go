@@ -200,12 +200,12 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	return true
 }
 
-// downloadMax bounds the download of a segment without faults, even under a quota.
-const downloadMax = 15 * time.Second
+// DownloadMax bounds the download of a segment without faults, even under a quota.
+const DownloadMax = 15 * time.Second
 
 // awaitsDownload pauses and returns true if a download may explain an empty fetch.
 func (s *Scanner) awaitsDownload(t *task.Task, k *Cursor, since kafka.Instant) bool {
-	if t.Now().Since(since) > downloadMax || !s.Run.MayBeRemote(k.Topic.Name, k.Partition, k.Offset) {
+	if t.Now().Since(since) > DownloadMax || !s.Run.MayBeRemote(k.Topic.Name, k.Partition, k.Offset) {
 		return false
 	}
 	t.Sleep(time.Millisecond)

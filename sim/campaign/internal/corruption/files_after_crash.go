@@ -112,7 +112,12 @@ func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset
 	var reader *harness.Actor
 	reader = r.AddAuxiliary("last-records", func(t *task.Task) {
 		for _, id := range ids {
-			if problem = lastRecord(reader, t, id, before[id]-1); problem != "" {
+			began := t.Now()
+			for problem = lastRecord(reader, t, id, before[id]-1); problem != "" && r.Bucket != nil &&
+				t.Now().Since(began) < clients.DownloadMax; t.Sleep(harness.PollInterval) {
+				problem = lastRecord(reader, t, id, before[id]-1)
+			}
+			if problem != "" {
 				break
 			}
 		}

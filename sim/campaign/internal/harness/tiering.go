@@ -62,3 +62,10 @@ func (r *Run) storeSlowUntil() kafka.Instant {
 	}
 	return r.Bucket.DisturbedUntil.Plus(storeRecovery)
 }
+
+// MayRejectTiering reports whether an error may mean that a voter, which has not registered yet or
+// was unregistered, is not known to have an object store.
+func (r *Run) MayRejectTiering(code kafka.ErrorCode) bool {
+	return code == kafka.ErrInvalidConfig && r.Bucket != nil && r.Shape.Nodes > 1 &&
+		(!r.TopicsCreated || r.Cluster.Any(func(n *Node) bool { return n.HaltCauses.Unregistered }))
+}

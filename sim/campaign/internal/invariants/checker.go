@@ -248,6 +248,7 @@ func (c *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 		} else if one.past.isr != nil {
 			// The replica may have deleted records since the last check, while it was still the leader.
 			one.known.start = max(one.known.start, one.Log.LogStartOffset())
+			one.known.offloaded = max(one.known.offloaded, one.Log.LocalStartOffset())
 		}
 	}
 }

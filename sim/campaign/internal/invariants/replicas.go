@@ -15,6 +15,8 @@ type committed struct {
 	// start is the offset below which a leader has deleted records. end is the highest high watermark
 	// seen on any leader.
 	start, end kafka.Offset
+	// offloaded is the highest local start offset seen on any leader.
+	offloaded kafka.Offset
 	// lastEpoch is the leader epoch in which end last advanced.
 	lastEpoch kafka.LeaderEpoch
 	epochs    []epochSince
@@ -61,6 +63,7 @@ func (c *committed) grow(l *log.Log, end kafka.Offset) {
 		at = max(at+1, next)
 	}
 	c.start, c.end = max(c.start, start), max(c.end, end)
+	c.offloaded = max(c.offloaded, l.LocalStartOffset())
 }
 
 // epochAt returns the leader epoch of the record at an offset, or NoLeaderEpoch if it was not
@@ -217,9 +220,10 @@ func (c *Checker) checkProgress(r observedReplica) {
 	switch end := r.Log.LogEndOffset(); {
 	case was.resets != r.past.resets && c.electable(r) == nil:
 		// The replica is re-replicating its log, and cannot be elected meanwhile.
-	case was.highWatermark <= r.known.start && min(now, end) <= was.highWatermark:
-		// All records below the replica's old high watermark were deleted, so it may reset its log and
-		// any end offset is legal.
+	case was.highWatermark <= max(r.known.start, r.known.offloaded) &&
+		min(now, end) <= was.highWatermark:
+		// All records below the replica's old high watermark were deleted or offloaded, so it may reset
+		// its log and any end offset is legal.
 	case end < was.highWatermark:
 		c.violation("I-TruncAboveHWOnly", "A replica never truncates below its high watermark.",
 			r.node,

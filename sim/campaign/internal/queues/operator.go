@@ -40,7 +40,6 @@ func retry(t *task.Task, attempt func() bool) {
 
 // setup creates the source topic last, so every broker that has it also has the group settings.
 func (o *operator) setup(t *task.Task) {
-	retry(t, func() bool { return o.Run.Bucket == nil || o.Run.TopicsCreated }) // nodes register first
 	retry(t, func() bool { return o.create(t, &o.shared.deadLetters) })
 	q := &kmsg.IncrementalAlterConfigsRequest{Version: 1}
 	for _, g := range o.shared.groups {
@@ -78,7 +77,8 @@ func (o *operator) apply(t *task.Task, q kmsg.Request, repeated kafka.ErrorCode)
 	}
 	failed := func(code kafka.ErrorCode) bool { return code != kafka.None && code != repeated }
 	if rpc.HasCode(response, func(code kafka.ErrorCode) bool {
-		return failed(code) && rpc.RejectsChange(code) && !isTransient(code)
+		return failed(code) && rpc.RejectsChange(code) && !isTransient(code) &&
+			!o.Run.MayRejectTiering(code)
 	}) {
 		o.Fail("%s failed: %+v", kmsg.NameForKey(q.Key()), response)
 	}

@@ -3,6 +3,9 @@ package tiered
 import (
 	"fmt"
 	"path"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"odradek/controller"
@@ -12,6 +15,7 @@ import (
 	"odradek/internal/simobjects"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/metadatalog"
 )
 
 const (
@@ -173,10 +177,25 @@ func (w *Workload) garbage() string {
 			if p := w.partitions[dir]; immutable && (p == nil || !p.live[key]) && !w.late[key] {
 				return "the bucket has the orphan " + key
 			}
+		case w.isUnproven(&topic):
 		case topic.State != remote.Deleted || r.Shape.Tiering.GracePeriod < time.Minute:
 			return fmt.Sprintf("the bucket has %s of the former topic %q in state %q", key, topic.Name,
 				topic.State)
 		}
 	}
 	return ""
+}
+
+// isUnproven reports whether the controller must keep a former topic for an operator, because it
+// cannot tell a deletion from lost metadata.
+func (w *Workload) isUnproven(topic *remote.Topic) bool {
+	var owner remote.Owner
+	_ = remote.DecodeDocument(remote.OwnerKey, w.run.Bucket.Peek(remote.OwnerKey), &owner)
+	return topic.Generation < owner.Generation ||
+		topic.State == remote.Live && w.run.Cluster.Any(func(n *harness.Node) bool {
+			return slices.ContainsFunc(n.Disk().Names(metadatalog.Dir), func(name string) bool {
+				snapshot, err := strconv.ParseInt(strings.Split(name, "-")[0], 10, 64)
+				return err == nil && topic.Metadata.Offset < kafka.Offset(snapshot)
+			})
+		})
 }
