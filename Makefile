@@ -136,7 +136,8 @@ seeds: binary
 	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-2.jsonl
 	for n in 1 2; do \
 		bin/odradek sim run --seeds 1-40 --workload disks --json >> bin/seeds-$$n.jsonl || exit 1; done
-	for n in 1 2; do for part in "1-15 requests" "1-10 races" "1-3 io-errors" "1-10 lost-writes"; do set -- $$part; \
+	for n in 1 2; do for part in "1-15 requests" "1-10 races" "1-3 io-errors" "1-10 lost-writes" \
+		"1-20 tiered"; do set -- $$part; \
 		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
 	@for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
 	@cmp bin/seeds-1.sorted bin/seeds-2.sorted

@@ -177,6 +177,12 @@ func ElectOverBucket(r *harness.Run) {
 	g := newTieredTopic(r, invariants.UncleanTopic, false, a, b)
 	g.offload(a, 2)
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
+	if draw.OneIn(2) {
+		g.loseMarker(a, b, &draw)
+		g.Close()
+		r.AwaitSlowDisks()
+		return
+	}
 	r.World.Cut(a.Node.Node, b.Node.Node)
 	g.Do("a record for the leader only", func(t *task.Task) {
 		one := g.NextBatch()

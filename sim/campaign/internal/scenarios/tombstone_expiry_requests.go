@@ -96,7 +96,7 @@ func (e *expiry) beginTransaction(key string) {
 		p := e.producer
 		if !e.coordinate(t, &kmsg.AddPartitionsToTxnRequest{TransactionalID: id, ProducerID: p.id,
 			ProducerEpoch: p.epoch, Topics: []kmsg.AddPartitionsToTxnRequestTopic{
-				{Topic: failoverTopic, Partitions: []int32{0}}}}) {
+				{Topic: e.Topic.Name, Partitions: []int32{0}}}}) {
 			return
 		}
 		b := batch.NewBuilder().Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), 0)

@@ -82,6 +82,9 @@ func (s *Shape) Tier(topic string, settings []config.Entry) []config.Entry {
 	}
 	draw := chance.New(s.Seed, "tiering of "+topic)
 	settings = append(slices.Clone(settings), entry(config.RemoteStorageEnable, true))
+	if valueOf(settings, config.CleanupPolicy) == "" { // or log.cleanup.policy could not change
+		settings = append(settings, entry(config.CleanupPolicy, config.CleanupDelete))
+	}
 	local := func(name, total string, value int64) {
 		if limit, err := strconv.ParseInt(valueOf(settings, total), 10, 64); err == nil && limit >= 0 {
 			value = min(value, limit)

@@ -105,6 +105,9 @@ func (w *Workload) checkManifest(dir string, c simobjects.Change) {
 		w.fail(ruleFenced, c.Node, "%s had offsets %d to %d by %+v, and now has %d to %d by %+v", c.Key,
 			was.Start, was.End, was.Writer, now.Start, now.End, now.Writer)
 	}
+	if now.Start > was.End {
+		clear(was.outcomes) // their markers may have been deleted before an upload
+	}
 	now.outcomes, w.partitions[dir] = was.outcomes, now
 	w.expand(c.Node, was, now, now.Entries)
 	end := now.Start

@@ -16,6 +16,7 @@ import (
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/chance"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 	pauseMin, pauseMax = 10 * time.Millisecond, 2 * time.Second
 	// idleTime is how long converged brokers are watched for requests.
 	idleTime = 2 * time.Second
+	// One cluster run in clusterGarbageOneIn waits for purges, which takes a simulated minute.
+	clusterGarbageOneIn = 4
 )
 
 // Converge waits until uploads and retention have caught up, and then compares the replicas with
@@ -48,10 +51,13 @@ func (w *Workload) Converge() {
 // Finish checks that the bucket ends up with no garbage, and that idle brokers then leave it alone.
 // All clients must have exited.
 func (w *Workload) Finish() {
-	if w == nil || !w.await(w.backlog) || !w.run.Shape.Tiering.Hurried || !w.await(w.garbage) {
+	if w == nil || !w.await(w.backlog) || !w.run.Shape.Tiering.Hurried {
 		return
 	}
-	r := w.run
+	r, draw := w.run, chance.New(w.run.Shape.Seed, "garbage")
+	if r.Shape.Nodes > 1 && !draw.OneIn(clusterGarbageOneIn) || !w.await(w.garbage) {
+		return
+	}
 	w.await(func() string {
 		before := r.Bucket.Requests
 		r.World.RunFor(idleTime)

@@ -97,6 +97,7 @@ func (w *Workload) poll() {
 			for id, one := range shard.Replicas() {
 				if one.Log.Failed() == nil && one.Log.HasOffloaded() && one.Topic != shape.SwitchedTopic &&
 					r.NewestImage().TopicByID(id.Topic) != nil {
+					r.Sometimes(siteOffloaded, !r.Healed)
 					w.checkCovered(n, id, one.Log)
 				}
 			}

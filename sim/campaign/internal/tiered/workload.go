@@ -11,8 +11,9 @@ import (
 
 // Coverage sites.
 const (
-	siteUploaded = "campaign: a segment is committed to the bucket"
-	siteExpired  = "campaign: retention.bytes trims a tiered topic"
+	siteUploaded  = "campaign: a segment is committed to the bucket"
+	siteOffloaded = "campaign: records are only in the bucket during the faults"
+	siteExpired   = "campaign: retention.bytes trims a tiered topic"
 )
 
 const (
