@@ -66,6 +66,9 @@ var fileKinds = []fileKind{
 	{"producer snapshot", globOf("*/*.snapshot*"), replacedOr(disk.Remove)},
 	{"epoch checkpoint", globOf("*/leader-epoch-checkpoint*"), replacedOr(disk.Remove)},
 	{"partition metadata", globOf("*/partition.metadata*"), replacedOr(disk.Remove)},
+	{OffloadMarker, globOf("*/odradek.offloaded"), verbs(disk.Create, disk.Remove)},
+	{RemoteCache, globOf("odradek.remote-cache-*"),
+		verbs(disk.Create, disk.Remove, disk.Preallocate, disk.Write)},
 	{"partition directory", globOf("*-*"), verbs(disk.MakeDir, disk.SyncDir, disk.Remove)},
 }
 
@@ -77,6 +80,8 @@ const (
 	ScrubFile        = "scrub position"
 	TransactionIndex = "transaction index"
 	DeletedByKafka   = "file that Kafka has deleted"
+	OffloadMarker    = "offload marker"
+	RemoteCache      = "cached remote segment"
 )
 
 // indexVerbs are the operations on a segment's indexes.

@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"time"
+
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -35,6 +37,11 @@ func (g *tieredTopic) loseMarker(a, b *harness.Node, draw *chance.Stream) {
 	})
 	r.World.Cut(a.Node.Node, b.Node.Node)
 	e.endTransaction(commit)
+	if r.World.RunFor(time.Second); leader.Log.LogEndOffset() == at+1 { // b is the coordinator
+		end = func() {}
+		r.World.Mend(a.Node.Node, b.Node.Node)
+		return
+	}
 	r.Await("the transaction is uploaded", harness.StepTimeout, func() bool { return end != nil })
 	p := r.NewestImage().Partition(g.Topic.Partition(0))
 	if r.World.Failure() == nil && p.Leader == a.ID && len(p.ISR) == 1 && a.Incarnations() == process {

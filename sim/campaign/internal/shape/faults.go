@@ -80,6 +80,9 @@ func (s *Shape) CrashPoints() []disk.Place {
 			// skip: rarely reached, and recovery is the same as after a crash while writing the index
 			return true
 		}
+		if p.File == crashpoints.OffloadMarker || p.File == crashpoints.RemoteCache {
+			return s.Tiering == nil
+		}
 		if files := filesOf[s.Workload]; files != nil {
 			return !slices.Contains(files, p.File)
 		}

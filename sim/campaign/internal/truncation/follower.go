@@ -195,6 +195,7 @@ func (f *Follower) fail(format string, args ...any) {
 func followerPlaces() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(),
 		func(p disk.Place) bool {
-			return p.File == crashpoints.WatermarksFile || p.File == crashpoints.ScrubFile
+			return p.File == crashpoints.WatermarksFile || p.File == crashpoints.ScrubFile ||
+				p.File == crashpoints.OffloadMarker || p.File == crashpoints.RemoteCache
 		})
 }
