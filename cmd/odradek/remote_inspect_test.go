@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -99,10 +99,13 @@ func TestCommandsWaitForASlowBucket(t *testing.T) {
 	if err := backend.CreateBucket("bucket"); err != nil {
 		t.Fatal(err)
 	}
-	s3 := gofakes3.New(backend).Server()
+	s3, requested := gofakes3.New(backend).Server(), sync.Map{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, ".segment") {
-			time.Sleep(100 * time.Millisecond) // longer than a fetch waits
+			if _, retried := requested.LoadOrStore(r.URL.Path, true); !retried {
+				w.WriteHeader(http.StatusServiceUnavailable) // the retry comes after the fetch's response
+				return
+			}
 		}
 		s3.ServeHTTP(w, r)
 	}))
