@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -56,8 +57,23 @@ func Open(settings config.RemoteStorage) (*Store, error) {
 	return s, nil
 }
 
-// Close closes idle connections. It does not wait for requests, which end with their tasks.
-func (s *Store) Close() { s.backend.close() }
+// closeTimeout bounds the wait of Close, because a file system may hang.
+const closeTimeout = 2 * time.Second
+
+// Close closes idle connections. Requests end with their tasks, and Close waits briefly for them,
+// so that a directory store no longer changes afterwards.
+func (s *Store) Close() {
+	defer s.backend.close()
+	timeout := time.After(closeTimeout)
+	for range cap(s.slots) {
+		select {
+		case s.slots <- struct{}{}:
+			defer func() { <-s.slots }()
+		case <-timeout:
+			return
+		}
+	}
+}
 
 // Bind returns the store's client for one loop. Any goroutine may call post, which must run its
 // argument on the loop's thread between tasks, unless the loop has stopped.
@@ -143,6 +159,9 @@ func request[T any](
 			select {
 			case c.store.slots <- struct{}{}:
 				defer func() { <-c.store.slots }()
+				if ctx.Err() != nil {
+					return none, ctx.Err()
+				}
 				return work(ctx)
 			case <-ctx.Done():
 				return none, ctx.Err() // the task no longer waits

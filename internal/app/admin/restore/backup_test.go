@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -186,9 +185,11 @@ func testWithoutAuthorizer(t *testing.T, store string) {
 	s.expectText(plan.Objections, "no authorizer")
 }
 
-// testLockout restores as a user to whom the restored ACLs give nothing.
+// testLockout restores as a user to whom the restored ACLs give nothing. Most of its requests are
+// forwarded to the active controller.
 func testLockout(t *testing.T, store string) {
 	s := start(t, store, append(withACLs(), nodetest.SecurityProtocol("SASL_PLAINTEXT"),
+		nodetest.Nodes(3),
 		nodetest.Setting("allow.everyone.if.no.acl.found", "true"),
 		nodetest.Setting("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512"),
 		nodetest.Setting("listener.name.sasl_plaintext.plain.sasl.jaas.config",
@@ -200,9 +201,11 @@ func testLockout(t *testing.T, store string) {
 	_, err = kadm.NewClient(s.client).CreateACLs(t.Context(), kadm.NewACLs().Allow("User:eve").
 		Topics("events").Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral))
 	s.must(err)
-	s.restore(options)
+	s.eventually(func() error { // a broker may not have the ACL yet
+		_, err := s.try(t.Context(), options)
+		return err
+	})
 
 	ann := s.connect(kgo.SASL(scram.Auth{User: "ann", Pass: "old"}.AsSha512Mechanism()))
-	_, err = kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), ann)
-	s.must(err)
+	s.eventually(func() error { return ann.Ping(t.Context()) })
 }
