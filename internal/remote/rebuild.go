@@ -7,14 +7,16 @@ import (
 	"math"
 	"slices"
 
+	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/base/textsum"
 )
 
-// Rebuild repairs a partition that Claim finds damaged, at the cost of records. The partition must
-// have no leader. An intact manifest loses its last segments, back to one that is readable.
+// Rebuild repairs a damaged partition, at the cost of records. The partition must have no leader.
+// An intact manifest loses its last segments, back to one that is readable. A mirror, which its
+// leader must read in full, instead gets an empty segment for each damaged one.
 //
 // Otherwise Rebuild derives a manifest from the segments, and reads all that it keeps. Every
 // segment, even an orphan, has committed records, and writers disagree only if a later one has
@@ -31,7 +33,11 @@ func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 	}
 	m := NewManifest(id)
 	m.version, m.Mirror, m.Writer, m.MaxProducerID = version, compacted, old.Writer, old.MaxProducerID
-	chain, err := b.shorten(t, old)
+	var chain []*Upload
+	if len(old.Entries) > 0 {
+		m.Mirror = old.Mirror
+		chain, err = b.salvage(t, old, now)
+	}
 	if len(old.Entries) == 0 || isGone(err) {
 		chain, err = b.derive(t, m, now)
 	}
@@ -54,13 +60,14 @@ func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 
 func isGone(err error) bool { return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) }
 
-// shorten returns a manifest's segments through the last one from which a log can continue.
-func (b *Bucket) shorten(t *task.Task, m *Manifest) (chain []*Upload, _ error) {
+// salvage returns segments for a manifest, from which a log can continue.
+func (b *Bucket) salvage(t *task.Task, m *Manifest, now kafka.Timestamp) (
+	chain []*Upload, _ error) {
 	entries, err := b.Segments(t, m, m.Start, math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	for ; len(entries) > 0; entries = entries[:len(entries)-1] {
+	for ; len(entries) > 0 && !m.Mirror; entries = entries[:len(entries)-1] {
 		if last := entries[len(entries)-1]; last.HasProducers {
 			if _, err := b.Download(t, m, last, nil); err == nil {
 				break
@@ -71,6 +78,11 @@ func (b *Bucket) shorten(t *task.Task, m *Manifest) (chain []*Upload, _ error) {
 	}
 	epochs := m.Epochs
 	for _, e := range entries {
+		if m.Mirror {
+			if e, err = b.replaceDamaged(t, m, e, now); err != nil {
+				return nil, err
+			}
+		}
 		u := &Upload{Entry: e}
 		for ; len(epochs) > 0 && epochs[0].Start < e.End; epochs = epochs[1:] {
 			u.Epochs = append(u.Epochs, epochs[0])
@@ -78,6 +90,23 @@ func (b *Bucket) shorten(t *task.Task, m *Manifest) (chain []*Upload, _ error) {
 		chain = append(chain, u)
 	}
 	return chain, nil
+}
+
+// replaceDamaged returns e if its segment is intact, and otherwise stores one without records.
+func (b *Bucket) replaceDamaged(t *task.Task, m *Manifest, e Entry, now kafka.Timestamp) (
+	Entry, error) {
+	if _, err := b.Download(t, m, e, nil); !isGone(err) {
+		return e, err
+	}
+	empty := batch.NewBuilder()
+	empty.At(e.End-1, m.EpochAt(e.End-1))
+	empty.Append(e.Newest(), nil, nil)
+	u, err := b.Prepare(t, Segment{Batches: empty.Build().Emptied()}, e.Base, m.Writer, now)
+	if err != nil {
+		return e, err
+	}
+	_, err = b.Put(t, m, u)
+	return u.Entry, err
 }
 
 // listSegments returns entries with a name and a size, and raises m.Writer to their writers.

@@ -104,6 +104,9 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	*remote.Manifest, error) {
 	b, id := p.client.Bucket, kafka.TopicPartition{Topic: topic.ID(), Partition: partition}
 	m, err := b.Claim(t, id, p.Generation, p.client.Now())
+	if err == nil && m.Mirror && p.options.AcceptLoss { // its leader needs every segment
+		err = p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
+	}
 	rebuilt := isLost(err) && p.options.AcceptLoss
 	if rebuilt {
 		p.client.progressf("rebuilding the manifest of partition %d of topic %s", partition, topic.Name)

@@ -166,6 +166,21 @@ func (p *Plan) readMirror(t *task.Task, d tiered.Directory, tables map[string]*o
 }
 
 func (p *Plan) replay(t *task.Task, m *remote.Manifest, tables map[string]*offsetTable) error {
+	return p.eachSegment(t, m, func(e remote.Entry, s *remote.Segment) error {
+		err := s.Each(func(b batch.Batch) error {
+			if b.NextOffset() <= max(m.Start, e.Base) || b.IsControl() ||
+				b.IsTransactional() && s.IsAborted(b.ProducerID(), b.BaseOffset()) {
+				return nil
+			}
+			return replayBatch(b, tables)
+		})
+		return wrap(err, "read %s", m.Key(e.Name))
+	})
+}
+
+// eachSegment downloads a manifest's segments in order. An error of visit counts as corruption.
+func (p *Plan) eachSegment(t *task.Task, m *remote.Manifest,
+	visit func(remote.Entry, *remote.Segment) error) error {
 	for from := m.Start; from < m.End; {
 		entries, err := p.client.Bucket.Segments(t, m, from, 1)
 		if err != nil {
@@ -175,15 +190,8 @@ func (p *Plan) replay(t *task.Task, m *remote.Manifest, tables map[string]*offse
 		if err != nil {
 			return err
 		}
-		err = s.Each(func(b batch.Batch) error {
-			if b.NextOffset() <= from || b.IsControl() ||
-				b.IsTransactional() && s.IsAborted(b.ProducerID(), b.BaseOffset()) {
-				return nil
-			}
-			return replayBatch(b, tables)
-		})
-		if err != nil {
-			return fmt.Errorf("read %s: %w: %w", m.Key(entries[0].Name), remote.ErrCorrupt, err)
+		if err := visit(entries[0], &s); err != nil {
+			return fmt.Errorf("%w: %w", remote.ErrCorrupt, err)
 		}
 		from = entries[0].End
 	}

@@ -176,6 +176,27 @@ func TestCompactedTopicKeepsItsPolicy(t *testing.T) {
 	s.expect("table", 0, "0:a=1", "3:b=2")
 }
 
+func TestCompactedTopicWithALostSegment(t *testing.T) {
+	t.Parallel()
+	s := start(t, t.TempDir())
+	s.createTiered("table", 1, "cleanup.policy=compact")
+	for _, text := range []string{"a=1", "b=2", "c=3"} {
+		s.produce(s.client, "table", 0, text)
+		s.awaitUploads("table")
+	}
+	prefix := remote.PartitionPrefix(kafka.TopicPartition{Topic: s.deleteTopic("table")})
+	segments, _ := filepath.Glob(s.path(prefix + "*1-2-1-*.segment"))
+	for _, path := range segments {
+		s.must(os.Remove(path))
+	}
+	_, err := s.try(t.Context(), restore.Options{Topics: []string{"table"}, Wait: time.Second / 4})
+	s.expectText(err, "does not serve", "--accept-loss")
+	s.eventually(func() error { return s.checkState(s.topicID("table"), remote.Live) })
+	s.deleteTopic("table")
+	s.restore(restore.Options{Topics: []string{"table"}, AcceptLoss: true})
+	s.expect("table", 0, "0:a=1", "2:c=3")
+}
+
 func TestSurvivorIsFenced(t *testing.T) {
 	t.Parallel()
 	old := start(t, t.TempDir())

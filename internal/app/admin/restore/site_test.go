@@ -1,6 +1,7 @@
 package restore_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -230,7 +231,7 @@ func (s *site) inTask(ctx context.Context, body func(*task.Task, *restore.Client
 
 // try plans and applies a restore. The plan is nil if it was rejected.
 func (s *site) try(ctx context.Context, options restore.Options) (plan *restore.Plan, err error) {
-	options.Wait = time.Minute
+	options.Wait = cmp.Or(options.Wait, time.Minute)
 	err = s.inTask(ctx, func(t *task.Task, c *restore.Client) (err error) {
 		if plan, err = c.Plan(t, options); err != nil {
 			return err
