@@ -31,6 +31,11 @@ func (r *runner) configureDefaultStore() error {
 	case <-time.After(defaultStoreTimeout):
 	}
 	if reason == nil {
+		// The CLI takes the URL from DescribeConfigs, and has another working directory.
+		if absolute, err := filepath.Abs(at.Directory); err == nil && absolute != at.Directory {
+			r.static = r.static.WithRemoteURL("file://" + absolute)
+			r.node.Remote = r.layers().Remote()
+		}
 		return nil
 	}
 	remedy := fmt.Sprintf("set %s, or mount a writable volume at %s", config.RemoteStorageURL,

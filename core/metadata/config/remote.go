@@ -1,6 +1,9 @@
 package config
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // Settings of tiered storage. Those that start with remote.storage. are Odradek's own; the others
 // are from Kafka 4.3.
@@ -104,6 +107,14 @@ func remoteDefinitions() []Definition {
 func (s *Static) WithoutRemoteStorage() *Static {
 	next := *s
 	next.noStore = true
+	return &next
+}
+
+// WithRemoteURL returns a copy of the settings with another remote.storage.url.
+func (s *Static) WithRemoteURL(url string) *Static {
+	next := *s
+	next.entries = slices.Clone(s.entries)
+	next.set(RemoteStorageURL, url)
 	return &next
 }
 
