@@ -27,8 +27,6 @@ const (
 	aheadGroup = "ahead"
 	// A transaction with fillerRecords of fillerBytes in each partition rolls all segments.
 	fillerRecords, fillerBytes = 12, 100 << 10
-	// markers is how many transaction markers the restore appends to each partition.
-	markers = 2
 )
 
 // contents holds the committed records of each partition, in order.
@@ -213,7 +211,7 @@ func (c *tieredCluster) checkRestore(ctx context.Context, lost lostCluster) {
 
 	want, restored := contents{}, 0
 	for p, records := range lost.records {
-		if ends[p] < lost.uploaded[p] || reported[p] < ends[p] || reported[p] > ends[p]+markers {
+		if ends[p] < lost.uploaded[p] || reported[p] != ends[p] {
 			c.t.Errorf("%v was uploaded up to %d, but the dry run reports %d and the restore %d", p,
 				lost.uploaded[p], ends[p], reported[p])
 		}
@@ -236,7 +234,7 @@ func (c *tieredCluster) checkRestore(ctx context.Context, lost lostCluster) {
 	for group, t := range c.groups() {
 		starts := c.committedOffsets(ctx, group)
 		for p, offset := range lost.committed[group] {
-			if starts[p] < min(offset, ends[p]) || starts[p] > min(offset, ends[p]+markers) {
+			if starts[p] != min(offset, ends[p]) {
 				c.t.Errorf("group %s had offset %d in %v, which is restored up to %d, and now has %d",
 					group, offset, p, ends[p], starts[p])
 			}

@@ -110,12 +110,12 @@ func (p *Plan) verify(t *task.Task, w *waiter, leader kafka.BrokerID, partitions
 		start, hasStart := starts[i]
 		if want := w.Partitions[i]; !serves || !hasEnd || !hasStart {
 			continue
-		} else if end = max(end, start); end < want.End || start < want.Start {
+		} else if end = max(end, start); end < want.LogEnd || start < want.Start {
 			return fmt.Errorf("partition %d has the offsets %d to %d on broker %d, but %d to %d in the "+
 				"store; check that the broker uses this store, delete the topic, and restore it again",
-				i, start, end, leader, want.Start, want.End)
+				i, start, end, leader, want.Start, want.LogEnd)
 		}
-		w.serving[i] = highWatermark >= w.Partitions[i].End
+		w.serving[i] = highWatermark >= w.Partitions[i].LogEnd
 	}
 	return nil
 }

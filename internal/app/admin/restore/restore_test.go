@@ -76,11 +76,12 @@ func TestLostClusterWithOpenTransactions(t *testing.T) {
 	plan := s.restore(restore.Options{Topics: []string{"events"}, ReplicationFactor: 3})
 	s.expectText(plan.Risks, "FENCED")
 	want := []string{"0:a", "1:b"}
-	if p := plan.Topics[0].Partitions[0]; p.End != 5 || p.MaxTimestamp > p.Uploaded {
+	if p := plan.Topics[0].Partitions[0]; p.End != 3 || p.LogEnd != 5 ||
+		p.MaxTimestamp > p.Uploaded {
 		t.Fatalf("got %+v, want three records and two markers", p)
 	}
 	s.expectOffsets("behind", "events-0:1")
-	s.expectOffsets("ahead", "events-0:5")
+	s.expectOffsets("ahead", "events-0:3")
 	s.WaitForISR("events")
 	s.expect("events", 1)
 	s.expect("events", 0, want...)

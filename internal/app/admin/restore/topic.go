@@ -44,7 +44,9 @@ func (topic *Topic) ID() kafka.TopicID { return kafka.TopicID(topic.journal.ID) 
 type Partition struct {
 	Start kafka.Offset `json:"start"`
 	End   kafka.Offset `json:"end"`
-	Bytes int64        `json:"bytes"`
+	// LogEnd follows the markers that end the transactions which were open at End.
+	LogEnd kafka.Offset `json:"log_end"`
+	Bytes  int64        `json:"bytes"`
 	// MaxTimestamp is that of the newest record, and Uploaded the time of the last upload. Both may be
 	// kafka.NoTimestamp.
 	MaxTimestamp kafka.Timestamp `json:"max_timestamp"`
@@ -54,12 +56,14 @@ type Partition struct {
 }
 
 func partitionOf(m *remote.Manifest) Partition {
-	p := Partition{Start: m.Start, End: m.End, Bytes: m.Total().Bytes,
+	p := Partition{Start: m.Start, End: m.End, LogEnd: m.End, Bytes: m.Total().Bytes,
 		MaxTimestamp: kafka.NoTimestamp, Uploaded: kafka.NoTimestamp}
 	for _, e := range m.Entries {
-		// The markers that a claim appends have the time of the restore.
+		// The markers that a claim appends are not records of the lost cluster.
 		if e.Level > 0 || e.HasProducers || m.Mirror || e.End != m.RestoredEnd {
 			p.MaxTimestamp, p.Uploaded = max(p.MaxTimestamp, e.MaxTimestamp), max(p.Uploaded, e.Uploaded)
+		} else {
+			p.End = max(e.Base, m.Start)
 		}
 	}
 	return p
