@@ -173,7 +173,8 @@ func (c *tieredCluster) beginTransaction(ctx context.Context, id string,
 	return client, records
 }
 
-func (c *tieredCluster) committedOffsets(ctx context.Context, group string) map[partitionName]int64 {
+func (c *tieredCluster) committedOffsets(ctx context.Context,
+	group string) map[partitionName]int64 {
 	all := map[partitionName]int64{}
 	c.must(wait.For(ctx, tieredPoll, stepTimeout, func() error {
 		offsets, err := kadm.NewClient(c.admin).FetchOffsets(kadm.RequireStable(ctx), group)

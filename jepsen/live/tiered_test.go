@@ -365,7 +365,7 @@ func (c *tieredCluster) offsets(ctx context.Context,
 	})
 }
 
-// sum adds up the nodes' metrics whose names end with suffix. It skips a node that does not respond.
+// sum adds up the metrics whose names end with suffix, on the nodes that respond.
 func (c *tieredCluster) sum(nodes []*Process, suffix string) (total int64) {
 	for _, p := range nodes {
 		response, err := http.Get("http://" + c.metrics[p] + "/metrics")

@@ -1,11 +1,14 @@
 package clusterbench
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -23,7 +26,9 @@ func TestMain(m *testing.M) {
 	command := serve.Command(console.New())
 	command.SetArgs(os.Args[2:])
 	command.SilenceUsage = true
-	if command.Execute() != nil {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	if command.ExecuteContext(ctx) != nil {
 		os.Exit(1)
 	}
 }

@@ -198,7 +198,10 @@ func (b *tieredBench) produce(ctx context.Context, c *cluster, t topic,
 	result.latency, err = steady.phase(ctx, c, t, t.name)
 	result.uploadedMiBPerSecond = mibPerSecond(b.store.uploaded.Load()-before, b.length)
 	stop()
-	return result, cmp.Or(err, <-filled, c.discard(ctx, t))
+	if err := cmp.Or(err, <-filled); err != nil {
+		return result, err
+	}
+	return result, c.discard(ctx, t)
 }
 
 // fillSegments writes --fill bytes per second until ctx is done.
@@ -232,7 +235,10 @@ func (b *tieredBench) compareReads(ctx context.Context, c *cluster) error {
 		return err
 	}
 	before, err := c.memoryAfterRead(ctx, small)
-	if err = cmp.Or(err, c.discard(ctx, small.topic)); err != nil {
+	if err == nil {
+		err = c.discard(ctx, small.topic)
+	}
+	if err != nil {
 		return err
 	}
 	large, id, err := b.offload(ctx, c, "large", growth*b.bytes)
@@ -332,8 +338,8 @@ func (c *cluster) memoryAfterRead(ctx context.Context, log *backlog) (f footprin
 		return f, cmp.Or(err, ctx.Err())
 	}
 	resident, peak, err := c.memory()
-	for range 2 { // a sync.Pool keeps its objects for one collection
-		err = cmp.Or(err, profiled.saveProfiles(ctx, "memory-"+log.topic.name))
+	for i := 0; i < 2 && err == nil; i++ { // a sync.Pool keeps its objects for one collection
+		err = profiled.saveProfiles(ctx, "memory-"+log.topic.name)
 	}
 	text, failure := readLog(node)
 	collections := forcedCollection.FindAllSubmatch(text, -1)
