@@ -180,9 +180,10 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 	return m.await(t, d, r)
 }
 
-// keep notes a topic that the term must leave alone.
+// keep notes a topic that the term must leave alone. Every restore leaves an old mirror of the
+// offsets behind, which is no reason for a warning.
 func (r *round) keep(d *directory) {
-	if !d.reported && d.topic.Generation != 0 {
+	if !d.reported && d.topic.Generation != 0 && d.topic.Name != kafka.ConsumerOffsetsTopic {
 		d.reported = true
 		r.kept, r.example = r.kept+1, cmp.Or(d.topic.Name, d.prefix)
 	}

@@ -93,8 +93,9 @@ func (p *partition) recover(t *task.Task) {
 		err := p.adopt(t, epoch)
 		m.recoveries.release()
 		if err != nil && !isChange(err) {
-			err = fmt.Errorf("the partition is offline after an unclean election, until it has read "+
-				"its manifest or remote.storage.recovery.required is false: %w", err)
+			err = fmt.Errorf("the partition is offline until it has adopted its manifest (after an "+
+				"unclean election, but not a restore, remote.storage.recovery.required=false skips "+
+				"that): %w", err)
 		}
 		p.report(err)
 		if err == nil || p.Log.Failed() != nil || !m.View(m.Image).IsTiered(p.Topic) ||
