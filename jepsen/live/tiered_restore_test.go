@@ -80,7 +80,8 @@ func (c *tieredCluster) loseAllDisks(ctx context.Context) lostCluster {
 	for group := range c.groups() {
 		lost.committed[group] = c.committedOffsets(ctx, group)
 	}
-	c.must(wait.For(ctx, tieredPoll, stepTimeout, func() (err error) {
+	// The outages of a long run leave a backlog of small segments.
+	c.must(wait.For(ctx, tieredPoll, stepTimeout+*tieredTime, func() (err error) {
 		lost.uploaded, err = c.offsets(ctx, (*kadm.Client).ListLatestRemoteOffsets, c.topics()...)
 		for p := range lost.uploaded {
 			lost.uploaded[p]++
