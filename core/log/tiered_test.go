@@ -197,6 +197,32 @@ func TestOffloadedWithoutState(t *testing.T) {
 	})
 }
 
+// Without a State or a local batch, leader-epoch-checkpoint tells offloaded records from deleted.
+func TestEmptyOffloadedLogWithoutState(t *testing.T) {
+	for _, deleted := range []bool{false, true} {
+		disk, start, epoch := disktest.New(), kafka.Offset(4), kafka.NoLeaderEpoch
+		withLog(t, disk, tiered(), func(tt *task.Task, n *node, l *log.Log) {
+			err := errors.Join(appendEpochs(tt, l, 20), l.DeleteRecords(start), l.Roll(), l.Checkpoint(tt))
+			offloaded := l.Offload(l.LogEndOffset())
+			if tt.Sleep(time.Second); deleted {
+				err = errors.Join(err, l.DeleteRecords(l.LogEndOffset()))
+			} else {
+				epoch = l.LastLeaderEpoch()
+			}
+			if start = l.LogStartOffset(); err != nil || !offloaded || n.close(tt, l) != nil {
+				t.Errorf("offloaded: %v, %v", offloaded, err)
+			}
+		})
+		removeJournal(t, disk)
+		withLog(t, disk, tiered(), func(_ *task.Task, _ *node, l *log.Log) {
+			if l.LogStartOffset() != start || l.LastLeaderEpoch() != epoch {
+				t.Errorf("it starts at %d and has epoch %d, want %d and %d", l.LogStartOffset(),
+					l.LastLeaderEpoch(), start, epoch)
+			}
+		})
+	}
+}
+
 // Retention deletes nothing local before the remote records, and disabling drops those.
 func TestRetentionOfOffloadedLog(t *testing.T) {
 	withLog(t, disktest.New(), tiered(), func(tt *task.Task, n *node, l *log.Log) {
