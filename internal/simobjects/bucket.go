@@ -37,7 +37,7 @@ type Bucket struct {
 	IgnoresConditions bool
 	// Requests counts the requests by verb, including those that fail.
 	Requests [verbs]int
-	// DisturbedUntil is when the last request of a Client that fails or is slow returns, by Client.Now.
+	// DisturbedUntil is the Client.Now at which the last failed or slow request of a Client returns.
 	DisturbedUntil kafka.Instant
 
 	// keys is sorted.

@@ -285,7 +285,8 @@ func (a *admin) createPartitions(t *task.Task, op *chance.Stream) {
 // deleteRecords advances a partition's log start offset.
 func (a *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
-	if target == nil || target.Temporary {
+	if tiering := a.Run.Shape.Tiering; target == nil || target.Temporary ||
+		tiering != nil && tiering.KeepsRecords {
 		return
 	}
 	before := kafka.NoOffset

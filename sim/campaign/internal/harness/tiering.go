@@ -41,12 +41,19 @@ func (r *Run) RemoteWait(request kmsg.Request) time.Duration {
 			for _, p := range t.Partitions {
 				if at := kafka.Timestamp(p.Timestamp); at != kafka.LatestTimestamp &&
 					at != kafka.EarliestTimestamp && r.MayBeRemote(t.Topic, p.Partition, 0) {
-					return r.Shape.Tiering.ListTimeout
+					return listTimeout(request, r.Shape.Tiering.ListTimeout)
 				}
 			}
 		}
 	}
 	return 0
+}
+
+func listTimeout(request *kmsg.ListOffsetsRequest, setting time.Duration) time.Duration {
+	if request.Version >= 10 && request.TimeoutMillis > 0 {
+		return kafka.Milliseconds(int64(request.TimeoutMillis))
+	}
+	return setting
 }
 
 // IsCacheFile reports whether a file holds a downloaded segment. It has no name while in use.

@@ -71,8 +71,8 @@ func (g *tieredTopic) fetch(t *task.Task, at kafka.Offset) *kmsg.FetchResponseTo
 	return nil
 }
 
-// DamageBucket loses or corrupts a remote segment. Its offsets must fail with an error that does not
-// reset consumers, later offsets must stay readable, and a repaired object must be read again.
+// DamageBucket loses or corrupts a remote segment. Its offsets must fail with an error that does
+// not reset consumers, later offsets must stay readable, and a repaired object must be read again.
 func DamageBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged bucket")
 	if !wantsTieredScenario(r, &draw) {
@@ -162,8 +162,8 @@ func IsolateBucket(r *harness.Run) {
 	r.AwaitSlowDisks()
 }
 
-// ElectOverBucket elects a replica that lacks uploaded records. The bucket wins: the new leader must
-// serve them, and the old leader must discard only what it had not uploaded.
+// ElectOverBucket elects a replica that lacks uploaded records. The bucket wins: the new leader
+// must serve them, and the old leader must discard only what it had not uploaded.
 func ElectOverBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "unclean tiered election")
 	if r.Shape.Nodes < 3 || !wantsTieredScenario(r, &draw) {
@@ -177,6 +177,7 @@ func ElectOverBucket(r *harness.Run) {
 	g := newTieredTopic(r, invariants.UncleanTopic, false, a, b)
 	g.offload(a, 2)
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
+	crashInAdoption(b, draw.Fork("crash"))
 	if draw.OneIn(2) {
 		g.loseMarker(a, b, &draw)
 		g.Close()
@@ -205,4 +206,18 @@ func ElectOverBucket(r *harness.Run) {
 	r.Sometimes("campaign: the bucket wins an unclean election", true)
 	g.Close()
 	r.AwaitSlowDisks()
+}
+
+// crashInAdoption may cut a node's power once, while it replaces its log with the bucket's. Under
+// flush.policy=background that would need another unclean election.
+func crashInAdoption(n *harness.Node, draw chance.Stream) {
+	r := n.Run
+	armed := !r.Shape.Durability.BackgroundFlush && draw.OneIn(2)
+	r.OnEvent(func(on *harness.Node, kind, topic string) {
+		if armed && on == n && kind == "remote manifest is adopted" && topic == invariants.UncleanTopic {
+			armed = false
+			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)),
+				func() { r.World.Plan().During(n.PowerLoss) })
+		}
+	})
 }

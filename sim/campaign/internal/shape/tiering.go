@@ -23,6 +23,8 @@ const (
 // Tiering holds the node settings of a run with an object store.
 type Tiering struct {
 	TaskInterval, FetchWait, ListTimeout, GracePeriod time.Duration
+	// KeepsRecords omits DeleteRecords, so that manifests grow and timestamp lookups are checked.
+	KeepsRecords bool
 	// Hurried lowers the limits that count seconds, so that orphans and purges fit into the run.
 	Hurried  bool
 	settings []config.Entry
@@ -63,7 +65,7 @@ func drawTiering(draw chance.Stream) *Tiering {
 		entry("remote.fetch.max.wait.ms", t.FetchWait.Milliseconds()),
 		entry("remote.list.offsets.request.timeout.ms", t.ListTimeout.Milliseconds()),
 		entry("remote.storage.deleted.retention.ms", t.GracePeriod.Milliseconds()),
-		entry("remote.storage.cache.bytes", []int64{0, 4 << 10, 64 << 10, 1 << 30, 1 << 30}[draw.Below(5)]),
+		entry("remote.storage.cache.bytes", []int{0, 4096, 65536, 1 << 30, 1 << 30}[draw.Below(5)]),
 		entry("follower.fetch.last.tiered.offset.enable", !draw.OneIn(3))}
 	for _, quota := range []string{"copy", "fetch"} {
 		if draw.OneIn(8) {
@@ -71,6 +73,7 @@ func drawTiering(draw chance.Stream) *Tiering {
 				entry("remote.log.manager."+quota+".max.bytes.per.second", 200_000+draw.Below(1<<20)))
 		}
 	}
+	t.KeepsRecords = draw.OneIn(3)
 	return t
 }
 

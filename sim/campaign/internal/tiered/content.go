@@ -103,9 +103,11 @@ func localSegments(n *harness.Node, r *replica.Replica) (all []localSegment) {
 		if len(all) > 0 {
 			all[len(all)-1].end = kafka.Offset(base)
 		}
-		all = append(all, localSegment{r.Log.Dir() + "/" + name, kafka.Offset(base), r.Log.LogEndOffset()})
+		all = append(all,
+			localSegment{r.Log.Dir() + "/" + name, kafka.Offset(base), r.Log.LogEndOffset()})
 	}
-	return slices.DeleteFunc(all, func(s localSegment) bool { return s.end <= r.Log.LocalStartOffset() })
+	return slices.DeleteFunc(all,
+		func(s localSegment) bool { return s.end <= r.Log.LocalStartOffset() })
 }
 
 // localBatches returns a replica's intact batches that end in (from, to].

@@ -126,7 +126,7 @@ func (w *Workload) checkCovered(n *harness.Node, id kafka.TopicPartition, l *log
 	case p == nil || p.End <= last:
 		w.fail(ruleCovered, n.Name(), "%s has offloaded offset %d, which the bucket lacks", l.Dir(), last)
 	case last >= p.Start && l.EpochAt(last) >= 0 && l.EpochAt(last) != p.EpochAt(last):
-		w.fail(ruleCovered, n.Name(), "%s has offloaded offset %d of epoch %d, but the bucket has epoch %d",
+		w.fail(ruleCovered, n.Name(), "%s has offloaded offset %d of epoch %d, but the bucket has %d",
 			l.Dir(), last, l.EpochAt(last), p.EpochAt(last))
 	}
 }

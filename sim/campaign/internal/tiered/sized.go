@@ -75,7 +75,8 @@ func (p *sizedProducer) create(t *task.Task) {
 		ReplicationFactor: int16(min(3, p.Run.Shape.Nodes))}
 	for _, entry := range p.Run.Shape.Tier(sizedTopic, []config.Entry{
 		{Name: config.RetentionBytes, Value: fmt.Sprint(p.retention)},
-		{Name: config.RetentionMs, Value: "-1"}, {Name: config.CleanupPolicy, Value: config.CleanupDelete},
+		{Name: config.RetentionMs, Value: "-1"},
+		{Name: config.CleanupPolicy, Value: config.CleanupDelete},
 		{Name: config.CompressionType, Value: config.CompressionProducer},
 		{Name: "message.timestamp.after.max.ms", Value: fmt.Sprint(math.MaxInt64)},
 		{Name: "index.interval.bytes", Value: "0"}, {Name: config.SegmentIndexBytes, Value: "48"}}) {
