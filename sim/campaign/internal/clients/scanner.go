@@ -147,11 +147,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	}
 	var all []client.Read
 	for progressed := t.Now(); k.Offset < scan.End; {
-		request := kmsg.NewPtrFetchRequest()
-		request.SetVersion(rpc.DrawVersion(op, fetchWithID, FetchVersionMax))
-		request.MaxBytes, request.SessionEpoch = 50<<20, -1
-		AddFetch(request, k, 1<<20)
-		call, response := s.CallLeader(t, scan.Partition, request)
+		call, response := s.CallLeader(t, scan.Partition, scanFetch(op, k))
 		reply, ok := response.(*kmsg.FetchResponse)
 		if !ok {
 			return true // the failure is already reported
@@ -198,6 +194,15 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	h.Scans = append(h.Scans, scan)
 	s.checkTimes(t, op, k, all, scan.LogStart)
 	return true
+}
+
+// scanFetch returns a fetch at a cursor that does not wait for records.
+func scanFetch(op *chance.Stream, k *Cursor) *kmsg.FetchRequest {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(rpc.DrawVersion(op, fetchWithID, FetchVersionMax))
+	request.MaxBytes, request.SessionEpoch = 50<<20, -1
+	AddFetch(request, k, 1<<20)
+	return request
 }
 
 // DownloadMax bounds the download of a segment without faults, even under a quota.

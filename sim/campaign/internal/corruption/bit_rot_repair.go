@@ -145,11 +145,12 @@ func (s *BitRot) corruptLeader(id kafka.TopicPartition, before []storedBatch, dr
 	dir := logOf(leader, id).Dir()
 	follower.DiskOf(dir).RemoveAll(dir)
 	r.AwaitReplicas()
-	// If the leader changed for an unrelated reason, no replica fetches the corrupt batch, so it is
-	// never detected. Undo the flip.
-	f, now := s.flips[0], r.NewestImage().Partition(id)
-	if l := logOf(leader, id); l != nil && now != nil && now.LeaderEpoch > p.LeaderEpoch &&
-		f.remains() && len(l.Corruptions()) == 0 {
+	// If the leader changed for an unrelated reason, or the batch is in the bucket, no replica fetches
+	// the corrupt batch, so it is never detected. Undo the flip.
+	f, now, copied := s.flips[0], r.NewestImage().Partition(id), logOf(follower, id)
+	skipped := copied != nil && copied.HasOffloaded() && copied.LocalStartOffset() >= f.next
+	if l := logOf(leader, id); l != nil && now != nil &&
+		(now.LeaderEpoch > p.LeaderEpoch || skipped) && f.remains() && len(l.Corruptions()) == 0 {
 		r.Await("the unread bit flips back", harness.StepTimeout, func() bool {
 			return !f.remains() || f.toggle()
 		})
