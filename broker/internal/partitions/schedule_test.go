@@ -8,6 +8,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
@@ -18,6 +19,8 @@ type silentObserver struct{ Observer }
 func (silentObserver) BecameLeader(*Hosted)      {}
 func (silentObserver) LostLeadership(*Hosted)    {}
 func (silentObserver) AssignmentChanged(*Hosted) {}
+
+func (silentObserver) MayLead(*Hosted, *image.Partition) bool { return true }
 
 // ledPartitions returns a table that leads 20 partitions with one record each. Every World.Limit is
 // set to its lowest value.
