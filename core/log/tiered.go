@@ -69,8 +69,12 @@ type Retention struct{ Ms, Bytes int64 }
 // the active segment exceeds it too, it is rolled first. The log must not have failed.
 func (l *Log) ExpiredLocally(now kafka.Timestamp, limit Retention) (kafka.Offset, error) {
 	excess := l.chain.SizeBytes() - limit.Bytes
-	for _, s := range l.chain.Segments {
-		expired := limit.Bytes >= 0 && excess >= s.Size || limit.Ms >= 0 && ageOf(s, now) > limit.Ms
+	for i, s := range l.chain.Segments {
+		age := ageOf(s, now)
+		if i+1 < len(l.chain.Segments) && s.MaxTimestamp > l.chain.Segments[i+1].Created {
+			age = int64(now - l.chain.Segments[i+1].Created) // a future timestamp must not fill the disk
+		}
+		expired := limit.Bytes >= 0 && excess >= s.Size || limit.Ms >= 0 && age > limit.Ms
 		if !expired && s.Next > l.LocalStartOffset() {
 			return s.Base, nil
 		}
