@@ -21,3 +21,11 @@ func (r *Replica) OwesLogStart(id kafka.BrokerID) bool {
 	f.sentStart = start
 	return true
 }
+
+// HighestFollowerStart returns the highest log start offset that a follower has reported, or 0.
+func (r *Replica) HighestFollowerStart() (highest kafka.Offset) {
+	for i := range r.followers {
+		highest = max(highest, r.followers[i].start)
+	}
+	return highest
+}

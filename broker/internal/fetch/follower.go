@@ -35,6 +35,7 @@ func (p *partition) checkFollower(e *fetchEntry, id kafka.BrokerID) kafka.ErrorC
 // schedules a check of whether the follower can join.
 func (p *partition) recordFollowerFetch(e *fetchEntry, limits fetchLimits) {
 	p.FetchedBy(p.handler.World.Loop.Now(), limits.follower, limits.brokerEpoch, e.offset, e.logStart)
+	p.AlignLogStart()
 	if !slices.Contains(p.ISR(), limits.follower) {
 		p.handler.replication.ScheduleISRCheck(p.Hosted)
 	}

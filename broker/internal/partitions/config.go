@@ -35,6 +35,7 @@ func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
 			tbl.paceChange(t)
 			hosted.configure(tbl.Node, settings)
 			hosted.Log.DropOffloaded()
+			hosted.AlignLogStart()
 		}
 	}
 }

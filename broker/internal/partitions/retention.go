@@ -58,3 +58,14 @@ func (h *Hosted) retentionDeadline() kafka.Timestamp {
 	}
 	return h.Log.RetentionDeadline(h.retentionLimit())
 }
+
+// AlignLogStart makes a leader delete the records that a follower has dropped because tiering was
+// disabled. They would otherwise stay readable, and disappear at some later election.
+func (h *Hosted) AlignLogStart() {
+	if !h.Remote.DeleteOnDisable || h.Remote.Enabled || !h.Leads() || h.Truncating {
+		return
+	}
+	if start := min(h.HighestFollowerStart(), h.HighWatermark()); start > h.Log.LogStartOffset() {
+		_ = h.Log.DeleteRecords(start) // fails only if the log has
+	}
+}
