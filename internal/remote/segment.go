@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -149,6 +150,20 @@ func (b *Bucket) Download(t *task.Task, m *Manifest, e Entry, buffer []byte) (
 		return err
 	})
 	return s, wrap("read", key, err)
+}
+
+// Check fails with env.ErrNotExist if a segment's object is missing or truncated. It downloads no
+// intact object.
+func (b *Bucket) Check(t *task.Task, m *Manifest, e Entry) error {
+	key := m.Key(e.Name)
+	return wrap("read", key, b.retry(t, func(attempt int) error {
+		_, err := b.Store.Get(t, env.GetRequest{Key: key, BytesMax: e.Size - 1,
+			Deadline: t.Now().Plus(requestTimeout << attempt)})
+		if errors.Is(err, env.ErrTooLarge) {
+			return nil
+		}
+		return cmp.Or(err, fmt.Errorf("it is truncated: %w", env.ErrNotExist))
+	}))
 }
 
 // DecodeSegment verifies the object of an entry. The result shares its memory.

@@ -15,6 +15,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/simobjects"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"
@@ -34,6 +35,13 @@ type replicaSet struct {
 }
 
 func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID) *replicaSet {
+	return startReplicaSet(t, nil, voters, config.Entry{Name: config.FlushPolicy, Value: policy},
+		config.Entry{Name: config.MinInsyncReplicas, Value: minISR})
+}
+
+// startReplicaSet is newReplicaSet with any flags, and a bucket unless that is nil.
+func startReplicaSet(t *testing.T, bucket *simobjects.Bucket, voters []kafka.BrokerID,
+	flags ...config.Entry) *replicaSet {
 	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1}),
 		acknowledged: map[kafka.Offset]uint32{}}, boots: func(*env.World) {}}
 	t.Cleanup(func() {
@@ -46,11 +54,11 @@ func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID
 	for _, id := range slices.Compact(ids) {
 		n, err := server.Add(s.world, server.Config{ID: id, Cluster: voters, OnlyController: id > 3,
 			Boots:  func(w *env.World) { s.boots(w) },
-			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
-				{Name: config.FlushPolicy, Value: policy}, {Name: config.MinInsyncReplicas, Value: minISR}}}})
+			Shards: 1, Settings: config.Sources{Flags: slices.Clone(flags)}})
 		if err != nil {
 			t.Fatal(err)
 		}
+		n.Bucket = bucket
 		n.KeepDown()
 		n.Disk().FileKind = func(name string) string { return strings.TrimSuffix(name, ".new") }
 		s.all = append(s.all, n)

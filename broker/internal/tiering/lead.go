@@ -23,7 +23,7 @@ type term struct {
 	// has dropped and that are not deleted yet.
 	orphansAt kafka.Instant
 	expired   remote.Entry
-	// rewriteTo is the offset that a pending rewrite of a mirror must reach, or 0.
+	// rewriteTo is the offset that a pending rewrite must reach, or 0.
 	rewriteTo kafka.Offset
 	// conflicted is set if the last attempt lost a CAS.
 	conflicted bool
@@ -99,12 +99,8 @@ func (p *partition) loadManifest(t *task.Task) error {
 		return errRestoredElsewhere(m.Topic)
 	case p.Log.HasOffloaded() && m.End < p.Log.LocalStartOffset():
 		return p.uncovered(m)
-	case m.End > p.Log.LogEndOffset():
-		err = fmt.Errorf("%w: the log ends at offset %d and the bucket at %d", errDiverged,
-			p.Log.LogEndOffset(), m.End)
-	default:
-		err = p.compare(t, m, m.End)
 	}
+	err = p.compareAll(t, m)
 	if errors.Is(err, errDiverged) && p.Topic == kafka.ConsumerOffsetsTopic {
 		// Group coordination never waits for the store, so here the log wins.
 		p.term.manifest, p.term.rewriteTo = m, max(p.Log.LogEndOffset(), 1)

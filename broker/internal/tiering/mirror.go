@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"cmp"
 	"errors"
 	"math"
 
@@ -33,10 +34,7 @@ func (p *partition) mirror(t *task.Task) (more bool, err error) {
 	if p.Log.DurableEndOffset() < p.LastStableOffset() {
 		p.Log.RequestCheckpoint()
 	}
-	if r.rewriteTo == 0 && p.isMirrorObsolete() {
-		r.rewriteTo = p.Log.LogEndOffset()
-	}
-	if r.rewriteTo > 0 {
+	if r.rewriteTo > 0 || p.isMirrorObsolete() {
 		return false, p.rewrite(t)
 	}
 	p.LimitCleaner(m.End)
@@ -54,7 +52,6 @@ func (p *partition) mirror(t *task.Task) (more bool, err error) {
 	next.Mirror = true
 	if err = p.copy(t, &transfer{next: next, end: end, whole: true}); errors.Is(err, errCompacted) {
 		p.manager.World.Trace.Sometimes("the cleaner overtakes a mirror", true)
-		r.rewriteTo = p.Log.LogEndOffset()
 		return false, p.rewrite(t)
 	} else if err == nil {
 		p.LimitCleaner(next.End)
@@ -69,12 +66,16 @@ func (p *partition) isMirrorObsolete() bool {
 	return total.Bytes > 2*local+size || total.Segments > 2*(local/size)+int64(limits.mirrorSegments)
 }
 
-// rewrite replaces the mirror by a copy of the log, once that can include every record in favour of
-// which the cleaner has removed another.
+// rewrite replaces the manifest's records by a copy of the log, once that can include every record
+// in favour of which the cleaner has removed another. Nothing may be offloaded.
 func (p *partition) rewrite(t *task.Task) error {
 	p.LimitCleaner(0)
+	p.term.rewriteTo = cmp.Or(p.term.rewriteTo, p.Log.LogEndOffset())
 	start, end := p.Log.LogStartOffset(), p.uploadLimit()
 	if end < min(p.term.rewriteTo, p.Log.LogEndOffset()) || p.LowWatermark() < start {
+		if end < p.LastStableOffset() {
+			p.Log.RequestCheckpoint()
+		}
 		return nil
 	}
 	next, err := p.nextManifest(t)
@@ -82,7 +83,7 @@ func (p *partition) rewrite(t *task.Task) error {
 		return err
 	}
 	next.Restart(start)
-	next.Mirror = true
+	next.Mirror = p.isMirror()
 	if err := p.copy(t, &transfer{next: next, end: end}); err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"odradek/broker/internal/partitions"
-	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -25,6 +24,8 @@ type partition struct {
 	// manifest in progress on their behalf, or nil.
 	seen    *remote.Manifest
 	reading *task.Future[*remote.Manifest]
+	// trusted is the last manifest that checkHistory has accepted, or nil.
+	trusted *remote.Manifest
 	// generation is the Owner's generation for which the topic was found to be writable, or 0.
 	generation int64
 	term       term
@@ -69,7 +70,7 @@ func (p *partition) maintain(t *task.Task) (more bool) {
 		p.endTerm()
 	}
 	if !tiered {
-		p.seen, p.generation, p.tieredAt = nil, 0, 0
+		p.seen, p.trusted, p.generation, p.tieredAt = nil, nil, 0, 0
 		p.report(nil)
 		return false
 	}
@@ -106,36 +107,6 @@ func (p *partition) readManifest(t *task.Task) (*remote.Manifest, error) {
 		p.seen = m
 	}
 	return m, err
-}
-
-// compare returns errDiverged unless the log and a manifest have the same records below an offset,
-// which must not be above the end of either.
-func (p *partition) compare(t *task.Task, m *remote.Manifest, end kafka.Offset) error {
-	last := end - 1
-	if last < max(m.Start, p.Log.LogStartOffset()) {
-		return nil
-	}
-	if local, stored := p.Log.EpochAt(last), m.EpochAt(last); local != stored &&
-		local != kafka.NoLeaderEpoch && stored != kafka.NoLeaderEpoch {
-		return fmt.Errorf("%w: offset %d has leader epoch %d in the log and %d in the bucket",
-			errDiverged, last, local, stored)
-	}
-	if end < m.End || m.LastBatch == 0 || last < p.Log.LocalStartOffset() {
-		return nil
-	}
-	// A node that runs on a backup of its disk reuses leader epochs.
-	data, _, err := p.readLocal(t, nil, last, p.Log.LogEndOffset(), 1)
-	if err != nil || len(data) == 0 {
-		return err
-	}
-	b, _, err := batch.Next(data)
-	if err != nil || b.BaseOffset() > last { // compaction has removed the batch
-		return err
-	}
-	if sum := remote.Fingerprint(b); b.NextOffset() != end || sum != 0 && sum != m.LastBatch {
-		return fmt.Errorf("%w: they have different records at offset %d", errDiverged, last)
-	}
-	return nil
 }
 
 // readLocal appends verified batches in [offset, end) to data: at least one, if there is any. It

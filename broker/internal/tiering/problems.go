@@ -20,7 +20,12 @@ var (
 	errFenced       = errors.New("a later leader has written the manifest")
 	errDiverged     = errors.New("the local log differs from the records in the bucket")
 	errUncovered    = errors.New("the manifest lacks records that are no longer local")
+	errNotCompacted = errors.New("a topic with remote records cannot be compacted")
 )
+
+// startOver is how to replace a topic's objects by its local records.
+const startOver = "set remote.storage.enable=false and remote.log.delete.on.disable=true, run " +
+	"`odradek remote purge`, and enable tiering again"
 
 // remedy returns what an operator can do about an error.
 func remedy(err error) string {
@@ -35,12 +40,14 @@ func remedy(err error) string {
 			"`odradek remote restore` or `odradek remote claim`"
 	case errors.Is(err, errDiverged), errors.Is(err, errFenced):
 		return "if this persists, choose a history: to keep the bucket's, delete the topic and run " +
-			"`odradek remote restore`; to keep the local records only, disable tiering, run " +
-			"`odradek remote purge` and enable it again"
+			"`odradek remote restore`; to keep only the local records, " + startOver
 	case errors.Is(err, errUncovered), errors.Is(err, env.ErrNotExist),
 		errors.Is(err, remote.ErrCorrupt):
 		return "check remote.storage.url, run `odradek remote verify` and put the objects back; or " +
-			"accept the loss with `odradek delete-records`"
+			"accept the loss of segments with `odradek delete-records`; or, to keep only the local " +
+			"records, " + startOver
+	case errors.Is(err, errNotCompacted):
+		return "set cleanup.policy=delete on the topic, which takes compact from the broker's default"
 	case errors.Is(err, remote.ErrNoConditions):
 		return "use an object store that supports conditional writes"
 	case errors.Is(err, env.ErrDenied):

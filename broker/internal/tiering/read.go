@@ -232,7 +232,10 @@ func (p *partition) withManifest(t *task.Task, offset kafka.Offset,
 	for m, fresh := p.seen, false; ; fresh = true {
 		covers := m != nil && m.Start <= offset && offset < m.End
 		if covers {
-			if missing = use(m); !errors.Is(missing, env.ErrNotExist) {
+			if missing = p.checkHistory(t, m); missing == nil {
+				missing = use(m)
+			}
+			if !errors.Is(missing, env.ErrNotExist) && !errors.Is(missing, errDiverged) {
 				return missing
 			}
 		} else if m != nil {

@@ -12,10 +12,14 @@ import (
 	"odradek/internal/remote"
 )
 
-// stepBytes is how much is copied between files and memory before other tasks run.
-const stepBytes = 256 << 10
+const (
+	// stepBytes is how much is copied between files and memory before other tasks run.
+	stepBytes = 256 << 10
+	// closedSegmentsMax limits the small local segments that share a commit.
+	closedSegmentsMax = 16
+)
 
-// upload copies the next closed segment, and reports whether it did.
+// upload copies the next closed segments, and reports whether it did.
 func (p *partition) upload(t *task.Task) (bool, error) {
 	m := p.term.manifest
 	if p.Remote.CopyDisabled {
@@ -25,23 +29,41 @@ func (p *partition) upload(t *task.Task) (bool, error) {
 	if p.isMirror() {
 		return p.mirror(t)
 	}
+	// A mirror has records that compaction has removed from the log. They must not reappear.
+	replaceable := !p.Log.HasOffloaded()
+	if p.term.rewriteTo > 0 || m.Mirror && replaceable {
+		return false, p.rewrite(t)
+	}
 	p.LimitCleaner(noLimit)
-	end := p.Log.ClosedEndAfter(m.End)
+	end := p.uploadEnd(m.End)
 	// Below the log start offset, expire restarts the manifest once the ISR has that offset.
-	if end == kafka.NoOffset || end > p.uploadLimit() || m.End < p.Log.LogStartOffset() {
+	if end == m.End || m.End < p.Log.LogStartOffset() {
 		return false, nil
 	}
 	next, err := p.nextManifest(t)
 	if err != nil {
 		return false, err
 	}
-	producers, err := p.Log.ProducerSnapshotAt(t, end)
-	if err != nil {
-		p.ReportReadError(err)
-		return false, err
-	}
 	next.Mirror = false
-	return true, p.copy(t, &transfer{next: next, end: end, producers: producers})
+	err = p.copy(t, &transfer{next: next, end: end, whole: replaceable})
+	if errors.Is(err, errCompacted) {
+		return false, p.rewrite(t)
+	}
+	return true, err
+}
+
+// uploadEnd returns the end of the closed segments after an offset that the next transfer copies.
+func (p *partition) uploadEnd(end kafka.Offset) kafka.Offset {
+	_, backlog := p.Log.ClosedAfter(end)
+	for range closedSegmentsMax {
+		next := p.Log.ClosedEndAfter(end)
+		if _, rest := p.Log.ClosedAfter(end); next == kafka.NoOffset || next > p.uploadLimit() ||
+			backlog-rest >= int64(p.manager.limits.segmentBytes) {
+			break
+		}
+		end = next
+	}
+	return end
 }
 
 // uploadLimit returns the offset below which records can no longer change or be lost.
@@ -53,7 +75,7 @@ func (p *partition) uploadLimit() kafka.Offset {
 type transfer struct {
 	next *remote.Manifest
 	end  kafka.Offset
-	// producers goes into the last segment, unless it is nil.
+	// producers goes into the last segment, unless that is a mirror's.
 	producers []byte
 	// whole requires that compaction has removed no record; see errCompacted.
 	whole bool
@@ -67,6 +89,9 @@ type transfer struct {
 func (p *partition) copy(t *task.Task, x *transfer) error {
 	rewrites := p.Log.Rewrites()
 	var err error
+	if !x.next.Mirror && x.end > x.next.End {
+		x.producers, err = p.producersAt(t, x.end)
+	}
 	for more := true; more && err == nil && x.err == nil; {
 		if more, err = p.copySegment(t, x); !p.term.isCurrent(p) || p.Log.Rewrites() != rewrites {
 			err = errChanged
@@ -91,7 +116,15 @@ func (p *partition) copy(t *task.Task, x *transfer) error {
 func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) {
 	m := p.manager
 	m.transfers.take(t)
-	s, more, err := p.readSegment(t, x)
+	// Retention deletes whole segments, so a remote one must not be longer than the local one.
+	end := x.end
+	if closed := p.Log.ClosedEndAfter(x.next.End); closed != kafka.NoOffset && !x.next.Mirror {
+		end = min(end, closed)
+	}
+	s, more, err := p.readSegment(t, x.next.End, end, m.limits.segmentBytes)
+	if more = more || end < x.end; !more {
+		s.Producers = x.producers
+	}
 	var u *remote.Upload
 	if err == nil && len(s.Batches) > 0 {
 		u, err = m.bucket.Prepare(t, s, x.next.End, x.next.Writer, m.World.Clock.Wall())
@@ -119,19 +152,21 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 	return more, nil
 }
 
-// readSegment reads the batches that follow a transfer's manifest, until they fill a segment.
-func (p *partition) readSegment(t *task.Task, x *transfer) (s remote.Segment, more bool, _ error) {
-	m, base := p.manager, x.next.End
+// readSegment reads the batches from base to end, until they reach a size. It reports whether more
+// follow.
+func (p *partition) readSegment(t *task.Task, base, end kafka.Offset, size int) (
+	s remote.Segment, more bool, _ error) {
+	m := p.manager
 	if n := len(m.buffers); n > 0 {
 		s.Batches, m.buffers = m.buffers[n-1], m.buffers[:n-1]
 	}
 	offset := base
-	for more = true; more && len(s.Batches) < m.limits.segmentBytes; t.Yield() {
-		data, next, err := p.readLocal(t, s.Batches, offset, x.end, m.limits.stepBytes)
+	for more = true; more && len(s.Batches) < size; t.Yield() {
+		data, next, err := p.readLocal(t, s.Batches, offset, end, m.limits.stepBytes)
 		if err != nil {
 			return s, false, err
 		}
-		more = len(data) > len(s.Batches) && next < x.end
+		more = len(data) > len(s.Batches) && next < end
 		s.Batches, offset = data, next
 	}
 	aborted, err := p.Log.AbortedTransactions(t, nil, base, offset)
@@ -145,10 +180,16 @@ func (p *partition) readSegment(t *task.Task, x *transfer) (s remote.Segment, mo
 		s.Aborted = append(s.Aborted, remote.AbortedTransaction{ProducerID: a.ProducerID,
 			FirstOffset: a.FirstOffset, LastOffset: a.LastOffset})
 	}
-	if !more {
-		s.Producers = x.producers
-	}
 	return s, more, nil
+}
+
+// producersAt returns the producer state at a batch boundary.
+func (p *partition) producersAt(t *task.Task, end kafka.Offset) ([]byte, error) {
+	producers, err := p.Log.ProducerSnapshotAt(t, end)
+	if err != nil {
+		p.ReportReadError(err)
+	}
+	return producers, err
 }
 
 // store puts a segment within the quota, and recycles its buffer.
