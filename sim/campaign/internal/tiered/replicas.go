@@ -85,13 +85,17 @@ func (w *Workload) checkTrim(who string, p *stored) {
 // isExact reports whether a topic loses records only by retention and DeleteRecords.
 func isExact(topic string) bool { return topic != shape.SwitchedTopic && topic != uncleanTopic }
 
-// pollInterval is the time between two checks of all replicas.
-const pollInterval = 20 * time.Millisecond
+// pollInterval is the time between two checks of all replicas. idlePollInterval replaces it for the
+// end of a run, which has long idle periods.
+const pollInterval, idlePollInterval = 20 * time.Millisecond, 250 * time.Millisecond
 
 // poll checks that the bucket has every record that a replica has offloaded.
 func (w *Workload) poll() {
-	r := w.run
-	r.World.RunAt(r.World.Now().Plus(pollInterval), w.poll)
+	r, interval := w.run, pollInterval
+	if r.Idled {
+		interval = idlePollInterval
+	}
+	r.World.RunAt(r.World.Now().Plus(interval), w.poll)
 	for _, n := range r.Cluster.Brokers {
 		for _, shard := range n.Shards() {
 			for id, one := range shard.Replicas() {
