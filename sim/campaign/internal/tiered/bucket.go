@@ -22,7 +22,6 @@ var (
 	ruleCovered    = rule{"O-Covered", "A replica can read every offset from its log start."}
 	ruleRetention  = rule{"O-Retention", "Records are removed only as the settings demand."}
 	ruleBootstrap  = rule{"O-Bootstrap", "All replicas have the same producer state."}
-	ruleIsolated   = rule{"O-Isolated", "A failure of the store affects only remote records."}
 	ruleBounded    = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
 	ruleConverges  = rule{"OL-Converges", "Without faults, uploads and deletions catch up."}
 )
