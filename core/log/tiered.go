@@ -47,6 +47,27 @@ func (l *Log) Offload(end kafka.Offset) bool {
 	return true
 }
 
+// PrepareOffload returns the offset at which Offload would start the local log, once that offset
+// has a producer snapshot. A crash can have lost it, and it cannot be replayed afterwards.
+func (l *Log) PrepareOffload(t *task.Task, end kafka.Offset) (kafka.Offset, error) {
+	if !l.CanOffload(end) {
+		return 0, ErrInterrupted
+	}
+	base := l.keptBase(end)
+	if _, intact, err := l.readSnapshot(t, base, &l.producers); intact || err != nil {
+		return base, err
+	}
+	bytes, err := l.ProducerSnapshotAt(t, base)
+	if err != nil {
+		return 0, err
+	}
+	l.snapshots = slices.Insert(l.snapshots, 0, pendingSnapshot{base, bytes})
+	if err := l.Checkpoint(t); err != nil {
+		return 0, l.writeFailed(err)
+	}
+	return base, nil
+}
+
 // CanOffload reports whether Offload would delete a segment.
 func (l *Log) CanOffload(end kafka.Offset) bool {
 	return l.isIdle() && !l.compaction.running && !l.isSwapping() &&
@@ -258,7 +279,13 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)
 	}
-	s, err := l.chain.AddUnordered(prefix.End)
+	// A truncation rebuilds the producer state from this file, so it must be durable with the segment.
+	name := filename.Of(l.chain.Dir, prefix.End, filename.SnapshotSuffix)
+	var s *segment.Segment
+	err := l.replaceDerived(t, name, known.EncodeSnapshot())
+	if err == nil {
+		s, err = l.chain.AddUnordered(prefix.End)
+	}
 	if errors.Is(err, env.ErrNoSpace) {
 		return err
 	}
@@ -276,7 +303,6 @@ func (l *Log) installPrefix(prefix *RemotePrefix, known producer.Table) {
 	l.epochs.TruncateFromEnd(prefix.End)
 	l.epochs.TruncateFromStart(prefix.Start)
 	l.producers = known
-	l.snapshots = []pendingSnapshot{{prefix.End, known.EncodeSnapshot()}}
 	l.writer.RequestCheckpoint()
 }
 

@@ -146,6 +146,13 @@ func TestContinueAtCrashAnywhere(t *testing.T) {
 			if checkTiered(t, tt, l); l.LogStartOffset() == 0 && !done {
 				return
 			}
+			// A truncation must find the producer's snapshot.
+			b := batch.NewBuilder()
+			b.Append(1, nil, []byte("truncated"))
+			_, _, err := l.Append(b.Build(), 100)
+			if err = errors.Join(err, l.Truncate(tt, end)); err != nil {
+				t.Fatal(err)
+			}
 			known := l.Producers()
 			if l.LogStartOffset() != start || l.LocalStartOffset() != end || l.LogEndOffset() != end ||
 				len(known) != 1 || known[0].LastSequence != end-1 {
@@ -160,7 +167,7 @@ func TestContinueAtCrashAnywhere(t *testing.T) {
 func TestProducerSnapshotWithoutFiles(t *testing.T) {
 	disk := disktest.New()
 	withLog(t, disk, tiered(), func(tt *task.Task, _ *node, l *log.Log) {
-		err := appendEpochs(tt, l, 20)
+		err := errors.Join(appendEpochs(tt, l, 20), l.Checkpoint(tt))
 		end := l.ClosedEndAfter(20)
 		want, failed := l.ProducerSnapshotAt(tt, end)
 		entries, _ := disk.List(l.Dir())
@@ -172,6 +179,10 @@ func TestProducerSnapshotWithoutFiles(t *testing.T) {
 		got, replayFailed := l.ProducerSnapshotAt(tt, end)
 		if err = errors.Join(err, failed, replayFailed); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("replayed %x, want %x: %v", got, want, err)
+		}
+		base, err := l.PrepareOffload(tt, end)
+		if !l.Offload(base) || errors.Join(err, l.Truncate(tt, base)) != nil || len(l.Producers()) != 1 {
+			t.Errorf("offloading up to %d leaves the producers %+v: %v", base, l.Producers(), err)
 		}
 	})
 }

@@ -96,6 +96,11 @@ func (p *partition) offload(t *task.Task) error {
 	if err = p.compare(t, m, m.End); err == nil {
 		end, err = p.checkSegments(t, m, end)
 	}
+	if err == nil {
+		if end, err = p.Log.PrepareOffload(t, end); err != nil {
+			p.ReportReadError(err)
+		}
+	}
 	if err != nil {
 		return err
 	} else if !p.mayOffload() || p.Log.Rewrites() != rewrites ||
