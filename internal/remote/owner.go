@@ -88,6 +88,8 @@ type Topic struct {
 	ReplicationFactor int16 `json:"replication_factor"`
 	// Configs are the topic's overrides.
 	Configs map[string]string `json:"configs"`
+	// Retention has the effective retention.ms and retention.bytes, as far as the controller knows.
+	Retention map[string]int64 `json:"retention,omitempty"`
 	// DeletedAt is when the state became Deleted.
 	DeletedAt kafka.Timestamp `json:"deleted_at,omitempty"`
 	// WaitedMs is the part of the grace period that controllers have counted on their monotonic

@@ -66,7 +66,7 @@ func TestBackupIsUploadedOnChangeAndRarely(t *testing.T) {
 		n.run(time.Second)
 	}
 	n.run(time.Minute)
-	n.commit(set(record.BrokerResource, "1", "log.retention.ms", "6"))
+	n.commit(set(record.BrokerResource, "1", "log.roll.ms", "6"))
 	n.run(time.Minute)
 	if got := n.backup(1).NextProducerID; got != 100_000 || n.writes()-before != 4 {
 		t.Errorf("producer ID %d after %d writes", got, n.writes()-before)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/internal/remote"
@@ -76,7 +77,7 @@ func (m *term) update(t *task.Task, d *directory, r *round) error {
 		(d.topic.Generation == m.owner.Generation || len(d.tiered) > 0):
 		return m.purge(t, d, r)
 	case stored:
-		err = m.write(t, d, describe(img, id))
+		err = m.write(t, d, m.live(img, id))
 	case d.topic.Generation < m.owner.Generation:
 		r.keep(d)
 	case d.topic.State == remote.Deleted:
@@ -97,7 +98,9 @@ func occupied(name string, d *directory) error {
 	return &refusal{"a restored topic has taken over a topic's directory, so nothing is uploaded",
 		fmt.Sprintf("the directory %s of topic %s belongs to the topic with ID %s", d.prefix, name,
 			kafka.TopicID(d.topic.ID)),
-		"use the restored topic and delete this one, or finish the restore with `odradek remote restore`"}
+		"this is permanent, and the restored topic lacks the records that were not uploaded: copy " +
+			"those that you need before you delete this topic. Or finish the restore with " +
+			"`odradek remote restore`"}
 }
 
 // read reads the topic. If it is lost, read derives one that the caller can write.
@@ -194,7 +197,7 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 	old := &d.topic
 	if d.written && old.ID == next.ID && old.State == next.State && old.WaitedMs == next.WaitedMs &&
 		old.Partitions == next.Partitions && old.ReplicationFactor == next.ReplicationFactor &&
-		maps.Equal(old.Configs, next.Configs) {
+		maps.Equal(old.Configs, next.Configs) && maps.Equal(old.Retention, next.Retention) {
 		return nil
 	}
 	img := m.image()
@@ -214,7 +217,16 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 	return nil
 }
 
-// describe returns the Live object of a topic in the metadata.
+// live returns the Live object of a topic in the metadata.
+func (m *term) live(img *image.Image, id kafka.TopicID) remote.Topic {
+	topic := describe(img, id)
+	effective := m.View(img).TopicConfig(topic.Name)
+	topic.Retention = map[string]int64{config.RetentionMs: effective.RetentionMs,
+		config.RetentionBytes: effective.RetentionBytes}
+	return topic
+}
+
+// describe returns what the metadata has of a topic.
 func describe(img *image.Image, id kafka.TopicID) remote.Topic {
 	topic := img.TopicByID(id)
 	configs := map[string]string{}

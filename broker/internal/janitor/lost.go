@@ -67,7 +67,7 @@ func (m *term) replacement(t *task.Task, d *directory, corrupt env.ObjectVersion
 		topic.Name = known.Name
 	}
 	if old := d.topic; old.ID == topic.ID && old.Version != "" && topic.Generation != 0 {
-		topic.Name, topic.Configs = old.Name, old.Configs
+		topic.Name, topic.Configs, topic.Retention = old.Name, old.Configs, old.Retention
 		topic.Partitions, topic.ReplicationFactor = old.Partitions, old.ReplicationFactor
 		if old.State == remote.Purging {
 			topic.State = remote.Purging

@@ -168,7 +168,7 @@ func (m *term) finishPurge(t *task.Task, d *directory) (err error) {
 	}
 	i := slices.IndexFunc(d.tiered, func(id kafka.TopicID) bool { return m.isStored(img, id) })
 	if i >= 0 {
-		err = m.write(t, d, describe(img, d.tiered[i]))
+		err = m.write(t, d, m.live(img, d.tiered[i]))
 	} else {
 		err = m.deleteLeased(t, d, []string{remote.TopicKey(d.prefix)})
 	}
