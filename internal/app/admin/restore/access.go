@@ -47,7 +47,7 @@ func (p *Plan) planACLs(t *task.Task) error {
 	if errors.Is(err, kafka.ErrSecurityDisabled) {
 		p.Objections = append(p.Objections, "the lost cluster had ACLs, but this one has no authorizer, "+
 			"so every client could read the restored records")
-		p.backup.acls, err = nil, nil
+		p.backup.acls, p.backup.skipsACLs, err = nil, true, nil
 	}
 	return wrap(err, "read the ACLs")
 }

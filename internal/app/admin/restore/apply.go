@@ -84,7 +84,8 @@ func (p *Plan) claimTopic(t *task.Task, topic *Topic) error {
 	for attempt := 1; ; attempt++ {
 		err := b.SwapTopic(t, &remote.Topic{ID: topic.journal.ID, Name: topic.Name,
 			State: remote.Restoring, Generation: p.Generation, Partitions: int32(len(topic.Partitions)),
-			ReplicationFactor: max(topic.replicas, 0), Configs: topic.configs, Version: old.Version})
+			ReplicationFactor: max(topic.replicas, 0), Configs: topic.configs, Retention: old.Retention,
+			Version: old.Version})
 		if !errors.Is(err, env.ErrConflict) || attempt == conflictsMax {
 			return err
 		}

@@ -25,10 +25,10 @@ type backup struct {
 	acls           []remote.ACL
 	quotas         []remote.Quota
 	credentials    []remote.Credential
-	// opened is set if the secrets are included.
-	opened   bool
-	state    backupState
-	failures []error
+	// opened is set if the secrets are included, and skipsACLs if the cluster has no authorizer.
+	opened, skipsACLs bool
+	state             backupState
+	failures          []error
 }
 
 // backupState is stored for each generation into which metadata is restored. It keeps a later run
@@ -41,6 +41,8 @@ type backupState struct {
 	// Finished is set once all but the secrets are restored, and Secrets once those are.
 	Finished bool `json:"finished"`
 	Secrets  bool `json:"secrets"`
+	// SkippedACLs is set until a run finds an authorizer.
+	SkippedACLs bool `json:"skipped_acls,omitempty"`
 
 	version env.ObjectVersion
 }
@@ -115,7 +117,11 @@ func (p *Plan) planBackup(t *task.Task) error {
 	if !state.Finished {
 		b.topics, b.configs, b.acls, b.quotas = stored.Topics, stored.Configs, stored.ACLs, stored.Quotas
 	}
-	if err := p.openSecrets(b, &stored); err != nil || state.Finished && !b.opened {
+	if state.SkippedACLs {
+		b.acls = stored.ACLs
+	}
+	if err := p.openSecrets(b, &stored); err != nil ||
+		state.Finished && !b.opened && !state.SkippedACLs {
 		return err
 	}
 	p.backup = b
@@ -123,6 +129,41 @@ func (p *Plan) planBackup(t *task.Task) error {
 		p.planCredentials} {
 		if err := plan(t); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkBackupCovers reports the metadata of earlier generations that the chosen backup lacks,
+// because its cluster did not restore it.
+func (p *Plan) checkBackupCovers(t *task.Task) error {
+	if p.options.BackupGeneration > 0 {
+		return nil
+	}
+	sources := []int64{p.backup.generation}
+	for generation := sources[0]; ; {
+		s, err := p.readBackupState(t, generation)
+		if err != nil {
+			return err
+		} else if !s.Finished || s.Source >= generation {
+			break
+		}
+		source, err := p.client.Bucket.Backup(t, s.Source)
+		if err != nil && !isLost(err) {
+			return err
+		} else if s.SkippedACLs || source.Sealed != nil && !s.Secrets {
+			p.warnf("generation %d was restored without the ACLs or the users of generation %d; to add "+
+				"them, run the command again with --backup-generation %[2]d", generation, s.Source)
+		}
+		generation, sources = s.Source, append(sources, s.Source)
+	}
+	for _, topic := range p.pending() {
+		if of := topic.directory.Topic.Generation; of < sources[0] && !slices.Contains(sources, of) &&
+			slices.Contains(p.backups, of) {
+			p.Objections = append(p.Objections, fmt.Sprintf("topic %s is from generation %d, whose ACLs, "+
+				"users and other metadata generation %d has never restored; choose the metadata with "+
+				"--backup-generation", topic.Name, of, sources[0]))
+			break
 		}
 	}
 	return nil
@@ -241,6 +282,7 @@ func (p *Plan) admitClients(t *task.Task) error {
 		return err
 	}
 	b := p.backup
+	b.state.SkippedACLs = b.skipsACLs
 	b.state.Finished, b.state.Secrets = len(b.failures) == 0, b.state.Secrets || b.opened
 	return p.writeBackupState(t)
 }

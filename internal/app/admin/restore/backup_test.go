@@ -120,7 +120,8 @@ func TestWholeCluster(t *testing.T) {
 	t.Parallel()
 	store := lostSecuredCluster(t)
 	for name, test := range map[string]func(*testing.T, string){"existing": testExistingMetadata,
-		"interrupted": testInterruptions, "open": testWithoutAuthorizer, "denied": testLockout} {
+		"interrupted": testInterruptions, "open": testWithoutAuthorizer, "denied": testLockout,
+		"unrelated": testUnrelatedBackup} {
 		t.Run(name, func(t *testing.T) { test(t, copyStore(t, store)) })
 	}
 }
@@ -180,9 +181,40 @@ func testInterruptions(t *testing.T, store string) {
 
 func testWithoutAuthorizer(t *testing.T, store string) {
 	s := start(t, store)
+	s.expectText(s.restore(restore.Options{}).Objections, "no authorizer")
 	plan, err := s.plan(restore.Options{})
 	s.must(err)
-	s.expectText(plan.Objections, "no authorizer")
+	s.expectText(plan.Objections, "no authorizer") // the ACLs are still to be restored
+	s.eventually(func() error { return s.read(remote.BackupKey(2), new(remote.Backup)) })
+	s.Kill()
+
+	plan, err = start(t, store, withACLs()...).plan(restore.Options{})
+	s.must(err)
+	s.expectText(plan.Warnings, "--backup-generation 1")
+}
+
+// testUnrelatedBackup loses a cluster that has only claimed the store, and so has no ACLs.
+func testUnrelatedBackup(t *testing.T, store string) {
+	between := start(t, store)
+	between.must(between.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+		o, err := c.Ownership(t)
+		if err != nil {
+			return err
+		}
+		return o.Claim(t)
+	}))
+	between.createTiered("other", 1)
+	between.eventually(func() error { return between.read(remote.BackupKey(2), new(remote.Backup)) })
+	between.Kill()
+
+	s := start(t, store, withACLs()...)
+	plan, err := s.plan(restore.Options{})
+	s.must(err)
+	s.expectText(plan.Objections, "topic events is from generation 1")
+	if plan = s.restore(restore.Options{BackupGeneration: 1}); len(plan.Objections) > 0 {
+		t.Errorf("got %q", plan.Objections)
+	}
+	s.expectText(s.describe(), "acls=2")
 }
 
 // testLockout restores as a user to whom the restored ACLs give nothing. Most of its requests are

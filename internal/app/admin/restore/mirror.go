@@ -105,7 +105,9 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		for _, partition := range topic.Partitions {
 			used = max(used, partition.Uploaded)
 		}
-		if j := &topic.previous; !j.Finished || used < j.At+journalAgeMaxMs {
+		// If this cluster has deleted the topic, it has deleted those offsets too.
+		if j := &topic.previous; !j.Finished ||
+			used < j.At+journalAgeMaxMs && !p.isCurrent(topic.directory) {
 			for _, o := range j.Offsets {
 				table.set(o, false)
 			}

@@ -132,7 +132,8 @@ func (o *Ownership) Fencing() string {
 		who = "cluster " + o.Previous.ClusterID
 	}
 	return fmt.Sprintf("this takes the store from %s. If that cluster is still running, it is "+
-		"FENCED: none of its topics can upload any more, and its disks will fill", who)
+		"FENCED: none of its topics can upload any more, and its disks will fill. It can never take a "+
+		"restored topic back", who)
 }
 
 // Claim makes the cluster the owner, with the given topics as further witnesses. If it already is,

@@ -80,6 +80,9 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		return nil, err
 	}
 	if p.backup != nil {
+		if err := p.checkBackupCovers(t); err != nil {
+			return nil, err
+		}
 		p.planUntiered(t)
 	}
 	if !p.Owned && p.HasWork() {
@@ -165,8 +168,8 @@ func (p *Plan) isInterrupted(d tiered.Directory) bool {
 	return p.isCurrent(d) && d.Topic.State == remote.Restoring
 }
 
-var errExists = errors.New("the cluster has a topic with this name. If a client has created it, " +
-	"stop the client and delete the topic")
+var errExists = errors.New("the cluster has a topic with this name. Delete it only if you do not " +
+	"need its records, and stop any client that would create it again")
 
 func errAmbiguous(found []tiered.Directory) error {
 	var text strings.Builder
@@ -259,7 +262,9 @@ func (p *Plan) Effects() (effects []string) {
 			bytes, uploaded = bytes+partition.Bytes, max(uploaded, partition.Uploaded)
 		}
 		size := "nothing was uploaded"
-		if bytes > 0 {
+		if slices.ContainsFunc(topic.Partitions, func(p Partition) bool { return p.Rebuilt }) {
+			size = "size unknown"
+		} else if bytes > 0 {
 			size = fmt.Sprintf("%v, last upload at %v", units.ByteSize(bytes), units.Timestamp(uploaded))
 		}
 		if n := len(p.groupsOf([]*Topic{topic})); n > 0 {

@@ -339,7 +339,7 @@ func TestRejectedBeforeTheFirstWrite(t *testing.T) {
 	s.expectRejected(named("events"), restore.ErrEmpty.Error())
 }
 
-func TestShorterDefaultRetentionIsAnObjection(t *testing.T) {
+func TestShorterDefaultRetentionDeletesNothing(t *testing.T) {
 	t.Parallel()
 	old := start(t, t.TempDir(), nodetest.Setting("log.retention.ms", "-1"))
 	old.createTiered("events", 1)
@@ -347,16 +347,27 @@ func TestShorterDefaultRetentionIsAnObjection(t *testing.T) {
 		Timestamp: time.Now().AddDate(-1, 0, 0)}).FirstErr())
 	old.awaitUploads("events")
 	old.Kill()
-	s := start(t, old.store)
-	plan, err := s.plan(named("events"))
-	s.must(err)
-	s.expectText(plan.Objections, "-c retention.ms=")
-	plan = s.restore(restore.Options{Topics: []string{"events"},
-		Configs: map[string]string{"retention.ms": "-1"}})
-	if len(plan.Objections) > 0 {
+	s := start(t, old.store, nodetest.Setting("log.retention.bytes", "1"))
+	plan := s.restore(named("events"))
+	if s.expectText(plan.Warnings, "retention.ms=-1", "retention.bytes=-1"); len(plan.Objections) > 0 {
 		t.Errorf("got %q", plan.Objections)
 	}
 	s.expect("events", 0, "0:")
+	s.expectRejected(restore.Options{Topics: []string{"events"},
+		Configs: map[string]string{"retention.ms": "5"}}, "created it with other configs")
+}
+
+func TestDeletionAfterARestoreDeletesTheOffsets(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	s := start(t, store)
+	if s.restore(named("events")).Groups() == 0 {
+		t.Fatal("no offsets were restored")
+	}
+	s.deleteTopic("events")
+	if n := s.restore(named("events")).Groups(); n > 0 {
+		t.Errorf("the outdated offsets of %d groups are back", n)
+	}
 }
 
 func TestBrokersWithAnotherStore(t *testing.T) {
@@ -403,9 +414,9 @@ func TestDamage(t *testing.T) {
 		s := start(t, copyStore(t, store))
 		segments, _ := filepath.Glob(filepath.Join(filepath.Dir(s.path(manifest)), "*.segment"))
 		s.must(corrupt(segments[len(segments)-1]))
-		_, err := s.try(t.Context(), named("events"))
-		s.expectText(err, "--accept-loss")
-		s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+		s.expectRejected(named("events"), "--accept-loss")
+		plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+		s.expectText(plan.Risks, "LOSES at least the offsets 2 to 2")
 		s.expect("events", 0, "0:a", "1:b")
 		s.expectOffsets("g", "events-0:2")
 	})

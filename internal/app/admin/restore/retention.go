@@ -13,8 +13,8 @@ import (
 	"odradek/internal/remote"
 )
 
-// The bucket has only a topic's overrides, and the defaults of the lost cluster may have differed
-// from this one's. The checks here keep such a difference from deleting what was just restored.
+// The defaults of the lost cluster may have differed from this one's. The code here keeps such a
+// difference from deleting what was just restored.
 
 const (
 	cleanupPolicy, retentionMs, retentionBytes = "cleanup.policy", "retention.ms", "retention.bytes"
@@ -41,6 +41,21 @@ func (p *Plan) effectiveConfigs(topic *Topic,
 		}
 	}
 	return values
+}
+
+// keepRetention overrides the defaults in effective that are below what the topic had, or unknown.
+func (p *Plan) keepRetention(topic *Topic, effective map[string]string) {
+	for _, name := range []string{retentionMs, retentionBytes} {
+		had, stored := topic.directory.Topic.Retention[name]
+		limit, err := strconv.ParseInt(effective[name], 10, 64)
+		if _, own := topic.configs[name]; own || !stored ||
+			err == nil && (limit < 0 || had >= 0 && had <= limit) {
+			continue
+		}
+		value := strconv.FormatInt(had, 10)
+		topic.configs[name], effective[name] = value, value
+		p.warnf("topic %s gets %s=%s, which was the default of its cluster", topic.Name, name, value)
+	}
 }
 
 // checkCleanup keeps the cleanup policy with which the records were uploaded, and reports the

@@ -115,8 +115,10 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 			return errExists
 		}
 		topic.journal, topic.Partitions = *previous, previous.Partitions
-		topic.created, topic.Restored = true, previous.Finished
-		return nil
+		topic.created = true
+		err := p.checkConfigsApplied(d.Topic.Configs)
+		topic.Restored = previous.Finished && err == nil
+		return err
 	}
 	switch {
 	case d.Topic.State == remote.Purging:
@@ -131,12 +133,27 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 	if err != nil {
 		return err
 	}
+	err = each(t, len(manifests),
+		func(t *task.Task, i int) error { return p.checkLastSegment(t, topic, manifests[i]) })
+	if err != nil {
+		return err
+	}
 	topic.journal = journal{From: d.Topic.ID, Generation: p.Generation, version: version,
 		ID: remote.ID(remote.RestoredID(d.ID(), p.client.Bucket.Random.Uint64()))}
 	if p.mayReuseID(topic, manifests) {
 		topic.journal.From, topic.journal.ID = previous.From, previous.ID
 	}
 	return p.configure(t, topic, manifests)
+}
+
+// checkConfigsApplied returns an error unless a topic that exists has the configs in the options.
+func (p *Plan) checkConfigsApplied(configs map[string]string) error {
+	wanted := withoutThrottles(configs)
+	if maps.Copy(wanted, p.options.Configs); maps.Equal(wanted, withoutThrottles(configs)) {
+		return nil
+	}
+	return errors.New("an earlier run has created it with other configs; change them with " +
+		"`odradek topics alter`, and run this command without -c")
 }
 
 var errPurging = errors.New("its grace period has ended, and its objects are being deleted")
@@ -169,12 +186,30 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 		case !p.options.AcceptLoss || !isLost(partition.Err):
 			return nil, errDamaged(i, partition.Err)
 		default:
+			topic.Partitions[i].Rebuilt = true
 			p.Risks = append(p.Risks, fmt.Sprintf("the manifest of partition %d of topic %s is rebuilt "+
 				"by reading all its segments. Deleted records may reappear, and the segments on one side "+
 				"of any gap are deleted", i, topic.Name))
 		}
 	}
 	return readable, nil
+}
+
+// checkLastSegment reads the segment that a claim needs in order to end the open transactions.
+func (p *Plan) checkLastSegment(t *task.Task, topic *Topic, m *remote.Manifest) error {
+	if m.Mirror || m.End <= max(m.Start, m.RestoredEnd) {
+		return nil
+	}
+	last := m.Entries[len(m.Entries)-1]
+	_, err := p.client.Bucket.Download(t, m, last, nil)
+	if err == nil {
+		return nil
+	} else if !p.options.AcceptLoss || !isLost(err) {
+		return errDamaged(m.Partition, err)
+	}
+	p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LOSES at least the offsets %d to "+
+		"%d: %v", m.Partition, topic.Name, last.Base, last.End-1, err))
+	return nil
 }
 
 // partitionGapsMax bounds the partitions that neither the topic object nor a listing shows.
@@ -206,6 +241,10 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	maps.Copy(topic.configs, p.options.Configs)
 	topic.configs[config.RemoteStorageEnable] = "true"
 	result, err := p.client.createTopic(t, topic.creation(1, 0), true)
+	if errors.Is(err, kafka.ErrInvalidConfig) { // the local retention may exceed this cluster's default
+		p.keepRetention(topic, map[string]string{})
+		result, err = p.client.createTopic(t, topic.creation(1, 0), true)
+	}
 	switch {
 	case errors.Is(err, kafka.ErrTopicAuthorizationFailed):
 		return fmt.Errorf("%w: a restore requires CREATE on the topic and ALTER on the cluster",
@@ -215,7 +254,9 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	case result.TopicID != topic.ID():
 		return errUnsupported("active controller")
 	}
-	p.checkCleanup(topic, p.effectiveConfigs(topic, result.Configs), manifests)
+	effective := p.effectiveConfigs(topic, result.Configs)
+	p.keepRetention(topic, effective)
+	p.checkCleanup(topic, effective, manifests)
 	return nil
 }
 
