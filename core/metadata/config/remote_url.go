@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,9 @@ type RemoteLocation struct {
 // ParseRemoteURL parses s3://bucket/prefix, file:///absolute/path or file:relative/path. The text
 // is literal: percent signs are not decoded. Errors omit the URL, which may hold credentials.
 func ParseRemoteURL(url string) (RemoteLocation, error) {
+	if isList(url) {
+		return RemoteLocation{}, errors.New("expected one URL, not a list: a cluster has one store")
+	}
 	if directory, ok := strings.CutPrefix(url, "file://"); ok {
 		if !path.IsAbs(directory) {
 			return RemoteLocation{}, errors.New("a file URL needs three slashes: file:///absolute/path")
@@ -40,6 +44,18 @@ func ParseRemoteURL(url string) (RemoteLocation, error) {
 		return RemoteLocation{}, errors.New(`the prefix must not have empty, "." or ".." elements`)
 	}
 	return RemoteLocation{Bucket: bucket, Prefix: prefix}, nil
+}
+
+// isList reports whether a second URL, absolute path or bucket follows a separator. Other commas
+// and spaces are part of a name.
+func isList(url string) bool {
+	rest, isS3 := strings.CutPrefix(url, "s3://")
+	bucket, _, _ := strings.Cut(rest, "/")
+	items := strings.FieldsFunc(url, func(r rune) bool { return strings.ContainsRune(",; \t\n", r) })
+	return isS3 && strings.Contains(bucket, ",") ||
+		len(items) > 1 && slices.ContainsFunc(items[1:], func(item string) bool {
+			return path.IsAbs(item) || strings.HasPrefix(item, "file:") || strings.Contains(item, "://")
+		})
 }
 
 // checkRemoteURL validates a configured URL against the node's log directories. It compares only
