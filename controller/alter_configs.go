@@ -150,7 +150,8 @@ func (a *alteration) replace(settings []kmsg.AlterConfigsRequestResourceConfig) 
 		a.put(setting.Name, setting.Value)
 	}
 	for _, entry := range a.view.Image.Config(a.resource).Entries() {
-		if names.count[entry.Name] == 0 {
+		// The controller sets RemoteStorageInUse, so a client that omits it does not mean to delete it.
+		if names.count[entry.Name] == 0 && entry.Name != config.RemoteStorageInUse {
 			a.put(entry.Name, nil)
 		}
 	}

@@ -101,3 +101,19 @@ func TestTieringNodes(t *testing.T) {
 		}
 	})
 }
+
+func TestReplacingAllBrokerConfigsKeepsTheStoreInUse(t *testing.T) {
+	n := newNode(t)
+	alter := func(configs ...kmsg.AlterConfigsRequestResourceConfig) []record.Record {
+		records, _ := controller.AlterConfigs(n.view, client(), &kmsg.AlterConfigsRequest{
+			Resources: []kmsg.AlterConfigsRequestResource{
+				{ResourceType: kmsg.ConfigResourceTypeBroker, Configs: configs}}})
+		return records
+	}
+	set := alter(kmsg.AlterConfigsRequestResourceConfig{Name: config.RemoteStorageInUse,
+		Value: new("s3://a")})
+	n.apply(t, set)
+	if removed := alter(); len(set) != 1 || len(removed) != 0 {
+		t.Errorf("%d records set it, and %d remove it", len(set), len(removed))
+	}
+}

@@ -26,10 +26,22 @@ func (m *Manager) ConfirmLeadership(t *task.Task) bool {
 	if c == nil || m.Stopping || m.quorum == nil {
 		return c != nil && !m.Stopping
 	}
+	return c.commit(t, &record.NoOpRecord{})
+}
+
+// SetClusterConfig sets a dynamic config of all brokers without validation, or removes it if value
+// is nil. It reports whether the change is known to be committed.
+func (m *Manager) SetClusterConfig(t *task.Task, name string, value *string) bool {
+	c := m.leadingController()
+	return c != nil && !m.Stopping &&
+		c.commit(t, &record.ConfigRecord{ResourceType: record.BrokerResource, Name: name, Value: value})
+}
+
+func (c *activeController) commit(t *task.Task, r record.Record) bool {
 	if !c.lock(t) {
 		return false
 	}
-	err := c.propose(t, []record.Record{&record.NoOpRecord{}})
+	err := c.propose(t, []record.Record{r})
 	offset := c.image.Provenance().LastOffset
 	c.unlock()
 	return err == nil && c.awaitCommitted(t, offset)

@@ -133,9 +133,11 @@ func collect(view controller.View) (b remote.Backup, secrets remote.Secrets) {
 		}
 		for _, e := range settings.Entries() {
 			c := remote.Config{ResourceType: int8(r.Type), Resource: r.Name, Name: e.Name, Value: e.Value}
-			if isDefault && isSensitive(e.Name) {
+			switch {
+			case isDefault && e.Name == config.RemoteStorageInUse: // a restored cluster records its own
+			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)
-			} else {
+			default:
 				b.Configs = append(b.Configs, c)
 			}
 		}

@@ -135,6 +135,10 @@ func (m *term) laterGeneration(t *task.Task, d *directory) error {
 	if len(d.tiered) == 0 {
 		return nil
 	}
+	if hasPosition(&d.topic) && m.compare(t, d.topic.Metadata) == followed {
+		m.highest = max(m.highest, d.topic.Generation) // an earlier term wrote it
+		return errOutdated
+	}
 	return &refusal{"a later owner has taken over a topic's directory, so nothing is uploaded",
 		fmt.Sprintf("%s has generation %d, but the bucket has generation %d", remote.TopicKey(d.prefix),
 			d.topic.Generation, m.owner.Generation),
@@ -201,7 +205,7 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 		return nil
 	}
 	img := m.image()
-	if img == nil {
+	if img == nil || next.State == remote.Live && storeInUse(img) == "" {
 		return errOutdated
 	}
 	next.Generation, next.Version = m.owner.Generation, old.Version

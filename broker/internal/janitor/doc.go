@@ -4,11 +4,13 @@
 // A term is the janitor's work during one leadership of the quorum. It makes a pass after each
 // relevant metadata change and when a deadline is due, and has no task or timer in between:
 //
-//	check the owner -> update each topic's directory -> upload the backup
+//	check the owner -> record the store -> update each topic's directory -> upload the backup
 //
 // # Invariants
 //
 //   - Nothing is written to a bucket that another cluster owns.
+//   - While a topic is tiered, the cluster takes no new store unless an operator tells it to.
+//   - A term's generation never decreases.
 //   - Only committed metadata is used, and the controller never waits for the store.
 //   - A topic is marked as deleted only in its own generation, and only with proof that this
 //     metadata history once had it tiered. Metadata that has lost changes starts a new generation.

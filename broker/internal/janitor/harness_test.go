@@ -255,6 +255,14 @@ func (n *node) ConfirmLeadership(t *task.Task) bool {
 	return !n.deposed && !n.stopped
 }
 
+func (n *node) SetClusterConfig(t *task.Task, name string, value *string) bool {
+	if !n.ConfirmLeadership(t) {
+		return false
+	}
+	n.commit(&record.ConfigRecord{ResourceType: record.BrokerResource, Name: name, Value: value})
+	return true
+}
+
 func (n *node) HasBatch(_ *task.Task, p image.Provenance) (has, known bool) {
 	return slices.Contains(n.log, p), p.LastOffset >= n.log[0].LastOffset
 }

@@ -31,6 +31,7 @@ type Cluster interface {
 	LeadingImage() *image.Image
 	ConfirmLeadership(t *task.Task) bool
 	HasBatch(t *task.Task, p image.Provenance) (has, known bool)
+	SetClusterConfig(t *task.Task, name string, value *string) bool
 }
 
 // Janitor maintains the bucket while its node is the active controller. It does nothing on shards
@@ -67,7 +68,7 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 	case j.term == nil || j.term.epoch != img.Provenance().LeaderEpoch:
 		j.term = newTerm(j, img.Provenance().LeaderEpoch)
 		j.term.request()
-	case j.term.isNeeded(img) && isRelevant(before, j.Image, changes):
+	case (j.term.isNeeded(img) || storeInUse(img) != "") && isRelevant(before, j.Image, changes):
 		j.term.request()
 	}
 }
@@ -208,12 +209,19 @@ func (m *term) run(t *task.Task) {
 func (m *term) pass(t *task.Task) (due kafka.Instant) {
 	changed := m.changed
 	m.changed, m.backup.stale = false, m.backup.stale || changed
+	if err := m.releaseStore(t); err != nil {
+		m.note(&m.failure, err)
+		return m.failure.retryAt
+	}
 	if m.failure.blocks(t.Now(), changed) {
 		return m.failure.retryAt
 	}
 	err := m.checkOwner(t)
 	if err == nil && !m.listed {
 		err = m.list(t)
+	}
+	if err == nil {
+		err = m.recordStore(t)
 	}
 	if errors.Is(err, errUnused) {
 		m.failure = failure{}

@@ -29,6 +29,9 @@ type ownership struct {
 	owner remote.Owner
 	// owns is set if the latest answer was that this cluster is the owner.
 	owns bool
+	// highest is the highest generation that this cluster is known to have used. Leaders may have
+	// written it to their manifests, which would fence them in any lower one.
+	highest int64
 	// rewound is a generation with an object that the metadata does not follow, or 0.
 	rewound int64
 	// unproven is set if the metadata log no longer reaches back to the owner that the term found.
@@ -49,7 +52,8 @@ func (m *term) checkOwner(t *task.Task) error {
 		return errUnused
 	case lost:
 		o, err = m.newOwner(t, o.Version)
-	case err == nil && (o.Version != m.owner.Version || o.Generation == m.rewound):
+	case err == nil && (o.Version != m.owner.Version || o.Generation == m.rewound ||
+		o.Generation < m.highest):
 		err = m.adopt(t, &o, img)
 	}
 	if img = m.image(); err != nil {
@@ -78,7 +82,7 @@ func (m *term) checkOwner(t *task.Task) error {
 		m.directories, m.listed, m.backup = nil, false, backupState{stale: true}
 		m.logGeneration(o.Generation)
 	}
-	m.owner = o
+	m.owner, m.highest = o, o.Generation
 	return nil
 }
 
@@ -93,7 +97,7 @@ func (m *term) logGeneration(generation int64) {
 }
 
 // adopt checks an owner that another term or a restore wrote. It advances the generation if the
-// metadata has lost changes.
+// metadata has lost changes, or if the owner is an outdated copy.
 func (m *term) adopt(t *task.Task, o *remote.Owner, img *image.Image) error {
 	known := append(voterDirectories(img), brokerDirectories(img)...)
 	if !o.Is(m.ClusterID, func(id remote.ID) bool {
@@ -102,9 +106,21 @@ func (m *term) adopt(t *task.Task, o *remote.Owner, img *image.Image) error {
 	}) {
 		return m.notOwner(img, o, "another cluster")
 	}
+	if o.Generation < m.highest {
+		if !m.cluster.ConfirmLeadership(t) {
+			return errOutdated
+		}
+		o.Generation, m.replaces = m.highest+1, true
+		return nil
+	}
 	if o.Generation != m.rewound {
 		if o.Metadata.Generation != o.Generation {
 			return nil // a restore has claimed the bucket for this cluster
+		}
+		if m.highest == 0 {
+			if err := m.checkMoved(t, img); err != nil {
+				return err
+			}
 		}
 		if order := m.compare(t, o.Metadata); order != contradicted {
 			m.unproven = m.unproven || order == unknown
@@ -138,9 +154,10 @@ func (m *term) notOwner(img *image.Image, o *remote.Owner, who string) error {
 // generation is above all others, unless this metadata provably wrote the latest one.
 func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, error) {
 	// latest is the highest generation. ours is set if the metadata knows one of its topics, and
-	// proven if it follows all of them.
-	latest, ours, proven := int64(0), false, false
+	// proven if it follows all of them. used is set if it knows a topic of any generation.
+	latest, ours, proven, used := int64(0), false, false, false
 	add := func(generation int64, known, follows bool) {
+		used = used || known
 		if generation > latest {
 			latest, ours, proven = generation, known, follows
 		} else if generation == latest {
@@ -160,8 +177,12 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 		add(topic.Generation, follows || img.TopicByID(kafka.TopicID(topic.ID)) != nil, follows)
 		return nil
 	})
-	if err != nil {
-		return remote.Owner{}, err
+	img := m.image()
+	if err != nil || img == nil {
+		return remote.Owner{}, cmp.Or(err, errOutdated)
+	}
+	if corrupt == "" && !used && storeInUse(img) != "" {
+		return remote.Owner{}, m.wrongStore(img)
 	}
 	if corrupt != "" && latest > 0 && !ours {
 		m.owns = false
@@ -173,8 +194,8 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 	if n := len(backups); n > 0 && backups[n-1] > latest {
 		add(backups[n-1], false, false)
 	}
-	if !proven || latest < m.owner.Generation || latest == m.rewound {
-		latest = max(latest, m.owner.Generation) + 1
+	if !proven || latest < m.highest || latest == m.rewound {
+		latest = max(latest, m.highest) + 1
 	}
 	m.owner.Version, m.replaces = "", corrupt != "" || latest > 1 || proven
 	return remote.Owner{ClusterID: m.ClusterID, Generation: latest, Version: corrupt}, err

@@ -27,6 +27,9 @@ var dynamicDefinitions = [...]Definition{
 		Doc: "The maximum rate in bytes per second at which a broker sends data to the replicas listed" +
 			" in leader.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
 			" not throttled."},
+	{Name: RemoteStorageInUse, Type: String, Unset: true, Importance: Low, Update: ClusterWide,
+		Doc: "The URL of the store that has the tiered topics, which the controller records. While it" +
+			" is set, the cluster writes nothing to a new store. Delete it to start over in one."},
 	{Name: AlterLogDirsRate, Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(0),
 		Doc: "The maximum rate in bytes per second at which a broker moves replicas between its log" +
@@ -34,7 +37,7 @@ var dynamicDefinitions = [...]Definition{
 }
 
 // Dynamic returns the definition of a dynamic-only broker setting, and whether it exists.
-// Reassignment tools set these throttles for the duration of a reassignment.
+// Reassignment tools set the throttles for the duration of a reassignment.
 func Dynamic(name string) (definition *Definition, ok bool) {
 	return find(dynamicDefinitions[:], name)
 }

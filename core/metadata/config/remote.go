@@ -11,6 +11,7 @@ const (
 	RemoteSystemEnable         = "remote.log.storage.system.enable"
 	RemoteStorageURL           = "remote.storage.url"
 	RemoteEncryptionKey        = "remote.storage.encryption.key"
+	RemoteStorageInUse         = "remote.storage.in.use"
 	remoteTaskIntervalMs       = "remote.log.manager.task.interval.ms"
 	remoteCopyBytesPerSecond   = "remote.log.manager.copy.max.bytes.per.second"
 	remoteFetchBytesPerSecond  = "remote.log.manager.fetch.max.bytes.per.second"

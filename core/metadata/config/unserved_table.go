@@ -76,6 +76,7 @@ var unservedSettings = [...]unserved{
 	{name: "replication.quota.", reason: "is fixed: a replication throttle has a window of 1 second"},
 	{name: LeaderThrottledRate, reason: onlyDynamic},
 	{name: FollowerThrottledRate, reason: onlyDynamic},
+	{name: RemoteStorageInUse, reason: "is set by the controller: use " + RemoteStorageURL},
 	{name: "leader.imbalance.", reason: removed},
 	{name: "controlled.shutdown.", reason: removed},
 
