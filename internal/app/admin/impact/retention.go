@@ -99,25 +99,51 @@ func expired(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtent
 // addRemote adds the records that are only in remote storage, for the topics that can lose them:
 // those that are not tiered in future, and those that may exceed their retention.bytes. The sizes
 // of single segments are unknown, so a size limit may delete all of them.
+//
+// When tiering is disabled, the highest local start of any replica becomes the log start. Only the
+// leader reports its own, so with several replicas the bound is the end of the uploaded records.
 func (l losses) addRemote(ctx context.Context, query admin.OffsetQuery, logs *admin.LogExtents,
 	future map[string]values) {
-	var set kadm.TopicsSet
+	var set, replicated kadm.TopicsSet
 	query.Topics.EachPartition(func(p kadm.PartitionDetail) {
 		configs := future[p.Topic]
 		log, bytesMax := logs.Of(p.Topic, p.Partition), configs.number(retentionBytes)
 		fits := log.RemoteBytes() >= 0 && log.TotalBytes() <= bytesMax
 		limited := bytesMax >= 0 && deletes(configs) && !fits
-		if (limited || !strings.EqualFold(configs[remoteEnable], "true")) && log.Records() > 0 {
+		untiered := !strings.EqualFold(configs[remoteEnable], "true")
+		if (limited || untiered) && log.Records() > 0 {
 			set.Add(p.Topic, p.Partition)
+			if untiered && len(p.Replicas) > 1 {
+				replicated.Add(p.Topic, p.Partition)
+			}
 		}
 	})
 	ctx, cancel := limit(ctx)
 	defer cancel()
 	starts := query.List(ctx, admin.AssignmentOf(set), kafka.EarliestLocalTimestamp)
+	uploaded := query.List(ctx, admin.AssignmentOf(replicated), kafka.LatestTieredTimestamp)
 	starts.Each(func(local kadm.ListedOffset) {
-		start := logs.Of(local.Topic, local.Partition).Start
-		if local.Err == nil && local.Offset > max(start, l[local.Topic][local.Partition].end) {
-			l.add(local.Topic, local.Partition, span{start, local.Offset})
+		log, end := logs.Of(local.Topic, local.Partition), local.Offset
+		if last, asked := uploaded.Lookup(local.Topic, local.Partition); asked {
+			end = highestLocalStart(log, end, last, future[local.Topic])
+		}
+		if local.Err == nil && end > max(log.Start, l[local.Topic][local.Partition].end) {
+			l.add(local.Topic, local.Partition, span{log.Start, end})
 		}
 	})
+}
+
+// highestLocalStart bounds the local starts of all replicas, given the leader's and the last
+// uploaded offset.
+func highestLocalStart(log admin.LogExtent, leader int64, last kadm.ListedOffset,
+	configs values) int64 {
+	offloaded := leader > log.Start
+	switch {
+	case !offloaded && strings.Contains(configs[cleanupPolicy], "compact"): // only mirrored
+	case last.Err == nil:
+		return max(leader, last.Offset+1)
+	case offloaded || log.Tiers != nil: // the store is unavailable
+		return log.End
+	}
+	return leader
 }
