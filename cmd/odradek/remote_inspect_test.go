@@ -73,6 +73,46 @@ func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
 		"odradek remote list"+store, `^$`)
 }
 
+func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
+	t.Parallel()
+	b := startTieredBroker(t)
+	objects := func(pattern string) []string {
+		paths, _ := filepath.Glob(b.dir + "-remote/topics/*/" + pattern)
+		return paths
+	}
+	const verify = "odradek remote verify events"
+	const accept = "delete-records events --partition 0 --before 3"
+	if err := os.Truncate(objects("0/manifest")[0], 10); err != nil {
+		t.Fatal(err)
+	}
+	b.expectLines(t, verify, `or delete the object.*\t0\t3\tunreadable.*`+accept+`.*exit status 1`)
+	if err := os.RemoveAll(objects("0")[0]); err != nil {
+		t.Fatal(err)
+	}
+	b.expectLines(t, verify, `\t0\t3\tunreadable.*no longer local.*`+accept+`.*exit status 1`)
+	b.mustRunAll(t, accept+" --yes")
+	b.eventually(t, verify, "\tok\t")
+}
+
+func TestMissingStoreIsNotReplaced(t *testing.T) {
+	t.Parallel()
+	b := startTieredBroker(t)
+	b.expectLines(t, "odradek configs describe brokers", `remote.storage.in.use\tfile://.*-remote`)
+	if err := os.Rename(b.dir+"-remote", b.dir+"-away"); err != nil {
+		t.Fatal(err)
+	}
+	b.mustRunAll(t, "topics create fresh -c remote.storage.enable=true")
+	b.eventually(t, "odradek cluster health", "warning: broker 1 cannot upload")
+	if err := os.Rename(b.dir+"-away", b.dir+"-remote"); err != nil {
+		t.Fatalf("the node has written to the missing store: %v", err)
+	}
+	b.eventually(t, "odradek remote list", "fresh")
+	b.mustRunAll(t, "topics alter fresh --yes -c remote.storage.enable=false"+
+		" -c remote.log.delete.on.disable=true")
+	b.eventually(t, "odradek remote list --json", `"state":"deleted"`)
+	b.expectLines(t, "odradek remote purge fresh --yes", "uploads start in 2 to 3 minutes")
+}
+
 var remoteChanges = []guardedChange{
 	{"remote purge events --id OLD", "cannot be restored", "remote list"},
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -93,30 +94,42 @@ func (s *session) describe(t *task.Task, name string, d tiered.Directory,
 	return rows
 }
 
+// isInCluster reports whether the cluster has the very topic that is in a directory.
+func (s *session) isInCluster(name string, d tiered.Directory) bool {
+	if s.prefixInCluster(name) != d.Prefix {
+		return false
+	}
+	if id := kafka.TopicID(s.metadata.Topics[name].ID); d.Err == nil && id != d.ID() {
+		fmt.Fprintf(s.c.Err, "warning: the cluster's topic %s has ID %v, and no longer uploads here\n",
+			name, id)
+		return false
+	}
+	return true
+}
+
+// listOffsets queries the leaders of the cluster's topic. It returns each partition's offset or
+// error, and the first error.
+func (s *session) listOffsets(t *task.Task, name string, at kafka.Timestamp) (
+	listed kadm.ListedOffsets, _ error) {
+	q := admin.OffsetQuery{Client: s.client, Topics: s.metadata.Topics, Timeout: s.k.Timeout}
+	all := admin.Assignment{{Topic: name, Partitions: s.metadata.Topics[name].Partitions.Numbers()}}
+	err := s.request(t, func(ctx context.Context) error {
+		listed = q.List(ctx, all, at)
+		return listed.Error()
+	})
+	return listed, err
+}
+
 // localOffsets queries the leaders, if the cluster has the very topic that is in a directory.
 func (s *session) localOffsets(t *task.Task, name string, d tiered.Directory) (
 	starts, ends kadm.ListedOffsets) {
-	if s.prefixInCluster(name) != d.Prefix {
+	if !s.isInCluster(name, d) {
 		return nil, nil
 	}
-	detail := s.metadata.Topics[name]
-	if d.Err == nil && kafka.TopicID(detail.ID) != d.ID() {
-		fmt.Fprintf(s.c.Err, "warning: the cluster's topic %s has ID %v, and no longer uploads here\n",
-			name, kafka.TopicID(detail.ID))
-		return nil, nil
-	}
-	q := admin.OffsetQuery{Client: s.client, Topics: s.metadata.Topics, Timeout: s.k.Timeout}
-	all := admin.Assignment{{Topic: name, Partitions: detail.Partitions.Numbers()}}
-	_ = s.request(t, func(ctx context.Context) error { // each partition has its own error
-		starts = q.List(ctx, all, kafka.EarliestLocalTimestamp)
-		ends = q.List(ctx, all, kafka.LatestTimestamp)
-		return nil
-	})
-	for _, listed := range []kadm.ListedOffsets{starts, ends} {
-		if err := listed.Error(); err != nil {
-			fmt.Fprintf(s.c.Err, "warning: some local offsets of %s are unknown: %v\n", name, err)
-			break
-		}
+	starts, startErr := s.listOffsets(t, name, kafka.EarliestLocalTimestamp)
+	ends, endErr := s.listOffsets(t, name, kafka.LatestTimestamp)
+	if err := cmp.Or(startErr, endErr); err != nil {
+		fmt.Fprintf(s.c.Err, "warning: some local offsets of %s are unknown: %v\n", name, err)
 	}
 	return starts, ends
 }

@@ -43,6 +43,9 @@ period of a deleted topic, or for a topic of a lost cluster. An interrupted purg
 A topic that the store's owner may still use is rejected: delete it in the cluster first. If that
 cluster no longer exists, pass --cluster-lost.
 
+If you enable the topic's tiering again, its uploads start 2 to 3 minutes after the purge, because
+the controller first waits for delayed deletions.
+
 Piped output is tab-separated: topic, ID, partitions, bytes, deleted objects.`,
 		Example: cmdline.Examples(
 			"odradek remote purge events --dry-run",
@@ -123,6 +126,7 @@ func (p *purge) apply(t *task.Task, d tiered.Directory) (deleted int64, err erro
 	fmt.Fprintf(p.c.Err, "purged %v: deleted %s\n", d, units.Plural(deleted, "object"))
 	if p.reusable {
 		fmt.Fprintln(p.c.Err, "it stays listed as purging, because the owner may still have the topic")
+		fmt.Fprintln(p.c.Err, "if you enable its tiering again, uploads start in 2 to 3 minutes")
 	}
 	return deleted, nil
 }

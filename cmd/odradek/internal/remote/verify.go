@@ -1,15 +1,20 @@
 package remote
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/tiered"
 	"odradek/internal/base/units"
 	"odradek/internal/remote"
@@ -20,8 +25,9 @@ func verifyCommand(o *opener) *cobra.Command {
 		Use:   "verify TOPIC [flags]",
 		Short: "Download and check all of a topic's segments",
 		Long: `Download every segment of a topic, and check that the offsets are contiguous and that the
-checksums, record batches and leader epochs are intact. The cluster may keep running. The exit
-status is 1 if anything is damaged.
+checksums, record batches and leader epochs are intact. The cluster may keep running. If the
+command is connected to it, it also checks that the store has every record that the leaders no
+longer have locally. The exit status is 1 if anything is damaged.
 
 Each partition has one row, followed by one for each damaged range of offsets. Piped output is
 tab-separated: topic, partition, start, end, status (ok, damaged or, for a range, unreadable),
@@ -39,16 +45,47 @@ intact segments, their bytes, error, remedy.`,
 			if err != nil {
 				return err
 			}
-			reader, status := s.newReader("verified", tiered.Bytes(partitions))
-			defer status.Clear()
-			verdicts, err := reader.Verify(t, partitions)
-			if status.Clear(); err != nil {
+			verdicts, err := s.verify(t, args[0], d, partitions)
+			if err != nil {
 				return clierr.Wrap("verify "+d.String(), err)
 			}
 			return s.report(args[0], d, verdicts, *asJSON)
 		})
 	}
 	return command
+}
+
+// verify checks a topic's objects, and compares them with the cluster's topic if there is one.
+func (s *session) verify(t *task.Task, name string, d tiered.Directory,
+	partitions []tiered.Partition) (verdicts []tiered.Verdict, err error) {
+	var localStarts kadm.ListedOffsets
+	var unknown error
+	inCluster := s.isInCluster(name, d)
+	if inCluster { // Verdict.Cover needs manifests that are newer than the local starts
+		localStarts, unknown = s.listOffsets(t, name, kafka.EarliestLocalTimestamp)
+		d.Topic.Partitions = max(d.Topic.Partitions, int32(len(s.metadata.Topics[name].Partitions)))
+		if partitions, err = tiered.Partitions(t, s.bucket, d); err != nil {
+			return nil, err
+		}
+	}
+	reader, status := s.newReader("verified", tiered.Bytes(partitions))
+	verdicts, err = reader.Verify(t, partitions)
+	if status.Clear(); err != nil || !inCluster {
+		return verdicts, err
+	}
+	logStarts, err := s.listOffsets(t, name, kafka.EarliestTimestamp)
+	if err = cmp.Or(unknown, err); err != nil {
+		fmt.Fprintf(s.c.Err, "warning: cannot check that the store has all offloaded records of %s: "+
+			"%v\n", name, err)
+	}
+	for i, v := range verdicts {
+		logStart := admin.ListedOffset(logStarts, name, int32(v.Partition))
+		localStart := admin.ListedOffset(localStarts, name, int32(v.Partition))
+		if logStart >= 0 && localStart >= 0 {
+			verdicts[i].Cover(kafka.Offset(logStart), kafka.Offset(localStart))
+		}
+	}
+	return verdicts, nil
 }
 
 // newReader returns a reader that shows its progress.
@@ -106,15 +143,38 @@ func rangeOf(f tiered.Fault) string {
 
 func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
 	const recover = "recover the object from a backup or an earlier version in the bucket"
+	const reupload = "the leader has these records, and uploads them again before it deletes them"
+	deleteBelow := func(end kafka.Offset) string {
+		return fmt.Sprintf("delete all records of the partition below offset %d with `%s`", end,
+			cmdline.Quote("odradek", "delete-records", name, "--partition", fmt.Sprint(v.Partition),
+				"--before", fmt.Sprint(end)))
+	}
 	switch {
 	case errors.Is(f.Err, remote.ErrFormat):
 		return "run this command with the release of Odradek that the cluster runs"
 	case errors.Is(f.Err, remote.ErrManifestLost):
 		return "if the partition's first upload is in progress, verify again later; otherwise " + recover
 	case f.End < 0:
-		return recover
+		return recover + "; or delete the object, which loses the records that are no longer local, " +
+			"and verify again"
+	case errors.Is(f.Err, tiered.ErrUncovered):
+		return "check the store's URL, and recover the partition's objects; or " + deleteBelow(f.End)
+	case v.Mirror:
+		return recover + "; a running cluster has these records, and the next rewrite of the mirror " +
+			"replaces the object"
+	case v.LocalStart < 0:
+		return recover + "; or, if verifying with --bootstrap does not find the records on the " +
+			"leader, " + deleteBelow(f.End)
+	case f.End <= v.LocalStart:
+		return recover + "; or " + deleteBelow(f.End)
+	case f.Page:
+		return fmt.Sprintf("%s; or, to keep only the local records, from offset %d, disable tiering, "+
+			"run `odradek remote purge` and enable it again", recover, v.LocalStart)
+	case f.Base < v.LocalStart: // the broker can rebuild only a whole segment
+		return fmt.Sprintf("%s; or save the records from offset %d, which are still local, and %s",
+			recover, v.LocalStart, deleteBelow(f.End))
+	case errors.Is(f.Err, env.ErrNotExist):
+		return "none is needed: " + reupload
 	}
-	return fmt.Sprintf("%s; or delete all records of the partition below offset %d with `%s`",
-		recover, f.End, cmdline.Quote("odradek", "delete-records", name, "--partition",
-			fmt.Sprint(v.Partition), "--before", fmt.Sprint(f.End)))
+	return "delete the object: " + reupload
 }

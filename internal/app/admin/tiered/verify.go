@@ -1,9 +1,16 @@
 package tiered
 
 import (
+	"errors"
+	"fmt"
+
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/remote"
 )
+
+// ErrUncovered means that records are neither on the leader's disk nor in the manifest.
+var ErrUncovered = errors.New("the manifest lacks records that are no longer local")
 
 // Verdict is the result of verifying a partition.
 type Verdict struct {
@@ -14,13 +21,40 @@ type Verdict struct {
 	// Segments and Bytes count the intact segments. Those that expired meanwhile are not checked.
 	Segments, Bytes int64
 	Faults          []Fault
+	// LocalStart is the leader's first local offset, or NoOffset unless Cover has set it.
+	LocalStart kafka.Offset
+	// Mirror is set if the manifest is that of a compacted partition.
+	Mirror bool
+}
+
+// Cover adds a fault for each range that the leader has offloaded and the manifest lacks. All three
+// advance, so localStart must be read before the manifest, and logStart after it.
+func (v *Verdict) Cover(logStart, localStart kafka.Offset) {
+	if v.Start == kafka.NoOffset && errors.Is(v.Faults[0].Err, remote.ErrFormat) {
+		return // a later release can read the manifest
+	}
+	v.LocalStart = localStart
+	add := func(base, end kafka.Offset) {
+		if base < end {
+			v.Faults = append(v.Faults, Fault{Base: base, End: end,
+				Err: fmt.Errorf("%w: the local log starts at offset %d", ErrUncovered, localStart)})
+		}
+	}
+	if v.Start >= v.End {
+		add(logStart, localStart)
+		return
+	}
+	add(logStart, min(v.Start, localStart))
+	add(max(v.End, logStart), localStart)
 }
 
 // Fault is a range of offsets [Base, End) that cannot be read. Both are NoOffset for the manifest.
 type Fault struct {
 	Base, End kafka.Offset
-	// Err names the object, and satisfies IsDamage.
+	// Err names the object, and satisfies IsDamage unless it is ErrUncovered.
 	Err error
+	// Page is set if the object is a page of the manifest, which a broker cannot rebuild.
+	Page bool
 }
 
 // Verify downloads and checks every segment. It fails only if it cannot finish the check.
@@ -32,13 +66,14 @@ func (r *Reader) Verify(t *task.Task, partitions []Partition) ([]Verdict, error)
 }
 
 func (r *Reader) verify(t *task.Task, partition Partition, v *Verdict) error {
-	*v = Verdict{Partition: partition.ID.Partition, Start: kafka.NoOffset, End: kafka.NoOffset}
+	*v = Verdict{Partition: partition.ID.Partition, Start: kafka.NoOffset, End: kafka.NoOffset,
+		LocalStart: kafka.NoOffset}
 	if partition.Err != nil {
-		v.Faults = []Fault{{kafka.NoOffset, kafka.NoOffset, partition.Err}}
+		v.Faults = []Fault{{Base: kafka.NoOffset, End: kafka.NoOffset, Err: partition.Err}}
 		return nil
 	}
 	m := partition.Manifest
-	v.Start, v.End = m.Start, m.End
+	v.Start, v.End, v.Mirror = m.Start, m.End, m.Mirror
 	for from, rereads := m.Start, 0; from < min(v.End, m.End); {
 		pieces, err := r.next(t, m, from)
 		if err != nil {
@@ -53,7 +88,7 @@ func (r *Reader) verify(t *task.Task, partition Partition, v *Verdict) error {
 			if err != nil {
 				return err
 			} else if current == nil {
-				v.Faults, from = append(v.Faults, Fault{max(p.Base, from), p.End, p.err}), p.End
+				v.Faults, from = append(v.Faults, Fault{max(p.Base, from), p.End, p.err, p.Level > 0}), p.End
 				continue
 			}
 			if rereads++; rereads > rereadsMax {
