@@ -241,7 +241,7 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	maps.Copy(topic.configs, p.options.Configs)
 	topic.configs[config.RemoteStorageEnable] = "true"
 	result, err := p.client.createTopic(t, topic.creation(1, 0), true)
-	if errors.Is(err, kafka.ErrInvalidConfig) { // the local retention may exceed this cluster's default
+	if errors.Is(err, kafka.ErrInvalidConfig) { // the local retention may exceed the default
 		p.keepRetention(topic, map[string]string{})
 		result, err = p.client.createTopic(t, topic.creation(1, 0), true)
 	}
