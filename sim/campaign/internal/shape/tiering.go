@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"odradek/core/metadata/config"
@@ -40,6 +41,9 @@ func (s *Shape) DrawTiering() {
 		return
 	}
 	s.Tiering = drawTiering(chance.New(s.Seed, "tiering"))
+	// A random default for local retention may exceed a topic's total retention.
+	s.Settings = slices.DeleteFunc(s.Settings,
+		func(e config.Entry) bool { return strings.HasPrefix(e.Name, "log.local.retention.") })
 	s.Settings = append(s.Settings, s.Tiering.settings...)
 	if draw.OneIn(2) {
 		s.Topics = append(s.Topics, Topic{Name: SwitchedTopic, Partitions: 1 + int32(draw.Below(2)),
