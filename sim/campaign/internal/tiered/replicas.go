@@ -1,6 +1,7 @@
 package tiered
 
 import (
+	"cmp"
 	"iter"
 	"path"
 	"slices"
@@ -197,6 +198,7 @@ func (w *Workload) compareProducers(leader, follower *replica.Replica, n *harnes
 			// These may come from records below the start.
 			all[i].CoordinatorEpoch, all[i].TransactionStart = 0, min(all[i].TransactionStart, 0)
 		}
+		slices.SortFunc(all, func(a, b log.ProducerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 		return all
 	}
 	if got, want := known(follower), known(leader); !slices.Equal(got, want) {
