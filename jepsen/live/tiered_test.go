@@ -284,6 +284,10 @@ func (c *tieredCluster) interruptStore(ctx context.Context, round *Round) (err e
 	}
 	withKill := c.outages%4 >= 2
 	c.outages++
+	// A replica that is behind its leader's local log cannot rejoin the ISR without the store.
+	if err := c.cluster.awaitFullISR(ctx, c.admin); err != nil {
+		return err
+	}
 	disturbed := func() int64 {
 		count := c.sum(victims, "odradek_remote_failed_requests_total")
 		for _, p := range victims {
@@ -305,8 +309,10 @@ func (c *tieredCluster) interruptStore(ctx context.Context, round *Round) (err e
 	}); err != nil {
 		return err
 	}
-	if withKill {
-		err = c.killNodes(ctx, round)
+	if withKill { // the other faults wait for full ISRs
+		killed := c.cluster.chooseVictims(c.random)
+		kill(killed)
+		round.Killed, c.kills, err = len(killed), c.kills+len(killed), c.cluster.start(ctx)
 	}
 	if err = cmp.Or(err, c.awaitWrites(ctx)); err != nil {
 		return fmt.Errorf("while the store %s: %w", kind, err)
