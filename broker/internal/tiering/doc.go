@@ -5,6 +5,7 @@
 //	                expire.go              applies the total retention, and deletes orphans
 //	                recover.go             adopts the manifest after an unclean election or a restore
 //	every replica   offload.go             deletes local segments that the manifest covers
+//	                history.go             checks that the manifest has this log's records
 //	                cache.go, read.go      serves remote records
 //	                prefix.go              lets a follower start after the remote records
 //
@@ -15,7 +16,8 @@
 //   - A local segment is deleted only after this replica has read a manifest that covers it and
 //     agrees with its log.
 //   - Objects are deleted only after the ISR has stored a log start offset above them.
-//   - Nothing but a read of remote records and an unclean election waits for the store.
+//   - Only three things wait for the store: a read of remote records, an unclean election, and a
+//     follower that is behind the leader's local log.
 //
 // Read manager.go first, then lead.go. See docs/tiered-storage.md.
 package tiering

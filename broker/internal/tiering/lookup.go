@@ -152,7 +152,7 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 		})
 		return errors.Join(err, failed)
 	})
-	if errors.Is(err, env.ErrNotExist) || errors.Is(err, errUncovered) {
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, errUncovered) || errors.Is(err, errDiverged) {
 		m.readFailed(s.partition, err)
 	}
 	return found, err

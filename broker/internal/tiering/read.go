@@ -224,8 +224,9 @@ func (p *partition) readBytes(t *task.Task, offset kafka.Offset, bytesMax int,
 	return Records{}, log.ErrClosed
 }
 
-// withManifest calls use with a manifest that has an offset. If an object is missing, it calls use
-// again with the current manifest. It fails with errChanged if the offset has been deleted.
+// withManifest calls use with a manifest that has an offset. If an object is missing, or the
+// manifest is of another history, it tries again with the current one. It fails with errChanged if
+// the offset has been deleted or the log has changed.
 func (p *partition) withManifest(t *task.Task, offset kafka.Offset,
 	use func(*remote.Manifest) error) error {
 	var missing error
