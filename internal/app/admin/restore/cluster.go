@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/app/admin/tiered"
 	"odradek/internal/remote"
 )
 
@@ -110,17 +111,8 @@ func wrap(err error, format string, args ...any) error {
 	return fmt.Errorf("%s: %w", fmt.Sprintf(format, args...), err)
 }
 
-// each is like task.Each, but returns the first error and starts no work after it.
-func each(t *task.Task, count int, work func(t *task.Task, i int) error) (first error) {
-	task.Each(t, "restore", count, requestsMax, func(t *task.Task, i int) {
-		if first != nil {
-			return
-		}
-		if err := work(t, i); first == nil {
-			first = err
-		}
-	})
-	return first
+func each(t *task.Task, count int, work func(t *task.Task, i int) error) error {
+	return tiered.Each(t, count, requestsMax, work)
 }
 
 // metadata describes the named topics, or all if there are none. It creates no topic.

@@ -60,7 +60,7 @@ func Directories(t *task.Task, b *remote.Bucket) (all []Directory, err error) {
 		return true, nil
 	})
 	if err == nil {
-		err = each(t, len(all), readsMax, func(t *task.Task, i int) error { return all[i].read(t, b) })
+		err = Each(t, len(all), readsMax, func(t *task.Task, i int) error { return all[i].read(t, b) })
 	}
 	slices.SortFunc(all, func(a, b Directory) int {
 		return cmp.Or(cmp.Compare(a.Topic.Name, b.Topic.Name), cmp.Compare(a.Prefix, b.Prefix))
@@ -117,7 +117,7 @@ func Partitions(t *task.Task, b *remote.Bucket, d Directory) ([]Partition, error
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b Partition) int { return a.ID.Compare(b.ID) })
-	return all, each(t, len(all), readsMax, func(t *task.Task, i int) (err error) {
+	return all, Each(t, len(all), readsMax, func(t *task.Task, i int) (err error) {
 		p := &all[i]
 		if p.Manifest, err = b.ManifestOrNew(t, p.ID); IsDamage(err) {
 			p.Err, err = err, nil
@@ -136,8 +136,8 @@ func Bytes(partitions []Partition) (sum int64) {
 	return sum
 }
 
-// each is like task.Each, but returns the first error and starts no work after it.
-func each(t *task.Task, count, width int, work func(t *task.Task, i int) error) (first error) {
+// Each is like task.Each, but returns the first error and starts no work after it.
+func Each(t *task.Task, count, width int, work func(t *task.Task, i int) error) (first error) {
 	task.Each(t, "access the bucket", count, width, func(t *task.Task, i int) {
 		if first == nil {
 			err := work(t, i)
@@ -159,7 +159,7 @@ type Size struct {
 // Sizes reads the manifests of several directories.
 func Sizes(t *task.Task, b *remote.Bucket, all []Directory) ([]Size, error) {
 	sizes := make([]Size, len(all))
-	return sizes, each(t, len(all), readsMax/4, func(t *task.Task, i int) error {
+	return sizes, Each(t, len(all), readsMax/4, func(t *task.Task, i int) error {
 		partitions, err := Partitions(t, b, all[i])
 		sizes[i] = Size{len(partitions), Bytes(partitions), all[i].Err}
 		for _, p := range partitions {

@@ -31,7 +31,7 @@ type Reader struct {
 func (r *Reader) eachPartition(t *task.Task, count int,
 	work func(t *task.Task, i int) error) error {
 	r.width = downloadsMax / max(1, min(count, scansMax))
-	return each(t, count, scansMax, work)
+	return Each(t, count, scansMax, work)
 }
 
 // piece is a verified segment or, if err is set, a segment or page that is damaged or gone.
@@ -58,7 +58,7 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 	} else if err != nil {
 		pieces = append(pieces, piece{Entry: last, err: err}) // the page that could not be read
 	}
-	return pieces, each(t, len(pieces), r.width, func(t *task.Task, i int) error {
+	return pieces, Each(t, len(pieces), r.width, func(t *task.Task, i int) error {
 		p := &pieces[i]
 		if p.err == nil {
 			p.segment, p.err = r.Bucket.Download(t, m, p.Entry, nil)
