@@ -36,7 +36,7 @@ type Entry struct {
 	Segments int64 `json:"segments"`
 	Bytes    int64 `json:"bytes"`
 	// MaxTimestamp is the largest timestamp of a record, or NoTimestamp. Uploaded is the time of the
-	// last upload.
+	// last upload, or NoTimestamp if Rebuild has derived the entry.
 	MaxTimestamp kafka.Timestamp `json:"max_timestamp"`
 	Uploaded     kafka.Timestamp `json:"uploaded"`
 }
@@ -147,7 +147,7 @@ func (m *Manifest) Key(n Name) string { return PartitionPrefix(m.ID()) + n.Strin
 func (m *Manifest) Total() Entry { return total(m.Entries) }
 
 func total(entries []Entry) Entry {
-	sum := Entry{MaxTimestamp: kafka.NoTimestamp}
+	sum := Entry{MaxTimestamp: kafka.NoTimestamp, Uploaded: kafka.NoTimestamp}
 	for i, e := range entries {
 		if i == 0 {
 			sum.Base = e.Base

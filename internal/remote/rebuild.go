@@ -36,7 +36,7 @@ func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 	var chain []*Upload
 	if len(old.Entries) > 0 {
 		m.Mirror = old.Mirror
-		chain, err = b.salvage(t, old, now)
+		chain, err = b.salvage(t, old)
 	}
 	if len(old.Entries) == 0 || isGone(err) {
 		chain, err = b.derive(t, m, now)
@@ -61,8 +61,7 @@ func (b *Bucket) Rebuild(t *task.Task, id kafka.TopicPartition, compacted bool,
 func isGone(err error) bool { return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) }
 
 // salvage returns segments for a manifest, from which a log can continue.
-func (b *Bucket) salvage(t *task.Task, m *Manifest, now kafka.Timestamp) (
-	chain []*Upload, _ error) {
+func (b *Bucket) salvage(t *task.Task, m *Manifest) (chain []*Upload, _ error) {
 	entries, err := b.Segments(t, m, m.Start, math.MaxInt)
 	if err != nil {
 		return nil, err
@@ -79,7 +78,7 @@ func (b *Bucket) salvage(t *task.Task, m *Manifest, now kafka.Timestamp) (
 	epochs := m.Epochs
 	for _, e := range entries {
 		if m.Mirror {
-			if e, err = b.replaceDamaged(t, m, e, now); err != nil {
+			if e, err = b.replaceDamaged(t, m, e); err != nil {
 				return nil, err
 			}
 		}
@@ -93,15 +92,14 @@ func (b *Bucket) salvage(t *task.Task, m *Manifest, now kafka.Timestamp) (
 }
 
 // replaceDamaged returns e if its segment is intact, and otherwise stores one without records.
-func (b *Bucket) replaceDamaged(t *task.Task, m *Manifest, e Entry, now kafka.Timestamp) (
-	Entry, error) {
+func (b *Bucket) replaceDamaged(t *task.Task, m *Manifest, e Entry) (Entry, error) {
 	if _, err := b.Download(t, m, e, nil); !isGone(err) {
 		return e, err
 	}
 	empty := batch.NewBuilder()
 	empty.At(e.End-1, m.EpochAt(e.End-1))
-	empty.Append(e.Newest(), nil, nil)
-	u, err := b.Prepare(t, Segment{Batches: empty.Build().Emptied()}, e.Base, m.Writer, now)
+	empty.Append(kafka.NoTimestamp, nil, nil)
+	u, err := b.Prepare(t, Segment{Batches: empty.Build().Emptied()}, e.Base, m.Writer, e.Uploaded)
 	if err != nil {
 		return e, err
 	}
@@ -224,5 +222,8 @@ func (b *Bucket) examine(t *task.Task, m *Manifest, e Entry, now kafka.Timestamp
 		return nil, wrap("read", key, err)
 	}
 	u.Entry.Name, u.data = e.Name, nil
+	if u.Entry.MaxTimestamp >= 0 { // otherwise retention needs a time to count from
+		u.Entry.Uploaded = kafka.NoTimestamp
+	}
 	return u, nil
 }
