@@ -97,7 +97,13 @@ func (m *Manager) logFailure(message string, p *partition, err error) {
 	if remote.IsOutage(err) {
 		write = m.World.Log.Warn
 	}
-	write(message, p.LogAttrs("error", err, "remedy", remedy(err))...)
+	advice := remedy(err)
+	if p.isMirror() && (errors.Is(err, env.ErrNotExist) || errors.Is(err, remote.ErrCorrupt)) {
+		// A compacted topic rejects DeleteRecords, and has no local records during its restore.
+		advice = "check remote.storage.url, and follow the remedies of `odradek remote verify`; during " +
+			"a restore, put the objects back, or delete the topic and restore it with --accept-loss"
+	}
+	write(message, p.LogAttrs("error", err, "remedy", advice)...)
 }
 
 // readFailureLasts is how long a failed download counts as a fault of the node.
