@@ -67,6 +67,7 @@ func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
 	b.expectLines(t,
 		"odradek remote verify events"+store, `damaged.*delete-records events.*exit status 1`,
 		"odradek remote download events --to DATA-other"+store, `damaged.*exit status 1`,
+		"odradek remote purge events --cluster-lost --yes --id="+store, `not a topic ID.*exit status 2`,
 		"odradek remote purge events --yes"+store, `may use it.*--cluster-lost.*exit status 1`,
 		"odradek remote purge events --cluster-lost"+store, `pass --yes.*exit status 1`,
 		"odradek remote purge events --cluster-lost --yes"+store, `purged topic events`,
@@ -90,6 +91,8 @@ func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.expectLines(t, verify, `\t0\t3\tunreadable.*no longer local.*`+accept+`.*exit status 1`)
+	b.expectLines(t, verify+" --remote.storage.url file://DATA-remote",
+		`\tempty\t.*no records of partition 0 .*objects are lost`)
 	b.mustRunAll(t, accept+" --yes")
 	b.eventually(t, verify, "\tok\t")
 }

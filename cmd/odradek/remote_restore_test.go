@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
 
 var restoreChanges = []guardedChange{
 	{"remote claim", "FENCED", "remote list"},
@@ -35,7 +38,23 @@ func TestRestoreIntoAnotherCluster(t *testing.T) {
 		"odradek consume events", "^a\nb\nc\n$",
 		"odradek remote restore events", `^events\t0\t0\t3\t.*\trestored\t.*nothing was changed`,
 		"odradek remote restore --all", `brings back.*pass --yes.*exit status 1`,
-		"odradek remote restore --all --yes", `restored 1 tiered topic`,
+		"odradek remote restore --all --yes", `restored 0 tiered topics and the offsets of 0 groups`,
 		"odradek remote claim --json", `"generation":2,.*already owns`,
 		"odradek remote claim --new-generation --yes --json", `"generation":3,.*"previousGeneration":2`)
+}
+
+func TestNewOwnerOfAStoreWithoutABackup(t *testing.T) {
+	t.Parallel()
+	old := startTieredBroker(t)
+	old.stop(t)
+	if err := os.RemoveAll(old.dir + "-remote/backups"); err != nil {
+		t.Fatal(err)
+	}
+	startTestBroker(t, "--remote.storage.url", "file://"+old.dir+"-remote").expectLines(t,
+		"odradek remote restore --all --yes", `backups/1 is missing.*--force.*exit status 1`,
+		"odradek remote claim --yes", `claimed`,
+		// Without topics, a standalone node's only witness is its log directory.
+		"odradek remote purge events --dry-run", `would delete topic events`,
+		"odradek remote restore --all --yes --force", `restored 1 tiered topic`,
+		"odradek remote restore --all", `backups/1 is missing.*nothing was changed\n$`)
 }

@@ -33,8 +33,7 @@ type Position struct {
 }
 
 // Is reports whether a cluster is the owner. has reports whether the cluster has a topic or a
-// directory with an ID. A client passes the topic IDs of a Metadata response for all topics,
-// including internal ones, and the directory IDs of a DescribeQuorum response.
+// directory with an ID. A client learns that through WriteWitnesses.
 //
 // Copies of a cluster's disks all pass this test, so a claim that must fence the other copies needs
 // a new generation even if the result is true.

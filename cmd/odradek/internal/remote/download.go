@@ -8,6 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/app/admin/tiered"
 	"odradek/internal/base/units"
@@ -52,7 +53,7 @@ skipped or damaged), error.`,
 	return command
 }
 
-func (s *session) download(t *task.Task, to tiered.Target, id string, asJSON bool) error {
+func (s *session) download(t *task.Task, to tiered.Target, id kafka.TopicID, asJSON bool) error {
 	d, partitions, err := s.readTopic(t, to.Name, id)
 	if err != nil {
 		return err
@@ -61,6 +62,7 @@ func (s *session) download(t *task.Task, to tiered.Target, id string, asJSON boo
 	if err != nil {
 		return clierr.Wrap("download "+d.String(), err)
 	}
+	s.warnOfEmpty(to.Name, partitions)
 	total := int64(0)
 	for i := range plan {
 		if !plan[i].Existed {

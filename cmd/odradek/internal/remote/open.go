@@ -6,19 +6,16 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/core/env"
-	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/app/admin"
@@ -158,30 +155,6 @@ func (s *session) brokerPlace() string {
 // isOwner reports whether the command is connected to a cluster with the owner's cluster ID.
 func (s *session) isOwner(owner remote.Owner) bool {
 	return s.metadata != nil && s.metadata.Cluster == owner.ClusterID
-}
-
-// provesOwner is like isOwner, but also tells the owner from another cluster with its cluster ID.
-// It may be false for a user who may not describe all topics and the cluster.
-func (s *session) provesOwner(ctx context.Context, owner remote.Owner) bool {
-	if !s.isOwner(owner) {
-		return false
-	}
-	ids := map[remote.ID]bool{}
-	for _, topic := range s.metadata.Topics {
-		ids[remote.ID(topic.ID)] = true
-	}
-	q := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{
-		Topic: kafka.MetadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
-	if quorum, err := q.RequestWith(ctx, s.client); err == nil {
-		for _, topic := range quorum.Topics {
-			for _, p := range topic.Partitions {
-				for _, replica := range slices.Concat(p.CurrentVoters, p.Observers) {
-					ids[replica.ReplicaDirectoryID] = true
-				}
-			}
-		}
-	}
-	return owner.Is(s.metadata.Cluster, func(id remote.ID) bool { return ids[id] })
 }
 
 // checkOwner is like readOwner, but also fails if the broker has named another cluster's bucket.

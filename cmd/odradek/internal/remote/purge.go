@@ -25,7 +25,8 @@ import (
 // purge is one run of `odradek remote purge`.
 type purge struct {
 	*session
-	name, id            string
+	name                string
+	id                  kafka.TopicID
 	clusterLost, asJSON bool
 	guard               *safety.Guard
 	// reusable is set by checkUnused if a cluster may still have the topic.
@@ -140,9 +141,11 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	if p.client != nil {
 		err := p.request(t, func(ctx context.Context) (err error) {
 			exists, tiers, err = p.lookUp(ctx, d)
-			owns = p.provesOwner(ctx, owner)
 			return err
 		})
+		if err == nil && p.isOwner(owner) {
+			owns, err = p.restoreClient(nil).IsOwner(t, owner)
+		}
 		if err != nil {
 			return clierr.Wrap("check whether the cluster uses "+d.String(), err)
 		}

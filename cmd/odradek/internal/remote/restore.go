@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,7 @@ type restoration struct {
 	*session
 	options     restore.Options
 	configs     configflags.Flags
-	id, keyFile string
+	keyFile     string
 	all, asJSON bool
 	guard       *safety.Guard
 }
@@ -79,10 +80,10 @@ func restoreCommand(o *opener) *cobra.Command {
 	flags.DurationVar(&r.options.Wait, "wait", 0,
 		"fail if a partition does not serve after this `TIME`; 0 waits forever")
 	id, asJSON := addIDFlag(command), console.JSONFlag(command)
-	r.guard = safety.New(command, o.c, safety.Force("restore despite an objection, such as another "+
-		"store address on the brokers"))
+	r.guard = safety.New(command, o.c, safety.Force("restore despite an objection, such as a missing "+
+		"metadata backup or another store address on the brokers"))
 	command.RunE = func(command *cobra.Command, args []string) error {
-		r.id, r.asJSON, r.options.Topics = *id, *asJSON, args
+		r.options.ID, r.asJSON, r.options.Topics = *id, *asJSON, args
 		if err := r.parse(command, o.c); err != nil {
 			return err
 		}
@@ -95,7 +96,7 @@ func restoreCommand(o *opener) *cobra.Command {
 }
 
 // parse completes the options.
-func (r *restoration) parse(command *cobra.Command, c *console.Console) (err error) {
+func (r *restoration) parse(command *cobra.Command, c *console.Console) error {
 	o, changed := &r.options, command.Flags().Changed
 	switch {
 	case r.all == (len(o.Topics) > 0):
@@ -109,11 +110,6 @@ func (r *restoration) parse(command *cobra.Command, c *console.Console) (err err
 		return clierr.Usagef("--replication-factor and --backup-generation must be at least 1")
 	case o.Wait < 0:
 		return clierr.Usagef("--wait must not be negative")
-	}
-	if changed("id") {
-		if o.ID, err = kafka.ParseTopicID(r.id); err != nil || o.ID.IsZero() {
-			return clierr.Usagef("--id %s is not a topic ID; `odradek remote list` shows them", r.id)
-		}
 	}
 	values, err := r.configs.Values()
 	if err != nil {
@@ -160,7 +156,7 @@ func (r *restoration) run(t *task.Task) error {
 			return err
 		}
 	} else {
-		for _, warning := range plan.Warnings {
+		for _, warning := range slices.Concat(plan.Objections, plan.Warnings) {
 			fmt.Fprintln(r.c.Err, "warning:", console.Escape(warning))
 		}
 	}
@@ -171,10 +167,10 @@ func (r *restoration) run(t *task.Task) error {
 	if failed := r.print(plan, approved); failed != nil {
 		return errors.Join(err, failed)
 	}
-	if !plan.HasWork() && !approved && err == nil {
-		fmt.Fprintln(r.c.Err, "nothing is left to restore; nothing was changed")
-	} else if approved {
+	if approved {
 		r.summarize(plan, err)
+	} else if !plan.HasWork() && err == nil {
+		fmt.Fprintln(r.c.Err, "nothing is left to restore; nothing was changed")
 	}
 	return err
 }
@@ -246,13 +242,7 @@ func (r *restoration) print(plan *restore.Plan, applied bool) error {
 }
 
 func (r *restoration) summarize(plan *restore.Plan, err error) {
-	restored := int64(0)
-	for _, topic := range plan.Topics {
-		if topic.Restored {
-			restored++
-		}
-	}
-	if restored > 0 || err == nil {
+	if restored := int64(plan.Restored()); restored > 0 || err == nil {
 		fmt.Fprintf(r.c.Err, "restored %s and the offsets of %s\n",
 			units.Plural(restored, "tiered topic"), units.Plural(int64(plan.Groups()), "group"))
 		fmt.Fprintln(r.c.Err, "not restored: records and commits after the last upload, the progress of "+

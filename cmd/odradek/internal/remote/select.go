@@ -15,10 +15,31 @@ import (
 )
 
 // addIDFlag adds --id to a command whose argument is a topic.
-func addIDFlag(command *cobra.Command) *string {
-	id := command.Flags().String("id", "", "the topic's `ID`, if several topics have its name")
+func addIDFlag(command *cobra.Command) *kafka.TopicID {
+	id := new(kafka.TopicID)
+	command.Flags().Var((*idValue)(id), "id", "the topic's `ID`, if several topics have its name")
 	safety.Once(command, "id")
 	return id
+}
+
+// idValue is a pflag.Value. It rejects an empty text, which an unset shell variable would give.
+type idValue kafka.TopicID
+
+func (*idValue) Type() string { return "string" }
+
+func (v *idValue) String() string {
+	if id := kafka.TopicID(*v); !id.IsZero() {
+		return id.String()
+	}
+	return ""
+}
+
+func (v *idValue) Set(text string) error {
+	id, err := kafka.ParseTopicID(text)
+	if *v = idValue(id); err != nil || id.IsZero() {
+		return clierr.Usagef("--id %q is not a topic ID; `odradek remote list` shows them", text)
+	}
+	return nil
 }
 
 // ambiguity says what to do if several directories have a topic's name.
@@ -30,25 +51,22 @@ const (
 	neverGuess
 )
 
-// findTopic returns the directory of a topic. id may be empty. A directory whose topic object is or
+// findTopic returns the directory of a topic. id may be zero. A directory whose topic object is or
 // was unreadable has no name, so only its ID or the cluster can select it.
-func (s *session) findTopic(t *task.Task, name, id string, rule ambiguity) (
+func (s *session) findTopic(t *task.Task, name string, id kafka.TopicID, rule ambiguity) (
 	d tiered.Directory, err error) {
-	prefix := ""
-	if id != "" {
-		parsed, err := kafka.ParseTopicID(id)
-		if err != nil {
-			return d, clierr.Usagef("--id %s is not a topic ID; `odradek remote list` shows them", id)
-		}
-		prefix = remote.TopicPrefix(parsed)
+	prefix, wanted := "", name
+	if !id.IsZero() {
+		prefix, wanted = remote.TopicPrefix(id), name+" with ID "+id.String()
 	}
 	all, err := tiered.Directories(t, s.bucket)
 	if err != nil {
 		return d, err
 	}
 	var named, current, live []tiered.Directory
+	inCluster := s.prefixInCluster(name)
 	for _, d := range all {
-		isCurrent := d.Prefix == s.prefixInCluster(name)
+		isCurrent := d.Prefix == inCluster
 		switch {
 		case d.Prefix == prefix && d.Topic.Name != "" && d.Topic.Name != name:
 			return d, fmt.Errorf("--id %s is that of topic %s, not %s", id, d.Topic.Name, name)
@@ -64,9 +82,8 @@ func (s *session) findTopic(t *task.Task, name, id string, rule ambiguity) (
 		named = append(named, d)
 	}
 	if len(named) == 0 {
-		return d, &clierr.Error{
-			Message: strings.TrimSpace(fmt.Sprintf("%s has no topic %s %s", s.url, name, withID(id))),
-			Hint:    "`odradek remote list` shows the topics"}
+		return d, &clierr.Error{Message: fmt.Sprintf("%s has no topic %s", s.url, wanted),
+			Hint: "`odradek remote list` shows the topics"}
 	} else if len(named) == 1 {
 		return named[0], nil
 	}
@@ -79,13 +96,6 @@ func (s *session) findTopic(t *task.Task, name, id string, rule ambiguity) (
 	fmt.Fprintf(s.c.Err, "%d topics are named %s; using the one with ID %v. --id selects another\n",
 		len(named), name, current[0].ID())
 	return current[0], nil
-}
-
-func withID(id string) string {
-	if id == "" {
-		return ""
-	}
-	return "with ID " + id
 }
 
 // prefixInCluster returns the directory of the cluster's topic, or "".
@@ -107,7 +117,7 @@ func ambiguous(name string, named []tiered.Directory) error {
 }
 
 // readTopic reads the manifests of a topic, for a command that only reads.
-func (s *session) readTopic(t *task.Task, name, id string) (
+func (s *session) readTopic(t *task.Task, name string, id kafka.TopicID) (
 	d tiered.Directory, partitions []tiered.Partition, err error) {
 	// A lost owner object must not make the records inaccessible, if the user has chosen the store.
 	_, unowned := s.checkOwner(t)
@@ -130,4 +140,17 @@ func (s *session) readTopic(t *task.Task, name, id string) (
 	}
 	partitions, err = tiered.Partitions(t, s.bucket, d)
 	return d, partitions, err
+}
+
+// warnOfEmpty names the partitions of which the store has nothing.
+func (s *session) warnOfEmpty(name string, partitions []tiered.Partition) {
+	var empty []kafka.Partition
+	for _, p := range partitions {
+		if p.Err == nil && p.Manifest.End == 0 {
+			empty = append(empty, p.ID.Partition)
+		}
+	}
+	if len(empty) > 0 {
+		fmt.Fprintln(s.c.Err, "warning:", tiered.DescribeEmpty(name, empty))
+	}
 }

@@ -30,8 +30,9 @@ command is connected to it, it also checks that the store has every record that 
 longer have locally. The exit status is 1 if anything is damaged.
 
 Each partition has one row, followed by one for each damaged range of offsets. Piped output is
-tab-separated: topic, partition, start, end, status (ok, damaged or, for a range, unreadable),
-intact segments, their bytes, error, remedy.`,
+tab-separated: topic, partition, start, end, status (ok, empty, damaged or, for a range,
+unreadable), intact segments, their bytes, error, remedy. The store has nothing of an empty
+partition: either nothing was uploaded, or all its objects are lost.`,
 		Example: cmdline.Examples(
 			"odradek remote verify events",
 			"odradek remote verify events --remote.storage.url s3://bucket/prefix",
@@ -68,6 +69,7 @@ func (s *session) verify(t *task.Task, name string, d tiered.Directory,
 			return nil, err
 		}
 	}
+	s.warnOfEmpty(name, partitions)
 	reader, status := s.newReader("verified", tiered.Bytes(partitions))
 	verdicts, err = reader.Verify(t, partitions)
 	if status.Clear(); err != nil || !inCluster {
@@ -107,6 +109,8 @@ func (s *session) report(name string, d tiered.Directory, verdicts []tiered.Verd
 		status := "ok"
 		if len(v.Faults) > 0 {
 			status, damaged = "damaged", damaged+1
+		} else if v.End == 0 {
+			status = "empty"
 		}
 		rows.Add(name, int32(v.Partition), console.NonNegative(int64(v.Start)),
 			console.NonNegative(int64(v.End)), status, v.Segments, units.ByteSize(v.Bytes), nil, nil)
@@ -144,6 +148,7 @@ func rangeOf(f tiered.Fault) string {
 func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
 	const recover = "recover the object from a backup or an earlier version in the bucket"
 	const reupload = "the leader has these records, and uploads them again before it deletes them"
+	const startOver = "disable tiering, run `odradek remote purge` and enable it again"
 	deleteBelow := func(end kafka.Offset) string {
 		return fmt.Sprintf("delete all records of the partition below offset %d with `%s`", end,
 			cmdline.Quote("odradek", "delete-records", name, "--partition", fmt.Sprint(v.Partition),
@@ -159,17 +164,22 @@ func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
 			"and verify again"
 	case errors.Is(f.Err, tiered.ErrUncovered):
 		return "check the store's URL, and recover the partition's objects; or " + deleteBelow(f.End)
-	case v.Mirror:
-		return recover + "; a running cluster has these records, and the next rewrite of the mirror " +
+	case v.Mirror && v.LocalStart < 0: // no leader is known to have the records
+		return recover + "; or, if verifying with --bootstrap does not find the records on the " +
+			"leader, restore with --accept-loss"
+	case name == kafka.ConsumerOffsetsTopic:
+		return recover + "; the leader has these records, and the next rewrite of the mirror " +
 			"replaces the object"
+	case v.Mirror:
+		return recover + "; or, because the leader has all records, " + startOver
 	case v.LocalStart < 0:
 		return recover + "; or, if verifying with --bootstrap does not find the records on the " +
 			"leader, " + deleteBelow(f.End)
 	case f.End <= v.LocalStart:
 		return recover + "; or " + deleteBelow(f.End)
 	case f.Page:
-		return fmt.Sprintf("%s; or, to keep only the local records, from offset %d, disable tiering, "+
-			"run `odradek remote purge` and enable it again", recover, v.LocalStart)
+		return fmt.Sprintf("%s; or, to keep only the local records, from offset %d, %s", recover,
+			v.LocalStart, startOver)
 	case f.Base < v.LocalStart: // the broker can rebuild only a whole segment
 		return fmt.Sprintf("%s; or save the records from offset %d, which are still local, and %s",
 			recover, v.LocalStart, deleteBelow(f.End))

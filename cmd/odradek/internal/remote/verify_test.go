@@ -29,6 +29,13 @@ func TestRemedyKeepsLocalRecords(t *testing.T) {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}
+	for localStart, want := range map[kafka.Offset]string{0: "disable tiering", -1: "--accept-loss"} {
+		got := remedyFor("t", tiered.Verdict{LocalStart: localStart, Mirror: true},
+			tiered.Fault{Base: 10, End: 20, Err: env.ErrNotExist})
+		if !strings.Contains(got, want) || strings.Contains(got, "delete-records") {
+			t.Errorf("a mirror with the local start %d: %s", localStart, got)
+		}
+	}
 	page := tiered.Fault{Base: 10, End: 20, Err: env.ErrNotExist, Page: true}
 	if got := remedyFor("t", tiered.Verdict{}, page); !strings.Contains(got, "disable tiering") {
 		t.Errorf("a page: %s", got)

@@ -13,6 +13,7 @@ import (
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/app/admin/tiered"
 	"odradek/internal/remote"
 )
 
@@ -45,11 +46,37 @@ func (p *Plan) planACLs(t *task.Task) error {
 		return codeError(r.ErrorCode, r.ErrorMessage)
 	})
 	if errors.Is(err, kafka.ErrSecurityDisabled) {
-		p.Objections = append(p.Objections, "the lost cluster had ACLs, but this one has no authorizer, "+
-			"so every client could read the restored records")
+		p.objectf("the lost cluster had ACLs, but this one has no authorizer, so every client could " +
+			"read the restored records")
 		p.backup.acls, p.backup.skipsACLs, err = nil, true, nil
 	}
 	return wrap(err, "read the ACLs")
+}
+
+// reportACLs warns that a restore by name lacks the ACLs that another cluster had, unless a restore
+// of the whole cluster has created them.
+func (p *Plan) reportACLs(t *task.Task) error {
+	generation := int64(0)
+	for _, topic := range p.pending() {
+		if !p.isCurrent(topic.directory) {
+			generation = max(generation, topic.directory.Topic.Generation)
+		}
+	}
+	if generation == 0 {
+		return nil
+	}
+	state, err := p.readBackupState(t, p.Generation)
+	if err != nil || state.Prepared && !state.SkippedACLs {
+		return err
+	}
+	stored, err := p.client.Bucket.Backup(t, generation)
+	if len(stored.ACLs) > 0 {
+		p.Risks = append(p.Risks, fmt.Sprintf("the cluster of generation %d had ACLs, and a restore by "+
+			"name restores none; create them first, or pass --all", generation))
+	} else if tiered.IsDamage(err) {
+		return nil
+	}
+	return err
 }
 
 // createACLs creates the ACLs of the cluster resource, or all others. DENY entries come first, so

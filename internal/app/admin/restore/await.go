@@ -62,7 +62,9 @@ func (p *Plan) finish(t *task.Task, topic *Topic) (err error) {
 		topic.journal.Finished = true
 		err = p.writeJournal(t, topic)
 	}
-	topic.Restored = err == nil
+	if topic.Restored = err == nil; topic.Restored {
+		p.restored++
+	}
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/core/acl"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -38,14 +39,20 @@ type backupState struct {
 	Source int64 `json:"source"`
 	// Users are those whose credentials the restore creates, which takes a request per mechanism.
 	Users []string `json:"users"`
-	// Finished is set once all but the secrets are restored, and Secrets once those are.
+	// Prepared is set once prepareCluster has succeeded, Finished once all but the secrets and Failed
+	// are restored, and Secrets once those are.
+	Prepared bool `json:"prepared"`
 	Finished bool `json:"finished"`
 	Secrets  bool `json:"secrets"`
+	// Failed names the untiered topics that could not be created.
+	Failed []string `json:"failed,omitempty"`
 	// SkippedACLs is set until a run finds an authorizer.
 	SkippedACLs bool `json:"skipped_acls,omitempty"`
 
 	version env.ObjectVersion
 }
+
+func (s *backupState) isComplete() bool { return s.Finished && len(s.Failed) == 0 }
 
 func backupStateKey(generation int64) string {
 	return "restores/" + strconv.FormatInt(generation, 10)
@@ -67,19 +74,47 @@ func (p *Plan) writeBackupState(t *task.Task) (err error) {
 }
 
 // chooseBackup returns the latest earlier generation with a complete backup, or 0. A cluster that
-// was lost during its own restore had only a part of the metadata.
-func (p *Plan) chooseBackup(t *task.Task) (int64, error) {
-	for _, generation := range slices.Backward(p.backups) {
+// was lost during its own restore had only a part of the metadata. It objects if a later generation
+// should have a backup.
+func (p *Plan) chooseBackup(t *task.Task) (source int64, _ error) {
+	generations, missing := slices.Clone(p.backups), int64(0)
+	for _, d := range p.directories {
+		// A controller uploads its backup in the same pass as the topic objects.
+		if d.Topic.State == remote.Live || d.Topic.State == remote.Deleted {
+			generations = append(generations, d.Topic.Generation)
+		}
+	}
+	slices.Sort(generations)
+	for _, generation := range slices.Backward(slices.Compact(generations)) {
 		if generation >= p.Generation {
 			continue
 		}
 		s, err := p.readBackupState(t, generation)
-		if s.Source > 0 && !s.Finished {
+		if err != nil {
+			return 0, err
+		} else if s.Source > 0 && !s.Finished {
 			generation = s.Source
 		}
-		return generation, err
+		if slices.Contains(p.backups, generation) {
+			source = generation
+			break
+		}
+		missing = cmp.Or(missing, generation)
 	}
-	return 0, nil
+	const lacks = "no untiered topics, configs, ACLs, quotas or users are restored"
+	switch {
+	case source > 0 && missing > 0:
+		p.objectf("the metadata backup %s is missing, so the records would get the ACLs and users of "+
+			"generation %d, which may be outdated; recover the object, or pass --backup-generation %[2]d",
+			remote.BackupKey(missing), source)
+	case source == 0 && p.Generation > 1:
+		p.objectf("the metadata backup %s is missing, so %s, and the records may be unprotected; "+
+			"recover the object, or create the ACLs first",
+			remote.BackupKey(cmp.Or(missing, p.Generation-1)), lacks)
+	case source == 0:
+		p.warnf("the store has no earlier generation, so %s", lacks)
+	}
+	return source, nil
 }
 
 // planBackup sets p.backup, unless there is no metadata to restore.
@@ -91,15 +126,11 @@ func (p *Plan) planBackup(t *task.Task) error {
 	}
 	source := cmp.Or(p.options.BackupGeneration, state.Source)
 	if source == 0 {
-		if source, err = p.chooseBackup(t); err != nil {
+		if source, err = p.chooseBackup(t); err != nil || source == 0 {
 			return err
-		} else if source == 0 {
-			p.warnf("the store has no metadata backup of an earlier generation, so no untiered topics, " +
-				"configs, ACLs, quotas or users are restored")
-			return nil
 		}
 	}
-	if source != state.Source || state.Finished && p.options.BackupGeneration > 0 {
+	if source != state.Source || state.isComplete() && p.options.BackupGeneration > 0 {
 		if state = (backupState{Source: source, version: state.version}); p.Owned {
 			p.Risks = append(p.Risks, fmt.Sprintf("the metadata of generation %d brings back any ACLs, "+
 				"users and topics that you have deleted since", source))
@@ -112,16 +143,10 @@ func (p *Plan) planBackup(t *task.Task) error {
 	} else if err != nil {
 		return err
 	}
-	b := &backup{generation: source, at: stored.Metadata.Timestamp,
-		nextProducerID: stored.NextProducerID, state: state}
-	if !state.Finished {
-		b.topics, b.configs, b.acls, b.quotas = stored.Topics, stored.Configs, stored.ACLs, stored.Quotas
-	}
-	if state.SkippedACLs {
-		b.acls = stored.ACLs
-	}
+	p.source = stored
+	b := remainder(&stored, state)
 	if err := p.openSecrets(b, &stored); err != nil ||
-		state.Finished && !b.opened && !state.SkippedACLs {
+		state.isComplete() && !b.opened && !state.SkippedACLs {
 		return err
 	}
 	p.backup = b
@@ -132,6 +157,31 @@ func (p *Plan) planBackup(t *task.Task) error {
 		}
 	}
 	return nil
+}
+
+// remainder returns the part of a backup that no earlier run has restored, without the secrets.
+func remainder(stored *remote.Backup, state backupState) *backup {
+	b := &backup{generation: state.Source, at: stored.Metadata.Timestamp,
+		nextProducerID: stored.NextProducerID, state: state}
+	if !state.Prepared {
+		b.configs = stored.Configs
+	}
+	if !state.Finished {
+		b.quotas = stored.Quotas
+	}
+	for _, topic := range stored.Topics {
+		if !state.Prepared || slices.Contains(state.Failed, topic.Name) {
+			b.topics = append(b.topics, topic)
+		}
+	}
+	for _, a := range stored.ACLs {
+		if !state.Prepared || state.SkippedACLs ||
+			!state.Finished && acl.ResourceType(a.ResourceType) == acl.Cluster {
+			b.acls = append(b.acls, a)
+		}
+	}
+	b.state.Failed = nil // this run tries them again
+	return b
 }
 
 // checkBackupCovers reports the metadata of earlier generations that the chosen backup lacks,
@@ -151,18 +201,18 @@ func (p *Plan) checkBackupCovers(t *task.Task) error {
 		source, err := p.client.Bucket.Backup(t, s.Source)
 		if err != nil && !isLost(err) {
 			return err
-		} else if s.SkippedACLs || source.Sealed != nil && !s.Secrets {
-			p.warnf("generation %d was restored without the ACLs or the users of generation %d; to add "+
-				"them, run the command again with --backup-generation %[2]d", generation, s.Source)
+		} else if s.SkippedACLs || !s.isComplete() || source.Sealed != nil && !s.Secrets {
+			p.warnf("generation %d was restored without some ACLs, users or topics of generation %d; to "+
+				"add them, run the command again with --backup-generation %[2]d", generation, s.Source)
 		}
 		generation, sources = s.Source, append(sources, s.Source)
 	}
 	for _, topic := range p.pending() {
 		if of := topic.directory.Topic.Generation; of < sources[0] && !slices.Contains(sources, of) &&
 			slices.Contains(p.backups, of) {
-			p.Objections = append(p.Objections, fmt.Sprintf("topic %s is from generation %d, whose ACLs, "+
-				"users and other metadata generation %d has never restored; choose the metadata with "+
-				"--backup-generation", topic.Name, of, sources[0]))
+			p.objectf("topic %s is from generation %d, whose ACLs, users and other metadata generation "+
+				"%d has never restored; choose the metadata with --backup-generation", topic.Name, of,
+				sources[0])
 			break
 		}
 	}
@@ -191,10 +241,10 @@ func (p *Plan) openSecrets(b *backup, stored *remote.Backup) error {
 }
 
 // untieredIn returns the backup's generation if it has an untiered topic with a name, or else 0.
-func (b *backup) untieredIn(name string) int64 {
-	if b != nil && slices.ContainsFunc(b.topics,
+func (p *Plan) untieredIn(name string) int64 {
+	if slices.ContainsFunc(p.source.Topics,
 		func(topic remote.BackupTopic) bool { return topic.Name == name }) {
-		return b.generation
+		return p.source.Metadata.Generation
 	}
 	return 0
 }
@@ -203,9 +253,8 @@ func (b *backup) untieredIn(name string) int64 {
 func (p *Plan) planUntiered(t *task.Task) {
 	b := p.backup
 	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool {
-		_, exists := p.existing(topic.Name)
 		// The backup may be older than the topic's tiering.
-		return exists ||
+		return p.find(topic.Name) != nil ||
 			slices.ContainsFunc(p.Topics, func(other *Topic) bool { return other.Name == topic.Name })
 	})
 	p.createUntiered(t, true)
@@ -221,7 +270,7 @@ func (p *Plan) createUntiered(t *task.Task, validate bool) {
 			validate)
 		if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) {
 			b.failures = append(b.failures, wrap(err, "create the untiered topic %s", topic.Name))
-			topic.Name = ""
+			b.state.Failed, topic.Name = append(b.state.Failed, topic.Name), ""
 		}
 	})
 	b.topics = slices.DeleteFunc(b.topics,
@@ -251,16 +300,23 @@ func (b *backup) effects() (effects []string) {
 // prepareCluster restores what must be in place before any records are.
 func (p *Plan) prepareCluster(t *task.Task) error {
 	p.client.progressf("restoring configs, untiered topics and ACLs")
-	if err := p.writeBackupState(t); err != nil {
-		return err
+	b := p.backup
+	if !b.state.Prepared { // so that a later run uses the same backup
+		if err := p.writeBackupState(t); err != nil {
+			return err
+		}
 	}
-	for _, configs := range byResource(p.backup.configs) {
+	for _, configs := range byResource(b.configs) {
 		if err := p.setConfigs(t, configs, false); err != nil {
 			return err
 		}
 	}
 	p.createUntiered(t, false)
-	return p.createACLs(t, false)
+	if err := p.createACLs(t, false); err != nil {
+		return err
+	}
+	b.state.Prepared, b.state.SkippedACLs = true, b.state.SkippedACLs || b.skipsACLs
+	return p.writeBackupState(t)
 }
 
 // admitClients restores the rest of the metadata. The credentials come this late so that
@@ -283,6 +339,6 @@ func (p *Plan) admitClients(t *task.Task) error {
 	}
 	b := p.backup
 	b.state.SkippedACLs = b.skipsACLs
-	b.state.Finished, b.state.Secrets = len(b.failures) == 0, b.state.Secrets || b.opened
+	b.state.Finished, b.state.Secrets = true, b.state.Secrets || b.opened
 	return p.writeBackupState(t)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
@@ -121,7 +122,7 @@ func TestWholeCluster(t *testing.T) {
 	store := lostSecuredCluster(t)
 	for name, test := range map[string]func(*testing.T, string){"existing": testExistingMetadata,
 		"interrupted": testInterruptions, "open": testWithoutAuthorizer, "denied": testLockout,
-		"unrelated": testUnrelatedBackup} {
+		"unrelated": testUnrelatedBackup, "failed": testFailedUntieredTopic} {
 		t.Run(name, func(t *testing.T) { test(t, copyStore(t, store)) })
 	}
 }
@@ -145,6 +146,28 @@ func testExistingMetadata(t *testing.T, store string) {
 	s.expectText(s.restore(restore.Options{Passphrase: passphrase}).Warnings, "user bob exists")
 	s.expectText(s.describe(), "acls=1 ann=2 bob=1")
 	if plan := s.restore(restore.Options{Passphrase: passphrase}); plan.HasWork() {
+		t.Errorf("a finished restore has work: %q", plan.Effects())
+	}
+}
+
+// testFailedUntieredTopic checks that the next run creates the topic, and nothing else again.
+func testFailedUntieredTopic(t *testing.T, store string) {
+	s := start(t, store, withACLs()...)
+	s.intercept = func(q kmsg.Request) {
+		if q, ok := q.(*kmsg.CreateTopicsRequest); ok && q.Topics[0].Topic == "plain" {
+			q.Topics[0].ReplicationFactor = 3
+		}
+	}
+	_, err := s.try(t.Context(), restore.Options{BackupGeneration: 1})
+	s.expectText(err, "create the untiered topic plain")
+	s.expectText(s.describe(), "acls=2")
+	_, err = s.admin.DeleteACLs(t.Context(), kadm.NewACLs().AnyResource().Allow().AllowHosts().
+		Operations().ResourcePatternType(kadm.ACLPatternAny))
+	s.must(err)
+	s.intercept = nil
+	s.restore(restore.Options{BackupGeneration: 1})
+	s.expectText(s.describe(), "acls=0", "12345678")
+	if plan := s.restore(restore.Options{}); plan.HasWork() {
 		t.Errorf("a finished restore has work: %q", plan.Effects())
 	}
 }
@@ -181,8 +204,11 @@ func testInterruptions(t *testing.T, store string) {
 
 func testWithoutAuthorizer(t *testing.T, store string) {
 	s := start(t, store)
+	plan, err := s.plan(named("events"))
+	s.must(err)
+	s.expectText(plan.Risks, "a restore by name restores none")
 	s.expectText(s.restore(restore.Options{}).Objections, "no authorizer")
-	plan, err := s.plan(restore.Options{})
+	plan, err = s.plan(restore.Options{})
 	s.must(err)
 	s.expectText(plan.Objections, "no authorizer") // the ACLs are still to be restored
 	s.eventually(func() error { return s.read(remote.BackupKey(2), new(remote.Backup)) })

@@ -38,12 +38,6 @@ func (topic *Topic) offsetsOf(group string) []offset {
 	return all[first:end]
 }
 
-// Groups counts the groups whose offsets are restored.
-func (p *Plan) Groups() int {
-	return len(p.groupsOf(slices.DeleteFunc(slices.Clone(p.Topics),
-		func(topic *Topic) bool { return topic.Err != nil })))
-}
-
 // checkGroups fails the topics of groups that have members, which would not start at the restored
 // offsets. It does not look for coordinators, because that would create __consumer_offsets.
 func (p *Plan) checkGroups(t *task.Task, topics []*Topic) error {
@@ -86,12 +80,13 @@ func (p *Plan) commitOffsets(t *task.Task) {
 	var unavailable error
 	task.Each(t, "commit offsets", len(groups), requestsMax, func(t *task.Task, i int) {
 		p.client.progressf("committing the offsets of group %s (%d of %d)", groups[i], i+1, len(groups))
+		changed := false
 		for _, topic := range topics {
-			offsets, err := topic.offsetsOf(groups[i]), unavailable
+			offsets, err, sent := topic.offsetsOf(groups[i]), unavailable, false
 			if len(offsets) == 0 {
 				continue
 			} else if err == nil {
-				err = retry(t, func() error { return p.commit(t, topic, offsets) })
+				err = retry(t, func() error { return p.commit(t, topic, offsets, &sent) })
 			}
 			if isRetriable(err) {
 				unavailable = err
@@ -101,13 +96,17 @@ func (p *Plan) commitOffsets(t *task.Task) {
 			} else {
 				err = wrap(err, "commit the offsets of group %s", groups[i])
 			}
-			topic.Err = cmp.Or(topic.Err, err)
+			topic.Err, changed = cmp.Or(topic.Err, err), changed || sent && err == nil
+		}
+		if changed {
+			p.groups++
 		}
 	})
 }
 
-// commit commits a group's offsets in the partitions for which it has none.
-func (p *Plan) commit(t *task.Task, topic *Topic, offsets []offset) error {
+// commit commits a group's offsets in the partitions for which it has none. It sets sent if
+// there are any.
+func (p *Plan) commit(t *task.Task, topic *Topic, offsets []offset, sent *bool) error {
 	group := offsets[0].Group
 	coordinator, err := p.findCoordinator(t, group)
 	if err != nil {
@@ -130,7 +129,7 @@ func (p *Plan) commit(t *task.Task, topic *Topic, offsets []offset) error {
 		return nil
 	}
 	q := kmsg.NewPtrOffsetCommitRequest()
-	q.Group, q.Topics = group, append(q.Topics, missing)
+	q.Group, q.Topics, *sent = group, append(q.Topics, missing), true
 	r, err := send[*kmsg.OffsetCommitResponse](t, p.client, coordinator, q)
 	if err != nil {
 		return err

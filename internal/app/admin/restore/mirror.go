@@ -94,6 +94,8 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		if uploaded, damage, err = p.readMirror(t, *mirror, tables); err != nil {
 			return wrap(err, "read the committed offsets")
 		}
+	} else {
+		damage = p.checkSuspects(generation)
 	}
 	if damage != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
 		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, damage)
@@ -123,8 +125,8 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		}
 	}
 	if !found && !p.options.SkipOffsets {
-		p.warnf("the store has no committed offsets for %s, so consumers start at their "+
-			"auto.offset.reset", nameTopics(topics))
+		p.warnf("the store has no committed offsets for %s: either none were uploaded, or their "+
+			"objects are lost. Consumers start at their auto.offset.reset", nameTopics(topics))
 	}
 	return nil
 }

@@ -61,11 +61,13 @@ func (c *Client) Ownership(t *task.Task) (o *Ownership, err error) {
 	if o.metadata, err = c.metadata(t); err != nil {
 		return nil, err
 	}
-	known, err := o.identify(t)
+	id, err := c.identify(t, o.Previous)
 	if err != nil {
 		return nil, err
+	} else if !id.supported {
+		return nil, errUnsupported("broker")
 	}
-	o.witnesses = slices.Clone(known[:min(len(known), witnessesMax)])
+	o.ClusterID, o.witnesses = id.clusterID, slices.Clone(id.known[:min(len(id.known), witnessesMax)])
 	for _, topic := range o.metadata.Topics[:min(len(o.metadata.Topics), witnessesMax)] {
 		o.witnesses = append(o.witnesses, topic.TopicID)
 	}
@@ -74,8 +76,7 @@ func (c *Client) Ownership(t *task.Task) (o *Ownership, err error) {
 		o.Generation = max(o.Generation, d.Topic.Generation)
 	}
 	o.Owned = true
-	if o.Generation > o.Previous.Generation ||
-		!o.Previous.Is(o.ClusterID, func(id remote.ID) bool { return slices.Contains(known, id) }) {
+	if o.Generation > o.Previous.Generation || !id.owns {
 		o.Renew()
 	}
 	return o, nil
@@ -93,20 +94,30 @@ func (c *Client) readOwner(t *task.Task) (remote.Owner, error) {
 // isLost reports whether an error means that an object's contents are gone.
 func isLost(err error) bool { return tiered.IsDamage(err) && !errors.Is(err, remote.ErrFormat) }
 
-// identify sets the cluster ID, and returns the cluster's directories and its topics among the
-// owner's witnesses.
-func (o *Ownership) identify(t *task.Task) (known []remote.ID, err error) {
+// identity is what a cluster responds to an owner's witnesses.
+type identity struct {
+	clusterID string
+	// known has the cluster's directories, and its topics among the witnesses.
+	known           []remote.ID
+	supported, owns bool
+}
+
+func (c *Client) identify(t *task.Task, owner remote.Owner) (id identity, err error) {
 	q := kmsg.NewPtrDescribeClusterRequest()
-	remote.WriteWitnesses(&q.UnknownTags, o.Previous.Witnesses)
-	err = call(t, o.client, q, func(r *kmsg.DescribeClusterResponse) error {
-		var supported bool
-		if known, supported = remote.ReadWitnesses(&r.UnknownTags); !supported && r.ErrorCode == 0 {
-			return errUnsupported("broker")
-		}
-		o.ClusterID = r.ClusterID
+	remote.WriteWitnesses(&q.UnknownTags, owner.Witnesses)
+	err = call(t, c, q, func(r *kmsg.DescribeClusterResponse) error {
+		id.clusterID = r.ClusterID
+		id.known, id.supported = remote.ReadWitnesses(&r.UnknownTags)
 		return codeError(r.ErrorCode, r.ErrorMessage)
 	})
-	return known, wrap(err, "describe the cluster")
+	id.owns = owner.Is(id.clusterID, func(w remote.ID) bool { return slices.Contains(id.known, w) })
+	return id, wrap(err, "describe the cluster")
+}
+
+// IsOwner reports whether the cluster is an owner, and not only one with the same cluster ID.
+func (c *Client) IsOwner(t *task.Task, owner remote.Owner) (bool, error) {
+	id, err := c.identify(t, owner)
+	return id.owns, err
 }
 
 func errUnsupported(role string) error {
@@ -165,12 +176,20 @@ func (o *Ownership) Claim(t *task.Task, topics ...remote.ID) error {
 	}
 }
 
+// find returns the cluster's topic with a name, or nil.
+func (o *Ownership) find(name string) *kmsg.MetadataResponseTopic {
+	for i, topic := range o.metadata.Topics {
+		if topic.Topic != nil && *topic.Topic == name {
+			return &o.metadata.Topics[i]
+		}
+	}
+	return nil
+}
+
 // existing returns the ID of the cluster's topic with a name.
 func (o *Ownership) existing(name string) (id kafka.TopicID, exists bool) {
-	for _, topic := range o.metadata.Topics {
-		if topic.Topic != nil && *topic.Topic == name {
-			return topic.TopicID, true
-		}
+	if topic := o.find(name); topic != nil {
+		return topic.TopicID, true
 	}
 	return id, false
 }

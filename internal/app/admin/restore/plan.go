@@ -48,6 +48,12 @@ type Plan struct {
 	options Options
 	// backup is nil unless metadata is restored.
 	backup *backup
+	// source is the whole of the selected backup, if there is one.
+	source remote.Backup
+	// suspects are the directories without a name that may have committed offsets; see findMirrors.
+	suspects []tiered.Directory
+	// restored and groups count what Apply has done.
+	restored, groups int
 }
 
 // Plan checks a restore, and writes nothing. It fails if a named topic cannot be restored. For a
@@ -58,6 +64,9 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{Ownership: o, options: options}
+	if err := p.findMirrors(t); err != nil {
+		return nil, err
+	}
 	if len(options.Topics) == 0 {
 		if err := p.planBackup(t); err != nil {
 			return nil, err
@@ -76,9 +85,15 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	if err := p.planOffsets(t); err != nil {
 		return nil, err
 	}
-	if err := p.Err(); err != nil && len(options.Topics) > 0 {
-		return nil, err
+	if len(options.Topics) > 0 {
+		if err := cmp.Or(p.Err(), p.reportACLs(t)); err != nil {
+			return nil, err
+		}
 	}
+	for _, topic := range p.pending() {
+		p.reportEmpty(topic)
+	}
+	p.reportReplicas()
 	if p.backup != nil {
 		if err := p.checkBackupCovers(t); err != nil {
 			return nil, err
@@ -95,6 +110,10 @@ func (p *Plan) warnf(format string, args ...any) {
 	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
 }
 
+func (p *Plan) objectf(format string, args ...any) {
+	p.Objections = append(p.Objections, fmt.Sprintf(format, args...))
+}
+
 // pending returns the topics that have neither failed nor been restored.
 func (p *Plan) pending() (topics []*Topic) {
 	for _, topic := range p.Topics {
@@ -107,6 +126,12 @@ func (p *Plan) pending() (topics []*Topic) {
 
 // HasWork reports whether Apply would change anything.
 func (p *Plan) HasWork() bool { return len(p.pending()) > 0 || p.backup != nil }
+
+// Restored counts the topics that Apply has restored, without those of earlier runs.
+func (p *Plan) Restored() int { return p.restored }
+
+// Groups counts the groups for which Apply has committed offsets.
+func (p *Plan) Groups() int { return p.groups }
 
 // eachTopic takes a step for each pending topic. An error stops only that topic.
 func (p *Plan) eachTopic(t *task.Task, doing string, step func(*task.Task, *Topic) error) {
@@ -206,27 +231,36 @@ func (p *Plan) selectAll() {
 }
 
 func (p *Plan) selectLatest(name string, all []tiered.Directory) {
-	existing, _ := p.existing(name)
+	existing, exists := p.existing(name)
 	// A namesake that a client has created in this cluster must not hide the lost topic.
 	isLocal := func(d tiered.Directory) bool { return p.isCurrent(d) && !p.isInterrupted(d) }
-	latest := p.backup.untieredIn(name)
+	latest := p.untieredIn(name)
 	for _, d := range all {
 		if !isLocal(d) || d.ID() != existing {
 			latest = max(latest, d.Topic.Generation)
 		}
 	}
-	var live []tiered.Directory
+	var live, skipped []tiered.Directory
 	for _, d := range all {
 		switch state := d.Topic.State; {
 		case d.ID() == existing:
 			p.Topics = append(p.Topics, &Topic{Name: name, directory: d})
 		case state == remote.Purging || isLocal(d):
 		case state == remote.Deleted || d.Topic.Generation < latest:
-			p.warnf("%v is not restored (%s); to restore it, name it and pass --id", d,
-				describeState(&d.Topic))
+			skipped = append(skipped, d)
 		default:
 			live = append(live, d)
 		}
+	}
+	for _, d := range skipped {
+		first := ""
+		if exists || len(live) > 0 {
+			first = "delete the other topic with its name and "
+		} else if p.untieredIn(name) > 0 {
+			first = "delete the EMPTY untiered topic that gets its name, and "
+		}
+		p.warnf("%v is not restored (%s); to get its uploaded records, %srun `odradek remote restore %s "+
+			"--id %v`", d, describeState(&d.Topic), first, name, d.ID())
 	}
 	if len(live) > 1 {
 		p.Topics = append(p.Topics, &Topic{Name: name, Err: errAmbiguous(live)})
@@ -261,11 +295,13 @@ func (p *Plan) Effects() (effects []string) {
 		for _, partition := range topic.Partitions {
 			bytes, uploaded = bytes+partition.Bytes, max(uploaded, partition.Uploaded)
 		}
-		size := "nothing was uploaded"
+		size := "no records"
 		if slices.ContainsFunc(topic.Partitions, func(p Partition) bool { return p.Rebuilt }) {
 			size = "size unknown"
-		} else if bytes > 0 {
+		} else if uploaded >= 0 {
 			size = fmt.Sprintf("%v, last upload at %v", units.ByteSize(bytes), units.Timestamp(uploaded))
+		} else if bytes > 0 {
+			size = units.ByteSize(bytes).String()
 		}
 		if n := len(p.groupsOf([]*Topic{topic})); n > 0 {
 			groups = " and the offsets of " + units.Plural(int64(n), "group")

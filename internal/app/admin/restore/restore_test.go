@@ -33,6 +33,7 @@ func lostCluster(t *testing.T) (store string, id kafka.TopicID) {
 	}
 	old.commit("g", "events", 0, 2)
 	old.awaitUploads(offsetsTopic)
+	old.eventually(func() error { return old.read(remote.BackupKey(1), new(remote.Backup)) })
 	id = old.topicID("events")
 	old.Kill()
 	return old.store, id
@@ -194,7 +195,11 @@ func TestCompactedTopicWithALostSegment(t *testing.T) {
 	s.expectText(err, "does not serve", "--accept-loss")
 	s.eventually(func() error { return s.checkState(s.topicID("table"), remote.Live) })
 	s.deleteTopic("table")
-	s.restore(restore.Options{Topics: []string{"table"}, AcceptLoss: true})
+	began := kafka.Timestamp(time.Now().UnixMilli())
+	plan := s.restore(restore.Options{Topics: []string{"table"}, AcceptLoss: true})
+	if p := plan.Topics[0].Partitions[0]; p.Uploaded >= began || p.Uploaded < p.MaxTimestamp {
+		t.Errorf("got %+v after a restore at %d", p, began)
+	}
 	s.expect("table", 0, "0:a=1", "2:c=3")
 }
 
@@ -385,8 +390,17 @@ func TestLaterRunKeepsNewerCommits(t *testing.T) {
 	s := start(t, store)
 	s.restore(restore.Options{Topics: []string{"events"}, SkipOffsets: true})
 	s.commit("g", "events", 0, 3)
-	s.restore(named("events"))
+	s.expectRejected(restore.Options{Topics: []string{"events"}, ReplicationFactor: 2},
+		"replication factor of 1")
+	same := restore.Options{Topics: []string{"events"}, ReplicationFactor: 1}
+	if n := s.restore(same).Groups(); n > 0 {
+		t.Errorf("%d groups count as restored", n)
+	}
 	s.expectOffsets("g", "events-0:3")
+	plan := s.restore(restore.Options{ReplicationFactor: 2})
+	if s.expectText(plan.Warnings, "topic events is not changed"); plan.Restored() > 0 {
+		t.Error("the topic of an earlier run counts as restored")
+	}
 	_, err := s.admin.DeleteGroup(t.Context(), "g")
 	s.must(err)
 	s.restore(named("events"))
@@ -404,7 +418,8 @@ func TestDamage(t *testing.T) {
 			s.must(damage(s.path(manifest)))
 			s.expectRejected(named("events"), "partition 0", "--accept-loss")
 			plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
-			if p := plan.Topics[0].Partitions[0]; !p.Rebuilt || p.End != 3 {
+			if p := plan.Topics[0].Partitions[0]; !p.Rebuilt || p.End != 3 ||
+				p.Uploaded != kafka.NoTimestamp || p.MaxTimestamp <= 0 {
 				t.Errorf("got %+v", p)
 			}
 			s.expect("events", 0, "0:a", "1:b", "2:c")

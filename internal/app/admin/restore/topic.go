@@ -117,6 +117,9 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 		topic.journal, topic.Partitions = *previous, previous.Partitions
 		topic.created = true
 		err := p.checkConfigsApplied(d.Topic.Configs)
+		if len(p.options.Topics) > 0 || !previous.Finished { // otherwise see reportReplicas
+			err = cmp.Or(err, p.checkReplicasApplied(topic.Name))
+		}
 		topic.Restored = previous.Finished && err == nil
 		return err
 	}
@@ -156,6 +159,37 @@ func (p *Plan) checkConfigsApplied(configs map[string]string) error {
 		"`odradek topics alter`, and run this command without -c")
 }
 
+// checkReplicasApplied returns an error if the cluster has a topic, but not with the replication
+// factor in the options.
+func (p *Plan) checkReplicasApplied(name string) error {
+	topic, wanted := p.find(name), int(p.options.ReplicationFactor)
+	for i := 0; topic != nil && wanted > 0 && i < len(topic.Partitions); i++ {
+		if n := len(topic.Partitions[i].Replicas); n != wanted {
+			return fmt.Errorf("it already exists with a replication factor of %d; change that with "+
+				"`odradek reassignments start`, or run this command without --replication-factor", n)
+		}
+	}
+	return nil
+}
+
+// reportReplicas warns of the topics that need no more work, and keep another replication factor.
+// That is no error, because the option may be meant for the topics that have failed.
+func (p *Plan) reportReplicas() {
+	report := func(name string) {
+		if err := p.checkReplicasApplied(name); err != nil {
+			p.warnf("topic %s is not changed: %v", name, err)
+		}
+	}
+	for _, topic := range p.Topics {
+		if topic.Restored {
+			report(topic.Name)
+		}
+	}
+	for _, topic := range p.source.Topics {
+		report(topic.Name)
+	}
+}
+
 var errPurging = errors.New("its grace period has ended, and its objects are being deleted")
 
 // readManifests sets the provisional partitions, and returns the manifests that are readable.
@@ -178,6 +212,14 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 			return nil, fmt.Errorf("partition %d was written in generation %d, but the store is in %d; "+
 				"run `odradek remote claim --new-generation` until it has caught up", i, m.Writer.Generation,
 				p.Generation)
+		case partition.Err == nil && !m.IsStored() && int(i) < len(topic.previous.Partitions):
+			// The restore that wrote the journal left a manifest in each partition.
+			if !p.options.AcceptLoss {
+				return nil, fmt.Errorf("partition %d: all objects in %s are lost; recover them, or pass "+
+					"--accept-loss to restore it empty", i, remote.PartitionPrefix(partition.ID))
+			}
+			p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LOSES all its records, "+
+				"because its objects are lost", i, topic.Name))
 		case partition.Err == nil:
 			topic.Partitions[i], readable = partitionOf(m), append(readable, m)
 			if d := &topic.directory; d.Err != nil && m.Writer.Generation > d.Topic.Generation {
@@ -193,6 +235,29 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 		}
 	}
 	return readable, nil
+}
+
+// reportEmpty reports the partitions that get no records. Leaders create a manifest only with their
+// first upload, so the store cannot show whether there was one.
+func (p *Plan) reportEmpty(topic *Topic) {
+	var empty []kafka.Partition
+	for i, partition := range topic.Partitions {
+		if partition.End == 0 && !partition.Rebuilt && !topic.created {
+			empty = append(empty, kafka.Partition(i))
+		}
+	}
+	if len(empty) == 0 {
+		return
+	}
+	text := tiered.DescribeEmpty(topic.Name, empty)
+	for _, o := range topic.journal.Offsets {
+		if _, found := slices.BinarySearch(empty, o.Partition); found && o.Offset > 0 {
+			p.Risks = append(p.Risks, fmt.Sprintf("%s. Partition %d is restored EMPTY, although group %s "+
+				"had read it up to offset %d", text, o.Partition, o.Group, o.Offset))
+			return
+		}
+	}
+	p.Warnings = append(p.Warnings, text+". The restore leaves such a partition EMPTY")
 }
 
 // checkLastSegment reads the segment that a claim needs in order to end the open transactions.

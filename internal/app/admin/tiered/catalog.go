@@ -126,6 +126,24 @@ func Partitions(t *task.Task, b *remote.Bucket, d Directory) ([]Partition, error
 	})
 }
 
+// DescribeEmpty explains why the store has nothing of some partitions.
+func DescribeEmpty(topic string, partitions []kafka.Partition) string {
+	const shownMax = 10
+	var numbers []string
+	for _, p := range partitions[:min(len(partitions), shownMax)] {
+		numbers = append(numbers, strconv.Itoa(int(p)))
+	}
+	which := "partition " + numbers[0]
+	if len(partitions) > 1 {
+		which = "partitions " + strings.Join(numbers, ", ")
+	}
+	if len(partitions) > shownMax {
+		which += fmt.Sprintf(" and %d more", len(partitions)-shownMax)
+	}
+	return fmt.Sprintf("the store has no records of %s of topic %s: either no segment was closed and "+
+		"uploaded (see segment.ms), or the objects are lost", which, topic)
+}
+
 // Bytes returns the size of the batches in the readable manifests.
 func Bytes(partitions []Partition) (sum int64) {
 	for _, p := range partitions {
