@@ -41,18 +41,21 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 }
 
 // excludeUnclean returns the records that remove a broker from every ISR and ELR. If that empties
-// both the ISR and the ELR of a partition, unclean recovery begins. Replicas whose directory is not
-// in dirs are skipped, because registerDirs handles them.
+// both the ISR and the ELR of a partition, unclean recovery begins. A durable broker's replicas whose
+// directory is not in dirs are left to registerDirs, because they are complete if the directory
+// returns. Those of other brokers are not, and the registration that brings them may be clean.
 func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	level, _ := v.Image.Feature(MetadataVersionFeature)
 	// Unclean recovery leaves the ISR empty. Avoid that if the ELR feature is off and Apache Kafka may
 	// become the controller, because Kafka would then never elect a leader for the partition.
 	_, keepsELR := v.Image.Feature(EligibleFeature)
 	recovers := level >= eligibleFrom && (keepsELR || !v.hasKafkaVoter())
+	unflushed := v.hasFeature(id, RecoveryFeature) && !v.hasFeature(id, DurableFeature)
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
-			if at := old.Directory(id); len(old.Replicas) == 1 || !isCandidate(old, id) ||
-				at.IsAssigned() && !slices.Contains(dirs, at) {
+			at := old.Directory(id)
+			absent := at.IsAssigned() && !slices.Contains(dirs, at)
+			if len(old.Replicas) == 1 || !isCandidate(old, id) || absent && !unflushed {
 				continue
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)

@@ -103,6 +103,23 @@ func TestLastCandidateWithoutRecoveryFeatureIsElected(t *testing.T) {
 	}
 }
 
+func TestUncleanRestartWithoutTheDirectory(t *testing.T) {
+	for _, durable := range []bool{false, true} {
+		c := newThreeBrokers(t)
+		c.apply(&record.FeatureLevelRecord{Name: MetadataVersionFeature, Level: MetadataVersionMax})
+		if c.registerWith(1, RecoveryFeature); durable {
+			c.registerWith(1, RecoveryFeature, DurableFeature)
+		}
+		c.doWithDir(1, "assigns", 101)
+		c.setISR(1)
+		c.do("ends", 1)
+		c.apply(c.view.excludeUnclean(1, directoryIDs(numberedDirs(111)))...)
+		if NeedsRecovery(c.partition()) == durable {
+			t.Errorf("durable is %v: %s", durable, c.state())
+		}
+	}
+}
+
 func TestClusterGrownFromOneNodeGetsTheELR(t *testing.T) {
 	c := newThreeBrokers(t)
 	if len(BootstrapCluster(c.view.Image)) != 1 {
