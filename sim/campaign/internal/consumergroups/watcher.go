@@ -121,7 +121,8 @@ type settling struct {
 // settle polls all groups in turn.
 func (w *watcher) settle(t *task.Task) {
 	record := w.shared.groupRecord
-	healed := record.Now()
+	// A request to the store that hangs outlasts the fault phase.
+	healed := record.Now() + max(0, w.Run.StoreSlowUntil().Since(w.Run.World.Now()))
 	var all []*settling
 	for _, g := range w.shared.groups {
 		all = append(all, &settling{group: g, observer: w.observer(g), Settlement: groups.Settlement{

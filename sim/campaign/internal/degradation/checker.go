@@ -34,6 +34,8 @@ type checker struct {
 	processes map[*harness.Node]*process
 	groups    map[string]*group
 	responses int
+	// recoveringAt is the last role change during the recovery of a tiered partition.
+	recoveringAt kafka.Instant
 }
 
 // process is the state of a node's current or last process.
@@ -104,6 +106,9 @@ func (c *checker) onEvent(n *harness.Node, kind, _ string) {
 		c.processes[n].truncatedAt = c.now()
 	case replica.Leader.String(), replica.Follower.String():
 		c.deadlines.roleChanges = append(c.deadlines.roleChanges, c.now())
+		if c.run.StoreSlowUntil() > 0 && c.run.RecoversTiered() {
+			c.recoveringAt = c.now()
+		}
 	case "journal wait ends":
 		c.deadlines.journalWaitedAt = c.now()
 	case "replica moved":

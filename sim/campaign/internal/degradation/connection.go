@@ -219,6 +219,12 @@ func (one *call) explained() disturbance.Entries {
 		explained(c.ledger.During(from, now, delaying, c.link()), one.since, now, false)...)
 	found = append(found,
 		c.opens.During(one.since, now, disturbance.Busy, append(peers, c.broker())...)...)
+	// After an unclean election a tiered partition needs the store, and so do its transactions.
+	if until := c.run.StoreSlowUntil(); controller && until > one.since &&
+		(c.recoveringAt >= one.since || c.run.RecoversTiered()) {
+		found = append(found, disturbance.Entry{Subject: c.broker(), Kind: disturbance.Delay,
+			From: one.since, To: min(now, until)})
+	}
 	// A process that has ended never responds, and one that is starting does not read requests yet.
 	down := disturbance.Entry{Subject: c.broker(), Kind: disturbance.Down, From: one.since,
 		To: min(now, c.processes[c.node].servesFrom)}

@@ -57,7 +57,7 @@ func (n *Node) DiskOf(name string) *disk.Disk {
 // slowUntil returns the time at which the last operation delayed by a fault completes, on a disk or
 // in the object store.
 func (n *Node) slowUntil() (until kafka.Instant) {
-	until = n.Run.storeSlowUntil()
+	until = n.Run.StoreSlowUntil()
 	for _, d := range n.Disks() {
 		until = max(until, d.SlowUntil())
 	}

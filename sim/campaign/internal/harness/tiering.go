@@ -6,7 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 )
 
 // MayBeRemote reports whether a replica may have to read an offset from the object store.
@@ -62,12 +64,29 @@ func IsCacheFile(name string) bool { return strings.Contains(name, "odradek.remo
 // storeRecovery is how long a broker may keep failing remote reads after the store's last fault.
 const storeRecovery = 2 * time.Second
 
-// storeSlowUntil returns the time by which the brokers have recovered from the store's faults.
-func (r *Run) storeSlowUntil() kafka.Instant {
+// StoreSlowUntil returns the time by which the brokers have recovered from the store's faults.
+func (r *Run) StoreSlowUntil() kafka.Instant {
 	if r.Bucket == nil || r.Bucket.DisturbedUntil == 0 {
 		return 0
 	}
 	return r.Bucket.DisturbedUntil.Plus(storeRecovery)
+}
+
+// RecoversTiered reports whether the leader of a tiered partition must read the store before it
+// serves.
+func (r *Run) RecoversTiered() bool {
+	if r.Bucket == nil {
+		return false
+	}
+	view := controller.View{Image: r.NewestImage()}
+	for topic := range view.Image.Topics() {
+		for _, p := range topic.Partitions() {
+			if p.RecoveryState == record.Recovering && view.IsTiered(topic.Name) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // MayRejectTiering reports whether an error may mean that a voter, which has not registered yet or

@@ -177,7 +177,7 @@ func ElectOverBucket(r *harness.Run) {
 	g := newTieredTopic(r, invariants.UncleanTopic, false, a, b)
 	g.offload(a, 2)
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
-	crashInAdoption(b, draw.Fork("crash"))
+	g.crashInAdoption(b, draw.Fork("crash"))
 	if draw.OneIn(2) {
 		g.loseMarker(a, b, &draw)
 		g.Close()
@@ -210,14 +210,16 @@ func ElectOverBucket(r *harness.Run) {
 
 // crashInAdoption may cut a node's power once, while it replaces its log with the bucket's. Under
 // flush.policy=background that would need another unclean election.
-func crashInAdoption(n *harness.Node, draw chance.Stream) {
+func (g *tieredTopic) crashInAdoption(n *harness.Node, draw chance.Stream) {
 	r := n.Run
 	armed := !r.Shape.Durability.BackgroundFlush && draw.OneIn(2)
 	r.OnEvent(func(on *harness.Node, kind, topic string) {
 		if armed && on == n && kind == "remote manifest is adopted" && topic == invariants.UncleanTopic {
 			armed = false
-			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)),
-				func() { r.World.Plan().During(n.PowerLoss) })
+			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)), func() {
+				r.World.Plan().During(n.PowerLoss)
+				g.Client.Close() // it expects a response to every request
+			})
 		}
 	})
 }
