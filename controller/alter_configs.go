@@ -99,7 +99,7 @@ func alterEach(v View, count int, at func(i int) (int8, string),
 			faults[i] = problem
 		}
 	}
-	return records, faults
+	return v.withEndedTopics(records), faults
 }
 
 // duplicateResources returns the error of each resource that a request names
@@ -150,8 +150,9 @@ func (a *alteration) replace(settings []kmsg.AlterConfigsRequestResourceConfig) 
 		a.put(setting.Name, setting.Value)
 	}
 	for _, entry := range a.view.Image.Config(a.resource).Entries() {
-		// The controller sets RemoteStorageInUse, so a client that omits it does not mean to delete it.
-		if names.count[entry.Name] == 0 && entry.Name != config.RemoteStorageInUse {
+		// A client that omits what the controller has set does not mean to delete it.
+		if names.count[entry.Name] == 0 && entry.Name != config.RemoteStorageInUse &&
+			entry.Name != config.RemoteStorageEndedTopics {
 			a.put(entry.Name, nil)
 		}
 	}

@@ -1,10 +1,17 @@
 package controller
 
 import (
+	"slices"
+	"strings"
+
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 )
+
+// endedTopicsMax keeps config.RemoteStorageEndedTopics within the size of a config value.
+const endedTopicsMax = 1024
 
 // IsTiered reports whether a topic has tiered storage enabled. It costs one lookup.
 func (v View) IsTiered(topic string) bool {
@@ -22,4 +29,44 @@ func (v View) HasTieredTopics() bool {
 		}
 	}
 	return count > 0
+}
+
+// withEndedTopics adds the topics that records delete, or whose tiering they disable, to
+// config.RemoteStorageEndedTopics. A later controller can then tell them from topics that the
+// metadata has lost, whose objects it must keep. The change comes first, in case only a prefix of
+// the records is committed.
+func (v View) withEndedTopics(records []record.Record) []record.Record {
+	defaults := v.Image.Config(image.ClusterResource())
+	if _, inUse := defaults.Get(config.RemoteStorageInUse); !inUse {
+		return records
+	}
+	list, _ := defaults.Get(config.RemoteStorageEndedTopics)
+	ids, added := strings.Fields(list), false
+	for _, r := range records {
+		if topic := v.endedBy(r); topic != nil && v.IsTiered(topic.Name) {
+			id := topic.ID.String()
+			ids = slices.DeleteFunc(ids, func(other string) bool { return other == id })
+			ids, added = append(ids[max(0, len(ids)+1-endedTopicsMax):], id), true
+		}
+	}
+	if !added {
+		return records
+	}
+	return slices.Insert(records, 0, record.Record(&record.ConfigRecord{
+		ResourceType: record.BrokerResource, Name: config.RemoteStorageEndedTopics,
+		Value: new(strings.Join(ids, " "))}))
+}
+
+// endedBy returns the topic that a record deletes or leaves without tiering, or nil.
+func (v View) endedBy(r record.Record) *image.Topic {
+	switch r := r.(type) {
+	case *record.RemoveTopicRecord:
+		return v.Image.TopicByID(r.TopicID)
+	case *record.ConfigRecord:
+		if r.ResourceType == record.TopicResource && r.Name == config.RemoteStorageEnable &&
+			!config.IsTiered(new(image.Config).With(r.Name, r.Value)) {
+			return v.Image.Topic(r.ResourceName)
+		}
+	}
+	return nil
 }

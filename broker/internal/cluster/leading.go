@@ -26,22 +26,26 @@ func (m *Manager) ConfirmLeadership(t *task.Task) bool {
 	if c == nil || m.Stopping || m.quorum == nil {
 		return c != nil && !m.Stopping
 	}
-	return c.commit(t, &record.NoOpRecord{})
+	return c.commit(t, func() record.Record { return &record.NoOpRecord{} })
 }
 
 // SetClusterConfig sets a dynamic config of all brokers without validation, or removes it if value
-// is nil. It reports whether the change is known to be committed.
-func (m *Manager) SetClusterConfig(t *task.Task, name string, value *string) bool {
+// returns nil. value gets the metadata with all proposed changes. SetClusterConfig reports whether
+// the change is known to be committed.
+func (m *Manager) SetClusterConfig(t *task.Task, name string,
+	value func(*image.Image) *string) bool {
 	c := m.leadingController()
-	return c != nil && !m.Stopping &&
-		c.commit(t, &record.ConfigRecord{ResourceType: record.BrokerResource, Name: name, Value: value})
+	return c != nil && !m.Stopping && c.commit(t, func() record.Record {
+		return &record.ConfigRecord{ResourceType: record.BrokerResource, Name: name,
+			Value: value(c.image)}
+	})
 }
 
-func (c *activeController) commit(t *task.Task, r record.Record) bool {
+func (c *activeController) commit(t *task.Task, decide func() record.Record) bool {
 	if !c.lock(t) {
 		return false
 	}
-	err := c.propose(t, []record.Record{r})
+	err := c.propose(t, []record.Record{decide()})
 	offset := c.image.Provenance().LastOffset
 	c.unlock()
 	return err == nil && c.awaitCommitted(t, offset)

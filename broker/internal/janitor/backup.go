@@ -134,7 +134,8 @@ func collect(view controller.View) (b remote.Backup, secrets remote.Secrets) {
 		for _, e := range settings.Entries() {
 			c := remote.Config{ResourceType: int8(r.Type), Resource: r.Name, Name: e.Name, Value: e.Value}
 			switch {
-			case isDefault && e.Name == config.RemoteStorageInUse: // a restored cluster records its own
+			case isDefault && (e.Name == config.RemoteStorageInUse ||
+				e.Name == config.RemoteStorageEndedTopics): // a restored cluster records its own
 			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)
 			default:

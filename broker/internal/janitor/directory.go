@@ -18,7 +18,7 @@ import (
 type directory struct {
 	prefix string
 	// tiered lists the topics that want the directory. There are several only if a topic and its
-	// restored copy both exist. ended lists its topics in Janitor.ended.
+	// restored copy both exist. ended lists those that endedTopics returns.
 	tiered, ended []kafka.TopicID
 	// topic is valid if read is set. written is set if the term also wrote it, with no failure since.
 	topic         remote.Topic
@@ -52,11 +52,6 @@ func (m *term) visit(t *task.Task, d *directory, r *round) {
 	}
 	// The mirror of the offsets may have waited for this topic.
 	r.again = r.again || held && !isRestorable(d)
-	for _, id := range d.ended {
-		if i := slices.Index(m.ended, id); i >= 0 {
-			m.ended = slices.Delete(m.ended, i, i+1)
-		}
-	}
 }
 
 func (m *term) update(t *task.Task, d *directory, r *round) error {

@@ -8,8 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/broker/internal/shard"
 	"odradek/broker/stats"
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -255,11 +258,12 @@ func (n *node) ConfirmLeadership(t *task.Task) bool {
 	return !n.deposed && !n.stopped
 }
 
-func (n *node) SetClusterConfig(t *task.Task, name string, value *string) bool {
+func (n *node) SetClusterConfig(t *task.Task, name string, value func(*image.Image) *string) bool {
 	if !n.ConfirmLeadership(t) {
 		return false
 	}
-	n.commit(&record.ConfigRecord{ResourceType: record.BrokerResource, Name: name, Value: value})
+	n.commit(&record.ConfigRecord{ResourceType: record.BrokerResource, Name: name,
+		Value: value(n.image)})
 	return true
 }
 
@@ -304,6 +308,13 @@ func tier(topic string, on bool) record.Record {
 }
 
 func remove(id kafka.TopicID) record.Record { return &record.RemoveTopicRecord{TopicID: id} }
+
+// deleteTopic returns the records with which the controller deletes a topic.
+func (n *node) deleteTopic(id kafka.TopicID) []record.Record {
+	records, _ := controller.DeleteTopics(n.janitor.View(n.image), nil, &kmsg.DeleteTopicsRequest{
+		Version: 6, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}})
+	return records
+}
 
 func (n *node) createWithID(name string, id kafka.TopicID, tiered bool) kafka.TopicID {
 	n.commit(&record.TopicRecord{Name: name, TopicID: id}, partition(id, 0), tier(name, tiered))

@@ -47,7 +47,8 @@ func (m *term) releaseStore(t *task.Task) error {
 }
 
 func (m *term) setInUse(t *task.Task, url *string) error {
-	if !m.cluster.SetClusterConfig(t, config.RemoteStorageInUse, url) {
+	value := func(*image.Image) *string { return url }
+	if !m.cluster.SetClusterConfig(t, config.RemoteStorageInUse, value) {
 		return fmt.Errorf("cannot commit %s to the metadata log: %w", config.RemoteStorageInUse,
 			errOutdated)
 	}

@@ -6,13 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/shard"
 	"odradek/broker/stats"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/internal/remote"
 )
@@ -22,8 +20,6 @@ const (
 	passPause = 50 * time.Millisecond
 	// visitsMax limits the directories that are updated concurrently.
 	visitsMax = 8
-	// endedMax bounds Janitor.ended. The metadata log is the proof for the topics that do not fit.
-	endedMax = 1024
 )
 
 // Cluster is the part of cluster.Manager that this package uses.
@@ -31,7 +27,7 @@ type Cluster interface {
 	LeadingImage() *image.Image
 	ConfirmLeadership(t *task.Task) bool
 	HasBatch(t *task.Task, p image.Provenance) (has, known bool)
-	SetClusterConfig(t *task.Task, name string, value *string) bool
+	SetClusterConfig(t *task.Task, name string, value func(*image.Image) *string) bool
 }
 
 // Janitor maintains the bucket while its node is the active controller. It does nothing on shards
@@ -41,10 +37,7 @@ type Janitor struct {
 	shards  shard.Siblings[*Janitor]
 	cluster Cluster
 	// term is the latest one, which may have ended.
-	term *term
-	// ended lists the topics that this process saw being deleted or losing their tiering, until their
-	// directories have been updated.
-	ended  []kafka.TopicID
+	term   *term
 	purged int64
 }
 
@@ -60,7 +53,6 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 	if j.World.Objects == nil || j.Index() != 0 {
 		return
 	}
-	j.noteEnded(before, changes.Configs)
 	img := j.cluster.LeadingImage()
 	switch {
 	case img == nil:
@@ -70,22 +62,6 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 		j.term.request()
 	case (j.term.isNeeded(img) || storeInUse(img) != "") && isRelevant(before, j.Image, changes):
 		j.term.request()
-	}
-}
-
-func (j *Janitor) noteEnded(before *image.Image, changed []image.Resource) {
-	if cluster.IsFork(before, j.Image) { // a missing topic was lost, not deleted
-		j.ended = nil
-		return
-	}
-	for _, r := range changed {
-		if r.Type != record.TopicResource || !j.View(before).IsTiered(r.Name) {
-			continue
-		}
-		if old := before.Topic(r.Name); old != nil &&
-			(j.Image.TopicByID(old.ID) == nil || !j.View(j.Image).IsTiered(r.Name)) {
-			j.ended = append(j.ended[max(0, len(j.ended)+1-endedMax):], old.ID)
-		}
 	}
 }
 
@@ -230,7 +206,7 @@ func (m *term) pass(t *task.Task) (due kafka.Instant) {
 	if m.note(&m.failure, err); err != nil {
 		return m.failure.retryAt
 	}
-	due = min(m.visitAll(t, changed), m.updateBackup(t))
+	due = min(m.visitAll(t, changed), m.forgetEnded(t), m.updateBackup(t))
 	if len(m.logged) > 0 && !m.isFailing() && m.image() != nil {
 		clear(m.logged)
 		m.World.Log.Info("the controller can maintain remote storage again")
@@ -267,12 +243,16 @@ func anyID(prefix string) (id kafka.TopicID, ok bool) {
 
 // directory returns the state of a directory, which it adds if necessary.
 func (m *term) directory(prefix string) *directory {
-	i, found := slices.BinarySearchFunc(m.directories, prefix,
-		func(d *directory, prefix string) int { return strings.Compare(d.prefix, prefix) })
+	i, found := m.find(prefix)
 	if !found {
 		m.directories = slices.Insert(m.directories, i, &directory{prefix: prefix})
 	}
 	return m.directories[i]
+}
+
+func (m *term) find(prefix string) (int, bool) {
+	return slices.BinarySearchFunc(m.directories, prefix,
+		func(d *directory, prefix string) int { return strings.Compare(d.prefix, prefix) })
 }
 
 // assign gives each directory its topics in the metadata.
@@ -292,7 +272,7 @@ func (m *term) assign(img *image.Image) {
 		m.directory(remote.TopicPrefix(id)).read = false
 	}
 	m.rechecks = nil
-	for _, id := range m.ended {
+	for _, id := range endedTopics(img) {
 		d := m.directory(remote.TopicPrefix(id))
 		d.ended = append(d.ended, id)
 	}

@@ -102,7 +102,7 @@ func (m *term) adopt(t *task.Task, o *remote.Owner, img *image.Image) error {
 	known := append(voterDirectories(img), brokerDirectories(img)...)
 	if !o.Is(m.ClusterID, func(id remote.ID) bool {
 		return img.TopicByID(kafka.TopicID(id)) != nil || slices.Contains(known, id) ||
-			slices.Contains(m.ended, kafka.TopicID(id))
+			slices.Contains(endedTopics(img), kafka.TopicID(id))
 	}) {
 		return m.notOwner(img, o, "another cluster")
 	}

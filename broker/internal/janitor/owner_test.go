@@ -8,6 +8,7 @@ import (
 	"odradek/broker/quorum"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/internal/remote"
 	"odradek/internal/simobjects"
@@ -130,7 +131,7 @@ func TestLostChangesStartANewGeneration(t *testing.T) {
 	}
 }
 
-func TestReplayedDeletionDoesNotProveALostChange(t *testing.T) {
+func TestRecordedDeletionDoesNotProveALostChange(t *testing.T) {
 	n := newSite(t).newCluster()
 	id := n.filled("events")
 	n.commit(tier("events", false))
@@ -143,8 +144,8 @@ func TestReplayedDeletionDoesNotProveALostChange(t *testing.T) {
 	for range 20 {
 		backup.append()
 	}
+	backup.append(set(record.BrokerResource, "", config.RemoteStorageEndedTopics, id.String()))
 	n = n.start(backup.history)
-	n.janitor.ended = []kafka.TopicID{id} // from the replay of the backup's log
 	n.run(3 * grace)
 	n.expect(id, remote.Live, 1, 5)
 }
@@ -154,19 +155,23 @@ func firstOwner(s *site) []byte {
 		func(c simobjects.Change) bool { return c.Key == remote.OwnerKey })].New
 }
 
-func TestUnprovenDeletionIsKept(t *testing.T) {
+func TestOnlyARecordedDeletionOutlivesTheLog(t *testing.T) {
 	n := newSite(t).newCluster()
-	unproven, seen := n.filled("unproven"), n.filled("seen")
-	n.log = nil // a snapshot has replaced the log
+	unproven, recorded := n.filled("unproven"), n.filled("recorded")
 	end := n.store.Begin(simobjects.Outage{Reads: true, Err: env.ErrUnavailable})
+	n.commit(n.deleteTopic(recorded)...)
+	n.run(time.Minute)
+	n.log = nil // a snapshot has replaced the log
 	n = n.restart(remove(unproven))
-	n.commit(remove(seen))
 	n.run(time.Minute)
 	end()
 	n.run(3 * grace)
 	n.expect(unproven, remote.Live, 1, 5)
-	n.expect(seen, "", 0, 0)
+	n.expect(recorded, "", 0, 0)
 	n.expectLogged("odradek remote purge", 1)
+	if left := endedTopics(n.image); len(left) > 0 {
+		t.Errorf("the metadata still lists %v", left)
+	}
 }
 
 func TestForkFencesTheOtherSide(t *testing.T) {

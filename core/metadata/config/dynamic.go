@@ -27,6 +27,9 @@ var dynamicDefinitions = [...]Definition{
 		Doc: "The maximum rate in bytes per second at which a broker sends data to the replicas listed" +
 			" in leader.replication.throttled.replicas, divided evenly among its shards. ISR members are" +
 			" not throttled."},
+	{Name: RemoteStorageEndedTopics, Type: String, Unset: true, Importance: Low, Update: ClusterWide,
+		Doc: "The IDs of the tiered topics that were deleted or disabled, which the controller records" +
+			" until it has marked them in the store. Do not set it."},
 	{Name: RemoteStorageInUse, Type: String, Unset: true, Importance: Low, Update: ClusterWide,
 		Doc: "The URL of the store that has the tiered topics, which the controller records. While it" +
 			" is set, the cluster writes nothing to a new store. Delete it to start over in one."},

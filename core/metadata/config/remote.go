@@ -12,6 +12,7 @@ const (
 	RemoteStorageURL           = "remote.storage.url"
 	RemoteEncryptionKey        = "remote.storage.encryption.key"
 	RemoteStorageInUse         = "remote.storage.in.use"
+	RemoteStorageEndedTopics   = "remote.storage.ended.topics"
 	remoteTaskIntervalMs       = "remote.log.manager.task.interval.ms"
 	remoteCopyBytesPerSecond   = "remote.log.manager.copy.max.bytes.per.second"
 	remoteFetchBytesPerSecond  = "remote.log.manager.fetch.max.bytes.per.second"

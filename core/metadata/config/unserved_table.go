@@ -77,6 +77,7 @@ var unservedSettings = [...]unserved{
 	{name: LeaderThrottledRate, reason: onlyDynamic},
 	{name: FollowerThrottledRate, reason: onlyDynamic},
 	{name: RemoteStorageInUse, reason: "is set by the controller: use " + RemoteStorageURL},
+	{name: RemoteStorageEndedTopics, reason: "is set by the controller"},
 	{name: "leader.imbalance.", reason: removed},
 	{name: "controlled.shutdown.", reason: removed},
 

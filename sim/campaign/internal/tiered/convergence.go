@@ -3,9 +3,6 @@ package tiered
 import (
 	"fmt"
 	"path"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"odradek/controller"
@@ -15,7 +12,6 @@ import (
 	"odradek/internal/simobjects"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/metadatalog"
 	"odradek/sim/chance"
 )
 
@@ -192,16 +188,10 @@ func (w *Workload) garbage() string {
 	return ""
 }
 
-// isUnproven reports whether the controller must keep a former topic for an operator, because it
-// cannot tell a deletion from lost metadata.
+// isUnproven reports whether the controller must keep a former topic for an operator, because
+// its metadata may have lost changes since.
 func (w *Workload) isUnproven(topic *remote.Topic) bool {
 	var owner remote.Owner
 	_ = remote.DecodeDocument(remote.OwnerKey, w.run.Bucket.Peek(remote.OwnerKey), &owner)
-	return topic.Generation < owner.Generation ||
-		topic.State == remote.Live && w.run.Cluster.Any(func(n *harness.Node) bool {
-			return slices.ContainsFunc(n.Disk().Names(metadatalog.Dir), func(name string) bool {
-				snapshot, err := strconv.ParseInt(strings.Split(name, "-")[0], 10, 64)
-				return err == nil && topic.Metadata.Offset < kafka.Offset(snapshot)
-			})
-		})
+	return topic.Generation < owner.Generation
 }
