@@ -44,7 +44,7 @@ func TestTheStoreOfANode(t *testing.T) {
 		{settings: url + "s3://key:secret/x@b", err: "have their own settings"},
 		{settings: url + "s3://b/p?key=secret", err: "have their own settings"},
 		{settings: url + "s3://b/p//q", err: "must not have empty"},
-		{settings: "remote.storage.bucket=b", err: "unsupported setting"},
+		{settings: "remote.storage.uri=s3://b", err: "did you mean"},
 	} {
 		static, _, err := config.Load(config.Sources{File: strings.ReplaceAll(c.settings, " ", "\n")})
 		if err != nil {

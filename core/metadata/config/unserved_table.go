@@ -134,7 +134,7 @@ var unservedSettings = [...]unserved{
 		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
 	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
-	{name: "remote.storage.", rejected: true, catchAll: true, reason: noSuchName},
+	{name: "remote.storage.", reason: noSuchName},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},
 	{name: "client.quota.callback.class", rejected: true, reason: noPlugins},
