@@ -10,10 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/remote"
 	"odradek/internal/simobjects"
+	"odradek/replica"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -187,5 +191,28 @@ func backUpBucket(b *simobjects.Bucket) func() {
 		for _, key := range append(b.Keys(""), keys...) {
 			b.Tamper(key, objects[key])
 		}
+	}
+}
+
+func TestARestoredPartitionAlwaysWaitsForTheStore(t *testing.T) {
+	bucket := simobjects.New()
+	s := startReplicaSet(t, bucket, nodeIDs(4),
+		config.Entry{Name: config.RemoteStorageURL, Value: "s3://bucket"},
+		config.Entry{Name: "remote.storage.recovery.required", Value: "false"})
+	end := bucket.Begin(simobjects.Outage{Reads: true, Err: env.ErrUnavailable})
+	id := kafka.TopicPartition{Topic: kafka.TopicID{1, 2, 3}}
+	topic := kmsg.CreateTopicsRequestTopic{Topic: "restored", NumPartitions: 1, ReplicationFactor: 3,
+		Configs: []kmsg.CreateTopicsRequestTopicConfig{
+			{Name: config.RemoteStorageEnable, Value: new("true")}}}
+	remote.Adoption{ID: id.Topic, LeaderEpoch: 5}.Write(&topic)
+	s.call(s.first, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
+		Topics: []kmsg.CreateTopicsRequestTopic{topic}})
+	served := func(n *server.Node) bool { return n.Shards()[0].Replica(id).Role() == replica.Leader }
+	if s.world.RunFor(10 * time.Second); slices.ContainsFunc(s.nodes, served) {
+		t.Fatal("the partition is served without its manifest")
+	}
+	end()
+	if s.world.RunFor(10 * time.Second); !slices.ContainsFunc(s.nodes, served) {
+		t.Fatal("the partition is not served after the outage")
 	}
 }

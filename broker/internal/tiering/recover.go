@@ -45,6 +45,8 @@ type recovery struct {
 	running bool
 	// epoch is the last leader epoch in which the partition has recovered.
 	epoch kafka.LeaderEpoch
+	// restoring is set once a manifest has shown restored records that the log lacks.
+	restoring bool
 	// appended counts the bytes appended since the task last yielded.
 	appended int
 }
@@ -99,8 +101,8 @@ func (p *partition) recover(t *task.Task) {
 		}
 		p.report(err)
 		if err == nil || p.Log.Failed() != nil || !m.View(m.Image).IsTiered(p.Topic) ||
-			!m.Node.Remote.RecoveryRequiresStore && !isChange(err) {
-			p.recovery.epoch = epoch
+			p.maySkipRecovery() && !isChange(err) {
+			p.recovery.epoch, p.recovery.restoring = epoch, false
 			continue
 		}
 		t.Sleep(pause)
@@ -109,6 +111,13 @@ func (p *partition) recover(t *task.Task) {
 	p.recovery.running = false
 	m.Partitions.AssignRole(t, p.Hosted)
 	p.reportRecovered(t)
+}
+
+// maySkipRecovery reports whether the log may be served without its manifest. An empty log may be
+// that of a restored topic.
+func (p *partition) maySkipRecovery() bool {
+	return !p.manager.Node.Remote.RecoveryRequiresStore && !p.recovery.restoring &&
+		p.Log.LogEndOffset() > 0
 }
 
 // adopt makes the log continue the manifest.
@@ -154,6 +163,7 @@ func (p *partition) fence(t *task.Task, epoch kafka.LeaderEpoch) (*remote.Manife
 	if err != nil || m.ID() != p.Partition {
 		return nil, err
 	}
+	p.recovery.restoring = p.recovery.restoring || p.Log.LogEndOffset() < m.RestoredEnd
 	w, err := p.writer(t, m, epoch)
 	switch {
 	case errors.Is(err, errUnregistered), errors.Is(err, errNotOwner):
