@@ -5,6 +5,7 @@
 //	                expire.go              applies the total retention, and deletes orphans
 //	                recover.go             adopts the manifest after an unclean election or a restore
 //	every replica   offload.go             deletes local segments that the manifest covers
+//	                check_segments.go      checks that their objects exist, and replaces lost ones
 //	                history.go             checks that the manifest has this log's records
 //	                cache.go, read.go      serves remote records
 //	                prefix.go              lets a follower start after the remote records
