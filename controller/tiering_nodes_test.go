@@ -10,6 +10,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/base/script"
 )
@@ -115,5 +116,25 @@ func TestReplacingAllBrokerConfigsKeepsTheStoreInUse(t *testing.T) {
 	n.apply(t, set)
 	if removed := alter(); len(set) != 1 || len(removed) != 0 {
 		t.Errorf("%d records set it, and %d remove it", len(set), len(removed))
+	}
+}
+
+func TestDisabledTopicIsListedOnceWhileAStoreIsInUse(t *testing.T) {
+	n := newNode(t)
+	id := kafka.TopicID{7}
+	one := []kafka.BrokerID{1}
+	n.apply(t, []record.Record{&record.TopicRecord{Name: "t", TopicID: id},
+		&record.PartitionRecord{TopicID: id, Replicas: one, ISR: one, Leader: 1}})
+	for _, want := range []string{"", id.String(), id.String()} {
+		for _, on := range []bool{true, false} {
+			records, _ := n.setTiering("t", on)
+			n.apply(t, records)
+		}
+		got, _ := n.view.Image.Config(image.ClusterResource()).Get(config.RemoteStorageEndedTopics)
+		if got != want {
+			t.Errorf("the list is %q, want %q", got, want)
+		}
+		n.apply(t, []record.Record{&record.ConfigRecord{ResourceType: record.BrokerResource,
+			Name: config.RemoteStorageInUse, Value: new("s3://a")}})
 	}
 }
