@@ -97,8 +97,10 @@ func TestFormatIsRead(t *testing.T) {
 			segments = append(segments, s)
 		}
 		owner.Version, topic.Version = "", ""
+		first := openTransactions()
+		first.Checksum = textsum.Sum(first.Batches)
 		if diff := cmp.Diff(
-			[]any{sampleOwner(), sampleTopic(), "1 13 8 4", openTransactions(), []byte(plain(11, 2, 3))},
+			[]any{sampleOwner(), sampleTopic(), "1 13 8 4", first, []byte(plain(11, 2, 3))},
 			[]any{owner, topic, fmt.Sprint(m.Start, m.End-1, m.RestoredEnd, len(segments)), segments[0],
 				segments[len(segments)-1].Batches}); diff != "" {
 			w.Fatalf("%s", diff)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math"
 
 	"odradek/core/batch"
@@ -47,6 +48,8 @@ type Segment struct {
 	Aborted []AbortedTransaction
 	// Producers is the producer state at the segment's end as a .snapshot file, or nil.
 	Producers []byte
+	// Checksum is the CRC-32C of Batches. Only DecodeSegment sets it.
+	Checksum uint32
 }
 
 // Upload is a segment on its way into a manifest.
@@ -168,7 +171,10 @@ func (b *Bucket) Check(t *task.Task, m *Manifest, e Entry) error {
 
 // DecodeSegment verifies the object of an entry. The result shares its memory.
 func DecodeSegment(e Entry, data []byte) (s Segment, err error) {
-	if int64(len(data)) != e.Size || textsum.Sum(data) != e.Checksum {
+	split := min(max(e.Bytes, 0), int64(len(data)))
+	checksum := textsum.Sum(data[:split])
+	if int64(len(data)) != e.Size ||
+		crc32.Update(checksum, crc32.MakeTable(crc32.Castagnoli), data[split:]) != e.Checksum {
 		return s, fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	}
 	footer := len(data) - footerSize
@@ -180,7 +186,7 @@ func DecodeSegment(e Entry, data []byte) (s Segment, err error) {
 	if e.Bytes < 0 || e.Bytes+abortedBytes+producerBytes != int64(footer) {
 		return s, fmt.Errorf("%w: invalid trailer", ErrCorrupt)
 	}
-	s.Batches = data[:e.Bytes:e.Bytes]
+	s.Batches, s.Checksum = data[:e.Bytes:e.Bytes], checksum
 	for rest := data[e.Bytes:][:abortedBytes]; len(rest) > 0; rest = rest[abortedSize:] {
 		number := func(at int) int64 { return int64(binary.BigEndian.Uint64(rest[at:])) }
 		s.Aborted = append(s.Aborted, AbortedTransaction{kafka.ProducerID(number(0)),

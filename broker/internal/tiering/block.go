@@ -126,7 +126,7 @@ func (b *block) download(t *task.Task) error {
 			return errChanged
 		}
 		p.counters().fetchRequests++
-		buffer := c.takeBuffer(e.Size)
+		buffer := m.takeBuffer(t, &c.buffers, e.Size)
 		s, err := m.bucket.Download(t, manifest, e, buffer)
 		if err == nil {
 			p.counters().fetchBytes += e.Bytes
@@ -140,26 +140,15 @@ func (b *block) download(t *task.Task) error {
 	})
 }
 
-// takeBuffer returns a buffer for a download. Full segments differ slightly in size, so a new one
-// has spare capacity.
-func (c *cache) takeBuffer(size int64) []byte {
-	if n := len(c.buffers); n > 0 {
-		buffer := c.buffers[n-1]
-		if c.buffers[n-1], c.buffers = nil, c.buffers[:n-1]; int64(cap(buffer)) >= size {
-			return buffer
-		}
-	}
-	return make([]byte, 0, size+size/8)
-}
-
 // fill indexes a downloaded segment, and moves its batches to a file if a disk has room.
 func (b *block) fill(t *task.Task, s *remote.Segment) {
 	m, c := b.partition.manager, &b.partition.manager.cache
 	var index []boundary
-	var checksum uint32
-	m.World.Beside(t, func() { index, checksum = indexOf(s), textsum.Sum(s.Batches) })
-	b.index, b.checksum, b.aborted = index, checksum, s.Aborted
+	m.World.Beside(t, func() { index = indexOf(s) })
+	b.index, b.checksum, b.aborted = index, s.Checksum, s.Aborted
+	c.writes.take(t)
 	err := b.write(t, s.Batches)
+	c.writes.release()
 	if m.World.Trace.Sometimes("a remote block stays in memory", err != nil); err != nil {
 		if b.closeFile(); !b.dropped {
 			b.data = s.Batches

@@ -41,12 +41,15 @@ type cache struct {
 	tending bool
 	// buffers are the spare buffers of downloads.
 	buffers [][]byte
+	// writes lets one block at a time write its file, so that a turn of the loop copies only one step.
+	writes slots
 	// lent are the files that responses may still hold.
 	lent []env.PinnedFile
 }
 
 func (c *cache) init(m *Manager) {
 	c.manager, c.blocksMax = m, m.World.Limit("blocks in the remote cache", 2, blocksMax)
+	c.writes.limit = 1
 	c.memoryMax = m.MemoryShare(memoryDivisor,
 		m.World.Limit("remote blocks in memory", 1, memoryBlocksMax)*m.limits.segmentBytes)
 }

@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,6 +22,8 @@ const (
 	transfersMax = 4
 	// memoryDivisor is the argument of MemoryShare for those segments, and for those of the cache.
 	memoryDivisor = 16
+	// spareTime is how much longer than a task interval the buffers of uploads are kept unused.
+	spareTime = 5 * time.Second
 )
 
 // Replication is the part of replication.Manager that this package uses.
@@ -64,8 +67,10 @@ type Manager struct {
 	owner   cachedOwner
 	// probes serializes the probes of the store.
 	probes, transfers, downloads, lookups, recoveries slots
-	buffers                                           [][]byte
-	cache                                             cache
+	// buffers are the spare buffers of uploads.
+	buffers       [][]byte
+	buffersUsedAt kafka.Instant
+	cache         cache
 	// copyQuota and fetchQuota are used on shard 0 only.
 	copyQuota, fetchQuota quota
 	metrics               metrics
@@ -141,6 +146,9 @@ func (m *Manager) loop(t *task.Task) {
 		}
 		m.metrics.dropDeleted(m.Image)
 		m.running = active || m.active
+		if !m.running || t.Now().Since(m.buffersUsedAt) > m.interval()+spareTime {
+			m.buffers = nil
+		}
 	}
 }
 
@@ -174,9 +182,20 @@ func (m *Manager) work(t *task.Task) {
 		}
 		t.Yield()
 	}
-	if m.workers--; m.workers == 0 {
-		m.buffers = nil
+	m.workers--
+}
+
+// takeBuffer returns an empty buffer for a segment, from spares if possible. A new one has extra
+// capacity, because segments exceed their size by part of a batch and by their trailer.
+func (m *Manager) takeBuffer(t *task.Task, spares *[][]byte, size int64) (buffer []byte) {
+	if n := len(*spares); n > 0 {
+		buffer = (*spares)[n-1]
+		*spares = slices.Delete(*spares, n-1, n)
 	}
+	if int64(cap(buffer)) < size { // clearing the memory takes milliseconds
+		m.World.Beside(t, func() { buffer = make([]byte, 0, size+size/8) })
+	}
+	return buffer
 }
 
 // Close releases the cache's files at shutdown.

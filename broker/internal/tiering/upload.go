@@ -157,9 +157,7 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 func (p *partition) readSegment(t *task.Task, base, end kafka.Offset, size int) (
 	s remote.Segment, more bool, _ error) {
 	m := p.manager
-	if n := len(m.buffers); n > 0 {
-		s.Batches, m.buffers = m.buffers[n-1], m.buffers[:n-1]
-	}
+	s.Batches = m.takeBuffer(t, &m.buffers, min(int64(size), p.Log.SizeBytes()))
 	offset := base
 	for more = true; more && len(s.Batches) < size; t.Yield() {
 		data, next, err := p.readLocal(t, s.Batches, offset, end, m.limits.stepBytes)
@@ -206,7 +204,7 @@ func (p *partition) store(t *task.Task, x *transfer, u *remote.Upload, buffer []
 		p.counters().copyBytes += u.Entry.Bytes
 	}
 	if reusable && len(m.buffers) < m.transfers.limit {
-		m.buffers = append(m.buffers, buffer[:0])
+		m.buffers, m.buffersUsedAt = append(m.buffers, buffer[:0]), t.Now()
 	}
 	return err
 }
