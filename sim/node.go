@@ -62,6 +62,8 @@ type Node struct {
 	jumps []Jump
 	// restarts is set if the node restarts automatically after its process exits.
 	restarts bool
+	// client is set by AddClient. No fault crashes such a node.
+	client   bool
 	starting bool
 	// staysDown is set if the last process exited under KeepDown. It suppresses a restart that is
 	// still scheduled from an earlier exit.
@@ -98,7 +100,7 @@ func (w *World) AddNode(name string, shards int, boot Boot) *Node {
 // AddClient adds a single-shard machine for a test client. It does not restart automatically.
 func (w *World) AddClient(name string, boot Boot) *Node {
 	n := w.AddNode(name, 1, boot)
-	n.restarts = false
+	n.restarts, n.client = false, true
 	return n
 }
 

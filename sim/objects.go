@@ -53,7 +53,9 @@ func (c *objectClient) decide(q simobjects.Request) simobjects.Fate {
 		return f
 	}
 	c.inject(fault.ObjectsLate, q, func(pick *chance.Stream) string { return lateFate(&f, pick) })
-	c.aimCrash(q, &f)
+	if !c.shard.node.client {
+		c.aimCrash(q, &f)
+	}
 	return f
 }
 

@@ -46,6 +46,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle < sim;
 	jepsen/check < jepsen/live;
 	sim < internal/app/explore, internal/app/simwhy < cmd;
+	internal/app/admin/restore < sim;
 	internal/base/branchcount < cmd;
 	internal/base/readable, internal/base/units < sim;
 	internal/base/textplot < internal/app/simwhy;

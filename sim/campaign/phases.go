@@ -107,6 +107,7 @@ func (r *Run) runScenarios() {
 		return
 	}
 	h.AwaitReplicas()
+	r.tiered.AwaitRestore()
 	r.nodeRot.AfterHeal(r.checker)
 	r.bitRot.AfterHeal()
 	r.disks.RunScenarios()
@@ -142,6 +143,7 @@ func (r *Run) runIndependentScenarios() {
 	scenarios.DamageBucket(h)
 	scenarios.IsolateBucket(h)
 	scenarios.ElectOverBucket(h)
+	scenarios.PauseUploads(h)
 	scenarios.FailOver(h, r.checker)
 	scenarios.RaceTombstoneExpiry(h, r.checker)
 	scenarios.SaturateLink(h)
@@ -176,7 +178,8 @@ func (r *Run) runIdleScenarios() {
 func (r *Run) restartNodes() {
 	h, s := r.harness, r.harness.Shape
 	h.RestartAll(s.Shutdown, func(n *harness.Node) {
-		if s.LosesJournal && !corruption.LoseJournal(n) && s.Shutdown == shape.CleanShutdown {
+		if s.LosesJournal && !corruption.LoseJournal(n) && s.Shutdown == shape.CleanShutdown &&
+			s.Tiering == nil { // Apache Kafka cannot start on tiered logs
 			r.takeover.RoundTrip(n)
 		}
 	})

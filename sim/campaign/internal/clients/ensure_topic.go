@@ -56,3 +56,19 @@ func FindTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) b
 	*id = reply.Topics[0].TopicID
 	return true
 }
+
+// ConfigureTopic sends one request that changes a topic's settings, given as name and value. It
+// reports whether that succeeded.
+func ConfigureTopic(a *harness.Actor, t *task.Task, name string, settings [][2]string) bool {
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceName: name,
+		ResourceType: kmsg.ConfigResourceTypeTopic}
+	for _, s := range settings {
+		resource.Configs = append(resource.Configs,
+			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s[0], Value: &s[1]})
+	}
+	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	q.Resources = append(q.Resources, resource)
+	_, response := a.Call(t, q)
+	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	return ok && len(reply.Resources) == 1 && reply.Resources[0].ErrorCode == 0
+}

@@ -47,8 +47,6 @@ func (s *Shape) ApplyVariant() {
 		s.Shards = max(2, s.Shards)
 	case Requests:
 		s.Takeover, s.BitRot, s.BitRotAtRest = 0, false, 0
-	case Tiered:
-		s.LosesJournal = false // it also simulates a start of Apache Kafka
 	}
 }
 

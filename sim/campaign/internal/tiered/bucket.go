@@ -23,6 +23,7 @@ var (
 	ruleRetention  = rule{"O-Retention", "Records are removed only as the settings demand."}
 	ruleBootstrap  = rule{"O-Bootstrap", "All replicas have the same producer state."}
 	ruleBounded    = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
+	ruleRestore    = rule{"O-Restore", "A restore yields exactly the claimed manifests."}
 	ruleConverges  = rule{"OL-Converges", "Without faults, uploads and deletions catch up."}
 )
 
@@ -104,6 +105,7 @@ func (w *Workload) checkManifest(dir string, c simobjects.Change) {
 		w.fail(ruleFenced, c.Node, "%s had offsets %d to %d by %+v, and now has %d to %d by %+v", c.Key,
 			was.Start, was.End, was.Writer, now.Start, now.End, now.Writer)
 	}
+	w.restorer.onCommit(c.Node, was, now)
 	if now.Start > was.End {
 		clear(was.outcomes) // their markers may have been deleted before an upload
 	}

@@ -125,7 +125,8 @@ func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.Topic
 	start, uploadable := r.Log.LogStartOffset(), p.End
 	if r.Leads() {
 		uploadable = min(r.LastStableOffset(), r.Log.DurableEndOffset())
-		if end := r.Log.ClosedEndAfter(max(p.End, start)); end > start && end <= uploadable {
+		if end := r.Log.ClosedEndAfter(max(p.End, start)); end > start && end <= uploadable &&
+			!settings.Remote.CopyDisabled {
 			return fmt.Sprintf("is uploaded up to offset %d instead of %d", p.End, end)
 		}
 		if len(p.segments) > 0 && p.segments[0].End <= start {
@@ -135,7 +136,8 @@ func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.Topic
 	if settings.CleanupCompact {
 		return ""
 	}
-	if local := localSegments(n, r); len(local) > 0 && local[0].end <= uploadable {
+	if local := localSegments(n, r); len(local) > 0 && local[0].end <= uploadable &&
+		!settings.Remote.CopyDisabled {
 		data, _ := n.DiskOf(r.Log.Dir()).Contents(local[0].name)
 		newest := kafka.NoTimestamp
 		for _, b := range batchesOf(data) {

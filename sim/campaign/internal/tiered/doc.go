@@ -5,6 +5,7 @@
 //	replicas.go            the replicas and their responses, against the bucket
 //	convergence.go         what must be uploaded and deleted once the faults have ended
 //	sized.go               a topic whose retention is known to the byte
+//	restore*.go            a client that deletes topics and restores them
 //
 // It reads the bucket directly, which takes no simulated time. The scripted failures are in
 // package scenarios. See docs/simulation-rules.md.

@@ -14,6 +14,10 @@ const (
 	siteUploaded  = "campaign: a segment is committed to the bucket"
 	siteOffloaded = "campaign: records are only in the bucket during the faults"
 	siteExpired   = "campaign: retention.bytes trims a tiered topic"
+
+	siteRestored    = "campaign: a deleted topic is restored"
+	siteInterrupted = "campaign: a restore is interrupted"
+	siteMarkers     = "campaign: a restore ends a transaction"
 )
 
 const (
@@ -32,6 +36,8 @@ type Workload struct {
 	// broker waits before it looks for orphans.
 	sent map[string]kafka.Instant
 	late map[string]bool
+	// restorer is nil in most runs.
+	restorer *restorer
 }
 
 // Add adds the checks and their client. It returns nil for a run without an object store.
@@ -52,6 +58,7 @@ func Add(r *harness.Run) *Workload {
 	if draw.OneIn(2) {
 		r.AddActor("sized-producer", newSizedProducer)
 	}
+	w.addRestorer()
 	r.World.RunAt(r.World.Now(), w.poll)
 	return w
 }
