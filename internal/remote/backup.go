@@ -35,6 +35,10 @@ type Backup struct {
 	Metadata Position `json:"metadata"`
 	// Topics are neither tiered nor internal.
 	Topics []BackupTopic `json:"topics"`
+	// Tiered lists the live tiered topics, and Mirror is the ID of __consumer_offsets, once they have
+	// a topic object. They let a restore notice that a whole directory is lost.
+	Tiered []TieredTopic `json:"tiered,omitempty"`
+	Mirror ID            `json:"mirror,omitzero"`
 	// Configs are those of groups, client metrics and the cluster-wide broker defaults.
 	Configs []Config `json:"configs"`
 	ACLs    []ACL    `json:"acls"`
@@ -57,6 +61,12 @@ type BackupTopic struct {
 	Partitions        int32             `json:"partitions"`
 	ReplicationFactor int16             `json:"replication_factor"`
 	Configs           map[string]string `json:"configs"`
+}
+
+// TieredTopic names a topic that has a directory.
+type TieredTopic struct {
+	ID   ID     `json:"id"`
+	Name string `json:"name"`
 }
 
 // Config is one setting of a resource. ResourceType is as in IncrementalAlterConfigs.

@@ -18,8 +18,11 @@ import (
 
 // backupState is what a term knows about its generation's backup.
 type backupState struct {
-	// stale is set if the metadata has changed since the latest backup was built.
+	// stale is set if the metadata or a topic's state has changed since the latest backup was built.
 	stale bool
+	// listsNone is set if the stored backup is known to list no tiered topic. Until then, it is
+	// updated even if none is left, so that a restore does not take a purged topic for a lost one.
+	listsNone bool
 	// digest identifies the contents that the term has stored, and is zero after a failure.
 	digest [sha256.Size]byte
 	// notBefore limits the rate of backups.
@@ -32,7 +35,7 @@ type backupState struct {
 // updateBackup uploads the backup if it has changed, and returns when to call it again.
 func (m *term) updateBackup(t *task.Task) (due kafka.Instant) {
 	b, img := &m.backup, m.image()
-	if img == nil || !b.stale || !m.View(img).HasTieredTopics() {
+	if img == nil || !b.stale || b.listsNone && !m.View(img).HasTieredTopics() {
 		b.failure = failure{}
 		return kafka.Never
 	}
@@ -44,7 +47,7 @@ func (m *term) updateBackup(t *task.Task) (due kafka.Instant) {
 	}
 	err := m.uploadBackup(t, img)
 	if m.note(&b.failure, err); err != nil {
-		clear(b.digest[:])
+		b.digest, b.listsNone = [sha256.Size]byte{}, false
 		return b.failure.retryAt
 	}
 	b.stale = false
@@ -57,8 +60,10 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 	var secrets remote.Secrets
 	var digest [sha256.Size]byte
 	view := m.View(img)
+	tiered, mirror := m.inventory(img)
 	m.World.Beside(t, func() {
 		backup, secrets = collect(view)
+		backup.Tiered, backup.Mirror = tiered, mirror
 		text, err := json.Marshal([]any{backup, secrets})
 		assert.That(err == nil, "a backup has only plain fields")
 		digest = sha256.Sum256(text)
@@ -75,13 +80,33 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 		return err
 	case m.image() == nil || err == nil && m.contradicts(old.Metadata):
 		return m.rewind()
+	case len(old.Tiered) == 0 && !view.HasTieredTopics():
+		m.backup.listsNone = true
+		return nil
 	}
 	backup.Version, backup.Metadata = old.Version, positionOf(img, m.owner.Generation)
 	if err := m.bucket.SwapBackup(t, &backup); err != nil {
 		return err
 	}
-	m.backup.digest = digest
+	m.backup.digest, m.backup.listsNone = digest, len(tiered) == 0
 	return nil
+}
+
+// inventory returns the topics that are known to have a topic object in this generation. A Deleted
+// mirror counts, because it is kept for as long as any topic can be restored.
+func (m *term) inventory(img *image.Image) (tiered []remote.TieredTopic, mirror remote.ID) {
+	for _, d := range m.directories {
+		switch topic := &d.topic; {
+		case d.derived || topic.Generation != m.owner.Generation || topic.State == remote.Purging:
+		case topic.Name == kafka.ConsumerOffsetsTopic:
+			if img.TopicByID(kafka.TopicID(topic.ID)) != nil {
+				mirror = topic.ID
+			}
+		case m.isStored(img, kafka.TopicID(topic.ID)):
+			tiered = append(tiered, remote.TieredTopic{ID: topic.ID, Name: topic.Name})
+		}
+	}
+	return tiered, mirror
 }
 
 // seal adds the encrypted secrets to a backup, or their counts if there is no key.

@@ -6,15 +6,18 @@ import (
 	"encoding/hex"
 	"errors"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/internal/remote"
+	"odradek/internal/simobjects"
 )
 
 func (s *site) backup(generation int64) (b remote.Backup) {
@@ -25,7 +28,7 @@ func (s *site) backup(generation int64) (b remote.Backup) {
 func TestBackupHasTheOtherMetadata(t *testing.T) {
 	n := newSite(t).newCluster()
 	plain, user := n.create("plain", false), "alice"
-	n.create(kafka.ConsumerOffsetsTopic, false)
+	mirror := n.create(kafka.ConsumerOffsetsTopic, false)
 	n.commit(set(record.GroupResource, "g", "consumer.session.timeout.ms", "50000"),
 		set(record.ClientMetricsResource, "all", "interval.ms", "1000"),
 		set(record.BrokerResource, "", "log.retention.ms", "5"),
@@ -35,8 +38,9 @@ func TestBackupHasTheOtherMetadata(t *testing.T) {
 			Name: "producer_byte_rate", Value: int64(math.Float64bits(1.5))},
 		&record.AccessControlEntryRecord{ID: record.UUID(n.newID()), ResourceType: 2, ResourceName: "p",
 			PatternType: 4, Principal: "User:alice", Host: "*", Operation: 5, PermissionType: 3})
-	n.filled("events")
+	events := n.filled("events")
 	want := remote.Backup{ClusterID: "same", Metadata: positionOf(n.image, 1), NextProducerID: 3000,
+		Tiered: []remote.TieredTopic{{ID: remote.ID(events), Name: "events"}}, Mirror: remote.ID(mirror),
 		Topics: []remote.BackupTopic{{ID: remote.ID(plain), Name: "plain", Partitions: 1,
 			ReplicationFactor: 1, Configs: map[string]string{config.RemoteStorageEnable: "false"}}},
 		Configs: []remote.Config{{ResourceType: 4, Name: "log.retention.ms", Value: "5"},
@@ -72,6 +76,36 @@ func TestBackupIsUploadedOnChangeAndRarely(t *testing.T) {
 		t.Errorf("producer ID %d after %d writes", got, n.writes()-before)
 	}
 	n.expectIdle()
+}
+
+func TestBackupListsOnlyTopicsWithADirectory(t *testing.T) {
+	n := newSite(t).newCluster()
+	expect := func(want ...kafka.TopicID) {
+		t.Helper()
+		n.run(2 * time.Minute)
+		got := n.backup(1).Tiered
+		if len(got) != len(want) || slices.ContainsFunc(got,
+			func(one remote.TieredTopic) bool { return !slices.Contains(want, kafka.TopicID(one.ID)) }) {
+			t.Fatalf("the backup lists %v, want %v", got, want)
+		}
+	}
+	first, second := n.filled("first"), n.newID()
+	n.decide = func(node string, q simobjects.Request) simobjects.Fate {
+		fate := promptly(node, q)
+		if q.Key == topicKey(second) {
+			fate.Err = env.ErrDenied
+		}
+		return fate
+	}
+	n.createWithID("second", second, true)
+	expect(first)
+	n.decide = promptly
+	n.run(10 * time.Minute)
+	expect(first, second)
+	n.commit(n.deleteTopic(first)...)
+	expect(second)
+	n = n.restart(n.deleteTopic(second)...) // which leaves no tiered topic
+	expect()
 }
 
 func TestSecretsNeverReachTheBucket(t *testing.T) {

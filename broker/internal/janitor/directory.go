@@ -211,6 +211,7 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 	if d.derived {
 		m.World.Log.Warn(replacedMessage, "key", remote.TopicKey(d.prefix), "topic", next.Name)
 	}
+	m.backup.stale = m.backup.stale || next.State == remote.Live
 	d.topic, d.since = next, t.Now()
 	d.written, d.derived, d.manifestsDeleted = true, false, false
 	return nil
