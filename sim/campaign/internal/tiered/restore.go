@@ -21,9 +21,8 @@ import (
 )
 
 const (
-	// One run of the workload Tiered in restoreOneIn has a restorer.
-	// restoreStream numbers the random stream that selects them: the first that selects no seed of
-	// docs/breaks or sim/seeds.
+	// One run of the workload Tiered in restoreOneIn has a restorer. restoreStream numbers the random
+	// stream that selects them: the first that selects no seed of docs/breaks or sim/seeds.
 	restoreOneIn, restoreStream = 3, 27
 	// restoredPrefix starts the names of the restorer's topics and transactional IDs.
 	restoredPrefix = "restored-"

@@ -51,6 +51,7 @@ func (c *restorer) onCommit(who string, was, now *stored) {
 	case who != c.Name:
 		c.workload.fail(ruleRestore, who, "it takes %s from the restored topic %v",
 			remote.ManifestKey(now.ID()), kafka.TopicID(was.Topic))
+		return
 	case kafka.TopicID(was.Topic) != c.topic.ID:
 		return // an earlier attempt has claimed it
 	case c.claims == nil:
@@ -70,9 +71,7 @@ func (c *restorer) onCommit(who string, was, now *stored) {
 			}
 		}
 	}
-	if c.claims != nil {
-		c.claims[was.Partition] = taken
-	}
+	c.claims[was.Partition] = taken
 }
 
 // check compares a restored topic with the claimed manifests.
@@ -118,6 +117,9 @@ func (c *restorer) compare(t *task.Task, want *claim) string {
 	if !slices.Equal(records, want.records) {
 		return fmt.Sprintf("has the committed records %v instead of %v", records, want.records)
 	}
+	if b := unended(got.batches, want.End); b != nil {
+		return fmt.Sprintf("has no marker for the transaction at offset %d", b.BaseOffset())
+	}
 	if want.Mirror { // a restore removes its producers, and compaction its aborted batches
 		got.batches = slices.DeleteFunc(got.batches,
 			func(b batch.Batch) bool { return b.BaseOffset() < want.End })
@@ -139,6 +141,19 @@ func (c *restorer) compare(t *task.Task, want *claim) string {
 		}
 	}
 	return ""
+}
+
+// unended returns a transactional batch below end that no marker follows, or nil.
+func unended(all []batch.Batch, end kafka.Offset) batch.Batch {
+	ended := map[kafka.ProducerID]bool{}
+	for _, b := range slices.Backward(all) {
+		if b.IsControl() {
+			ended[b.ProducerID()] = true
+		} else if b.IsTransactional() && b.BaseOffset() < end && !ended[b.ProducerID()] {
+			return b
+		}
+	}
+	return nil
 }
 
 // read reads with read_committed until it has the offset last. It also returns the log start

@@ -1,0 +1,89 @@
+package server_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/app/admin/restore"
+	"odradek/internal/remote"
+	"odradek/sim/client"
+)
+
+// restoreLink is a restore.Cluster.
+type restoreLink struct {
+	*tieredSet
+	on *env.World
+}
+
+func (l restoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
+	kmsg.Response, error) {
+	of := l.client(l.on)
+	defer of.Close()
+	conn := mustConnect(func() *client.Conn { return of.Broker(t, max(to, 1)) })
+	_, versions := conn.Call(t, kmsg.NewPtrApiVersionsRequest())
+	for _, api := range versions.(*kmsg.ApiVersionsResponse).ApiKeys {
+		if api.ApiKey == q.Key() {
+			q.SetVersion(min(api.MaxVersion, q.MaxVersion()))
+		}
+	}
+	if _, response := conn.Call(t, q); response != nil {
+		return response, nil
+	}
+	return nil, client.ErrGone
+}
+
+// restoreAll runs `odradek remote restore --all`, and points the set at the restored topic.
+func (s *tieredSet) restoreAll() {
+	s.t.Helper()
+	var plan *restore.Plan
+	var err error
+	done := false
+	s.driver.Spawn(0, "restore", func(t *task.Task, w *env.World) {
+		c := restore.Client{Bucket: &remote.Bucket{Store: s.bucket, Random: w.Random},
+			Cluster: restoreLink{s, w}, Now: w.Clock.Wall}
+		if plan, err = c.Plan(t, restore.Options{}); err == nil {
+			err = plan.Apply(t)
+		}
+		done = true
+	})
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return !done })
+	if !done || err != nil || len(plan.Topics) != 1 {
+		s.t.Fatalf("done: %v, error: %v, plan: %+v", done, err, plan)
+	}
+	s.topic.Topic = plan.Topics[0].ID()
+	s.first = s.all[s.partition().Leader-1]
+}
+
+// The second loss shows that a restored cluster uploads again.
+func TestAClusterThatLostAllDisksIsRestored(t *testing.T) {
+	s := newTieredSet(t, "local.retention.ms=1")
+	for range 2 {
+		s.write("one", "two")
+		s.world.RunFor(10 * time.Second)
+		s.expectOffloaded(s.first)
+		want, end, epoch := s.consume(), s.log(s.first).LogEndOffset(), s.partition().LeaderEpoch
+		for _, n := range s.all {
+			n.Kill()
+			for _, name := range n.Disk().Names("") {
+				n.Disk().RemoveAll(name)
+			}
+		}
+		for _, n := range s.all {
+			n.Start()
+		}
+		s.world.RunFor(5 * time.Second)
+		s.restoreAll()
+		if got := s.consume(); len(want) == 0 || !bytes.Equal(got, want) {
+			t.Fatalf("%d bytes of records are restored, and differ from the %d lost", len(got), len(want))
+		}
+		if got, p := s.log(s.first).LogEndOffset(), s.partition(); got != end || p.LeaderEpoch <= epoch {
+			t.Fatalf("offset %d in epoch %d follows offset %d in epoch %d", got, p.LeaderEpoch, end, epoch)
+		}
+	}
+}
