@@ -93,7 +93,8 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		Partitions: s.partitions, Dialer: s.dialer, Cluster: s.cluster, Scrubber: s.scrubber,
 		Tiering: up})
 	s.tiering = tiering.New(ctx, tiering.Dependencies{Partitions: s.partitions,
-		Replication: s.replication, Cluster: s.cluster, Recheck: s.janitor.Recheck})
+		Replication: s.replication, Cluster: s.cluster, Recheck: s.janitor.Recheck,
+		SegmentsOpen: c.SegmentsOpen})
 	s.logDirs = logdirs.New(ctx, s.store, s.partitions, s.cluster, s.conditions)
 	s.logDirs.Tiers = s.tiering.Sizes
 	s.router = coordination.New(ctx, s.partitions, s.cluster, s.replication)

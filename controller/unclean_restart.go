@@ -41,9 +41,9 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 }
 
 // excludeUnclean returns the records that remove a broker from every ISR and ELR. If that empties
-// both the ISR and the ELR of a partition, unclean recovery begins. A durable broker's replicas whose
-// directory is not in dirs are left to registerDirs, because they are complete if the directory
-// returns. Those of other brokers are not, and the registration that brings them may be clean.
+// both the ISR and the ELR of a partition, unclean recovery begins. A durable broker's replicas
+// whose directory is not in dirs are left to registerDirs, because they are complete if it returns.
+// Those of other brokers are not, and the registration that brings them back may be clean.
 func (v View) excludeUnclean(id kafka.BrokerID, dirs []record.UUID) (records []record.Record) {
 	level, _ := v.Image.Feature(MetadataVersionFeature)
 	// Unclean recovery leaves the ISR empty. Avoid that if the ELR feature is off and Apache Kafka may

@@ -19,6 +19,8 @@ const (
 	failedTime = time.Second
 	// reloadsMax is how often a block is read back from the disk before it stays in memory.
 	reloadsMax = 3
+	// The cache leaves an eighth of a disk to the logs, but no more than spareBytesMax.
+	spareBytesMax = 1 << 30
 )
 
 // block is a segment in the cache.
@@ -165,6 +167,9 @@ func (b *block) write(t *task.Task, batches []byte) (err error) {
 	b.dir = b.partition.Dir
 	disk, name := b.dir.Disk, fmt.Sprintf("odradek.remote-cache-%d.tmp", m.Index())
 	if b.dropped || b.dir.Failed() != nil || b.dir.IsUnresponsive() || disk.Full() {
+		return env.ErrNoSpace
+	}
+	if free, total := disk.Space(); free-int64(len(batches)) < min(total/8, spareBytesMax) {
 		return env.ErrNoSpace
 	}
 	file, err := disk.Create(name)

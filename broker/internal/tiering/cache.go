@@ -18,6 +18,8 @@ import (
 const (
 	// blocksMax limits a shard's blocks, each of which may hold a file descriptor.
 	blocksMax = 128
+	// segmentsPerBlock keeps the cache's files, including lent ones, at a quarter of the open segments.
+	segmentsPerBlock = 6
 	// memoryBlocksMax limits the segments in memory: downloads, and blocks that no disk accepts.
 	memoryBlocksMax = 12
 	// aheadMax is the most blocks that are downloaded ahead of a sequential reader.
@@ -49,6 +51,9 @@ type cache struct {
 
 func (c *cache) init(m *Manager) {
 	c.manager, c.blocksMax = m, m.World.Limit("blocks in the remote cache", 2, blocksMax)
+	if m.SegmentsOpen > 0 {
+		c.blocksMax = min(c.blocksMax, max(m.SegmentsOpen/segmentsPerBlock, 2))
+	}
 	c.writes.limit = 1
 	c.memoryMax = m.MemoryShare(memoryDivisor,
 		m.World.Limit("remote blocks in memory", 1, memoryBlocksMax)*m.limits.segmentBytes)

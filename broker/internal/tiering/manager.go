@@ -45,6 +45,8 @@ type Dependencies struct {
 	Cluster     Controller
 	// Recheck reports a topic whose registration may be lost or outdated.
 	Recheck func(kafka.TopicID)
+	// SegmentsOpen is broker.Config.SegmentsOpen, which shows how many descriptors a shard has.
+	SegmentsOpen int
 }
 
 // Manager runs tiered storage for the partitions of a shard. It does nothing while no topic is

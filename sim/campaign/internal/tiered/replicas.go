@@ -114,6 +114,9 @@ func (w *Workload) poll() {
 // checkCache checks the number of cached blocks, of which responses may hold half as many again.
 func (w *Workload) checkCache(n *harness.Node) {
 	limit, files := w.run.Shape.LowerLimit("blocks in the remote cache", 2, 128), 0
+	if open := w.run.Shape.SegmentsOpen; open > 0 { // descriptors are scarce
+		limit = min(limit, max(open/6, 2))
+	}
 	for _, d := range n.Disks() {
 		names := d.OpenDeleted()
 		files += len(slices.DeleteFunc(names, func(s string) bool { return !harness.IsCacheFile(s) }))
