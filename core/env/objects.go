@@ -16,7 +16,7 @@ var (
 	// invalid, the bucket does not exist, or the store does not support the request.
 	ErrDenied = errors.New("the object store rejected the request")
 	// ErrThrottled means that the store is overloaded or full.
-	ErrThrottled = errors.New("the object store is throttling requests")
+	ErrThrottled = errors.New("the object store is overloaded or full")
 	// ErrUnavailable means that the request failed or timed out. The outcome of a Put or Delete is
 	// unknown, and it may still take effect later.
 	ErrUnavailable = errors.New("the object store is unavailable")

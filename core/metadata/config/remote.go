@@ -163,6 +163,14 @@ func (l Layers) checkRemote(directories []string) error {
 	if static, _ := l.Static.(*Static); static != nil && static.noStore {
 		return nil
 	}
+	// The default directory would silently take the place of the bucket.
+	for _, name := range [...]string{RemoteS3Endpoint, RemoteS3Region, RemoteS3AccessKeyID,
+		RemoteS3CredentialsFile, RemoteS3Profile, remoteS3RoleARN} {
+		if l.brokerText(name) != "" && l.remoteURL() != "" {
+			return errors.New(name + " is set, but no bucket is: set " + RemoteStorageURL +
+				" to s3://bucket/prefix")
+		}
+	}
 	if l.brokerText(RemoteSystemEnable) == "true" && l.remoteURL() == "" {
 		return errors.New(RemoteSystemEnable + "=true requires an object store: set " +
 			RemoteStorageURL + " to s3://bucket/prefix, or to file:///path of a directory that all" +

@@ -44,6 +44,8 @@ func TestTheStoreOfANode(t *testing.T) {
 		{settings: url + "s3://key:secret/x@b", err: "have their own settings"},
 		{settings: url + "s3://b/p?key=secret", err: "have their own settings"},
 		{settings: url + "s3://b/p//q", err: "must not have empty"},
+		{settings: "log.dirs=/a remote.storage.s3.region=r", err: "no bucket is"},
+		{settings: "rsm.config.storage.s3.bucket.name=b", err: "set remote.storage.url"},
 		{settings: "remote.storage.uri=s3://b", err: "did you mean"},
 	} {
 		static, _, err := config.Load(config.Sources{File: strings.ReplaceAll(c.settings, " ", "\n")})

@@ -122,6 +122,6 @@ func (s *Static) checkRemotePlugin(all []rawSetting) error {
 		return nil
 	}
 	return fmt.Errorf("%s: %w: %s names a Java plugin, whose remote records this broker cannot read:"+
-		" disable tiering for all topics in Kafka, then remove %s", plugin.place, ErrNotServed,
-		remotePlugin, RemoteSystemEnable)
+		" disable tiering for all topics in Kafka, then remove %s; to tier new records, set %s",
+		plugin.place, ErrNotServed, remotePlugin, RemoteSystemEnable, RemoteStorageURL)
 }

@@ -134,6 +134,8 @@ var unservedSettings = [...]unserved{
 		reason: "is obsolete: use log.message.timestamp.before.max.ms and" +
 			" log.message.timestamp.after.max.ms"},
 	{name: "inter.broker.protocol.version", reason: "is obsolete: metadata.version replaces it"},
+	{name: "rsm.config.storage.s3.bucket.name", rejected: true,
+		reason: "configures a Java plugin: set " + RemoteStorageURL + " to s3://bucket/prefix"},
 	{name: "remote.storage.", reason: noSuchName},
 	{name: "remote.", reason: noRemote},
 	{name: "quota.", reason: noQuotas},
