@@ -146,7 +146,13 @@ func rangeOf(f tiered.Fault) string {
 }
 
 func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
-	const recover = "recover the object from a backup or an earlier version in the bucket"
+	recover := "recover the object from a backup or an earlier version in the bucket"
+	if f.Page && !v.Mirror {
+		recover += fmt.Sprintf("; or rebuild the page from the segments, which keeps their records, "+
+			"with `%s` (if the cluster has the topic, first delete it, which loses its committed offsets "+
+			"and any records that are not uploaded)",
+			cmdline.Quote("odradek", "remote", "restore", name, "--accept-loss"))
+	}
 	const reupload = "the leader has these records, and uploads them again before it deletes them"
 	const startOver = "disable tiering, run `odradek remote purge` and enable it again"
 	deleteBelow := func(end kafka.Offset) string {

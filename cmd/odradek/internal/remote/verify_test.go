@@ -40,6 +40,12 @@ func TestRemedyKeepsLocalRecords(t *testing.T) {
 	if got := remedyFor("t", tiered.Verdict{}, page); !strings.Contains(got, "disable tiering") {
 		t.Errorf("a page: %s", got)
 	}
+	for _, localStart := range []kafka.Offset{kafka.NoOffset, 0, 15, 30} {
+		got := remedyFor("t", tiered.Verdict{LocalStart: localStart}, page)
+		if !strings.Contains(got, "`odradek remote restore t --accept-loss`") {
+			t.Errorf("a page with the local start %d: %s", localStart, got)
+		}
+	}
 }
 
 func TestOffloadedRecordsMustBeInTheManifest(t *testing.T) {

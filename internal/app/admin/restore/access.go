@@ -74,6 +74,9 @@ func (p *Plan) reportACLs(t *task.Task) error {
 		p.Risks = append(p.Risks, fmt.Sprintf("the cluster of generation %d had ACLs, and a restore by "+
 			"name restores none; create them first, or pass --all", generation))
 	} else if tiered.IsDamage(err) {
+		p.Risks = append(p.Risks, fmt.Sprintf("the cluster of generation %d may have had ACLs, and a "+
+			"restore by name restores none, so the records may be unprotected; create them first. Its "+
+			"metadata backup is unreadable: %v", generation, err))
 		return nil
 	}
 	return err

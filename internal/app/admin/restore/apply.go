@@ -107,6 +107,8 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	m, err := b.Claim(t, id, p.Generation, p.client.Now())
 	if err == nil && m.Mirror && p.options.AcceptLoss { // its leader needs every segment
 		err = p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
+	} else if err == nil && p.options.AcceptLoss {
+		err = b.Walk(t, m, m.Start, func(remote.Entry) remote.Step { return remote.Enter })
 	}
 	rebuilt := isLost(err) && p.options.AcceptLoss
 	if rebuilt {

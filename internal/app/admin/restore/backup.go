@@ -30,6 +30,10 @@ type backup struct {
 	opened, skipsACLs bool
 	state             backupState
 	failures          []error
+	// retried names the topics that failed in an earlier run. repeats is set if the cluster has
+	// finished the restore of a backup, and starts another.
+	retried []string
+	repeats bool
 }
 
 // backupState is stored for each generation into which metadata is restored. It keeps a later run
@@ -44,7 +48,7 @@ type backupState struct {
 	Prepared bool `json:"prepared"`
 	Finished bool `json:"finished"`
 	Secrets  bool `json:"secrets"`
-	// Failed names the untiered topics that could not be created.
+	// Failed names the untiered topics that could not be created, and the tiered ones that are lost.
 	Failed []string `json:"failed,omitempty"`
 	// SkippedACLs is set until a run finds an authorizer.
 	SkippedACLs bool `json:"skipped_acls,omitempty"`
@@ -117,6 +121,12 @@ func (p *Plan) chooseBackup(t *task.Task) (source int64, _ error) {
 	return source, nil
 }
 
+// earlierBackups returns the generations before the cluster's own that have a backup.
+func (p *Plan) earlierBackups() []int64 {
+	count, _ := slices.BinarySearch(p.backups, p.Generation)
+	return slices.Clone(p.backups[:count])
+}
+
 // planBackup sets p.backup, unless there is no metadata to restore.
 func (p *Plan) planBackup(t *task.Task) error {
 	p.client.progressf("reading the metadata backup")
@@ -130,6 +140,16 @@ func (p *Plan) planBackup(t *task.Task) error {
 			return err
 		}
 	}
+	remedy := "restore the topics by name after creating their ACLs"
+	if others := slices.DeleteFunc(p.earlierBackups(),
+		func(generation int64) bool { return generation == source }); len(others) > 0 {
+		remedy = fmt.Sprintf("pass --backup-generation with one of %v, or %s", others, remedy)
+	}
+	if p.Owned && source == p.Generation {
+		return fmt.Errorf("generation %d is this cluster's own, so its backup has no lost metadata; %s",
+			source, remedy)
+	}
+	finished := state.Finished
 	if source != state.Source || state.isComplete() && p.options.BackupGeneration > 0 {
 		if state = (backupState{Source: source, version: state.version}); p.Owned {
 			p.Risks = append(p.Risks, fmt.Sprintf("the metadata of generation %d brings back any ACLs, "+
@@ -138,8 +158,7 @@ func (p *Plan) planBackup(t *task.Task) error {
 	}
 	stored, err := p.client.Bucket.Backup(t, source)
 	if isLost(err) {
-		return fmt.Errorf("%w; pass --backup-generation with another of %v, or restore the topics by "+
-			"name after creating their ACLs", err, p.backups)
+		return fmt.Errorf("%w; recover the object, or %s", err, remedy)
 	} else if err != nil {
 		return err
 	}
@@ -149,7 +168,7 @@ func (p *Plan) planBackup(t *task.Task) error {
 		state.isComplete() && !b.opened && !state.SkippedACLs {
 		return err
 	}
-	p.backup = b
+	p.backup, b.repeats = b, finished && !state.Finished
 	for _, plan := range []func(*task.Task) error{p.planConfigs, p.planACLs, p.planQuotas,
 		p.planCredentials} {
 		if err := plan(t); err != nil {
@@ -180,17 +199,14 @@ func remainder(stored *remote.Backup, state backupState) *backup {
 			b.acls = append(b.acls, a)
 		}
 	}
-	b.state.Failed = nil // this run tries them again
+	b.retried, b.state.Failed = state.Failed, nil // this run tries them again
 	return b
 }
 
 // checkBackupCovers reports the metadata of earlier generations that the chosen backup lacks,
 // because its cluster did not restore it.
 func (p *Plan) checkBackupCovers(t *task.Task) error {
-	if p.options.BackupGeneration > 0 {
-		return nil
-	}
-	sources := []int64{p.backup.generation}
+	sources, chosen := []int64{p.backup.generation}, p.options.BackupGeneration > 0
 	for generation := sources[0]; ; {
 		s, err := p.readBackupState(t, generation)
 		if err != nil {
@@ -201,19 +217,25 @@ func (p *Plan) checkBackupCovers(t *task.Task) error {
 		source, err := p.client.Bucket.Backup(t, s.Source)
 		if err != nil && !isLost(err) {
 			return err
-		} else if s.SkippedACLs || !s.isComplete() || source.Sealed != nil && !s.Secrets {
+		} else if !chosen && (s.SkippedACLs || !s.isComplete() || source.Sealed != nil && !s.Secrets) {
 			p.warnf("generation %d was restored without some ACLs, users or topics of generation %d; to "+
 				"add them, run the command again with --backup-generation %[2]d", generation, s.Source)
 		}
 		generation, sources = s.Source, append(sources, s.Source)
 	}
 	for _, topic := range p.pending() {
-		if of := topic.directory.Topic.Generation; of < sources[0] && !slices.Contains(sources, of) &&
-			slices.Contains(p.backups, of) {
+		switch of := topic.directory.Topic.Generation; {
+		case of == 0 || of >= sources[0] || slices.Contains(sources, of):
+		case !slices.Contains(p.backups, of):
+			p.objectf("topic %s is from generation %d, whose metadata backup %s is missing, so its records "+
+				"may be unprotected; recover the object, or create the ACLs first", topic.Name, of,
+				remote.BackupKey(of))
+			return nil
+		case !chosen:
 			p.objectf("topic %s is from generation %d, whose ACLs, users and other metadata generation "+
 				"%d has never restored; choose the metadata with --backup-generation", topic.Name, of,
 				sources[0])
-			break
+			return nil
 		}
 	}
 	return nil

@@ -222,13 +222,7 @@ func testWithoutAuthorizer(t *testing.T, store string) {
 // testUnrelatedBackup loses a cluster that has only claimed the store, and so has no ACLs.
 func testUnrelatedBackup(t *testing.T, store string) {
 	between := start(t, store)
-	between.must(between.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
-		o, err := c.Ownership(t)
-		if err != nil {
-			return err
-		}
-		return o.Claim(t)
-	}))
+	between.claim()
 	between.createTiered("other", 1)
 	between.eventually(func() error { return between.read(remote.BackupKey(2), new(remote.Backup)) })
 	between.Kill()

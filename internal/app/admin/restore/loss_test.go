@@ -1,6 +1,8 @@
 package restore_test
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/task"
 	"odradek/internal/app/admin/restore"
 	"odradek/internal/remote"
 )
@@ -123,4 +126,134 @@ func TestAdviceForADisabledTopic(t *testing.T) {
 	s.must(err)
 	s.restore(restore.Options{Topics: []string{"events"}, ID: id})
 	s.expect("events", 0, "0:a")
+}
+
+// awaitBackup waits until a generation's backup lists the mirror and a number of tiered topics.
+func (s *site) awaitBackup(generation int64, topics int) {
+	s.Helper()
+	s.eventually(func() error {
+		var b remote.Backup
+		err := s.read(remote.BackupKey(generation), &b)
+		if err == nil && (len(b.Tiered) != topics || b.Mirror == remote.ID{}) {
+			err = fmt.Errorf("the backup lists %v and the mirror %v", b.Tiered, b.Mirror)
+		}
+		return err
+	})
+}
+
+func TestLostTopicDirectory(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	for _, name := range []string{"a", "b", "purged"} {
+		old.createTiered(name, 1)
+		old.produce(old.client, name, 0, "x")
+	}
+	old.commit("g", "b", 0, 1)
+	old.awaitUploads("a", "b", "purged", offsetsTopic)
+	old.awaitBackup(1, 3)
+	a, purged := remote.TopicPrefix(old.topicID("a")), remote.TopicPrefix(old.deleteTopic("purged"))
+	old.awaitBackup(1, 2)
+	old.Kill()
+	old.remove(a)
+	old.remove(purged)
+
+	s := start(t, old.store)
+	for range 2 { // it fails until the loss is accepted
+		plan, err := s.try(t.Context(), restore.Options{})
+		if s.expectText(err, "restore topic a", a, "--accept-loss"); len(plan.Topics) != 2 {
+			t.Fatalf("%d topics: %v", len(plan.Topics), err)
+		}
+	}
+	s.expect("b", 0, "0:x")
+	s.expectText(s.restore(restore.Options{AcceptLoss: true}).Risks, "topic a is NOT restored")
+	s.remove(remote.TopicPrefix(s.deleteTopic("b")))
+	if plan := s.restore(restore.Options{}); plan.HasWork() {
+		t.Errorf("a finished restore has work: %q", plan.Effects())
+	}
+	s.expectText(s.restore(restore.Options{BackupGeneration: 1}).Warnings, "topic b is not restored")
+}
+
+func TestLostDirectoryOfTheOffsets(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	second := start(t, store)
+	second.restore(restore.Options{})
+	second.commit("g", "events", 0, 3)
+	second.awaitUploads("events", offsetsTopic)
+	second.awaitBackup(2, 1)
+	mirror := remote.TopicPrefix(second.topicID(offsetsTopic))
+	second.Kill()
+	second.remove(mirror)
+
+	s := start(t, store)
+	s.expectRejected(named("events"), mirror, "--accept-loss")
+	s.expectText(s.restore(restore.Options{AcceptLoss: true}).Warnings, "lost or outdated")
+	s.expectOffsets("g", "events-0:2")
+}
+
+func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	second := start(t, store)
+	second.remove(remote.BackupKey(1))
+	plan, err := second.plan(named("events"))
+	second.must(err)
+	second.expectText(plan.Risks, "may be unprotected", "backups/1")
+	second.claim()
+	second.createTiered("other", 1)
+	second.eventually(func() error { return second.read(remote.BackupKey(2), new(remote.Backup)) })
+	_, err = second.plan(restore.Options{BackupGeneration: 1})
+	if second.expectText(err, "backups/1"); strings.Contains(err.Error(), "--backup-generation") {
+		t.Errorf("the cluster's own backup is advised: %v", err)
+	}
+	second.expectRejected(restore.Options{BackupGeneration: 2}, "this cluster's own")
+	second.Kill()
+
+	s := start(t, store)
+	for _, generation := range []int64{0, 2} {
+		plan, err = s.plan(restore.Options{BackupGeneration: generation})
+		s.must(err)
+		s.expectText(plan.Objections, "backups/1 is missing", "unprotected")
+	}
+}
+
+func TestLostPageOrInnerSegment(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("events", 1)
+	for _, value := range []string{"a", "b", "c", "d"} {
+		old.produce(old.client, "events", 0, value)
+		old.awaitUploads("events")
+	}
+	id := kafka.TopicPartition{Topic: old.topicID("events")}
+	old.Kill()
+	var entries []remote.Entry
+	old.must(old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+		m, err := c.Bucket.Manifest(t, id)
+		if err != nil {
+			return err
+		}
+		next := m.Next(m.Writer)
+		entries, next.Entries, next.End, c.Bucket.PageEntries = m.Entries, nil, 0, 2
+		for _, e := range entries {
+			err = errors.Join(err, c.Bucket.Append(t, next, &remote.Upload{Entry: e}))
+		}
+		return errors.Join(err, c.Bucket.Commit(t, next))
+	}))
+	directory := remote.PartitionPrefix(id)
+
+	s := start(t, copyStore(t, old.store))
+	s.remove(directory + entries[1].Name.String())
+	plan, err := s.plan(named("events"))
+	s.must(err)
+	s.expectText(plan.Risks, "LACKS at least the offsets 1 to 1")
+
+	s = start(t, old.store)
+	s.remove(directory + "*.page")
+	s.expectRejected(named("events"), ".page", "--accept-loss")
+	plan = s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+	if s.expectText(plan.Risks, "is rebuilt"); !plan.Topics[0].Partitions[0].Rebuilt {
+		t.Error("the partition is not reported as rebuilt")
+	}
+	s.expect("events", 0, "0:a", "1:b", "2:c", "3:d")
 }

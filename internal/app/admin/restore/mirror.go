@@ -89,13 +89,14 @@ func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) erro
 		tables[topic.Name] = &offsetTable{topic: topic, index: map[offsetKey]int{}}
 	}
 	mirror, uploaded, damage := p.mirrorOf(generation), kafka.NoTimestamp, error(nil)
+	var err error
 	if mirror != nil {
-		var err error
-		if uploaded, damage, err = p.readMirror(t, *mirror, tables); err != nil {
-			return wrap(err, "read the committed offsets")
-		}
+		uploaded, damage, err = p.readMirror(t, *mirror, tables)
 	} else {
-		damage = p.checkSuspects(generation)
+		damage, err = p.checkMirror(t, generation)
+	}
+	if err != nil {
+		return wrap(err, "read the committed offsets")
 	}
 	if damage != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
 		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, damage)

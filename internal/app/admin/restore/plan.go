@@ -82,6 +82,11 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	if len(options.Topics) == 0 {
 		p.dropNamesakes()
 	}
+	if p.backup != nil {
+		if err := p.checkDirectories(t); err != nil {
+			return nil, err
+		}
+	}
 	if err := p.planOffsets(t); err != nil {
 		return nil, err
 	}

@@ -248,6 +248,17 @@ func (s *site) restore(options restore.Options) *restore.Plan {
 	return plan
 }
 
+func (s *site) claim() {
+	s.Helper()
+	s.must(s.inTask(s.Context(), func(t *task.Task, c *restore.Client) error {
+		o, err := c.Ownership(t)
+		if err != nil {
+			return err
+		}
+		return o.Claim(t)
+	}))
+}
+
 func (s *site) plan(options restore.Options) (plan *restore.Plan, err error) {
 	s.wrote = func(*task.Task) { s.Error("a plan has written") }
 	defer func() { s.wrote = nil }()

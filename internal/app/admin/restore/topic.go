@@ -137,7 +137,7 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 		return err
 	}
 	err = each(t, len(manifests),
-		func(t *task.Task, i int) error { return p.checkLastSegment(t, topic, manifests[i]) })
+		func(t *task.Task, i int) error { return p.checkObjects(t, topic, manifests[i]) })
 	if err != nil {
 		return err
 	}
@@ -260,9 +260,13 @@ func (p *Plan) reportEmpty(topic *Topic) {
 	p.Warnings = append(p.Warnings, text+". The restore leaves such a partition EMPTY")
 }
 
+func needsLastSegment(m *remote.Manifest) bool {
+	return !m.Mirror && m.End > max(m.Start, m.RestoredEnd)
+}
+
 // checkLastSegment reads the segment that a claim needs in order to end the open transactions.
 func (p *Plan) checkLastSegment(t *task.Task, topic *Topic, m *remote.Manifest) error {
-	if m.Mirror || m.End <= max(m.Start, m.RestoredEnd) {
+	if !needsLastSegment(m) {
 		return nil
 	}
 	last := m.Entries[len(m.Entries)-1]

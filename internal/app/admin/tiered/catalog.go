@@ -49,7 +49,8 @@ func IsDamage(err error) bool {
 		errors.Is(err, remote.ErrManifestLost)
 }
 
-// Directories returns all directories of the bucket, sorted by topic name and ID.
+// Directories returns all directories of the bucket that have an object, sorted by topic name and
+// ID.
 func Directories(t *task.Task, b *remote.Bucket) (all []Directory, err error) {
 	err = b.List(t, remote.TopicsPrefix, true, func(e env.ObjectEntry) (bool, error) {
 		name := strings.TrimSuffix(strings.TrimPrefix(e.Key, remote.TopicsPrefix), "/")
@@ -62,12 +63,15 @@ func Directories(t *task.Task, b *remote.Bucket) (all []Directory, err error) {
 	if err == nil {
 		err = Each(t, len(all), readsMax, func(t *task.Task, i int) error { return all[i].read(t, b) })
 	}
+	all = slices.DeleteFunc(all, func(d Directory) bool { return d.Prefix == "" })
 	slices.SortFunc(all, func(a, b Directory) int {
 		return cmp.Or(cmp.Compare(a.Topic.Name, b.Topic.Name), cmp.Compare(a.Prefix, b.Prefix))
 	})
 	return all, err
 }
 
+// read reads the topic object. It clears d if the directory has no object, as some stores list one
+// for a while after its purge.
 func (d *Directory) read(t *task.Task, b *remote.Bucket) error {
 	topic, err := b.Topic(t, d.Prefix)
 	if err == nil && (remote.TopicPrefix(kafka.TopicID(topic.ID)) != d.Prefix ||
@@ -78,6 +82,17 @@ func (d *Directory) read(t *task.Task, b *remote.Bucket) error {
 	switch {
 	case err == nil:
 		d.Topic = topic
+	case errors.Is(err, env.ErrNotExist):
+		d.Err = err
+		used := false
+		err = b.List(t, d.Prefix, false, func(e env.ObjectEntry) (bool, error) {
+			used = !strings.HasSuffix(e.Key, "/")
+			return !used, nil
+		})
+		if !used {
+			*d = Directory{}
+		}
+		return err
 	case IsDamage(err):
 		d.Topic.Version, d.Err = topic.Version, err
 	default:

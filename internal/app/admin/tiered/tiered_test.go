@@ -332,3 +332,31 @@ func TestUnreadableTopicKeepsItsPartitions(t *testing.T) {
 		f.expect(len(f.Keys("")), 0)
 	})
 }
+
+// lingering lists a directory that has no object.
+type lingering struct {
+	*fixture
+	prefix string
+}
+
+func (l lingering) List(t *task.Task, q env.ListRequest) (env.ObjectPage, error) {
+	page, err := l.fixture.List(t, q)
+	if q.Prefix == remote.TopicsPrefix {
+		page.Entries = append(page.Entries, env.ObjectEntry{Key: l.prefix})
+	}
+	return page, err
+}
+
+func TestDirectoryWithoutObjectsDoesNotCount(t *testing.T) {
+	run(t, func(f *fixture) {
+		f.Tamper(remote.ManifestKey(kafka.TopicPartition{Topic: kafka.TopicID{2}}), []byte("x"))
+		store := lingering{f, remote.TopicPrefix(kafka.TopicID{3})}
+		all, err := Directories(f.task, &remote.Bucket{Store: store, Random: f})
+		f.must(err)
+		var ids []kafka.TopicID
+		for _, d := range all {
+			ids = append(ids, d.ID())
+		}
+		f.expect(ids, []kafka.TopicID{{2}, first.Topic})
+	})
+}
