@@ -114,6 +114,8 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 		return nil
 	case err != nil:
 		return errDamaged(m.Partition, err)
+	case missing != nil && m.Mirror && !p.options.AcceptLoss: // its leader needs every segment
+		return errDamaged(m.Partition, wrap(env.ErrNotExist, "read %s", m.Key(missing.Name)))
 	case missing != nil && (missing.End < m.End || !needsLastSegment(m)):
 		p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LACKS at least the offsets %d "+
 			"to %d, because %s is lost; see `odradek remote verify`", m.Partition, topic.Name,

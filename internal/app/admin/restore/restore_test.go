@@ -190,6 +190,8 @@ func TestCompactedTopicWithALostSegment(t *testing.T) {
 	segments, _ := filepath.Glob(s.path(prefix + "*1-2-1-*.segment"))
 	for _, path := range segments {
 		s.must(os.Remove(path))
+		s.expectRejected(named("table"), filepath.Base(path), "--accept-loss")
+		s.must(os.WriteFile(path, []byte("corrupt"), 0o600)) // which only the leader notices
 	}
 	_, err := s.try(t.Context(), restore.Options{Topics: []string{"table"}, Wait: time.Second / 4})
 	s.expectText(err, "does not serve", "--accept-loss")
