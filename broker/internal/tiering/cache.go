@@ -18,7 +18,7 @@ import (
 const (
 	// blocksMax limits a shard's blocks, each of which may hold a file descriptor.
 	blocksMax = 128
-	// segmentsPerBlock keeps the cache's files, including lent ones, at a quarter of the open segments.
+	// segmentsPerBlock keeps the cached and lent files at a quarter of the open segments.
 	segmentsPerBlock = 6
 	// memoryBlocksMax limits the segments in memory: downloads, and blocks that no disk accepts.
 	memoryBlocksMax = 12
