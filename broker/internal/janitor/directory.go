@@ -30,6 +30,8 @@ type directory struct {
 	reported, gone bool
 	// since is when the term last wrote the topic or, during a purge, deleted an object.
 	since kafka.Instant
+	// absentUntil is when an ended topic that has no objects is looked for again, or 0.
+	absentUntil kafka.Instant
 	// manifestsDeleted is set once a purge has passed its first stage, and empty if its latest listing
 	// found nothing.
 	manifestsDeleted, empty bool
@@ -57,9 +59,16 @@ func (m *term) visit(t *task.Task, d *directory, r *round) {
 func (m *term) update(t *task.Task, d *directory, r *round) error {
 	differs := func(id kafka.TopicID) bool { return !d.written || id != kafka.TopicID(d.topic.ID) }
 	if !d.read || slices.ContainsFunc(d.tiered, differs) || slices.ContainsFunc(d.ended, differs) {
-		if err := m.read(t, d); err != nil || d.gone {
+		if len(d.tiered) == 0 && t.Now() < d.absentUntil {
+			d.due = d.absentUntil
+			return nil
+		} else if err := m.read(t, d); err != nil {
 			return err
+		} else if d.gone {
+			m.awaitLateTopic(t, d)
+			return nil
 		}
+		d.absentUntil = 0
 	}
 	img, id := m.image(), kafka.TopicID(d.topic.ID)
 	var err error

@@ -51,6 +51,15 @@ func (m *term) stillEnded(img *image.Image) *string {
 	return new(strings.Join(left, " "))
 }
 
+// awaitLateTopic keeps an empty directory until a delayed write can no longer create its ended
+// topic.
+func (m *term) awaitLateTopic(t *task.Task, d *directory) {
+	if len(d.ended) > 0 && d.absentUntil == 0 {
+		d.absentUntil = t.Now().Plus(m.quietPeriod())
+		d.gone, d.read, d.due = false, false, d.absentUntil
+	}
+}
+
 // awaitsMark reports whether an ended topic may still be Live or Restoring in this generation.
 func (m *term) awaitsMark(img *image.Image, id kafka.TopicID) bool {
 	i, found := m.find(remote.TopicPrefix(id))

@@ -294,3 +294,19 @@ func randomStep(n *node) *node {
 	n.run(pauses[n.random.IntN(len(pauses))])
 	return n
 }
+
+func TestTopicWrittenAfterItsDeletionIsPurged(t *testing.T) {
+	n := newSite(t).newCluster()
+	n.filled("other")
+	id := n.create("late", true)
+	n.run(time.Second)
+	key := remote.TopicKey(remote.TopicPrefix(id))
+	delayed := n.store.Peek(key)
+	n.store.Tamper(key, nil)
+	n = n.restart(n.deleteTopic(id)...)
+	n.run(10 * time.Second)
+	n.store.Tamper(key, delayed)
+	n.run(3 * grace)
+	n.expect(id, "", 0, 0)
+	n.expectIdle()
+}
