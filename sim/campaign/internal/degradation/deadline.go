@@ -33,7 +33,7 @@ type deadlines struct {
 	run *harness.Run
 	// produced lists a cluster's Produce requests in the order of their responses.
 	produced []producedBytes
-	// rolls lists the segments that a cluster's nodes have created, oldest first.
+	// rolls lists the segments that the nodes of a cluster or a tiered run have created, oldest first.
 	rolls []roll
 	// movedAt is when a replica last switched to another log directory.
 	movedAt kafka.Instant
@@ -69,6 +69,7 @@ func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration 
 		d.run.World.Now().Since(d.journalWaitedAt) < took {
 		due += harness.LatencyMax // a full journal waits for a checkpoint, which syncs every new segment
 	}
+	due += d.syncingSegments(took)
 	if d.run.World.Now().Since(d.movedAt) < took {
 		due += harness.LatencyMax // a directory switch pauses appends and partition changes
 	}
@@ -120,7 +121,7 @@ func (d *deadlines) queueing(took time.Duration) (total time.Duration) {
 
 // watchRolls records the segments that a node creates.
 func (d *deadlines) watchRolls(n *harness.Node) {
-	if d.run.Shape.Nodes > 1 {
+	if d.run.Shape.Nodes > 1 || d.run.Bucket != nil {
 		n.Disk().Descriptors().OnSegmentCreated = func(name string) {
 			d.rolls = append(d.rolls, roll{d.run.World.Now(), replicaDir{n, path.Dir(name)}})
 		}
@@ -130,6 +131,9 @@ func (d *deadlines) watchRolls(n *harness.Node) {
 // catchingUp returns the time that one follower may have needed for the segments that it created
 // during a request. A fetch ends with its segment, so a backlog takes a round trip per segment.
 func (d *deadlines) catchingUp(took time.Duration) time.Duration {
+	if d.run.Shape.Nodes < 2 {
+		return 0
+	}
 	counts, most := map[replicaDir]int{}, 0
 	for _, one := range slices.Backward(d.rolls) {
 		if d.run.World.Now().Since(one.at) > took {
@@ -139,6 +143,23 @@ func (d *deadlines) catchingUp(took time.Duration) time.Duration {
 		most = max(most, counts[one.replica])
 	}
 	return time.Duration(most) * timePerSegment
+}
+
+// syncingSegments returns the time that a tiny journal may have stayed full during a request. With
+// flush.policy=background it does not slow producers down, so their rolls can outrun a checkpoint,
+// which syncs four files for each segment of a tiered log.
+func (d *deadlines) syncingSegments(took time.Duration) (total time.Duration) {
+	s := d.run.Shape
+	if s.Tiering == nil || !s.BackgroundFlush || s.Journal.FileBytes > tinyJournalBytes {
+		return 0
+	}
+	for _, one := range slices.Backward(d.rolls) {
+		if d.run.World.Now().Since(one.at) > took {
+			break
+		}
+		total += 4 * timePerSegment
+	}
+	return total
 }
 
 func recordBytes(request *kmsg.ProduceRequest) (bytes int) {

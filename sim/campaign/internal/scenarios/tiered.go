@@ -42,6 +42,7 @@ func wantsTieredScenario(r *harness.Run, draw *chance.Stream) bool {
 }
 
 func newTieredTopic(r *harness.Run, name string, unclean bool, on ...*harness.Node) *tieredTopic {
+	r.AwaitReplicas() // an earlier scenario may still be restarting a node
 	g := &tieredTopic{uncleanElection{TopicOwner: clients.AddTopicOwner(r, "tiered-"+name, name)}}
 	g.Settings = [][2]string{{config.RemoteStorageEnable, "true"}, {config.LocalRetentionBytes, "0"},
 		{config.RetentionBytes, "-1"}, {config.CleanupPolicy, config.CleanupDelete}}
