@@ -85,6 +85,8 @@ type RecoveredLog struct {
 	// written at the last startup or shutdown. deleted is set if the log was deleted after that State.
 	known   bool
 	deleted bool
+	// inherited is set if that State is from before the run.
+	inherited bool
 	// newest is the sequence of the last journal entry that changed the log's files. The log needs
 	// replay if newest is above state.SyncedSequence.
 	newest journal.Sequence
@@ -309,8 +311,10 @@ func (r *recovery) survey(e journal.Entry) error {
 	}
 	if e.Kind == journal.Delete {
 		// The Delete entry applies if it names the log's current incarnation. It also applies if no State
-		// has been seen so far: had the log been recreated, it would have a State.
-		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.Incarnation
+		// has been seen so far: had the log been recreated, it would have a State. A reset changes the
+		// incarnation, and the States since then may be gone with their journal files.
+		l.deleted = l.deleted || !l.known || uint64(e.Base) == l.state.Incarnation ||
+			l.inherited && uint64(e.Base) > l.state.Incarnation
 		return nil
 	}
 	switch e.Kind {
@@ -322,7 +326,7 @@ func (r *recovery) survey(e journal.Entry) error {
 		if s.Incarnation != l.state.Incarnation {
 			l.start = 0
 		}
-		*l.state, l.known, l.deleted = s, true, false
+		*l.state, l.known, l.deleted, l.inherited = s, true, false, e.Sequence == 0
 		if s.Truncated {
 			l.newest = e.Sequence
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/journal/disktest"
+	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
 )
@@ -53,6 +54,39 @@ func TestRemoveDoesNotWaitForACheckpoint(t *testing.T) {
 		}
 		if entries, err := disk.List("orders-0"); err == nil {
 			t.Errorf("the directory still has its name: %v", entries)
+		}
+	})
+}
+
+// A reset gives a log a new incarnation, but the base file keeps the old one.
+func TestLogThatWasResetStaysDeleted(t *testing.T) {
+	disk := disktest.New()
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		must(l.StartAt(tt, 100))
+		must(n.close(tt, l))
+	})
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		must(l.StartAt(tt, 0))
+		must(l.Remove(tt))
+		tt.Sleep(kafka.Milliseconds(2 * log.DefaultConfig().FileDeleteDelayMs))
+		other, err := n.openOne(tt, 1, log.DefaultConfig())
+		must(err)
+		for range 1000 { // recycles every journal file
+			b := records(1, 2000, 0)
+			must(other.AwaitReady(tt, len(b), kafka.Never))
+			mustAppend(t, other, b, 0)
+			must(other.AwaitFlushed(tt, other.LogEndOffset(), kafka.Never))
+		}
+		disk = disk.Kill()
+	})
+	withNode(t, disk, func(_ *task.Task, n *node) {
+		if _, found := n.recovered.Find(partition(0)); found || len(n.recovered.Missing) > 0 {
+			t.Errorf("the log is back (%v), or missing (%v)", found, n.recovered.Missing)
 		}
 	})
 }
