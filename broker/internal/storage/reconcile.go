@@ -23,10 +23,12 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 		if _, known := s.find(r.id); known != nil {
 			continue
 		}
+		// A restored partition starts at a higher epoch, and has no records until it has recovered.
+		restoring := r.RecoveryState == record.Recovering && s.View(s.Image).IsTiered(r.topic.Name)
 		for d := range s.recovered() {
 			// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to
 			// a deleted topic of the same name, and a crash interrupted the creation of the new topic.
-			checkMissingLog(d.Recovered, r, d.Recovered.FromKafka || r.LeaderEpoch > 0)
+			checkMissingLog(d.Recovered, r, d.Recovered.FromKafka || r.LeaderEpoch > 0 && !restoring)
 			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
 				reusedNames[d.Index] = true
 			}
