@@ -4,7 +4,8 @@
 // A term is the janitor's work during one leadership of the quorum. It makes a pass after each
 // relevant metadata change and when a deadline is due, and has no task or timer in between:
 //
-//	check the owner -> record the store -> update each topic's directory -> upload the backup
+//	check the owner -> record the store -> update each topic's directory
+//	  -> shorten the list of ended topics -> upload the backup
 //
 // # Invariants
 //
