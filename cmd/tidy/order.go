@@ -75,6 +75,15 @@ const importOrder = `
 		internal/base/loopback, internal/base/rawconn, internal/base/truncation
 		< internal/app/console < cmd;
 	internal/testserver, netio/certs < deploy;
+
+	# Schemas. The registry is a Kafka client too.
+	internal/schema < connect, streams/schemas, internal/app/console;
+	core/order, internal/gateway, internal/schema < internal/registry < internal/app/registry < cmd;
+	internal/app/admin, internal/clientconfig, netio/certs < internal/app/registry;
+	internal/registry, sim < internal/registry/simulation;
+	internal/registry, streams < streams/schemas < examples, cmd;
+	internal/schema < jepsen/live;
+
 	connect, sim < connect/internal/simulation;
 	internal/base/loopback, internal/base/process, internal/base/procfs, internal/base/wait
 		< internal/testserver < jepsen/live;
@@ -147,6 +156,11 @@ const moduleOrder = `
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;
 	golang.org/x/net/http/httpproxy < connect/internal/httptransport;
+	github.com/twmb/avro, google.golang.org/protobuf
+		< internal/schema, connect/internal/convert, streams/schemas, tests;
+	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
+	github.com/santhosh-tekuri/jsonschema/v6 < internal/schema/jsonschema;
+	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3 < core/coordinator, internal/objectstore, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,

@@ -1,0 +1,13 @@
+// Package schema has what Avro, Protobuf and JSON Schema share: the interface of a parsed schema,
+// its definition in a registry, references, subjects and the limits on untrusted input.
+//
+// The packages below it, in import order:
+//
+//   - avro, protobuf and jsonschema implement [Schema], and formats selects one of them.
+//   - client calls a registry's REST API.
+//   - serde encodes and decodes records in Confluent's wire formats.
+//
+// No schema ever causes a file or URL to be read: imports come only from references.
+//
+// Read schema.go first. See docs/schemas.md.
+package schema

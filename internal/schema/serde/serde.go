@@ -1,0 +1,182 @@
+package serde
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"time"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/formats"
+)
+
+// Serde resolves the schemas of records. It is safe for concurrent use.
+//
+// Test its errors with schema.Outage first: all others are about the record or its schema.
+type Serde struct {
+	registry schema.Registry
+	cache    cache
+}
+
+// Options are optional settings of a Serde.
+type Options struct {
+	// Now is the clock of the cache. The default is time.Now.
+	Now func() time.Time
+	// MissTTL is how long an unknown schema or an outage is remembered. It suits viewers, which would
+	// otherwise send a request for each record that happens to begin with a zero byte.
+	MissTTL time.Duration
+}
+
+// Entry is a registered, parsed schema. It is immutable. A lookup returns the same pointer while its
+// result stays cached and unchanged, so callers can cache their own work by it.
+type Entry struct {
+	schema.Version
+	Schema schema.Schema
+
+	source schema.Source
+}
+
+// Payload is a key or value without its prefix.
+type Payload struct {
+	*Entry
+	Message schema.Message
+	Data    []byte // aliases the record
+}
+
+// New returns a Serde with an empty cache.
+func New(registry schema.Registry, options Options) *Serde {
+	if options.Now == nil {
+		options.Now = time.Now
+	}
+	return &Serde{registry: registry, cache: cache{Options: options}}
+}
+
+// Subject returns the subject of a topic's keys or values under the default naming strategy.
+func Subject(topic string, key bool) string {
+	if key {
+		return topic + "-key"
+	}
+	return topic + "-value"
+}
+
+// Open finds the schema of a key or value. The subject, which can be empty, selects the context.
+// The header is the value of the record's KeyHeader or ValueHeader, or nil.
+func (s *Serde) Open(ctx context.Context, subject string, data, header []byte) (Payload, error) {
+	frame := data
+	if header != nil {
+		frame = header
+	}
+	name, rest, err := cutIdentifier(frame)
+	if err != nil {
+		return Payload{}, err
+	}
+	entry, err := s.identified(ctx, subject, name)
+	if err != nil {
+		return Payload{}, err
+	}
+	var indexes []int
+	if entry.Format() == schema.Protobuf {
+		if indexes, rest, err = cutIndexes(rest); err != nil {
+			return Payload{}, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	message, err := entry.Schema.MessageAt(indexes)
+	if err != nil {
+		return Payload{}, fmt.Errorf("%s: %w", name, err)
+	}
+	if header != nil {
+		rest = data
+	}
+	return Payload{entry, message, rest}, nil
+}
+
+// AppendJSON appends the payload as one line of JSON.
+func (p Payload) AppendJSON(dst []byte) ([]byte, error) { return p.Message.Decode(dst, p.Data) }
+
+// Encode appends the prefix and the payload for a JSON document. The message is of e.Schema.
+func (e *Entry) Encode(dst []byte, m schema.Message, document []byte) ([]byte, error) {
+	return m.Encode(AppendPrefix(dst, e.ID, m), document)
+}
+
+// ByID returns the schema with an ID. The subject, which can be empty, selects the context.
+func (s *Serde) ByID(ctx context.Context, subject string, id int) (*Entry, error) {
+	return s.identified(ctx, subject, identifier{id: id})
+}
+
+func (s *Serde) identified(ctx context.Context, subject string, name identifier) (*Entry, error) {
+	entry, err := s.get(ctx, key{subject: subject, identifier: name}, func() (schema.Version, error) {
+		if name.guid != "" {
+			return s.registry.ByGUID(ctx, name.guid)
+		}
+		return s.registry.ByID(ctx, subject, name.id)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return entry, nil
+}
+
+// ByVersion returns a version of a subject, or schema.Latest.
+func (s *Serde) ByVersion(ctx context.Context, subject string, version int) (*Entry, error) {
+	if version == 0 { // the key of ID 0
+		return nil, fmt.Errorf("%w: versions begin at 1", schema.ErrNotFound)
+	}
+	return s.get(ctx, key{subject: subject, version: version}, func() (schema.Version, error) {
+		return s.registry.ByVersion(ctx, subject, version)
+	})
+}
+
+// Writer is a schema that a program writes with. The cache identifies it by its pointer.
+type Writer struct {
+	Subject string
+	schema.Definition
+	// Register adds the schema to the subject if necessary. Otherwise it must be there already.
+	Register  bool
+	Normalize bool
+}
+
+// ByWriter returns the registered form of a writer's schema. Do not modify w afterwards.
+func (s *Serde) ByWriter(ctx context.Context, w *Writer) (*Entry, error) {
+	return s.get(ctx, key{subject: w.Subject, writer: w}, func() (schema.Version, error) {
+		if !w.Register {
+			return s.registry.Lookup(ctx, w.Subject, w.Definition, w.Normalize)
+		}
+		id, err := s.registry.Register(ctx, w.Subject, w.Definition, w.Normalize)
+		return schema.Version{Subject: w.Subject, ID: id, Definition: w.Definition}, err
+	})
+}
+
+// Source collects the imports of a definition in a subject, without the cache.
+func Source(
+	ctx context.Context, registry schema.Registry, subject string, d schema.Definition,
+) (schema.Source, error) {
+	return schema.Resolve(subject, d, func(subject string, version int) (schema.Definition, error) {
+		v, err := registry.ByVersion(ctx, subject, version)
+		return v.Definition, err
+	})
+}
+
+func (s *Serde) get(
+	ctx context.Context, k key, fetch func() (schema.Version, error),
+) (*Entry, error) {
+	return s.cache.get(ctx, k, func(old *Entry) (*Entry, error) {
+		v, err := fetch()
+		if err != nil {
+			return nil, err
+		}
+		source, err := Source(ctx, s.registry, cmp.Or(v.Subject, k.subject), v.Definition)
+		if err != nil {
+			return nil, err
+		}
+		if old != nil && old.ID == v.ID && old.Version.Version == v.Version &&
+			reflect.DeepEqual(old.source, source) {
+			return old, nil
+		}
+		parsed, err := formats.Parse(source)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errUnparsable, err)
+		}
+		return &Entry{Version: v, Schema: parsed, source: source}, nil
+	})
+}
