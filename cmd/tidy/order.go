@@ -161,6 +161,7 @@ const moduleOrder = `
 	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
 	github.com/santhosh-tekuri/jsonschema/v6 < internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
+	github.com/rogpeppe/go-internal/diff < internal/schema/diff;
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3 < core/coordinator, internal/objectstore, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,

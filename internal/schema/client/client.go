@@ -165,9 +165,14 @@ func (c *Client) Lookup(
 func (c *Client) Register(
 	ctx context.Context, subject string, d schema.Definition, normalize bool,
 ) (int, error) {
+	return c.register(ctx, subject, flag("normalize", normalize), d)
+}
+
+func (c *Client) register(
+	ctx context.Context, subject string, query url.Values, body any,
+) (int, error) {
 	var response struct{ ID *int }
-	err := c.Do(ctx, http.MethodPost, Path("subjects", subject, "versions"),
-		flag("normalize", normalize), d, &response)
+	err := c.Do(ctx, http.MethodPost, Path("subjects", subject, "versions"), query, body, &response)
 	if err != nil {
 		return 0, err
 	} else if response.ID == nil {

@@ -18,6 +18,21 @@ func Code(err error) int {
 	return 0
 }
 
+// Status returns the HTTP status in err, or 0 if there was no response.
+func Status(err error) int {
+	if response, ok := errors.AsType[*sr.ResponseError](err); ok {
+		return response.StatusCode
+	}
+	return 0
+}
+
+// Unsupported reports whether err means that the server lacks the route, as older registries do.
+func Unsupported(err error) bool {
+	status := Status(err)
+	return status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented ||
+		status == http.StatusNotFound && !errors.Is(err, schema.ErrNotFound)
+}
+
 // classify wraps an error of sr with its class. Only a registry's own error codes count as a verdict
 // on a schema: a proxy without a backend also responds with 404.
 func classify(err error) error {
