@@ -7,8 +7,9 @@ type Server string
 
 // The kinds of server.
 const (
-	Cluster Server = "cluster"
-	Worker  Server = "worker"
+	Cluster  Server = "cluster"
+	Worker   Server = "worker"
+	Registry Server = "registry"
 )
 
 const serverAnnotation = "server"

@@ -39,7 +39,8 @@ type Connector struct {
 
 	flagSet     *pflag.FlagSet // nil unless Register was called
 	profileFlag ProfileFlag
-	profile     Profile // set by Load
+	profile     Profile // set with File
+	path        string  // of File
 }
 
 // Register adds the connection flags to a command and its subcommands.
@@ -71,11 +72,10 @@ func (k *Connector) Load(ctx context.Context) (seeds []string, err error) {
 }
 
 func (k *Connector) loadSecurity(ctx context.Context) (*Security, error) {
-	values, path, err := k.readSettings()
+	values, path, err := k.settings()
 	if err != nil {
 		return nil, err
 	}
-	k.File = values
 	if k.flags.passwordFile != "" {
 		delete(values, passwordFileKey) // the file that the flag overrides need not exist
 	}

@@ -26,12 +26,14 @@ const (
 
 // pathKeys are the properties that name a file.
 var pathKeys = []string{config.SSLTruststoreLocation, config.SSLKeystoreLocation,
-	config.SSLKeyLocation, passwordFileKey, connectPasswordFileKey, connectCAKey}
+	config.SSLKeyLocation, passwordFileKey, connectPasswordFileKey, connectCAKey,
+	registryPrefix + config.SSLTruststoreLocation, registryPrefix + config.SSLKeystoreLocation,
+	registryPrefix + config.SSLKeyLocation, registryPasswordFileKey, registryTokenFileKey}
 
 // publicKeys are the other properties whose values may be printed.
 var publicKeys = []string{"bootstrap.servers", "security.protocol", "sasl.mechanism",
 	"sasl.username", config.SSLEndpointIdentification, connectURLKey, connectUserKey,
-	"ssl.truststore.type", "ssl.keystore.type"}
+	"ssl.truststore.type", "ssl.keystore.type", registryURLKey, registryUserKey}
 
 // Profile is a named set of connection settings. The zero value means no profile.
 type Profile struct {
@@ -89,8 +91,9 @@ func (p Profile) label(address string) string {
 // Public returns the connection properties, and hides each value that might be a secret.
 func (p Profile) Public() map[string]string {
 	public := connectionProperties(p.values)
-	for key := range public {
-		if !slices.Contains(publicKeys, key) && !slices.Contains(pathKeys, key) {
+	for key, value := range public {
+		if !slices.Contains(publicKeys, key) && !slices.Contains(pathKeys, key) ||
+			key == registryURLKey && strings.Contains(value, "@") {
 			public[key] = "(hidden)"
 		}
 	}
@@ -102,7 +105,7 @@ func (p Profile) Public() map[string]string {
 func connectionProperties(values map[string]string) map[string]string {
 	kept := maps.Clone(values)
 	maps.DeleteFunc(kept, func(key, _ string) bool {
-		return !isConnectionKey(key) && !strings.HasPrefix(key, config.Providers)
+		return !isConnectionKey(key) && !isRegistryKey(key) && !strings.HasPrefix(key, config.Providers)
 	})
 	return kept
 }

@@ -3,9 +3,11 @@ package connection
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -20,6 +22,7 @@ type Draft struct {
 	bootstrap string
 	security  securityFlags
 	worker    WorkerFlags
+	registry  *RegistryFlags
 }
 
 // NewDraft registers the flags. They take no defaults from the environment or another profile.
@@ -35,6 +38,10 @@ func NewDraft(flags *pflag.FlagSet) *Draft {
 	flags.StringVar(&d.worker.PasswordFile, "connect-password-file", "",
 		"`FILE` that contains the Connect API password")
 	flags.StringVar(&d.worker.CA, "connect-tls-ca", "", "CA certificate `FILE` of the worker")
+	d.registry = AddRegistryFlags(flags, "")
+	flags.Lookup("registry-url").Usage = "schema registry `URL`, or several with commas"
+	flags.Lookup("registry-user").Usage = "registry user `NAME`"
+	flags.Lookup("registry-password-file").Usage = "`FILE` that contains the registry password"
 	return d
 }
 
@@ -101,6 +108,20 @@ func (d *Draft) override(values map[string]string, imported clientconfig.Propert
 	set(connectUserKey, d.worker.User, connectPasswordFileKey)
 	set(connectPasswordFileKey, d.worker.PasswordFile)
 	set(connectCAKey, d.worker.CA)
+	r, ssl := d.registry, func(key string) string { return registryPrefix + key }
+	if own := values[registryURLKey]; own != "" && r.url != "" && !sameRegistry(own, r.url) {
+		maps.DeleteFunc(values, func(key, _ string) bool { return isRegistryKey(key) })
+	}
+	secrets := []string{registryUserInfoKey, registryPrefix + registryUserInfoKey, registryTokenKey,
+		registryPrefix + registryTokenKey}
+	set(registryURLKey, r.url)
+	set(registryUserKey, r.user, append(secrets, registryPasswordFileKey, registryTokenFileKey)...)
+	set(registryPasswordFileKey, r.passwordFile)
+	set(registryTokenFileKey, r.tokenFile, append(secrets, registryUserKey, registryPasswordFileKey)...)
+	set(ssl(config.SSLTruststoreLocation), r.ca, ssl(config.SSLTruststoreCertificates))
+	set(ssl(config.SSLKeystoreLocation), r.certificate,
+		ssl(config.SSLKeystoreChain), ssl(config.SSLKeyLocation), ssl(config.SSLKeystoreKey))
+	set(ssl(config.SSLKeyLocation), r.key, ssl(config.SSLKeystoreKey))
 }
 
 // validate loads the settings as a command would.
@@ -117,10 +138,18 @@ func (d *Draft) validate(ctx context.Context, values map[string]string) error {
 		return err
 	}
 	c := &console.Console{Getenv: func(name string) string {
-		return map[string]string{passwordVariable: "supplied at each use"}[name]
+		const later = "supplied at each use"
+		return map[string]string{passwordVariable: later, registryPasswordVariable: later}[name]
 	}}
 	if _, err := new(securityFlags).load(ctx, c, file, ""); err != nil {
 		return err
+	}
+	if d.registry.Given() {
+		k := &Connector{Console: c, Timeout: time.Second, File: values, path: "the profile",
+			flagSet: d.registry.flags}
+		if _, err := d.registry.Named(ctx, k); err != nil {
+			return err
+		}
 	}
 	w := WorkerFlags{Prefix: d.worker.Prefix}
 	if w.adopt(Profile{values: values}); w.URL != "" {

@@ -81,6 +81,17 @@ func DefaultProfile(c *console.Console, rivals []string) (p Profile, err error) 
 	return p, err
 }
 
+// settings calls readSettings until it has read a file, which can be a pipe.
+func (k *Connector) settings() (values map[string]string, path string, err error) {
+	if k.path == "" {
+		if values, path, err = k.readSettings(); err != nil {
+			return nil, "", err
+		}
+		k.File, k.path = values, path
+	}
+	return k.File, k.path, nil
+}
+
 // readSettings returns the properties of the profile or, without one, of --command-config. It
 // returns nil if there is neither.
 func (k *Connector) readSettings() (values map[string]string, path string, err error) {

@@ -42,7 +42,7 @@ func parseClientProperties(
 	values := map[string]string{"security.protocol": "PLAINTEXT",
 		config.SSLEndpointIdentification: "https"}
 	maps.Copy(values, file)
-	if err := resolveClientSettings(values); err != nil {
+	if err := resolveSettings(values, isConnectionKey); err != nil {
 		return p, err
 	}
 	if overrides["sasl.jaas.config"]+overrides["sasl.username"] != "" {
@@ -61,15 +61,15 @@ func isConnectionKey(key string) bool {
 	return slices.Contains([]string{"bootstrap", "security", "ssl", "sasl", "odradek"}, group)
 }
 
-// resolveClientSettings expands config provider references, such as ${file:...}, in the bootstrap
-// and security settings.
-func resolveClientSettings(values map[string]string) error {
+// resolveSettings expands config provider references, such as ${file:...}, in the selected
+// settings.
+func resolveSettings(values map[string]string, selected func(key string) bool) error {
 	resolver, err := providers.New(values)
 	if err != nil {
 		return err
 	}
 	for name, value := range values {
-		if isConnectionKey(name) {
+		if selected(name) {
 			if value, err = resolver.Resolve(value); err != nil {
 				return fmt.Errorf("%s: %w", name, err)
 			}

@@ -36,7 +36,7 @@ const (
 // ClientVariables lists the ODRADEK_ environment variables that are not broker configs.
 var ClientVariables = []string{BootstrapVariable, commandConfigVariable, userVariable,
 	passwordVariable, ConnectURLVariable, ConnectUserVariable, ConnectPasswordVariable,
-	ProfileVariable}
+	ProfileVariable, RegistryURLVariable, registryUserVariable, registryPasswordVariable}
 
 // securityFlags configure TLS and SASL. Flags override the properties file, which overrides the
 // environment.
@@ -70,7 +70,8 @@ type Security struct {
 	// User is the SASL user name, or empty if it is unknown.
 	User string
 	// bootstrap is bootstrap.servers from the properties file.
-	bootstrap string
+	bootstrap   string
+	credentials clientconfig.Credentials
 }
 
 func (f *securityFlags) wantsTLS() bool { return f.tls || f.ca+f.certificate+f.key != "" }
@@ -103,7 +104,7 @@ func (f *securityFlags) load(
 	if creds.Password, err = f.password(ctx, c, creds); err != nil {
 		return nil, err
 	}
-	s.User = creds.Identity()
+	s.User, s.credentials = creds.Identity(), creds
 	s.SASL, err = creds.SASL()
 	return s, err
 }
