@@ -74,6 +74,8 @@ const importOrder = `
 	core/batch, netio/certs, internal/app/admin, internal/clientconfig, internal/connectapi,
 		internal/base/loopback, internal/base/rawconn, internal/base/truncation
 		< internal/app/console < cmd;
+	internal/base/rawconn, internal/clientconfig < internal/app/saslcheck;
+	internal/app/httpguard, internal/app/saslcheck < internal/app/console, internal/app/registry;
 	internal/testserver, netio/certs < deploy;
 
 	# Schemas. The registry is a Kafka client too.
@@ -118,6 +120,7 @@ const testOrder = `
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
+	node < internal/app/registry;
 	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `
@@ -128,17 +131,18 @@ const testOrder = `
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
 		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
-		internal/base/dirstate, internal/remote, tests;
+		internal/base/dirstate, internal/remote, internal/app/saslcheck, internal/app/registry, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/app/admin, internal/gateway, streams, connect, node, cmd,
 		internal/app/console, internal/base/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
-		internal/app/console, internal/base/rawconn, tests;
+		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
+		tests;
 	github.com/twmb/franz-go/pkg/sasl
 		< core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
-		internal/gateway/franz,
+		internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
 		internal/base/rawconn, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;
 	github.com/anishathalye/porcupine < jepsen/check;

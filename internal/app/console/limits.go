@@ -1,9 +1,7 @@
 package console
 
 import (
-	"net"
 	"net/http"
-	"sync/atomic"
 	"time"
 )
 
@@ -14,21 +12,6 @@ const (
 	// writeTimeout is how long a client may stall a response.
 	writeTimeout = time.Minute
 )
-
-// limitConnections returns an http.Server.ConnState hook that closes connections above a limit.
-func limitConnections(limit int64) func(net.Conn, http.ConnState) {
-	var open atomic.Int64
-	return func(conn net.Conn, state http.ConnState) {
-		switch state {
-		case http.StateNew:
-			if open.Add(1) > limit {
-				conn.Close()
-			}
-		case http.StateClosed, http.StateHijacked:
-			open.Add(-1)
-		}
-	}
-}
 
 // limitWrites gives each write its own deadline. http.Server.WriteTimeout covers a whole response,
 // so it would end live tails and long exports.

@@ -19,6 +19,7 @@ import (
 	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/app/console/web"
+	"odradek/internal/app/httpguard"
 	"odradek/internal/base/wait"
 	"odradek/internal/logging"
 )
@@ -165,7 +166,7 @@ func (s *Server) serve(handler http.Handler, logger *slog.Logger) {
 	s.http = &http.Server{
 		Handler:           limitWrites(handler, writeTimeout),
 		BaseContext:       func(net.Listener) context.Context { return lifetime },
-		ConnState:         limitConnections(connectionsMax),
+		ConnState:         (&httpguard.Connections{Max: connectionsMax}).Track,
 		ErrorLog:          slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
 		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: headerBytesMax,

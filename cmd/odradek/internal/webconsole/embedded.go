@@ -9,6 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/ownnode"
 	"odradek/core/metadata/config"
 	webserver "odradek/internal/app/console"
 	"odradek/internal/app/console/access"
@@ -19,7 +20,7 @@ import (
 type Embedded struct {
 	options options
 	server  *webserver.Server
-	target  *nodeListener
+	target  *ownnode.Listener
 }
 
 // Embed adds --console and the --console-* flags, and returns the console that they configure. The
@@ -60,12 +61,18 @@ func (e *Embedded) URL() string {
 
 // CheckNode selects the broker listener through which StartForNode will connect, and returns an
 // error if the console cannot be served safely with it. It implements nodeopts.Options.Check.
-func (e *Embedded) CheckNode(node config.Node, layers config.Layers) (err error) {
+func (e *Embedded) CheckNode(node config.Node, layers config.Layers) error {
 	if e.server == nil {
 		return nil
 	}
-	if e.target, err = selectListener(&node, layers.TLS); err != nil {
-		return err
+	switch e.target = ownnode.ForVisitors(&node, layers.TLS); {
+	case len(node.Listeners) == 0:
+		return &clierr.Error{Message: "--console: a controller-only node has no client listener",
+			Hint: "pass --console to a broker, or run `odradek console`"}
+	case e.target == nil:
+		return &clierr.Error{
+			Message: "--console: clients of this node need a certificate, and the console has none",
+			Hint:    "add a SASL listener, or run `odradek console --tls-cert FILE`"}
 	}
 	return e.options.explain(e.server.Exposure().Check(e.target.Protocol.SASL()))
 }
@@ -76,7 +83,9 @@ func (e *Embedded) StartForNode(ctx context.Context, addrs []string, logger *slo
 	if e.server == nil {
 		return nil
 	}
-	return e.options.explain(e.server.Start(ctx, e.target.cluster(addrs), logger))
+	cluster := &access.Cluster{Secured: e.target.Secured, Timeout: ownnode.Timeout}
+	cluster.Seeds, cluster.Dial = e.target.Connect(addrs)
+	return e.options.explain(e.server.Start(ctx, cluster, logger))
 }
 
 // CheckPlaintext returns an error if the console's address requires users to sign in. Call it
@@ -93,7 +102,7 @@ func (e *Embedded) StartPlaintext(ctx context.Context, seeds []string) error {
 	if e.server == nil {
 		return nil
 	}
-	cluster := &access.Cluster{Seeds: seeds, Timeout: brokerTimeout}
+	cluster := &access.Cluster{Seeds: seeds, Timeout: ownnode.Timeout}
 	return e.options.explain(e.server.Start(ctx, cluster, newLogger(e.options.console)))
 }
 

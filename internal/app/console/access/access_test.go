@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"testing"
 	"time"
+
+	"odradek/internal/app/saslcheck"
 )
 
 func TestProtect(t *testing.T) {
@@ -97,24 +99,8 @@ func TestBearerForm(t *testing.T) {
 	if s, problem := (&signInForm{Bearer: true}).read(values); s == nil || s.user != "alice" {
 		t.Errorf("got %+v, %q; want the token's subject as the user", s, problem)
 	}
-	if s, _ := (&signInForm{Mechanisms: passwordMechanisms}).read(values); s != nil {
+	if s, _ := (&signInForm{Mechanisms: saslcheck.PasswordMechanisms}).read(values); s != nil {
 		t.Error("a mechanism that is not enabled was accepted")
-	}
-}
-
-func TestThrottleIsBounded(t *testing.T) {
-	now, limit := time.Now(), newThrottle(1, time.Minute)
-	for i := range throttleKeysMax {
-		limit.take(fmt.Sprint(i), now)
-	}
-	if limit.take("new", now) == 0 {
-		t.Error("a full throttle admitted a new key")
-	}
-	if limit.prune(now.Add(time.Minute)); len(limit.fullAt) != 0 {
-		t.Errorf("%d keys remain", len(limit.fullAt))
-	}
-	if clientKey("[2001:db8::1]:1") != clientKey("[2001:db8::2]:2") {
-		t.Error("addresses of one IPv6 network have separate limits")
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 
 	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/web"
+	"odradek/internal/app/httpguard"
+	"odradek/internal/app/saslcheck"
 )
 
 const (
@@ -40,7 +42,7 @@ type Gate struct {
 	// byClient and byAccount limit failed sign-ins. byClient is keyed by the client's address, and
 	// byAccount by address and user name, so that failures from another address cannot lock a user
 	// out.
-	byClient, byAccount *throttle
+	byClient, byAccount *httpguard.Throttle
 	signInSlots         chan struct{}
 	// visited is set if a request has arrived since the last Maintain. Maintain repeats Detect only if
 	// it is set.
@@ -60,7 +62,8 @@ func NewGate(o Options) (*Gate, error) {
 		return nil, err
 	}
 	return &Gate{options: o, shared: shared, detected: o.Cluster.SASL != nil,
-		byClient: newThrottle(50, time.Second), byAccount: newThrottle(5, time.Minute),
+		byClient:    httpguard.NewThrottle(50, time.Second),
+		byAccount:   httpguard.NewThrottle(5, time.Minute),
 		signInSlots: make(chan struct{}, verificationsMax)}, nil
 }
 
@@ -134,7 +137,7 @@ func (g *Gate) Detect(ctx context.Context) error {
 	if g.options.Cluster.SASL != nil {
 		return nil
 	}
-	mechanisms, err := g.options.Cluster.mechanisms(ctx)
+	mechanisms, err := g.options.Cluster.verifier().Mechanisms(ctx)
 	if err != nil {
 		return err
 	}
@@ -166,8 +169,8 @@ func (g *Gate) Maintain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, MaintenanceInterval)
 	defer cancel()
 	now := g.options.Now()
-	g.byClient.prune(now)
-	g.byAccount.prune(now)
+	g.byClient.Prune(now)
+	g.byAccount.Prune(now)
 	var checks sync.WaitGroup
 	if g.visited.Swap(false) {
 		checks.Go(func() { _ = g.Detect(ctx) }) // on failure, the previous result stays valid
@@ -177,7 +180,7 @@ func (g *Gate) Maintain(ctx context.Context) {
 		slots <- struct{}{}
 		checks.Go(func() {
 			defer func() { <-slots }()
-			if isRejection(g.options.Cluster.verify(ctx, s.credentials)) {
+			if saslcheck.IsRejection(g.options.Cluster.verifier().Verify(ctx, s.credentials)) {
 				g.options.Logger.Info("console session ended: credentials rejected", "user", s.user)
 				g.sessions.remove(s)
 			}

@@ -3,12 +3,11 @@ package access
 import (
 	"fmt"
 	"net/http"
-	"net/netip"
-	"net/url"
 	"strings"
 
 	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/proxy"
+	"odradek/internal/app/httpguard"
 )
 
 // contentSecurityPolicy allows only the console's own files. A handler may replace it.
@@ -22,11 +21,7 @@ const forwardHost = "proxy_set_header Host $http_host;"
 // Protect defends next against other web sites that the user visits. It serves requests for IP
 // addresses, localhost and the given host names, on any port.
 func Protect(next http.Handler, hosts []string) http.Handler {
-	allowed := map[string]bool{"localhost": true}
-	for _, host := range hosts {
-		allowed[hostName(host)] = true
-	}
-	delete(allowed, "")
+	allowed := httpguard.NewHosts(hosts)
 	origins := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
@@ -37,15 +32,13 @@ func Protect(next http.Handler, hosts []string) http.Handler {
 		if !isAsset(r) {
 			header.Set("Cross-Origin-Resource-Policy", "same-origin")
 		}
-		// DNS rebinding needs a name that the other site controls, so any IP address is safe.
-		name := hostName(r.Host)
-		if _, err := netip.ParseAddr(name); err != nil && !allowed[name] {
+		if name := httpguard.HostName(r.Host); !allowed.Serves(name) {
 			reject(w, r, http.StatusMisdirectedRequest, fmt.Sprintf("The console does not serve the host "+
 				"name %.253q. If it is the console's name, pass it to %s. If it is the name of an nginx "+
 				"upstream, add: %s", name, proxy.Of(r).Flag("allow-host"), forwardHost))
 			return
 		}
-		if isCrossOrigin(origins, r) || isEmbeddedElsewhere(r) {
+		if isCrossOrigin(origins, r) || httpguard.IsEmbeddedElsewhere(r) && !isAsset(r) {
 			reject(w, r, http.StatusForbidden,
 				"The console rejected a request from another site. Nothing was changed."+proxyHint(r))
 			return
@@ -68,7 +61,7 @@ func isCrossOrigin(standard *http.CrossOriginProtection, r *http.Request) bool {
 		if origin == public.Origin {
 			return false
 		}
-		if r.Method == http.MethodPost && r.Host == hostName(public.Host()) {
+		if r.Method == http.MethodPost && r.Host == httpguard.HostName(public.Host()) {
 			return true // a site on port 80 would match a Host from which the port was dropped
 		}
 	}
@@ -89,19 +82,6 @@ func proxyHint(r *http.Request) string {
 	return fmt.Sprintf(" The form came from %.300s. If that is this console behind a proxy, start "+
 		"the console with: %s %.300s%s", sender.Origin, visit.Flag("public-url"), sender.Origin,
 		visit.Base)
-}
-
-// hostName returns the canonical name in a Host header.
-func hostName(host string) string {
-	return strings.TrimSuffix(strings.ToLower((&url.URL{Host: host}).Hostname()), ".")
-}
-
-// isEmbeddedElsewhere reports whether another site loads a page in the background. That site cannot
-// read the response, but could start searches and measure their duration. Links remain allowed.
-func isEmbeddedElsewhere(r *http.Request) bool {
-	site := r.Header.Get("Sec-Fetch-Site")
-	return (site == "cross-site" || site == "same-site") && !isAsset(r) &&
-		r.Header.Get("Sec-Fetch-Dest") != "document"
 }
 
 // isAsset reports whether r requests a static file. It matches the escaped path, as http.ServeMux

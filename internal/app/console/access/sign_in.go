@@ -3,8 +3,6 @@ package access
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"math"
 	"net/http"
@@ -19,22 +17,20 @@ import (
 	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/web"
+	"odradek/internal/app/httpguard"
+	"odradek/internal/app/saslcheck"
 	"odradek/internal/clientconfig"
 )
 
 const (
 	signInPath  = "/sign-in"
 	signOutPath = "/sign-out"
-	bearer      = "OAUTHBEARER"
+	bearer      = saslcheck.Bearer
 	// formBytesMax fits the largest bearer token that a broker accepts, 64 KiB.
 	formBytesMax = 96 << 10
-	userBytesMax = 1024
 	// returnBytesMax keeps a redirect within the 4 KiB that nginx allows for a response's headers.
 	returnBytesMax = 3000
 )
-
-// passwordMechanisms are the supported mechanisms other than bearer, in order of preference.
-var passwordMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"}
 
 // parentSegment matches a path with "..", which could lead out of the console's sub-path.
 var parentSegment = regexp.MustCompile(`(?i)/(\.|%2e){2}(/|$)`)
@@ -100,7 +96,7 @@ func (g *Gate) signIn(r *web.Request) error {
 	if s == nil {
 		return form.render(r, web.Errorf(http.StatusBadRequest, "%s", problem))
 	}
-	client := clientKey(proxy.Of(r.Request).Client)
+	client := httpguard.ClientKey(proxy.IP(proxy.Of(r.Request).Client))
 	r.Audit().Object = s.user
 	account := client + " " + s.user
 	if wait := g.charge(client, account); wait > 0 {
@@ -113,9 +109,9 @@ func (g *Gate) signIn(r *web.Request) error {
 	// Refund the attempt unless the broker rejected it or the client disconnected. A disconnect counts
 	// as a failure because brokers delay rejections: a client could infer from the delay that its
 	// guess was wrong, and hang up early.
-	if !isRejection(err) && r.Context().Err() == nil {
-		g.byClient.refund(client)
-		g.byAccount.refund(account)
+	if !saslcheck.IsRejection(err) && r.Context().Err() == nil {
+		g.byClient.Refund(client)
+		g.byAccount.Refund(account)
 	}
 	if err != nil {
 		g.options.Logger.Warn("console sign-in failed", "user", s.user, "client", client, "error", err)
@@ -131,12 +127,12 @@ func (g *Gate) signIn(r *web.Request) error {
 // charge counts an attempt against both throttles, or returns the time to wait.
 func (g *Gate) charge(client, account string) time.Duration {
 	now := g.options.Now()
-	if wait := g.byClient.take(client, now); wait > 0 {
+	if wait := g.byClient.Take(client, now); wait > 0 {
 		return wait
 	}
-	wait := g.byAccount.take(account, now)
+	wait := g.byAccount.Take(account, now)
 	if wait > 0 {
-		g.byClient.refund(client)
+		g.byClient.Refund(client)
 	}
 	return wait
 }
@@ -149,7 +145,7 @@ func (g *Gate) open(ctx context.Context, s *session) (err error) {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := g.options.Cluster.verify(ctx, s.credentials); err != nil {
+	if err := g.options.Cluster.verifier().Verify(ctx, s.credentials); err != nil {
 		return err
 	}
 	s.web, err = g.options.Cluster.newSession(s.user, s.credentials)
@@ -186,7 +182,7 @@ func (g *Gate) newForm(next string) *signInForm {
 	_, enabled := g.state()
 	form := &signInForm{Next: returnURL(next), Bearer: slices.Contains(enabled, bearer),
 		Cluster: strings.Join(g.options.Cluster.Seeds, ", ")}
-	for _, mechanism := range passwordMechanisms {
+	for _, mechanism := range saslcheck.PasswordMechanisms {
 		if slices.Contains(enabled, mechanism) {
 			form.Mechanisms = append(form.Mechanisms, mechanism)
 			form.Mechanism = form.Mechanisms[0]
@@ -204,14 +200,12 @@ func (f *signInForm) read(values url.Values) (s *session, problem string) {
 	problem = "Enter your user name and password."
 	if f.Bearer && f.Mechanism == bearer {
 		given.Password = strings.TrimSpace(values.Get("token"))
-		given.User, problem = tokenSubject(given.Password), "Enter your access token."
+		given.User, problem = saslcheck.TokenSubject(given.Password), "Enter your access token."
 	} else if !slices.Contains(f.Mechanisms, f.Mechanism) {
 		return nil, "The cluster does not enable this mechanism."
 	}
-	credentials, err := given.SASL()
-	// PLAIN and OAUTHBEARER separate the fields of their messages with these bytes.
-	if err != nil || given.Password == "" || len(given.User) > userBytesMax ||
-		strings.ContainsAny(given.User+given.Password, "\x00\x01") {
+	credentials, ok := saslcheck.Mechanism(given)
+	if !ok {
 		return nil, problem
 	}
 	return &session{user: given.User, credentials: credentials}, ""
@@ -220,10 +214,10 @@ func (f *signInForm) read(values url.Values) (s *session, problem string) {
 // explain describes an error of Gate.open without revealing whether the user exists.
 func (f *signInForm) explain(err error) (status int, message string) {
 	switch {
-	case !isRejection(err):
+	case !saslcheck.IsRejection(err):
 		return http.StatusServiceUnavailable, "No broker responded, so your credentials could not " +
 			"be checked. Try again when the cluster is reachable."
-	case errors.Is(err, errNotVerifiable):
+	case errors.Is(err, saslcheck.ErrNotVerifiable):
 		return http.StatusServiceUnavailable, "The cluster no longer accepts " + f.Mechanism +
 			". If SASL was turned off, restart the console."
 	case f.Mechanism == bearer:
@@ -232,17 +226,4 @@ func (f *signInForm) explain(err error) (status int, message string) {
 		return http.StatusUnauthorized, "The user name, password or mechanism is incorrect."
 	}
 	return http.StatusUnauthorized, "The user name or password is incorrect."
-}
-
-// tokenSubject returns a display name for a bearer token. The broker determines the principal.
-func tokenSubject(token string) string {
-	var claims struct{ Sub string }
-	if parts := strings.Split(token, "."); len(parts) == 3 {
-		payload, err := base64.RawURLEncoding.DecodeString(parts[1])
-		if err == nil && json.Unmarshal(payload, &claims) == nil && claims.Sub != "" &&
-			len(claims.Sub) <= userBytesMax {
-			return claims.Sub
-		}
-	}
-	return "token user"
 }

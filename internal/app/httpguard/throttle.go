@@ -1,20 +1,18 @@
-package access
+package httpguard
 
 import (
 	"maps"
 	"net/netip"
 	"sync"
 	"time"
-
-	"odradek/internal/app/console/proxy"
 )
 
 // throttleKeysMax bounds the memory of a throttle. When it is full, new keys must wait.
 const throttleKeysMax = 10_000
 
-// throttle is a token bucket per key: burst attempts at once, then one per interval. An attempt is
+// Throttle is a token bucket per key: burst attempts at once, then one per interval. An attempt is
 // charged before it is made, so that concurrent attempts cannot exceed the limit.
-type throttle struct {
+type Throttle struct {
 	burst    int
 	interval time.Duration
 
@@ -23,12 +21,13 @@ type throttle struct {
 	fullAt map[string]time.Time
 }
 
-func newThrottle(burst int, interval time.Duration) *throttle {
-	return &throttle{burst: burst, interval: interval, fullAt: map[string]time.Time{}}
+// NewThrottle returns a throttle whose buckets are full.
+func NewThrottle(burst int, interval time.Duration) *Throttle {
+	return &Throttle{burst: burst, interval: interval, fullAt: map[string]time.Time{}}
 }
 
-// take charges an attempt and returns 0, or returns the time until one is allowed.
-func (t *throttle) take(key string, now time.Time) time.Duration {
+// Take charges an attempt and returns 0, or returns the time until one is allowed.
+func (t *Throttle) Take(key string, now time.Time) time.Duration {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	fullAt, known := t.fullAt[key]
@@ -43,8 +42,8 @@ func (t *throttle) take(key string, now time.Time) time.Duration {
 	return 0
 }
 
-// refund reverses a successful take.
-func (t *throttle) refund(key string) {
+// Refund reverses a successful Take.
+func (t *Throttle) Refund(key string) {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	if fullAt, ok := t.fullAt[key]; ok {
@@ -52,16 +51,16 @@ func (t *throttle) refund(key string) {
 	}
 }
 
-// prune deletes the full buckets.
-func (t *throttle) prune(now time.Time) {
+// Prune deletes the full buckets.
+func (t *Throttle) Prune(now time.Time) {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
 	maps.DeleteFunc(t.fullAt, func(_ string, fullAt time.Time) bool { return !fullAt.After(now) })
 }
 
-// clientKey identifies a client by its IPv4 address or its IPv6 /64 network.
-func clientKey(client string) string {
-	address := proxy.IP(client) // invalid addresses share a key
+// ClientKey identifies a client by its IPv4 address or its IPv6 /64 network. Invalid addresses
+// share a key.
+func ClientKey(address netip.Addr) string {
 	if address.Is6() {
 		return netip.PrefixFrom(address, 64).Masked().String()
 	}

@@ -1,4 +1,4 @@
-package webconsole
+package ownnode
 
 import (
 	"context"
@@ -11,32 +11,33 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/console/access"
 	"odradek/netio/certs"
 )
 
-// brokerTimeout is the equivalent of --timeout for an embedded console.
-const brokerTimeout = 10 * time.Second
+// Timeout is the equivalent of --timeout for an embedded server.
+const Timeout = 10 * time.Second
 
-// nodeListener is the listener through which an embedded console connects to the cluster.
-type nodeListener struct {
+// Dial opens a connection to a broker, including the TLS handshake.
+type Dial = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Listener is the listener through which an embedded server connects to the cluster.
+type Listener struct {
 	config.Listener
 	// index is the position in config.Node.Listeners.
 	index int
-	// secured is set if the node has an authorizer, or any listener with TLS or SASL.
-	secured bool
+	// Secured is set if the node has an authorizer, or any listener with TLS or SASL.
+	Secured bool
 	tls     config.TLS
 	// profile caches the certificates loaded from the files in tls.
 	profile atomic.Pointer[certs.Profile]
 }
 
-// selectListener chooses a listener that gives visitors no more access than other clients have. If
-// any listener requires authentication, only SASL listeners qualify. An unauthenticated listener on
-// such a node is typically an internal one whose anonymous principal is a super user, so the
-// console must not expose it.
-func selectListener(node *config.Node, tlsOf func(string) config.TLS) (*nodeListener, error) {
+// ForVisitors chooses a listener that gives visitors no more access than other clients have, or
+// returns nil. If any listener requires authentication, only SASL listeners qualify. An
+// unauthenticated listener on such a node is typically an internal one whose anonymous principal is
+// a super user, so it must not be exposed.
+func ForVisitors(node *config.Node, tlsOf func(string) config.TLS) *Listener {
 	mutualTLS := func(l config.Listener) bool {
 		return l.Protocol.TLS() && strings.EqualFold(tlsOf(l.Name).ClientAuth, "required")
 	}
@@ -44,28 +45,19 @@ func selectListener(node *config.Node, tlsOf func(string) config.TLS) (*nodeList
 		return l.Protocol.SASL() || mutualTLS(l)
 	})
 	secured := authenticates || node.Authorization != nil || len(node.TLSListeners()) > 0
-	var best *nodeListener
+	var best *Listener
 	for i, l := range node.Listeners {
 		if mutualTLS(l) || authenticates && !l.Protocol.SASL() {
 			continue
 		}
 		if best == nil || rank(node, l, secured) > rank(node, best.Listener, secured) {
-			best = &nodeListener{Listener: l, index: i, secured: secured, tls: tlsOf(l.Name)}
+			best = &Listener{Listener: l, index: i, Secured: secured, tls: tlsOf(l.Name)}
 		}
 	}
-	switch {
-	case len(node.Listeners) == 0:
-		return nil, &clierr.Error{Message: "--console: a controller-only node has no client listener",
-			Hint: "pass --console to a broker, or run `odradek console`"}
-	case best == nil:
-		return nil, &clierr.Error{
-			Message: "--console: clients of this node need a certificate, and the console has none",
-			Hint:    "add a SASL listener, or run `odradek console --tls-cert FILE`"}
-	}
-	return best, nil
+	return best
 }
 
-// rank scores a listener for selectListener, which picks the highest score. On a secured node, the
+// rank scores a listener for ForVisitors, which picks the highest score. On a secured node, the
 // inter-broker listener scores lowest. On an unsecured node it scores highest, because the other
 // nodes are certain to be reachable through it.
 func rank(node *config.Node, l config.Listener, secured bool) (points int) {
@@ -78,23 +70,22 @@ func rank(node *config.Node, l config.Listener, secured bool) (points int) {
 	return points
 }
 
-// cluster returns the connection settings, given the advertised address of each listener.
-func (l *nodeListener) cluster(addrs []string) *access.Cluster {
+// Connect returns the seed and the dialer, given the advertised address of each listener.
+func (l *Listener) Connect(addrs []string) (seeds []string, dial Dial) {
 	advertised := addrs[l.index]
 	local := l.localAddress(advertised)
-	return &access.Cluster{Seeds: []string{advertised}, Secured: l.secured, Timeout: brokerTimeout,
-		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-			host, _, _ := net.SplitHostPort(address) // dialing reports an invalid address
-			if address == advertised {
-				address = local
-			}
-			return l.dial(ctx, network, address, host)
-		}}
+	return []string{advertised}, func(ctx context.Context, network, to string) (net.Conn, error) {
+		host, _, _ := net.SplitHostPort(to) // dialing reports an invalid address
+		if to == advertised {
+			to = local
+		}
+		return l.dial(ctx, network, to, host)
+	}
 }
 
 // localAddress returns the address to which the listener is bound. The advertised address may be
 // unreachable from the node itself, as with a container's mapped port.
-func (l *nodeListener) localAddress(advertised string) string {
+func (l *Listener) localAddress(advertised string) string {
 	host, port := l.Host, strconv.Itoa(int(l.Port))
 	if host == "" {
 		host = "localhost"
@@ -105,10 +96,10 @@ func (l *nodeListener) localAddress(advertised string) string {
 	return net.JoinHostPort(host, port)
 }
 
-func (l *nodeListener) dial(
+func (l *Listener) dial(
 	ctx context.Context, network, address, host string,
 ) (conn net.Conn, err error) {
-	tcp := &net.Dialer{Timeout: brokerTimeout}
+	tcp := &net.Dialer{Timeout: Timeout}
 	if !l.Protocol.TLS() {
 		return tcp.DialContext(ctx, network, address)
 	}

@@ -1,0 +1,3 @@
+// Package ownnode connects the servers that `odradek serve` embeds, the web console and the schema
+// registry, to the node in the same process.
+package ownnode
