@@ -1,0 +1,11 @@
+// Package protobuf implements [schema.Schema] for Protocol Buffers.
+//
+// A schema and each of its imports is either .proto source or a FileDescriptorProto in base64. Both
+// are compiled to descriptors, from which the canonical text is printed. Imports come only from the
+// source's references and from the built-in files.
+//
+// A record names its message by position, so no form of a schema changes the order of messages. As
+// in a descriptor, the entry type of a map field has a position too.
+//
+// Read schema.go first.
+package protobuf
