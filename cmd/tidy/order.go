@@ -149,7 +149,8 @@ const moduleOrder = `
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, internal/base/script, internal/base/suite, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3, connect/file;
-	github.com/tidwall/btree, github.com/gofrs/flock < streams;
+	github.com/gofrs/flock < streams;
+	github.com/tidwall/btree < streams, internal/registry/state;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
 	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
 		< connect/postgres, internal/testserver, jepsen/live, cmd, tests;

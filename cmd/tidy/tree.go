@@ -47,7 +47,8 @@ func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statedir" && name != "statetest"
 	}
-	return inBroker(dir) || dir == "internal/remote" || dir == "internal/app/admin/restore"
+	return inBroker(dir) || dir == "internal/remote" || dir == "internal/app/admin/restore" ||
+		dir == "internal/registry/state" || dir == "internal/registry/instance"
 }
 
 func inBroker(dir string) bool {

@@ -1,0 +1,45 @@
+package state
+
+// Floor is the highest ID that a context has ever had. New IDs are above it.
+type Floor struct {
+	Context string
+	ID      int
+}
+
+// Record returns the record that keeps the floor when the schemas are deleted and compacted away.
+func (f Floor) Record() Record {
+	return key{Type: keyNoop, Subject: floorPrefix + f.Context}.record(floorValue{f.ID})
+}
+
+// Floors returns the floor of each context that has had an ID.
+func (s *State) Floors() (floors []Floor) {
+	s.highest.Scan(func(context string, id int) bool {
+		if id > 0 {
+			floors = append(floors, Floor{context, id})
+		}
+		return true
+	})
+	return floors
+}
+
+// HighestID returns a context's floor.
+func (s *State) HighestID(context string) int {
+	id, _ := s.highest.Get(context)
+	return id
+}
+
+// Unrecorded returns the records that s lacks in order to keep the floors.
+func (s *State) Unrecorded(floors []Floor) (records []Record) {
+	for _, f := range floors {
+		if recorded, _ := s.floors.Get(f.Context); f.ID > recorded {
+			records = append(records, f.Record())
+		}
+	}
+	return records
+}
+
+func (s *State) reserve(context string, id int) {
+	if highest, known := s.highest.Get(context); !known || id > highest {
+		s.highest.Set(context, id)
+	}
+}

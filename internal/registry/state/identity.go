@@ -1,0 +1,109 @@
+package state
+
+import (
+	"bytes"
+	"crypto/md5"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"odradek/internal/schema"
+)
+
+// guid is the MD5 sum of a definition. Equal sums do not prove that definitions are identical.
+type guid [md5.Size]byte
+
+// String returns the GUID as a UUID.
+func (g guid) String() string {
+	h := hex.EncodeToString(g[:])
+	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+}
+
+func parseGUID(text string) (g guid, ok bool) {
+	sum, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
+	if err != nil || len(sum) != len(g) {
+		return g, false
+	}
+	return guid(sum), true
+}
+
+// newContent returns the stored form of a definition of the subject.
+func newContent(subject string, d schema.Definition) *content {
+	if d.Type == schema.Avro {
+		d.Type = ""
+	}
+	if len(d.References) == 0 {
+		d.References = nil
+	}
+	d.Metadata, d.RuleSet = canonicalJSON(d.Metadata), canonicalJSON(d.RuleSet)
+	data := []byte(d.Text)
+	for _, ref := range d.References {
+		data = append(append(data, ref.Name...), schema.Qualify(subject, ref.Subject)...)
+		data = binary.BigEndian.AppendUint32(data, uint32(ref.Version))
+	}
+	sum := md5.Sum(append(append(data, d.Metadata...), d.RuleSet...))
+	return &content{Definition: d, sum: sum, guid: sum}
+}
+
+// canonicalJSON sorts the members of objects. It returns nil for null and for invalid JSON.
+func canonicalJSON(raw json.RawMessage) json.RawMessage {
+	if len(raw) == 0 {
+		return nil
+	}
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	decoder.UseNumber()
+	if decoder.Decode(&value) != nil || value == nil {
+		return nil
+	}
+	return encode(value)
+}
+
+// identical compares two stored definitions of one context.
+func identical(a, b schema.Definition) bool {
+	return a.Type == b.Type && a.Text == b.Text && slices.Equal(a.References, b.References) &&
+		sameAnnotations(a, b)
+}
+
+func sameAnnotations(a, b schema.Definition) bool {
+	return bytes.Equal(a.Metadata, b.Metadata) && bytes.Equal(a.RuleSet, b.RuleSet)
+}
+
+// sameImports reports whether two definitions in the subject's context have the same type and
+// references. Clients list references in different orders.
+func sameImports(subject string, a, b schema.Definition) bool {
+	if a.Type != b.Type || len(a.References) != len(b.References) {
+		return false
+	}
+	return slices.Equal(a.References, b.References) ||
+		slices.Equal(sortedReferences(subject, a), sortedReferences(subject, b))
+}
+
+func sortedReferences(subject string, d schema.Definition) []schema.Reference {
+	references := slices.Clone(d.References)
+	for i := range references {
+		references[i].Subject = schema.Qualify(subject, references[i].Subject)
+	}
+	slices.SortStableFunc(references,
+		func(a, b schema.Reference) int { return strings.Compare(a.Name, b.Name) })
+	return references
+}
+
+// equivalent reports whether two versions can have one ID. Karapace and imports give an ID to texts
+// that differ in their formatting.
+func (s *State) equivalent(a, b *entry) bool {
+	if !sameImports(a.subject, a.Definition, b.Definition) {
+		return false
+	} else if a.Text == b.Text {
+		return true
+	}
+	if text := canonicalJSON([]byte(a.Text)); a.Type != schema.Protobuf && text != nil &&
+		bytes.Equal(text, canonicalJSON([]byte(b.Text))) {
+		return true
+	}
+	x, okX := s.prints(a)
+	y, okY := s.prints(b)
+	return okX && okY && x.Normalized == y.Normalized
+}

@@ -1,0 +1,155 @@
+package state
+
+import (
+	"encoding/json"
+	"math"
+	"strings"
+
+	"odradek/internal/schema"
+)
+
+// Registration is a request to add a version to a subject.
+type Registration struct {
+	Subject string
+	schema.Definition
+	Normalize bool
+	// ID requires the mode Import. Version must be the next version in other modes. Values below 1
+	// leave the choice to the registry.
+	ID, Version int
+}
+
+// Register returns the version that has the definition, and the records that add it if it is new.
+func (s *State) Register(r Registration) (Version, []Record, error) {
+	r.Subject = canonical(r.Subject)
+	c, err := s.newCandidate(r.Subject, r.Definition, r.Normalize)
+	if err != nil {
+		return Version{}, nil, err
+	}
+	known, invalid := s.match(c, false)
+	if known != nil && (r.ID < 1 || r.ID == known.id) && (r.Version < 1 || r.Version == known.version) {
+		return known.public(), nil, nil
+	}
+	if err := checkSubject(r.Subject); err != nil {
+		return Version{}, nil, err
+	} else if err := s.checkWritable(r.Subject); err != nil {
+		return Version{}, nil, err
+	}
+	var e *entry
+	switch mode := s.effectiveMode(r.Subject); {
+	case mode == Import:
+		e, err = s.imported(c, r)
+	case invalid != nil:
+		err = invalid
+	case r.ID > 0:
+		err = Errorf(CodeNotPermitted, "Subject %s is not in import mode; omit the ID, or set the "+
+			"mode to IMPORT", r.Subject)
+	default:
+		e, err = s.added(c, r.Version)
+	}
+	if err != nil {
+		return Version{}, nil, err
+	} else if e == s.get(e.subject, e.version) {
+		return e.public(), nil, nil
+	}
+	return e.public(), s.put(e.key(), e.value()), nil
+}
+
+// added returns the entry for a new version with an ID of the registry's choice.
+func (s *State) added(c *candidate, version int) (*entry, error) {
+	if err := s.parse(c); err != nil {
+		return nil, err
+	}
+	for _, ref := range c.References {
+		if target := s.get(schema.Qualify(c.subject, ref.Subject), ref.Version); target.deleted {
+			return nil, Errorf(CodeInvalidSchema, "Invalid schema: %s is deleted; refer to a live "+
+				"version", ref)
+		}
+	}
+	e := s.newEntry(c, c.printed())
+	if version > 0 && version != e.version {
+		return nil, Errorf(CodeInvalidSchema, "the next version of subject %q is %d, not %d; omit "+
+			"the version, or set the mode to IMPORT", c.subject, e.version, version)
+	}
+	if messages := s.incompatibilities(c, s.predecessors(c.subject)); len(messages) > 0 {
+		return nil, Errorf(CodeIncompatible, "Schema being registered is incompatible with an earlier "+
+			"schema for subject %q under %s: %s", c.subject, s.level(c.subject),
+			strings.Join(messages, "; "))
+	}
+	e.id = s.HighestID(e.context) + 1
+	for _, form := range []*content{e.content, newContent(c.subject, c.Definition)} {
+		for other := range s.withGUID(form.sum) {
+			if other.context == e.context && identical(other.Definition, form.Definition) {
+				e.id, e.content = other.id, other.content
+				return e, checkRange(e)
+			}
+		}
+	}
+	return e, checkRange(e)
+}
+
+// imported returns the entry with the client's ID, without a compatibility check. It keeps the text
+// as it is, and thus the GUID, even if the text is JSON that only other parsers accept.
+func (s *State) imported(c *candidate, r Registration) (*entry, error) {
+	if r.ID < 1 {
+		return nil, Errorf(CodeNotPermitted, "Subject %s is in import mode; send the schema's ID, or "+
+			"set the mode to READWRITE", c.subject)
+	}
+	text := c.Text
+	if err := s.parse(c); err != nil {
+		_, unresolved := s.resolve(c.subject, c.Definition)
+		if unresolved != nil || c.Type != "" && c.Type != schema.JSON || !json.Valid([]byte(text)) {
+			return nil, err
+		}
+	} else if r.Normalize || c.Type == schema.Protobuf && !strings.ContainsAny(text, ";{") {
+		text = c.printed() // the latter is a descriptor in base64
+	}
+	e := s.newEntry(c, text)
+	if e.id = r.ID; r.Version > 0 {
+		e.version = r.Version
+	}
+	if holder := first(s.withID(e.context, e.id)); holder != nil {
+		if !s.equivalent(holder, e) {
+			return nil, Errorf(CodeNotPermitted, "Overwrite new schema with id %d is not permitted: "+
+				"version %d of subject %q has that ID for another schema; import into another context",
+				e.id, holder.version, holder.subject)
+		} else if sameAnnotations(holder.Definition, e.Definition) {
+			e.content = holder.content
+		}
+	}
+	switch old := s.get(e.subject, e.version); {
+	case old != nil && old.id != e.id:
+		return nil, Errorf(CodeIDMismatch, "version %d of subject %q has ID %d, not %d; delete it "+
+			"permanently, or import with another version", e.version, e.subject, old.id, e.id)
+	case old != nil && !old.deleted:
+		return old, nil
+	}
+	return e, checkRange(e)
+}
+
+// newEntry returns the subject's next version, without an ID. It skips the numbers that references
+// still name after a loss of records, because the referring schemas would change their meaning.
+func (s *State) newEntry(c *candidate, text string) *entry {
+	d := c.Definition
+	d.Text = text
+	e := &entry{subject: c.subject, context: contextOf(c.subject), version: 1,
+		content: newContent(c.subject, d)}
+	e.hasGUID = true
+	if last := first(s.newestFirst(c.subject, true)); last != nil {
+		e.version = last.version + 1
+	}
+	for first(s.referringTo(e)) != nil {
+		e.version++
+	}
+	return e
+}
+
+func checkRange(e *entry) error {
+	switch {
+	case e.id > math.MaxInt32:
+		return Errorf(CodeNotPermitted, "ID %d exceeds the limit of %d; use another context",
+			e.id, math.MaxInt32)
+	case e.version > math.MaxInt32:
+		return Errorf(CodeInvalidVersion, "version %d exceeds the limit of %d", e.version, math.MaxInt32)
+	}
+	return nil
+}
