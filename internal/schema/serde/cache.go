@@ -17,7 +17,8 @@ const (
 	slotBytes     = 256 // the cost of a slot without a text
 )
 
-var errUnparsable = errors.New("the registry's schema cannot be parsed")
+// ErrUnparsable means that a registry has a schema which package formats rejects.
+var ErrUnparsable = errors.New("the registry's schema cannot be parsed")
 
 // key is a lookup: by writer, by version, or else by identifier.
 type key struct {
@@ -93,7 +94,7 @@ func (c *cache) settle(k key, old slot, entry *Entry, err error, cancelled bool)
 		entry, err = old.entry, nil
 	case cancelled && err != nil:
 		ttl = 0
-	case err != nil && !errors.Is(err, errUnparsable):
+	case err != nil && !errors.Is(err, ErrUnparsable):
 		ttl = c.MissTTL
 	}
 	if entry != nil && entry != old.entry {

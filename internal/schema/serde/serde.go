@@ -175,7 +175,7 @@ func (s *Serde) get(
 		}
 		parsed, err := formats.Parse(source)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errUnparsable, err)
+			return nil, fmt.Errorf("%w: %w", ErrUnparsable, err)
 		}
 		return &Entry{Version: v, Schema: parsed, source: source}, nil
 	})
