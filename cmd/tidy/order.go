@@ -121,6 +121,7 @@ const testOrder = `
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
 	node < internal/app/registry;
+	internal/app/registry < connect, internal/app/console, internal/schema, streams/schemas;
 	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
 `

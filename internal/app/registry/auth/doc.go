@@ -1,0 +1,11 @@
+// Package auth lets the brokers decide who may use the schema registry. It presents a request's
+// credentials to a broker, and asks that broker which operations they permit on a topic. It never
+// evaluates an ACL itself.
+//
+// Invariants:
+//   - A broker's decision is used for at most Lifetime.
+//   - An outage is never reported as a rejection or a denial.
+//   - No password or token outlives its request.
+//
+// Read authenticator.go first, then permissions.go. See docs/schemas.md.
+package auth
