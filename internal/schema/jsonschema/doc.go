@@ -5,5 +5,5 @@
 // imports, bounds its work, and adds the compatibility check. The keywords format and content* are
 // annotations in every draft, because most serializers do not enforce them.
 //
-// Read schema.go first, and compatible.go for the check.
+// Read schema.go first, and compatible.go for the check, which builds on term.go.
 package jsonschema

@@ -30,6 +30,7 @@ type graph struct {
 	root node
 	// negated is "not" of the root. Below "not", the library builds no error messages.
 	negated node
+	nodes   []node
 	edges   map[node][]edge
 	// dynamic means that the target of a $dynamicRef or $recursiveRef depends on the path to it.
 	dynamic bool
@@ -98,7 +99,6 @@ func compileError(err error) error {
 
 // prepare corrects, checks and meters all nodes that are reachable from the given ones.
 func (g *graph) prepare(queue []node, l *loader) error {
-	var nodes []node
 	anchors := map[string]int{}
 	for i := 0; i < len(queue); i++ {
 		n := queue[i]
@@ -108,19 +108,18 @@ func (g *graph) prepare(queue []node, l *loader) error {
 		if err := correct(n, l); err != nil {
 			return err
 		}
-		nodes, g.edges[n] = append(nodes, n), edgesOf(n)
+		g.nodes, g.edges[n] = append(g.nodes, n), edgesOf(n)
 		for _, e := range g.edges[n] {
 			queue = append(queue, e.to)
 		}
 		anchors[n.DynamicAnchor]++
 	}
 	heights := map[node]int{}
-	for _, n := range nodes {
+	for _, n := range g.nodes {
 		if _, err := g.height(n, 0, heights); err != nil {
 			return err
 		}
-		g.dynamic = g.dynamic ||
-			n.RecursiveRef != nil && n.RecursiveRef.RecursiveAnchor && n.RecursiveRef != g.root ||
+		g.dynamic = g.dynamic || n.RecursiveRef != nil && n.RecursiveRef.RecursiveAnchor ||
 			n.DynamicRef != nil && n.DynamicRef.Anchor != "" && anchors[n.DynamicRef.Anchor] > 1
 		g.meter.attach(n, g.edges[n])
 	}

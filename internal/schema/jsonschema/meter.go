@@ -127,21 +127,26 @@ func sizeOf(v any) int {
 func (g *graph) metered(steps int, f func()) (remaining int, err error) {
 	g.mutex.Lock()
 	defer g.mutex.Unlock()
-	run := func() {
-		defer func() {
-			if r := recover(); r != nil {
-				aborted, ok := r.(abort)
-				if !ok {
-					panic(r)
-				}
-				err = aborted.error
-			}
-		}()
-		g.meter, err = meter{steps: steps}, nil
-		f()
-	}
-	if run(); errors.Is(err, errBacktracking) { // the process may have been paused
-		run()
+	for range 2 { // a timeout is retried, because the process may have been paused
+		g.meter = meter{steps: steps}
+		if err = catch(f); !errors.Is(err, errBacktracking) {
+			break
+		}
 	}
 	return g.meter.steps, err
+}
+
+// catch returns the error with which f aborts, if any.
+func catch(f func()) (err error) {
+	defer func() {
+		if r := recover(); r != nil {
+			aborted, ok := r.(abort)
+			if !ok {
+				panic(r)
+			}
+			err = aborted.error
+		}
+	}()
+	f()
+	return nil
 }

@@ -69,6 +69,11 @@ func (ps *patterns) compile(text string) (_ library.Regexp, err error) {
 
 func (p *pattern) String() string { return p.text }
 
+// overlaps reports whether a string may match both patterns.
+func (p *pattern) overlaps(q *pattern) bool {
+	return strings.HasPrefix(p.prefix, q.prefix) || strings.HasPrefix(q.prefix, p.prefix)
+}
+
 // MatchString must run in graph.metered.
 func (p *pattern) MatchString(s string) bool {
 	p.meter.charge(1 + len(s)*p.size/256)
