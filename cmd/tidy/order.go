@@ -80,7 +80,8 @@ const importOrder = `
 
 	# Schemas. The registry is a Kafka client too.
 	internal/schema < connect, streams/schemas, internal/app/console;
-	core/order, internal/gateway, internal/schema < internal/registry < internal/app/registry < cmd;
+	core/order, internal/gateway, internal/schema
+		< internal/registry < internal/app/registry < cmd;
 	internal/app/admin, internal/clientconfig, netio/certs < internal/app/registry;
 	internal/registry, sim < internal/registry/simulation;
 	internal/registry, streams < streams/schemas < examples, cmd;
@@ -120,7 +121,7 @@ const testOrder = `
 	internal/base/loopback < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
-	node < internal/app/registry;
+	node < internal/app/registry, internal/registry;
 	internal/app/registry < connect, internal/app/console, internal/schema, streams/schemas;
 	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;

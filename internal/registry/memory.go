@@ -26,7 +26,7 @@ func (m *memory) close()                                        {}
 func (m *memory) cached(context.Context) (*state.State, error)  { return m.state.Load(), nil }
 func (m *memory) current(context.Context) (*state.State, error) { return m.state.Load(), nil }
 
-func (m *memory) write(_ context.Context, _ bool, decide change) error {
+func (m *memory) write(_ context.Context, decide change) error {
 	m.writing.Lock()
 	defer m.writing.Unlock()
 	next := m.state.Load().Fork()

@@ -20,9 +20,8 @@ type store interface {
 	ready() error
 	cached(context.Context) (*state.State, error)
 	current(context.Context) (*state.State, error)
-	// write calls decide, possibly several times, and stores the records of the last call. After an
-	// attempt with an unknown outcome, it continues only if the change is idempotent.
-	write(ctx context.Context, idempotent bool, decide change) error
+	// write calls decide, possibly several times, and stores the records of the last call.
+	write(ctx context.Context, decide change) error
 	close()
 }
 
@@ -117,7 +116,7 @@ func (r *Registry) Register(
 
 // Add performs state.State.Register.
 func (r *Registry) Add(ctx context.Context, request state.Registration) (state.Version, error) {
-	return write(ctx, r, true, func(s *state.State) (state.Version, []state.Record, error) {
+	return write(ctx, r, func(s *state.State) (state.Version, []state.Record, error) {
 		return s.Register(request)
 	})
 }
@@ -126,7 +125,7 @@ func (r *Registry) Add(ctx context.Context, request state.Registration) (state.V
 func (r *Registry) DeleteVersion(
 	ctx context.Context, subject string, version int, permanent bool,
 ) (int, error) {
-	return write(ctx, r, false, func(s *state.State) (int, []state.Record, error) {
+	return write(ctx, r, func(s *state.State) (int, []state.Record, error) {
 		return s.DeleteVersion(subject, version, permanent)
 	})
 }
@@ -135,46 +134,45 @@ func (r *Registry) DeleteVersion(
 func (r *Registry) DeleteSubject(
 	ctx context.Context, subject string, permanent bool,
 ) ([]int, error) {
-	return write(ctx, r, false, func(s *state.State) ([]int, []state.Record, error) {
+	return write(ctx, r, func(s *state.State) ([]int, []state.Record, error) {
 		return s.DeleteSubject(subject, permanent)
 	})
 }
 
 // SetConfig performs state.State.SetConfig.
 func (r *Registry) SetConfig(ctx context.Context, scope string, config state.Config) error {
-	return r.store.write(ctx, true, func(s *state.State) ([]state.Record, error) {
+	return r.store.write(ctx, func(s *state.State) ([]state.Record, error) {
 		return s.SetConfig(scope, config)
 	})
 }
 
 // DeleteConfig performs state.State.DeleteConfig.
 func (r *Registry) DeleteConfig(ctx context.Context, scope string) (state.Config, error) {
-	return write(ctx, r, false, func(s *state.State) (state.Config, []state.Record, error) {
+	return write(ctx, r, func(s *state.State) (state.Config, []state.Record, error) {
 		return s.DeleteConfig(scope)
 	})
 }
 
 // SetMode performs state.State.SetMode.
 func (r *Registry) SetMode(ctx context.Context, scope string, mode state.Mode, force bool) error {
-	return r.store.write(ctx, true, func(s *state.State) ([]state.Record, error) {
+	return r.store.write(ctx, func(s *state.State) ([]state.Record, error) {
 		return s.SetMode(scope, mode, force)
 	})
 }
 
 // DeleteMode performs state.State.DeleteMode.
 func (r *Registry) DeleteMode(ctx context.Context, scope string) (state.Mode, error) {
-	return write(ctx, r, false, func(s *state.State) (state.Mode, []state.Record, error) {
+	return write(ctx, r, func(s *state.State) (state.Mode, []state.Record, error) {
 		return s.DeleteMode(scope)
 	})
 }
 
 // write is store.write for a change with a response.
 func write[T any](
-	ctx context.Context, r *Registry, idempotent bool,
-	decide func(*state.State) (T, []state.Record, error),
+	ctx context.Context, r *Registry, decide func(*state.State) (T, []state.Record, error),
 ) (T, error) {
 	var response, zero T
-	err := r.store.write(ctx, idempotent, func(s *state.State) (records []state.Record, err error) {
+	err := r.store.write(ctx, func(s *state.State) (records []state.Record, err error) {
 		response, records, err = decide(s)
 		return records, err
 	})

@@ -174,6 +174,16 @@ func (s *State) Uses(subject string, id int, deleted bool) ([]Version, error) {
 	return versions, nil
 }
 
+// UsesOfGUID returns the versions, live or not, that have a GUID in any context.
+func (s *State) UsesOfGUID(text string) (versions []Version) {
+	if g, ok := parseGUID(text); ok {
+		for e := range s.withGUID(g) {
+			versions = append(versions, e.public())
+		}
+	}
+	return versions
+}
+
 // ReferencedBy returns the sorted IDs of the live versions that refer to a version.
 func (s *State) ReferencedBy(subject string, version int) ([]int, error) {
 	target, err := s.find(subject, version, version != schema.Latest)
