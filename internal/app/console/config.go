@@ -7,6 +7,7 @@ import (
 	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/connectapi"
+	"odradek/internal/schema/client"
 )
 
 // Config configures a Server. Only Address is required.
@@ -32,6 +33,9 @@ type Config struct {
 	ReadOnly bool
 	// Connect is a Kafka Connect worker, or nil.
 	Connect *connectapi.Client
+	// Registry is a schema registry, or nil. If it has no credentials, an Odradek registry receives
+	// those of each user.
+	Registry *client.Config
 	// Simulator configures the simulator section. Its Enabled field is ignored; see EnableSimulator.
 	Simulator simulator.Options
 	// EnableSimulator overrides the default, which enables the simulator only for an unsecured

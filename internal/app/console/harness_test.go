@@ -32,7 +32,7 @@ func visit(t *testing.T, addrs []string, options ...kgo.Opt) *visitor {
 		t.Fatal(err)
 	}
 	t.Cleanup(session.Close)
-	return &visitor{t, routes(web.Options{Timeout: time.Minute}), session}
+	return &visitor{t, routes(web.Options{Timeout: time.Minute}, nil), session}
 }
 
 // get requests a page as a live update from live.js, so that the response includes the slow data

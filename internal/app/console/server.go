@@ -152,7 +152,7 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) (http.Handl
 
 // router returns a router with all sections, including those that depend on the configuration.
 func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
-	router := routes(options)
+	router := routes(options, s.config.Registry)
 	connectors.Register(router, connectors.Options{Worker: s.config.Connect})
 	simulations := s.config.Simulator
 	simulations.Enabled = enableSimulator

@@ -85,7 +85,7 @@ func TestTopicRecordDeletion(t *testing.T) {
 		t.Errorf("a failed lookup resolved to %v", got)
 	}
 
-	v.router = routes(web.Options{ReadOnly: true})
+	v.router = routes(web.Options{ReadOnly: true}, nil)
 	v.get("/new/topic").expect(http.StatusForbidden, "read-only")
 	v.post("/topics/logs/delete", "confirm", "logs").expect(http.StatusForbidden, "read-only")
 }

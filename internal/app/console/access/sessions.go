@@ -30,6 +30,8 @@ type session struct {
 	web         *web.Session
 	user        string
 	credentials sasl.Mechanism
+	// authorization is the same credentials for HTTP.
+	authorization string
 
 	// The store sets the remaining fields, under its mutex.
 	key           sessionKey

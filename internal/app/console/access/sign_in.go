@@ -148,7 +148,9 @@ func (g *Gate) open(ctx context.Context, s *session) (err error) {
 	if err := g.options.Cluster.verifier().Verify(ctx, s.credentials); err != nil {
 		return err
 	}
-	s.web, err = g.options.Cluster.newSession(s.user, s.credentials)
+	if s.web, err = g.options.Cluster.newSession(s.user, s.credentials); err == nil {
+		s.web.Authorization = s.authorization
+	}
 	return err
 }
 
@@ -208,7 +210,12 @@ func (f *signInForm) read(values url.Values) (s *session, problem string) {
 	if !ok {
 		return nil, problem
 	}
-	return &session{user: given.User, credentials: credentials}, ""
+	s = &session{user: given.User, credentials: credentials, authorization: "Bearer " + given.Password}
+	if f.Mechanism != bearer {
+		s.authorization = "Basic " +
+			base64.StdEncoding.EncodeToString([]byte(given.User+":"+given.Password))
+	}
+	return s, ""
 }
 
 // explain describes an error of Gate.open without revealing whether the user exists.

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -24,7 +25,7 @@ const (
 type detail struct {
 	Record     *kgo.Record
 	Path       string
-	Key, Value display.Field
+	Key, Value field
 	Headers    [][2]display.Field
 	Codec      batch.Codec
 	// Transaction is the state of the record's transaction, or "" if it has none.
@@ -36,7 +37,7 @@ func recordPath(record *kgo.Record) string {
 }
 
 func (b *browser) detail(r *web.Request) error {
-	s, err := parseSelection(r)
+	s, err := b.parseSelection(r)
 	if err != nil {
 		return err
 	}
@@ -46,9 +47,13 @@ func (b *browser) detail(r *web.Request) error {
 	}
 	d := detail{Record: record, Path: recordPath(record),
 		Codec: batch.Codec(record.Attrs.CompressionType())}
+	if err := b.readers.acquire(r); err != nil {
+		return err
+	}
 	d.Key, d.Value = s.fields(record, func(_ string, data []byte, as display.Format) display.Field {
 		return display.Full(data, as, fieldBytesMax)
 	})
+	b.readers.release()
 	for _, h := range record.Headers[:min(len(record.Headers), headersMax)] {
 		d.Headers = append(d.Headers, [2]display.Field{
 			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),
@@ -67,6 +72,7 @@ func (b *browser) detail(r *web.Request) error {
 }
 
 // download sends the stored bytes of "key", "value" or "header-N", or the whole record as "json".
+// "key.json" and "value.json" are decoded with their schema.
 func (b *browser) download(r *web.Request) error {
 	if err := b.downloads.acquire(r); err != nil {
 		return err
@@ -83,6 +89,9 @@ func (b *browser) download(r *web.Request) error {
 		_ = jsonLines(r.Writer)(record) // fails only on disconnect
 		return nil
 	}
+	if part == "key.json" || part == "value.json" {
+		return b.downloadDecoded(r, record, name+"-"+part, strings.TrimSuffix(part, ".json"))
+	}
 	data := map[string][]byte{"key": record.Key, "value": record.Value}[part]
 	if index, ok := strings.CutPrefix(part, "header-"); ok {
 		if i, err := strconv.Atoi(index); err == nil && i >= 0 && i < len(record.Headers) {
@@ -95,6 +104,22 @@ func (b *browser) download(r *web.Request) error {
 	r.Writer.Header().Set("Content-Length", strconv.Itoa(len(data)))
 	r.Attach(name + "-" + part + ".bin")
 	_, _ = r.Writer.Write(data) // fails only if the browser has disconnected
+	return nil
+}
+
+func (b *browser) downloadDecoded(r *web.Request, record *kgo.Record, file, part string) error {
+	schemas, err := b.newSchemaDecoder(r)
+	if err != nil {
+		return err
+	}
+	d := schemas.decode(record, part, asSchema)
+	if d.err != nil {
+		return cmp.Or(schemas.blocked, web.Invalid("Cannot decode the %s: %v.", part, d.err))
+	} else if d.schema == nil {
+		return web.NotFound("The record's %s is null.", part)
+	}
+	r.Attach(file)
+	_, _ = r.Writer.Write(append(d.json, '\n')) // fails only if the browser has disconnected
 	return nil
 }
 

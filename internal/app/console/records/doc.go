@@ -6,5 +6,5 @@
 // never join a group, commit an offset or create a topic.
 //
 // Package scan reads the records, display formats and searches them, and filter selects them by
-// field. Start with list.go.
+// field. schema_decoder.go and schema_encoder.go use the schema registry. Start with list.go.
 package records

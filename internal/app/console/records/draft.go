@@ -22,20 +22,31 @@ const copyBytesMax = 1 << 20
 type draft struct {
 	Key, Value input
 	Headers    []input
+	// Schemas is set if the form offers the schema encoding. Warning is shown above the form.
+	Schemas bool
+	Warning error
 }
 
 // input is a key, value or header as typed. Only a header has a name.
-type input struct{ Name, Text, Encoding string }
+type input struct {
+	Name, Text, Encoding string
+	Schema               schemaChoice
+}
+
+func parseInput(form url.Values, part string) input {
+	get := func(suffix string) string { return strings.TrimSpace(form.Get(part + suffix)) }
+	return input{Text: form.Get(part), Encoding: get("-encoding"),
+		Schema: schemaChoice{get("-subject"), get("-version"), get("-message")}}
+}
 
 func parseDraft(form url.Values) (draft, error) {
-	d := draft{Key: input{Text: form.Get("key"), Encoding: form.Get("key-encoding")},
-		Value: input{Text: form.Get("value"), Encoding: form.Get("value-encoding")}}
+	d := draft{Key: parseInput(form, "key"), Value: parseInput(form, "value")}
 	names, values, encodings := form["header-name"], form["header-value"], form["header-encoding"]
 	if len(values) != len(names) || len(encodings) != len(names) {
 		return d, web.Invalid("Each header needs a name, a value and an encoding.")
 	}
 	for i, name := range names {
-		if h := (input{name, values[i], encodings[i]}); h != (input{}) {
+		if h := (input{Name: name, Text: values[i], Encoding: encodings[i]}); h != (input{}) {
 			if len(d.Headers) == headersMax {
 				return d, web.Invalid("The form accepts at most %d headers.", headersMax)
 			}
@@ -68,15 +79,15 @@ func inputOf(name string, data []byte, multiline bool) input {
 	const hexBytesMax = 256
 	switch {
 	case data == nil:
-		return input{name, "", "null"}
+		return input{Name: name, Encoding: "null"}
 	case len(data) == 0:
-		return input{name, "", "empty"}
+		return input{Name: name, Encoding: "empty"}
 	case editable(data, multiline):
-		return input{name, string(data), ""}
+		return input{Name: name, Text: string(data)}
 	case len(data) <= hexBytesMax:
-		return input{name, fmt.Sprintf("% x", data), "hex"}
+		return input{Name: name, Text: fmt.Sprintf("% x", data), Encoding: "hex"}
 	}
-	return input{name, base64.StdEncoding.EncodeToString(data), "base64"}
+	return input{Name: name, Text: base64.StdEncoding.EncodeToString(data), Encoding: "base64"}
 }
 
 func editable(data []byte, multiline bool) bool {

@@ -24,7 +24,7 @@ const (
 // export streams the selected records up to the current end offsets. If it fails midway, it writes
 // a line that is invalid in both formats and aborts the response, which fails the download.
 func (b *browser) export(r *web.Request) error {
-	s, err := parseSelection(r)
+	s, err := b.parseSelection(r)
 	if err != nil {
 		return err
 	}
@@ -39,6 +39,7 @@ func (b *browser) export(r *web.Request) error {
 	defer b.exports.release()
 	ctx, cancel := context.WithTimeout(r.Context(), exportTimeout)
 	defer cancel()
+	s.schemas.ctx, s.schemas.timeLeft = ctx, exportTimeout
 	topic, err := openTopic(r, s.Partition, s.Committed)
 	if err != nil {
 		return exportError(err)
@@ -55,8 +56,8 @@ func (b *browser) export(r *web.Request) error {
 	encode := newEncoder(out)
 	err = topic.Each(ctx, from, to, func(record *kgo.Record) error {
 		file.KeepAlive()
-		if !s.match(record) {
-			return nil
+		if matches := s.match(record); s.schemas.blocked != nil || !matches {
+			return s.schemas.blocked
 		}
 		return encode(record)
 	})

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -38,6 +39,8 @@ type listing struct {
 	Rows           []row
 	Failures       []error
 	Notes          []string
+	// Blocked and Undecoded explain why keys or values with a schema appear as stored.
+	Blocked, Undecoded error
 	// Previous and Next are the URLs of the adjacent pages in display order, if there are any.
 	First, Previous, Next string
 	// Tail is the URL for the next poll of a live tail. It is set only if the page has the newest
@@ -55,7 +58,7 @@ type row struct {
 	Partition      int32
 	Offset, Millis int64
 	URL            string
-	Key, Value     display.Field
+	Key, Value     field
 	// Header is the header that matches the search.
 	Header *display.Field
 	Sought bool
@@ -63,16 +66,17 @@ type row struct {
 }
 
 func (b *browser) list(r *web.Request) error {
-	s, err := parseSelection(r)
+	s, err := b.parseSelection(r)
 	l := &listing{selection: s, First: s.link(r, ""),
 		Live: s.link(r, "", "from", "", "offset", "", "time", "", "tz", "", "live", "1")}
 	if err == nil {
 		err = b.load(r, l)
 	}
-	// For invalid input or a missing topic permission, still render the page, so that the user keeps
-	// the form and the other tabs.
+	// For invalid input, a missing topic permission or a failed registry, still render the page, so
+	// that the user keeps the form and the other tabs.
 	if err != nil && web.Explain(err).Status != http.StatusBadRequest &&
-		!errors.Is(err, kerr.TopicAuthorizationFailed) {
+		!errors.Is(err, kerr.TopicAuthorizationFailed) &&
+		(s.schemas == nil || err != s.schemas.blocked) {
 		return err
 	}
 	return r.Render(web.Page{Template: "list.html", Title: r.Name("topic"), Data: l, Err: err,
@@ -93,7 +97,20 @@ func (b *browser) load(r *web.Request, l *listing) error {
 		return err
 	}
 	defer b.readers.release()
-	page, err := scan.Read(r.Context(), topic, query)
+	ctx, stop := context.WithCancel(r.Context())
+	defer stop()
+	// A search must not advance past records that it could not decode.
+	query.Match = func(record *kgo.Record) bool {
+		matches := l.match(record)
+		if l.Searching() && l.schemas.blocked != nil {
+			stop()
+		}
+		return matches
+	}
+	page, err := scan.Read(ctx, topic, query)
+	if l.Searching() && l.schemas.blocked != nil {
+		return l.schemas.blocked
+	}
 	if err != nil {
 		return web.Wrap("read topic "+topic.Name, err)
 	}
@@ -104,7 +121,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 		slices.Reverse(l.Rows)
 	}
 	l.Total, l.Bytes = scan.Distance(topic.Start(), topic.End()), page.Bytes
-	l.Failures = partitionFailures(topic)
+	l.Failures, l.Blocked, l.Undecoded = partitionFailures(topic), l.schemas.blocked, l.schemas.failed
 	if r.Field("since") != "" {
 		l.advanceTail(r, topic, query.To, page)
 	} else {
@@ -117,7 +134,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 // query builds the scan for the request. The scan's position comes from the URL parameter "before"
 // or "after" in a page link, or "since" in a live tail.
 func (s *selection) query(r *web.Request, topic *scan.Topic) (q scan.Query[row], err error) {
-	q = scan.Query[row]{Limit: pageRecords, Match: s.match, Summarize: s.summarize,
+	q = scan.Query[row]{Limit: pageRecords, Summarize: s.summarize,
 		BytesMax: pageBytesMax, Duration: r.Timeout() / pageTimeDivisor}
 	if s.Searching() || r.Field("since") != "" {
 		q.BytesMax, q.Duration = stepBytesMax, r.Timeout()/stepTimeDivisor

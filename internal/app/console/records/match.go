@@ -28,39 +28,83 @@ func contentOf(record *kgo.Record) content {
 	return content{key: record.Key, value: record.Value}
 }
 
-// showsDecoded reports whether a format shows an internal topic's decoded form, not its bytes.
+// showsDecoded reports whether a format shows a record's decoded form, not its bytes.
 func showsDecoded(format display.Format) bool {
-	return format == display.Auto || format == display.JSON
+	return format == display.Auto || format == display.JSON || format == asSchema
+}
+
+// field is a key or value to display.
+type field struct {
+	display.Field
+	// Schema is set if a schema decoded the field. Err is set if that failed.
+	Schema *schemaLink
+	Err    error
 }
 
 // fields returns the key and value to display. format is called for "key" and for "value".
 func (s *selection) fields(
 	record *kgo.Record, format func(part string, data []byte, as display.Format) display.Field,
-) (key, value display.Field) {
+) (key, value field) {
 	c := contentOf(record)
-	field := func(part string, stored, decoded []byte, as display.Format) display.Field {
-		if !s.Internal || !showsDecoded(as) || stored == nil {
-			return format(part, stored, as)
+	show := func(part string, stored, internal []byte, as display.Format) field {
+		d := s.decode(record, part, as)
+		if as == asSchema {
+			as = display.Auto
 		}
-		f := format(part, decoded, as)
-		if f.Size, f.Decoded = int64(len(stored)), c.decoded; !c.decoded {
-			f.Note = "unknown format"
+		f := field{Schema: d.schema, Err: d.err}
+		switch {
+		case d.schema != nil:
+			f.Field = format(part, d.json, as)
+			f.Size, f.Decoded = int64(len(stored)), true
+		case s.Internal && showsDecoded(as) && stored != nil:
+			f.Field = format(part, internal, as)
+			if f.Size, f.Decoded = int64(len(stored)), c.decoded; !c.decoded {
+				f.Note = "unknown format"
+			}
+		default:
+			if f.Field = format(part, stored, as); d.err != nil {
+				f.Note = "not decoded"
+			}
 		}
 		return f
 	}
-	return field("key", record.Key, c.key, s.key), field("value", record.Value, c.value, s.value)
+	return show("key", record.Key, c.key, s.key), show("value", record.Value, c.value, s.value)
+}
+
+// decode decodes a key or value with its schema. The binary keys of internal topics have none.
+func (s *selection) decode(record *kgo.Record, part string, as display.Format) decoded {
+	if s.Internal {
+		return decoded{}
+	}
+	return s.schemas.decode(record, part, as)
 }
 
 // Searching reports whether a search term or a filter restricts the records.
 func (s *selection) Searching() bool { return s.search != nil || s.filter != nil }
 
-// match reports whether a record belongs in a list, a live tail or an export.
+// match reports whether a record belongs in a list, a live tail or an export. The result is valid
+// only if s.schemas.blocked is nil afterwards.
 func (s *selection) match(record *kgo.Record) bool {
 	if !s.Searching() {
 		return true
 	}
-	c := contentOf(record)
-	return s.matchTerm(record, c) && s.matchFilter(record, c)
+	shown := *record
+	shown.Key = s.searchable(record, "key", record.Key, s.key)
+	shown.Value = s.searchable(record, "value", record.Value, s.value)
+	c := contentOf(&shown)
+	return s.matchTerm(&shown, c) && s.matchFilter(&shown, c)
+}
+
+// searchable returns the JSON of a key or value that has a schema, and otherwise its bytes.
+func (s *selection) searchable(
+	record *kgo.Record, part string, stored []byte, as display.Format,
+) []byte {
+	if s.filter != nil || s.searchIn(part) != nil {
+		if d := s.decode(record, part, as); d.schema != nil {
+			return d.json
+		}
+	}
+	return stored
 }
 
 func (s *selection) matchTerm(record *kgo.Record, c content) bool {

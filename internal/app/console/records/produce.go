@@ -25,7 +25,10 @@ func (b *browser) produceForm(r *web.Request) error {
 		if _, err := openTopic(r, 0, false); err != nil {
 			return err
 		}
-		return renderDraft(r, draft{}, nil)
+		var d draft
+		warning := b.suggestSchemas(r, &d)
+		d.Warning = warning
+		return b.renderDraft(r, d, nil)
 	}
 	record, err := b.find(r, r.Field("partition"), r.Field("copy"))
 	if err != nil {
@@ -35,27 +38,28 @@ func (b *browser) produceForm(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return renderDraft(r, d, nil)
+	return b.renderDraft(r, d, nil)
 }
 
-func renderDraft(r *web.Request, d draft, err error) error {
-	d.Headers = append(d.Headers, input{})
+func (b *browser) renderDraft(r *web.Request, d draft, err error) error {
+	d.Headers, d.Schemas = append(d.Headers, input{}), b.registry != nil
 	return r.Render(web.Page{Template: "produce.html", Title: "Produce to " + r.Name("topic"),
 		Data: d, Err: err, Assets: []string{"records/records.css", "records/produce.js"}})
 }
 
 func (b *browser) produce(r *web.Request) error {
 	d, formErr := parseDraft(r.PostForm)
-	record, recordErr := d.record()
+	encoded, schemaErr := b.encodeSchemas(r, d)
+	record, recordErr := encoded.record()
 	partition, partitionErr := r.Int("partition", scan.AllPartitions, 0, math.MaxInt32)
-	if err := cmp.Or(formErr, recordErr, partitionErr); err != nil {
-		return renderDraft(r, d, err)
+	if err := cmp.Or(formErr, schemaErr, recordErr, partitionErr); err != nil {
+		return b.renderDraft(r, d, err)
 	}
 	record.Topic, record.Partition = r.Name("topic"), int32(partition)
 	// Check first that the topic and partition exist. Otherwise the producer would wait for them to
 	// appear instead of failing.
 	if _, err := openTopic(r, max(0, record.Partition), false); err != nil {
-		return renderDraft(r, d, err)
+		return b.renderDraft(r, d, err)
 	}
 	if record.Value == nil && record.Key != nil {
 		r.Audit().Note("tombstone")
@@ -68,7 +72,7 @@ func (b *browser) produce(r *web.Request) error {
 		}
 	}
 	if err := b.send(r, record); err != nil {
-		return renderDraft(r, d, err)
+		return b.renderDraft(r, d, err)
 	}
 	return r.Done(recordPath(record), "Produced a record to partition %d at offset %d.",
 		record.Partition, record.Offset)

@@ -50,7 +50,8 @@ async function run(found) {
       advance(page);
       matches += adopt(page, "append");
     }
-    stop(state.failures ? "Search incomplete" : "Search complete");
+    const complete = !state.failures && element("undecoded").hidden;
+    stop(complete ? "Search complete" : "Search incomplete");
   } catch (error) {
     if (signal.aborted) return;
     stop("Search failed");

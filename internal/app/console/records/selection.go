@@ -21,7 +21,10 @@ const termCharactersMax = 500
 type choice struct{ Value, Text string }
 
 var formats = []choice{{"", "Auto"}, {"json", "JSON"}, {"text", "Text"}, {"hex", "Hex"},
-	{"int", "Integer"}, {"uint", "Unsigned"}}
+	{"int", "Integer"}, {"uint", "Unsigned"}, {string(asSchema), "Schema"}}
+
+// asSchema is like display.Auto, but tries to decode all data with a schema.
+const asSchema display.Format = "schema"
 
 // choices lists the valid values of query parameters. The first is the default.
 var choices = map[string][]choice{
@@ -47,10 +50,11 @@ type selection struct {
 	key, value     display.Format
 	search         *display.Search
 	filter         filter.Filter
+	schemas        *schemaDecoder
 }
 
 // parseSelection returns a selection that can fill in the form even if it also returns an error.
-func parseSelection(r *web.Request) (*selection, error) {
+func (b *browser) parseSelection(r *web.Request) (*selection, error) {
 	s := &selection{From: r.Field("from"), Term: r.Form.Get("q"), in: r.Field("in"),
 		Committed: r.Field("isolation") == "",
 		Internal:  internaltopic.DecoderFor(r.Name("topic")) != nil,
@@ -62,6 +66,9 @@ func parseSelection(r *web.Request) (*selection, error) {
 	}
 	partition, err := r.Int("partition", scan.AllPartitions, 0, math.MaxInt32)
 	if s.Partition = int32(partition); err != nil {
+		return s, err
+	}
+	if s.schemas, err = b.newSchemaDecoder(r); err != nil {
 		return s, err
 	}
 	for name, valid := range choices {

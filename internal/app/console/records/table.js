@@ -63,6 +63,8 @@ export function adopt(page, where) {
   const rows = [...element("rows", page).children];
   element("rows")[where](...rows);
   element("notices").replaceWith(element("notices", page));
+  // This warning is about earlier pages too, so a page without one does not remove it.
+  if (element("undecoded").hidden) element("undecoded").replaceWith(element("undecoded", page));
   if (rows.length > 0) {
     element("records").hidden = false;
     element("empty").hidden = true;

@@ -101,13 +101,16 @@ func (m *merge[T]) fill(ctx context.Context) {
 			fetches = append(fetches, l.nextFetch())
 		}
 		m.topic.fetchAll(ctx, fetches)
+		fetched := time.Now()
 		for i, f := range fetches {
 			if f.partition.Err != nil {
 				continue
 			}
-			// Within the byte limits, decode the fetched results even after the deadline. Decoding them is
-			// cheap, and one slow leader may have used up all of the time.
-			if ctx.Err() != nil || m.page.Bytes > min(roundBytesMax, m.query.BytesMax) && m.stop(ctx) {
+			// One slow leader may have used up all of the time, so the fetched results get a budget of
+			// their own. Only an expensive Match or Summarize reaches its time limit.
+			spent := m.page.Bytes > min(roundBytesMax, m.query.BytesMax) ||
+				time.Since(fetched) > m.query.Duration
+			if ctx.Err() != nil || spent && m.stop(ctx) {
 				return
 			}
 			l := empty[i]

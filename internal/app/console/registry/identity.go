@@ -1,0 +1,49 @@
+package registry
+
+import (
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"sync/atomic"
+)
+
+// ownChallenge matches the WWW-Authenticate header of an Odradek registry, which verifies
+// credentials with the brokers.
+var ownChallenge = regexp.MustCompile(`(?i)\brealm="odradek`)
+
+// identity is a transport that repeats a request with the user's credentials if an Odradek registry
+// asks for them. It keeps no verdict, because another server can take over the registry's address.
+// A request that has the console's configured credentials is never repeated.
+type identity struct {
+	next          http.RoundTripper
+	authorization string // empty without sign-in
+	used          atomic.Bool
+}
+
+func (t *identity) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(request)
+	if err != nil || t.authorization == "" || request.Header.Get("Authorization") != "" {
+		return response, err
+	}
+	challenged := response.StatusCode == http.StatusUnauthorized &&
+		slices.ContainsFunc(response.Header.Values("WWW-Authenticate"), ownChallenge.MatchString)
+	if t.used.Store(challenged); !challenged {
+		return response, nil
+	}
+	discard(response)
+	request = request.Clone(request.Context())
+	request.Header.Set("Authorization", t.authorization)
+	if request.GetBody != nil {
+		if request.Body, err = request.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+	return t.next.RoundTrip(request)
+}
+
+// discard reads a short body to its end, so that the connection can be reused.
+func discard(response *http.Response) {
+	_, _ = io.CopyN(io.Discard, response.Body, 4<<10) // on failure the connection is closed
+	response.Body.Close()
+}
