@@ -11,8 +11,8 @@ const (
 		"controller_mutation_rate connection_creation_rate"
 )
 
-// actions describes every route other than GET for the audit log. Never list a field that can hold
-// a password, a connector's settings or part of a record.
+// actions describes every route that changes something, for the audit log. Never list a field that
+// can hold a password, a connector's settings or part of a record.
 var actions = map[string]audit.Action{
 	"POST /sign-in":  {Name: "sign in", Object: "user", Private: true},
 	"POST /sign-out": {Name: "sign out"},
@@ -57,6 +57,14 @@ var actions = map[string]audit.Action{
 	"POST /reassignments/cancel":          {Name: "cancel reassignments", Object: "partitions"},
 	"POST /reassignments/throttle":        {Name: "set replication throttle", Change: "limit"},
 	"POST /reassignments/throttle/remove": {Name: "remove replication throttle"},
+
+	"POST /new/schema": {Name: "register schema", Object: "subject", Change: "type"},
+	"POST /schemas/{subject}/delete": {Name: "delete schema", Object: "{subject}",
+		Change: "version permanent"},
+	"POST /schemas/{subject}/settings": {Name: "change subject setting", Object: "{subject}",
+		Change: "level mode"},
+	"POST /schema-settings": {Name: "change registry setting", Object: "context",
+		Change: "level mode"},
 
 	"POST /new/connector": {Name: "create connector", ObjectOf: connectors.SubmittedName,
 		Private: true},

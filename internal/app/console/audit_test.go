@@ -17,6 +17,7 @@ import (
 
 	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/queue"
+	"odradek/internal/app/console/schemas"
 	"odradek/node/nodetest"
 )
 
@@ -46,11 +47,13 @@ func TestEveryChangeIsAudited(t *testing.T) {
 	startConsole(t, Config{}, broker).logs("/connectors/db/stop", "", "refused", "no Connect worker")
 	own := readOnly.server.gate.Patterns()
 	patterns := slices.DeleteFunc(slices.Concat(readOnly.patterns(), own),
-		func(p string) bool { return p == "/" || strings.HasPrefix(p, "GET ") })
+		func(p string) bool {
+			return p == "/" || strings.HasPrefix(p, "GET ") || p == schemas.CheckPattern
+		})
 	if len(patterns) != len(actions) {
 		t.Errorf("there are %d routes and %d actions", len(patterns), len(actions))
 	}
-	const form = "name=it&user=it&principal=it&topic=it&partitions=it&" +
+	const form = "name=it&user=it&principal=it&topic=it&partitions=it&subject=it&context=it&" +
 		"password=s3cret&repeat=s3cret&token=s3cret&definition=name=it%0Apin=s3cret&key=s3cret"
 	wildcard := regexp.MustCompile(`\{\w+\}`)
 	for _, pattern := range patterns {

@@ -5,9 +5,9 @@ import (
 	"net/netip"
 
 	"odradek/internal/app/console/proxy"
+	"odradek/internal/app/console/registry"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/connectapi"
-	"odradek/internal/schema/client"
 )
 
 // Config configures a Server. Only Address is required.
@@ -33,9 +33,8 @@ type Config struct {
 	ReadOnly bool
 	// Connect is a Kafka Connect worker, or nil.
 	Connect *connectapi.Client
-	// Registry is a schema registry, or nil. If it has no credentials, an Odradek registry receives
-	// those of each user.
-	Registry *client.Config
+	// Registry is a schema registry, or nil.
+	Registry *registry.Config
 	// Simulator configures the simulator section. Its Enabled field is ignored; see EnableSimulator.
 	Simulator simulator.Options
 	// EnableSimulator overrides the default, which enables the simulator only for an unsecured

@@ -17,6 +17,7 @@ import (
 	"odradek/internal/app/console/audit"
 	"odradek/internal/app/console/connectors"
 	"odradek/internal/app/console/proxy"
+	"odradek/internal/app/console/registry"
 	"odradek/internal/app/console/simulator"
 	"odradek/internal/app/console/web"
 	"odradek/internal/app/httpguard"
@@ -76,6 +77,9 @@ func (s *Server) URL() string {
 	}
 	return "http://" + address
 }
+
+// SetRegistry replaces Config.Registry. Call it before Start.
+func (s *Server) SetRegistry(config *registry.Config) { s.config.Registry = config }
 
 // Exposure describes who can reach the bound address.
 func (s *Server) Exposure() access.Exposure {

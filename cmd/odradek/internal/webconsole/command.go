@@ -39,6 +39,7 @@ On an address other than loopback, the console requires both sign-in and HTTPS, 
 			"odradek console -b kafka:9093 --tls --listen :8443 --https-cert console.pem",
 			"odradek console --public-url https://ops.example.com/kafka --trusted-proxy 127.0.0.1",
 			"odradek console --connect-url http://127.0.0.1:8083   # also manage connectors",
+			"odradek console --registry-url http://127.0.0.1:8081  # also use schemas",
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
@@ -62,6 +63,9 @@ func run(ctx context.Context, o *options, k *connection.Connector) error {
 		return err
 	}
 	k.DefaultWorker(&o.worker)
+	if err := o.findRegistry(ctx, k); err != nil {
+		return err
+	}
 	server, err := o.listen(ctx)
 	if err != nil {
 		return err

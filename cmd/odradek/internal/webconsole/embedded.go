@@ -3,16 +3,20 @@ package webconsole
 import (
 	"context"
 	"log/slog"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/ownnode"
 	"odradek/core/metadata/config"
 	webserver "odradek/internal/app/console"
 	"odradek/internal/app/console/access"
+	"odradek/internal/app/console/registry"
+	"odradek/internal/schema/client"
 )
 
 // Embedded is the console of a command that runs brokers. Without --console, its methods do
@@ -40,6 +44,10 @@ func Embed(c *console.Console, flags *pflag.FlagSet) *Embedded {
 // Listen binds the console's address. Call it before starting a node, and Close afterwards.
 func (e *Embedded) Listen(ctx context.Context) (err error) {
 	if e.options.config.Address != "" {
+		k := &connection.Connector{Console: e.options.console}
+		if err := e.options.findRegistry(ctx, k); err != nil {
+			return err
+		}
 		e.server, err = e.options.listen(ctx)
 		return err
 	}
@@ -49,6 +57,15 @@ func (e *Embedded) Listen(ctx context.Context) (err error) {
 		}
 	})
 	return err
+}
+
+// UseRegistry connects the console to the schema registry in this process, unless its flags name
+// another. transport can be nil. Call it between Listen and starting the console.
+func (e *Embedded) UseRegistry(url string, transport http.RoundTripper) {
+	if e.server != nil && !e.options.registry.Given() {
+		e.server.SetRegistry(&registry.Config{Trusted: true,
+			Config: client.Config{URLs: url, Transport: transport}})
+	}
 }
 
 // URL returns the console's URL after Listen, or "" without --console.

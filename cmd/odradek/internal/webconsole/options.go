@@ -19,6 +19,7 @@ import (
 	webserver "odradek/internal/app/console"
 	"odradek/internal/app/console/access"
 	"odradek/internal/app/console/proxy"
+	"odradek/internal/app/console/registry"
 )
 
 var hostNamePattern = regexp.MustCompile(`^[\w.-]+(:\d+)?$`)
@@ -37,6 +38,7 @@ type options struct {
 	publicURL        string
 	trustedProxies   []string
 	worker           connection.WorkerFlags
+	registry         *connection.RegistryFlags
 }
 
 func (o *options) register(flags *pflag.FlagSet) {
@@ -64,6 +66,19 @@ func (o *options) register(flags *pflag.FlagSet) {
 		"`FILE` that contains the Connect API password\n(default $"+
 			connection.ConnectPasswordVariable+")")
 	flags.StringVar(&w.CA, w.Prefix+"tls-ca", "", "CA certificate `FILE` for the Connect worker")
+	o.registry = connection.AddRegistryFlags(flags, p)
+}
+
+// findRegistry sets config.Registry if the flags, the environment or k's profile name a registry.
+func (o *options) findRegistry(ctx context.Context, k *connection.Connector) error {
+	r, err := o.registry.Named(ctx, k)
+	if err == nil && r != nil && !r.HasCredentials() && k.Security != nil && k.Security.SASL != nil {
+		r, err = o.registry.Connect(ctx, k) // all visitors share the command's credentials
+	}
+	if err == nil && r != nil {
+		o.config.Registry = &registry.Config{Config: r.Config, Trusted: r.Trusted}
+	}
+	return err
 }
 
 // listen validates the flags, reads the files that they name, and binds the address.

@@ -6,10 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/app/admin"
 	"odradek/internal/app/console/web"
 )
 
@@ -44,7 +42,7 @@ func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) w
 		ctx, cancel := context.WithTimeout(r.Context(), timeout)
 		defer cancel()
 		r.Request = r.WithContext(ctx)
-		allowed, err := clusterOperations(ctx, r.Client())
+		allowed, err := r.ClusterOperations()
 		if err != nil {
 			return err
 		}
@@ -61,18 +59,4 @@ func (o Options) guard(needed kmsg.ACLOperation, handler func(*request) error) w
 			path:      web.Path("connectors", name),
 			canChange: slices.Contains(allowed, changeOperation) && !r.ReadOnly()})
 	}
-}
-
-// clusterOperations returns the user's authorized operations on the cluster. The result is empty if
-// the broker omits them or the user lacks Describe.
-func clusterOperations(ctx context.Context, broker kmsg.Requestor) ([]kmsg.ACLOperation, error) {
-	const op = "check your permissions on the cluster"
-	q := kmsg.NewPtrDescribeClusterRequest()
-	q.IncludeClusterAuthorizedOperations = true
-	response, err := q.RequestWith(ctx, broker)
-	if err != nil {
-		return nil, web.Wrap(op, err)
-	}
-	return kadm.DecodeACLOperations(response.ClusterAuthorizedOperations),
-		admin.ResponseError(op, response.ErrorCode, response.ErrorMessage)
 }

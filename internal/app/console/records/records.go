@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/app/console/records/scan"
+	"odradek/internal/app/console/registry"
 	"odradek/internal/app/console/web"
-	"odradek/internal/schema/client"
 )
 
 // Limits on concurrent operations, over all sessions. They bound memory: each reader or export
@@ -32,13 +32,13 @@ var functions = template.FuncMap{"choices": func(name string) []choice { return 
 // browser holds what all sessions share.
 type browser struct {
 	readers, exports, downloads, producers slots
-	registry                               *client.Config
+	registry                               *registry.Config
 }
 
-// Register adds the section's routes. registry is nil if there is no schema registry.
-func Register(router *web.Router, registry *client.Config) {
+// Register adds the section's routes. config is nil if there is no schema registry.
+func Register(router *web.Router, config *registry.Config) {
 	b := &browser{make(slots, readersMax), make(slots, exportsMax),
-		make(slots, downloadsMax), make(slots, producersMax), registry}
+		make(slots, downloadsMax), make(slots, producersMax), config}
 	section := router.Section("records", files, functions)
 	section.Handle("GET /topics/{topic}", b.list)
 	section.Handle("GET /topics/{topic}/records/{partition}/{offset}", b.detail)
@@ -69,12 +69,12 @@ func (s slots) release() { <-s }
 // openTopic looks up the offsets of the topic in the request's path.
 func openTopic(r *web.Request, partition int32, committed bool) (*scan.Topic, error) {
 	const nameBytesMax = 249
-	name, kafka := r.Name("topic"), r.Client()
+	name, client := r.Name("topic"), r.Client()
 	if name == "" || len(name) > nameBytesMax {
 		return nil, web.NotFound("The topic does not exist.")
 	}
-	cluster := scan.Cluster{Any: kafka, Timeout: r.Timeout(),
-		Broker: func(id int32) kmsg.Requestor { return kafka.Broker(int(id)) }}
+	cluster := scan.Cluster{Any: client, Timeout: r.Timeout(),
+		Broker: func(id int32) kmsg.Requestor { return client.Broker(int(id)) }}
 	topic, err := scan.Open(r.Context(), cluster, name, partition, committed)
 	if errors.Is(err, scan.ErrNoPartition) {
 		return nil, web.NotFound("Topic %s has no partition %d.", name, partition)

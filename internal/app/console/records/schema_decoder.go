@@ -159,7 +159,7 @@ func (d *schemaDecoder) open(subject, part string, data, header []byte) decoded 
 	if err != nil {
 		return decoded{err: err}
 	}
-	link := linkTo(payload, identifierOf(data, header))
+	link := linkTo(payload, subject, identifierOf(data, header))
 	json, err := payload.AppendJSON(d.buffers[part][:0])
 	if err != nil {
 		return decoded{err: fmt.Errorf("the data does not match schema %s: %w", link.ID, err)}
@@ -201,13 +201,13 @@ func identifierOf(data, header []byte) []byte {
 	return data[:min(len(data), 17)]
 }
 
-func linkTo(p serde.Payload, identifier []byte) *schemaLink {
+func linkTo(p serde.Payload, subject string, identifier []byte) *schemaLink {
 	id := strconv.Itoa(p.ID)
 	if b := identifier[1:]; identifier[0] != 0 {
 		id = fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 	}
 	return &schemaLink{Format: registry.FormatName(p.Format()), ID: id, Message: p.Message.Name(),
-		URL: "/schema-ids/" + id}
+		URL: withQuery(web.Path("schema-ids", id), "subject", subject)}
 }
 
 // report remembers the first failure of each class.
@@ -220,7 +220,7 @@ func (d *schemaDecoder) report(record *kgo.Record, part string, err error) {
 		d.blocked = &web.Error{Status: http.StatusServiceUnavailable, Hint: rawHint,
 			Message: "Cannot decode all records within the time limit."}
 	case blocking && d.blocked == nil:
-		e := web.Explain(d.registry.Wrap("decode the records", err))
+		e := web.Explain(registry.Wrap("decode the records", err))
 		e.Hint += " " + rawHint
 		d.blocked = e
 	case !blocking && d.failed == nil:

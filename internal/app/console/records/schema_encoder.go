@@ -44,7 +44,7 @@ func (b *browser) suggestSchemas(r *web.Request, d *draft) error {
 		})
 	}
 	lookups.Wait()
-	return connection.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
+	return registry.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
 }
 
 // encodeSchemas returns d with each input that has the schema encoding replaced by its bytes.
@@ -89,12 +89,12 @@ func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, e
 	// The session's cache could have an earlier latest version, or the ID of a replaced registry.
 	entry, err := serde.New(connection, serde.Options{}).ByVersion(r.Context(), subject, version)
 	if err != nil {
-		return nil, connection.Wrap(op, err)
+		return nil, registry.Wrap(op, err)
 	}
 	message, err := entry.Schema.Message(in.Schema.Message)
 	if err != nil {
-		return nil, connection.Wrap(op, err)
+		return nil, registry.Wrap(op, err)
 	}
 	data, err := entry.Encode(nil, message, []byte(web.CleanJSON(in.Text)))
-	return data, connection.Wrap(op, err)
+	return data, registry.Wrap(op, err)
 }

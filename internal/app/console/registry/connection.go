@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"sync"
@@ -22,6 +23,14 @@ const (
 	lookupTimeDivisor = 4
 )
 
+// Config locates the registry.
+type Config struct {
+	client.Config
+	// Trusted permits sending each user's credentials to an Odradek registry, unless Config has its
+	// own. Set it only if the connection is encrypted or local.
+	Trusted bool
+}
+
 // Connection is a session's access to the registry. It is safe for concurrent use.
 type Connection struct {
 	// Client is not cached.
@@ -33,7 +42,7 @@ type Connection struct {
 }
 
 // Connect returns the connection of the request's session, or nil if config is nil.
-func Connect(r *web.Request, config *client.Config) (*Connection, error) {
+func Connect(r *web.Request, config *Config) (*Connection, error) {
 	if config == nil {
 		return nil, nil
 	}
@@ -46,16 +55,18 @@ func Connect(r *web.Request, config *client.Config) (*Connection, error) {
 	return &s.connection, s.err
 }
 
-func (c *Connection) open(config client.Config, authorization string, page time.Duration) error {
+func (c *Connection) open(config Config, authorization string, page time.Duration) error {
 	c.identity.next = cmp.Or(config.Transport, http.DefaultTransport)
-	c.identity.authorization = authorization
+	if config.Trusted {
+		c.identity.authorization = authorization
+	}
 	config.Transport = &c.identity
 	var err error
-	if c.Client, err = client.New(config); err != nil {
+	if c.Client, err = client.New(config.Config); err != nil {
 		return err
 	}
 	config.Timeout = page / lookupTimeDivisor
-	c.lookups, err = client.New(config)
+	c.lookups, err = client.New(config.Config)
 	c.ClearCache()
 	return err
 }
@@ -68,24 +79,32 @@ func (c *Connection) ClearCache() {
 	c.serde.Store(serde.New(c.lookups, serde.Options{MissTTL: missTTL}))
 }
 
-// Personal reports whether the latest response was to the user's own credentials, in which case the
-// registry applies the user's ACLs.
-func (c *Connection) Personal() bool { return c.identity.used.Load() }
+// Personal reports whether the registry takes the user's own credentials, and so applies the user's
+// ACLs. It sends a request.
+func (c *Connection) Personal(ctx context.Context) (bool, error) {
+	var used bool
+	_, err := c.Settings(context.WithValue(ctx, usedKey{}, &used), "")
+	if used || !errors.Is(err, schema.ErrUnavailable) {
+		return used, nil
+	}
+	return false, err
+}
 
 // Wrap converts a failed operation, such as "list subjects", into an error for the user. It returns
 // nil if err is nil.
-func (c *Connection) Wrap(op string, err error) error {
+func Wrap(op string, err error) error {
 	if err == nil {
 		return nil
 	}
 	e := &web.Error{Status: http.StatusBadRequest, Message: "Cannot " + op + ": " + err.Error()}
 	switch {
-	case errors.Is(err, schema.ErrDenied) && c.Personal():
+	case client.Status(err) == http.StatusUnauthorized: // the user's session is still valid
 		e.Status = http.StatusForbidden
-		e.Hint = "Ask an administrator for an ACL that allows this operation."
+		e.Hint = "Check the console's registry credentials. Your own are sent only to an Odradek " +
+			"registry, over HTTPS or loopback."
 	case errors.Is(err, schema.ErrDenied):
 		e.Status = http.StatusForbidden
-		e.Hint = "Check the console's registry credentials and their permissions."
+		e.Hint = "Ask an administrator for an ACL that allows this operation."
 	case errors.Is(err, schema.ErrUnavailable):
 		e.Status = http.StatusServiceUnavailable
 		e.Hint = "Check that the schema registry is running and that the console can reach it."

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"sync/atomic"
 )
 
 // ownChallenge matches the WWW-Authenticate header of an Odradek registry, which verifies
@@ -18,18 +17,22 @@ var ownChallenge = regexp.MustCompile(`(?i)\brealm="odradek`)
 type identity struct {
 	next          http.RoundTripper
 	authorization string // empty without sign-in
-	used          atomic.Bool
 }
+
+// usedKey is the context key of a *bool that is set if a request gets the user's credentials.
+type usedKey struct{}
 
 func (t *identity) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
 	if err != nil || t.authorization == "" || request.Header.Get("Authorization") != "" {
 		return response, err
 	}
-	challenged := response.StatusCode == http.StatusUnauthorized &&
-		slices.ContainsFunc(response.Header.Values("WWW-Authenticate"), ownChallenge.MatchString)
-	if t.used.Store(challenged); !challenged {
+	if response.StatusCode != http.StatusUnauthorized ||
+		!slices.ContainsFunc(response.Header.Values("WWW-Authenticate"), ownChallenge.MatchString) {
 		return response, nil
+	}
+	if used, ok := request.Context().Value(usedKey{}).(*bool); ok {
+		*used = true
 	}
 	discard(response)
 	request = request.Clone(request.Context())

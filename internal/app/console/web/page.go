@@ -53,7 +53,7 @@ type link struct{ Path, Text string }
 
 var navigation = [][]link{
 	{{"/", "Overview"}, {"/topics", "Topics"}, {"/groups", "Groups"}, {"/queues", "Queues"}},
-	{{"/connectors", "Connectors"}, {"/transactions", "Transactions"},
+	{{"/schemas", "Schemas"}, {"/connectors", "Connectors"}, {"/transactions", "Transactions"},
 		{"/reassignments", "Reassignments"}},
 	{{"/users", "Users"}, {"/acls", "ACLs"}, {"/quotas", "Quotas"}},
 	{{"/simulator", "Simulator"}},

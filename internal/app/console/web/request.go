@@ -11,7 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/app/admin"
 	"odradek/internal/app/console/audit"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
@@ -64,6 +66,20 @@ func (r *Request) Admin() *kadm.Client {
 	adm := kadm.NewClient(r.Client())
 	adm.SetTimeoutMillis(int32(r.Timeout().Milliseconds()))
 	return adm
+}
+
+// ClusterOperations returns the user's authorized operations on the cluster. The result is empty if
+// the broker omits them or the user lacks Describe.
+func (r *Request) ClusterOperations() ([]kmsg.ACLOperation, error) {
+	const op = "check your permissions on the cluster"
+	q := kmsg.NewPtrDescribeClusterRequest()
+	q.IncludeClusterAuthorizedOperations = true
+	response, err := q.RequestWith(r.Context(), r.Client())
+	if err != nil {
+		return nil, Wrap(op, err)
+	}
+	return kadm.DecodeACLOperations(response.ClusterAuthorizedOperations),
+		admin.ResponseError(op, response.ErrorCode, response.ErrorMessage)
 }
 
 // Timeout returns Options.Timeout.

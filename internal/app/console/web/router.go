@@ -100,18 +100,32 @@ func (router *Router) Section(name string, own fs.FS, funcs template.FuncMap) *S
 }
 
 // Handle registers a handler for a pattern of http.ServeMux. Its context ends at the timeout.
-func (s *Section) Handle(pattern string, handler Handler) {
-	s.Stream(pattern, func(r *Request) error {
+func (s *Section) Handle(pattern string, handler Handler) { s.Stream(pattern, timed(handler)) }
+
+// Preview is like Handle for a POST that changes nothing. It also runs on a read-only console, and
+// is not logged.
+func (s *Section) Preview(pattern string, handler Handler) {
+	s.withSession(pattern, false, timed(func(r *Request) error {
+		r.Audit().Skip()
+		return handler(r)
+	}))
+}
+
+func timed(handler Handler) Handler {
+	return func(r *Request) error {
 		ctx, cancel := context.WithTimeout(r.Context(), r.Timeout())
 		defer cancel()
 		r.Request = r.WithContext(ctx)
 		return handler(r)
-	})
+	}
 }
 
 // Stream is like Handle without the timeout. The context ends with the connection or the session.
 func (s *Section) Stream(pattern string, handler Handler) {
-	changes := !strings.HasPrefix(pattern, "GET ")
+	s.withSession(pattern, !strings.HasPrefix(pattern, "GET "), handler)
+}
+
+func (s *Section) withSession(pattern string, changes bool, handler Handler) {
 	s.Local(pattern, func(r *Request) error {
 		if r.Session == nil {
 			return Errorf(http.StatusUnauthorized, "Sign in to see this page.")
