@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"math"
 	"net/http"

@@ -3,6 +3,7 @@
 import { audit } from "./audit.js";
 import { demoSettings, loadDemo } from "./demo.js";
 import { admin, expect, markup, signIn, test } from "./fixtures.js";
+import { loadSchemas } from "./schemas.js";
 
 /** @import { Page } from "@playwright/test" */
 
@@ -78,11 +79,7 @@ test.describe("demo", () => {
   for (const [title, stops] of Object.entries(demoTours)) {
     test(title, async ({ page, sandbox, cluster }) => {
       const { url } = await cluster.console("--connect-url", await loadDemo(sandbox, cluster));
-      for (const [name, [path, ...buttons]] of Object.entries(stops)) {
-        await open(page, url + path);
-        for (const button of buttons) await page.getByRole("button", { name: button }).click();
-        await audit(page, name);
-      }
+      await tour(page, url, stops);
     });
   }
 });
@@ -103,6 +100,28 @@ test.describe("secured", () => {
     await page.goto("/topics/missing/partitions");
     await audit(page, "not-found");
   });
+});
+
+test("schemas", async ({ page, sandbox, cluster }) => {
+  const { url, topic } = await loadSchemas(sandbox, cluster);
+  const subject = `/schemas/${topic}-value`;
+  /** @type {Record<string, Stop>} */
+  const stops = {
+    schemas: ["/schemas?deleted=on"],
+    subject: [subject],
+    "subject-referenced": [`/schemas/${topic}-address`],
+    "subject-diff": [`${subject}/diff`],
+    "subject-settings": [`${subject}/settings`],
+    "schema-settings": ["/schema-settings"],
+    "schema-check": [`/new/schema?subject=${topic}-value&version=1`, "Check compatibility"],
+    "topic-schemas": [`/topics/${topic}/schemas`],
+    "records-schemas": [`/topics/${topic}`],
+    "produce-schema": [`/topics/${topic}/produce`],
+    "record-schema": [`/topics/${topic}/records/0/1`],
+  };
+  await tour(page, url, stops);
+  await page.getByRole("link", { name: /^Avro \d+$/ }).click();
+  await audit(page, "schema-id");
 });
 
 test("long names", async ({ page, cluster }) => {
@@ -135,6 +154,19 @@ test("simulator", async ({ page }) => {
   await page.keyboard.press("t"); // the first truncation
   await audit(page, "simulator-run");
 });
+
+/**
+ * @param {Page} page
+ * @param {string} url The console's.
+ * @param {Record<string, Stop>} stops
+ */
+async function tour(page, url, stops) {
+  for (const [name, [path, ...buttons]] of Object.entries(stops)) {
+    await open(page, url + path);
+    for (const button of buttons) await page.getByRole("button", { name: button }).click();
+    await audit(page, name);
+  }
+}
 
 /**
  * Retries until the page's subject has reached the broker that the console asks.

@@ -56,8 +56,9 @@ func (b *browser) export(r *web.Request) error {
 	encode := newEncoder(out)
 	err = topic.Each(ctx, from, to, func(record *kgo.Record) error {
 		file.KeepAlive()
-		if matches := s.match(record); s.schemas.blocked != nil || !matches {
-			return s.schemas.blocked
+		matches := s.match(record)
+		if err := s.searchError(r); err != nil || !matches {
+			return err
 		}
 		return encode(record)
 	})
@@ -72,6 +73,17 @@ func (b *browser) export(r *web.Request) error {
 	}
 	file.Close()
 	return nil
+}
+
+// searchError returns an error if the search has missed the content of a record. Unlike a page, a
+// file has no place for a warning.
+func (s *selection) searchError(r *web.Request) error {
+	d := s.schemas
+	if d.blocked != nil || d.failed == nil || d.registry == nil || r.Field("undecoded") == "stored" {
+		return d.blocked
+	}
+	return web.Invalid("Cannot decode %v. To search the stored bytes of such records, add "+
+		"&undecoded=stored to the export's URL.", d.failed)
 }
 
 // exportError converts err for the error page. It replaces a status of 502 or above with 500,

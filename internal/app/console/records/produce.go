@@ -26,8 +26,7 @@ func (b *browser) produceForm(r *web.Request) error {
 			return err
 		}
 		var d draft
-		warning := b.suggestSchemas(r, &d)
-		d.Warning = warning
+		b.suggestSchemas(r, &d)
 		return b.renderDraft(r, d, nil)
 	}
 	record, err := b.find(r, r.Field("partition"), r.Field("copy"))

@@ -32,7 +32,7 @@ const (
 const rawHint = "To use the stored bytes instead, show keys and values as Text or Hex."
 
 var (
-	errNoRegistry = errors.New("the console has no schema registry; start it with --registry-url")
+	errNoRegistry = errors.New("the console has no schema registry; see its Schemas page")
 	errMisses     = fmt.Errorf("more than %d schema IDs were not found", missesMax)
 	errSlow       = errors.New("decoding exceeded its time limit")
 )
@@ -128,7 +128,7 @@ func (d *schemaDecoder) hasSchema(subject string, data, header []byte) (bool, er
 	}
 	err, known := d.subjects[subject]
 	if !known {
-		_, err = d.registry.Serde().ByVersion(d.lookupContext(), subject, schema.Latest)
+		_, err = d.registry.Serde().ByVersion(d.lookupContext(false), subject, schema.Latest)
 		d.subjects[subject] = err
 	}
 	if schema.Outage(err) {
@@ -137,10 +137,10 @@ func (d *schemaDecoder) hasSchema(subject string, data, header []byte) (bool, er
 	return !errors.Is(err, schema.ErrNotFound), nil
 }
 
-// lookupContext returns a cancelled context, which leaves only the cache, once further requests to
-// the registry would be futile.
-func (d *schemaDecoder) lookupContext() context.Context {
-	if d.unavailable == nil && len(d.misses) < missesMax {
+// lookupContext returns a cancelled context, which leaves only the cache, if cacheOnly is set or the
+// registry is unavailable.
+func (d *schemaDecoder) lookupContext(cacheOnly bool) context.Context {
+	if d.unavailable == nil && !cacheOnly {
 		return d.ctx
 	}
 	ctx, cancel := context.WithCancel(d.ctx)
@@ -177,14 +177,11 @@ func (d *schemaDecoder) resolve(subject string, data, header []byte) (serde.Payl
 	if err := d.misses[string(identifier)]; err != nil {
 		return serde.Payload{}, err
 	}
-	payload, err := d.registry.Serde().Open(d.lookupContext(), subject, data, header)
-	switch {
-	case !schema.Outage(err) && !errors.Is(err, schema.ErrNotFound):
-	case len(d.misses) == missesMax && errors.Is(err, schema.ErrUnavailable):
+	full := len(d.misses) == missesMax
+	payload, err := d.registry.Serde().Open(d.lookupContext(full), subject, data, header)
+	if (full || d.unavailable != nil) && errors.Is(err, schema.ErrUnavailable) {
 		err = cmp.Or(d.unavailable, errMisses)
-	case d.unavailable != nil && errors.Is(err, schema.ErrUnavailable):
-		err = d.unavailable
-	case len(d.misses) < missesMax:
+	} else if !full && (schema.Outage(err) || errors.Is(err, schema.ErrNotFound)) {
 		d.misses[string(identifier)] = err
 	}
 	return payload, err
@@ -215,16 +212,19 @@ func (d *schemaDecoder) report(record *kgo.Record, part string, err error) {
 	if errors.Is(err, schema.ErrUnavailable) && d.unavailable == nil {
 		d.unavailable = err
 	}
-	switch blocking := schema.Outage(err) || err == errSlow; {
-	case blocking && d.blocked == nil && err == errSlow:
+	switch {
+	case !schema.Outage(err) && err != errSlow:
+		if d.failed == nil {
+			d.failed = fmt.Errorf("the %s of partition %d, offset %d: %w",
+				part, record.Partition, record.Offset, err)
+		}
+	case d.blocked != nil:
+	case err == errSlow:
 		d.blocked = &web.Error{Status: http.StatusServiceUnavailable, Hint: rawHint,
 			Message: "Cannot decode all records within the time limit."}
-	case blocking && d.blocked == nil:
+	default:
 		e := web.Explain(registry.Wrap("decode the records", err))
 		e.Hint += " " + rawHint
 		d.blocked = e
-	case !blocking && d.failed == nil:
-		d.failed = fmt.Errorf("the %s of partition %d, offset %d: %w",
-			part, record.Partition, record.Offset, err)
 	}
 }

@@ -3,6 +3,7 @@ package records
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"strconv"
@@ -22,11 +23,11 @@ const schemaEncoding = "schema"
 type schemaChoice struct{ Subject, Version, Message string }
 
 // suggestSchemas selects the schema encoding for each part that has a subject, because consumers of
-// such a topic fail on plain text. It returns an error if that is unknown.
-func (b *browser) suggestSchemas(r *web.Request, d *draft) error {
+// such a topic fail on plain text. It adds a warning if that is unknown.
+func (b *browser) suggestSchemas(r *web.Request, d *draft) {
 	connection, err := registry.Connect(r, b.registry)
-	if connection == nil || err != nil {
-		return err
+	if d.Warning = err; connection == nil || err != nil {
+		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/4)
 	defer cancel()
@@ -44,7 +45,7 @@ func (b *browser) suggestSchemas(r *web.Request, d *draft) error {
 		})
 	}
 	lookups.Wait()
-	return registry.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
+	d.Warning = registry.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
 }
 
 // encodeSchemas returns d with each input that has the schema encoding replaced by its bytes.
@@ -56,7 +57,7 @@ func (b *browser) encodeSchemas(r *web.Request, d draft) (draft, error) {
 		switch {
 		case part.in.Encoding != schemaEncoding:
 		case part.name == "key" && part.in.Text == "":
-			*part.in = inputOf("", nil, false)
+			*part.in = input{Encoding: "null"}
 		case slices.ContainsFunc(d.Headers, func(h input) bool { return h.Name == part.header }):
 			return d, web.Invalid("Remove the header %s: consumers would use it instead of the "+
 				"selected schema.", part.header)
@@ -65,7 +66,7 @@ func (b *browser) encodeSchemas(r *web.Request, d draft) (draft, error) {
 			if err != nil {
 				return d, err
 			}
-			*part.in = inputOf("", data, false)
+			*part.in = input{Text: hex.EncodeToString(data), Encoding: "hex"}
 		}
 	}
 	return d, nil

@@ -30,10 +30,12 @@ func remove(r *request) error {
 		remains = remains || len(h.All) > 1
 	}
 	c := confirmation(r.subject, what, permanent)
-	if c.Cancel = back; whole && permanent {
-		c.Items = []string{"This will delete " + units.Plural(len(h.All), "version") + "."}
-	} else if whole {
-		c.Items = []string{"This will delete " + units.Plural(len(h.Live), "version") + "."}
+	affected := h.Live
+	if permanent {
+		affected = h.All
+	}
+	if c.Cancel = back; whole {
+		c.Items = []string{"This will delete " + units.Plural(int64(len(affected)), "version") + "."}
 	} else if slices.Equal(h.Live, []int{v.Version}) {
 		c.Items = []string{"It is the last version, so the subject will no longer be listed."}
 	}
