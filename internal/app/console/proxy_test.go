@@ -20,7 +20,9 @@ import (
 	"odradek/internal/app/console/access"
 	"odradek/internal/app/console/proxy"
 	"odradek/internal/app/console/simulator"
+	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/logging"
+	"odradek/internal/schema"
 	"odradek/node/nodetest"
 )
 
@@ -137,6 +139,9 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 	f.post("/new/quota", "user", "ann", "producer_byte_rate", "1MiB/s").expect(303)
 	f.post("/new/acl", "principal", "ann", "topic", "orders", "confirm", "yes").expect(303)
 	config.Connect, _ = clearTextWorker(t)
+	schemas := startRegistry(t, registrytest.Handler())
+	schemas.add("orders-value", schema.Avro, `"long"`)
+	config.Registry = schemas.config
 	return startConsole(t, config, f.cluster.Addrs()...)
 }
 
@@ -150,7 +155,7 @@ func TestEveryPageStaysUnderTheSubPath(t *testing.T) {
 	c.send("GET", record, "").expect(200, text)
 	c.header.Set("X-Live", "1")
 	missed := c.crawl(base, base+"/", base+"/topics/", base+"/a/../groups", record,
-		base+"/simulator/run?seed=1", base+"/simulator/wait?seed=1")
+		base+"/simulator/run?seed=1", base+"/simulator/wait?seed=1", base+"/schema-ids/1")
 	if len(missed) > 0 {
 		t.Errorf("the crawl did not load %q; add their objects to startPopulated", missed)
 	}
