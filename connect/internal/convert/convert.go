@@ -23,21 +23,21 @@ type Converter interface {
 	Decode(raw []byte) (data.Value, error)
 }
 
-// Class is a kind of converter.
+// Class is a kind of converter. It has either New or NewRemote.
 type Class struct {
-	Name     string
-	Settings []connect.Setting
-	New      func(connect.Config) (Converter, error)
+	Name      string
+	Settings  []connect.Setting
+	New       func(connect.Config) (Converter, error)
+	NewRemote func(connect.Config, Role) (Remote, error)
 }
 
-// Classes are the converters of keys and values.
+// Classes are the converters of keys and values that need no registry.
 var Classes = []Class{
-	{JSONClass, jsonSettings, newJSON},
-	{StringClass, []connect.Setting{{Name: "converter.encoding", Default: "UTF-8",
+	{Name: JSONClass, Settings: jsonSettings, New: newJSON},
+	{Name: StringClass, Settings: []connect.Setting{{Name: "converter.encoding", Default: "UTF-8",
 		Values: []string{"UTF-8", "UTF8"}, Doc: "The character encoding."}},
-		func(connect.Config) (Converter, error) { return stringConverter{}, nil }},
-	{BytesClass, nil,
-		func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
+		New: func(connect.Config) (Converter, error) { return stringConverter{}, nil }},
+	{Name: BytesClass, New: func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
 	fixedClass[int16]("Short"), fixedClass[int32]("Integer"), fixedClass[int64]("Long"),
 	fixedClass[float32]("Float"), fixedClass[float64]("Double"), fixedClass[bool]("Boolean"),
 	delegatingClass("BinaryDataConverter"), delegatingClass("ByteBufferConverter"),

@@ -21,7 +21,7 @@ func delegatingClass(name string) Class {
 		s.Name = delegateSetting + "." + s.Name
 		settings = append(settings, s)
 	}
-	return Class{"io.debezium.converters." + name, settings, newDelegating}
+	return Class{Name: "io.debezium.converters." + name, Settings: settings, New: newDelegating}
 }
 
 func newDelegating(config connect.Config) (Converter, error) {

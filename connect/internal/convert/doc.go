@@ -1,5 +1,6 @@
 // Package convert translates between the bytes of a topic and the data model,
-// compatibly with Kafka's string, byte array, JSON and simple header converters.
+// compatibly with Kafka's string, byte array, JSON and simple header converters. Package confluent
+// has the converters that use a schema registry.
 //
-// Read convert.go first. See docs/connectors/transforms.md.
+// Read convert.go first. See docs/connectors/converters.md.
 package convert

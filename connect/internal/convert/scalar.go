@@ -134,13 +134,14 @@ func exactNumber(text string, integer bool) any {
 	const exactDigits, smallestNormal = 15, 0x1p-1022
 	f, err := strconv.ParseFloat(text, 64)
 	if err == nil && (len(text) <= exactDigits && math.Abs(f) >= smallestNormal ||
-		significantDigits(text) == significantDigits(strconv.FormatFloat(f, 'e', -1, 64))) {
+		SignificantDigits(text) == SignificantDigits(strconv.FormatFloat(f, 'e', -1, 64))) {
 		return f
 	}
 	return data.Number(text)
 }
 
-func significantDigits(number string) string {
+// SignificantDigits returns the digits of a number without leading and trailing zeros.
+func SignificantDigits(number string) string {
 	if i := strings.IndexAny(number, "eE"); i >= 0 {
 		number = number[:i]
 	}

@@ -31,8 +31,8 @@ var Overrides = perClient(override, clientTuning, misplaced, clientBehavior,
 var Leftovers = slices.Concat(
 	[]connect.Setting{
 		{Name: "config.providers", Prefix: true}, // implemented by package secrets
-		only("csfle.enabled", "field-level encryption needs a schema registry, which is not "+
-			"supported; keep this connector on its current platform", "false"),
+		only("csfle.enabled", "field-level encryption is not supported; keep this connector on its "+
+			"current platform", "false"),
 		{Name: "offsets.storage.topic", Unsupported: "a connector cannot have an offset topic of " +
 			"its own; move the topic's name to offset.storage.topic in the worker properties file"},
 	},
@@ -56,4 +56,5 @@ var ConverterLeftovers = Ignored("It belongs to another converter.", `
 	replace.null.with.default schema.registry.* basic.auth.* bearer.auth.* apicurio.*
 	auto.register.schemas use.latest.version latest.compatibility.strict normalize.schemas
 	enhanced.avro.schema.support connect.meta.data scrub.invalid.names key.subject.name.strategy
-	value.subject.name.strategy`)
+	value.subject.name.strategy ignore.default.for.nullables optional.for.nullables
+	wrapper.for.nullables enhanced.protobuf.schema.support use.optional.for.nonrequired`)

@@ -3,16 +3,20 @@ package pipeline
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"odradek/connect"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/confluent"
 	"odradek/connect/internal/transform"
 	"odradek/internal/base/editdistance"
 )
 
 // maxTypos is the largest edit distance at which a class is suggested for an unknown name.
 const maxTypos = 3
+
+var converters = slices.Concat(convert.Classes, confluent.Classes)
 
 // Builtin describes a converter, a transform or a predicate.
 type Builtin struct {
@@ -24,7 +28,7 @@ type Builtin struct {
 // Builtins lists the classes that every worker has.
 func Builtins() []Builtin {
 	var all []Builtin
-	for _, c := range convert.Classes {
+	for _, c := range converters {
 		all = append(all, Builtin{c.Name, "converter", c.Settings})
 	}
 	all = append(all, Builtin{convert.HeaderClass, "header_converter", nil})

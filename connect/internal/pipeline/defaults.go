@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/convert/confluent"
 )
 
 var converterSettings = []string{"key.converter", "value.converter"}
@@ -23,7 +24,8 @@ func inherited(plugin connect.Plugin, workerDefaults map[string]string) map[stri
 }
 
 // merge combines configurations, with later layers taking precedence. A layer that names a
-// converter discards that converter's settings from earlier layers.
+// converter discards that converter's settings from earlier layers, and one that names another
+// schema registry discards their credentials.
 func merge(layers ...map[string]string) map[string]string {
 	merged := map[string]string{}
 	for _, layer := range layers {
@@ -31,10 +33,25 @@ func merge(layers ...map[string]string) map[string]string {
 			if _, named := layer[converter]; named {
 				deletePrefix(merged, converter+".")
 			}
+			displace(merged, layer, converter+".")
 		}
 		maps.Copy(merged, layer)
 	}
 	return merged
+}
+
+func displace(merged, layer map[string]string, prefix string) {
+	var changed []string
+	for name, value := range layer {
+		if own, ok := strings.CutPrefix(name, prefix); ok && value != merged[name] {
+			changed = append(changed, own)
+		}
+	}
+	maps.DeleteFunc(merged, func(name, _ string) bool {
+		inherited, ok := strings.CutPrefix(name, prefix)
+		return ok && slices.ContainsFunc(changed,
+			func(own string) bool { return confluent.Displaces(own, inherited) })
+	})
 }
 
 // withDefaults returns values merged into defaults. A value replaces the default of its setting

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -109,7 +110,7 @@ func replay(t *testing.T, use, input string) string {
 	if second := roundTrip(in, out, origin); second != first {
 		t.Errorf("%s: first %s, then %s", use, first, second)
 	}
-	if v, err := in.value.Decode(origin.Value); err == nil {
+	if v, err := in.value.local.Decode(origin.Value); err == nil {
 		before := string(convert.AppendText(nil, v))
 		_, _ = in.transform(&connect.Record{Key: v, Value: v}, 0)
 		if after := string(convert.AppendText(nil, v)); after != before {
@@ -121,12 +122,12 @@ func replay(t *testing.T, use, input string) string {
 
 func roundTrip(in, out *Pipeline, origin connect.Origin) string {
 	r := connect.SinkRecord{Origin: origin}
-	if keep, err := in.Decode(&r); err != nil {
+	if keep, err := in.Decode(context.Background(), &r); err != nil {
 		return "error"
 	} else if !keep {
 		return "dropped"
 	}
-	key, value, _, err := out.Encode(&r.Record)
+	key, value, _, err := out.Encode(context.Background(), &r.Record)
 	if err != nil {
 		return "error"
 	}

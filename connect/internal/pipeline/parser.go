@@ -51,8 +51,10 @@ func parse(plugin connect.Plugin, values map[string]string) *parser {
 		role = sinkSettings
 	}
 	p.common, _ = p.configure("", slices.Concat(commonSettings, role))
-	p.pipeline.key = p.converter("key.converter", "KEY_CONVERTER")
-	p.pipeline.value = p.converter("value.converter", "VALUE_CONVERTER")
+	isSink := plugin.OpenSink != nil
+	p.pipeline.key = p.converter("key.converter", "KEY_CONVERTER",
+		convert.Role{Key: true, Sink: isSink})
+	p.pipeline.value = p.converter("value.converter", "VALUE_CONVERTER", convert.Role{Sink: isSink})
 	headerClasses := []string{convert.HeaderClass, convert.StringClass, convert.BytesClass}
 	_, err := lookup(headerClasses, p.common.String("header.converter"), "Converter", strings.Fields)
 	if err != nil {
@@ -114,25 +116,30 @@ func (p *parser) claim(name string, effective bool) {
 	delete(p.unclaimed, name)
 }
 
-// registryFormat matches the converters that need a schema registry.
-var registryFormat = regexp.MustCompile(`(?i)avro|protobuf|jsonschema|apicurio`)
+// registryFormat matches the converters of other vendors' schema registries.
+var registryFormat = regexp.MustCompile(`(?i)(apicurio|amazonaws|azure).*converter`)
 
-func (p *parser) converter(setting, stage string) converter {
-	class, err := lookup(convert.Classes, p.common.String(setting), "Converter",
+func (p *parser) converter(setting, stage string, role convert.Role) converter {
+	class, err := lookup(converters, p.common.String(setting), "Converter",
 		func(c convert.Class) []string { return []string{c.Name} })
 	c := converter{stage: stage, class: class.Name}
 	if err != nil && registryFormat.MatchString(p.common.String(setting)) {
-		err = errors.New("schema registry formats (Avro, Protobuf and JSON Schema) are not " +
-			"supported; use JsonConverter if the topic's other clients can use JSON, or " +
-			"ByteArrayConverter to copy records without decoding them")
+		err = errors.New("this converter's wire format is not supported; use Confluent's " +
+			"AvroConverter, ProtobufConverter or JsonSchemaConverter if the topic's other clients can " +
+			"use their format, or ByteArrayConverter to copy records without decoding them")
 	}
 	if err != nil {
 		p.report(setting, err.Error())
 		deletePrefix(p.unclaimed, setting+".")
-	} else if config, valid := p.configure(setting+".", class.Settings); valid {
-		c.Converter, err = class.New(config)
-		p.reportAll(setting+".", err)
+		return c
 	}
+	config, valid := p.configure(setting+".", class.Settings)
+	if valid && class.New != nil {
+		c.local, err = class.New(config)
+	} else if valid {
+		c.remote, err = class.NewRemote(config, role)
+	}
+	p.reportAll(setting+".", err)
 	return c
 }
 

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/transform"
+	"odradek/internal/schema"
 )
 
 // bufferBytesMax bounds the buffer that a converter keeps between records.
@@ -40,31 +43,59 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
+// Tolerable reports whether errors.tolerance applies to an error of Encode or Decode. It does not
+// if the registry or a schema is at fault, because every record would then be skipped.
+func Tolerable(err error) bool { return !schema.Outage(err) && !errors.Is(err, convert.ErrSchema) }
+
 // New returns a pipeline with its own caches.
 func (s *Spec) New() *Pipeline { return &parse(s.Plugin, s.values).pipeline }
 
+// Open prepares the converters that use a schema registry. It sends no request.
+func (p *Pipeline) Open(access connect.Access) error {
+	for _, c := range []*converter{&p.key, &p.value} {
+		if c.remote == nil {
+			continue
+		}
+		if err := c.remote.Open(access); err != nil {
+			return &Error{c.stage, c.class, err}
+		}
+	}
+	return nil
+}
+
+// Close releases the connections to schema registries.
+func (p *Pipeline) Close() {
+	for _, c := range []*converter{&p.key, &p.value} {
+		if c.remote != nil {
+			c.remote.Close()
+		}
+	}
+}
+
 // Encode transforms a source's record in place and, unless a transform drops it, returns its key
 // and value. They are valid until the next call. Any error is an *Error.
-func (p *Pipeline) Encode(r *connect.Record) (key, value []byte, keep bool, err error) {
+func (p *Pipeline) Encode(
+	ctx context.Context, r *connect.Record,
+) (key, value []byte, keep bool, err error) {
 	if keep, err = p.transform(r, connect.NoOffset); !keep {
 		return nil, nil, false, err
 	}
-	if key, err = p.key.encode(r.Key); err == nil {
-		value, err = p.value.encode(r.Value)
+	if key, err = p.key.encode(ctx, r.Topic, r.Key); err == nil {
+		value, err = p.value.encode(ctx, r.Topic, r.Value)
 	}
 	return key, value, err == nil, err
 }
 
 // Decode fills r.Record from r.Origin, and reports whether the transforms keep it. Any error is an
 // *Error.
-func (p *Pipeline) Decode(r *connect.SinkRecord) (keep bool, err error) {
+func (p *Pipeline) Decode(ctx context.Context, r *connect.SinkRecord) (keep bool, err error) {
 	o := &r.Origin
 	r.Record = connect.Record{Topic: o.Topic, Partition: o.Partition, HasPartition: true,
 		Headers: o.Headers, Time: o.Time}
-	if r.Key, err = p.key.Decode(o.Key); err != nil {
+	if r.Key, err = p.key.decode(ctx, o, o.Key); err != nil {
 		return false, &Error{p.key.stage, p.key.class, err}
 	}
-	if r.Value, err = p.value.Decode(o.Value); err != nil {
+	if r.Value, err = p.value.decode(ctx, o, o.Value); err != nil {
 		return false, &Error{p.value.stage, p.value.class, err}
 	}
 	return p.transform(&r.Record, o.Offset)
@@ -114,17 +145,32 @@ func (s *step) run(r *connect.Record, offset int64) (keep bool, err error) {
 	return s.apply(r, offset)
 }
 
+// converter has either a local or a remote implementation.
 type converter struct {
-	convert.Converter
+	local        convert.Converter
+	remote       convert.Remote
 	stage, class string
 	buffer       []byte
 }
 
-func (c *converter) encode(v data.Value) ([]byte, error) {
+func (c *converter) decode(ctx context.Context, o *connect.Origin, raw []byte) (data.Value, error) {
+	if c.remote != nil {
+		return c.remote.Decode(ctx, raw, o.Topic, o.Headers)
+	}
+	return c.local.Decode(raw)
+}
+
+func (c *converter) encode(
+	ctx context.Context, topic string, v data.Value,
+) (encoded []byte, err error) {
 	if c.buffer == nil {
 		c.buffer = []byte{}
 	}
-	encoded, err := c.Append(c.buffer, v)
+	if c.remote != nil {
+		encoded, err = c.remote.Append(ctx, c.buffer, topic, v)
+	} else {
+		encoded, err = c.local.Append(c.buffer, v)
+	}
 	if err != nil {
 		return nil, &Error{c.stage, c.class, err}
 	}

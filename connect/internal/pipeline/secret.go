@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/internal/convert/confluent"
 	"odradek/internal/connectapi/redact"
 )
 
@@ -13,6 +14,12 @@ import (
 // name.
 func Secret(plugin connect.Plugin, name string) bool {
 	s, _ := declaration(plugin.Settings, name)
+	if _, own, ok := strings.Cut(name, ".converter."); ok && s.Name == "" {
+		// The converters that have credentials declare them alike.
+		if s, _ := declaration(confluent.Classes[0].Settings, own); implemented(s) {
+			return s.Type == connect.Password
+		}
+	}
 	if s.Name == name && implemented(s) || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}

@@ -47,7 +47,7 @@ func TestEachMistakeIsOneProblem(t *testing.T) {
 		{"topics=; topics.regex=(", "topics.regex", "RE2"},
 		{"topics=a b", "topics", "topic name"},
 		{"errors.deadletterqueue.topic.name=t", "errors.deadletterqueue.topic.name", "consumes"},
-		{"key.converter=io.AvroConverter; key.converter.url=x", "key.converter", "registry"},
+		{"key.converter=io.apicurio.AvroConverter; key.converter.url=x", "key.converter", "wire format"},
 		{"key.converter.schema.enable=false", "key.converter.schema.enable", "converter.schemas.enable?"},
 		{"key.converter.schema.content={}", "key.converter.schema.content", "type must be"},
 		{"header.converter=JsonConverter", "header.converter", "SimpleHeaderConverter"},
@@ -88,7 +88,7 @@ func TestConverterDefaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, value, _, err := spec.New().Encode(&connect.Record{Value: data.Value{Data: "x"}})
+		_, value, _, err := spec.New().Encode(t.Context(), &connect.Record{Value: data.Value{Data: "x"}})
 		if err != nil || string(value) != c.want {
 			t.Errorf("%+v: got %s, %v", c, value, err)
 		}
@@ -195,7 +195,7 @@ func TestBinaryDataConverterDelegatesAllButBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, value := range map[string]any{`x`: []byte("x"), `"x"`: "x"} {
-		_, got, _, err := spec.New().Encode(&connect.Record{Value: data.Value{Data: value}})
+		_, got, _, err := spec.New().Encode(t.Context(), &connect.Record{Value: data.Value{Data: value}})
 		if string(got) != want {
 			t.Errorf("%T: got %s, %v", value, got, err)
 		}

@@ -17,7 +17,7 @@ func TestWarningIsLoggedOnceAndFailsNoRecord(t *testing.T) {
 	p := spec.New()
 	p.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	for range 2 {
-		if keep, err := p.Decode(&connect.SinkRecord{}); keep || err != nil {
+		if keep, err := p.Decode(t.Context(), &connect.SinkRecord{}); keep || err != nil {
 			t.Errorf("got %t, %v", keep, err)
 		}
 	}

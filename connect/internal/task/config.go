@@ -44,6 +44,12 @@ func (c *Config) setDefaults() {
 	}
 }
 
+func (c *Config) openPipeline() (*pipeline.Pipeline, error) {
+	p := c.Spec.New()
+	p.Logger = c.Task.Logger
+	return p, p.Open(c.Task.Access)
+}
+
 // Owner is the worker's side of a task. It is safe for concurrent use.
 type Owner interface {
 	// Confirm returns gateway.ErrStopped if the task has been reconfigured or reassigned.

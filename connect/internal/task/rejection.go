@@ -5,6 +5,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/pipeline"
 )
 
 // contentsFormat quotes the start of a key and a value.
@@ -38,6 +39,9 @@ func (c *Config) sinkRejection(r connect.Origin, cause error) rejection {
 
 // fatal returns the error of a task that does not tolerate the record.
 func (r rejection) fatal() error {
+	if !pipeline.Tolerable(r.cause) {
+		return recordError{fmt.Errorf("%s: %w", r.position, r.cause)}
+	}
 	return recordError{
 		fmt.Errorf("%s: %w (errors.tolerance=all skips such records)", r.position, r.cause)}
 }

@@ -30,19 +30,21 @@ type writer struct {
 
 	delivered map[gateway.TopicPartition]int64 // see stamp.delivered
 	written   int64                            // records passed to the sink since the last flush
-	stoppedAt *deadLetter                      // the bad record that stops its topic
+	stoppedAt *deadLetter                      // the record that stops its topic
 }
 
-func (w *writer) open(ctx context.Context) error {
+func (w *writer) open(ctx context.Context) (err error) {
 	task := w.task
 	task.Commit, task.Tolerant = w.commit, w.Spec.Errors.Tolerate
 	task.Reject = func(r connect.SinkRecord, cause error) error {
 		return w.reject([]deadLetter{{Origin: r.Origin, cause: cause, written: true}})
 	}
+	if w.pipeline, err = w.openPipeline(); err != nil {
+		return err
+	}
 	sink, err := w.Spec.Plugin.OpenSink(ctx, &task)
 	if err == nil {
-		w.sink, w.pipeline = sink, w.Spec.New()
-		w.pipeline.Logger = w.Task.Logger
+		w.sink = sink
 		w.checkpointer, _ = sink.(connect.Checkpointer)
 	}
 	return err
@@ -58,7 +60,7 @@ func (w *writer) resume(ctx context.Context, offsets []connect.SinkOffset) error
 func (w *writer) write(ctx context.Context, batches []gateway.Batch) error {
 	for _, b := range batches {
 		for i := range b.Records {
-			w.decode(b.TopicPartition, &b.Records[i])
+			w.decode(ctx, b.TopicPartition, &b.Records[i])
 			if len(w.records)+len(w.letters) < w.Spec.WriteRecordsMax && w.bytes < writeBytesMax &&
 				w.stoppedAt == nil {
 				continue
@@ -71,7 +73,7 @@ func (w *writer) write(ctx context.Context, batches []gateway.Batch) error {
 	return w.deliver(ctx)
 }
 
-func (w *writer) decode(p gateway.TopicPartition, in *gateway.Record) {
+func (w *writer) decode(ctx context.Context, p gateway.TopicPartition, in *gateway.Record) {
 	w.bytes += len(in.Key) + len(in.Value)
 	w.records = append(w.records, connect.SinkRecord{})
 	r := &w.records[len(w.records)-1]
@@ -86,8 +88,8 @@ func (w *writer) decode(p gateway.TopicPartition, in *gateway.Record) {
 			r.Origin.Headers[i] = connect.Header(h)
 		}
 	}
-	switch keep, err := w.pipeline.Decode(r); {
-	case err != nil && w.Spec.Errors.Tolerate:
+	switch keep, err := w.pipeline.Decode(ctx, r); {
+	case err != nil && w.Spec.Errors.Tolerate && pipeline.Tolerable(err):
 		w.letters = append(w.letters, deadLetter{Origin: r.Origin, cause: err})
 	case err != nil:
 		w.stoppedAt = &deadLetter{Origin: r.Origin, cause: err}
@@ -132,6 +134,9 @@ func (w *writer) flush(ctx context.Context, consumed []connect.SinkOffset, closi
 }
 
 func (w *writer) close(context.Context) error {
+	if w.pipeline != nil {
+		w.pipeline.Close()
+	}
 	if w.sink == nil {
 		return nil
 	}

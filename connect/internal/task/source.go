@@ -39,6 +39,8 @@ type sourceSession struct {
 
 	emptyPolls int
 	emptySince time.Time
+
+	outages int // the consecutive batches that the schema registry has held up
 }
 
 // run runs one session. The order of its first steps is what makes a source exactly-once.
@@ -113,7 +115,14 @@ func (s *sourceSession) loop() error {
 		if err != nil {
 			return s.finish(connectorError{err})
 		}
-		if done {
+		if done && polling.outage != nil {
+			if err := s.awaitRegistry(polling.outage); err != nil {
+				return err
+			}
+			s.startPoll(polling)
+			continue
+		} else if done {
+			s.registryRecovered()
 			polling, spare = spare, polling
 			s.startPoll(polling)
 			if err := s.send(spare); err != nil {

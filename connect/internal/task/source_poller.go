@@ -11,6 +11,7 @@ import (
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/gateway"
+	"odradek/internal/schema"
 )
 
 const (
@@ -32,6 +33,9 @@ type sourceBatch struct {
 	topics   []topicUse
 	rejected []rejection
 	tried    []string // the parts on trial whose first records are in this batch
+	// outage is set if the schema registry is unavailable. The other fields are then invalid, and the
+	// next poll encodes the same records again.
+	outage error
 
 	observed      bool // the source is a connect.CommitObserver
 	sourceOffsets []connect.SourceOffset
@@ -67,6 +71,8 @@ type poller struct {
 	pipeline    *pipeline.Pipeline
 	source      connect.Source
 	observer    connect.CommitObserver
+	batch       connect.Batch
+	holding     bool           // batch waits for the schema registry
 	record      connect.Record // the record being transformed
 	topicIndex  map[string]int // each topic's index in the current sourceBatch.topics
 }
@@ -79,19 +85,24 @@ func newPoller(r *sourceRunner, stored *offsets.Snapshot) *poller {
 	return p
 }
 
-func (p *poller) open(ctx context.Context) error {
+func (p *poller) open(ctx context.Context) (err error) {
 	task := p.task
 	task.Offsets, task.Reroutes, task.IsOutbox = p.stored.All(), p.Spec.Reroutes(), p.Spec.IsOutbox
+	if p.pipeline, err = p.openPipeline(); err != nil {
+		return err
+	}
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
-		p.source, p.pipeline = source, p.Spec.New()
-		p.pipeline.Logger = p.Task.Logger
+		p.source = source
 		p.observer, _ = source.(connect.CommitObserver)
 	}
 	return err
 }
 
 func (p *poller) close(ctx context.Context, commits []connect.Commit) (err error) {
+	if p.pipeline != nil {
+		p.pipeline.Close()
+	}
 	if p.source == nil {
 		return nil
 	}
@@ -121,12 +132,19 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 	if err := p.report(ctx, commits); err != nil {
 		return err
 	}
-	batch, err := p.source.Poll(ctx)
-	if err != nil {
-		return err
+	if !p.holding {
+		var err error
+		if p.batch, err = p.source.Poll(ctx); err != nil {
+			return err
+		}
 	}
+	batch := p.batch
 	b.polled = len(batch.Records)
-	if err := p.encodeAll(b, batch); err != nil {
+	err := p.encodeAll(ctx, b, batch)
+	if p.holding = errors.Is(err, schema.ErrUnavailable); p.holding {
+		b.outage = err
+		return nil
+	} else if err != nil {
 		return err
 	}
 	for i := range b.topics {
@@ -155,19 +173,21 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 
 // encodeAll adds the records of batch to b. After a bad record it continues, to find all parts that
 // must be suspended.
-func (p *poller) encodeAll(b *sourceBatch, batch connect.Batch) error {
+func (p *poller) encodeAll(ctx context.Context, b *sourceBatch, batch connect.Batch) error {
 	var failures partFailures
 	for i := range batch.Records {
 		p.record = batch.Records[i]
-		err := p.encode(b, i)
+		err := p.encode(ctx, b, i)
 		if err == nil {
 			continue
+		} else if schema.Outage(err) {
+			return err
 		}
 		f := partFailure{part: part(batch, i)}
 		switch rejected := p.sourceRejection(position(batch, i), &batch.Records[i], err); {
 		case errors.Is(err, errBlocked):
 			f.topic, f.cause = p.record.Topic, p.blocked[p.record.Topic]
-		case p.Spec.Errors.Tolerate:
+		case p.Spec.Errors.Tolerate && pipeline.Tolerable(err):
 			b.rejected = append(b.rejected, rejected)
 			continue
 		default:
@@ -186,10 +206,10 @@ func (p *poller) encodeAll(b *sourceBatch, batch connect.Batch) error {
 }
 
 // encode adds p.record to b, unless a transform drops it.
-func (p *poller) encode(b *sourceBatch, index int) error {
+func (p *poller) encode(ctx context.Context, b *sourceBatch, index int) error {
 	r := &p.record
 	topic, partition, hasPartition := r.Topic, r.Partition, r.HasPartition
-	key, value, keep, err := p.pipeline.Encode(r)
+	key, value, keep, err := p.pipeline.Encode(ctx, r)
 	if err != nil || !keep {
 		return err
 	}

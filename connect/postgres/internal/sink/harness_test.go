@@ -214,7 +214,7 @@ func (r *runningSink) try(messages ...message) error {
 			Key: append([]byte(nil), m.key...), Value: append([]byte(nil), m.value...),
 			Time: r.now, Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
 		r.next++
-		_, err := r.pipeline.Decode(&records[i])
+		_, err := r.pipeline.Decode(r.Context(), &records[i])
 		r.must(err)
 		if m.topic != "" {
 			records[i].Topic = m.topic

@@ -51,7 +51,7 @@ func (r *replica) poll() {
 		batch, err := r.source.Poll(ctx)
 		r.must(err)
 		for _, record := range batch.Records {
-			key, value, _, err := r.encoder.Encode(&record)
+			key, value, _, err := r.encoder.Encode(r.Context(), &record)
 			r.must(err)
 			headers := slices.Clone(record.Headers) // the next Poll reuses them
 			for i := range headers {
@@ -69,7 +69,7 @@ func (r *replica) poll() {
 func (r *replica) deliver() error {
 	for ; len(r.pending) > 0; r.pending, r.next = r.pending[1:], r.next+1 {
 		records := []connect.SinkRecord{{Origin: r.pending[0]}}
-		_, err := r.pipeline.Decode(&records[0])
+		_, err := r.pipeline.Decode(r.Context(), &records[0])
 		r.must(err)
 		if err := r.sink.Write(r.Context(), records); err != nil {
 			return err

@@ -1,0 +1,95 @@
+package avro
+
+import (
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/schema"
+	"odradek/internal/schema/avro"
+)
+
+// Settings are the options of the mapping.
+var Settings = []connect.Setting{
+	{Name: "connect.meta.data", Type: connect.Boolean, Default: "true",
+		Doc: "Write the names, parameters and exact types of schemas as connect.* properties."},
+	{Name: "scrub.invalid.names", Type: connect.Boolean, Default: "false",
+		Doc: "Replace the characters that Avro forbids in names."},
+	{Name: "enhanced.avro.schema.support", Type: connect.Boolean, Default: "false",
+		Doc: "Name the fields of a union after the full names of its branches."},
+	{Name: "allow.optional.map.keys", Type: connect.Boolean, Default: "false",
+		Doc: "Write a map with optional string keys as an Avro map."},
+	{Name: "flatten.singleton.unions", Type: connect.Boolean, Default: "true",
+		Unsupported: "a union with one branch is always read as that branch"},
+	{Name: "discard.type.doc.default", Type: connect.Boolean, Default: "false",
+		Unsupported: "docs are always written as connect.doc"},
+}
+
+const (
+	namespace   = "io.confluent.connect.avro."
+	defaultName = namespace + "ConnectDefault"
+	entryName   = namespace + "MapEntry"
+	// defaultPrecision is written for a decimal without a precision.
+	defaultPrecision = 64
+)
+
+type format struct {
+	metadata, scrub, fullNames, optionalKeys bool
+	// isTarget is set if records are projected onto the schemas.
+	isTarget bool
+}
+
+// New returns the format for a converter's configuration.
+func New(c connect.Config, role convert.Role) (mapping.Format, error) {
+	return format{metadata: c.Bool("connect.meta.data"), scrub: c.Bool("scrub.invalid.names"),
+		fullNames: c.Bool("enhanced.avro.schema.support"), optionalKeys: c.Bool("allow.optional.map.keys"),
+		isTarget: !role.Sink || c.Bool("use.latest.version")}, nil
+}
+
+// Rename applies scrub.invalid.names.
+func (f format) Rename(name string) string {
+	if f.scrub {
+		return mapping.Scrub(name)
+	}
+	return name
+}
+
+// codec implements mapping.Codec. It walks the Avro type and its schema side by side.
+type codec struct {
+	avro   *avro.Schema
+	schema *data.Schema
+}
+
+// Compile implements mapping.Format.
+func (f format) Compile(m schema.Message) (mapping.Codec, error) {
+	parsed := m.(*avro.Schema)
+	t := translator{format: f, named: map[*avro.Type]*data.Schema{}}
+	c := codec{parsed, t.translate(parsed.Root())}
+	for _, setDefault := range t.defaults {
+		setDefault()
+	}
+	return c, t.err
+}
+
+// Schema implements mapping.Codec.
+func (c codec) Schema() *data.Schema { return c.schema }
+
+// Append implements mapping.Codec.
+func (c codec) Append(dst []byte, v any) ([]byte, error) {
+	if c.avro.Raw() {
+		raw, err := toBytes(c.avro.Root(), v)
+		return append(dst, raw...), err
+	}
+	return appendValue(dst, c.avro.Root(), c.schema, v)
+}
+
+// Decode implements mapping.Codec.
+func (c codec) Decode(payload []byte) (_ data.Value, err error) {
+	v := data.Value{Schema: c.schema}
+	if c.avro.Raw() {
+		v.Data, err = fromBytes(c.avro.Root(), c.schema, payload)
+	} else if err = c.avro.Validate(payload); err == nil {
+		v.Data, err = newReader(payload).value(c.avro.Root(), c.schema)
+	}
+	return v, err
+}

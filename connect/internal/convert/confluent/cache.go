@@ -1,0 +1,148 @@
+package confluent
+
+import (
+	"errors"
+	"fmt"
+
+	"odradek/connect/data"
+	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/schema"
+	"odradek/internal/schema/formats"
+	"odradek/internal/schema/serde"
+)
+
+const (
+	// cacheBytesMax bounds the schema texts that a converter's cache refers to.
+	cacheBytesMax = 16 << 20
+	entryBytes    = 256 // the cost of an entry without a text
+)
+
+// cache holds what a converter has derived from schemas. When it is full, it is emptied.
+type cache struct {
+	bySchema map[schemaKey]*writer
+	// byText makes equal schemas at different addresses share one registration.
+	byText   map[textKey]*writer
+	bindings map[bindingKey]*binding
+	bytes    int
+}
+
+type schemaKey struct {
+	topic  string
+	schema *data.Schema
+}
+
+type textKey struct{ topic, name, text string }
+
+type bindingKey struct {
+	entry   *serde.Entry
+	message string
+}
+
+// writer is the subject and the definition for the records of one schema in one topic.
+type writer struct {
+	serde.Writer
+	name string // of the message
+	last *binding
+	err  error
+}
+
+// binding is a message of a registered schema.
+type binding struct {
+	mapping.Codec
+	entry   *serde.Entry
+	message schema.Message
+	acyclic *data.Schema // the schema of a sink's records
+	err     error
+}
+
+func newCache() cache {
+	return cache{bySchema: map[schemaKey]*writer{}, byText: map[textKey]*writer{},
+		bindings: map[bindingKey]*binding{}}
+}
+
+func (c *cache) reserve(text string) {
+	if c.bytes > cacheBytesMax {
+		*c = newCache()
+	}
+	c.bytes += entryBytes + len(text)
+}
+
+var errSchemaless = errors.New("the record has no schema; register one and set " + useLatest +
+	"=true and " + autoRegister + "=false, or use JsonConverter or StringConverter")
+
+func (c *converter) writer(topic string, s *data.Schema) *writer {
+	w := c.bySchema[schemaKey{topic, s}]
+	if w != nil {
+		return w
+	}
+	key, err := textKey{topic: topic}, errSchemaless
+	if s != nil {
+		key.text, key.name, err = c.format.Define(s)
+	}
+	switch {
+	case c.latest || c.id >= 0:
+		w = c.named(topic, key.name)
+	case err != nil:
+		w = &writer{err: err}
+	default:
+		w = c.define(key)
+	}
+	c.reserve(key.text)
+	c.bySchema[schemaKey{topic, s}] = w
+	return w
+}
+
+// named returns a writer without a definition.
+func (c *converter) named(topic, name string) *writer {
+	return c.define(textKey{topic: topic, name: name})
+}
+
+func (c *converter) define(key textKey) *writer {
+	if w := c.byText[key]; w != nil {
+		return w
+	}
+	w := &writer{name: key.name, Writer: serde.Writer{Definition: schema.Definition{Text: key.text},
+		Register: c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
+	if c.kind != schema.Avro { // old registries know no other type, and reject the field
+		w.Type = c.kind
+	}
+	switch {
+	case c.strategy == topicStrategy:
+		w.Subject = serde.Subject(key.topic, c.role.Key)
+	case key.name == "":
+		w.err = errors.New("the subject name strategy needs a struct with a name; set one with the " +
+			"SetSchemaMetadata transform, or use TopicNameStrategy")
+	case c.strategy == recordStrategy:
+		w.Subject = key.name
+	default:
+		w.Subject = key.topic + "-" + key.name
+	}
+	if key.text != "" && w.err == nil {
+		if _, err := formats.Parse(schema.Source{Type: c.kind, Text: key.text}); err != nil {
+			w.err = fmt.Errorf("the record's schema has no valid form in %s: %w", c.kind, err)
+		}
+	}
+	c.reserve(key.text)
+	c.byText[key] = w
+	return w
+}
+
+func (c *converter) bind(entry *serde.Entry, message schema.Message) *binding {
+	key := bindingKey{entry, message.Name()}
+	if b := c.bindings[key]; b != nil {
+		return b
+	}
+	b := &binding{entry: entry, message: message}
+	if entry.Format() != c.kind {
+		b.err = fmt.Errorf("its type is %s, not %s; use the converter for that type",
+			entry.Format(), c.kind)
+	} else if b.Codec, b.err = c.format.Compile(message); b.err == nil && c.role.Sink {
+		b.acyclic, b.err = mapping.Acyclic(b.Schema())
+	}
+	if b.err != nil {
+		b.err = fmt.Errorf("schema %d: %w", entry.ID, b.err)
+	}
+	c.reserve(entry.Text)
+	c.bindings[key] = b
+	return b
+}

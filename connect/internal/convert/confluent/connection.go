@@ -1,0 +1,125 @@
+package confluent
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/internal/httptransport"
+	"odradek/internal/schema/client"
+	"odradek/internal/schema/serde"
+)
+
+const (
+	clientPrefix = "schema.registry."
+	urlSetting   = clientPrefix + "url"
+	basicSource  = "basic.auth.credentials.source"
+	userInfo     = "basic.auth.user.info"
+	bearerSource = "bearer.auth.credentials.source"
+	bearerToken  = "bearer.auth.token"
+)
+
+var connectionSettings = append([]connect.Setting{
+	{Name: urlSetting, Required: true, Doc: "The URLs of the registry, separated by commas."},
+	{Name: basicSource, Aliases: []string{clientPrefix + basicSource},
+		Values: []string{"", "URL", "USER_INFO"}, Doc: "Where the user and the password are."},
+	{Name: userInfo, Aliases: []string{clientPrefix + userInfo}, Type: connect.Password,
+		Doc: "USER:PASSWORD for Basic authentication."},
+	{Name: bearerSource, Aliases: []string{clientPrefix + bearerSource},
+		Values: []string{"", "STATIC_TOKEN"}, Doc: "Where the bearer token is."},
+	{Name: bearerToken, Aliases: []string{clientPrefix + bearerToken}, Type: connect.Password,
+		Doc: "A bearer token."},
+	{Name: "http.connect.timeout.ms", Type: connect.Int, Default: "10000",
+		Doc: "How long connecting to the registry may take."},
+	{Name: "http.read.timeout.ms", Type: connect.Int, Default: "30000",
+		Doc: "How long a request to the registry may take."},
+}, httptransport.TLSSettings(clientPrefix)...)
+
+// clientConfig validates the settings of the connection, without I/O.
+func clientConfig(config connect.Config) (client.Config, error) {
+	c := client.Config{URLs: config.String(urlSetting), Timeout: config.Duration("http.read.timeout.ms"),
+		Token: strings.TrimSpace(config.String(bearerToken))}
+	invalid := func(name, message string) (client.Config, error) {
+		return c, &connect.SettingError{Name: name, Message: message}
+	}
+	info, hasPassword := strings.TrimSpace(config.String(userInfo)), false
+	c.User, c.Password, hasPassword = strings.Cut(info, ":")
+	switch _, err := client.ParseURLs(c.URLs); {
+	case err != nil:
+		return invalid(urlSetting, err.Error())
+	case !hasPassword && (info != "" || config.String(basicSource) == "USER_INFO"):
+		return invalid(userInfo, "must have the form USER:PASSWORD")
+	case c.Token == "" && config.String(bearerSource) != "":
+		return invalid(bearerToken, "a value is required")
+	case c.Token != "" && info != "":
+		return invalid(bearerToken, "set only one of this and "+userInfo)
+	case c.Timeout <= 0:
+		return invalid("http.read.timeout.ms", "must be positive")
+	case config.Int("http.connect.timeout.ms") <= 0:
+		return invalid("http.connect.timeout.ms", "must be positive")
+	}
+	return c, nil
+}
+
+// Open implements convert.Remote.
+func (c *converter) Open(access connect.Access) (err error) {
+	config, _ := clientConfig(c.config)      // validated
+	urls, _ := client.ParseURLs(config.URLs) // likewise
+	for _, u := range urls {
+		if err := access.CheckURL(u); err != nil {
+			return fmt.Errorf("%s: %w", urlSetting, err)
+		}
+	}
+	c.transport, err = httptransport.New(access, httptransport.Options{
+		TLS: c.config.Prefixed(clientPrefix), ConnectTimeout: c.config.Duration("http.connect.timeout.ms")})
+	if err != nil {
+		return fmt.Errorf("%sssl.*: %w", clientPrefix, err)
+	}
+	config.Transport = &breaker{next: c.transport, failures: map[string]failure{}}
+	registry, err := client.New(config)
+	c.serde = serde.New(registry, serde.Options{})
+	return err
+}
+
+// Close implements convert.Remote.
+func (c *converter) Close() {
+	if c.transport != nil {
+		c.transport.CloseIdleConnections()
+	}
+}
+
+// restFactor is how much longer than a failed request the breaker rejects the next ones.
+const restFactor = 10
+
+// breaker bounds the share of time that a task waits for an instance that hangs. Each cached schema
+// is refreshed separately, and would otherwise cost a whole timeout.
+type breaker struct {
+	next     http.RoundTripper
+	failures map[string]failure // by host
+}
+
+type failure struct {
+	cause error
+	until time.Time
+}
+
+// RoundTrip implements http.RoundTripper.
+func (b *breaker) RoundTrip(request *http.Request) (*http.Response, error) {
+	began := time.Now()
+	if f := b.failures[request.URL.Host]; began.Before(f.until) {
+		if request.Body != nil {
+			return nil, errors.Join(f.cause, request.Body.Close())
+		}
+		return nil, f.cause
+	}
+	response, err := b.next.RoundTrip(request)
+	if err != nil {
+		b.failures[request.URL.Host] = failure{
+			cmp.Or(request.Context().Err(), err), time.Now().Add(restFactor * time.Since(began))}
+	}
+	return response, err
+}

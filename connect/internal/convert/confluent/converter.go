@@ -1,0 +1,190 @@
+package confluent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
+)
+
+// converter implements convert.Remote.
+type converter struct {
+	config    connect.Config
+	role      convert.Role
+	kind      schema.Type
+	format    mapping.Format
+	strategy  string
+	id        int // use.schema.id, or negative
+	latest    bool
+	projector mapping.Projector
+
+	transport *http.Transport
+	serde     *serde.Serde
+	cache
+}
+
+func newConverter(
+	config connect.Config, role convert.Role, t schema.Type, format mapping.Format,
+) *converter {
+	c := &converter{config: config, role: role, kind: t, format: format, cache: newCache(),
+		strategy: config.String("value.subject.name.strategy"),
+		id:       config.Int(useID), latest: config.Bool(useLatest)}
+	if role.Key {
+		c.strategy = config.String("key.subject.name.strategy")
+	}
+	c.projector.ReplaceNull = !role.Sink && !config.Bool("ignore.default.for.nullables")
+	if renamer, ok := format.(interface{ Rename(string) string }); ok {
+		c.projector.Rename = renamer.Rename
+	}
+	return c
+}
+
+// Append implements convert.Remote.
+func (c *converter) Append(
+	ctx context.Context, dst []byte, topic string, v data.Value,
+) ([]byte, error) {
+	if v.Data == nil {
+		return nil, nil
+	}
+	target, err := c.target(ctx, c.writer(topic, v.Schema))
+	if err != nil {
+		return nil, c.unusable(err)
+	}
+	value, err := c.project(v, target, target.Schema())
+	if err != nil {
+		return nil, err
+	}
+	return target.Append(serde.AppendPrefix(dst, target.entry.ID, target.message), value)
+}
+
+// target returns the registered schema that a writer's records are converted to.
+func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
+	if w.err != nil {
+		return nil, w.err
+	}
+	entry, err := c.lookUp(ctx, w)
+	if err != nil {
+		return nil, fmt.Errorf("subject %s: %w", w.Subject, err)
+	}
+	if w.last == nil || w.last.entry != entry {
+		message, err := entry.Schema.Message(w.name)
+		if err != nil { // the names of a selected schema can differ from the source's
+			if message, err = entry.Schema.Message(""); err != nil {
+				return nil, err
+			}
+		}
+		w.last = c.bind(entry, message)
+	}
+	return w.last, w.last.err
+}
+
+func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, err error) {
+	switch {
+	case c.id >= 0 && !c.role.Sink:
+		entry, err = c.serde.ByID(ctx, w.Subject, c.id)
+	case c.latest:
+		entry, err = c.serde.ByVersion(ctx, w.Subject, schema.Latest)
+	default:
+		entry, err = c.serde.ByWriter(ctx, &w.Writer)
+	}
+	switch {
+	case errors.Is(err, schema.ErrNotFound):
+		return nil, fmt.Errorf("%w; register the schema, or check %s and %s",
+			err, urlSetting, autoRegister)
+	case errors.Is(err, schema.ErrRejected):
+		return nil, fmt.Errorf("%w; change the subject's compatibility level or mode, or the source",
+			err)
+	}
+	return entry, err
+}
+
+func (c *converter) project(v data.Value, b *binding, to *data.Schema) (any, error) {
+	value, err := c.projector.Project(v, to)
+	switch {
+	case err == nil:
+		return value, nil
+	case mapping.IsMismatch(err):
+		return nil, c.unusable(fmt.Errorf("the record does not match schema %d: %w; register a "+
+			"version that matches, or adapt the record with a transform", b.entry.ID, err))
+	}
+	return nil, fmt.Errorf("schema %d: %w", b.entry.ID, err)
+}
+
+// Decode implements convert.Remote.
+func (c *converter) Decode(
+	ctx context.Context, raw []byte, topic string, headers []connect.Header,
+) (v data.Value, err error) {
+	if raw == nil {
+		return v, nil
+	}
+	payload, err := c.serde.Open(ctx, "", raw, c.header(headers))
+	if err != nil {
+		return v, c.explain(err, raw)
+	}
+	b := c.bind(payload.Entry, payload.Message)
+	if b.err != nil {
+		return v, c.unusable(b.err)
+	}
+	if v, err = b.Decode(payload.Data); err != nil {
+		return v, fmt.Errorf("schema %d: %w", b.entry.ID, err)
+	}
+	if c.latest {
+		if b, err = c.target(ctx, c.named(topic, payload.Message.Name())); err != nil {
+			return v, c.unusable(err)
+		}
+	}
+	if v.Schema == b.acyclic || v.Schema == nil && mapping.IsDocument(b.acyclic) {
+		return v, nil
+	}
+	value, err := c.project(v, b, b.acyclic)
+	return data.Value{Schema: b.acyclic, Data: value}, err
+}
+
+// header returns the header that names the schema, or nil.
+func (c *converter) header(headers []connect.Header) []byte {
+	name := serde.ValueHeader
+	if c.role.Key {
+		name = serde.KeyHeader
+	}
+	for _, h := range slices.Backward(headers) {
+		if h.Key == name {
+			return h.Value
+		}
+	}
+	return nil
+}
+
+// explain classifies a failure to find the schema of a record. An unknown ID is not held against
+// the record, because a wrong, new or restored registry knows none of a topic's IDs. No registry
+// assigns the ID 0, with which small big-endian integers begin.
+func (c *converter) explain(err error, raw []byte) error {
+	switch zeros := make([]byte, 5); {
+	case errors.Is(err, serde.ErrNoSchema),
+		errors.Is(err, schema.ErrNotFound) && len(raw) >= len(zeros) && slices.Equal(raw[:5], zeros):
+		return fmt.Errorf("%w; use the converter that matches the topic's format", serde.ErrNoSchema)
+	case errors.Is(err, schema.ErrNotFound):
+		return c.unusable(fmt.Errorf("%w; check that %s is the registry of the topic's producers",
+			err, urlSetting))
+	case errors.Is(err, serde.ErrUnparsable), errors.Is(err, schema.ErrReference),
+		errors.Is(err, schema.ErrRejected):
+		return c.unusable(err)
+	}
+	return err
+}
+
+// unusable marks an error that is about a schema, unless it is an outage.
+func (c *converter) unusable(err error) error {
+	if schema.Outage(err) || c.config.Bool(tolerateSchema) {
+		return err
+	}
+	return fmt.Errorf("%w: %w (errors.tolerance=all skips such records only with the converter's "+
+		"%s=true)", convert.ErrSchema, err, tolerateSchema)
+}

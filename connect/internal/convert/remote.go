@@ -1,0 +1,28 @@
+package convert
+
+import (
+	"context"
+	"errors"
+
+	"odradek/connect"
+	"odradek/connect/data"
+)
+
+// Role is what a converter is used for.
+type Role struct{ Key, Sink bool }
+
+// Remote is a converter that keeps its schemas in a registry. It is not safe for concurrent use.
+// Test its errors with schema.Outage and for ErrSchema: only the others are about the record.
+type Remote interface {
+	// Open prepares the connection, and sends no request. It must precede the other methods.
+	Open(connect.Access) error
+	// Append is like that of a Converter.
+	Append(ctx context.Context, dst []byte, topic string, v data.Value) ([]byte, error)
+	// Decode is like that of a Converter.
+	Decode(ctx context.Context, raw []byte, topic string, h []connect.Header) (data.Value, error)
+	Close()
+}
+
+// ErrSchema marks a failure that would affect every record of a schema. Skipping those would lose a
+// whole table or topic, so errors.tolerance does not apply.
+var ErrSchema = errors.New("unusable schema")
