@@ -30,6 +30,7 @@ func TestRecordsWithSchemas(t *testing.T) {
 		"decode": schemaTopic.decode, "undecodable": schemaTopic.undecodable,
 		"outage": schemaTopic.outage, "integers": schemaTopic.integers,
 		"unknown": schemaTopic.unknownIDs, "produce": schemaTopic.produce,
+		"expansion": schemaTopic.expansion,
 	} {
 		cluster.CreateTopic(name, 1)
 		t.Run(name, func(t *testing.T) {
@@ -118,23 +119,36 @@ func (v schemaTopic) outage() {
 	}
 }
 
-// integers checks keys that begin like a schema ID, and of which some would even parse.
+// integers checks keys that begin like a schema ID, and one that even parses.
 func (v schemaTopic) integers() {
+	integer := func(n uint64) *kgo.Record {
+		return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, n)}
+	}
 	var records []*kgo.Record
-	for i := range uint64(40) {
-		for _, key := range []uint64{i, 1<<24 | 0x808001, i << 32} {
-			records = append(records, &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key)})
-		}
-		records = append(records, &kgo.Record{Key: fmt.Appendf(nil, "\x00%015x", i*0x9e3779b97f4a7c15)})
+	for i := range uint64(200) {
+		records = append(records, integer(i), integer(1<<24+i), integer(1_800_000_000_000+i),
+			&kgo.Record{Key: fmt.Appendf(nil, "\x00%015x", i*0x9e3779b97f4a7c15)})
 	}
 	v.writeRecords(records...)
 	before := v.registry.requests.Load()
-	v.get(v.path).expect(200, "50 records").lacks("Avro", "decoded")
-	if n := v.registry.requests.Load() - before; n != 1 {
+	v.get(v.path+"?q=id").expect(200, "No matches").lacks("decoded")
+	if n := v.registry.requests.Load() - before; n > 4 {
 		v.t.Errorf("sent %d requests", n)
 	}
-	v.get(v.path+"?q=id").expect(200, "No matches").lacks("decoded")
-	v.get(v.path+"/records/0/1?key=schema").expect(200, "Decoded with Avro 1")
+	v.get(v.path).expect(200, "50 records").lacks("Avro", "decoded")
+	v.writeRecords(integer(1<<24 | 0x808001))
+	v.get(v.path+"?q=id").expect(200, "No matches", "can be an integer or have schema 1")
+	v.get(v.path+"?q=id&key=schema").expect(200, "1 record,", `{"id":8192}`)
+	v.get(v.path + "?q=id&key=int").expect(200).lacks("decoded")
+}
+
+// expansion checks a small payload whose JSON is large.
+func (v schemaTopic) expansion() {
+	name := strings.Repeat("n", 10_000)
+	id := v.registry.add("large", schema.Avro,
+		`{"type":"array","items":{"type":"enum","name":"E","symbols":["`+name+`"]}}`)
+	v.write(prefixed(id, append(binary.AppendVarint(nil, 2000), make([]byte, 2001)...)...), order(7))
+	v.get(v.path).expect(200, "exceeds 16", `{"id":7}`)
 }
 
 func (v schemaTopic) unknownIDs() {

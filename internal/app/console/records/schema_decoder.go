@@ -3,11 +3,9 @@ package records
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,8 +23,6 @@ const (
 	decodedBytesMax = 16 << 20 // of one key or value, as JSON
 	// missesMax bounds the failed lookups. Binary data can look like a new schema ID in each record.
 	missesMax = 20
-	// plausibleIDMax exceeds the IDs that registries assign, and is below most random ones.
-	plausibleIDMax = 1 << 24
 )
 
 const rawHint = "To use the stored bytes instead, show keys and values as Text or Hex."
@@ -43,8 +39,8 @@ type schemaDecoder struct {
 	ctx      context.Context
 	registry *registry.Connection // nil if the console has none
 	timeLeft time.Duration
-	// misses has the error for each schema identifier that could not be resolved.
-	misses map[string]error
+	// misses has, for keys and for values, the error of each identifier that could not be resolved.
+	misses map[string]map[string]error
 	// subjects has the result of looking up the topic's subjects.
 	subjects map[string]error
 	buffers  map[string][]byte
@@ -62,29 +58,24 @@ type decoded struct {
 	err    error
 }
 
-// schemaLink names the schema of a key or value.
-type schemaLink struct{ Format, ID, Message, URL string }
-
 func (b *browser) newSchemaDecoder(r *web.Request) (*schemaDecoder, error) {
 	connection, err := registry.Connect(r, b.registry)
 	return &schemaDecoder{ctx: r.Context(), registry: connection, timeLeft: r.Timeout() / 2,
-		misses: map[string]error{}, subjects: map[string]error{}, buffers: map[string][]byte{}}, err
+		misses:   map[string]map[string]error{"key": {}, "value": {}},
+		subjects: map[string]error{}, buffers: map[string][]byte{}}, err
 }
 
 // decode decodes the "key" or "value" of a record, if the format asks for that. d can be nil.
-func (d *schemaDecoder) decode(record *kgo.Record, part string, as display.Format) decoded {
-	data, header := framed(record, part)
-	if d == nil || data == nil || !showsDecoded(as) {
+func (d *schemaDecoder) decode(record *kgo.Record, part string, as display.Format) (out decoded) {
+	f := frameOf(record, part)
+	if d == nil || f.data == nil || !showsDecoded(as) {
 		return decoded{}
 	}
-	subject := serde.Subject(record.Topic, part == "key")
-	var out decoded
-	if as == asSchema {
-		out = d.open(subject, part, data, header)
-	} else if ok, err := d.hasSchema(subject, data, header); ok {
-		out = d.open(subject, part, data, header)
-	} else {
-		out.err = err
+	switch e := f.evidence(); {
+	case as == asSchema || e == schemaLike:
+		out = d.open(f)
+	case e != noSchema && d.registry != nil:
+		out = d.openDoubtful(f, e)
 	}
 	if out.err != nil {
 		d.report(record, part, out.err)
@@ -92,49 +83,31 @@ func (d *schemaDecoder) decode(record *kgo.Record, part string, as display.Forma
 	return out
 }
 
-// framed returns a key or value, and the header that names its schema, if any.
-func framed(record *kgo.Record, part string) (data, header []byte) {
-	data, name := record.Value, serde.ValueHeader
-	if part == "key" {
-		data, name = record.Key, serde.KeyHeader
-	}
-	for _, h := range record.Headers {
-		if h.Key == name {
-			header = h.Value
-		}
-	}
-	return data, header
-}
-
-// hasSchema reports whether data is meant to be in a wire format. A 64-bit integer or a hash can
-// begin like one by chance, and may even parse, so such data counts only if the topic has a subject.
-func (d *schemaDecoder) hasSchema(subject string, data, header []byte) (bool, error) {
-	const idBytes, guidBytes, integerBytes = 5, 17, 8
-	switch {
-	case header != nil:
-		return true, nil
-	case len(data) >= idBytes && data[0] == 0:
-		id := binary.BigEndian.Uint32(data[1:])
-		if id == 0 {
-			return false, nil
-		} else if id < plausibleIDMax && len(data) != integerBytes {
-			return true, nil
-		}
-	case len(data) < guidBytes || data[0] != 1:
-		return false, nil
-	}
-	if d.registry == nil {
-		return false, nil
-	}
-	err, known := d.subjects[subject]
+// openDoubtful decodes data that can look like a wire format by chance, and even parse, only if the
+// topic has a subject.
+func (d *schemaDecoder) openDoubtful(f frame, e evidence) decoded {
+	err, known := d.subjects[f.subject]
 	if !known {
-		_, err = d.registry.Serde().ByVersion(d.lookupContext(false), subject, schema.Latest)
-		d.subjects[subject] = err
+		_, err = d.registry.Serde().ByVersion(d.lookupContext(false), f.subject, schema.Latest)
+		d.subjects[f.subject] = err
 	}
-	if schema.Outage(err) {
-		return false, err
+	switch {
+	case schema.Outage(err):
+		return decoded{err: err}
+	case !errors.Is(err, schema.ErrNotFound):
+		return d.open(f)
+	case e != integerLike:
+		return decoded{}
 	}
-	return !errors.Is(err, schema.ErrNotFound), nil
+	// The records can be copies from another topic, or use another naming strategy.
+	switch out := d.open(f); {
+	case out.schema != nil:
+		return decoded{err: fmt.Errorf("its 8 bytes can be an integer or have schema %s; show it as "+
+			"Integer or Schema", out.schema.ID)}
+	case errors.Is(out.err, schema.ErrUnavailable) || out.err == errSlow:
+		return out
+	}
+	return decoded{}
 }
 
 // lookupContext returns a cancelled context, which leaves only the cache, if cacheOnly is set or the
@@ -148,63 +121,43 @@ func (d *schemaDecoder) lookupContext(cacheOnly bool) context.Context {
 	return ctx
 }
 
-func (d *schemaDecoder) open(subject, part string, data, header []byte) decoded {
+func (d *schemaDecoder) open(f frame) decoded {
 	if d.registry == nil {
 		return decoded{err: errNoRegistry}
 	} else if d.timeLeft <= 0 || d.ctx.Err() != nil {
 		return decoded{err: errSlow}
 	}
 	defer func(start time.Time) { d.timeLeft -= time.Since(start) }(time.Now())
-	payload, err := d.resolve(subject, data, header)
+	payload, err := d.resolve(f)
 	if err != nil {
 		return decoded{err: err}
 	}
-	link := linkTo(payload, subject, identifierOf(data, header))
-	json, err := payload.AppendJSON(d.buffers[part][:0])
+	link := f.link(payload)
+	json, err := payload.AppendJSON(d.buffers[f.part][:0])
 	if err != nil {
 		return decoded{err: fmt.Errorf("the data does not match schema %s: %w", link.ID, err)}
 	} else if len(json) > decodedBytesMax {
 		return decoded{err: fmt.Errorf("its JSON exceeds %s; read it with odradek consume --decode",
 			units.ByteSize(decodedBytesMax))}
 	}
-	d.buffers[part] = json
+	d.buffers[f.part] = json
 	return decoded{json: json, schema: link}
 }
 
 // resolve is like Serde.Open, and bounds the lookups that fail.
-func (d *schemaDecoder) resolve(subject string, data, header []byte) (serde.Payload, error) {
-	identifier := identifierOf(data, header)
-	if err := d.misses[string(identifier)]; err != nil {
+func (d *schemaDecoder) resolve(f frame) (serde.Payload, error) {
+	misses := d.misses[f.part]
+	if err := misses[string(f.identifier())]; err != nil {
 		return serde.Payload{}, err
 	}
-	full := len(d.misses) == missesMax
-	payload, err := d.registry.Serde().Open(d.lookupContext(full), subject, data, header)
+	full := len(misses) == missesMax
+	payload, err := d.registry.Serde().Open(d.lookupContext(full), f.subject, f.data, f.header)
 	if (full || d.unavailable != nil) && errors.Is(err, schema.ErrUnavailable) {
 		err = cmp.Or(d.unavailable, errMisses)
 	} else if !full && (schema.Outage(err) || errors.Is(err, schema.ErrNotFound)) {
-		d.misses[string(identifier)] = err
+		misses[string(f.identifier())] = err
 	}
 	return payload, err
-}
-
-// identifierOf returns the magic byte with the ID or GUID that follows it.
-func identifierOf(data, header []byte) []byte {
-	if header != nil {
-		data = header
-	}
-	if len(data) > 0 && data[0] == 0 {
-		return data[:min(len(data), 5)]
-	}
-	return data[:min(len(data), 17)]
-}
-
-func linkTo(p serde.Payload, subject string, identifier []byte) *schemaLink {
-	id := strconv.Itoa(p.ID)
-	if b := identifier[1:]; identifier[0] != 0 {
-		id = fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-	}
-	return &schemaLink{Format: registry.FormatName(p.Format()), ID: id, Message: p.Message.Name(),
-		URL: withQuery(web.Path("schema-ids", id), "subject", subject)}
 }
 
 // report remembers the first failure of each class.
