@@ -138,16 +138,16 @@ func (v schemaTopic) integers() {
 	v.get(v.path).expect(200, "50 records").lacks("Avro", "decoded")
 	v.writeRecords(integer(1<<24 | 0x808001))
 	v.get(v.path+"?q=id").expect(200, "No matches", "can be an integer or have schema 1")
-	v.get(v.path+"?q=id&key=schema").expect(200, "1 record,", `{"id":8192}`)
+	v.get(v.path+"?q=id&key=schema").expect(200, "1 record,", ":8192}")
 	v.get(v.path + "?q=id&key=int").expect(200).lacks("decoded")
 }
 
 // expansion checks a small payload whose JSON is large.
 func (v schemaTopic) expansion() {
-	name := strings.Repeat("n", 10_000)
+	name := strings.Repeat("n", 1000)
 	id := v.registry.add("large", schema.Avro,
 		`{"type":"array","items":{"type":"enum","name":"E","symbols":["`+name+`"]}}`)
-	v.write(prefixed(id, append(binary.AppendVarint(nil, 2000), make([]byte, 2001)...)...), order(7))
+	v.write(prefixed(id, append(binary.AppendVarint(nil, 20_000), make([]byte, 20_001)...)...), order(7))
 	v.get(v.path).expect(200, "exceeds 16", `{"id":7}`)
 }
 

@@ -1,6 +1,7 @@
 package webconsole
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,7 +11,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/app/console/registry"
 )
 
 func TestInvalidFlags(t *testing.T) {
@@ -18,6 +21,7 @@ func TestInvalidFlags(t *testing.T) {
 	taken := clitest.SilentListener(t).Addr().String()
 	for args, want := range map[string]string{
 		"--console localhost":             "expected HOST:PORT",
+		listen + "registry-user a":        "require --console-registry-url",
 		"--console " + taken:              "address already in use",
 		"--console-read-only":             "requires --console HOST:PORT",
 		listen + "https-key k.pem":        "requires --console-https-cert",
@@ -27,7 +31,7 @@ func TestInvalidFlags(t *testing.T) {
 		listen + "connect-url a:b@c.test": "with --console-connect-user",
 	} {
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-		e := Embed(&console.Console{}, flags)
+		e := Embed(&console.Console{Getenv: func(string) string { return "" }}, flags)
 		if err := flags.Parse(strings.Fields(args)); err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +51,7 @@ func TestBarePortAndWindowsPEM(t *testing.T) {
 		t.Fatal(err)
 	}
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
-	e := Embed(&console.Console{}, flags)
+	e := Embed(&console.Console{Getenv: func(string) string { return "" }}, flags)
 	if err := flags.Parse([]string{"--console", "0", "--console-https-cert", path}); err != nil {
 		t.Fatal(err)
 	}
@@ -66,6 +70,32 @@ func TestInvalidProxyFlagsAreNamed(t *testing.T) {
 		o.prefix = "console-"
 		if err := o.parseProxy(&o.config); err == nil || !strings.Contains(err.Error(), flag) {
 			t.Errorf("%s: got %v", flag, err)
+		}
+	}
+}
+
+func TestRegistryFlags(t *testing.T) {
+	for _, c := range []struct {
+		arguments, variable, want string
+		trusted                   bool
+	}{
+		{"", "", "", false},
+		{"", "127.0.0.1:1", "127.0.0.1:1", true},
+		{"--console-registry-url https://registry.test", "127.0.0.1:1", "https://registry.test", true},
+		{"--console-registry-url http://registry.test", "", "http://registry.test", false},
+	} {
+		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+		environment := map[string]string{connection.RegistryURLVariable: c.variable}
+		e := Embed(&console.Console{Getenv: func(name string) string { return environment[name] }}, flags)
+		if err := flags.Parse(strings.Fields("--console 0 " + c.arguments)); err != nil {
+			t.Fatal(err)
+		} else if err := e.Listen(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		e.Close()
+		got := cmp.Or(e.options.config.Registry, &registry.Config{})
+		if got.URLs != c.want || got.Trusted != c.trusted {
+			t.Errorf("%+v: got %q, trusted: %t", c, got.URLs, got.Trusted)
 		}
 	}
 }
