@@ -63,6 +63,8 @@ func (c *compiler) compile(path, text string) (*file, error) {
 	case err != nil:
 	case p == nil:
 		p, f.explicit, err = c.compileSource(path, text)
+	case p.GetEdition() > descriptorpb.Edition_EDITION_2023:
+		err = errEdition
 	default:
 		_, err = c.prepare(p)
 	}
@@ -121,7 +123,11 @@ func unmarshalFile(data []byte) (*descriptorpb.FileDescriptorProto, error) {
 
 var noTypes *protoregistry.Types
 
-var unknownMeta = regexp.MustCompile(`unknown extension \.?confluent\.\w+_meta`)
+var (
+	unknownMeta  = regexp.MustCompile(`unknown extension \.?confluent\.\w+_meta`)
+	laterEdition = regexp.MustCompile(`(?m)^\s*edition\s*=\s*["']20(2[4-9]|[3-9])`)
+	errEdition   = errors.New("editions after 2023 are not supported; use proto2, proto3 or edition 2023")
+)
 
 // compileSource compiles .proto source, including the two liberties that Confluent's Java libraries
 // take: map entry types as messages, and Confluent's options without their import.
@@ -131,6 +137,9 @@ func (c *compiler) compileSource(
 	p, explicit, err := c.link(path, text)
 	if err != nil && unknownMeta.MatchString(err.Error()) && !strings.Contains(text, metaPath) {
 		p, explicit, err = c.link(path, text+"\nimport \""+metaPath+"\";")
+	}
+	if err != nil && laterEdition.MatchString(text) {
+		return nil, nil, errEdition
 	}
 	if at, ok := err.(reporter.ErrorWithPos); ok {
 		err = at.Unwrap()

@@ -17,7 +17,9 @@ const (
 	workMax    = 200_000_000
 	tokenWork  = 150 // to parse a token
 	symbolWork = 20  // to index a symbol of an import
-	lookupWork = 5   // to look for a name in one scope of one file
+	lookupWork = 5   // to look for a name in one scope of one file, after searching for that file
+
+	columnsPerWork = 20 // the parser finds a token's column by counting from the start of its line
 
 	nameBytesMax = 1024 // of a full name
 )
@@ -25,21 +27,25 @@ const (
 func (c *compiler) spend(work int) error {
 	if c.work += work; c.work > workMax {
 		return errors.New("the schema and its imports are too large to compile; " +
-			"remove the definitions and imports that its records do not need")
+			"remove unused definitions and imports, and break very long lines")
 	}
 	return nil
 }
 
-// checkText bounds the nesting and the number of tokens in source. It must recognize comments and
+// checkText bounds the nesting of source and the work to parse it. It must recognize comments and
 // strings as the parser does.
 func (c *compiler) checkText(text string) error {
-	depth, tokens := 0, 0
+	depth, work, lineStart := 0, 0, 0
 	for i := 0; i < len(text); i++ {
 		switch b := text[i]; {
+		case b == '\n':
+			lineStart = i
+			continue
 		case b <= ' ' || isWord(b) && i > 0 && isWord(text[i-1]):
 			continue
 		case strings.HasPrefix(text[i:], "//"):
 			i = skipTo(text, i+2, "\n")
+			lineStart = i
 		case strings.HasPrefix(text[i:], "/*"):
 			i = skipTo(text, i+2, "*/")
 		case b == '"' || b == '\'':
@@ -55,9 +61,9 @@ func (c *compiler) checkText(text string) error {
 		case b == '}' || b == ']' || b == '>':
 			depth = max(depth-1, 0)
 		}
-		tokens++
+		work += tokenWork + (i-lineStart)/columnsPerWork
 	}
-	return c.spend(tokens * tokenWork)
+	return c.spend(work)
 }
 
 var errSchemaNesting = fmt.Errorf("the schema is nested more than %d deep", schema.NestingMax)
@@ -82,31 +88,35 @@ func (c *compiler) checkSize(p *descriptorpb.FileDescriptorProto, visible int) e
 func (c *compiler) checkElement(m protoreflect.Message, length, scopes, visible int) error {
 	lookups := 0
 	switch e := m.Interface().(type) {
-	case *descriptorpb.FileDescriptorProto:
 	case *descriptorpb.SourceCodeInfo:
 		return nil
+	case *descriptorpb.MethodDescriptorProto:
+		lookups = 2
+	case *descriptorpb.FieldDescriptorProto:
+		if e.TypeName != nil || e.Extendee != nil {
+			lookups = 1
+		}
 	case *descriptorpb.UninterpretedOption:
 		if len(e.Name) > schema.NestingMax {
 			return errSchemaNesting
 		}
 		lookups = len(e.Name) + strings.Count(e.GetAggregateValue(), "[")
-	case interface{ GetName() string }:
-		length, scopes = length+1+len(e.GetName()), scopes+1
+	}
+	_, isFile := m.Interface().(*descriptorpb.FileDescriptorProto)
+	if named, ok := m.Interface().(interface{ GetName() string }); ok && !isFile {
+		length, scopes = length+1+len(named.GetName()), scopes+1
 		c.symbols++
-		if f, ok := e.(*descriptorpb.FieldDescriptorProto); !ok || f.TypeName != nil || f.Extendee != nil {
-			lookups = 1
-		}
 	}
 	if length > nameBytesMax {
 		return fmt.Errorf("a full name in the schema is longer than %d bytes", nameBytesMax)
 	}
-	err := c.spend(length + lookups*scopes*visible*lookupWork)
+	err := c.spend(length + lookups*scopes*visible*(lookupWork+visible/2))
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case err != nil || f.Message() == nil:
 		case f.IsList():
 			n := v.List().Len()
-			err = c.spend(n * n / 2)
+			err = c.spend(n * n)
 			for i := 0; i < n && err == nil; i++ {
 				err = c.checkElement(v.List().Get(i).Message(), length, scopes, visible)
 			}

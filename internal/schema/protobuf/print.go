@@ -3,6 +3,7 @@ package protobuf
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -78,12 +79,15 @@ func printFile(p *descriptorpb.FileDescriptorProto, imports *protoregistry.Files
 	if err := printer.PrintProtoFile(f, &out); err != nil {
 		return "", plain(err)
 	}
-	text := blankLines.Replace(string(out))
+	text := blankLines.Replace(dottedExtension.ReplaceAllString(string(out), "$1$2"))
 	if len(text) > schema.TextBytesMax {
 		return "", errTextSize
 	}
 	return text, nil
 }
+
+// The printer gives an extension in a message literal a leading dot, which is a syntax error there.
+var dottedExtension = regexp.MustCompile(`("(?:[^"\\]|\\.)*")|(\[)\.`)
 
 var blankLines = strings.NewReplacer("\nmessage ", "\n\nmessage ", "\nenum ", "\n\nenum ",
 	"\nservice ", "\n\nservice ", "\nextend ", "\n\nextend ")
@@ -140,25 +144,28 @@ func arrange(p *descriptorpb.FileDescriptorProto) *descriptorpb.SourceCodeInfo {
 func (l *layout) scope(
 	path []int32, name string, list int32, messages []*descriptorpb.DescriptorProto, fields []member,
 ) {
-	implicit := map[string]bool{} // by the type name of the declaring field
+	// The type of the field that declares a message, by the message's type name.
+	implicit := map[string]descriptorpb.FieldDescriptorProto_Type{}
 	typeName := func(i int) string { return "." + join(name, messages[i].GetName()) }
 	for i, m := range messages {
-		implicit[typeName(i)] = m.GetOptions().GetMapEntry()
+		if m.GetOptions().GetMapEntry() {
+			implicit[typeName(i)] = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE
+		}
 	}
 	for _, f := range fields {
 		if l.groups && f.GetType() == descriptorpb.FieldDescriptorProto_TYPE_GROUP {
-			implicit[f.GetTypeName()] = true
+			implicit[f.GetTypeName()] = f.GetType()
 		}
 	}
 	next := 0
 	placeMessages := func() {
-		for ; next < len(messages) && !implicit[typeName(next)]; next++ {
+		for ; next < len(messages) && implicit[typeName(next)] == 0; next++ {
 			l.place(path, list, int32(next))
 		}
 	}
 	placeMessages()
 	for _, f := range fields {
-		if l.place(path, f.list, f.index); implicit[f.GetTypeName()] {
+		if l.place(path, f.list, f.index); implicit[f.GetTypeName()] == f.GetType() {
 			next++
 			placeMessages()
 		}
