@@ -10,6 +10,13 @@ import (
 	"odradek/internal/schema"
 )
 
+// The error codes that callers distinguish.
+const (
+	CodeNoSubject     = 40401
+	CodeNoVersion     = 40402
+	CodeInvalidSchema = 42201
+)
+
 // Code returns the registry's error code in err, such as 40401, or 0 if there is none.
 func Code(err error) int {
 	if response, ok := errors.AsType[*sr.ResponseError](err); ok {
@@ -33,8 +40,8 @@ func Unsupported(err error) bool {
 		status == http.StatusNotFound && !errors.Is(err, schema.ErrNotFound)
 }
 
-// classify wraps an error of sr with its class. Only a registry's own error codes count as a verdict
-// on a schema: a proxy without a backend also responds with 404.
+// classify wraps an error of sr with its class. Only a registry's own error codes count as a
+// verdict on a schema: a proxy without a backend also responds with 404.
 func classify(err error) error {
 	response, ok := errors.AsType[*sr.ResponseError](err)
 	switch {

@@ -65,6 +65,16 @@ func (c *Client) Mode(ctx context.Context, scope string) (mode string, own bool,
 	return c.inherited(ctx, "mode", "mode", scope)
 }
 
+// OwnMode returns the mode that is set for a scope itself, or "".
+func (c *Client) OwnMode(ctx context.Context, scope string) (string, error) {
+	var response struct{ Mode string }
+	err := c.Do(ctx, http.MethodGet, scoped("mode", scope), nil, nil, &response)
+	if scope != "" && errors.Is(err, schema.ErrNotFound) {
+		return "", nil
+	}
+	return response.Mode, err
+}
+
 func (c *Client) inherited(
 	ctx context.Context, resource, key, scope string,
 ) (value string, own bool, err error) {
@@ -110,7 +120,7 @@ func (c *Client) SetMode(ctx context.Context, scope, mode string, force bool) er
 		map[string]string{"mode": mode}, new(Settings))
 }
 
-// DeleteMode removes the mode of a subject or context, which then inherits it. It need not have one.
+// DeleteMode removes the mode of a subject or context, if it has one. It then inherits its mode.
 func (c *Client) DeleteMode(ctx context.Context, scope string) error {
 	return c.unset(ctx, "mode", scope)
 }

@@ -1,8 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -87,7 +89,7 @@ func (c *Client) History(ctx context.Context, subject string, deleted bool) ([]R
 			return nil, err
 		}
 		_, isLive := slices.BinarySearch(live, number)
-		v.Subject, v.Version = subject, number
+		v.Subject, v.Version = cmp.Or(v.Subject, subject), number
 		history[i] = Revision{v, !isLive}
 	}
 	return history, nil
@@ -98,6 +100,9 @@ type Place struct {
 	Subject string `json:"subject"`
 	Version int    `json:"version"`
 }
+
+// String describes the place for a message.
+func (p Place) String() string { return fmt.Sprintf("%s version %d", p.Subject, p.Version) }
 
 // Places returns the live versions that have a schema ID. The subject selects the context.
 func (c *Client) Places(ctx context.Context, subject string, id int) (places []Place, err error) {

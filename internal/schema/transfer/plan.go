@@ -1,0 +1,190 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/client"
+	"odradek/internal/schema/formats"
+)
+
+// conflictsMax is how many conflicts an error lists.
+const conflictsMax = 20
+
+// ErrConflict means that the target has other schemas under the snapshot's IDs or versions.
+var ErrConflict = errors.New("the registry's contents conflict with the export")
+
+// Plan is the difference between a snapshot and a registry.
+type Plan struct {
+	// Add lists the missing versions. Each follows its references and its subject's earlier versions.
+	Add []client.Revision
+	// Delete lists the versions that are live in the registry but soft-deleted in the snapshot.
+	Delete []client.Revision
+	// Settings lists the scopes whose config or mode differs.
+	Settings []Change
+
+	snapshot *Snapshot
+}
+
+// Change has a scope's settings in the registry and in the snapshot.
+type Change struct{ From, To Scope }
+
+// ConfigDiffers reports whether the config changes.
+func (c Change) ConfigDiffers() bool {
+	// The registry's own config is only overlaid, because each product reports other defaults.
+	if c.To.Name != "" && len(c.To.Config) == 0 {
+		return len(c.From.Config) > 0
+	}
+	for key, value := range c.To.Config {
+		if !sameJSON(value, c.From.Config[key]) {
+			return true
+		}
+	}
+	return false
+}
+
+// Compare returns what an import would change. It changes nothing.
+func (s *Snapshot) Compare(ctx context.Context, c *client.Client) (*Plan, error) {
+	p := &Plan{snapshot: s}
+	if err := p.compareVersions(ctx, c); err != nil {
+		return nil, err
+	}
+	return p, p.compareSettings(ctx, c)
+}
+
+func (p *Plan) compareSettings(ctx context.Context, c *client.Client) (err error) {
+	p.Settings, err = client.Each(p.snapshot.Scopes, func(to Scope) (Change, error) {
+		from, err := readScope(ctx, c, to.Name)
+		return Change{from, to}, err
+	})
+	p.Settings = slices.DeleteFunc(p.Settings, func(c Change) bool {
+		return c.From.Mode == c.To.Mode && !c.ConfigDiffers()
+	})
+	return err
+}
+
+func (p *Plan) compareVersions(ctx context.Context, c *client.Client) error {
+	x, err := p.snapshot.index()
+	if err != nil {
+		return err
+	}
+	ordered := x.inOrder()
+	var subjects []string
+	for _, v := range ordered {
+		subjects = append(subjects, v.Subject)
+	}
+	histories, err := client.Each(slices.Compact(slices.Sorted(slices.Values(subjects))),
+		func(subject string) ([]client.Revision, error) { return history(ctx, c, subject) })
+	if err != nil {
+		return err
+	}
+	present := map[client.Place]client.Revision{}
+	for _, v := range slices.Concat(histories...) {
+		present[placeOf(v)] = v
+	}
+	var conflicts []string
+	for _, v := range ordered {
+		switch old, ok := present[placeOf(v)]; {
+		case !ok:
+			p.Add = append(p.Add, v)
+		case old.ID != v.ID:
+			conflicts = append(conflicts, fmt.Sprintf("%s has ID %d, not %d", placeOf(v), old.ID, v.ID))
+		case !x.same(v, old.Definition):
+			conflicts = append(conflicts, fmt.Sprintf("%s has another schema", placeOf(v)))
+		case old.Deleted && !v.Deleted:
+			conflicts = append(conflicts, fmt.Sprintf("%s is soft-deleted", placeOf(v)))
+		case v.Deleted && !old.Deleted:
+			p.Delete = append(p.Delete, v)
+		}
+	}
+	taken, err := client.Each(p.Add, func(v client.Revision) (string, error) {
+		return x.checkID(ctx, c, v)
+	})
+	conflicts = append(conflicts, slices.DeleteFunc(taken, func(s string) bool { return s == "" })...)
+	if more := len(conflicts) - conflictsMax; more > 0 {
+		conflicts = append(conflicts[:conflictsMax], fmt.Sprintf("and %d more", more))
+	}
+	if err == nil && len(conflicts) > 0 {
+		err = fmt.Errorf("%w:\n  %s", ErrConflict, strings.Join(conflicts, "\n  "))
+	}
+	return err
+}
+
+// checkID describes the conflict if the registry has another schema under v's ID.
+func (x index) checkID(ctx context.Context, c *client.Client, v client.Revision) (string, error) {
+	old, err := c.ByID(ctx, contextOf(v.Subject), v.ID)
+	switch {
+	case errors.Is(err, schema.ErrNotFound):
+		return "", nil
+	case err != nil || x.same(v, old.Definition):
+		return "", err
+	}
+	return fmt.Sprintf("ID %d, which %s needs, has another schema", v.ID, placeOf(v)), nil
+}
+
+// inOrder returns the versions in an order in which they can be registered. High IDs come early, so
+// that a client that registers a schema after an interruption does not get one of the others.
+func (x index) inOrder() (ordered []client.Revision) {
+	places := slices.SortedFunc(maps.Keys(x), func(a, b client.Place) int {
+		return cmp.Or(cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Version, b.Version))
+	})
+	previous := map[client.Place]client.Place{}
+	for i := 1; i < len(places); i++ {
+		if places[i].Subject == places[i-1].Subject {
+			previous[places[i]] = places[i-1]
+		}
+	}
+	visited := map[client.Place]bool{}
+	var visit func(client.Place)
+	visit = func(at client.Place) {
+		if v := x[at]; v != nil && !visited[at] {
+			visited[at] = true
+			for _, needed := range append(references(v.Subject, v.Definition), previous[at]) {
+				visit(needed)
+			}
+			ordered = append(ordered, *v)
+		}
+	}
+	slices.SortStableFunc(places, func(a, b client.Place) int { return cmp.Compare(x[b].ID, x[a].ID) })
+	for _, at := range places {
+		visit(at)
+	}
+	return ordered
+}
+
+// same reports whether d is the definition of v. Registries print a schema in their own ways.
+func (x index) same(v client.Revision, d schema.Definition) bool {
+	names := func(a, b schema.Reference) bool { return a.Name == b.Name }
+	if v.Format() != d.Format() || !slices.EqualFunc(v.References, d.References, names) ||
+		!slices.Equal(references(v.Subject, v.Definition), references(v.Subject, d)) ||
+		!sameJSON(v.Metadata, d.Metadata) || !sameJSON(v.RuleSet, d.RuleSet) {
+		return false
+	} else if v.Text == d.Text {
+		return true
+	}
+	source, err := schema.Resolve(v.Subject, d, func(s string, n int) (schema.Definition, error) {
+		if target := x[client.Place{Subject: s, Version: n}]; target != nil {
+			return target.Definition, nil
+		}
+		return schema.Definition{}, schema.ErrNotFound
+	})
+	theirs, theirErr := formats.Parse(source)
+	source.Text = v.Text
+	ours, ourErr := formats.Parse(source)
+	return cmp.Or(err, theirErr, ourErr) == nil && ours.Text() == theirs.Text()
+}
+
+// sameJSON ignores the layout. Absent JSON equals null.
+func sameJSON(a, b json.RawMessage) bool {
+	var x, y any
+	_, _ = json.Unmarshal(a, &x), json.Unmarshal(b, &y) // they fail only for absent JSON
+	return reflect.DeepEqual(x, y)
+}

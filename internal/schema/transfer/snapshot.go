@@ -1,0 +1,211 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/client"
+)
+
+// formatName identifies an export and the version of its format.
+const formatName = "odradek-schemas-1"
+
+// Snapshot is the contents of a registry. Its JSON form is the file of an export.
+type Snapshot struct {
+	Format string `json:"format"`
+	// Scopes has the registry, then its other contexts, then the subjects.
+	Scopes   []Scope           `json:"scopes"`
+	Versions []client.Revision `json:"versions"`
+}
+
+// Scope has the settings that a subject, a context or the whole registry does not inherit.
+type Scope struct {
+	Name   string          `json:"scope"`
+	Config client.Settings `json:"config,omitempty"`
+	Mode   string          `json:"mode,omitempty"`
+}
+
+// Describe names a scope in a message.
+func Describe(scope string) string {
+	switch in, name := schema.SplitSubject(scope); {
+	case scope == "":
+		return "the registry"
+	case name == "":
+		return "context " + in
+	}
+	return "subject " + scope
+}
+
+// contextOf returns the scope of a subject's context.
+func contextOf(subject string) string {
+	in, _ := schema.SplitSubject(subject)
+	return schema.JoinSubject(in, "")
+}
+
+// Export reads all versions, including the soft-deleted ones, and their settings.
+func Export(ctx context.Context, c *client.Client) (*Snapshot, error) {
+	subjects, err := c.Subjects(ctx, true)
+	if err != nil {
+		return nil, err
+	}
+	scopes, err := c.Contexts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range scopes {
+		scopes[i] = schema.JoinSubject(name, "")
+	}
+	histories, err := client.Each(subjects, func(subject string) ([]client.Revision, error) {
+		return history(ctx, c, subject)
+	})
+	if err != nil {
+		return nil, err
+	}
+	s := &Snapshot{Format: formatName, Versions: slices.Concat(histories...)}
+	s.Scopes, err = client.Each(append(scopes, subjects...), func(name string) (Scope, error) {
+		return readScope(ctx, c, name)
+	})
+	if err != nil {
+		return nil, err
+	} else if _, err := s.index(); err != nil {
+		return nil, fmt.Errorf("%w; if the registry is changing, repeat the export", err)
+	}
+	return s, nil
+}
+
+// history returns all versions of a subject, of which there may be none.
+func history(ctx context.Context, c *client.Client, subject string) ([]client.Revision, error) {
+	versions, err := c.History(ctx, subject, true)
+	if client.Code(err) == client.CodeNoSubject {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("read subject %s: %w", subject, err)
+	}
+	_, name := schema.SplitSubject(subject)
+	for i, v := range versions {
+		if _, actual := schema.SplitSubject(v.Subject); actual != name {
+			return nil, fmt.Errorf("subject %s is an alias of %s; remove that config first", subject, actual)
+		}
+		versions[i].Subject, versions[i].GUID = subject, "" // the target computes the GUID
+	}
+	return versions, nil
+}
+
+func readScope(ctx context.Context, c *client.Client, name string) (s Scope, err error) {
+	s.Name = name
+	if s.Config, err = c.Settings(ctx, name); err != nil {
+		return s, fmt.Errorf("read the config of %s: %w", Describe(name), err)
+	}
+	if s.Mode, err = c.OwnMode(ctx, name); client.Unsupported(err) && name == "" {
+		s.Mode = client.ModeReadWrite
+	} else if err != nil && !client.Unsupported(err) {
+		return s, fmt.Errorf("read the mode of %s: %w", Describe(name), err)
+	}
+	return s, nil
+}
+
+// Write writes the snapshot as indented JSON.
+func (s *Snapshot) Write(out io.Writer) error {
+	encoder := json.NewEncoder(out)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(s)
+}
+
+// Parse is the inverse of Write.
+func Parse(text string) (*Snapshot, error) {
+	var s Snapshot
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
+		return nil, fmt.Errorf("it is not a complete export: %w", err)
+	} else if s.Format != formatName {
+		return nil, fmt.Errorf(`it is not an export: "format" must be %q`, formatName)
+	}
+	_, err := s.index()
+	return &s, err
+}
+
+// MoveTo moves the snapshot's default context, with the registry's settings, to another context.
+// The IDs stay the same, because each context has its own.
+func (s *Snapshot) MoveTo(context string) error {
+	for _, scope := range s.Scopes {
+		if contextOf(scope.Name) != "" {
+			return fmt.Errorf("the export already has %s", Describe(contextOf(scope.Name)))
+		}
+	}
+	move := func(subject *string) {
+		_, name := schema.SplitSubject(*subject)
+		*subject = schema.JoinSubject(context, name)
+	}
+	for i := range s.Scopes {
+		move(&s.Scopes[i].Name)
+	}
+	for i, v := range s.Versions {
+		move(&s.Versions[i].Subject)
+		for j, r := range v.References {
+			if strings.HasPrefix(r.Subject, ":.") { // others are relative to their schema's context
+				move(&v.References[j].Subject)
+			}
+		}
+	}
+	return nil
+}
+
+// index finds the versions of a snapshot.
+type index map[client.Place]*client.Revision
+
+func placeOf(v client.Revision) client.Place {
+	return client.Place{Subject: v.Subject, Version: v.Version.Version}
+}
+
+// schemaID is an ID in a context.
+type schemaID struct {
+	context string
+	id      int
+}
+
+func idOf(v client.Revision) schemaID { return schemaID{contextOf(v.Subject), v.ID} }
+
+// index validates the snapshot.
+func (s *Snapshot) index() (index, error) {
+	x, ids := index{}, map[schemaID]client.Revision{}
+	for i, v := range s.Versions {
+		if v.Subject == "" || v.Version.Version <= 0 || v.ID <= 0 || strings.TrimSpace(v.Text) == "" {
+			return nil, fmt.Errorf("entry %d of the versions lacks a subject, version, ID or schema", i+1)
+		} else if x[placeOf(v)] != nil {
+			return nil, fmt.Errorf("%s occurs twice", placeOf(v))
+		}
+		x[placeOf(v)] = &s.Versions[i]
+	}
+	for _, v := range s.Versions {
+		for _, target := range references(v.Subject, v.Definition) {
+			if x[target] == nil {
+				return nil, fmt.Errorf("%s refers to %s, which is missing", placeOf(v), target)
+			}
+		}
+		if other, ok := ids[idOf(v)]; ok && !x.same(v, other.Definition) {
+			return nil, fmt.Errorf("ID %d has different schemas in %s and %s",
+				v.ID, placeOf(other), placeOf(v))
+		}
+		ids[idOf(v)] = v
+	}
+	for _, scope := range s.Scopes {
+		if scope.Name == "" && scope.Mode == "" {
+			return nil, errors.New("the scope of the registry lacks a mode")
+		}
+	}
+	return x, nil
+}
+
+func references(subject string, d schema.Definition) (targets []client.Place) {
+	for _, r := range d.References {
+		targets = append(targets,
+			client.Place{Subject: schema.Qualify(subject, r.Subject), Version: r.Version})
+	}
+	return targets
+}

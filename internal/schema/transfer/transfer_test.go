@@ -1,0 +1,163 @@
+package transfer
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"odradek/internal/app/registry/registrytest"
+	"odradek/internal/schema/client"
+)
+
+// fixture has a reference to a higher ID, a soft-deleted reference and referrer, a schema that
+// returns after its deletion, a gap in the versions, a shared ID, a context, and read-only scopes.
+const fixture = `{"format": "odradek-schemas-1",
+"scopes": [
+	{"scope": "", "config": {"compatibilityLevel": "FULL"}, "mode": "READONLY"},
+	{"scope": ":.eu:", "config": {"compatibilityLevel": "NONE"}},
+	{"scope": ":.eu:a", "mode": "READWRITE"},
+	{"scope": "a", "config": {"compatibilityLevel": "NONE", "normalize": true}, "mode": "READONLY"},
+	{"scope": "b/c"}, {"scope": "gone"}, {"scope": "z"}],
+"versions": [
+	{"subject": ":.eu:a", "version": 1, "id": 3, "schemaType": "JSON", "schema": "{ }"},
+	{"subject": "a", "version": 1, "id": 3, "schema": "\"int\"", "deleted": true},
+	{"subject": "a", "version": 2, "id": 4, "schema": "[\"null\",\"Z\"]",
+		"references": [{"name": "Z", "subject": "z", "version": 2}]},
+	{"subject": "a", "version": 5, "id": 3, "schema": "\"int\""},
+	{"subject": "b/c", "version": 1, "id": 3, "schema": "\"int\""},
+	{"subject": "gone", "version": 1, "id": 8, "schema": "[\"Z\"]", "deleted": true,
+		"references": [{"name": "Z", "subject": "z", "version": 1}]},
+	{"subject": "z", "version": 1, "id": 7, "deleted": true,
+		"schema": "{\"type\":\"fixed\",\"name\":\"Z\",\"size\":1}"},
+	{"subject": "z", "version": 2, "id": 9, "metadata": {"properties": {"owner": "ann"}},
+		"schema": "{\"type\":\"fixed\",\"name\":\"Z\",\"size\":2}"}]}`
+
+// target is an empty registry whose responses to changes can be lost.
+type target struct {
+	*client.Client
+	handler http.Handler
+	changes atomic.Int64
+	// The response to change number lost is an error. With crash, later requests do not arrive.
+	lost  int64
+	crash bool
+}
+
+func newTarget(t *testing.T) *target {
+	r := &target{handler: registrytest.Handler()}
+	var err error
+	if r.Client, err = client.New(client.Config{URLs: "127.0.0.1", Transport: r}); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *target) RoundTrip(request *http.Request) (*http.Response, error) {
+	if r.crash && r.changes.Load() >= r.lost {
+		return nil, errors.New("crashed")
+	}
+	response := httptest.NewRecorder()
+	if request.Body == nil {
+		request.Body = http.NoBody
+	}
+	r.handler.ServeHTTP(response, request)
+	if request.Method != http.MethodGet && r.changes.Add(1) == r.lost {
+		return nil, errors.New("lost")
+	}
+	return response.Result(), nil
+}
+
+func (r *target) load(t *testing.T, text string) error {
+	s, err := Parse(text)
+	if err != nil {
+		return err
+	}
+	plan, err := s.Compare(t.Context(), r.Client)
+	if err != nil {
+		return err
+	}
+	return plan.Apply(t.Context(), r.Client, func(int) {})
+}
+
+func written(t *testing.T, s *Snapshot, err error) string {
+	t.Helper()
+	var text strings.Builder
+	if err != nil || s.Write(&text) != nil {
+		t.Fatal(err)
+	}
+	return text.String()
+}
+
+func (r *target) export(t *testing.T) string {
+	t.Helper()
+	s, err := Export(t.Context(), r.Client)
+	return written(t, s, err)
+}
+
+func TestImportCanBeRepeatedAfterAnyChange(t *testing.T) {
+	s, err := Parse(fixture)
+	want := written(t, s, err)
+	for _, crash := range []bool{false, true} {
+		for lost, interrupted := int64(1), true; interrupted; lost++ {
+			r := newTarget(t)
+			r.lost, r.crash = lost, crash
+			err := r.load(t, fixture)
+			interrupted, r.lost, r.crash = r.changes.Load() >= lost, 0, false
+			if interrupted != (err != nil) {
+				t.Fatalf("change %d, crash %v: %v", lost, crash, err)
+			} else if !errors.Is(err, ErrModes) && strings.Contains(r.export(t), client.ModeImport) {
+				t.Errorf("change %d, crash %v: IMPORT mode remains after %v", lost, crash, err)
+			}
+			if err := r.load(t, fixture); err != nil {
+				t.Fatalf("change %d, crash %v: the repetition failed: %v", lost, crash, err)
+			} else if diff := cmp.Diff(want, r.export(t)); diff != "" {
+				t.Fatalf("change %d, crash %v:\n%s", lost, crash, diff)
+			}
+			if plan, err := s.Compare(t.Context(), r.Client); err != nil || !plan.Empty() {
+				t.Fatalf("change %d, crash %v: %+v remains, %v", lost, crash, plan, err)
+			}
+		}
+	}
+}
+
+func TestConflictsChangeNothing(t *testing.T) {
+	for want, version := range map[string]string{
+		"ID 9, which z":      `"subject": "other", "version": 1, "id": 9, "schema": "\"long\""`,
+		"5 has ID 30, not 3": `"subject": "a", "version": 5, "id": 30, "schema": "\"int\""`,
+		"5 has another":      `"subject": "a", "version": 5, "id": 3, "schema": "\"long\""`,
+		"5 is soft-deleted":  `"subject":"a", "version":5, "id":3, "schema":"\"int\"", "deleted":true`,
+		// Another registry's layout of the same schema.
+		"<nil>": `"subject": "other", "version": 1, "id": 3, "schema": "{\"type\": \"int\"}"`,
+	} {
+		r := newTarget(t)
+		if err := r.load(t, `{"format": "odradek-schemas-1", "versions": [{`+version+`}]}`); err != nil {
+			t.Fatal(err)
+		}
+		before := r.changes.Load()
+		if err := r.load(t, fixture); !strings.Contains(fmt.Sprint(err), want) ||
+			err != nil && r.changes.Load() != before {
+			t.Errorf("%s: got %v after %d changes, want %s", version, err, r.changes.Load()-before, want)
+		}
+	}
+}
+
+func TestParseRejects(t *testing.T) {
+	for _, c := range [][3]string{
+		{`2}"}]}`, `2}"}`, "not a complete export"},
+		{"schemas-1", "schemas-2", "not an export"},
+		{`"id": 8,`, "", "entry 6 of the versions lacks"},
+		{`"id": 8,`, `"id": 7,`, "ID 7 has different schemas"},
+		{`"version": 5`, `"version": 2`, "a version 2 occurs twice"},
+		{`"version": 2}`, `"version": 3}`, "refers to z version 3, which is missing"},
+	} {
+		if _, err := Parse(strings.Replace(fixture, c[0], c[1], 1)); err == nil ||
+			!strings.Contains(err.Error(), c[2]) {
+			t.Errorf("%q: got %v", c, err)
+		}
+	}
+}
