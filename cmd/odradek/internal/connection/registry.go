@@ -37,6 +37,7 @@ const (
 	registryPrefix          = "schema.registry."
 	registryURLKey          = registryPrefix + "url"
 	registryUserInfoKey     = "basic.auth.user.info"
+	registrySourceKey       = "basic.auth.credentials.source"
 	registryTokenKey        = "bearer.auth.token"
 	registryUserKey         = "odradek.registry.user"
 	registryPasswordFileKey = "odradek.registry.password.file"

@@ -3,13 +3,9 @@ package connection
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/base64"
-	"errors"
 	"maps"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -17,7 +13,6 @@ import (
 	"odradek/cmd/odradek/internal/console"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/core/metadata/config"
-	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/netio/certs"
 )
@@ -38,6 +33,8 @@ type Registry struct {
 	profile   Profile           // the source of the URL, if any
 	foreign   bool              // the profile or properties file is not for this registry
 	isDefault bool
+	console   *console.Console
+	waiting   atomic.Int32 // the calls of Retry that have failed once
 }
 
 // Target names the registry and its profile, for a prompt.
@@ -48,6 +45,7 @@ func (r *Registry) open(ctx context.Context, k *Connector, inherit bool) (err er
 	if k.flagSet != nil && k.Timeout <= 0 {
 		return clierr.Usagef("--timeout must be positive")
 	}
+	r.console = k.Console
 	transport := &registryTransport{hosts: map[string]*http.Transport{}}
 	r.Config.Transport, r.Config.Timeout = transport, k.Timeout
 	if err := r.loadAddresses(transport); err != nil {
@@ -57,6 +55,7 @@ func (r *Registry) open(ctx context.Context, k *Connector, inherit bool) (err er
 		return err
 	}
 	if inherit && r.Trusted && !r.HasCredentials() && (!r.foreign || k.flags.user != "") {
+		transport.anyRealm = r.property(registrySourceKey) == "SASL_INHERIT"
 		if transport.fallback, err = k.authorization(ctx); err != nil {
 			return err
 		}
@@ -108,12 +107,16 @@ func (r *Registry) loadAddresses(transport *registryTransport) error {
 	return nil
 }
 
+// property returns a setting of Confluent's clients, which accept it with or without the prefix.
+func (r *Registry) property(key string) string {
+	return cmp.Or(r.values[registryPrefix+key], r.values[key])
+}
+
 // loadCredentials applies the flags, the properties and the environment, in that order.
 func (r *Registry) loadCredentials(ctx context.Context, c *console.Console) (err error) {
 	f, to := r.flags, &r.Config
-	property := func(key string) string { return cmp.Or(r.values[registryPrefix+key], r.values[key]) }
-	to.User, to.Password, _ = strings.Cut(property(registryUserInfoKey), ":")
-	to.User, to.Token = cmp.Or(r.values[registryUserKey], to.User), property(registryTokenKey)
+	to.User, to.Password, _ = strings.Cut(r.property(registryUserInfoKey), ":")
+	to.User, to.Token = cmp.Or(r.values[registryUserKey], to.User), r.property(registryTokenKey)
 	passwordFile, tokenFile := r.values[registryPasswordFileKey], r.values[registryTokenFileKey]
 	switch {
 	case f.tokenFile != "" && f.user+f.passwordFile != "":
@@ -170,10 +173,12 @@ func (k *Connector) authorization(ctx context.Context) (string, error) {
 }
 
 // registryTransport has the TLS settings of each host. It sends fallback as the Authorization
-// header, but only once the registry has demanded authentication.
+// header, but only once the registry has demanded authentication. Unless anyRealm is set, it must
+// also call itself ours: other registries have their own users.
 type registryTransport struct {
 	hosts    map[string]*http.Transport
 	fallback string
+	anyRealm bool
 	demanded atomic.Bool
 }
 
@@ -184,6 +189,10 @@ func (t *registryTransport) RoundTrip(request *http.Request) (response *http.Res
 		response, err = next.RoundTrip(request)
 		if err != nil || response.StatusCode != http.StatusUnauthorized || t.fallback == "" {
 			return response, err
+		}
+		challenges := strings.ToLower(strings.Join(response.Header.Values("WWW-Authenticate"), ","))
+		if !t.anyRealm && !strings.Contains(challenges, `realm="odradek`) {
+			return response, nil
 		}
 		response.Body.Close()
 		t.demanded.Store(true)
@@ -196,42 +205,4 @@ func (t *registryTransport) RoundTrip(request *http.Request) (response *http.Res
 		}
 	}
 	return next.RoundTrip(request)
-}
-
-// Explain prefixes an error with an operation, and adds the remedy if the registry could not be
-// used. It returns nil if err is nil.
-func (r *Registry) Explain(op string, err error) error {
-	if err == nil {
-		return nil
-	} else if errors.Is(err, context.Canceled) {
-		return clierr.ErrInterrupted
-	}
-	// The cause is left out, because the hints for its network errors are about brokers.
-	f, e := r.flags, &clierr.Error{Message: op + ": " + err.Error()}
-	classes := []error{schema.ErrUnavailable, schema.ErrDenied, schema.ErrNotFound, schema.ErrRejected}
-	if i := slices.IndexFunc(classes, func(c error) bool { return errors.Is(err, c) }); i >= 0 {
-		e.Cause = classes[i]
-	}
-	request, unreachable := errors.AsType[*url.Error](err)
-	if unreachable {
-		e.Message = op + ": cannot reach " + r.Target() + ": " + clierr.RootCause(request.Err)
-	}
-	switch {
-	case errors.As(err, new(x509.UnknownAuthorityError)):
-		e.Hint = "pass the registry's CA certificate with " + f.flag("tls-ca") + " FILE"
-	case unreachable && r.isDefault:
-		e.Hint = "start one with `odradek serve --registry " + RegistryDefault + "`, or pass " +
-			f.flag("url") + " URL"
-	case unreachable:
-		e.Hint = "check that the registry is running, and whether it uses http:// or https://"
-	case !errors.Is(err, schema.ErrDenied):
-	case client.Status(err) == http.StatusForbidden:
-		e.Hint = "check the ACLs of this principal"
-	case r.HasCredentials():
-		e.Hint = "check the registry user and password, or the token"
-	default:
-		e.Hint = "pass " + f.flag("user") + " NAME or " + f.flag("token-file") + " FILE; the cluster's " +
-			"credentials go only to a registry that is named with them, over HTTPS or loopback"
-	}
-	return e
 }

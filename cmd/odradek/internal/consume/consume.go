@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/decode"
 	"odradek/cmd/odradek/internal/position"
 )
 
@@ -43,6 +44,10 @@ record: the one it is working on and those in its own buffer are lost if it stop
 does. With a socket, or on another system, records are committed as soon as they are written. If
 every record must be processed, use "odradek queues work", which waits for the program to succeed.
 
+--decode prints a key or value that has a schema ID, as a prefix or in a header, as JSON. Other data
+is printed unmodified. The command stops before a record that it cannot decode. If the registry is
+unavailable, it retries for --timeout, or without a limit while it follows.
+
 --format supports these placeholders:
   %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds
   %D timestamp as a date   %h headers   %S value length   %K key length (-1: null)   %% percent
@@ -64,6 +69,8 @@ type consume struct {
 	committed  bool
 	group      string
 	protocol   string
+	decoding   *decode.Flags
+	decoder    *decode.Decoder // nil without --decode
 	spellings
 }
 
@@ -81,6 +88,7 @@ func Command(c *console.Console) *cobra.Command {
 			"odradek consume orders --offset @-15m --follow    # start 15 minutes ago",
 			"odradek consume orders --group stats --follow | ./count       # in a consumer group",
 			"odradek consume orders --group nightly > new.log              # records since the last run",
+			"odradek consume orders --decode                   # Avro or Protobuf as JSON",
 			"odradek consume orders -p 0 --offset 4711 --max 1 --json",
 			`odradek consume orders --format '%p/%o %k %s\n'`,
 		),
@@ -107,6 +115,7 @@ func Command(c *console.Console) *cobra.Command {
 	flags.StringVar(&o.protocol, "protocol", protocolClassic,
 		"group `PROTOCOL`: classic, or consumer (server-side assignment, KIP-848)")
 	o.asJSON = console.JSONFlag(command)
+	o.decoding = decode.Register(command)
 	o.registerSpellings(command)
 	o.Connector = connection.Register(c, command)
 	return command
@@ -130,6 +139,12 @@ func (o *consume) run(command *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if o.decoder, err = o.decoding.Open(command.Context(), o.Connector, o.follows()); err != nil {
+		return err
+	} else if o.decoder != nil {
+		o.decoder.BeforeWait = func() { _ = sink.out.Flush() } // the next Flush repeats an error
+		defer o.decoder.Summarize()
+	}
 	if o.group != "" {
 		return o.runInGroup(command, from, sink)
 	}
@@ -151,7 +166,7 @@ func (o *consume) run(command *cobra.Command) error {
 		return err
 	}
 	r := &reader{consume: o, client: client, ranges: ranges, sink: sink, outage: monitor,
-		follow: o.follow || o.Console.OutTerminal && !o.untilEnd}
+		follow: o.follows()}
 	err = cmp.Or(monitor.AuthErrorOr(r.run(ctx)), r.incompleteError())
 	interrupted := errors.Is(err, clierr.ErrInterrupted)
 	if o.showsSummary(interrupted) {
@@ -162,6 +177,9 @@ func (o *consume) run(command *cobra.Command) error {
 	}
 	return err
 }
+
+// follows reports whether to wait for more records at the end.
+func (o *consume) follows() bool { return o.follow || o.Console.OutTerminal && !o.untilEnd }
 
 // showsSummary reports whether to print the summary. In a pipeline, it could land in the middle of
 // the next program's output.

@@ -24,6 +24,8 @@ type sink struct {
 	write   func(record *kgo.Record)
 	between string // written before each record but the first
 	started bool
+	failed  error              // set if a decoded record could not be written
+	schemas recordjson.Schemas // of the record that is being written
 }
 
 func (o *consume) sink() (*sink, error) {
@@ -40,7 +42,13 @@ func (o *consume) sink() (*sink, error) {
 		encoder := json.NewEncoder(s.out)
 		encoder.SetEscapeHTML(false)
 		// The error can be ignored here: bufio.Writer keeps write errors, and Flush returns them.
-		s.write = func(record *kgo.Record) { _ = encoder.Encode(recordjson.From(record)) }
+		s.write = func(record *kgo.Record) {
+			if s.schemas == (recordjson.Schemas{}) {
+				_ = encoder.Encode(recordjson.From(record))
+			} else if err := encoder.Encode(recordjson.FromDecoded(record, s.schemas)); err != nil {
+				s.failed = err
+			}
+		}
 	case o.format != "":
 		pieces, err := parseFormat(o.format)
 		if err != nil {

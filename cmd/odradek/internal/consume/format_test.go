@@ -103,7 +103,7 @@ func TestEmitStopsAtEndOffset(t *testing.T) {
 		{"following", 2, -1, true, []int64{0, 1, 2, 3}, "a b c d", false},
 	} {
 		r, out, paused := testReader(0, c.end, c.recordsMax, c.follow)
-		r.emit(0, numbered(c.offsets...))
+		r.emit(t.Context(), 0, numbered(c.offsets...))
 		r.sink.out.Flush()
 		if got := strings.Join(strings.Fields(out.String()), " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)

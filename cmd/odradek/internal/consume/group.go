@@ -87,8 +87,7 @@ func (o *consume) runInGroup(command *cobra.Command, from position.Position, sin
 		kgo.ConsumerGroup(o.group), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()))
 	options = append(append(options, member.options()...), o.protocolOptions()...)
 	r := &groupReader{
-		reader: &reader{consume: o, sink: sink, outage: monitor,
-			follow: o.follow || o.Console.OutTerminal && !o.untilEnd},
+		reader:     &reader{consume: o, sink: sink, outage: monitor, follow: o.follows()},
 		membership: member, emptySince: time.Now(), firstJoin: time.Now(),
 	}
 	r.delivery = newDelivery(sink, func(offsets map[*partitionRange]kgo.EpochOffset) {
@@ -244,8 +243,9 @@ func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 			return
 		}
 		idle = idle && len(p.Records) == 0
-		r.emit(p.Partition, p.Records)
+		r.emit(ctx, p.Partition, p.Records)
 	})
+	failed = cmp.Or(r.unprinted, failed)
 	if idle && failed == nil && ctx.Err() == nil && !r.follow {
 		failed = r.skipGaps(ctx)
 	}

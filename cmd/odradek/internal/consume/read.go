@@ -1,6 +1,7 @@
 package consume
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,8 @@ type reader struct {
 	bytes   int64
 	// incomplete holds the error of each partition that cannot be read to its end.
 	incomplete map[int32]error
+	// unprinted is the error of a record that could not be decoded. No position advances after it.
+	unprinted error
 }
 
 // run reads all partitions to their end offsets, or until cancelled when following.
@@ -125,7 +128,7 @@ func (r *reader) poll(ctx context.Context) error {
 			return
 		}
 		if isCorruptBatch(p.Err) {
-			r.emit(p.Partition, p.Records) // the records before the corrupt batch
+			r.emit(ctx, p.Partition, p.Records) // the records before the corrupt batch
 			if part := r.byID[p.Partition]; r.limitReached() || part != nil && part.done {
 				return
 			}
@@ -135,9 +138,9 @@ func (r *reader) poll(ctx context.Context) error {
 			return
 		}
 		idle = idle && len(p.Records) == 0
-		r.emit(p.Partition, p.Records)
+		r.emit(ctx, p.Partition, p.Records)
 	})
-	if failed != nil {
+	if failed = cmp.Or(r.unprinted, failed); failed != nil {
 		return failed
 	}
 	if err := r.sink.out.Flush(); err != nil {
@@ -184,20 +187,26 @@ func (r *reader) corruptBatch(p kgo.FetchTopicPartition) error {
 }
 
 // emit prints the records that fall within the partition's range.
-func (r *reader) emit(partition int32, records []*kgo.Record) {
+func (r *reader) emit(ctx context.Context, partition int32, records []*kgo.Record) {
 	p := r.byID[partition]
 	for _, record := range records {
-		if p == nil || p.done || r.limitReached() {
+		if p == nil || p.done || r.limitReached() || r.unprinted != nil {
 			return
 		}
 		if !r.follow && record.Offset >= p.end {
 			r.finish(p)
 			return
 		}
+		wanted := !record.Attrs.IsControl() &&
+			(p.notBefore.IsZero() || !record.Timestamp.Before(p.notBefore))
+		if wanted {
+			if r.unprinted = r.print(ctx, record); r.unprinted != nil {
+				return
+			}
+		}
 		p.next, p.epoch = record.Offset+1, record.LeaderEpoch
-		if !record.Attrs.IsControl() && (p.notBefore.IsZero() || !record.Timestamp.Before(p.notBefore)) {
+		if wanted {
 			p.notBefore = time.Time{}
-			r.sink.record(record)
 			r.records++
 			r.bytes += int64(len(record.Key) + len(record.Value))
 			if r.delivery != nil {
@@ -208,6 +217,17 @@ func (r *reader) emit(partition int32, records []*kgo.Record) {
 			r.finish(p)
 		}
 	}
+}
+
+// print prints all of a record, or nothing if it cannot be decoded.
+func (r *reader) print(ctx context.Context, record *kgo.Record) (err error) {
+	if r.decoder != nil {
+		if record, r.sink.schemas, err = r.decoder.Record(ctx, record); err != nil {
+			return err
+		}
+	}
+	r.sink.record(record)
+	return r.sink.failed
 }
 
 // finish marks a partition read to its end and stops fetching from it.

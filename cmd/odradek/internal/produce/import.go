@@ -53,24 +53,28 @@ func (o *produce) checkImport() error {
 }
 
 // parse fills in record from a line of JSON.
-func (m *importer) parse(line []byte, record *kgo.Record) (err error) {
-	switch *record, err = recordjson.Parse(line); {
+func (m *importer) parse(
+	line []byte, record *kgo.Record, documents recordjson.Documents,
+) (named recordjson.Schemas, err error) {
+	switch *record, named, err = recordjson.Parse(line, documents); {
 	case err != nil:
-		return &clierr.Error{Message: fmt.Sprintf("%s is not a record: %v", excerpt(line), err),
+		return named, &clierr.Error{
+			Message: fmt.Sprintf("%s is not a record: %v", excerpt(line), err),
 			Hint: "--json reads what `odradek consume --json` prints, one object per line, such as " +
 				`{"key":"k","value":"text"}; to send each line as a value, omit --json`}
 	case m.keepPartitions && record.Partition < 0:
-		return &clierr.Error{Message: `"partition" is missing`, Hint: "omit --keep-partitions"}
+		return named, &clierr.Error{Message: `"partition" is missing`, Hint: "omit --keep-partitions"}
 	case m.keepPartitions && int(record.Partition) >= m.partitions:
-		return &clierr.Error{Message: fmt.Sprintf("the topic has no partition %d", record.Partition),
-			Hint: "use a topic with as many partitions as the original, or omit --keep-partitions"}
+		return named, &clierr.Error{
+			Message: fmt.Sprintf("the topic has no partition %d", record.Partition),
+			Hint:    "use a topic with as many partitions as the original, or omit --keep-partitions"}
 	case m.newTimestamps:
 		record.Timestamp = time.Time{}
 	}
 	if at, oldest := record.Timestamp.UnixMilli(), m.oldest.Load(); at > 0 {
 		m.oldest.Store(min(at, cmp.Or(oldest, at)))
 	}
-	return nil
+	return named, nil
 }
 
 // importPartitioner partitions by key, so that records join later ones with the same key whatever

@@ -3,6 +3,7 @@ package produce
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -10,20 +11,22 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/settings"
+	"odradek/internal/app/admin/recordjson"
 )
 
 // lineParser converts input lines to records.
 type lineParser struct {
-	delimiter string
-	separator []byte // between key and value; if empty, the whole line is the value
-	null      []byte // the text that stands for null (--null), or nil
-	headers   []kgo.RecordHeader
-	key       []byte // of every record (--key), or nil
-	tombstone bool   // send an empty value as null
-	raw       bool
-	skipBlank bool
-	importer  *importer
-	notes     *notes
+	delimiter    string
+	separator    []byte // between key and value; if empty, the whole line is the value
+	null         []byte // the text that stands for null (--null), or nil
+	headers      []kgo.RecordHeader
+	key          []byte // of every record (--key), or nil
+	tombstone    bool   // send an empty value as null
+	raw          bool
+	skipBlank    bool
+	importer     *importer
+	notes        *notes
+	keys, values *encoder
 }
 
 func (o *produce) newParser() (*lineParser, error) {
@@ -34,7 +37,8 @@ func (o *produce) newParser() (*lineParser, error) {
 		return nil, clierr.Usagef("--key and --key-separator are mutually exclusive")
 	}
 	p := &lineParser{key: o.key, tombstone: o.tombstone, raw: o.raw, importer: &o.importer,
-		notes: &o.notes, skipBlank: o.skipBlank || o.importer.enabled || o.separator != "" && !o.raw}
+		keys: &o.keys, values: &o.values, notes: &o.notes,
+		skipBlank: o.skipBlank || o.importer.enabled || o.separator != "" && !o.raw}
 	separator, err := cmdline.Unescape(o.separator)
 	if err != nil {
 		return nil, clierr.Usagef("--key-separator: %v", err)
@@ -65,18 +69,33 @@ func (p *lineParser) skips(line []byte) bool {
 }
 
 // parse fills in record from a line. The key and value may alias line.
-func (p *lineParser) parse(line []byte, record *kgo.Record) error {
+func (p *lineParser) parse(line []byte, record *kgo.Record) (err error) {
+	var named recordjson.Schemas
 	if p.importer.enabled {
-		err := p.importer.parse(line, record)
-		if err == nil && record.Value == nil {
-			p.notes.tombstones.Add(1)
-		}
+		documents := recordjson.Documents{Key: p.keys.spec != "", Value: p.values.spec != ""}
+		named, err = p.importer.parse(line, record, documents)
 		record.Headers = append(record.Headers, p.headers...)
+	} else {
+		err = p.split(line, record)
+	}
+	if err != nil {
 		return err
 	}
+	requested := record.Value == nil && !p.importer.enabled // by --null or --tombstone
+	if err = p.keys.encode(record, &record.Key, named.Key); err == nil {
+		err = p.values.encode(record, &record.Value, named.Value)
+	}
+	if err == nil && record.Value == nil && !requested {
+		p.notes.tombstones.Add(1)
+	}
+	return err
+}
+
+// split fills in record from a line of text.
+func (p *lineParser) split(line []byte, record *kgo.Record) error {
 	record.Key, record.Value, record.Headers = p.key, line, p.headers
 	if len(p.separator) > 0 {
-		key, value, ok := bytes.Cut(line, p.separator)
+		key, value, ok := p.cut(line)
 		if !ok {
 			return fmt.Errorf("key separator %q not found in %s", p.separator, excerpt(line))
 		}
@@ -87,6 +106,18 @@ func (p *lineParser) parse(line []byte, record *kgo.Record) error {
 		record.Value = nil
 	}
 	return nil
+}
+
+// cut splits a line at the key separator. A key that has a schema can contain the separator.
+func (p *lineParser) cut(line []byte) (key, value []byte, found bool) {
+	if p.keys.spec != "" {
+		if d := json.NewDecoder(bytes.NewReader(line)); d.Decode(new(json.RawMessage)) == nil {
+			end := int(d.InputOffset())
+			rest, value, found := bytes.Cut(line[end:], p.separator)
+			return line[:end+len(rest)], value, found
+		}
+	}
+	return bytes.Cut(line, p.separator)
 }
 
 func (p *lineParser) maybeNull(field []byte) []byte {

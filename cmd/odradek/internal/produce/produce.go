@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,6 +43,10 @@ values, headers and timestamps. Records are partitioned by key unless --keep-par
 The import stops at the first line that is not such a record. To send JSON documents as values,
 omit --json.
 
+With --value-schema or --key-schema, each value or key is a JSON document, which is encoded with a
+schema of the registry. A schema file is registered if necessary. The document null is sent as null.
+The command stops at the first document that does not match the schema.
+
 Input order is preserved within a partition. With --acks all, the producer is idempotent: retries
 neither lose nor duplicate records.
 
@@ -75,6 +80,9 @@ type produce struct {
 	importer    importer
 	properties  toolflags.Properties
 	notes       notes
+
+	keys, values encoder
+	registry     *connection.RegistryFlags
 }
 
 // Command returns `odradek produce`.
@@ -89,6 +97,7 @@ func Command(c *console.Console) *cobra.Command {
 			"tail -F app.log | odradek produce logs",
 			"echo 'k1:hello' | odradek produce orders -k : -H source=shell",
 			"odradek consume orders --json | odradek produce orders-copy --json",
+			`echo '{"id": 7}' | odradek produce orders --value-schema latest`,
 			"odradek produce orders     # type lines, then press Ctrl-D",
 			"odradek produce orders --file orders.log --transactional nightly    # all or nothing",
 		),
@@ -126,6 +135,7 @@ func Command(c *console.Console) *cobra.Command {
 	flags.BoolVarP(&o.quiet, "quiet", "q", false, "suppress progress and summary output")
 	o.transaction.register(command)
 	o.importer.register(flags)
+	o.registerSchemas(command)
 	o.registerSpellings(command)
 	o.Connector = connection.Register(c, command)
 	return command
@@ -145,7 +155,7 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	options = append(options, transactional...)
-	if err := o.checkInternal(); err != nil {
+	if err := cmp.Or(o.checkSchemas(command), o.checkInternal()); err != nil {
 		return err
 	}
 	var in inputs
@@ -161,6 +171,9 @@ func (o *produce) run(command *cobra.Command) error {
 	}
 	defer client.Close()
 	if err := o.checkPartition(ctx, client); err != nil {
+		return err
+	}
+	if err := o.resolveSchemas(ctx); err != nil {
 		return err
 	}
 	t, err := o.begin(ctx, client)

@@ -116,7 +116,8 @@ func (w *writer) send(in input) error {
 		s.lines[s.used] = lines.lines
 		s.used++
 		if err := w.parser.parse(line, record); err != nil {
-			located := &clierr.Error{Message: fmt.Sprintf("%s: %v", in.location(lines.lines), err)}
+			located := &clierr.Error{Message: fmt.Sprintf("%s: %v", in.location(lines.lines), err),
+				Cause: err}
 			if cause, ok := errors.AsType[*clierr.Error](err); ok {
 				located.Hint = cause.Hint
 			}

@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/decode"
 	"odradek/internal/app/admin/worker"
 	"odradek/internal/base/wait"
 )
@@ -49,6 +51,9 @@ The worker takes a job only when it has a free slot, and renews the lock while t
 reconnects after a broker failure. Ctrl-C or SIGTERM lets the running jobs finish; a second one
 kills and releases them.
 
+With --decode, a value or key that has a schema ID is passed as JSON. A job waits while the registry
+is unavailable. A job that cannot be decoded is released, and stops the worker.
+
 With --json, stdout has an event for the start and the end of each job, and the command's stdout
 goes to stderr.`
 
@@ -58,6 +63,8 @@ type workOptions struct {
 	program    program
 	untilEmpty bool
 	asJSON     *bool
+	decoding   *decode.Flags
+	decoder    *decode.Decoder // nil without --decode
 }
 
 func workCommand(k *connection.Connector) *cobra.Command {
@@ -92,6 +99,7 @@ func workCommand(k *connection.Connector) *cobra.Command {
 		"do not retry a job whose command exits with status `N`")
 	flags.BoolVar(&o.untilEmpty, "until-empty", false, "exit when the backlog is 0")
 	o.asJSON = console.JSONFlag(command)
+	o.decoding = decode.Register(command)
 	return command
 }
 
@@ -104,9 +112,14 @@ func (o *workOptions) run(ctx context.Context) error {
 	case o.program.rejectStatus < 0 || o.program.rejectStatus > math.MaxUint8:
 		return clierr.Usagef("--reject-status must be between 1 and %d", math.MaxUint8)
 	}
-	if err := o.program.check(); err != nil {
+	err := o.program.check()
+	if err == nil {
+		o.decoder, err = o.decoding.Open(ctx, o.Connector, true)
+	}
+	if err != nil {
 		return err
 	}
+	defer o.decoder.Summarize()
 	return withQueue(ctx, o.Connector, o.config.Queue, func(c clients) error {
 		if err := o.selectTopics(ctx, c); err != nil {
 			return err
@@ -148,7 +161,7 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 	o.config.Done, o.config.Warn = log.done, log.warn
 	o.config.Handle = func(job worker.Job) worker.Outcome {
 		log.started(job)
-		outcome := o.program.run(jobs, job)
+		outcome := o.handle(fetching, jobs, job)
 		if errors.Is(outcome.Err, errCannotRun) {
 			stop(outcome.Err) // stop fetching, or every job would fail until its delivery limit
 		}
@@ -193,6 +206,19 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 		return cmp.Or(err, interrupt.Err())
 	}
 	return err
+}
+
+// handle decodes a job and runs the command. The job stays locked while the registry is
+// unavailable, so that an outage does not use up its deliveries.
+func (o *workOptions) handle(fetching, jobs context.Context, job worker.Job) worker.Outcome {
+	if o.decoder != nil {
+		var err error
+		if job.Record, _, err = o.decoder.Record(fetching, job.Record); err != nil {
+			// The cause can be the wrong registry, in which case every job would fail.
+			return worker.Outcome{Status: kgo.AckRelease, Err: fmt.Errorf("%w: %w", errCannotRun, err)}
+		}
+	}
+	return o.program.run(jobs, job)
 }
 
 // awaitEmpty returns when the backlog is 0 or ctx is done. It ignores errors, because the worker

@@ -21,6 +21,7 @@ type input struct {
 	Partition                          *int32
 	Timestamp                          *int64
 	Headers                            []struct{ Name, NameBase64, Value, ValueBase64 field }
+	KeySchema, ValueSchema             *Schema
 	// These describe the original record and cannot be produced.
 	Topic, TimestampType string
 	Offset, LeaderEpoch  int64
@@ -29,12 +30,23 @@ type input struct {
 // Parse is the inverse of From for the key, value, headers, timestamp and partition. Only the value
 // is required; without a partition, Partition is -1. Unknown fields are rejected, so that other
 // JSON is not mistaken for a record, and only an explicit null value results in a tombstone.
-func Parse(line []byte) (kgo.Record, error) {
+//
+// It is also the inverse of FromDecoded: a part is a document if the record names its schema. It is
+// also one, with a zero Schema, if it is allowed to be and is neither a string nor null.
+func Parse(line []byte, allowed Documents) (kgo.Record, Schemas, error) {
 	in, err := decode(line)
 	if err != nil {
-		return kgo.Record{}, err
+		return kgo.Record{}, Schemas{}, err
 	}
-	r := kgo.Record{Partition: -1}
+	var schemas Schemas
+	schemas.Key = in.Key.quoteDocument(in.KeyBase64, in.KeySchema, allowed.Key)
+	schemas.Value = in.Value.quoteDocument(in.ValueBase64, in.ValueSchema, allowed.Value)
+	r, err := in.record()
+	return r, schemas, err
+}
+
+func (in *input) record() (r kgo.Record, err error) {
+	r.Partition = -1
 	if r.Key, err = optional("key", in.Key, in.KeyBase64); err != nil {
 		return r, err
 	}

@@ -16,7 +16,7 @@ func checkRoundTrip(t *testing.T, want kgo.Record) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := Parse(line); err != nil || !reflect.DeepEqual(got, want) {
+	if got, _, err := Parse(line, Documents{}); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%s: got %+v, %v; want %+v", line, got, err, want)
 	}
 }
@@ -55,7 +55,8 @@ var rejected = map[string]string{
 
 func TestParseRejects(t *testing.T) {
 	for line, want := range rejected {
-		if _, err := Parse([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
+		_, _, err := Parse([]byte(line), Documents{})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", line, err, want)
 		}
 	}
@@ -67,7 +68,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(line)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		r, err := Parse([]byte(line))
+		r, _, err := Parse([]byte(line), Documents{})
 		if err != nil {
 			return
 		}
