@@ -26,6 +26,7 @@ import (
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/cmd/odradek/internal/reassignments"
 	"odradek/cmd/odradek/internal/remote"
+	"odradek/cmd/odradek/internal/schemas"
 	"odradek/cmd/odradek/internal/security"
 	"odradek/cmd/odradek/internal/serve"
 	"odradek/cmd/odradek/internal/sim"
@@ -87,6 +88,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupRecords, topics.Command(c)),
 		inGroup(groupRecords, produce.Command(c)),
 		inGroup(groupRecords, consume.Command(c)),
+		inGroup(groupRecords, schemas.Command(c)),
 		inGroup(groupRecords, offsets.Command(c)),
 		inGroup(groupRecords, groups.Command(c)),
 		inGroup(groupRecords, queues.Command(c)),

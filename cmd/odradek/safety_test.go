@@ -19,7 +19,8 @@ import (
 var harmless = map[string]string{
 	"only lists its subcommands": `odradek, security, users, tokens, acls, topics, groups, queues,
 		streams, connect, connect offsets, transactions, configs, quotas, cluster, reassignments,
-		leaders, voters, features, migrate, sim, jepsen, bench, kubernetes, profiles, remote`,
+		leaders, voters, features, migrate, sim, jepsen, bench, kubernetes, profiles, remote,
+		schemas`,
 	"only reads": `users list, tokens list, acls list, acls check, topics list, topics describe,
 		offsets, groups list, groups describe, queues list, queues describe, streams list,
 		streams describe, connect list, connect status, connect config, connect offsets show,
@@ -28,10 +29,11 @@ var harmless = map[string]string{
 		cluster api-versions, reassignments list, leaders describe, voters describe,
 		features describe, migrate check, log-dirs, dump-log, version, kubernetes label,
 		kubernetes address, profiles list, profiles show, sim why, remote list,
-		remote describe, remote verify`,
+		remote describe, remote verify, schemas list, schemas get, schemas versions, schemas check,
+		schemas diff, schemas export`,
 	"only selects a profile": `profiles use`,
 	"only adds": `init, security try, tokens create, tokens renew, produce,
-		connect snapshot, remote download`,
+		connect snapshot, remote download, schemas register`,
 	"pauses or paces work, and discards none": `connect pause, connect resume, connect stop,
 		connect restart, reassignments throttle, reassignments wait`,
 	"runs a server or a consumer": `serve, console, cluster start, connect run, connect worker,
@@ -52,7 +54,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 		}
 	}
 	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges,
-		remoteChanges, restoreChanges)
+		remoteChanges, restoreChanges, schemaChanges)
 	for _, command := range allCommands(newRoot(console.New())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {

@@ -1,0 +1,3 @@
+// Package schemas implements `odradek schemas`, which manages any schema registry through its REST
+// API.
+package schemas

@@ -1,0 +1,182 @@
+package schemas
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/textfile"
+	"odradek/internal/base/units"
+	"odradek/internal/schema/client"
+	"odradek/internal/schema/transfer"
+)
+
+const (
+	// exportBytesMax limits the file of an import.
+	exportBytesMax = 1 << 30
+	// effectsMax is how many changes of settings an import lists.
+	effectsMax = 20
+)
+
+var contextName = regexp.MustCompile(`^\.?[\w-][\w.-]*$`)
+
+func (s *session) exportCommand() *cobra.Command {
+	return s.run(&cobra.Command{
+		Use:   "export [flags]",
+		Short: "Print all schemas and settings, for an import",
+		Long: `Print the contents of a registry as one JSON document: the versions of all contexts
+with their IDs, references and soft deletions, and the configs and modes.
+
+The REST API cannot list the settings of a subject that has no versions, such as an alias, so the
+export omits them. It also omits the subjects that you may not read.`,
+		Example: "odradek schemas export > schemas.json",
+		Args:    cmdline.Args(0, 0, "nothing"),
+	}, func(ctx context.Context, _ []string) error {
+		snapshot, err := transfer.Export(ctx, s.registry.Client)
+		if err != nil {
+			return s.registry.Explain("export schemas", err)
+		}
+		var text strings.Builder
+		if err := snapshot.Write(&text); err != nil {
+			return err
+		} else if err := s.printText(text.String()); err != nil {
+			return err
+		}
+		fmt.Fprintln(s.Err, "exported", countVersions(snapshot.Versions))
+		return nil
+	})
+}
+
+func countVersions(versions []client.Revision) string {
+	subjects := map[string]bool{}
+	for _, v := range versions {
+		subjects[v.Subject] = true
+	}
+	return units.Plural(int64(len(versions)), "version") + " of " +
+		units.Plural(int64(len(subjects)), "subject")
+}
+
+func (s *session) importCommand() *cobra.Command {
+	command := &cobra.Command{
+		Use:   "import FILE [flags]",
+		Short: "Restore an export, with the same IDs",
+		Long: `Add the contents of an export to a registry, with the same IDs and version numbers. If the
+registry has another schema under one of them, nothing is changed. The file - is stdin.
+
+The registry is in IMPORT mode meanwhile, so other clients cannot register new schemas. Afterwards
+it has the configs and modes of the export. After an error or Ctrl-C it has its previous modes. An
+import that was interrupted in any way can be repeated.`,
+		Example: cmdline.Examples(
+			"odradek schemas import schemas.json",
+			"odradek schemas export --registry-url http://old:8081 | odradek schemas import -",
+		),
+		Args: cmdline.Args(1, 1, "the file of an export, or - for standard input"),
+	}
+	guard := safety.New(command, s.Console)
+	into := command.Flags().String("context", "",
+		"import into the context `NAME`, which has its own IDs")
+	return s.run(command, func(ctx context.Context, args []string) error {
+		if command.Flags().Changed("context") && !contextName.MatchString(*into) {
+			return clierr.Usagef("--context: expected a name such as .staging, not %q", *into)
+		}
+		text, name, err := textfile.Read(s.In, args[0], exportBytesMax)
+		if err != nil {
+			return err
+		}
+		snapshot, err := transfer.Parse(text)
+		if err != nil {
+			return &clierr.Error{Message: name + ": " + err.Error(),
+				Hint: "create the file with `odradek schemas export`"}
+		}
+		if *into != "" {
+			if err := snapshot.MoveTo("." + strings.TrimPrefix(*into, ".")); err != nil {
+				return clierr.Wrap("--context", err)
+			}
+		}
+		plan, err := s.planImport(ctx, guard, snapshot)
+		if plan == nil {
+			return err
+		}
+		return s.applyImport(ctx, plan)
+	})
+}
+
+// planImport returns the approved plan, or nil.
+func (s *session) planImport(
+	ctx context.Context, guard *safety.Guard, snapshot *transfer.Snapshot,
+) (*transfer.Plan, error) {
+	plan, err := snapshot.Compare(ctx, s.registry.Client)
+	if errors.Is(err, transfer.ErrConflict) {
+		return nil, &clierr.Error{Message: "nothing was imported, because " + err.Error(),
+			Hint: "import into an empty registry, or into a new context with --context NAME"}
+	} else if err != nil {
+		return nil, s.registry.Explain("import schemas", err)
+	} else if plan.Empty() {
+		fmt.Fprintln(s.Err, "the registry already has the contents of the export")
+		return nil, nil
+	}
+	if approved, err := s.approve(ctx, guard, importImpact(plan)); !approved {
+		return nil, err
+	}
+	if guard.Asked() {
+		if now, err := snapshot.Compare(ctx, s.registry.Client); err != nil {
+			return nil, s.registry.Explain("import schemas", err)
+		} else if !reflect.DeepEqual(now, plan) {
+			return nil, safety.ErrOutdated
+		}
+	}
+	return plan, nil
+}
+
+func importImpact(plan *transfer.Plan) (impact safety.Impact) {
+	if len(plan.Add) > 0 {
+		impact.Effects = append(impact.Effects, "add "+countVersions(plan.Add))
+	}
+	if len(plan.Delete) > 0 {
+		impact.Effects = append(impact.Effects, "soft-delete "+countVersions(plan.Delete))
+	}
+	var changes []string
+	for _, c := range plan.Settings {
+		scope := transfer.Describe(c.To.Name)
+		if c.ConfigDiffers() {
+			from, _ := console.EncodeJSON(c.From.Config) // decoded JSON can be encoded
+			to, _ := console.EncodeJSON(c.To.Config)
+			changes = append(changes, strings.ReplaceAll(
+				fmt.Sprintf("change the config of %s from %s to %s", scope, from, to), " null", " inherited"))
+		}
+		if c.From.Mode != c.To.Mode {
+			changes = append(changes, fmt.Sprintf("change the mode of %s from %s to %s", scope,
+				cmp.Or(c.From.Mode, "inherited"), cmp.Or(c.To.Mode, "inherited")))
+		}
+	}
+	if more := len(changes) - effectsMax; more > 0 {
+		changes = append(changes[:effectsMax], fmt.Sprintf("change %d more settings", more))
+	}
+	impact.Effects = append(impact.Effects, changes...)
+	return impact
+}
+
+func (s *session) applyImport(ctx context.Context, plan *transfer.Plan) error {
+	status := console.NewStatus(s.Console)
+	err := plan.Apply(ctx, s.registry.Client, func(added int) {
+		status.Set(fmt.Sprintf("added %d of %d versions", added, len(plan.Add)))
+	})
+	if status.Clear(); err == nil {
+		fmt.Fprintln(s.Err, "imported", countVersions(plan.Add))
+		return nil
+	} else if errors.Is(err, transfer.ErrModes) {
+		fmt.Fprintln(s.Err, "warning: the mode may still be IMPORT; see `odradek schemas mode`")
+	}
+	fmt.Fprintln(s.Err, "the import is incomplete; repeat the command to continue")
+	return s.registry.Explain("import schemas", err)
+}
