@@ -54,6 +54,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENA
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
+.PHONY: avro-java
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
@@ -277,6 +278,14 @@ upgrade: binary
 # libs/* in KAFKA_CLASSPATH.
 migration:
 	$(GO) run ./cmd/conformance -long migration -run '$(CASES)'
+
+# Compares the Avro parser, printer and compatibility check with Apache Avro's Java library. Needs
+# Java and Maven. AVRO_FLAGS=-record rewrites the sample of its results that `go test` checks.
+avro-java:
+	mvn -q -B -f internal/schema/avro/testdata/java/pom.xml -DoutputDirectory="$(CURDIR)/bin/_avro" \
+		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
+	$(GO) test -count 1 -v -run '^TestJava$$' ./internal/schema/avro -jars "$(CURDIR)/bin/_avro" \
+		$(AVRO_FLAGS)
 
 # Transfers BYTES of text between all clients with every codec.
 real-input:

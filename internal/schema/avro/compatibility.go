@@ -8,9 +8,15 @@ import (
 	"odradek/internal/schema"
 )
 
-// comparisonsMax bounds the steps of one check. Schemas that do not reuse short names or aliases
-// need about one for each field, symbol and branch.
-const comparisonsMax = 2_000_000
+// The limits on the steps and the recursion of one check. Schemas that do not reuse short names or
+// aliases need about two steps for each field, symbol and branch.
+const (
+	comparisonsMax = 1_000_000
+	recursionMax   = 10_000
+)
+
+const tooComplex = "the reader and the writer are too complex to compare; " +
+	"use fewer types, with distinct names"
 
 // CanRead applies the specification's rules of schema resolution, as Java's SchemaCompatibility
 // does. They ignore logical types, and the namespace of a name. A type that is used more than once
@@ -32,10 +38,9 @@ func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 		c.reads(s.root, w.root)
 	}
 	if c.steps > comparisonsMax {
-		return []schema.Incompatibility{{Path: root, Reason: fmt.Sprintf("comparing the reader with "+
-			"the writer takes over %d steps; give their types distinct names", comparisonsMax)}}
+		return []schema.Incompatibility{{Path: root, Reason: tooComplex}}
 	}
-	c.explaining, c.steps = true, 0
+	c.explaining = true
 	c.part(root, s.root, w.root)
 	return c.found
 }
@@ -59,6 +64,7 @@ type checker struct {
 	refuted  bool                         // an assumed pair was unreadable
 	unions   map[*Type]map[string][]*Type // see candidates
 	steps    int
+	depth    int
 
 	explaining bool
 	path       []string
@@ -76,7 +82,7 @@ func (c *checker) reads(r, w *Type) bool {
 	case unreadable, explained:
 		return false
 	}
-	if c.steps > comparisonsMax {
+	if c.steps > comparisonsMax && !c.explaining {
 		return false
 	}
 	c.verdicts[p] = pending
@@ -122,6 +128,12 @@ var promotions = map[Kind][]Kind{
 }
 
 func (c *checker) compare(r, w *Type) bool {
+	if c.depth == recursionMax {
+		c.steps += comparisonsMax
+		return c.fail("", tooComplex)
+	}
+	c.depth++
+	defer func() { c.depth-- }()
 	c.steps += 1 + len(r.Fields) + len(r.Aliases) + len(w.Symbols) + len(w.Branches)
 	ok := true
 	switch {

@@ -28,6 +28,10 @@ var errWork = errors.New("expanding defaults and matching unions takes too many 
 
 // Encode appends the payload for a JSON document to dst.
 func (s *Schema) Encode(dst, document []byte) ([]byte, error) {
+	if len(document) > schema.DecodedBytesMax {
+		return dst, fmt.Errorf("cannot encode the document as Avro: it has %d bytes; the limit is %d",
+			len(document), schema.DecodedBytesMax)
+	}
 	// Each level of a value can have a union's tag around it, and a decimal can be an object.
 	v, err := parseJSON(string(document), 2*schema.NestingMax+2, true)
 	e := encoder{out: dst, work: workMin + workPerByte*int64(len(document))}
@@ -94,10 +98,10 @@ func (e *encoder) admits(t *Type, v *Value) bool {
 	switch {
 	case t.Kind == Union:
 		return true
-	case (t.Kind == Float || t.Kind == Double) && v.Shape == JSONString:
-		return v.Text == "NaN" || v.Text == "Infinity" || v.Text == "-Infinity"
 	case e.inDefault:
 		return v.Shape == t.Kind.shape()
+	case t.Kind.floating() && v.Shape == JSONString:
+		return v.Text == "NaN" || v.Text == "Infinity" || v.Text == "-Infinity"
 	case t.Logical == "decimal":
 		// A string could be either the digits or, in Avro's own JSON encoding, the bytes.
 		_, raw := v.Members.Text(rawKey)
@@ -119,7 +123,8 @@ func (e *encoder) value(t *Type, v *Value) error {
 	}
 	if !e.admits(t, v) {
 		if t.Logical == "decimal" && !e.inDefault {
-			return fmt.Errorf("expected a decimal as a number without quotes, found %s", v.Shape)
+			return fmt.Errorf(`expected a decimal, found %s; write a number without quotes, or its `+
+				`bytes as {%q: "..."}`, v.Shape, rawKey)
 		}
 		return fmt.Errorf("expected %s, found %s", t, v.Shape)
 	}
@@ -258,6 +263,9 @@ func (e *encoder) fallback(f *Field) error {
 	if f.Default == nil {
 		return errors.New("the field is missing and has no default")
 	}
+	if f.Default.Shape == JSONString && f.Type.Kind.floating() { // see quotedFloat
+		return e.float(f.Type, f.Default)
+	}
 	nested := e.inDefault
 	e.inDefault = true
 	err := e.value(f.Type, f.Default)
@@ -285,69 +293,4 @@ func (e *encoder) items(t *Type, v *Value) error {
 	}
 	e.long(0)
 	return nil
-}
-
-func (e *encoder) branch(t *Type, i int, v *Value) error {
-	e.long(int64(i))
-	return e.value(t.Branches[i], v)
-}
-
-func (e *encoder) union(t *Type, v *Value) error {
-	if len(v.Members) == 1 && !e.inDefault {
-		tag, inner := v.Members[0].Name, &v.Members[0].Value
-		if i, ok := t.index[tag]; ok && (t.shapes[JSONObject] == 0 || e.admits(t.Branches[i], inner)) {
-			return e.branch(t, i, inner)
-		}
-	}
-	// The branches that Decode prints in this shape come first.
-	e.work -= int64(len(t.Branches) / bytesPerStep)
-	var usual, others []int
-	for i, branch := range t.Branches {
-		switch {
-		case !e.admits(branch, v):
-		case e.inDefault || branch.shape() == v.Shape:
-			usual = append(usual, i)
-		default:
-			others = append(others, i)
-		}
-	}
-	candidates := append(usual, others...)
-	switch len(candidates) {
-	case 0:
-		return fmt.Errorf("expected %s, found %s", t, v.Shape)
-	case 1:
-		return e.branch(t, candidates[0], v)
-	}
-	return e.search(t, candidates, v)
-}
-
-// search encodes a bare value with the first candidate that matches. An object must match only one,
-// because records with the same fields have different meanings.
-func (e *encoder) search(t *Type, candidates []int, v *Value) error {
-	var match *Type
-	var mismatches []error
-	for _, i := range candidates {
-		start := len(e.out)
-		err := e.branch(t, i, v)
-		switch {
-		case e.work < 0:
-			return errWork
-		case err != nil:
-			e.out, mismatches = e.out[:start], append(mismatches, err)
-			e.work -= workPerMismatch
-		case v.Shape != JSONObject || e.inDefault:
-			return nil
-		case match != nil:
-			return fmt.Errorf("the object matches both %s and %s; select one, as in {%q: ...}",
-				match, t.Branches[i], match.tag())
-		default:
-			match = t.Branches[i]
-		}
-	}
-	if match != nil {
-		return nil
-	}
-	return fmt.Errorf("no branch of the union matches (%s)", list(len(candidates), func(i int) string {
-		return fmt.Sprintf("as %s: %.200v", t.Branches[candidates[i]].tag(), mismatches[i])
-	}))
 }

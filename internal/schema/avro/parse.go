@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -13,8 +14,11 @@ import (
 	"odradek/internal/schema"
 )
 
-// nameBytesMax bounds a name. Every type in a namespace holds a copy of it.
-const nameBytesMax = 1000
+// The limits on one name, and on all full names, each of which holds a copy of its namespace.
+const (
+	nameBytesMax  = 1000
+	namesBytesMax = 16 << 20
+)
 
 // The attributes that are not properties.
 var (
@@ -27,9 +31,11 @@ var (
 
 // parser parses a schema after its imports.
 type parser struct {
-	types   map[string]*Type // by full name; Kind is empty until the definition has ended
-	forward []*Type          // the types that were used before that
-	unions  []*Type
+	types     map[string]*Type // by full name; Kind is empty until the definition has ended
+	forward   []*Type          // the types that were used before that
+	unions    []*Type
+	importing bool
+	names     int // bytes
 }
 
 func (p *parser) parse(text string) (*Type, error) {
@@ -109,8 +115,8 @@ func (p *parser) find(name, namespace string) (*Type, error) {
 	if !strings.Contains(name, ".") {
 		full = qualify(name, namespace)
 	}
-	if len(full) > nameBytesMax {
-		return nil, errLongName(full)
+	if err := p.count(full); err != nil {
+		return nil, err
 	}
 	for _, candidate := range []string{full, name} {
 		if t := p.types[candidate]; t != nil && t.Kind != "" {
@@ -160,19 +166,17 @@ func (p *parser) parseNamed(t *Type, o Object, namespace string) (*Type, error) 
 	if own, ok := o.Text("namespace"); ok {
 		namespace = own
 	}
-	t.Name, t.Doc = qualify(name, namespace), doc(o)
+	t.Name, t.Doc, t.imported = qualify(name, namespace), doc(o), p.importing
 	namespace, short := splitName(t.Name)
-	if len(t.Name) > nameBytesMax {
-		return nil, errLongName(t.Name)
-	}
-	if err := checkName(short); err != nil {
+	if err := cmp.Or(p.count(t.Name), checkName(short)); err != nil {
 		return nil, err
 	}
 	if Kind(t.Name).primitive() {
 		return nil, fmt.Errorf("the %s cannot have the name of the primitive type %s", t.Kind, t.Name)
 	}
 	var err error
-	if t.Aliases, err = aliases(o, func(s string) string { return qualify(s, namespace) }); err != nil {
+	expand := func(alias string) string { return qualify(alias, namespace) }
+	if t.Aliases, err = p.aliases(o, expand); err != nil {
 		return nil, err
 	}
 	switch t.Kind {
@@ -269,13 +273,13 @@ func (p *parser) parseField(f *Field, o Object, namespace string) (err error) {
 	}
 	if v := o.Get("default"); v != nil {
 		f.Default = new(*v)
-		if v.Shape == JSONString && (f.Type.Kind == Float || f.Type.Kind == Double) {
+		if v.Shape == JSONString && f.Type.Kind.floating() {
 			if *f.Default, err = quotedFloat(v.Text); err != nil {
 				return err
 			}
 		}
 	}
-	f.Aliases, err = aliases(o, func(s string) string { return s })
+	f.Aliases, err = p.aliases(o, func(s string) string { return s })
 	return err
 }
 
@@ -329,11 +333,21 @@ func checkName(name string) error {
 	return nil
 }
 
+func (p *parser) count(name string) error {
+	if len(name) > nameBytesMax {
+		return errLongName(name)
+	}
+	if p.names += len(name); p.names > namesBytesMax {
+		return fmt.Errorf("the full names have more than %d bytes in all", namesBytesMax)
+	}
+	return nil
+}
+
 func errLongName(name string) error {
 	return fmt.Errorf("the name %.40q... has more than %d bytes", name, nameBytesMax)
 }
 
-func aliases(o Object, expand func(string) string) (names []string, err error) {
+func (p *parser) aliases(o Object, expand func(string) string) (names []string, err error) {
 	v := o.Get("aliases")
 	if v == nil {
 		return nil, nil
@@ -344,8 +358,8 @@ func aliases(o Object, expand func(string) string) (names []string, err error) {
 	}
 	for _, item := range v.Items {
 		name := expand(item.Text)
-		if len(name) > nameBytesMax {
-			return nil, errLongName(name)
+		if err := p.count(name); err != nil {
+			return nil, err
 		}
 		names = append(names, name)
 	}

@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -19,18 +20,20 @@ const (
 type printer struct {
 	out     []byte
 	style   style
-	known   map[string]bool // the types to print by name
-	encoder encoder         // validates defaults, within one budget for all of them
+	known   map[string]bool // the types to print by name; false while the definition is printed
+	err     error
+	encoder encoder // validates defaults, within one budget for all of them
 }
 
-// format prints a schema. The named types in known appear only by name.
-func format(root *Type, style style, known []string) string {
+// format prints a schema. The named types in known appear only by name. The text is complete even
+// if there is an error, which means that it would not parse as the same schema.
+func format(root *Type, style style, known []string) (string, error) {
 	p := printer{style: style, known: map[string]bool{}, encoder: encoder{work: workMin}}
 	for _, name := range known {
 		p.known[name] = true
 	}
 	p.printType(root, "")
-	return string(p.out)
+	return string(p.out), p.err
 }
 
 func (p *printer) write(s string) { p.out = append(p.out, s...) }
@@ -61,6 +64,7 @@ func (p *printer) array(n int, item func(int)) {
 }
 
 func (p *printer) printType(t *Type, namespace string) {
+	_, known := p.known[t.Name]
 	switch {
 	case t.Kind == Union:
 		p.array(len(t.Branches), func(i int) { p.printType(t.Branches[i], namespace) })
@@ -68,8 +72,8 @@ func (p *printer) printType(t *Type, namespace string) {
 	case t.Kind.primitive() && len(t.Props) == 0:
 		p.quote(string(t.Kind))
 		return
-	case t.Name != "" && p.known[t.Name]:
-		p.quote(relative(t.Name, namespace))
+	case t.Name != "" && known:
+		p.printName(t, namespace)
 		return
 	}
 	p.write(`{"type":`)
@@ -90,6 +94,20 @@ func (p *printer) printType(t *Type, namespace string) {
 	p.write("}")
 }
 
+func (p *printer) printName(t *Type, namespace string) {
+	p.quote(relative(t.Name, namespace))
+	if namespace == "" || t.Name != t.ShortName() {
+		return
+	}
+	// Avro has no notation for the empty namespace. Java falls back to it if only that type's
+	// definition has ended; the Go library, if the other's has not begun.
+	ended, begun := p.known[qualify(t.Name, namespace)]
+	if !p.known[t.Name] || ended || begun && p.style == essential {
+		p.err = fmt.Errorf("the use of %s within namespace %q is ambiguous; give it a namespace",
+			t, namespace)
+	}
+}
+
 // relative returns the shortest way to refer to a type from a namespace.
 func relative(full, namespace string) string {
 	own, short := splitName(full)
@@ -102,7 +120,8 @@ func relative(full, namespace string) string {
 }
 
 func (p *printer) printDefinition(t *Type, enclosing string) {
-	p.known[t.Name] = true
+	p.known[t.Name] = false
+	defer func() { p.known[t.Name] = true }()
 	namespace, short := splitName(t.Name)
 	p.member("name", short)
 	if namespace != enclosing {
@@ -114,7 +133,8 @@ func (p *printer) printDefinition(t *Type, enclosing string) {
 	switch t.Kind {
 	case Record:
 		p.key("fields")
-		p.array(len(t.Fields), func(i int) { p.printField(t.Fields[i], namespace) })
+		taken := map[string]bool{}
+		p.array(len(t.Fields), func(i int) { p.printField(t, t.Fields[i], taken) })
 	case Enum:
 		p.key("symbols")
 		p.array(len(t.Symbols), func(i int) { p.quote(t.Symbols[i]) })
@@ -127,7 +147,9 @@ func (p *printer) printDefinition(t *Type, enclosing string) {
 	}
 }
 
-func (p *printer) printField(f *Field, namespace string) {
+// printField prints a field of a record. It keeps the aliases of the earlier fields in taken.
+func (p *printer) printField(record *Type, f *Field, taken map[string]bool) {
+	namespace, _ := splitName(record.Name)
 	p.write(`{"name":`)
 	p.quote(f.Name)
 	p.key("type")
@@ -137,16 +159,27 @@ func (p *printer) printField(f *Field, namespace string) {
 	}
 	if f.Default != nil && (p.style != essential || p.encoder.fallback(f) == nil) {
 		p.key("default")
+		v := *f.Default
 		if p.style == normalized {
-			p.out = appendValue(p.out, sorted(typedDefault(f.Type, *f.Default)))
-		} else {
-			p.out = appendValue(p.out, *f.Default)
+			if !record.imported { // the definition must stay equal to that in the reference
+				v = typedDefault(f.Type, v)
+			}
+			v = sorted(v)
 		}
+		p.out = appendValue(p.out, v)
 	}
 	if f.order != "" {
 		p.member("order", f.order)
 	}
-	p.printAliases(f.Aliases, func(alias string) string { return alias })
+	aliases := f.Aliases
+	if p.style == essential {
+		aliases = slices.DeleteFunc(slices.Clone(aliases), func(alias string) bool {
+			_, collides := record.index[alias]
+			collides, taken[alias] = collides || taken[alias], true
+			return collides
+		})
+	}
+	p.printAliases(aliases, func(alias string) string { return alias })
 	p.printProps(f.Props, nil)
 	p.write("}")
 }
@@ -205,7 +238,7 @@ func typedDefault(t *Type, v Value) Value {
 	}
 	v.Items, v.Members = slices.Clone(v.Items), slices.Clone(v.Members)
 	switch {
-	case v.Shape == JSONNumber && (t.Kind == Float || t.Kind == Double):
+	case v.Shape == JSONNumber && t.Kind.floating():
 		f, _ := strconv.ParseFloat(v.Text, t.bits())
 		if v.Text == "-0" {
 			f = 0

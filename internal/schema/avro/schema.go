@@ -21,7 +21,7 @@ type Schema struct {
 // alias, and defaults that do not match their type.
 func Parse(source schema.Source) (*Schema, error) {
 	s := &Schema{}
-	p := parser{types: map[string]*Type{}}
+	p := parser{types: map[string]*Type{}, importing: true}
 	for _, imported := range source.Imports {
 		root, err := p.parse(imported.Text)
 		if err != nil {
@@ -29,13 +29,16 @@ func Parse(source schema.Source) (*Schema, error) {
 		}
 		s.imported = append(s.imported, root.Name)
 	}
+	p.importing = false
 	var err error
 	if s.root, err = p.parse(source.Text); err != nil {
 		return nil, fmt.Errorf("invalid Avro schema: %w", err)
 	}
 	// The printed text must parse too. It can be longer and deeper, because it defines each type
 	// where it is first used.
-	s.text = format(s.root, verbatim, s.imported)
+	if s.text, err = format(s.root, verbatim, s.imported); err != nil {
+		return nil, fmt.Errorf("invalid Avro schema: %w", err)
+	}
 	if len(s.text) > schema.TextBytesMax {
 		return nil, fmt.Errorf("the Avro schema has %d bytes when printed; the limit is %d",
 			len(s.text), schema.TextBytesMax)
@@ -44,8 +47,11 @@ func Parse(source schema.Source) (*Schema, error) {
 		return nil, fmt.Errorf("invalid Avro schema: %w", errNesting)
 	}
 	s.library = sync.OnceValues(func() (*avro.Schema, error) {
-		anyName := avro.WithLaxNames(func(string) error { return nil })
-		return avro.Parse(format(s.root, essential, nil), anyName)
+		text, err := format(s.root, essential, nil)
+		if err != nil {
+			return nil, err
+		}
+		return avro.Parse(text, avro.WithLaxNames(func(string) error { return nil }))
 	})
 	return s, nil
 }
@@ -57,16 +63,23 @@ func (s *Schema) Type() schema.Type { return schema.Avro }
 func (s *Schema) Text() string { return s.text }
 
 // Normalized is like Text, but sorts properties and aliases and gives each default one spelling.
-func (s *Schema) Normalized() string { return format(s.root, normalized, s.imported) }
+func (s *Schema) Normalized() string {
+	text, _ := format(s.root, normalized, s.imported) // Parse has checked the names
+	return text
+}
 
 // Resolved is like Text, but includes the imported types, so that it parses without references.
-func (s *Schema) Resolved() string { return format(s.root, verbatim, nil) }
+func (s *Schema) Resolved() string {
+	text, _ := format(s.root, verbatim, nil)
+	return text
+}
 
 // Root returns the parsed tree, which can have cycles. The caller must not modify it.
 func (s *Schema) Root() *Type { return s.root }
 
 // Library returns the schema for encoding and decoding Go values. It has the imported types,
-// aliases, valid defaults and valid logical types, but no other properties.
+// valid defaults and valid logical types, but no other properties. A field keeps the aliases that
+// are not a field's name or an earlier field's alias.
 func (s *Schema) Library() (*avro.Schema, error) { return s.library() }
 
 // Raw reports whether the schema is bytes. Its payload is then the value itself, without the length

@@ -34,6 +34,8 @@ func (k Kind) primitive() bool {
 	return false
 }
 
+func (k Kind) floating() bool { return k == Float || k == Double }
+
 // Type is a node of a schema. All uses of a named type share one Type.
 type Type struct {
 	Kind  Kind
@@ -54,9 +56,10 @@ type Type struct {
 	Items    *Type    // of an array, or the values of a map
 	Branches []*Type  // of a union
 
-	isError bool                  // the record is declared as "error"
-	index   map[string]int        // positions of the fields, the symbols or the branches' tags
-	shapes  [JSONObject + 1]int32 // how many of the branches have each shape
+	imported bool                  // a reference defines the type
+	isError  bool                  // the record is declared as "error"
+	index    map[string]int        // positions of the fields, the symbols or the branches' tags
+	shapes   [JSONObject + 1]int32 // how many of the branches have each shape
 }
 
 // Field is a field of a record.
