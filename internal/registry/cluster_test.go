@@ -26,7 +26,8 @@ import (
 type site struct {
 	testing.TB
 	*nodetest.Cluster
-	admin *franz.Gateway
+	admin   *franz.Gateway
+	timeout time.Duration
 
 	mutex sync.Mutex
 	log   strings.Builder
@@ -34,6 +35,9 @@ type site struct {
 
 func newSite(t testing.TB, options ...nodetest.Option) *site {
 	s := &site{TB: t, Cluster: nodetest.Start(t, options...)}
+	if _, ok := t.(*testing.T); ok {
+		s.timeout = 3 * time.Second
+	}
 	s.admin = must(s.connect(t.Context())).(*franz.Gateway)
 	t.Cleanup(s.admin.Close)
 	t.Cleanup(func() {
@@ -55,7 +59,7 @@ func (s *site) connect(ctx context.Context) (gateway.Gateway, error) {
 }
 
 func (s *site) open() *Registry {
-	r := must(Open(Config{Connect: s.connect, timeout: 3 * time.Second,
+	r := must(Open(Config{Connect: s.connect, timeout: s.timeout,
 		Logger: slog.New(slog.NewTextHandler(s, nil))}))
 	s.Cleanup(r.Close)
 	return r

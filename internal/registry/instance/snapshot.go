@@ -21,6 +21,9 @@ type Snapshot struct {
 	endsInMarker bool
 }
 
+// TopicID returns the ID of the main topic.
+func (s *Snapshot) TopicID() [16]byte { return s.topicIDs[schemasTopic] }
+
 // floors returns the highest ID that any source knows for each context.
 func (s *Snapshot) floors() []state.Floor {
 	return withFloors(s.earlier, s.State, s.ids).Floors()

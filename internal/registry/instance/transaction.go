@@ -70,6 +70,9 @@ func (t *transaction) begin() (*Snapshot, error) {
 	}
 	if t.producer == nil || t.topicIDs != before.topicIDs || t.bytesMax != bytesMax {
 		t.Close()
+		if err := t.yield(); err != nil {
+			return nil, err
+		}
 		t.topicIDs, t.bytesMax = before.topicIDs, bytesMax
 		producer, err := t.gateway.NewProducer(gateway.ProducerConfig{
 			TransactionalID: transactionalIDPrefix + t.config.Topic, Timeout: t.config.Timeout,
@@ -89,6 +92,27 @@ func (t *transaction) begin() (*Snapshot, error) {
 		err = errOvertaken // this transaction no longer holds readers back, so it was aborted
 	}
 	return start, err
+}
+
+// yield gives an open transaction time to end. A new producer aborts it, so busy instances would
+// otherwise spend their time undoing each other's work.
+func (t *transaction) yield() error {
+	partition := t.config.partitions()[idsTopic:]
+	deadline := t.gateway.Now().Add(t.config.probeInterval())
+	for t.gateway.Now().Before(deadline) {
+		stable, err := t.gateway.ListOffsets(gateway.LastStableOffset, partition)
+		if err != nil {
+			return err
+		}
+		end, err := t.gateway.ListOffsets(gateway.HighWatermark, partition)
+		if err != nil || end[0] <= stable[0] {
+			return err
+		}
+		if err := t.gateway.Sleep(t.retryDelay(1) / 4); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // decide sets the requests' errors, and returns the records for each topic.
