@@ -132,6 +132,9 @@ func (c nullableCodec[T]) PartitionKey(encoded []byte) []byte {
 	return flow.PartitionKey(c.inner, encoded)
 }
 
+// Inner implements flow.Wrapper.
+func (c nullableCodec[T]) Inner() any { return c.inner }
+
 // inheritCodec returns codec if a step leaves the type unchanged, and otherwise nil.
 func inheritCodec[To, From any](codec flow.Codec[From]) flow.Codec[To] {
 	inherited, _ := codec.(flow.Codec[To])
@@ -145,5 +148,16 @@ func givenCodecs[K, V any](
 	if key == nil || value == nil {
 		t.builder.Errorf("%s: a codec is nil; pass one such as streams.String", step)
 	}
+	t.checkCodec(step, key, true)
+	t.checkCodec(step, value, false)
 	return flow.Codecs[K, V]{Key: key, Value: value}
+}
+
+// checkCodec records the error of a flow.Checked codec.
+func (t *Topology) checkCodec(step string, codec any, key bool) {
+	if checked, ok := flow.As[flow.Checked](codec); ok {
+		if err := checked.CheckCodec(key); err != nil {
+			t.builder.Errorf("%s: %v", step, err)
+		}
+	}
 }

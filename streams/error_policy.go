@@ -30,6 +30,7 @@ type ErrorPolicy struct {
 	// RetryFor limits how long a record, timer, closed window or update is retried after errors that
 	// are marked as [Transient]. The rest of the policy then applies to it. The time restarts when the
 	// work succeeds or the task restarts. Zero retries forever, and a negative value never retries.
+	// It does not apply to an outage of a schema registry, which is always retried.
 	RetryFor time.Duration
 }
 

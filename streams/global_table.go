@@ -20,6 +20,10 @@ func FromGlobalTable[K, V any](
 	t *Topology, topic, name string, key Codec[K], value Codec[V],
 ) *GlobalTable[K, V] {
 	codecs := givenCodecs(t, "FromGlobalTable", key, value)
+	if flow.MixesIDs(key) {
+		t.builder.Errorf("FromGlobalTable: the keys must have one schema ID; copy topic %q with "+
+			"From(...).To(...) in another application, and read the copy with schemas.Key", topic)
+	}
 	spec := t.builder.AddStore(graph.Store{Name: name, Changelog: topic, Global: true,
 		Schema: codecs, Format: codecs.Format(manifest.KeyValue)})
 	return &GlobalTable[K, V]{table.ReadOnly(table.Storage[K, V]{Store: spec, Codecs: codecs})}

@@ -10,13 +10,15 @@ import (
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
 )
 
 var (
 	// ErrNotLocal is wrapped by the error of a query for a key that another instance owns.
 	ErrNotLocal = errors.New("another instance owns the key; query the one that Owner returns")
 	// ErrUnavailable is wrapped by the error of a query while the instance is starting, is restoring
-	// the store, or has stopped. Some queries also fail with it during a rebalance.
+	// the store, or has stopped. Some queries also fail with it during a rebalance, or while the
+	// schema registry of a codec is unavailable.
 	ErrUnavailable = errors.New("the store is not available; retry once the instance is running")
 )
 
@@ -45,6 +47,9 @@ func (a *App) queryTarget(name string) (queryTarget, error) {
 func (q queryTarget) wrap(err error) error {
 	if err == nil {
 		return nil
+	}
+	if task.IsOutage(err) {
+		err = fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return fmt.Errorf("query store %q: %w", q.spec.Name, err)
 }

@@ -3,6 +3,7 @@ package streams
 import (
 	"time"
 
+	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 )
 
@@ -10,7 +11,9 @@ import (
 func From[K, V any](
 	t *Topology, topic string, key Codec[K], value Codec[V], options ...SourceOption[K, V],
 ) *Stream[K, V] {
-	return addSource(t, t.builder.Topic(topic), givenCodecs(t, "From", key, value), options)
+	s := addSource(t, t.builder.Topic(topic), givenCodecs(t, "From", key, value), options)
+	s.rekeyed = flow.MixesIDs(key)
+	return s
 }
 
 // FromPattern returns the stream of all topics whose whole name matches a regular expression, in

@@ -21,6 +21,8 @@ type Stream[K, V any] struct {
 // WithCodecs sets the codecs that later steps use for stores and repartition topics. It is needed
 // after a step has changed the key or value type. A nil codec leaves the current one in place.
 func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
+	s.topology.checkCodec("WithCodecs", key, true)
+	s.topology.checkCodec("WithCodecs", value, false)
 	out := *s
 	if key != nil {
 		out.codecs.Key = key

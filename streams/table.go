@@ -87,7 +87,7 @@ func (t *Table[K, V]) requireValueCodec(step string) {
 
 // requireGivenCodec records an error if the only codec argument of a step is nil.
 func requireGivenCodec[T any](t *Topology, step string, codec Codec[T]) {
-	givenCodecs(t, step, codec, codec)
+	givenCodecs(t, step, Bytes, codec)
 }
 
 // deriveTable returns a view of t, which inherits the value codec if the type is unchanged.

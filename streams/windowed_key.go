@@ -82,3 +82,6 @@ func (c windowedCodec[K]) Decode(data []byte) (w Windowed[K], err error) {
 func (c windowedCodec[K]) PartitionKey(encoded []byte) []byte {
 	return flow.PartitionKey(c.inner, encoded[:max(len(encoded)-c.suffixBytes(), 0)])
 }
+
+// Inner implements flow.Wrapper.
+func (c windowedCodec[K]) Inner() any { return c.inner }

@@ -109,6 +109,10 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 			worst = max(worst, s.change)
 		}
 	}
+	if before, after := schemaID(f.Key), schemaID(next.Key); before != after && before != "" &&
+		after != "" {
+		worst = unreadable // no lookup would find a stored key
+	}
 	// Fields may be added or removed. Both at once may be a rename, which loses the stored values.
 	removed, added := fieldsNotIn(f.Fields, next.Fields), fieldsNotIn(next.Fields, f.Fields)
 	if len(removed) > 0 && len(added) > 0 {
@@ -117,6 +121,15 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 		worst = max(worst, doubtful)
 	}
 	return texts, worst
+}
+
+// SchemaIDMark precedes, in the name of a key codec, a word that identifies the keys' schema.
+const SchemaIDMark = "schema ID "
+
+func schemaID(codec string) string {
+	_, id, _ := strings.Cut(codec, SchemaIDMark)
+	id, _, _ = strings.Cut(id, " ")
+	return strings.TrimRight(id, ",)")
 }
 
 func fieldsNotIn(fields, others string) []string {

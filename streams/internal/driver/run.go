@@ -33,6 +33,11 @@ type pendingRecord struct {
 // Pipe writes a record, and processes it and all resulting records. If the error policy is to stop,
 // Pipe discards each record that fails and returns the first failure.
 func (d *Driver) Pipe(to gateway.TopicPartition, r gateway.Record) error {
+	for _, spec := range d.config.Graph.Globals {
+		if err := spec.CheckKey(r.Key); err != nil && spec.Changelog == to.Topic {
+			return err
+		}
+	}
 	d.hops = 0
 	newMatch := d.counts[to.Topic] == 0 && d.config.Graph.Reader(to.Topic) != nil
 	if d.append(to, r); newMatch {

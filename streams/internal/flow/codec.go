@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 
@@ -39,6 +40,7 @@ type Coder[T any] struct {
 	codec  Codec[T]
 	what   string
 	buffer []byte
+	input  bool // it decodes the records of a user's topic
 }
 
 // NewCoder returns a coder. The argument what names the data in errors, such as "key".
@@ -83,6 +85,10 @@ func (c *Coder[T]) Decode(data []byte) (value T) {
 	}
 	value, err := c.codec.Decode(data)
 	if err != nil {
+		if _, unfit := errors.AsType[SchemaError](err); unfit && !c.input {
+			c.op.Stop(fmt.Errorf("decode stored %s: %w; restore the schema in the registry, use one "+
+				"that can read it, or reset the application", c.what, err))
+		}
 		c.op.Fail(fmt.Errorf("decode %s: %w", c.what, err))
 	}
 	return value

@@ -18,6 +18,7 @@ func Source[K, V any](
 	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
 		s := &source[K, V]{op: op, eventTime: eventTime, emit: out.Open(op)}
 		s.keys, s.values = codecs.Coders(op)
+		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
 		return s
 	})

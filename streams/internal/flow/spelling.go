@@ -1,5 +1,7 @@
 package flow
 
+import "odradek/streams/internal/task"
+
 // NormalizeKey returns the codec's own encoding of an encoded key. It returns a key that the codec
 // rejects unchanged.
 func (c Codecs[K, V]) NormalizeKey(encoded []byte) []byte {
@@ -20,14 +22,24 @@ func (c Codecs[K, V]) keyCodec() Codec[K] { return c.Key }
 // TryEncode encodes value, reusing buffer, which may be nil. It returns nil if the codec fails or
 // panics.
 func TryEncode[T any](codec Codec[T], buffer []byte, value T) []byte {
+	encoded, _ := TryEncodeUnlessDown(codec, buffer, value)
+	return encoded
+}
+
+// TryEncodeUnlessDown is TryEncode, but returns an error that is a task.Outage.
+func TryEncodeUnlessDown[T any](codec Codec[T], buffer []byte, value T) ([]byte, error) {
 	defer func() { _ = recover() }() // a step that needs the encoding reports the failure
 	if buffer == nil {
 		buffer = []byte{}
 	}
-	if encoded, err := codec.Append(buffer[:0], value); err == nil {
-		return encoded
+	encoded, err := codec.Append(buffer[:0], value)
+	switch {
+	case err == nil:
+		return encoded, nil
+	case task.IsOutage(err):
+		return nil, err
 	}
-	return nil
+	return nil, nil
 }
 
 // tryDecode reports false if the codec fails or panics, or if the key is null.

@@ -1,5 +1,7 @@
 package graph
 
+import "fmt"
+
 // StoredKey returns the key under which the store keeps a record of its changelog. Other programs
 // write the topic of a global store, so its keys are converted to the spelling that lookups use.
 func (s *Store) StoredKey(key []byte) []byte {
@@ -7,4 +9,17 @@ func (s *Store) StoredKey(key []byte) []byte {
 		return schema.NormalizeKey(key)
 	}
 	return key
+}
+
+// CheckKey returns an error if lookups would miss the row of a key in a global store's topic,
+// although the key is valid.
+func (s *Store) CheckKey(key []byte) error {
+	if s.Global {
+		if schema, ok := s.Schema.(interface{ CheckKey([]byte) error }); ok {
+			if err := schema.CheckKey(key); err != nil {
+				return fmt.Errorf("load global table %q from topic %s: %w", s.Name, s.Changelog, err)
+			}
+		}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/internal/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/state"
 )
@@ -19,6 +20,11 @@ const (
 // normalizedMark is the partition whose checkpoint is the latest one at which all keys had the
 // codec's spelling. The first release stores keys as their producers wrote them.
 const normalizedMark = -1
+
+const errKey gateway.PermanentError = "a row could not be found by its key"
+
+// idBytes is the length of the prefix with which a key names its schema.
+const idBytes = 5
 
 // globalBackend keeps a checkpoint for each partition of the topic, atomically with the data.
 type globalBackend struct {
@@ -57,8 +63,16 @@ func (g *globalBackend) Apply(changes []state.Change, checkpoint state.Checkpoin
 	return g.Store.Apply(batch, checkpoint)
 }
 
-// checkSpelling sets respelled. It reads the keys only if the first release wrote all of them.
+// checkSpelling sets respelled. It reads all keys only if the first release wrote them.
 func (g *globalBackend) checkSpelling(spec *graph.Store) error {
+	// An earlier deployment may have had another schema ID. Such keys begin with 0.
+	err := g.Range([]byte{0}, []byte{1}, false, func(key, _ []byte) bool {
+		g.respelled = spec.CheckKey(key) != nil
+		return len(key) < idBytes
+	})
+	if err != nil || g.respelled {
+		return err
+	}
 	if mark, err := g.checkpointOf(normalizedMark); err != nil || mark != (state.Checkpoint{}) {
 		g.respelled = mark != g.Checkpoint() // after a downgrade, a tombstone may have missed its row
 		return err

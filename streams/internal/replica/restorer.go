@@ -111,7 +111,7 @@ func (l *changelog) unusable(logStartOffset int64) string {
 	case c.TopicID != l.topicID:
 		return "it belongs to another cluster or to a deleted topic"
 	case l.store.global != nil && l.store.global.respelled:
-		return "an earlier version of the library may have stored keys in another spelling"
+		return "an earlier library version or key codec may have stored keys in another spelling"
 	case c.Offset < logStartOffset || c.Offset > l.target && !l.shortfall.suspected:
 		return "its checkpoint is outside the changelog"
 	case l.overlap.failed:
@@ -204,6 +204,9 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	r.records = r.records[:0]
 	for _, record := range batch.Records {
 		if record.Key != nil {
+			if err := s.Spec.CheckKey(record.Key); err != nil {
+				return fmt.Errorf("%w: %w", errKey, err)
+			}
 			key := s.Spec.StoredKey(record.Key)
 			r.records = append(r.records,
 				store.Record{Key: key, Value: record.Value, Time: record.Timestamp})

@@ -180,7 +180,15 @@ func (c *coalescer[K, V]) flush() {
 func (c *coalescer[K, V]) release(key []byte, change *Change[K, V]) {
 	var value []byte
 	if change.New.Present && c.values != nil && c.op.WritesDeadLetters() {
-		value = flow.TryEncode(c.values, nil, change.New.Value)
+		var outage error
+		encode := func() { value, outage = flow.TryEncodeUnlessDown(c.values, nil, change.New.Value) }
+		if encode(); outage != nil { // a dead letter would lack the value
+			c.op.Isolate("update", key, nil, change.New.Time, func() {
+				if encode(); outage != nil {
+					c.op.Fail(outage)
+				}
+			})
+		}
 	}
 	c.op.Isolate("update", key, value, change.New.Time, func() { c.emit(*change) })
 }

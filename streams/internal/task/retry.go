@@ -12,6 +12,8 @@ const (
 	// The delay before work is repeated doubles from backoffMin to backoffMax.
 	backoffMin = 50 * time.Millisecond
 	backoffMax = 10 * time.Second
+	// outageBackoffMax is lower, because one step can meet the outages of many codecs in turn.
+	outageBackoffMax = time.Second
 	// immediateAttemptsMax is how often isolated work is attempted without a delay if suspending the
 	// step would discard other work. Otherwise a step that fires a thousand timers would hardly ever
 	// complete against a service that fails one call in a hundred.
@@ -35,7 +37,31 @@ func (e Transient) Unwrap() error { return e.Err }
 
 func isTransient(err error) bool {
 	_, ok := errors.AsType[Transient](err)
+	return ok || IsOutage(err)
+}
+
+// Outage is a transient error of a service that a codec needs. It says nothing about the record, so
+// Policy.RetryFor does not limit the retries.
+type Outage struct{ Err error }
+
+// Error returns the text of the cause.
+func (e Outage) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e Outage) Unwrap() error { return e.Err }
+
+// IsOutage reports whether err wraps an Outage.
+func IsOutage(err error) bool {
+	_, ok := errors.AsType[Outage](err)
 	return ok
+}
+
+// retryFor returns the limit on retries after a transient error, like Policy.RetryFor.
+func (t *Task) retryFor(err error) time.Duration {
+	if IsOutage(err) {
+		return 0
+	}
+	return t.config.Policy.RetryFor
 }
 
 // Abandoned is work that has failed with transient errors for Policy.RetryFor. The step does not
@@ -94,6 +120,7 @@ type failing struct {
 	since  int64
 	count  int
 	pauses int
+	outage bool // the latest error was an Outage
 }
 
 // Runnable reports whether Process would take a record: the task is Ready, and is not waiting to
@@ -201,12 +228,14 @@ func (t *Task) classify(w *work, attempts int, err error) error {
 			return nil
 		}
 		return suspension{err, Never}
-	case !isTransient(err) || t.config.Policy.RetryFor < 0:
+	case isUnskippable(err):
+		return fatalFailure{t.stepFailure(err)}
+	case !isTransient(err) || t.retryFor(err) < 0:
 		return err
 	case t.synchronous():
 		return t.simulateBackoff(attempts, err)
 	case isolated && attempts < immediateAttemptsMax && (flushing || t.isolated > 0),
-		isolated && !flushing && t.isolated > 0 && t.pause(w):
+		isolated && !flushing && t.isolated > 0 && t.pause(w, t.retryFor(err)):
 		t.counters.Retries++
 		return nil
 	}
@@ -217,8 +246,8 @@ func (t *Task) classify(w *work, attempts int, err error) error {
 // and reports whether it did. The timers and windows of one instant of stream time cannot be split
 // among steps, and a service that limits its rate would never accept them all in a row. Work that
 // keeps failing soon uses up its pauses, so that an outage does not hold up other tasks.
-func (t *Task) pause(w *work) bool {
-	r, sleep, limit := &t.retry, t.config.Routes.Sleep, t.config.Policy.RetryFor
+func (t *Task) pause(w *work, limit time.Duration) bool {
+	r, sleep := &t.retry, t.config.Routes.Sleep
 	if !r.stalled || sleep == nil || t.step.Kind == TickStep && !t.step.Eager {
 		return false
 	}
@@ -262,8 +291,13 @@ func endsStep(err error) bool {
 // backOff returns the suspension that follows a transient error. Work that has failed for RetryFor
 // is abandoned, and the step is repeated at once with that verdict, as a replay would run it.
 func (t *Task) backOff(id string, err error) suspension {
-	r, now, limit := &t.retry, t.step.Now, t.config.Policy.RetryFor
+	r, now, limit := &t.retry, t.step.Now, t.retryFor(err)
 	f := t.failingWork(id)
+	if IsOutage(err) { // it must not use up the time of the callbacks
+		f.outage = true
+	} else if f.outage {
+		f.outage, f.since = false, now
+	}
 	elapsed := time.Duration(now-f.since) * time.Millisecond
 	if limit > 0 && elapsed >= limit {
 		r.abandoned = append(r.abandoned, Abandoned{id, t.exhausted(err)})
@@ -272,13 +306,18 @@ func (t *Task) backOff(id string, err error) suspension {
 	f.count++
 	t.counters.Retries++
 	if warn := t.config.Warn; warn != nil {
-		warn("a task is retrying after a transient error; ErrorPolicy.RetryFor limits how long",
-			"task", fmt.Sprintf("%d_%d", t.config.Subtopology, t.config.Partition),
+		message := "a task is retrying after a transient error; ErrorPolicy.RetryFor limits how long"
+		if f.outage {
+			message = "a task is waiting for a service that its codec needs"
+		}
+		warn(message, "task", fmt.Sprintf("%d_%d", t.config.Subtopology, t.config.Partition),
 			"elapsed", elapsed, "error", t.stepFailure(err))
 	}
 	delay := wait.Backoff(f.count, backoffMin, backoffMax)
 	if limit > 0 {
 		delay = min(delay, limit-elapsed)
+	} else if f.outage {
+		delay = min(delay, outageBackoffMax)
 	}
 	return suspension{err, now + max(delay.Milliseconds(), 1)}
 }
@@ -286,10 +325,13 @@ func (t *Task) backOff(id string, err error) suspension {
 // simulateBackoff is classify for a transient error in a synchronous task. The delays only count
 // toward RetryFor.
 func (t *Task) simulateBackoff(attempts int, err error) error {
-	switch limit := t.config.Policy.RetryFor; {
+	switch limit := t.retryFor(err); {
 	case limit > 0 && !t.step.Decided &&
 		(backoffTotal(attempts-1) >= limit || attempts == synchronousAttemptsMax):
 		return t.exhausted(err)
+	case attempts == synchronousAttemptsMax && IsOutage(err):
+		return fatalFailure{t.stepFailure(fmt.Errorf("an outage persists after %d attempts, and an "+
+			"application would wait for its end: %w", attempts, err))}
 	case attempts == synchronousAttemptsMax:
 		return fatalFailure{t.stepFailure(fmt.Errorf("a transient error persists after %d attempts, "+
 			"and an application would retry forever; let the callback succeed, or set "+

@@ -7,6 +7,14 @@ type unskippable struct{ error }
 
 func (e unskippable) Unwrap() error { return e.error }
 
+// Unskippable marks an error of a codec that is not the record's fault, like Operator.Stop.
+func Unskippable(err error) error { return unskippable{err} }
+
+func isUnskippable(err error) bool {
+	_, ok := errors.AsType[unskippable](err)
+	return ok
+}
+
 // Skippable reports whether Policy.Skip alone lets a task continue after the failure.
 func (f *Failure) Skippable() bool {
 	_, fatal := errors.AsType[unskippable](f.Err)
