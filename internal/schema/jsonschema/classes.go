@@ -9,8 +9,8 @@ import (
 )
 
 // classify numbers the nodes of both schemas. Nodes get the same class if they differ only in
-// annotations and location, also below them and through cycles. It refines a partition by the nodes'
-// own keywords until that is stable.
+// annotations and location, also below them and through cycles. It refines a partition by the
+// nodes' own keywords until that is stable.
 func (c *checker) classify() {
 	nodes := slices.Concat([]node{anything, nothing}, c.reader.nodes, c.writer.nodes)
 	count := 0
@@ -30,7 +30,7 @@ func (c *checker) classify() {
 	var buffer []byte
 	for assign(func(n node) []byte {
 		edges := c.edges(n)
-		c.charge(1 + len(edges)/8)
+		c.charge(2 + len(edges)/8)
 		buffer = binary.AppendUvarint(buffer[:0], uint64(c.classes[n]))
 		for _, e := range edges {
 			buffer = binary.AppendUvarint(buffer, uint64(c.classes[e.to]))

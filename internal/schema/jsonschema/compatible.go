@@ -14,8 +14,8 @@ const (
 	checkDepthMax = 2000
 )
 
-// CanRead returns nil only if it proves that s accepts every document that writer accepts. There are
-// two exceptions, for evolutions that Confluent's registry allows:
+// CanRead returns nil only if it proves that s accepts every document that writer accepts. There
+// are two exceptions, for evolutions that Confluent's registry allows:
 //
 //   - The reader may require a property for which it has a default.
 //   - Two object alternatives of a oneOf count as exclusive if their declared properties tell them
@@ -128,8 +128,8 @@ func (c *checker) accepts(n node, v any) bool {
 	return c.run(n, func() bool { return n.Validate(v) == nil })
 }
 
-// check returns why r, which can be nil, may reject a value of t. A goal that recurs below itself is
-// about a smaller document, so it can be assumed.
+// check returns why r, which can be nil, may reject a value of t. A goal that recurs below itself
+// is about a smaller document, so it can be assumed.
 func (c *checker) check(t term, r node) problems {
 	if r == nil || t.kinds == 0 || c.has(t, r) {
 		return nil

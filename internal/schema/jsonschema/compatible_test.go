@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"odradek/internal/base/suite"
 )
 
 // expand abbreviates test schemas: single quotes, and CLOSED, INT and STR.
@@ -68,7 +70,6 @@ func TestEvolutions(t *testing.T) {
 		{`{'$ref':'https://json-schema.org/draft/2020-12/schema'}`, `STR`, "$dynamicRef", "$dynamicRef"},
 		{chain(30, `{"allOf":[NEXT,NEXT]}`, "INT"), chain(4, `{"anyOf":[NEXT,NEXT]}`, `{'minimum':1}`),
 			"minimum", "type"},
-		{chain(1100, `{"items":NEXT}`, "INT"), chain(1100, `{"items":NEXT}`, "STR"), "too complex", "#"},
 	} {
 		older, newer := mustParse(t, expand(c.old)), mustParse(t, expand(c.new))
 		expectProblem(t, newer, older, c.backward)
@@ -90,4 +91,11 @@ func TestChangedReference(t *testing.T) {
 	newer := mustParse(t, text, "id.json", `{"type":"number"}`)
 	expectProblem(t, newer, older, "")
 	expectProblem(t, older, newer, "[id.json#/type: ")
+}
+
+func TestCheckIsBounded(t *testing.T) {
+	suite.LongOnly(t)
+	reader := mustParse(t, chain(60, `{"allOf":[NEXT,NEXT]}`, `{"type":"integer"}`))
+	writer := mustParse(t, chain(60, `{"anyOf":[NEXT,NEXT]}`, `{"minimum":1}`))
+	expectProblem(t, reader, writer, "too complex")
 }

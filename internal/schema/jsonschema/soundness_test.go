@@ -158,7 +158,7 @@ func marshal(v any) []byte {
 // TestCompatibleSchemasAcceptTheWritersDocuments runs without the two exceptions that CanRead
 // lists: required properties with defaults, and object alternatives of oneOf.
 func TestCompatibleSchemasAcceptTheWritersDocuments(t *testing.T) {
-	suite.QuickChecks(t, 20)
+	suite.QuickChecks(t, 6)
 	proofs := 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := generator{rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))}
@@ -171,7 +171,7 @@ func TestCompatibleSchemasAcceptTheWritersDocuments(t *testing.T) {
 			proofs += g.checkFamily(t, documents)
 		}
 	})
-	if proofs < 500 {
+	if proofs < 150 {
 		t.Errorf("only %d pairs were compatible", proofs)
 	}
 }

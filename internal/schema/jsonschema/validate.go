@@ -33,8 +33,8 @@ func (g *graph) validate(document any, size int) error {
 	return errors.New("$: the document does not match the schema, and is too large to locate why")
 }
 
-// explain returns the first few causes of a failure, deepest first: of the alternatives of an anyOf,
-// the one that was meant usually fails deepest.
+// explain returns the first few causes of a failure, deepest first: of the alternatives of an
+// anyOf, the one that was meant usually fails deepest.
 func explain(failure *library.ValidationError) string {
 	const causesMax = 3
 	type cause struct {
