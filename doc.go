@@ -9,6 +9,7 @@
 // # Stream processing
 //
 //   - [odradek/streams] builds and runs topologies, exactly once by default.
+//   - [odradek/streams/schemas] has codecs for Avro, Protobuf and JSON Schema with a registry.
 //   - [odradek/streams/state] defines the backend of state stores, and has one in memory.
 //   - [odradek/streams/pebblestore] keeps state stores on disk.
 //   - [odradek/streams/streamstest] tests a topology, synchronously or under simulated faults.

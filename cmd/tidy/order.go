@@ -122,6 +122,7 @@ const testOrder = `
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
 	node < internal/app/registry, internal/registry;
+	node, streams/streamstest < streams/schemas;
 	internal/app/registry < connect, internal/app/console, internal/schema, streams/schemas;
 	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
@@ -166,7 +167,7 @@ const moduleOrder = `
 	github.com/twmb/avro, google.golang.org/protobuf
 		< internal/schema, connect/internal/convert, streams/schemas, tests;
 	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
-	github.com/santhosh-tekuri/jsonschema/v6 < internal/schema/jsonschema;
+	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2 < internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
 	github.com/rogpeppe/go-internal/diff < internal/schema/diff;
 	github.com/dchest/siphash < core/compact;

@@ -1,0 +1,21 @@
+// Package schemas has stream codecs for Avro, Protobuf and JSON Schema, in Confluent's wire format:
+// a zero byte, the schema's ID in a registry, and the payload. They work with any registry that has
+// Confluent's REST API.
+//
+//	registry, err := schemas.Connect(schemas.Config{URLs: []string{"http://127.0.0.1:8081"}})
+//	orders := schemas.Avro[Order](registry, "orders-value", orderSchema)
+//	streams.From(t, "orders", streams.String, orders)
+//
+// A codec reads data of any registered schema that fits its own. It registers its own schema in its
+// subject when it first encodes, also for a store or a repartition topic. Keys need [Key].
+//
+// # Errors
+//
+// A task waits while the registry is unavailable or denies access, under every
+// streams.ErrorPolicy. An input record with an invalid payload, or with an unknown or unfit schema,
+// is a bad record. An error that is not the record's fault stops the application: the registry
+// rejects the codec's schema, a stored value has an unknown or unfit schema, or a key has another
+// schema ID.
+//
+// Use [InMemory] in tests. See docs/streams-schemas.md.
+package schemas

@@ -1,0 +1,140 @@
+package schemas
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+
+	"odradek/internal/manifest"
+	"odradek/internal/schema/serde"
+	"odradek/streams"
+	"odradek/streams/internal/flow"
+	"odradek/streams/internal/task"
+)
+
+// Key returns a codec for keys, which reads and writes only the schema with the given ID.
+//
+// The ID is part of a key's bytes, which select its partition and its row. Take it from the
+// application's configuration: an ID that is looked up at startup can change between deployments,
+// and would then split the keys of an output topic. A key with another ID stops the application
+// under every error policy; see [MixedKeys]. A store or repartition topic that has keys of another
+// ID is an incompatible change.
+//
+// Key checks that the ID's schema has the same encoding as the codec's, and waits for an
+// unavailable registry until ctx is done. The result does not use the registry.
+func Key[T any](ctx context.Context, codec *Codec[T], id int) (streams.Codec[T], error) {
+	return pin(ctx, codec, id, false)
+}
+
+// MixedKeys is like [Key], but also reads keys of other schemas that fit the codec's. Their
+// producers can have put one key in several partitions, so a stateful step repartitions the stream
+// with the given ID. Records of a key that come from different partitions arrive in any order.
+// A global table cannot have such keys.
+func MixedKeys[T any](ctx context.Context, codec *Codec[T], id int) (streams.Codec[T], error) {
+	return pin(ctx, codec, id, true)
+}
+
+type keyCodec[T any] struct {
+	codec  *Codec[T]
+	format format[T]
+	id     int
+	mixed  bool
+	prefix []byte
+	decode func([]byte) (T, error)
+	name   string
+}
+
+func pin[T any](ctx context.Context, c *Codec[T], id int, mixed bool) (streams.Codec[T], error) {
+	k := &keyCodec[T]{codec: c, id: id, mixed: mixed}
+	err := c.CheckCodec(false)
+	if err == nil {
+		err = c.registry.await(ctx, func() error { return k.bind(ctx) })
+	}
+	if err != nil {
+		return nil, fmt.Errorf("pin keys to schema ID %d: %w", id, err)
+	}
+	return k, nil
+}
+
+func (k *keyCodec[T]) bind(ctx context.Context) (err error) {
+	c := k.codec
+	if k.format, err = c.load(ctx); err != nil {
+		return err
+	}
+	entry, err := c.serde.ByID(ctx, c.subject, k.id)
+	if err != nil {
+		return err
+	}
+	advice := fmt.Sprintf("; pass the ID of the codec's schema in subject %q", c.subject)
+	if err := c.checkFormat(entry); err != nil {
+		return fmt.Errorf("%w%s", err, advice)
+	}
+	message, layout, err := k.format.written(entry.Schema)
+	if err == nil {
+		k.decode, err = k.format.decoder(message)
+	}
+	if err != nil {
+		return fmt.Errorf("%w%s", err, advice)
+	}
+	k.prefix = serde.AppendPrefix(nil, k.id, message)
+	// A replaced registry can have another schema under the same ID.
+	sum := sha256.Sum256(append(bytes.Clone(k.prefix), layout...))
+	k.name = fmt.Sprintf("%s with %s%d/%x", c.CodecName(true), manifest.SchemaIDMark, k.id, sum[:4])
+	if t := c.JSONType(); t != nil {
+		k.name += " as JSON " + flow.JSONShape(t)
+	}
+	return nil
+}
+
+// Append implements streams.Codec.
+func (k *keyCodec[T]) Append(dst []byte, key T) ([]byte, error) {
+	return k.format.append(append(dst, k.prefix...), key)
+}
+
+// Decode implements streams.Codec.
+func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {
+	if payload, pinned := bytes.CutPrefix(data, k.prefix); pinned {
+		return k.decode(payload)
+	}
+	if k.mixed {
+		return k.codec.Decode(data)
+	}
+	if err := k.CheckID(data); err != nil {
+		return key, task.Unskippable(err)
+	}
+	return key, serde.ErrNoSchema
+}
+
+// CheckID implements flow.Pinned.
+func (k *keyCodec[T]) CheckID(data []byte) error {
+	const idBytes, guidBytes = 5, 17
+	var found string
+	switch {
+	case bytes.HasPrefix(data, k.prefix):
+		return nil
+	case bytes.HasPrefix(data, k.prefix[:idBytes]):
+		found = "other Protobuf message indexes"
+	case len(data) >= idBytes && data[0] == 0:
+		found = fmt.Sprint("the schema ID ", binary.BigEndian.Uint32(data[1:]))
+	case len(data) >= guidBytes && data[0] == 1:
+		found = "a schema GUID"
+	default:
+		return nil
+	}
+	return fmt.Errorf("a key has %s, but the codec is pinned to ID %d, so equal keys could be in "+
+		"different partitions or rows; pin the ID that all producers use, or read the topic with "+
+		"schemas.MixedKeys", found, k.id)
+}
+
+// MixesIDs implements flow.Pinned.
+func (k *keyCodec[T]) MixesIDs() bool { return k.mixed }
+
+// CodecName implements flow.Named.
+func (k *keyCodec[T]) CodecName(key bool) string {
+	if key {
+		return k.name
+	}
+	return k.codec.CodecName(false)
+}
