@@ -8,11 +8,8 @@ import (
 	"odradek/internal/schema"
 )
 
-// The limits of one check.
-const (
-	checkStepsMax = 5_000_000
-	checkDepthMax = 2000
-)
+// checkStepsMax bounds one check, in a meter's steps.
+const checkStepsMax = 5_000_000
 
 // CanRead returns nil only if it proves that s accepts every document that writer accepts. There
 // are two exceptions, for evolutions that Confluent's registry allows:
@@ -53,7 +50,6 @@ type checker struct {
 	reader, writer *graph
 	strict         bool // disables the exceptions of CanRead
 	meter
-	depth int
 
 	classes map[node]int
 	kinds   map[node]kinds
@@ -94,13 +90,6 @@ func (p *problems) addf(r node, keyword, format string, args ...any) {
 func show(v any) string {
 	text, _ := json.Marshal(v)
 	return fmt.Sprintf("%.200s", text)
-}
-
-func (c *checker) descend() (ascend func()) {
-	if c.depth++; c.depth > checkDepthMax {
-		panic(abort{errTooCostly})
-	}
-	return func() { c.depth-- }
 }
 
 func (c *checker) graphOf(n node) *graph {

@@ -7,7 +7,8 @@ func (s *Schema) WithDefaults(document []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := filler{meter{steps: stepsMin + stepsPerByte*len(document)}, map[*Value]bool{}}
+	f := filler{borrowed: map[*Value]bool{}}
+	f.steps = stepsMin + stepsPerByte*len(document)
 	if err := catch(func() { f.fill(value, s.document) }); err != nil {
 		return nil, err
 	}
@@ -23,6 +24,7 @@ func (f *filler) fill(v, subschema *Value) {
 	if subschema == nil || v.Members == nil && v.Items == nil || f.borrowed[v] {
 		return
 	}
+	defer f.descend()()
 	properties := subschema.Get("properties")
 	f.charge(1 + len(subschema.Members)/8)
 	f.fill(v, subschema.Ref)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"unicode"
 
 	library "github.com/santhosh-tekuri/jsonschema/v6"
 
@@ -182,7 +184,14 @@ func (g *graph) height(n node, depth int, heights map[node]int) (int, error) {
 }
 
 // locate returns the location of n for a message.
-func locate(n node) string { return fmt.Sprintf("%.500s", shorten(n.Location)) }
+func locate(n node) string {
+	location := shorten(n.Location)
+	if plain, err := url.PathUnescape(location); err == nil &&
+		!strings.ContainsFunc(plain, unicode.IsControl) {
+		location = plain
+	}
+	return fmt.Sprintf("%.500s", location)
+}
 
 // edgesOf returns the subschemas of n in a fixed order, under the keywords of draft 2020-12.
 func edgesOf(n node) (edges []edge) {

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	framesMax = 100_000
+	framesMax = 100_000 // of the library
+	depthMax  = 2000    // of this package's recursions
 	// backtrackingMax bounds the time of one validation in patterns that RE2 cannot run.
 	backtrackingMax = time.Second
 )
@@ -26,6 +27,7 @@ var (
 type meter struct {
 	steps        int // remaining
 	visits       int
+	depth        int
 	backtracking time.Duration // used
 }
 
@@ -35,6 +37,13 @@ func (m *meter) charge(steps int) {
 	if m.steps -= steps; m.steps < 0 {
 		panic(abort{errTooCostly})
 	}
+}
+
+func (m *meter) descend() (ascend func()) {
+	if m.depth++; m.depth > depthMax {
+		panic(abort{errTooCostly})
+	}
+	return func() { m.depth-- }
 }
 
 // attach replaces the format of n with a charge. The library checks type, const and enum before the

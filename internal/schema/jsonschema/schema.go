@@ -30,8 +30,7 @@ func Parse(source schema.Source) (*Schema, error) {
 	return &Schema{document, string(document.append(nil, false)), source.Imports, g}, nil
 }
 
-// Document returns the schema's JSON, with its references resolved. They can form cycles, but only
-// through a property or an item.
+// Document returns the schema's JSON, with its references resolved. They can form cycles.
 func (s *Schema) Document() *Value { return s.document }
 
 // Type implements schema.Schema.
