@@ -45,7 +45,9 @@ func (t *types) unwrap(m proto.Message) error {
 }
 
 // rewriteAny replaces the content of each Any in m. It passes the depth of the Any, from 1.
-func rewriteAny(m proto.Message, f func(url string, value []byte, depth int) ([]byte, error)) error {
+func rewriteAny(
+	m proto.Message, f func(url string, value []byte, depth int) ([]byte, error),
+) error {
 	return walk(m, func(m protoreflect.Message, path protopath.Path) error {
 		if m.Descriptor().FullName() != anyName {
 			return nil

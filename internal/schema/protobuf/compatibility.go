@@ -11,8 +11,8 @@ import (
 )
 
 // CanRead compares the messages of the writer's file, and the imported ones that their fields use,
-// with the reader's messages of the same names. It matches fields by number. A path is the full name
-// of a message or field.
+// with the reader's messages of the same names. It matches fields by number. A path is the full
+// name of a message or field.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 	w, ok := writer.(*Schema)
 	if !ok {
@@ -44,7 +44,8 @@ type pair struct {
 
 func (c *checker) report(path, format string, args ...any) {
 	if len(c.found) < schema.IncompatibilitiesMax {
-		c.found = append(c.found, schema.Incompatibility{Path: path, Reason: fmt.Sprintf(format, args...)})
+		c.found = append(c.found,
+			schema.Incompatibility{Path: path, Reason: fmt.Sprintf(format, args...)})
 	}
 }
 
@@ -116,8 +117,8 @@ func (c *checker) compareFields(path string, r, w protoreflect.FieldDescriptor) 
 	}
 }
 
-// sameMessage reports whether the types of two message fields correspond. A map is encoded as a list
-// of messages with a key and a value, and the name of that type follows the name of the field.
+// sameMessage reports whether the types of two message fields correspond. A map is encoded as a
+// list of messages with a key and a value, and the name of that type follows the name of the field.
 func (c *checker) sameMessage(r, w protoreflect.FieldDescriptor) bool {
 	if r.IsMap() || w.IsMap() {
 		return entries(r) && entries(w)

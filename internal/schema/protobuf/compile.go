@@ -126,7 +126,7 @@ var noTypes *protoregistry.Types
 var (
 	unknownMeta  = regexp.MustCompile(`unknown extension \.?confluent\.\w+_meta`)
 	laterEdition = regexp.MustCompile(`(?m)^\s*edition\s*=\s*["']20(2[4-9]|[3-9])`)
-	errEdition   = errors.New("editions after 2023 are not supported; use proto2, proto3 or edition 2023")
+	errEdition   = errors.New("editions after 2023 are not supported; use edition 2023 or proto3")
 )
 
 // compileSource compiles .proto source, including the two liberties that Confluent's Java libraries
@@ -261,8 +261,8 @@ func (c *compiler) load(path string) (*dependency, error) {
 	return d, err
 }
 
-// find prefers a reference to a built-in file, except for Protobuf's own files, on whose definitions
-// the libraries depend.
+// find prefers a reference to a built-in file, except for Protobuf's own files, on whose
+// definitions the libraries depend.
 func (c *compiler) find(path string) (protoreflect.FileDescriptor, error) {
 	if descriptor := standardFile(path); descriptor != nil {
 		return descriptor, c.types.add(descriptor)
@@ -272,7 +272,7 @@ func (c *compiler) find(path string) (protoreflect.FileDescriptor, error) {
 		text, ok = builtinSource(path)
 	}
 	if !ok {
-		return nil, errors.New("the file is not built in; register it, and add a reference with this name")
+		return nil, errors.New("the file is not built in; register it and add a reference with this name")
 	}
 	f, err := c.compile(path, text)
 	if err != nil {

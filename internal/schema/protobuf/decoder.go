@@ -19,8 +19,8 @@ const (
 	valueBytes   = 8
 )
 
-// decoder parses one record. It scans a payload first, because proto.Unmarshal has no limit on memory
-// and sets aside what does not match the schema.
+// decoder parses one record. It scans a payload first, because proto.Unmarshal has no limit on
+// memory and sets aside what does not match the schema.
 type decoder struct {
 	*types
 	free   int // of schema.DecodedBytesMax

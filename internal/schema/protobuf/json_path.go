@@ -12,7 +12,7 @@ import (
 
 var (
 	position   = regexp.MustCompile(`^(syntax error )?\(line (\d+):(\d+)\): `)
-	simpleName = regexp.MustCompile(`^\w{1,100}$`)
+	simpleName = regexp.MustCompile(`^\w+$`)
 )
 
 // withPath replaces the line and column in an error of protojson with the path in the document.
@@ -77,7 +77,7 @@ func pathAt(document []byte, offset int) string {
 		case !l.object:
 			path = fmt.Appendf(path, "[%d]", l.tokens-1)
 		case simpleName.MatchString(l.key):
-			path = fmt.Appendf(path, ".%s", l.key)
+			path = fmt.Appendf(path, ".%.100s", l.key)
 		default:
 			path = fmt.Appendf(path, "[%.100q]", l.key)
 		}

@@ -67,8 +67,8 @@ func (m *Message) Unmarshal(payload []byte) (*dynamicpb.Message, error) {
 	return newDecoder(m.types).unmarshal(m.descriptor, payload, 1)
 }
 
-// Decode appends a payload to dst in Protobuf's JSON mapping, with the schema's field names. A field
-// without presence appears even if it has its default value.
+// Decode appends a payload to dst in Protobuf's JSON mapping, with the schema's field names. A
+// field without presence appears even if it has its default value.
 func (m *Message) Decode(dst, payload []byte) (_ []byte, err error) {
 	defer guard(&err)
 	value, err := newDecoder(m.types).decode(m.descriptor, payload, 1)
@@ -90,7 +90,8 @@ func (m *Message) Decode(dst, payload []byte) (_ []byte, err error) {
 	return out.Bytes(), nil
 }
 
-// Encode appends the payload for a document in Protobuf's JSON mapping. Equal values give equal bytes.
+// Encode appends the payload for a document in Protobuf's JSON mapping. Equal values give equal
+// bytes.
 func (m *Message) Encode(dst, document []byte) (_ []byte, err error) {
 	defer guard(&err)
 	if len(document) > schema.DecodedBytesMax {

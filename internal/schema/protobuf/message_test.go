@@ -145,7 +145,8 @@ func TestRecordNesting(t *testing.T) {
 
 func TestRecordSize(t *testing.T) {
 	long := strings.Repeat("a", 900)
-	m := message(t, parse(t, proto3+`message M { repeated M m = 1; repeated E e = 2; bool `+long+` = 3; }
+	m := message(t, parse(t, proto3+`
+		message M { repeated M m = 1; repeated E e = 2; bool `+long+` = 3; }
 		enum E { `+long+` = 0; }`))
 	for _, payload := range [][]byte{
 		[]byte(strings.Repeat("\x0a\x00", 100_000)), field(2, make([]byte, 100_000)),

@@ -52,8 +52,8 @@ func (s *Schema) print(normalized bool) (string, error) {
 	return printFile(p, s.types.files)
 }
 
-// keepEntries leaves an explicit map entry type as a message if another message follows it. The Java
-// client counts the messages in the text, so it would otherwise misread the indexes that it wrote.
+// keepEntries leaves an explicit map entry type as a message if another message follows it. The
+// Java client counts the messages in the text, so it would otherwise misread its own indexes.
 func keepEntries(p *descriptorpb.FileDescriptorProto, explicit map[string]bool) {
 	eachMessage(p, func(name string, m *descriptorpb.DescriptorProto) {
 		followed := false
@@ -114,8 +114,8 @@ const (
 	messageExtensions = 6
 )
 
-// layout invents the source locations by which the printer orders messages and fields. A map field or
-// a group declares a message too, so the other messages must keep their places between those fields.
+// layout invents the source locations by which the printer orders messages and fields. A map field
+// or a group declares a message too, so other messages must keep their places between those fields.
 type layout struct {
 	descriptorpb.SourceCodeInfo
 	groups bool // the syntax has groups

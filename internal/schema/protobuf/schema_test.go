@@ -157,7 +157,8 @@ enum State {
 
 var samples = []string{
 	order,
-	`message M { optional bytes b = 1 [default = "\000\377"]; optional double d = 2 [default = -inf]; }`,
+	`message M { optional bytes b = 1 [default = "\000\377"];
+		optional double d = 2 [default = -inf]; }`,
 	proto2 + `message M { extensions 100 to max; } message A {}
 		extend M { optional group G = 100 { optional int32 i = 1; } } message B {}`,
 	proto2 + `package p; import "google/protobuf/descriptor.proto";

@@ -61,8 +61,8 @@ func (t *types) content(url string) protoreflect.MessageType {
 	return found
 }
 
-// FindMessageByURL makes protojson treat content of an unknown type as a BytesValue, whose JSON form
-// is {"@type": URL, "value": BASE64}. The callers of protojson add and remove that wrapper.
+// FindMessageByURL makes protojson treat content of an unknown type as a BytesValue, whose JSON
+// form is {"@type": URL, "value": BASE64}. The callers of protojson add and remove that wrapper.
 func (t *types) FindMessageByURL(url string) (protoreflect.MessageType, error) {
 	if found := t.content(url); found != nil {
 		return found, nil
