@@ -63,7 +63,8 @@ func TestCanRead(t *testing.T) {
 
 func TestCanReadLimits(t *testing.T) {
 	union := func(n int, name, field string) *Schema {
-		return mustParse(t, series(n, func(i int) string { return recordOf(fmt.Sprintf(name, i), field) }))
+		branch := func(i int) string { return recordOf(fmt.Sprintf(name, i), field) }
+		return mustParse(t, series(n, branch))
 	}
 	if got := union(3000, "R%d", `f "long"`).CanRead(union(3000, "R%d", `f "int"`)); got != nil {
 		t.Errorf("a wide union: %v", got)

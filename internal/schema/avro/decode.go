@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"unicode"
 	"unicode/utf8"
@@ -176,7 +175,7 @@ func (d *decoder) entries(values *Type) {
 // union prints the bare value if its shape identifies the branch, and {"tag": value} otherwise.
 func (d *decoder) union(t, branch *Type) {
 	if t.shapes[branch.shape()] > 1 || d.resemblesTag(t, branch) {
-		d.out = append(appendJavaString(append(d.out, '{'), branch.tag()), ':')
+		d.tag(branch)
 		d.value(branch)
 		d.write("}")
 		return
@@ -186,9 +185,17 @@ func (d *decoder) union(t, branch *Type) {
 	// A scalar can have an unusual shape, such as "NaN", which another branch may accept too.
 	if d.ok() && shapeOf(d.out[start]) != branch.shape() &&
 		len(t.Branches)-int(t.shapes[JSONNull]) > 1 {
-		tag := append(appendJavaString([]byte("{"), branch.tag()), ':')
-		d.out = append(slices.Insert(d.out, start, tag...), '}')
+		scalar := string(d.out[start:])
+		d.out = d.out[:start]
+		d.tag(branch)
+		d.write(scalar + "}")
 	}
+}
+
+func (d *decoder) tag(branch *Type) {
+	d.write("{")
+	d.quote([]byte(branch.tag()), true)
+	d.write(":")
 }
 
 // resemblesTag reports whether the next value may be an object whose only key names a branch.

@@ -36,7 +36,7 @@ func (e *encoder) tagged(t *Type, v *Value) (int, bool) {
 		inner.Shape == t.Branches[i].Kind.shape())
 }
 
-// candidates returns the branches for a bare value. Those that Decode prints in its shape are first.
+// candidates returns the branches for a bare value. Those usually in its shape come first.
 func (e *encoder) candidates(t *Type, v *Value) []int {
 	e.work -= int64(len(t.Branches) / bytesPerStep)
 	_, hasDouble := t.index[string(Double)]
@@ -80,6 +80,6 @@ func (e *encoder) search(t *Type, candidates []int, v *Value) error {
 		return nil
 	}
 	return fmt.Errorf("no branch of the union matches (%s)", list(len(candidates), func(i int) string {
-		return fmt.Sprintf("as %s: %.200v", t.Branches[candidates[i]].tag(), mismatches[i])
+		return fmt.Sprintf("as %s: %.200v", t.Branches[candidates[i]].label(), mismatches[i])
 	}))
 }

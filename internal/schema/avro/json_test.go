@@ -20,7 +20,8 @@ const (
 
 var (
 	order      = recordOf("Order", `id "long"`, `note ["null","string"],"default":null`)
-	events     = "[" + recordOf("n.Created", `id "int"`) + "," + recordOf("n.Deleted", `id "int"`) + "]"
+	created    = recordOf("n.Created", `id "int"`)
+	events     = "[" + created + "," + recordOf("n.Deleted", `id "int"`) + "]"
 	linkedList = recordOf("Node", `next ["null","Node"]`)
 )
 
@@ -40,7 +41,8 @@ func TestJSON(t *testing.T) {
 		{money, `-1.28`, "80", ""},
 		{optional(money), `1.3`, "02040082", "1.30"},
 		{optional(money), `{"raw":"\u007F\u00FF"}`, "02047fff", ""},
-		{`{"type":"fixed","name":"F","size":3,"logicalType":"decimal","precision":5}`, "-2", "fffffe", ""},
+		{`{"type":"fixed","name":"F","size":3,"logicalType":"decimal","precision":5}`,
+			"-2", "fffffe", ""},
 		{`{"type":"fixed","name":"F","size":16,"logicalType":"uuid"}`,
 			`"00010203-0405-0607-0809-0a0b0c0d0e0f"`, "000102030405060708090a0b0c0d0e0f", ""},
 		{`{"type":"int","logicalType":"date"}`, `"1969-12-31"`, "01", ""},
@@ -55,6 +57,7 @@ func TestJSON(t *testing.T) {
 		{`["double","string"]`, `"NaN"`, "02064e614e", ""},
 		{`["double","string"]`, `{"double":"NaN"}`, "00000000000000f87f", ""},
 		{events, `{"n.Deleted":{"id":1}}`, "0202", ""},
+		{`["string",{"type":"fixed","name":"\u009b.F","size":0}]`, `{"\u009B.F":""}`, "02", ""},
 		{optional(ints), `{"map":1}`, "0202066d61700200", `{"map":{"map":1}}`},
 		{"[" + money + "," + recordOf("R", `raw "string"`) + "]", `{"raw":""}`, "0200", ""},
 		{recordOf("R", "d "+money+`,"default":"1"`, `u ["null","int"],"default":1`,
@@ -99,6 +102,7 @@ func TestEncodeErrors(t *testing.T) {
 		{`"bytes"`, `"€"`, "is not a byte"},
 		{`{"type":"fixed","name":"F","size":2147483647}`, `"a"`, "needs 2147483647 bytes, found 1"},
 		{`{"type":"enum","name":"E","symbols":["A"],"default":"A"}`, `"B"`, "use one of A"},
+		{`{"type":"fixed","name":"\u001b.F","size":0}`, `1`, `expected fixed \x1b.F, found`},
 		{money, `0.001`, "precision 4 and scale 2"},
 		{money, `100`, "precision 4 and scale 2"},
 		{optional(money), `"1.50"`, "write a number without quotes"},

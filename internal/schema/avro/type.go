@@ -2,6 +2,7 @@ package avro
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 )
 
@@ -84,13 +85,20 @@ func (t *Type) ShortName() string {
 func (t *Type) String() string {
 	switch {
 	case t.Name != "":
-		return string(t.Kind) + " " + t.Name
+		return string(t.Kind) + " " + t.label()
 	case t.Logical != "":
 		return string(t.Kind) + " (" + t.Logical + ")"
 	case t.Kind != Union:
 		return string(t.Kind)
 	}
-	return "union [" + list(len(t.Branches), func(i int) string { return t.Branches[i].tag() }) + "]"
+	branch := func(i int) string { return t.Branches[i].label() }
+	return "union [" + list(len(t.Branches), branch) + "]"
+}
+
+// label is like tag, but escapes the control characters that a namespace can have.
+func (t *Type) label() string {
+	quoted := strconv.Quote(t.tag())
+	return quoted[1 : len(quoted)-1]
 }
 
 // tag returns the name of the type as a branch of a union.

@@ -134,8 +134,8 @@ func commentLength(text string) int {
 	return 0
 }
 
-// parseJSON parses a text. Unless it is strict, it follows Java's schema parser: it allows comments,
-// and a repeated member keeps its first position and its last value.
+// parseJSON parses a text. Unless it is strict, it follows Java's schema parser: it allows
+// comments, and a repeated member keeps its first position and its last value.
 func parseJSON(text string, nestingMax int, strict bool) (Value, error) {
 	plain, depth := scan(text)
 	switch {
