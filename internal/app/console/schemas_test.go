@@ -134,17 +134,17 @@ func TestSchemaEvolution(t *testing.T) {
 	submit := func(target string, fields ...string) response {
 		text := avroRecord("Order", append(fields, `{"name":"to","type":"Address"}`)...)
 		return v.post(target, "subject", ":.eu:orders", "schema", "\ufeff"+text,
-			"references", "Address = address:1\r\n\r\n")
+			"references", "Address = address@1\r\n\r\n")
 	}
 	submit(check, idField).expect(200, "nothing to check against")
 	submit(register, idField).expect(303)
 	submit(check, idField, requiredField).expect(200, "Incompatible", "paid")
-	submit(register, idField, requiredField).expect(409, "Incompatible", "paid", "address:1")
+	submit(register, idField, requiredField).expect(409, "Incompatible", "paid", "address@1")
 	submit(check, idField, optionalField).expect(200, "compatible at the level BACKWARD")
 	submit(check+"?against=7", idField).expect(404)
 	submit(check, "{").expect(400, "Cannot check the schema")
 	v.post(check, "subject", "new", "schema", "{").expect(400, "Cannot check the schema")
-	v.post(check, "subject", "a", "schema", "{}", "references", "x").expect(400, "NAME=SUBJECT:VERSION")
+	v.post(check, "subject", "a", "schema", "{}", "references", "x").expect(400, "NAME=SUBJECT@VERSION")
 	v.post(register, "subject", ":.eu:", "schema", `"int"`).expect(400, "Enter a subject")
 	v.get(subject).expect(200, "Version 1").lacks("Version 2")
 	submit(register, idField, optionalField).expect(303)
@@ -159,7 +159,7 @@ func TestSchemaEvolution(t *testing.T) {
 	v.get(subject+"/diff?from=2&to=1").expect(200, `- "name": "note"`)
 	v.get(subject+"/diff?from=2").expect(200, "No differences")
 	v.get(subject+"/text?version=1").expect(200, `"name": "Order"`).lacks("note")
-	v.get("/new/schema?subject=:.eu:orders&version=2").expect(200, "note", "address:1")
+	v.get("/new/schema?subject=:.eu:orders&version=2").expect(200, "note", "address@1")
 
 	v.post(subject+"/settings", "level", "NONE").expect(200, "will not be checked")
 	v.post(subject+"/settings", "level", "NONE", "confirm", "yes").expect(303)

@@ -21,7 +21,7 @@ import (
 // codeNoSubject is the registry's error code for a subject that does not exist.
 const codeNoSubject = 40401
 
-var referencePattern = regexp.MustCompile(`^(.+?)\s*=\s*(.+):(\d{1,9})$`)
+var referencePattern = regexp.MustCompile(`^(.*\S)\s*=\s*(.+)@(\d{1,9})$`)
 
 // form is the data of form.html.
 type form struct {
@@ -50,7 +50,7 @@ func showForm(r *request) error {
 		}
 		f.Type, f.Text = v.Format(), diff.Pretty(v.Definition)
 		for _, ref := range v.References {
-			f.References += fmt.Sprintf("%s=%s:%d\n", ref.Name, ref.Subject, ref.Version)
+			f.References += fmt.Sprintf("%s=%s@%d\n", ref.Name, ref.Subject, ref.Version)
 		}
 	}
 	return r.renderForm(f, nil)
@@ -77,7 +77,7 @@ func (r *request) readForm() (f form, d schema.Definition, err error) {
 			d.References = append(d.References,
 				schema.Reference{Name: m[1], Subject: m[2], Version: version})
 		} else if line != "" {
-			return f, d, web.Invalid("Invalid reference %.100q: expected NAME=SUBJECT:VERSION.", line)
+			return f, d, web.Invalid("Invalid reference %.100q: expected NAME=SUBJECT@VERSION.", line)
 		}
 	}
 	return f, d, nil
