@@ -32,7 +32,8 @@ func (c *wholeConsole) as(user string) *wholeConsole {
 func TestRegistryIdentity(t *testing.T) {
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.SecurityProtocol("SASL_PLAINTEXT"),
-		nodetest.Setting("sasl.enabled.mechanisms", "PLAIN"), nodetest.Setting("super.users", "User:root"),
+		nodetest.Setting("sasl.enabled.mechanisms", "PLAIN"),
+		nodetest.Setting("super.users", "User:root"),
 		nodetest.Setting("authorizer.class.name",
 			"org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
 		nodetest.Setting("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule "+
@@ -52,8 +53,8 @@ func testOwnRegistry(t *testing.T, broker string) {
 	c.send("POST", "/new/acl", "preset=custom&principal=ann&operation=READ&resource=TOPIC&name=copy&"+
 		"confirm=yes").expect(303)
 	c.send("POST", "/new/schema", registerForm).expect(303)
-	record := c.send("POST", "/topics/copy/produce", "value-encoding=schema&value-subject=orders-value&"+
-		"value="+url.QueryEscape(`"hello"`)).expect(303).Header().Get("Location")
+	record := c.send("POST", "/topics/copy/produce", "value="+url.QueryEscape(`"hello"`)+
+		"&value-encoding=schema&value-subject=orders-value").expect(303).Header().Get("Location")
 	c.send("GET", record, "").expect(200, "Decoded with")
 
 	c.as("ann")

@@ -147,7 +147,8 @@ func (v schemaTopic) expansion() {
 	name := strings.Repeat("n", 1000)
 	id := v.registry.add("large", schema.Avro,
 		`{"type":"array","items":{"type":"enum","name":"E","symbols":["`+name+`"]}}`)
-	v.write(prefixed(id, append(binary.AppendVarint(nil, 20_000), make([]byte, 20_001)...)...), order(7))
+	array := append(binary.AppendVarint(nil, 20_000), make([]byte, 20_001)...)
+	v.write(prefixed(id, array...), order(7))
 	v.get(v.path).expect(200, "exceeds 16", `{"id":7}`)
 }
 
@@ -194,7 +195,7 @@ func (v schemaTopic) produce() {
 	post(`{}`, "value-subject", "p", "value-message", "C").expect(400, "Cannot encode")
 	post(`{}`, "value-version", "0").expect(400, "Invalid version")
 	post(`{"id": 7}`, "key", "1").expect(404, "Cannot encode the key")
-	post(`{"id": 7}`, "header-name", serde.ValueHeader, "header-value", "01", "header-encoding", "hex").
-		expect(400, "Remove the header")
+	post(`{"id": 7}`, "header-name", serde.ValueHeader, "header-value", "01",
+		"header-encoding", "hex").expect(400, "Remove the header")
 	v.get(v.path).expect(200, "4 records")
 }

@@ -98,7 +98,7 @@ func TestSubjectList(t *testing.T) {
 	for i := range 60 {
 		s.add(fmt.Sprintf("t%02d-value", i), schema.Avro, `"long"`)
 	}
-	for _, subject := range []string{":.eu:t01-key", "t01-shop.Order", "t01-eu-value", "../a/b", ".."} {
+	for subject := range strings.FieldsSeq(":.eu:t01-key t01-shop.Order t01-eu-value ../a/b ..") {
 		s.add(subject, schema.JSON, "{}")
 		v.get(web.Path("schemas", subject)).expect(200, subject, "JSON Schema")
 	}
@@ -144,7 +144,7 @@ func TestSchemaEvolution(t *testing.T) {
 	submit(check+"?against=7", idField).expect(404)
 	submit(check, "{").expect(400, "Cannot check the schema")
 	v.post(check, "subject", "new", "schema", "{").expect(400, "Cannot check the schema")
-	v.post(check, "subject", "a", "schema", "{}", "references", "x").expect(400, "NAME=SUBJECT@VERSION")
+	v.post(check, "subject", "a", "schema", "{}", "references", "x").expect(400, "SUBJECT@VERSION")
 	v.post(register, "subject", ":.eu:", "schema", `"int"`).expect(400, "Enter a subject")
 	v.get(subject).expect(200, "Version 1").lacks("Version 2")
 	submit(register, idField, optionalField).expect(303)

@@ -110,8 +110,8 @@ func (d *schemaDecoder) openDoubtful(f frame, e evidence) decoded {
 	return decoded{}
 }
 
-// lookupContext returns a cancelled context, which leaves only the cache, if cacheOnly is set or the
-// registry is unavailable.
+// lookupContext returns a cancelled context, which leaves only the cache, if cacheOnly is set or
+// the registry is unavailable.
 func (d *schemaDecoder) lookupContext(cacheOnly bool) context.Context {
 	if d.unavailable == nil && !cacheOnly {
 		return d.ctx

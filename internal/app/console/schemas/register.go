@@ -34,7 +34,9 @@ type form struct {
 }
 
 // Types returns the choices for Type.
-func (form) Types() []schema.Type { return []schema.Type{schema.Avro, schema.Protobuf, schema.JSON} }
+func (form) Types() []schema.Type {
+	return []schema.Type{schema.Avro, schema.Protobuf, schema.JSON}
+}
 
 func (r *request) renderForm(f form, err error) error {
 	return r.render("form.html", "Check or register a schema", f, err)
