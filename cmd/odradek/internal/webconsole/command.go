@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/httpflags"
 	"odradek/internal/app/console/access"
 	"odradek/internal/logging"
 )
@@ -43,8 +44,8 @@ On an address other than loopback, the console requires both sign-in and HTTPS, 
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
 	}
-	o := &options{console: c, addressFlag: "listen"}
-	command.Flags().StringVar(&o.config.Address, o.addressFlag, "127.0.0.1:8080",
+	o := &options{console: c, Listener: httpflags.Listener{AddressFlag: "listen"}}
+	command.Flags().StringVar(&o.Address, o.AddressFlag, "127.0.0.1:8080",
 		"listen on `HOST:PORT`; port 0 selects a free port")
 	o.register(command.Flags())
 	connector := connection.Register(c, command)

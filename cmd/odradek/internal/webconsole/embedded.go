@@ -4,13 +4,13 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
-	"strings"
 
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/httpflags"
 	"odradek/cmd/odradek/internal/ownnode"
 	"odradek/core/metadata/config"
 	webserver "odradek/internal/app/console"
@@ -30,20 +30,19 @@ type Embedded struct {
 // Embed adds --console and the --console-* flags, and returns the console that they configure. The
 // --console-* flags are hidden to keep the help short.
 func Embed(c *console.Console, flags *pflag.FlagSet) *Embedded {
-	e := &Embedded{options: options{console: c, addressFlag: "console", prefix: "console-"}}
-	flags.StringVar(&e.options.config.Address, "console", "",
+	e := &Embedded{options: options{console: c,
+		Listener: httpflags.Listener{AddressFlag: "console", Prefix: "console-"}}}
+	flags.StringVar(&e.options.Address, "console", "",
 		"serve the web console on `HOST:PORT`; the options of odradek console take the prefix "+
 			"--console-, as in --console-read-only")
 	e.options.register(flags)
-	flags.VisitAll(func(flag *pflag.Flag) {
-		flag.Hidden = flag.Hidden || strings.HasPrefix(flag.Name, e.options.prefix)
-	})
+	e.options.Hide(flags)
 	return e
 }
 
 // Listen binds the console's address. Call it before starting a node, and Close afterwards.
 func (e *Embedded) Listen(ctx context.Context) (err error) {
-	if e.options.config.Address != "" {
+	if e.options.Address != "" {
 		k := &connection.Connector{Console: e.options.console}
 		if err := e.options.findRegistry(ctx, k); err != nil {
 			return err
@@ -51,12 +50,7 @@ func (e *Embedded) Listen(ctx context.Context) (err error) {
 		e.server, err = e.options.listen(ctx)
 		return err
 	}
-	e.options.flags.Visit(func(flag *pflag.Flag) {
-		if strings.HasPrefix(flag.Name, e.options.prefix) {
-			err = clierr.Usagef("--%s requires --console HOST:PORT", flag.Name)
-		}
-	})
-	return err
+	return e.options.CheckUnused(e.options.flags)
 }
 
 // UseRegistry connects the console to the schema registry in this process, unless its flags name

@@ -67,7 +67,7 @@ func TestInvalidProxyFlagsAreNamed(t *testing.T) {
 		"--console-public-url":    {publicURL: "ops.example/kafka"},
 		"--console-trusted-proxy": {trustedProxies: []string{"10.0.0.0/8", "nginx"}},
 	} {
-		o.prefix = "console-"
+		o.Prefix = "console-"
 		if err := o.parseProxy(&o.config); err == nil || !strings.Contains(err.Error(), flag) {
 			t.Errorf("%s: got %v", flag, err)
 		}

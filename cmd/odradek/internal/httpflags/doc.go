@@ -1,0 +1,3 @@
+// Package httpflags has the flags that the listeners of the web console and the schema registry
+// share.
+package httpflags
