@@ -26,6 +26,10 @@ type Config struct {
 	FirstUsers []*record.UserScramCredentialRecord
 	// SigningKeys verify the bearer tokens of OAUTHBEARER.
 	SigningKeys sasl.KeySource
+	// LocalSecret, if not empty, lets a client in the same process authenticate as the node, with
+	// sasl.MechanismLocal. It must be random. A node of a cluster ignores it, because such a client
+	// can use the inter-broker credentials.
+	LocalSecret string
 	// Certificates is nil if the environment does not support TLS.
 	Certificates Certificates
 	// Journal configures the journal sizes. The zero value selects the defaults.

@@ -82,6 +82,9 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.access = access.New(ctx, up)
 	s.quotas = quotas.New(ctx)
 	s.sessions = session.New(ctx, s.access, s.quotas, up, c.SigningKeys)
+	if ctx.Node.Cluster == nil {
+		s.sessions.LocalSecret = c.LocalSecret
+	}
 	s.dialer = dial.New(ctx, s.sessions)
 	s.member = membership.New(ctx, s.dialer, c.Lost)
 	s.cluster = cluster.New(ctx, cluster.Dependencies{Host: up, Store: s.store, Member: s.member,

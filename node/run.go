@@ -113,6 +113,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		Static:       r.static,
 		ClusterID:    r.config.ClusterID,
 		Lost:         r.options.LostVoters,
+		LocalSecret:  r.options.LocalSecret,
 		Certificates: r.certificates,
 		Journal:      journal.Options{FileBytes: r.options.JournalFileBytes},
 		SegmentsOpen: max(r.limits.segments/r.node.Shards, 1),

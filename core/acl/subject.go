@@ -7,8 +7,8 @@ import (
 	"odradek/core/kafka"
 )
 
-// Node returns the principal of a node's internal requests, which is always allowed. No client can
-// obtain it, because authentication only yields principals of type User.
+// Node returns the principal of a node's internal requests, which is always allowed. No client in
+// another process can obtain it, because its authentication only yields principals of type User.
 func Node() kafka.Principal { return kafka.Principal{Type: "Node", Name: "THIS_NODE"} }
 
 // Subject is the principal and host of a request, in the forms that entries use.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/sasl"
 	"odradek/core/task"
@@ -37,7 +38,8 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 		response.SupportedMechanisms = []string{auth.mechanism}
 		auth.deadline.Set(t.Now().Plus(authenticationTimeout))
 	}
-	if !slices.Contains(response.SupportedMechanisms, body.Mechanism) {
+	local := body.Mechanism == sasl.MechanismLocal && s.LocalSecret != "" && auth.identity == nil
+	if !local && !slices.Contains(response.SupportedMechanisms, body.Mechanism) {
 		return reject(kafka.ErrUnsupportedSASLMechanism,
 			fmt.Sprintf("the client requested mechanism %.32q; the enabled mechanisms are %q",
 				body.Mechanism,
@@ -47,7 +49,11 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 	if q.Session.ControllerListener {
 		server.Node = s.Node.Cluster.ControllerLogin
 	}
-	auth.mechanism, auth.exchange = body.Mechanism, server.Begin(body.Mechanism, s.Nonce())
+	if auth.mechanism = body.Mechanism; local { //sim:unreached the simulator embeds no registry
+		auth.exchange = sasl.Local(s.LocalSecret, acl.Node())
+	} else {
+		auth.exchange = server.Begin(body.Mechanism, s.Nonce())
+	}
 	if auth.state = exchanging; body.Version == 0 {
 		auth.state = exchangingRaw
 	}

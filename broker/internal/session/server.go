@@ -21,10 +21,12 @@ type Dispatcher interface {
 // Server owns the listeners and connections of a shard.
 type Server struct {
 	*shard.Context
-	shards     shard.Siblings[*Server]
-	access     *access.Control
-	quotas     *quotas.Manager
-	dispatcher Dispatcher
+	// LocalSecret, if not empty, enables sasl.MechanismLocal.
+	LocalSecret string
+	shards      shard.Siblings[*Server]
+	access      *access.Control
+	quotas      *quotas.Manager
+	dispatcher  Dispatcher
 
 	listeners []env.Listener
 	sessions  sessionList

@@ -22,6 +22,8 @@ type Options struct {
 	JournalFileBytes int64
 	// NoReserve is diskio.Options.NoReserve.
 	NoReserve bool
+	// LocalSecret is broker.Config.LocalSecret.
+	LocalSecret string
 
 	// OpenLog replaces node.Config.Logger. It is called once the settings are loaded.
 	OpenLog func(config.Layers) *logging.Handler
