@@ -25,6 +25,7 @@ import (
 	"odradek/cmd/odradek/internal/queues"
 	"odradek/cmd/odradek/internal/quotas"
 	"odradek/cmd/odradek/internal/reassignments"
+	"odradek/cmd/odradek/internal/registry"
 	"odradek/cmd/odradek/internal/remote"
 	"odradek/cmd/odradek/internal/schemas"
 	"odradek/cmd/odradek/internal/security"
@@ -80,6 +81,7 @@ against any Kafka-compatible broker.`,
 		inGroup(groupBroker, serve.InitCommand(c)),
 		inGroup(groupBroker, kubernetes.Command(c)),
 		inGroup(groupBroker, webconsole.Command(c)),
+		inGroup(groupBroker, registry.Command(c)),
 		inGroup(groupBroker, profiles.Command(c)),
 		inGroup(groupBroker, security.Command(c)),
 		inGroup(groupBroker, users.Command(c)),

@@ -2,10 +2,12 @@ package cluster
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"os/exec"
@@ -21,8 +23,10 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/registry"
 	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/core/metadata/config"
+	"odradek/internal/logging"
 	"odradek/jepsen/live"
 )
 
@@ -34,12 +38,13 @@ const NodesMax = 15
 
 // localCluster holds the flags of `odradek cluster start`.
 type localCluster struct {
-	console *console.Console
-	nodes   int
-	port    int
-	dir     string
-	store   string // the URL for tiered storage
-	web     *webconsole.Embedded
+	console  *console.Console
+	nodes    int
+	port     int
+	dir      string
+	store    string // the URL for tiered storage
+	web      *webconsole.Embedded
+	registry *registry.Embedded
 }
 
 func startCommand(c *console.Console) *cobra.Command {
@@ -55,7 +60,7 @@ subdirectory "remote", which all nodes share.
 Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 		Example: cmdline.Examples(
 			"odradek cluster start",
-			"odradek cluster start --console 127.0.0.1:8080",
+			"odradek cluster start --console 127.0.0.1:8080 --registry 127.0.0.1:8081",
 			"odradek cluster start --nodes 5 --dir /tmp/cluster --port 19092",
 		),
 		Args: cmdline.Args(0, 0, "nothing"),
@@ -74,7 +79,11 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 				return err
 			}
 			defer s.web.Close()
-			if err := s.checkConsole(); err != nil {
+			if err := s.registry.Listen(); err != nil {
+				return err
+			}
+			defer s.registry.Close()
+			if err := s.checkServers(); err != nil {
 				return err
 			}
 			return s.run(command.Context())
@@ -86,7 +95,7 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
 	flags.StringVar(&s.store, config.RemoteStorageURL, "",
 		"store tiered topics at `URL`, such as s3://bucket/prefix")
-	s.web = webconsole.Embed(c, flags)
+	s.web, s.registry = webconsole.Embed(c, flags), registry.Embed(flags)
 	return command
 }
 
@@ -106,16 +115,20 @@ func (c *localCluster) chooseStore() error {
 	return nil
 }
 
-// checkConsole rejects a web console that is exposed to the network or uses a node's port.
-func (c *localCluster) checkConsole() error {
+// checkServers rejects a web console or a schema registry that is exposed to the network or uses a
+// node's port.
+func (c *localCluster) checkServers() error {
+	urls := map[string]string{"console": c.web.URL(), "registry": c.registry.URL()}
 	for node := range c.nodes {
 		for _, port := range []int{c.port + node, c.port + controllerPortOffset + node} {
-			if strings.HasSuffix(c.web.URL(), fmt.Sprint(":", port)) {
-				return clierr.Usagef("node %d needs port %d; choose another for --console", node+1, port)
+			for flag, url := range urls {
+				if strings.HasSuffix(url, fmt.Sprint(":", port)) {
+					return clierr.Usagef("node %d needs port %d; choose another for --%s", node+1, port, flag)
+				}
 			}
 		}
 	}
-	return c.web.CheckPlaintext()
+	return cmp.Or(c.web.CheckPlaintext(), c.registry.CheckPlaintext())
 }
 
 // member returns the ID and addresses of a node. IDs start at 1.
@@ -197,6 +210,8 @@ func (c *localCluster) run(ctx context.Context) error {
 		stop()
 	}()
 	c.announce(running, &lock)
+	<-running.Done()
+	c.registry.Close() // it would log the shutdown of the nodes as an outage
 	all.Wait()
 	if ctx.Err() == nil {
 		return clierr.Wrap("run the cluster", errors.Join(exitErrors...))
@@ -213,7 +228,8 @@ func (c *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
 	}
 }
 
-// announce starts the console and explains how to connect, once all nodes accept connections.
+// announce starts the console and the registry and explains how to connect, once all nodes accept
+// connections.
 func (c *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 	var addresses []string
 	for n := 1; n <= c.nodes; n++ {
@@ -232,7 +248,11 @@ func (c *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 			up++
 		}
 	}
-	err := c.web.StartPlaintext(ctx, addresses)
+	if url := c.registry.URL(); url != "" {
+		c.web.UseRegistry(url, c.registry.Transport())
+	}
+	logger := slog.New(logging.New(c.console.Err, logging.Options{Now: c.console.Now}))
+	err := cmp.Or(c.registry.StartPlaintext(addresses, logger), c.web.StartPlaintext(ctx, addresses))
 	lock.Lock()
 	defer lock.Unlock()
 	fmt.Fprintf(c.console.Out, `
@@ -245,7 +265,12 @@ Try:
 `, c.nodes, strings.Join(addresses, ","))
 	if err != nil {
 		fmt.Fprintln(c.console.Err, "odradek:", clierr.Format(err))
-	} else if url := c.web.URL(); url != "" {
+		return
+	}
+	if url := c.registry.URL(); url != "" {
+		fmt.Fprintf(c.console.Out, "Schema registry: %s\n\n", url)
+	}
+	if url := c.web.URL(); url != "" {
 		fmt.Fprintf(c.console.Out, "Console: %s\n\n", url)
 	}
 }

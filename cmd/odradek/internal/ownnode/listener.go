@@ -29,6 +29,8 @@ type Listener struct {
 	// Secured is set if the node has an authorizer, or any listener with TLS or SASL.
 	Secured bool
 	tls     config.TLS
+	// identified is set if connections present the node's certificate.
+	identified bool
 	// profile caches the certificates loaded from the files in tls.
 	profile atomic.Pointer[certs.Profile]
 }
@@ -105,9 +107,13 @@ func (l *Listener) dial(
 	}
 	encrypted := func(profile *certs.Profile) (net.Conn, error) {
 		dialer := tls.Dialer{NetDialer: tcp, Config: profile.AnonymousClient(host)}
+		if l.identified {
+			dialer.Config.Certificates = profile.Client(host).Certificates
+		}
 		return dialer.DialContext(ctx, network, address)
 	}
-	if profile := l.profile.Load(); profile != nil {
+	// A broker rejects an outdated client certificate only after the handshake, so always reload it.
+	if profile := l.profile.Load(); profile != nil && !l.identified {
 		if conn, err = encrypted(profile); err == nil || errors.As(err, new(net.Error)) {
 			return conn, err
 		}

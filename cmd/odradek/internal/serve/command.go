@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/registry"
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/core/metadata/config"
@@ -50,6 +51,7 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 		Example: cmdline.Examples(
 			"odradek serve",
 			"odradek serve --console 127.0.0.1:8080         # with the web console",
+			"odradek serve --registry 127.0.0.1:8081        # with the schema registry",
 			"odradek serve --listeners PLAINTEXT://0.0.0.0:9092 --log.dirs /var/lib/odradek",
 			"odradek serve --config server.properties --num.partitions 4",
 			"odradek serve --metrics.listener 127.0.0.1:9308   # for Prometheus, at /metrics",
@@ -85,7 +87,7 @@ results in an odd number of voters, up to five. Pass --join again when you resta
 		"remove these permanently lost `NODES` from the quorum; see odradek cluster recover")
 	flags.StringVar(&o.profileDir, "profile", "",
 		"write pprof CPU and heap profiles to `DIR` on SIGUSR1 and at shutdown")
-	o.web = webconsole.Embed(c, flags)
+	o.web, o.registry = webconsole.Embed(c, flags), registry.Embed(flags)
 	for _, d := range config.Brokers() {
 		addSetting(flags, &d, &given)
 	}
@@ -102,6 +104,7 @@ type options struct {
 	lost       []string
 	profileDir string
 	web        *webconsole.Embedded
+	registry   *registry.Embedded
 }
 
 // Sources returns the settings that `odradek serve` reads for these --config and --container flags.

@@ -3,7 +3,6 @@ package serve
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"strings"
 	"time"
 
@@ -38,15 +37,18 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	log := &stderrLog{console: c}
 	var settings *config.Node
 	defer func() { err = log.close(explainStandalone(commandError(c, err), settings)) }()
-	if err := o.web.Listen(ctx); err != nil {
+	defer o.closeServers()
+	if err := o.listen(ctx); err != nil {
 		return err
 	}
-	defer o.web.Close()
 	stopped := make(chan struct{})
 	defer close(stopped)
 	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
 		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
-		Check: o.web.CheckNode,
+		LocalSecret: o.registry.Secret(),
+		Check: func(node config.Node, layers config.Layers) error {
+			return o.beforeNode(node, layers, log)
+		},
 		Configured: func(final config.Node) {
 			settings = &final
 			tuneProcess(stopped, log.Log, final.Shards)
@@ -63,11 +65,8 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	if err != nil {
 		return err
 	}
-	if err := o.web.StartForNode(ctx, n.Addrs(), slog.New(log.Handler)); err != nil {
+	if err := o.afterNode(ctx, n.Addrs(), log); err != nil {
 		return errors.Join(err, n.Close())
-	}
-	if url := o.web.URL(); url != "" {
-		log.Always(env.LevelInfo, "Console: "+url)
 	}
 	log.served = true
 	if o.container {
@@ -76,7 +75,8 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	notifySupervisor(c, log.Log, "READY=1")
 	defer context.AfterFunc(ctx, func() {
 		notifySupervisor(c, log.Log, "STOPPING=1")
-		_ = n.Close() // Wait returns the error
+		o.registry.Close() // first, so that its requests can finish
+		_ = n.Close()      // Wait returns the error
 	})()
 	return n.Wait()
 }

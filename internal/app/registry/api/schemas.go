@@ -106,23 +106,13 @@ func listVersionsOfID(q *request) (any, error) {
 	return page(q, versions), err
 }
 
-// usesOfGUID returns the versions with a GUID, in all contexts.
-func usesOfGUID(s *state.State, guid string) (uses []state.Version) {
-	for _, v := range s.Schemas(state.Filter{Prefix: allContexts, Deleted: true}) {
-		if v.GUID == guid {
-			uses = append(uses, v)
-		}
-	}
-	return uses
-}
-
 // byGUID returns a version with the GUID in the path that the user may read.
 func (q *request) byGUID() (state.Version, error) {
 	v, err := q.registry.ByGUID(q.ctx, q.variable("{id}"))
 	if err != nil {
 		return state.Version{}, err
 	}
-	return q.readableUse(v, func(s *state.State) []state.Version { return usesOfGUID(s, v.GUID) })
+	return q.readableUse(v, func(s *state.State) []state.Version { return s.UsesOfGUID(v.GUID) })
 }
 
 func getByGUID(q *request) (any, error) {
@@ -144,7 +134,7 @@ func listIDsOfGUID(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	uses, err := q.readableVersions(usesOfGUID(s, v.GUID))
+	uses, err := q.readableVersions(s.UsesOfGUID(v.GUID))
 	var ids []contextID
 	for _, v := range uses {
 		if context, _ := schema.SplitSubject(v.Subject); !slices.Contains(ids, contextID{context, v.ID}) {

@@ -54,7 +54,7 @@ func (a *Authenticator) governing(action Action, subject string) (string, rule) 
 	if !found {
 		topic, found = strings.CutSuffix(name, "-key")
 	}
-	if !found || !isTopicName(topic) {
+	if !found || !IsTopicName(topic) {
 		topic = a.options.Topic
 	}
 	if action == Read && topic == a.options.Topic {
@@ -63,7 +63,8 @@ func (a *Authenticator) governing(action Action, subject string) (string, rule) 
 	return topic, rules[action]
 }
 
-func isTopicName(name string) bool {
+// IsTopicName reports whether Kafka allows a topic to have a name.
+func IsTopicName(name string) bool {
 	const alphabet = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 	return name != "" && name != "." && name != ".." && len(name) <= kafka.TopicNameMax &&
 		strings.Trim(name, alphabet) == ""
