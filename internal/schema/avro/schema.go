@@ -17,8 +17,8 @@ type Schema struct {
 	library  func() (*avro.Schema, error)
 }
 
-// Parse parses and validates a schema. Like Confluent's registry, it accepts any namespace and
-// alias, and defaults that do not match their type.
+// Parse parses and validates a schema. Like Confluent's registry with validateNewSchemas=false, it
+// accepts any namespace and alias, and defaults that do not match their type.
 func Parse(source schema.Source) (*Schema, error) {
 	s := &Schema{}
 	p := parser{types: map[string]*Type{}, importing: true}
