@@ -30,9 +30,6 @@ var schemaNames = map[string]string{
 
 // logicalSchema returns the schema for a type's logical type, or nil.
 func logicalSchema(t *avro.Type) *data.Schema {
-	field := func(name string, t data.Type) data.Field {
-		return data.Field{Name: name, Schema: &data.Schema{Type: t}}
-	}
 	switch declared, _ := t.Props.Text("logicalType"); {
 	case declared == "decimal" && physicalTypes[t.Kind] == data.TypeBytes:
 		// Confluent also writes a scale that Avro forbids, such as a negative one.
@@ -44,12 +41,12 @@ func logicalSchema(t *avro.Type) *data.Schema {
 	case t.Logical == "uuid":
 		return &data.Schema{Type: data.TypeString, Name: mapping.DebeziumData + "Uuid"}
 	case t.Logical == "big-decimal":
-		return &data.Schema{Type: data.TypeStruct, Name: mapping.DebeziumData + "VariableScaleDecimal",
-			Fields: []data.Field{field("scale", data.TypeInt32), field("value", data.TypeBytes)}}
+		return mapping.VariableDecimal()
 	case t.Logical == "duration":
-		return &data.Schema{Type: data.TypeStruct, Name: t.Name,
-			Fields: []data.Field{field("months", data.TypeInt64), field("days", data.TypeInt64),
-				field("milliseconds", data.TypeInt64)}}
+		count := &data.Schema{Type: data.TypeInt64}
+		return &data.Schema{Type: data.TypeStruct, Name: t.Name, Fields: []data.Field{
+			{Name: "months", Schema: count}, {Name: "days", Schema: count},
+			{Name: "milliseconds", Schema: count}}}
 	case schemaNames[t.Logical] != "":
 		return &data.Schema{Type: physicalTypes[t.Kind], Name: schemaNames[t.Logical]}
 	}

@@ -35,6 +35,9 @@ const (
 	DebeziumData = "io.debezium.data."
 )
 
+// ZonedTimestampName marks a string in the format of RFC 3339.
+const ZonedTimestampName = DebeziumTime + "ZonedTimestamp"
+
 // PrecisionParameter is the maximum number of a decimal's digits.
 const PrecisionParameter = "connect.decimal.precision"
 
@@ -46,6 +49,15 @@ func Decimal(scale, precision int) *data.Schema {
 		SetParameter(s, PrecisionParameter, fmt.Sprint(precision))
 	}
 	return s
+}
+
+const variableDecimalName = DebeziumData + "VariableScaleDecimal"
+
+// VariableDecimal returns the schema of a decimal whose values have their own scales.
+func VariableDecimal() *data.Schema {
+	return &data.Schema{Type: data.TypeStruct, Name: variableDecimalName, Fields: []data.Field{
+		{Name: "scale", Schema: &data.Schema{Type: data.TypeInt32}},
+		{Name: "value", Schema: &data.Schema{Type: data.TypeBytes}}}}
 }
 
 // SetParameter adds a parameter unless s has it.

@@ -29,6 +29,8 @@ type Projector struct {
 	ReplaceNull bool
 	// Base64 is set if schemaless strings encode decimals as they do bytes.
 	Base64 bool
+	// Budget, if set, bounds the fields of the structs that are created.
+	Budget *Budget
 	// Rename, if set, gives the other name that a field can have in the target.
 	Rename func(string) string
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"time"
+	"strings"
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
@@ -34,6 +34,12 @@ func (p *Projector) scalar(from, to *data.Schema, v any) (any, error) {
 		if f, ok := convert.ParseNumber(text, to.Type); ok {
 			return f, nil
 		}
+	case to.Name == ZonedTimestampName && to.Type == data.TypeString && sinceEpoch(name) &&
+		from.Type <= data.TypeInt64:
+		return formatInstant(Widen(v), units[name]), nil
+	case isText && (from == nil || name == ZonedTimestampName) && sinceEpoch(to.Name) &&
+		to.Type <= data.TypeInt64:
+		return parseInstant(text, to)
 	case to.Type <= data.TypeInt64:
 		return integer(from, to, v)
 	case to.Type <= data.TypeFloat64:
@@ -58,6 +64,12 @@ func numberText(s *data.Schema, v any) (text string, ok bool) {
 	case []byte:
 		scale, ok := s.Scale()
 		return string(data.AppendDecimal(nil, n, scale)), ok
+	case *data.Struct:
+		if s != nil && s.Name == variableDecimalName && len(n.Values) == 2 {
+			scale, hasScale := n.Values[0].(int32)
+			unscaled, hasValue := n.Values[1].([]byte)
+			return string(data.AppendDecimal(nil, unscaled, int(scale))), hasScale && hasValue
+		}
 	}
 	return "", false
 }
@@ -93,28 +105,22 @@ func (p *Projector) decimal(from, to *data.Schema, v any) (_ any, err error) {
 	return unscaled, nil
 }
 
-// unit is the meaning of an integer that counts time.
-type unit struct {
-	ofDay  bool // since midnight instead of the epoch
-	length time.Duration
-}
-
-var units = map[string]unit{
-	data.DateName:                   {false, 24 * time.Hour},
-	data.TimestampName:              {false, time.Millisecond},
-	data.TimeName:                   {true, time.Millisecond},
-	DebeziumTime + "Date":           {false, 24 * time.Hour},
-	DebeziumTime + "Timestamp":      {false, time.Millisecond},
-	DebeziumTime + "MicroTimestamp": {false, time.Microsecond},
-	DebeziumTime + "NanoTimestamp":  {false, time.Nanosecond},
-	DebeziumTime + "Time":           {true, time.Millisecond},
-	DebeziumTime + "MicroTime":      {true, time.Microsecond},
-	DebeziumTime + "NanoTime":       {true, time.Nanosecond},
+// variableDecimal returns a number as the members of a VariableDecimal, with all its decimal places.
+func variableDecimal(number string) (data.Map, error) {
+	mantissa, exponent, _ := strings.Cut(strings.ToLower(number), "e")
+	_, fraction, _ := strings.Cut(mantissa, ".")
+	shift, _ := strconv.Atoi(exponent) // ParseDecimal checks it
+	scale := len(fraction) - shift
+	unscaled, err := data.ParseDecimal(number, scale)
+	return data.Map{{Key: "scale", Value: int64(scale)}, {Key: "value", Value: unscaled}}, err
 }
 
 func integer(from, to *data.Schema, v any) (any, error) {
-	n, ok := v.(int64)
-	if !ok {
+	var n int64
+	ok := data.TypeOf(v) != 0 && data.TypeOf(v) <= data.TypeInt64
+	if ok {
+		n = Widen(v)
+	} else {
 		text, isNumber := numberText(from, v)
 		if !isNumber {
 			return nil, wrongType(from, to, v)
@@ -124,18 +130,11 @@ func integer(from, to *data.Schema, v any) (any, error) {
 			n, _ = strconv.ParseInt(string(data.AppendDecimal(nil, unscaled, 0)), 10, 64)
 		}
 	}
-	if from != nil && ok {
-		switch have, want := units[from.Name], units[to.Name]; {
-		case have.length == 0 || want.length == 0:
-		case have.ofDay != want.ofDay:
+	if from != nil && ok && units[from.Name].length > 0 && units[to.Name].length > 0 {
+		if units[from.Name].ofDay != units[to.Name].ofDay {
 			return nil, wrongType(from, to, v)
-		case have.length > want.length:
-			factor := int64(have.length / want.length)
-			n, ok = n*factor, n <= math.MaxInt64/factor && n >= math.MinInt64/factor
-		default:
-			factor := int64(want.length / have.length)
-			n, ok = n/factor, n%factor == 0
 		}
+		n, ok = rescale(n, units[from.Name].length, units[to.Name].length)
 	}
 	if result, fits := Narrow(n, to.Type); ok && fits {
 		return result, nil

@@ -11,6 +11,11 @@ import (
 var ErrUnknownField = errors.New("the schema has no such field")
 
 func (p *Projector) structure(from, to *data.Schema, v any) (_ any, err error) {
+	if p.Budget != nil {
+		if err := p.Budget.Spend(len(to.Fields)); err != nil {
+			return nil, err
+		}
+	}
 	result := &data.Struct{Schema: to, Values: make([]any, len(to.Fields))}
 	var given []int
 	switch v := v.(type) {
@@ -23,7 +28,14 @@ func (p *Projector) structure(from, to *data.Schema, v any) (_ any, err error) {
 		given, err = p.members(from, v, result)
 		from = nil // the values decide which members exist
 	default:
-		err = wrongType(from, to, v)
+		number, ok := numberText(from, v)
+		if !ok || to.Name != variableDecimalName {
+			return nil, wrongType(from, to, v)
+		}
+		var members data.Map
+		if members, err = variableDecimal(number); err == nil {
+			given, err = p.members(nil, members, result)
+		}
 	}
 	if err != nil || len(given) == len(to.Fields) {
 		return result, err

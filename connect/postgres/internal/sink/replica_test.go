@@ -3,6 +3,7 @@ package sink
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -93,61 +94,8 @@ func (r *replica) expectSame(sql string) {
 	r.expect(sql, want[1:len(want)-1])
 }
 
-// Each line has a type and its values.
-const (
-	knownTypes = `bool|t|f
-int2|-32768
-int4|2147483647
-int8|-9223372036854775808
-oid|4294967295
-float4|0.1|NaN|-Infinity|1e-45|-0
-float8|0.30000000000000004|NaN|Infinity|1e308|-0
-numeric|1.500|NaN|-Infinity|1e40|-0.000000000000000000001
-numeric(6,2)|-1.50|NaN
-numeric(3,-2)|12300
-money|-92233720368547758.08|1.5
-text||é "\,{}|NULL
-varchar(3)|a  |abc
-char(3)|a
-"char"|a
-name|a
-bytea||\x00ff
-bit(1)|0|1
-bit(9)|000000101|100000000|000000000
-varbit||0|0010|1000000001
-varbit(9)||001|11|111111111
-date|2026-03-01|infinity|-infinity|0044-03-15 BC|5874897-12-31
-time|24:00|01:02:03.000004
-time(2)|01:02:03.45
-timetz|01:02:03.4+05:30|24:00-12|01:00+00
-timestamp|2026-03-01 01:02:03.000004|-infinity|4713-01-01 BC|294276-12-31 23:59:59.999999
-timestamp(1)|1969-12-31 23:59:59.9|infinity|20000-01-01
-timestamptz|2026-03-01 01:02:03.4+05|infinity|0001-01-01 BC|294276-01-01
-interval|1 year 2 mons -3 days 04:05:06.7|1 day|-100:00:00.000001|178000000 years|0
-interval year to month|14 mons
-uuid|a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11
-json|{"a":1,  "a":1.0}|null
-jsonb|[1.50,"x"]|"s"
-xml|<a>b</a>
-inet|10.0.0.1/8|::1
-cidr|10.0.0.0/8
-macaddr|08:00:2b:01:02:03
-macaddr8|08:00:2b:01:02:03:04:05
-point|(1.5,-1e300)
-tsvector|a:1A b
-int4range|[1,5)|empty
-int8range|(,5)
-numrange|(1.50,2]
-daterange|[2026-01-01,infinity)
-tsrange|[2026-01-01,)
-tstzrange|[2026-01-01 00:00+02,)
-int4multirange|{[1,2),[5,6)}
-int8multirange|{}
-nummultirange|{[1.0,2)}
-datemultirange|{[2026-01-01,)}
-tsmultirange|{[2026-01-01,)}
-tstzmultirange|{[2026-01-01,)}`
-	otherTypes = `box|(1,1),(0,0)
+// Each line has a type and its values, as in ../../testdata/types.txt.
+const otherTypes = `box|(1,1),(0,0)
 circle|<(0,0),1>
 line|{1,2,3}
 lseg|[(0,0),(1,1)]
@@ -164,9 +112,13 @@ xid8|5
 cid|5
 regclass|pg_class
 regtype|int4`
-)
 
 func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
+	file, err := os.ReadFile("../../testdata/types.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	knownTypes := strings.TrimSpace(string(file))
 	for name, c := range map[string]struct{ types, settings string }{
 		"created": {knownTypes, ""}, "existing": {knownTypes, ""},
 		"unknown to Debezium": {otherTypes, "include.unknown.datatypes=true"},

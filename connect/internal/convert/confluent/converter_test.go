@@ -1,0 +1,205 @@
+package confluent
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
+)
+
+var text = data.Value{Schema: &data.Schema{Type: data.TypeString}, Data: "x"}
+
+func TestSubjects(t *testing.T) {
+	for _, kind := range kinds {
+		for _, c := range []struct {
+			key            bool
+			settings, want string
+		}{
+			{false, "", "t-value"},
+			{true, "value.subject.name.strategy=" + recordStrategy, "t-key"},
+			{true, "key.subject.name.strategy=" + recordStrategy, "db.t.Envelope"},
+			{false, "value.subject.name.strategy=" + topicRecordStrategy, "t-db.t.Envelope"},
+		} {
+			f := newFixture(t)
+			for _, register := range []string{"true", "false"} {
+				source := f.open(kind, convert.Role{Key: c.key}, c.settings+" auto.register.schemas="+register)
+				_, err := source.Append(t.Context(), []byte{}, "t", changeEvent(t))
+				f.check(err)
+			}
+			_, err := f.client.ByVersion(t.Context(), c.want, 1)
+			f.check(err)
+		}
+	}
+}
+
+func TestEqualSchemasAreRegisteredOnce(t *testing.T) {
+	f, requests := newFixture(t), 0
+	f.intercept = func(http.ResponseWriter, *http.Request) bool { requests++; return true }
+	source := f.open(schema.Avro, convert.Role{}, "")
+	for range 3 {
+		_, err := source.Append(t.Context(), []byte{}, "t", changeEvent(t))
+		f.check(err)
+	}
+	if requests != 1 {
+		t.Errorf("%d requests", requests)
+	}
+}
+
+func TestTombstonesNeedNoRegistry(t *testing.T) {
+	f := newFixture(t)
+	f.intercept = func(http.ResponseWriter, *http.Request) bool { return false }
+	raw, err := f.encode(schema.Avro, "", data.Value{Schema: text.Schema})
+	if got := show(f.decode(schema.Avro, "", nil)); raw != nil || err != nil || got != "any null" {
+		t.Error(raw, err, got)
+	}
+}
+
+func TestSchemaInHeader(t *testing.T) {
+	f := newFixture(t)
+	raw, err := f.encode(schema.Avro, "", text)
+	f.check(err)
+	v, err := f.client.ByVersion(t.Context(), "t-value", 1)
+	f.check(err)
+	guid, err := hex.DecodeString("01" + strings.ReplaceAll(v.GUID, "-", ""))
+	f.check(err)
+	headers := []connect.Header{{Key: serde.ValueHeader}, {Key: serde.ValueHeader, Value: guid},
+		{Key: serde.KeyHeader, Value: []byte("other")}}
+	sink := f.open(schema.Avro, convert.Role{Sink: true}, "")
+	if got := show(sink.Decode(t.Context(), raw[5:], "t", headers)); got != `string "x"` {
+		t.Error(got)
+	}
+}
+
+func classOf(err error) string {
+	switch {
+	case err == nil:
+		return "none"
+	case errors.Is(err, schema.ErrDenied):
+		return "denied"
+	case schema.Outage(err):
+		return "outage"
+	case errors.Is(err, convert.ErrSchema):
+		return "schema"
+	}
+	return "record"
+}
+
+func TestErrorClasses(t *testing.T) {
+	f := newFixture(t)
+	f.register(schema.Avro, `"long"`)
+	f.register(schema.JSON, `{}`)
+	f.check(f.client.SetLevel(t.Context(), "", "BACKWARD"))
+	const tolerate = tolerateSchema + "=true"
+	for _, c := range []struct {
+		status              int
+		settings, raw, want string // an empty raw writes a string
+	}{
+		{0, "", "\x00\x00\x00\x00\x01\x02", "none"},
+		{0, "", "\x00\x00\x00\x00\x01\x02\x02", "record"},
+		{0, "", `{"a":1}`, "record"},
+		{0, "", "\x00\x00\x00\x00\x00\x00\x00\x07", "record"},
+		{0, "", "\x00\x00\x00\x00\x02\x02", "schema"},
+		{0, "", "\x00\x00\x00\x00\x09\x02", "schema"},
+		{0, tolerate, "\x00\x00\x00\x00\x09\x02", "record"},
+		{0, "", "", "schema"},
+		{0, tolerate, "", "record"},
+		{0, "auto.register.schemas=false", "", "schema"},
+		{503, tolerate, "", "outage"},
+		{404, tolerate, "\x00\x00\x00\x00\x01\x02", "outage"},
+		{200, tolerate, "\x00\x00\x00\x00\x01\x02", "outage"},
+		{403, tolerate, "\x00\x00\x00\x00\x01\x02", "denied"},
+	} {
+		f.intercept = func(w http.ResponseWriter, _ *http.Request) bool {
+			if c.status != 0 {
+				w.WriteHeader(c.status)
+			}
+			return c.status == 0
+		}
+		_, err := f.encode(schema.Avro, c.settings, text)
+		if c.raw != "" {
+			_, err = f.decode(schema.Avro, c.settings, []byte(c.raw))
+		}
+		if classOf(err) != c.want {
+			t.Errorf("%#v: got %s: %v", c, classOf(err), err)
+		}
+	}
+}
+
+func TestCredentials(t *testing.T) {
+	f, got := newFixture(t), ""
+	f.intercept = func(_ http.ResponseWriter, r *http.Request) bool {
+		got = r.Header.Get("Authorization")
+		return true
+	}
+	for settings, want := range map[string]string{
+		"": "",
+		"basic.auth.credentials.source=USER_INFO basic.auth.user.info=u:p:q": "Basic dTpwOnE=",
+		"schema.registry.basic.auth.user.info=u:p:q":                         "Basic dTpwOnE=",
+		urlSetting + "=" + strings.Replace(f.url, "//", "//u:p%3Aq@", 1):     "Basic dTpwOnE=",
+		"bearer.auth.token=t": "Bearer t",
+	} {
+		if _, err := f.encode(schema.Avro, settings, text); err != nil || got != want {
+			t.Errorf("%s: got %q, %v", settings, got, err)
+		}
+	}
+}
+
+func TestURLMustBeAllowed(t *testing.T) {
+	f := newFixture(t)
+	c, err := f.configure(schema.Avro, convert.Role{}, "")
+	if f.check(err); !errors.Is(c.Open(connect.Access{}), connect.ErrNotAllowed) {
+		t.Error("the host is allowed")
+	}
+}
+
+func TestInvalidSettings(t *testing.T) {
+	f := newFixture(t)
+	for settings, want := range map[string]string{
+		"schema.registry.url=":                                   "required",
+		"schema.registry.url=mock://a":                           "has the form",
+		"schema.registry.ssl.truststore.locaton=a":               "spelling",
+		"basic.auth.credentials.source=USER_INFO":                "USER:PASSWORD",
+		"basic.auth.credentials.source=SASL_INHERIT":             "unsupported value",
+		"bearer.auth.client.id=a":                                "only bearer.auth.token",
+		"use.latest.version=true":                                "has no effect",
+		"generate.struct.for.nulls=true":                         "always read as null",
+		"optional.for.nullables=true wrapper.for.nullables=true": "only one",
+	} {
+		if _, err := f.configure(schema.Protobuf, convert.Role{}, settings); !matches(
+			fmt.Sprint("error: ", err), "error: "+want) {
+			t.Errorf("%s: got %v", settings, err)
+		}
+	}
+}
+
+type failingTransport struct{ calls int }
+
+func (f *failingTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	f.calls++
+	time.Sleep(time.Second)
+	return nil, errors.New("timeout")
+}
+
+func TestBreakerRestsAfterATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		next := &failingTransport{}
+		b := &breaker{next: next, failures: map[string]failure{}}
+		for i, want := range []int{1, 1, 2} {
+			if _, err := b.RoundTrip(&http.Request{URL: &url.URL{}}); err == nil || next.calls != want {
+				t.Fatalf("request %d: %d calls, %v", i, next.calls, err)
+			}
+			time.Sleep(restFactor * time.Second * 2 / 3)
+		}
+	})
+}

@@ -1,0 +1,174 @@
+package protobuf
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/connect/data"
+	"odradek/connect/internal/convert/mapping"
+)
+
+const wrappersFile = "google/protobuf/wrappers.proto"
+
+// wrapperScalars has the messages of wrappersFile and their types, in the file's order.
+var wrapperScalars = [][2]string{{"DoubleValue", "double"}, {"FloatValue", "float"},
+	{"Int64Value", "int64"}, {"UInt64Value", "uint64"}, {"Int32Value", "int32"},
+	{"UInt32Value", "uint32"}, {"BoolValue", "bool"}, {"StringValue", "string"},
+	{"BytesValue", "bytes"}}
+
+var scalarNames = map[data.Type]string{
+	data.TypeInt8: "int32", data.TypeInt16: "int32", data.TypeInt32: "int32", data.TypeInt64: "int64",
+	data.TypeFloat32: "float", data.TypeFloat64: "double", data.TypeBoolean: "bool",
+	data.TypeString: "string", data.TypeBytes: "bytes",
+}
+
+// logicalMessages has the message and the file for each of Kafka's logical types.
+var logicalMessages = map[string][2]string{
+	data.DecimalName:   {decimalMessage, "confluent/type/decimal.proto"},
+	data.DateName:      {dateMessage, "google/type/date.proto"},
+	data.TimeName:      {timeMessage, "google/type/timeofday.proto"},
+	data.TimestampName: {timestampMessage, "google/protobuf/timestamp.proto"},
+}
+
+func wrapperFor(scalar string) string {
+	i := slices.IndexFunc(wrapperScalars, func(w [2]string) bool { return w[1] == scalar })
+	return "google.protobuf." + wrapperScalars[i][0]
+}
+
+// Define implements mapping.Format. Fields are numbered by their position.
+func (f format) Define(s *data.Schema) (text, name string, err error) {
+	text = "syntax = \"proto3\";\n"
+	if scalar := scalarNames[s.Type]; scalar != "" {
+		text += "package google.protobuf;\n"
+		for _, w := range wrapperScalars {
+			text += fmt.Sprintf("message %s {\n  %s value = 1;\n}\n", w[0], w[1])
+		}
+		return text, wrapperFor(scalar), nil
+	} else if s.Type != data.TypeStruct {
+		return "", "", errors.New("a Protobuf message cannot be an array or a map; wrap it with the " +
+			"HoistField transform")
+	}
+	d := definer{format: f}
+	parts := strings.Split(d.schemaName(s), ".")
+	for i := range parts {
+		parts[i] = d.identifier(parts[i])
+	}
+	last := len(parts) - 1
+	if last > 0 {
+		text += "package " + strings.Join(parts[:last], ".") + ";\n"
+	}
+	message := d.message(parts[last], s.Fields)
+	for _, file := range d.imports {
+		text += "import " + strconv.Quote(file) + ";\n"
+	}
+	return text + message, strings.Join(parts, "."), d.err
+}
+
+type definer struct {
+	format
+	imports []string
+	unnamed int
+	err     error
+}
+
+// scope is a message that is being defined.
+type scope struct {
+	nested map[string]*data.Schema // only the fields of each nested message
+	text   strings.Builder         // their definitions
+}
+
+func (d *definer) fail(err error) { d.err = cmp.Or(d.err, err) }
+
+func (d *definer) use(file string) {
+	if !slices.Contains(d.imports, file) {
+		d.imports = append(d.imports, file)
+	}
+}
+
+func (d *definer) schemaName(s *data.Schema) string {
+	if s.Name != "" {
+		return s.Name
+	}
+	d.unnamed++
+	return fmt.Sprint("ConnectDefault", d.unnamed)
+}
+
+func (d *definer) identifier(name string) string {
+	if name = d.Rename(name); !mapping.IsIdentifier(name) {
+		d.fail(fmt.Errorf("%.100q is not a valid name in Protobuf; %s", name, mapping.NameRemedy))
+	}
+	return name
+}
+
+func (d *definer) message(name string, fields []data.Field) string {
+	in := &scope{nested: map[string]*data.Schema{}}
+	var text strings.Builder
+	for i, f := range fields {
+		label, s, name := "", f.Schema, d.identifier(f.Name)
+		switch {
+		case s != nil && s.Type == data.TypeArray:
+			label, s = "repeated ", s.Value
+		case s != nil && s.Type == data.TypeMap:
+			label = "repeated "
+		case s != nil && s.Optional && d.optionals:
+			label = "optional "
+		}
+		if s == nil || s != f.Schema && (s.Type == data.TypeArray || s.Type == data.TypeMap) {
+			d.fail(mapping.InField(f.Name, errors.New("Protobuf has no arrays of arrays, of maps or "+
+				"of values without a schema")))
+			break
+		}
+		fmt.Fprintf(&text, "%s%s %s = %d%s;\n", label, d.typeName(in, s, name), name, i+1, d.options(s))
+	}
+	return "message " + name + " {\n" + text.String() + in.text.String() + "}\n"
+}
+
+func (d *definer) typeName(in *scope, s *data.Schema, field string) string {
+	if logical, ok := logicalMessages[s.Name]; ok {
+		d.use(logical[1])
+		return "." + logical[0]
+	} else if scalar := scalarNames[s.Type]; scalar != "" && s.Optional && d.wrappers {
+		d.use(wrappersFile)
+		return "." + wrapperFor(scalar)
+	} else if scalar != "" {
+		return scalar
+	}
+	name, content := d.schemaName(s), &data.Schema{Fields: s.Fields}
+	if name = d.identifier(name[strings.LastIndexByte(name, '.')+1:]); s.Type == data.TypeMap {
+		name += "Entry"
+		content.Fields = []data.Field{{Name: "key", Schema: s.Key}, {Name: "value", Schema: s.Value}}
+	} else if name == field {
+		name += "Message"
+	}
+	if first := in.nested[name]; first == nil {
+		in.nested[name] = content
+		in.text.WriteString(d.message(name, content.Fields))
+	} else if !first.Equal(content) {
+		d.fail(fmt.Errorf("two different structs are named %.200q; rename one", name))
+	}
+	return name
+}
+
+// options returns the annotation with what the type of a field omits.
+func (d *definer) options(s *data.Schema) string {
+	var params []string
+	add := func(key string, value any) {
+		params = append(params, fmt.Sprintf(`{key: %q, value: "%v"}`, key, value))
+	}
+	if scale, ok := s.Scale(); ok {
+		if precision, err := strconv.Atoi(s.Parameter(mapping.PrecisionParameter)); err == nil {
+			add("precision", precision)
+		}
+		add("scale", scale)
+	} else if s.Type <= data.TypeInt16 {
+		add("connect.type", s.Type)
+	} else {
+		return ""
+	}
+	d.use("confluent/meta.proto")
+	return " [(confluent.field_meta) = {params: [" + strings.Join(params, ", ") + "]}]"
+}

@@ -1,0 +1,123 @@
+package worker
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"odradek/connect"
+	"odradek/internal/app/registry/registrytest"
+	"odradek/internal/schema"
+	"odradek/internal/schema/client"
+)
+
+// registryFixture is a worker whose schema registry a test can replace.
+type registryFixture struct {
+	*fixture
+	process
+	real     http.Handler
+	handler  atomic.Pointer[http.Handler]
+	client   *client.Client
+	settings string
+}
+
+func newRegistryFixture(t *testing.T) *registryFixture {
+	f := &registryFixture{fixture: newFixture(t), real: registrytest.Handler()}
+	f.serve(f.real)
+	server := httptest.NewServer(http.HandlerFunc(
+		func(w http.ResponseWriter, r *http.Request) { (*f.handler.Load()).ServeHTTP(w, r) }))
+	t.Cleanup(server.Close)
+	config := f.config("a", longSession)
+	var err error
+	config.Access, err = connect.NewAccess(nil, []string{server.Listener.Addr().String()})
+	f.check(err)
+	f.client, err = client.New(client.Config{URLs: server.URL})
+	f.check(err)
+	f.process = f.start(config)
+	f.settings = " errors.tolerance=all value.converter=AvroConverter " +
+		"value.converter.basic.auth.user.info=user:hunter2 value.converter.schema.registry.url=" + server.URL
+	f.limit.Store(3)
+	return f
+}
+
+func (f *registryFixture) serve(handler http.Handler) { f.handler.Store(&handler) }
+
+func (f *registryFixture) respond(status int) {
+	f.serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+}
+
+func (f *registryFixture) register(text string) {
+	_, err := f.client.Register(f.Context(), "numbers-value", schema.Definition{Text: text}, false)
+	f.check(err)
+}
+
+// awaitStatus waits until the only task of a connector has a state, an error and a record count.
+func (f *registryFixture) awaitStatus(name, state, cause string, records int) {
+	f.Helper()
+	f.await(fmt.Sprint(state, " ", cause, " ", records, " 0"), func() any {
+		for _, t := range f.get(f.process, name).Tasks {
+			if strings.Contains(t.Error, cause) {
+				t.Error = cause
+			}
+			return fmt.Sprint(t.State, " ", t.Error, " ", t.Records, " ", t.Rejected)
+		}
+		return nil
+	})
+}
+
+const useLatest = " value.converter.auto.register.schemas=false value.converter.use.latest.version=true"
+
+func TestRegistryFailuresSkipNoRecord(t *testing.T) {
+	f := newRegistryFixture(t)
+	f.register(`"string"`)
+	f.respond(http.StatusServiceUnavailable)
+	f.put(f.process, "source", "counter"+f.settings+useLatest)
+	f.awaitStatus("source", "FAILED", "schema registry: value.converter AvroConverter", 0)
+	f.serve(f.real)
+	f.awaitStatus("source", "RUNNING", "", 3*shards)
+	f.equal(f.opened.Load(), 1)
+
+	f.respond(http.StatusBadGateway)
+	f.put(f.process, "sink", "collector topics=numbers errors.deadletterqueue.topic.name=dead"+f.settings)
+	f.awaitStatus("sink", "FAILED", "unavailable", 0)
+	f.respond(http.StatusUnauthorized)
+	f.awaitStatus("sink", "FAILED", "denied access", 0)
+	f.serve(registrytest.Handler())
+	f.awaitStatus("sink", "FAILED", "is the registry of the topic's producers", 0)
+	f.serve(f.real)
+	f.awaitStatus("sink", "RUNNING", "", 3*shards)
+	f.equal(len(slices.Compact(slices.Sorted(slices.Values(f.collected.all())))), 3*shards)
+	log := strings.Join(f.log.all(), "")
+	f.equal(strings.Contains(log, "waiting for the schema registry"), true)
+	f.equal(strings.Contains(log, "hunter2"), false)
+}
+
+func TestSourceWaitsForAccessAndASchema(t *testing.T) {
+	f := newRegistryFixture(t)
+	f.respond(http.StatusForbidden)
+	f.put(f.process, "source", "counter"+f.settings+useLatest)
+	f.awaitStatus("source", "FAILED", "denied access", 0)
+	f.serve(f.real)
+	f.awaitStatus("source", "FAILED", "register the schema", 0)
+	f.register(`"string"`)
+	f.awaitStatus("source", "RUNNING", "", 3*shards)
+}
+
+func TestStopInterruptsARequestToTheRegistry(t *testing.T) {
+	f := newRegistryFixture(t)
+	var waiting atomic.Int64
+	f.serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		waiting.Add(1)
+		<-r.Context().Done()
+		waiting.Add(-1)
+	}))
+	f.put(f.process, "source", "counter value.converter.http.read.timeout.ms=600000"+f.settings+useLatest)
+	f.await(1, func() any { return waiting.Load() })
+	f.check(f.stop())
+	f.await(0, func() any { return waiting.Load() })
+	f.equal(f.closed.Load(), 1)
+}
