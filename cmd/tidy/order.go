@@ -176,7 +176,7 @@ const moduleOrder = `
 		github.com/youmark/pkcs8 < netio/certs;
 	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn,
 		internal/base/procfs, cmd;
-	github.com/tidwall/gjson < internal/app/console/records/filter;
+	github.com/tidwall/gjson < internal/app/console/records/filter, internal/registry/state;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;

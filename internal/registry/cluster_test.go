@@ -161,7 +161,8 @@ func TestInstancesShareTheTopic(t *testing.T) {
 	if v := must(instances[0].ByVersion(ctx, "s0", schema.Latest)); v.Version != count/5 {
 		t.Errorf("the latest version is %d, want %d", v.Version, count/5)
 	}
-	// Each deletion of the latest version must take effect exactly once, although they fence each other.
+	// Each deletion of the latest version must take effect exactly once, although they fence each
+	// other.
 	for n := range 9 {
 		clients.Go(func() { must(instances[n%3].DeleteVersion(ctx, "s0", schema.Latest, false)) })
 	}
@@ -207,7 +208,8 @@ func TestLostTopic(t *testing.T) {
 	}{
 		{"deleted while down", false, func(s *site) { s.deleteTopics("_schemas") }},
 		{"deleted while running", true, func(s *site) { s.deleteTopics("_schemas") }},
-		{"both deleted while running", true, func(s *site) { s.deleteTopics("_schemas", "_schemas_ids") }},
+		{"both deleted while running", true,
+			func(s *site) { s.deleteTopics("_schemas", "_schemas_ids") }},
 		{"truncated while running", true, func(s *site) {
 			setPolicy(s, "delete")
 			truncate(s)
@@ -271,7 +273,9 @@ func TestTakeover(t *testing.T) {
 	old := must(s.admin.NewMember(gateway.MemberConfig{Group: "schema-registry", ProtocolType: "sr",
 		Protocol: "v0", SessionTimeout: time.Minute, RebalanceTimeout: time.Minute,
 		HeartbeatInterval: time.Second,
-		Assign:            func([]gateway.MemberMetadata) ([][]byte, error) { return [][]byte{{}}, nil }}))
+		Assign: func([]gateway.MemberMetadata) ([][]byte, error) {
+			return [][]byte{{}}, nil
+		}}))
 	s.await(func() error { _, err := old.Join(nil); return err })
 
 	r, ctx := s.open(), t.Context()

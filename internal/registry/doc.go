@@ -1,5 +1,5 @@
-// Package registry is a schema registry without its REST API: a Kafka client that keeps its state in
-// a compacted topic. Any number of instances can share the topic, and each serves all requests.
+// Package registry is a schema registry without its REST API: a Kafka client that keeps its state
+// in a compacted topic. Any number of instances can share the topic, and each serves all requests.
 //
 // The packages below it, in import order:
 //

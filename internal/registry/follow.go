@@ -79,7 +79,9 @@ func drain[T any](values <-chan T, first T, limit int) []T {
 	return all
 }
 
-func (k *cluster) catchUp(ctx context.Context, wanted instance.Offsets) (*instance.Snapshot, error) {
+func (k *cluster) catchUp(
+	ctx context.Context, wanted instance.Offsets,
+) (*instance.Snapshot, error) {
 	r := &read{wanted: wanted, done: make(chan struct{})}
 	if !submit(ctx, k, k.reads, r, r.done) {
 		return nil, gateway.ErrStopped

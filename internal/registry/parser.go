@@ -19,8 +19,8 @@ const (
 	printsMax      = 50_000
 )
 
-// parser is a state.Parser with bounded caches. Their keys are hashes of the source, so no change of
-// the registry makes an entry wrong.
+// parser is a state.Parser with bounded caches. Their keys are hashes of the source, so no change
+// of the registry makes an entry wrong.
 type parser struct {
 	slots  chan struct{} // bounds the CPU and memory of concurrent parses
 	parsed cache[parseResult]

@@ -75,7 +75,9 @@ func (r *Registry) ByGUID(ctx context.Context, guid string) (schema.Version, err
 func (r *Registry) Version(
 	ctx context.Context, subject string, version int, deleted bool,
 ) (state.Version, error) {
-	query := func(s *state.State) (state.Version, error) { return s.Version(subject, version, deleted) }
+	query := func(s *state.State) (state.Version, error) {
+		return s.Version(subject, version, deleted)
+	}
 	if version != schema.Latest {
 		return r.find(ctx, query)
 	}

@@ -49,7 +49,9 @@ const (
 type Offsets [topicCount]int64
 
 // Max returns the higher offset for each topic.
-func (o Offsets) Max(other Offsets) Offsets { return Offsets{max(o[0], other[0]), max(o[1], other[1])} }
+func (o Offsets) Max(other Offsets) Offsets {
+	return Offsets{max(o[0], other[0]), max(o[1], other[1])}
+}
 
 func (o Offsets) covers(other Offsets) bool { return o.Max(other) == o }
 

@@ -133,8 +133,8 @@ func (f *Follower) probe() (Offsets, error) {
 }
 
 func (f *Follower) beginLoad(topics []gateway.Topic, starts, ends Offsets) (err error) {
-	f.reader, err = f.gateway.NewReader(gateway.ReaderConfig{PartitionBytesMax: 4 << 20,
-		TopicID: func(name string) [16]byte { return topics[slices.Index(f.config.topics(), name)].ID }})
+	id := func(name string) [16]byte { return topics[slices.Index(f.config.topics(), name)].ID }
+	f.reader, err = f.gateway.NewReader(gateway.ReaderConfig{PartitionBytesMax: 4 << 20, TopicID: id})
 	if err != nil {
 		return err
 	}

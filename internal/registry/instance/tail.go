@@ -46,7 +46,7 @@ func (t *tail) consume(b gateway.Batch, live bool, logger *slog.Logger) error {
 	case t.verifying && len(records) == 0 && b.Next <= t.last.Offset:
 		return nil
 	case t.verifying && (len(records) == 0 || !sameRecord(records[0], *t.last)):
-		return fmt.Errorf("the record at offset %d of %s is gone or has changed", t.last.Offset, t.Topic)
+		return fmt.Errorf("offset %d of %s no longer has the same record", t.last.Offset, t.Topic)
 	case t.verifying:
 		records, t.verifying = records[1:], false
 	}

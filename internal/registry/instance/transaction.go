@@ -54,6 +54,7 @@ func (t *transaction) attempt() error {
 		return result.Err
 	}
 	_, err = t.readTo(start, ends) // once this instance can read the commit, every instance can
+	t.committed = t.gateway.Now()
 	return err
 }
 
@@ -68,21 +69,11 @@ func (t *transaction) begin() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.producer == nil || t.topicIDs != before.topicIDs || t.bytesMax != bytesMax {
+	if t.topicIDs != before.topicIDs || t.bytesMax != bytesMax {
 		t.Close()
-		if err := t.yield(); err != nil {
-			return nil, err
-		}
 		t.topicIDs, t.bytesMax = before.topicIDs, bytesMax
-		producer, err := t.gateway.NewProducer(gateway.ProducerConfig{
-			TransactionalID: transactionalIDPrefix + t.config.Topic, Timeout: t.config.Timeout,
-			Batching: func(string) gateway.Batching { return gateway.Batching{BytesMax: bytesMax} }})
-		if err != nil {
-			return nil, err
-		}
-		t.producer = producer
 	}
-	ends, err := t.flush([topicCount][]state.Record{{state.Noop()}, {state.Noop()}})
+	ends, err := t.open()
 	if err != nil {
 		return nil, err
 	}
@@ -92,6 +83,25 @@ func (t *transaction) begin() (*Snapshot, error) {
 		err = errOvertaken // this transaction no longer holds readers back, so it was aborted
 	}
 	return start, err
+}
+
+// open writes the transaction's first records, and returns the offsets after them.
+func (t *transaction) open() (Offsets, error) {
+	if t.producer == nil {
+		if err := t.yield(); err != nil {
+			return Offsets{}, err
+		}
+		begin, batching := t.gateway.Now(), gateway.Batching{BytesMax: t.bytesMax}
+		defer func() { t.setup = t.gateway.Now().Sub(begin) }()
+		producer, err := t.gateway.NewProducer(gateway.ProducerConfig{
+			TransactionalID: transactionalIDPrefix + t.config.Topic, Timeout: t.config.Timeout,
+			Batching: func(string) gateway.Batching { return batching }})
+		if err != nil {
+			return Offsets{}, err
+		}
+		t.producer = producer
+	}
+	return t.flush([topicCount][]state.Record{{state.Noop()}, {state.Noop()}})
 }
 
 // yield gives an open transaction time to end. A new producer aborts it, so busy instances would
@@ -108,7 +118,7 @@ func (t *transaction) yield() error {
 		if err != nil || end[0] <= stable[0] {
 			return err
 		}
-		if err := t.gateway.Sleep(t.retryDelay(1) / 4); err != nil {
+		if err := t.gateway.Sleep(t.config.pollWait() / 20); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,8 @@ import (
 
 // Request is a change of the registry.
 type Request struct {
-	// Decide returns the change's records. It is called once for each attempt, and the last call counts.
+	// Decide returns the change's records. It is called once for each attempt, and the last call
+	// counts.
 	Decide func(*state.State) ([]state.Record, error)
 	// Abandoned, if set, reports that the result is no longer wanted.
 	Abandoned func() bool
@@ -38,6 +39,9 @@ type Writer struct {
 	producer gateway.Producer
 	topicIDs [topicCount][16]byte // of the topics that the producer knows
 	bytesMax int
+	// setup is how long the last new producer took until its transaction was open.
+	setup     time.Duration
+	committed time.Time
 
 	idleAt   *Snapshot // at the previous call of Maintain
 	checked  bool
@@ -57,12 +61,19 @@ func (w *Writer) Close() {
 	}
 }
 
-// Write performs the requests in order and in one transaction, and sets their errors. It retries for
-// up to 3 times Config.Timeout. When it returns, every instance can read the changes that succeeded.
+// Write performs the requests in order and in one transaction, and sets their errors. It retries
+// for up to 3 times Config.Timeout. When it returns, every instance can read the changes that
+// succeeded.
 func (w *Writer) Write(requests []*Request) {
 	t := transaction{Writer: w, requests: requests,
 		deadline: w.gateway.Now().Add(3 * w.config.Timeout)}
+	// That an idle producer has been fenced does not mean that another writer is active now.
+	idle := w.producer != nil && w.gateway.Now().Sub(w.committed) > w.setup
 	err := t.attempt()
+	if idle && gateway.Retriable(err) && t.doubt == nil {
+		w.Close()
+		err = t.attempt()
+	}
 	for failures := 1; err != nil; failures++ {
 		w.Close()
 		if !gateway.Retriable(err) || w.gateway.Now().After(t.deadline) ||
@@ -78,9 +89,11 @@ func (w *Writer) Write(requests []*Request) {
 
 func (r *Request) wanted() bool { return r.Abandoned == nil || !r.Abandoned() }
 
-// retryDelay has jitter from the clock, so that writers do not keep fencing each other.
+// retryDelay leaves the writer that has fenced this one the time to open its transaction, which is
+// invisible until then. The jitter comes from the clock.
 func (w *Writer) retryDelay(failures int) time.Duration {
-	d := wait.Backoff(failures, w.config.Timeout/1000, w.config.Timeout/20)
+	limit := w.config.probeInterval()
+	d := wait.Backoff(failures, min(max(4*w.setup, limit/50), limit/2), limit/2)
 	now := strconv.AppendInt(nil, w.gateway.Now().UnixNano(), 10)
 	return d/2 + time.Duration(crc32.ChecksumIEEE(now))%d
 }
@@ -90,7 +103,8 @@ func (w *Writer) retryDelay(failures int) time.Duration {
 func (w *Writer) Maintain(s *Snapshot) error {
 	w.Close()
 	previous := w.idleAt
-	if w.idleAt = s; s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
+	w.idleAt = s
+	if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
 		return nil
 	}
 	w.reportLoss(s)

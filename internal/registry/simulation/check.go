@@ -14,8 +14,8 @@ type schemaID struct {
 	id      int
 }
 
-// observe checks an ID that a response, a snapshot or a committed record has. An ID keeps its schema
-// for the whole run, whatever happens to the topic.
+// observe checks an ID that a response, a snapshot or a committed record has. An ID keeps its
+// schema for the whole run, whatever happens to the topic.
 func (r *run) observe(subject string, id int, text string) {
 	context, _ := schema.SplitSubject(subject)
 	key := schemaID{context, id}
@@ -61,7 +61,8 @@ func (r *run) checkOutcome(q *request) {
 		want = 1
 	}
 	if q.commits != want {
-		r.fail(ruleOnce, "a %s request returned %v, and was committed %d times", q.name, q.Err, q.commits)
+		r.fail(ruleOnce, "a %s request returned %v, and was committed %d times",
+			q.name, q.Err, q.commits)
 	}
 }
 

@@ -65,7 +65,8 @@ func (m *model) apply(r *run, record gateway.Record) {
 		if record.Value != nil && !value.Deleted {
 			m.checkNew(r, key.Subject, value.modelVersion)
 		}
-		versions = slices.DeleteFunc(versions, func(v modelVersion) bool { return v.Version == key.Version })
+		versions = slices.DeleteFunc(versions,
+			func(v modelVersion) bool { return v.Version == key.Version })
 		if record.Value != nil {
 			r.observe(key.Subject, value.ID, value.Schema)
 			versions = append(versions, value.modelVersion)
@@ -79,12 +80,14 @@ func (m *model) checkNew(r *run, subject string, added modelVersion) {
 	level, checked := m.levels[subject], false
 	for _, old := range slices.Backward(m.versions[subject]) {
 		if old.Version >= added.Version {
-			r.fail(ruleVersions, "subject %s got version %d after %d", subject, added.Version, old.Version)
+			r.fail(ruleVersions, "subject %s got version %d after %d",
+				subject, added.Version, old.Version)
 		}
 		if old.Deleted {
 			continue
 		} else if old.Schema == added.Schema {
-			r.fail(ruleChecked, "version %d of %s repeats version %d", added.Version, subject, old.Version)
+			r.fail(ruleChecked, "version %d of %s repeats version %d",
+				added.Version, subject, old.Version)
 		}
 		if level == "NONE" || checked && level != "FULL_TRANSITIVE" {
 			continue

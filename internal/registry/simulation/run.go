@@ -126,7 +126,9 @@ func (r *run) finish() {
 	want := r.checkHistory()[r.bed.Topic(topic).ID].String()
 	r.checkReplay(want)
 	if !r.bed.Await(func() bool {
-		return r.allServers(func(s *server) bool { return describe(s.follower.Snapshot().State) == want })
+		return r.allServers(func(s *server) bool {
+			return describe(s.follower.Snapshot().State) == want
+		})
 	}) {
 		r.fail(ruleReplay, "an instance's state differs from the committed one:\n%s", want)
 	}

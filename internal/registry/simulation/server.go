@@ -47,7 +47,8 @@ func (r *run) serve(p *testbed.Process) error {
 	defer s.writer.Close()
 	r.servers = append(r.servers, s)
 	for p.Gateway.Sleep(r.random.Between(0, 60*time.Millisecond)) == nil {
-		if err := s.step(); err != nil && !gateway.Retriable(err) && !errors.Is(err, gateway.ErrStopped) {
+		err := s.step()
+		if err != nil && !gateway.Retriable(err) && !errors.Is(err, gateway.ErrStopped) {
 			return err
 		}
 		if snapshot := s.follower.Snapshot(); snapshot != nil && !s.finished {

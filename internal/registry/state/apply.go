@@ -12,22 +12,17 @@ import (
 // Apply applies the next record of the topic. An error explains why the record was skipped, and
 // leaves the state usable. Records of unknown types are skipped without an error.
 func (s *State) Apply(r Record) error {
-	var k struct {
-		key
-		Seq *int64 `json:"seq"`
-	}
-	if err := json.Unmarshal(r.Key, &k); err != nil || k.Type == "" {
-		return errors.New("the key is not that of a schema registry")
-	}
-	k.Subject = canonical(k.Subject)
-	if k.Type == keyNoop {
+	k, seq, err := decodeKey(r.Key)
+	if err != nil {
+		return err
+	} else if k.Type == keyNoop {
 		return s.applyNoop(k.Subject, r.Value)
 	}
-	s.foreign.noteSpelling(k.key, r)
-	if k.Seq != nil && len(r.Value) > 0 {
-		return s.applySequenced(sequenced{k.key, *k.Seq, r})
+	s.foreign.noteSpelling(k, r)
+	if seq >= 0 && len(r.Value) > 0 {
+		return s.applySequenced(sequenced{k, seq, r})
 	}
-	return s.apply(k.key, r.Value)
+	return s.apply(k, r.Value)
 }
 
 func (s *State) apply(k key, value []byte) error {
@@ -82,11 +77,10 @@ func (s *State) applySchema(k key, value []byte) error {
 
 // decodeEntry also reserves the ID, even if the record is then skipped.
 func (s *State) decodeEntry(k key, value []byte) (*entry, error) {
-	var v schemaValue
-	err := json.Unmarshal(value, &v)
-	hasID := v.ID != nil && *v.ID >= 0 && *v.ID <= math.MaxInt32
+	v, err := decodeSchemaValue(value)
+	hasID := v.ID >= 0 && v.ID <= math.MaxInt32
 	if hasID {
-		s.reserve(contextOf(k.Subject), *v.ID)
+		s.reserve(contextOf(k.Subject), v.ID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("invalid value: %w", err)
@@ -97,7 +91,7 @@ func (s *State) decodeEntry(k key, value []byte) (*entry, error) {
 	if stored, ok := parseGUID(v.GUID); ok {
 		c.guid, c.hasGUID = stored, true
 	}
-	return &entry{k.Subject, contextOf(k.Subject), k.Version, *v.ID, v.Deleted, c}, nil
+	return &entry{k.Subject, contextOf(k.Subject), k.Version, v.ID, v.Deleted, c}, nil
 }
 
 func (s *State) applyConfig(scope string, value []byte) error {

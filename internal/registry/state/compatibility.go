@@ -37,8 +37,8 @@ func (l Level) split() (direction Level, transitive bool) {
 	return Level(name), transitive
 }
 
-// Check returns the reasons why a definition is incompatible with a version of the subject under the
-// subject's level, or none. Version 0 selects the versions that a registration would check.
+// Check returns the reasons why a definition is incompatible with a version of the subject under
+// the subject's level, or none. Version 0 selects the versions that a registration would check.
 func (s *State) Check(subject string, version int, d schema.Definition) ([]string, error) {
 	subject = canonical(subject)
 	against := s.predecessors(subject)

@@ -48,7 +48,8 @@ func (s *State) checkWritable(scope string) error {
 		name, mode)
 }
 
-// SetMode returns the records that set a mode. Import requires force if the scope has live versions.
+// SetMode returns the records that set a mode. Import requires force if the scope has live
+// versions.
 func (s *State) SetMode(scope string, mode Mode, force bool) ([]Record, error) {
 	scope, mode = canonical(scope), Mode(strings.ToUpper(string(mode)))
 	if err := checkScope(scope); err != nil {

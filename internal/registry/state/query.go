@@ -32,7 +32,8 @@ func (s *State) scan(f Filter) (selected []*entry) {
 	s.versions.Ascend(&entry{subject: start}, func(e *entry) bool {
 		if f.selects(e) && (everywhere || e.context == context) &&
 			strings.HasPrefix(nameOf(e.subject), name) {
-			if last := len(selected) - 1; f.LatestOnly && last >= 0 && selected[last].subject == e.subject {
+			last := len(selected) - 1
+			if f.LatestOnly && last >= 0 && selected[last].subject == e.subject {
 				selected = selected[:last]
 			}
 			selected = append(selected, e)
@@ -93,7 +94,8 @@ func (s *State) Versions(subject string, f Filter) ([]int, error) {
 	return numbers, nil
 }
 
-// Version returns a version of a subject, or schema.Latest. It can be soft-deleted if deleted is set.
+// Version returns a version of a subject, or schema.Latest. It can be soft-deleted if deleted is
+// set.
 func (s *State) Version(subject string, version int, deleted bool) (Version, error) {
 	e, err := s.find(subject, version, deleted)
 	if err != nil {

@@ -33,9 +33,8 @@ const (
 
 // key is the meaning of a record's key, which has many spellings.
 type key struct {
-	Type    string `json:"keytype"`
-	Subject string `json:"subject"`
-	Version int    `json:"version"`
+	Type, Subject string
+	Version       int
 }
 
 // String returns Confluent's spelling, which is the one that we write.
@@ -63,7 +62,7 @@ func (k key) record(value any) Record {
 type schemaValue struct {
 	Subject string `json:"subject"`
 	Version int    `json:"version"`
-	ID      *int   `json:"id"`
+	ID      int    `json:"id"`
 	GUID    string `json:"guid,omitempty"`
 	schema.Definition
 	Deleted bool `json:"deleted"`
@@ -86,7 +85,7 @@ type floorValue struct {
 func (e *entry) key() key { return key{keySchema, e.subject, e.version} }
 
 func (e *entry) value() schemaValue {
-	v := schemaValue{e.subject, e.version, &e.id, "", e.Definition, e.deleted}
+	v := schemaValue{e.subject, e.version, e.id, "", e.Definition, e.deleted}
 	if e.hasGUID {
 		v.GUID = e.guid.String()
 	}

@@ -26,7 +26,8 @@ func (s *State) Register(r Registration) (Version, []Record, error) {
 		return Version{}, nil, err
 	}
 	known, invalid := s.match(c, false)
-	if known != nil && (r.ID < 1 || r.ID == known.id) && (r.Version < 1 || r.Version == known.version) {
+	if known != nil && (r.ID < 1 || r.ID == known.id) &&
+		(r.Version < 1 || r.Version == known.version) {
 		return known.public(), nil, nil
 	}
 	if err := checkSubject(r.Subject); err != nil {
@@ -76,7 +77,11 @@ func (s *State) added(c *candidate, version int) (*entry, error) {
 			strings.Join(messages, "; "))
 	}
 	e.id = s.HighestID(e.context) + 1
-	for _, form := range []*content{e.content, newContent(c.subject, c.Definition)} {
+	forms := []*content{e.content}
+	if !c.normalize {
+		forms = append(forms, newContent(c.subject, c.Definition)) // as another registry may store it
+	}
+	for _, form := range forms {
 		for other := range s.withGUID(form.sum) {
 			if other.context == e.context && identical(other.Definition, form.Definition) {
 				e.id, e.content = other.id, other.content
@@ -149,7 +154,8 @@ func checkRange(e *entry) error {
 		return Errorf(CodeNotPermitted, "ID %d exceeds the limit of %d; use another context",
 			e.id, math.MaxInt32)
 	case e.version > math.MaxInt32:
-		return Errorf(CodeInvalidVersion, "version %d exceeds the limit of %d", e.version, math.MaxInt32)
+		return Errorf(CodeInvalidVersion, "version %d exceeds the limit of %d",
+			e.version, math.MaxInt32)
 	}
 	return nil
 }

@@ -13,9 +13,9 @@ const copyEvidence = 3
 // it expects the record. If the record lands later, it has lost a race and does not count.
 //
 // In a copy of the topic the offsets differ, and that rule would discard everything. There a record
-// counts if its seq is above all earlier ones. A topic is a copy if a record precedes its seq, or if
-// several records in a row follow theirs although no earlier record has claimed it. One such record
-// proves nothing, because compaction may have removed the winner of its race.
+// counts if its seq is above all earlier ones. A topic is a copy if a record precedes its seq, or
+// if several records in a row follow theirs although no earlier record has claimed it. One such
+// record proves nothing, because compaction may have removed the winner of its race.
 type sequence struct {
 	next           int64       // above the seq of every record that counts
 	held           []sequenced // they count if the topic turns out to be a copy
@@ -31,8 +31,11 @@ type sequenced struct {
 
 func (s *State) applySequenced(r sequenced) error {
 	q := &s.foreign.sequence
-	if r.Type == keySchema && r.seq != r.Offset {
-		_, _ = s.decodeEntry(r.key, r.Value) // reserves the ID, in case skipping the record is wrong
+	if r.Type == keySchema && (r.seq != r.Offset || r.seq < q.next) {
+		// Decoding reserves the ID. If the record does count, applying it removes the conflict.
+		if e, err := s.decodeEntry(r.key, r.Value); err == nil {
+			s.foreign.conflicts.Set(r.key.String(), conflict{r.key, e.id})
+		}
 	}
 	switch {
 	case r.seq < q.next:

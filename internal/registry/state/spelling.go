@@ -17,7 +17,7 @@ type foreign struct {
 	spellings btree.Map[string, []string]
 	// orphans are deleted, but can have a value under a spelling that got no tombstone.
 	orphans btree.Map[string, key]
-	// conflicts were skipped because another schema has their ID.
+	// conflicts were skipped, because another schema has their ID or because of their seq.
 	conflicts btree.Map[string, conflict]
 	sequence
 }

@@ -157,7 +157,8 @@ func record(name string, fields ...string) schema.Definition {
 		typeName, _, _ = strings.Cut(typeName, ":")
 		fields[i] = fmt.Sprintf(`{"name":%q,"type":%q}`, field, typeName)
 	}
-	return avro(fmt.Sprintf(`{"type":"record","name":%q,"fields":[%s]}`, name, strings.Join(fields, ",")))
+	return avro(fmt.Sprintf(`{"type":"record","name":%q,"fields":[%s]}`,
+		name, strings.Join(fields, ",")))
 }
 
 func value[T any](v T, _ error) T { return v }
@@ -212,7 +213,8 @@ func TestInvalidRequests(t *testing.T) {
 		{CodeInvalidSchema, Registration{Subject: "a"}},
 		{CodeInvalidSchema, Registration{Subject: "a", Definition: avro(`{`)}},
 		{CodeInvalidSchema, Registration{Subject: "a", Definition: avro("\"\xff\"")}},
-		{CodeInvalidSchema, Registration{Subject: "a", Definition: schema.Definition{Type: "XML", Text: "x"}}},
+		{CodeInvalidSchema, Registration{Subject: "a",
+			Definition: schema.Definition{Type: "XML", Text: "x"}}},
 		{CodeInvalidSchema, Registration{Subject: "a", Definition: avro(`"long"`), Version: 7}},
 		{CodeInvalidSchema, Registration{Subject: "a",
 			Definition: schema.Definition{Text: `"long"`, Metadata: []byte(`[]`)}}},
@@ -239,7 +241,8 @@ func TestInvalidRequests(t *testing.T) {
 func TestLevels(t *testing.T) {
 	// A record reads the data of one that has all its fields. Version 2 has a and b.
 	for _, c := range []struct{ first, candidate, accepting string }{
-		{"a b", "b a", "NONE BACKWARD BACKWARD_TRANSITIVE FORWARD FORWARD_TRANSITIVE FULL FULL_TRANSITIVE"},
+		{"a b", "b a",
+			"NONE BACKWARD BACKWARD_TRANSITIVE FORWARD FORWARD_TRANSITIVE FULL FULL_TRANSITIVE"},
 		{"c", "b a", "NONE BACKWARD FORWARD FULL"},
 		{"a", "a", "NONE BACKWARD BACKWARD_TRANSITIVE"},
 		{"a", "b", "NONE BACKWARD"},
@@ -387,7 +390,8 @@ func TestImport(t *testing.T) {
 	l.ok(l.write(l.SetMode(":.x:", Import, false)))
 	l.ok(l.write(l.SetMode("", Import, true)))
 	put := func(subject string, version, id int, text string) error {
-		_, err := l.register(Registration{Subject: subject, Definition: avro(text), ID: id, Version: version})
+		_, err := l.register(
+			Registration{Subject: subject, Definition: avro(text), ID: id, Version: version})
 		return err
 	}
 	l.ok(put("a", 5, 50, `{"type": "string"}`))

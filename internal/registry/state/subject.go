@@ -17,8 +17,8 @@ const (
 
 // canonical returns the one spelling of a subject or a scope that the state uses.
 func canonical(subject string) string {
-	if !strings.HasPrefix(subject, ":.") {
-		return subject
+	if !strings.HasPrefix(subject, ":.") || strings.HasPrefix(subject, ":.::.") {
+		return subject // the latter is invalid, and must not turn into a subject of another context
 	}
 	return schema.JoinSubject(schema.SplitSubject(subject))
 }
