@@ -96,7 +96,8 @@ func (d *deployment) await(what, want string, get func() string) {
 	ctx, cancel := context.WithTimeout(d.Context(), time.Minute)
 	defer cancel()
 	var got string
-	if wait.Until(ctx, 50*time.Millisecond, func() bool { got = get(); return got == want }); got != want {
+	wait.Until(ctx, 50*time.Millisecond, func() bool { got = get(); return got == want })
+	if got != want {
 		d.Fatalf("%s:\ngot  %s\nwant %s\nlatest error: %v", what, got, want, d.problem.Load())
 	}
 }
@@ -144,8 +145,8 @@ func allTypes(t *testing.T) (columns, fill string, expressions []string) {
 	return columns, fill, expressions
 }
 
-// TestSchemaRegistryFormatsKeepAllData copies a table to PostgreSQL and to Parquet. The Parquet files
-// must equal those that Kafka's JSON converter gives.
+// TestSchemaRegistryFormatsKeepAllData copies a table to PostgreSQL and to Parquet. The Parquet
+// files must equal those that Kafka's JSON converter gives.
 func TestSchemaRegistryFormatsKeepAllData(t *testing.T) {
 	if seaweed == nil {
 		t.Skip("set ODRADEK_TEST_SERVERS=1")

@@ -42,7 +42,7 @@ func newViews(c connect.Config) ([]view, error) {
 		if class != "JsonFormat" && class != "ParquetFormat" &&
 			(class != "ByteArrayFormat" || part == "headers") {
 			return nil, invalid(part+".format.class", "must be JsonFormat or ParquetFormat, or for "+
-				"keys, ByteArrayFormat; Confluent's default, Avro, is not supported")
+				"keys, ByteArrayFormat; Confluent's default, AvroFormat, is not supported")
 		}
 		if v.extension = "." + part + v.Extension(); part == "keys" {
 			v.name, v.extract = "key", keyExtractor(class == "ParquetFormat")

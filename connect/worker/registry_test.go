@@ -39,7 +39,8 @@ func newRegistryFixture(t *testing.T) *registryFixture {
 	f.check(err)
 	f.process = f.start(config)
 	f.settings = " errors.tolerance=all value.converter=AvroConverter " +
-		"value.converter.basic.auth.user.info=user:hunter2 value.converter.schema.registry.url=" + server.URL
+		"value.converter.basic.auth.user.info=user:hunter2 " +
+		"value.converter.schema.registry.url=" + server.URL
 	f.limit.Store(3)
 	return f
 }
@@ -69,7 +70,8 @@ func (f *registryFixture) awaitStatus(name, state, cause string, records int) {
 	})
 }
 
-const useLatest = " value.converter.auto.register.schemas=false value.converter.use.latest.version=true"
+const useLatest = " value.converter.auto.register.schemas=false " +
+	"value.converter.use.latest.version=true"
 
 func TestRegistryFailuresSkipNoRecord(t *testing.T) {
 	f := newRegistryFixture(t)
@@ -82,7 +84,8 @@ func TestRegistryFailuresSkipNoRecord(t *testing.T) {
 	f.equal(f.opened.Load(), 1)
 
 	f.respond(http.StatusBadGateway)
-	f.put(f.process, "sink", "collector topics=numbers errors.deadletterqueue.topic.name=dead"+f.settings)
+	f.put(f.process, "sink",
+		"collector topics=numbers errors.deadletterqueue.topic.name=dead"+f.settings)
 	f.awaitStatus("sink", "FAILED", "unavailable", 0)
 	f.respond(http.StatusUnauthorized)
 	f.awaitStatus("sink", "FAILED", "denied access", 0)
@@ -115,7 +118,8 @@ func TestStopInterruptsARequestToTheRegistry(t *testing.T) {
 		<-r.Context().Done()
 		waiting.Add(-1)
 	}))
-	f.put(f.process, "source", "counter value.converter.http.read.timeout.ms=600000"+f.settings+useLatest)
+	f.put(f.process, "source",
+		"counter value.converter.http.read.timeout.ms=600000"+f.settings+useLatest)
 	f.await(1, func() any { return waiting.Load() })
 	f.check(f.stop())
 	f.await(0, func() any { return waiting.Load() })

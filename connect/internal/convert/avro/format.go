@@ -19,6 +19,8 @@ var Settings = []connect.Setting{
 		Doc: "Name the fields of a union after the full names of its branches."},
 	{Name: "allow.optional.map.keys", Type: connect.Boolean, Default: "false",
 		Doc: "Write a map with optional string keys as an Avro map."},
+	{Name: "specific.avro.reader", Ignored: true, Doc: "It applies only to Java objects."},
+	{Name: "avro.use.logical.type.converters", Ignored: true, Doc: "It applies only to Java objects."},
 	{Name: "flatten.singleton.unions", Type: connect.Boolean, Default: "true",
 		Unsupported: "a union with one branch is always read as that branch"},
 	{Name: "discard.type.doc.default", Type: connect.Boolean, Default: "false",
@@ -42,8 +44,9 @@ type format struct {
 // New returns the format for a converter's configuration.
 func New(c connect.Config, role convert.Role) (mapping.Format, error) {
 	return format{metadata: c.Bool("connect.meta.data"), scrub: c.Bool("scrub.invalid.names"),
-		fullNames: c.Bool("enhanced.avro.schema.support"), optionalKeys: c.Bool("allow.optional.map.keys"),
-		isTarget: !role.Sink || c.Bool("use.latest.version")}, nil
+		fullNames:    c.Bool("enhanced.avro.schema.support"),
+		optionalKeys: c.Bool("allow.optional.map.keys"),
+		isTarget:     !role.Sink || c.Bool("use.latest.version")}, nil
 }
 
 // Rename applies scrub.invalid.names.

@@ -41,8 +41,9 @@ var connectionSettings = append([]connect.Setting{
 
 // clientConfig validates the settings of the connection, without I/O.
 func clientConfig(config connect.Config) (client.Config, error) {
-	c := client.Config{URLs: config.String(urlSetting), Timeout: config.Duration("http.read.timeout.ms"),
-		Token: strings.TrimSpace(config.String(bearerToken))}
+	c := client.Config{URLs: config.String(urlSetting),
+		Timeout: config.Duration("http.read.timeout.ms"),
+		Token:   strings.TrimSpace(config.String(bearerToken))}
 	invalid := func(name, message string) (client.Config, error) {
 		return c, &connect.SettingError{Name: name, Message: message}
 	}
@@ -75,7 +76,8 @@ func (c *converter) Open(access connect.Access) (err error) {
 		}
 	}
 	c.transport, err = httptransport.New(access, httptransport.Options{
-		TLS: c.config.Prefixed(clientPrefix), ConnectTimeout: c.config.Duration("http.connect.timeout.ms")})
+		TLS:            c.config.Prefixed(clientPrefix),
+		ConnectTimeout: c.config.Duration("http.connect.timeout.ms")})
 	if err != nil {
 		return fmt.Errorf("%sssl.*: %w", clientPrefix, err)
 	}

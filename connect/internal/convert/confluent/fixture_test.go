@@ -54,7 +54,9 @@ func (f *fixture) check(err error) {
 }
 
 // configure returns a converter for settings of the form "a=1 b=2".
-func (f *fixture) configure(t schema.Type, role convert.Role, settings string) (convert.Remote, error) {
+func (f *fixture) configure(
+	t schema.Type, role convert.Role, settings string,
+) (convert.Remote, error) {
 	values := map[string]string{urlSetting: f.url}
 	for pair := range strings.FieldsSeq(settings) {
 		name, value, _ := strings.Cut(pair, "=")
@@ -88,7 +90,9 @@ func (f *fixture) decode(t schema.Type, settings string, raw []byte) (data.Value
 }
 
 // register adds a version to the subject t-value.
-func (f *fixture) register(t schema.Type, text string, references ...schema.Reference) *serde.Entry {
+func (f *fixture) register(
+	t schema.Type, text string, references ...schema.Reference,
+) *serde.Entry {
 	f.Helper()
 	id, err := f.client.Register(f.Context(), "t-value",
 		schema.Definition{Type: t, Text: text, References: references}, false)
@@ -132,7 +136,8 @@ func (f *fixture) expectSchema(t schema.Type, text string) {
 // envelope returns the value of a record of Kafka's JSON converter.
 func envelope(t testing.TB, schemaText, payload string) data.Value {
 	t.Helper()
-	v, err := jsonConverter(t).Decode(fmt.Appendf(nil, `{"schema":%s,"payload":%s}`, schemaText, payload))
+	v, err := jsonConverter(t).Decode(fmt.Appendf(nil, `{"schema":%s,"payload":%s}`, schemaText,
+		payload))
 	if err != nil {
 		t.Fatal(err)
 	}

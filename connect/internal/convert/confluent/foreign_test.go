@@ -32,13 +32,15 @@ func message(fields string) string {
 }
 
 const (
-	avroDecimal = `{"type":"fixed","name":"D","size":4,"logicalType":"decimal","precision":4,"scale":2}`
-	avroEnum    = `{"type":"enum","name":"E","symbols":["X","Y"]}`
-	avroUnion   = `["int","null","string",{"type":"record","name":"P","fields":[{"name":"x","type":"long"}]}]`
-	protoOneof  = `int32 n = 1; oneof o { string s = 2; M m = 3; }`
-	protoTimes  = `google.protobuf.Timestamp a = 1; google.type.TimeOfDay b = 2;`
-	fineTimes   = `{"a":"1969-12-31T23:59:59.000000001Z","b":{"hours":1,"nanos":1000001}}`
-	jsonObject  = `{"type":"object","properties":{"a":{"type":"integer"}}}`
+	avroDecimal = `{"type":"fixed","name":"D","size":4,"logicalType":"decimal",
+		"precision":4,"scale":2}`
+	avroEnum  = `{"type":"enum","name":"E","symbols":["X","Y"]}`
+	avroUnion = `["int","null","string",
+		{"type":"record","name":"P","fields":[{"name":"x","type":"long"}]}]`
+	protoOneof = `int32 n = 1; oneof o { string s = 2; M m = 3; }`
+	protoTimes = `google.protobuf.Timestamp a = 1; google.type.TimeOfDay b = 2;`
+	fineTimes  = `{"a":"1969-12-31T23:59:59.000000001Z","b":{"hours":1,"nanos":1000001}}`
+	jsonObject = `{"type":"object","properties":{"a":{"type":"integer"}}}`
 )
 
 // foreign has the schemas of other programs, one of their documents, and what a sink receives.
@@ -47,10 +49,12 @@ var foreign = []struct {
 	text, settings, document, want string
 }{
 	{schema.Avro, `"bytes"`, "", `"\u0001"`, `bytes "AQ=="`},
-	{schema.Avro, record(avroEnum, `"null"`, `["long"]`, `{"type":"map","values":["null","float"]}`), "",
+	{schema.Avro, record(avroEnum, `"null"`, `["long"]`, `{"type":"map","values":["null","float"]}`),
+		"",
 		`{"a":"Y","b":null,"c":1,"d":{"k":null}}`,
 		`{a E, b string?, c int64, d <string float32?>} {"a":"Y","b":null,"c":1,"d":{"k":null}}`},
-	{schema.Avro, record(avroDecimal, logical("bytes", "big-decimal")), "", `{"a":-0.01,"b":"\u0002\u000f\u0002"}`,
+	{schema.Avro, record(avroDecimal, logical("bytes", "big-decimal")), "",
+		`{"a":-0.01,"b":"\u0002\u000f\u0002"}`,
 		`{a Decimal, b {scale int32, value bytes}} {"a":-0.01,"b":{"scale":1,"value":"Dw=="}}`},
 	{schema.Avro, record(logical("int", "date"), logical("long", "timestamp-micros"),
 		logical("long", "local-timestamp-nanos"), logical("long", "time-micros")), "",
@@ -61,12 +65,14 @@ var foreign = []struct {
 		`"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"`, `Uuid "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"`},
 	{schema.Avro, `{"type":"fixed","name":"U","size":12,"logicalType":"duration"}`, "",
 		`"\u0001\u0000\u0000\u0000ÿÿÿÿ\u0003\u0000\u0000\u0000"`,
-		`{months int64, days int64, milliseconds int64} {"months":1,"days":4294967295,"milliseconds":3}`},
+		`{months int64, days int64, milliseconds int64} ` +
+			`{"months":1,"days":4294967295,"milliseconds":3}`},
 	{schema.Avro, avroUnion, "", `"s"`,
 		`{int int32?, string string?, P {x int64}?}? {"int":null,"string":"s","P":null}`},
 	{schema.Avro, avroUnion, "enhanced.avro.schema.support=true", `{"x":1}`,
 		`{int int32?, string string?, P {x int64}?}? {"int":null,"string":null,"P":{"x":1}}`},
-	{schema.Avro, `[{"type":"fixed","name":"a.F","size":1},{"type":"fixed","name":"b.F","size":1}]`, "",
+	{schema.Avro, `[{"type":"fixed","name":"a.F","size":1},{"type":"fixed","name":"b.F","size":1}]`,
+		"",
 		`{"b.F":"x"}`, "error: enhanced.avro.schema.support=true"},
 	{schema.Avro, record(`"int"`, `["null","R"]`), "", `{"a":1,"b":{"a":2,"b":null}}`,
 		`{a int32, b Json?} {"a":1,"b":"{\"a\":2,\"b\":null}"}`},
@@ -107,7 +113,8 @@ var foreign = []struct {
 		`{z string?, b float64?, c int64?, d Json?} {"z":"x","b":0.1,"c":3,"d":"true"}`},
 	{schema.JSON, `{"definitions":{"p":` + jsonObject + `},"allOf":[{"$ref":"#/definitions/p"},
 		{"properties":{"b":{"type":"array","items":{"$ref":"#"}}},"required":["a"]}]}`, "",
-		`{"a":1,"b":[{"a":2,"b":[]}]}`, `{a int64, b [Json]?} {"a":1,"b":["{\"a\":2,\"b\":[]}"]}`},
+		`{"a":1,"b":[{"a":2,"b":[]}]}`,
+		`{a int64, b [{a int64, b Json?}]?} {"a":1,"b":[{"a":2,"b":"[]"}]}`},
 	{schema.JSON, `{"type":"array","items":{"$ref":"#"}}`, "", `[[[]]]`, `[[Json?]] [["[]"]]`},
 	{schema.JSON, `{"type":"object","additionalProperties":{"type":"string"}}`, "", `{"k":"v"}`,
 		`<string string> {"k":"v"}`},
@@ -171,7 +178,8 @@ func TestReferences(t *testing.T) {
 	} {
 		f := newFixture(t)
 		f.register(c.kind, c.imported)
-		entry := f.register(c.kind, c.text, schema.Reference{Name: c.name, Subject: "t-value", Version: 1})
+		entry := f.register(c.kind, c.text,
+			schema.Reference{Name: c.name, Subject: "t-value", Version: 1})
 		got := show(f.decode(c.kind, "", f.produce(entry, `{"r":{"a":1}}`)))
 		if strings.ReplaceAll(got, "?", "") != `{r {a int64}} {"r":{"a":1}}` {
 			t.Errorf("%s: got %s", c.kind, got)
@@ -181,8 +189,10 @@ func TestReferences(t *testing.T) {
 
 func TestProjection(t *testing.T) {
 	named := func(kind, name string) string { return fmt.Sprintf(`"type":%q,"name":%q`, kind, name) }
-	const cents = `"type":"bytes","name":"org.apache.kafka.connect.data.Decimal","parameters":{"scale":"3"}`
-	micros, millis := named("int64", "io.debezium.time.MicroTimestamp"), logical("long", "timestamp-millis")
+	const cents = `"type":"bytes","name":"org.apache.kafka.connect.data.Decimal",
+		"parameters":{"scale":"3"}`
+	micros := named("int64", "io.debezium.time.MicroTimestamp")
+	millis := logical("long", "timestamp-millis")
 	// An empty from is schemaless. A mismatch of the schemas is not a bad record.
 	for _, c := range []struct{ from, payload, to, want string }{
 		{`"type":"int16"`, `1`, record(`"double"`, `"int","default":4`), `{"a":1,"b":4}`},
@@ -224,7 +234,8 @@ func TestProjection(t *testing.T) {
 		if err == nil {
 			got = f.consume(raw)
 		}
-		if !matches(got, c.want) || errors.Is(err, convert.ErrSchema) != strings.Contains(c.want, "unusable") {
+		if !matches(got, c.want) ||
+			errors.Is(err, convert.ErrSchema) != strings.Contains(c.want, "unusable") {
 			t.Errorf("%+v: got %s", c, got)
 		}
 	}
@@ -239,7 +250,8 @@ func TestSelectedSchemaIsEnforced(t *testing.T) {
 		{schema.Protobuf, message(`uint32 a = 1;`), `{"a":-1}`, "out of the range"},
 		{schema.Protobuf, message(`uint64 a = 1;`), `{"a":-1}`, "out of the range"},
 		{schema.Protobuf, message(`map<string, M> a = 1;`), `{"a":{"k":null}}`, "zero.for.nulls"},
-		{schema.Protobuf, message(`google.protobuf.Value a = 1;`), `{"a":9007199254740993}`, "cannot hold"},
+		{schema.Protobuf, message(`google.protobuf.Value a = 1;`), `{"a":9007199254740993}`,
+			"cannot hold"},
 		{schema.Protobuf, `message M { required int32 a = 1; }`, `{}`, "required"},
 		{schema.JSON, `{"properties":{"a":{"type":"integer","maximum":1}}}`, `{"a":2}`, "maximum"},
 	} {
@@ -254,11 +266,22 @@ func TestSelectedSchemaIsEnforced(t *testing.T) {
 	}
 }
 
+func TestAmbiguousUnionsEndQuickly(t *testing.T) {
+	f := newFixture(t)
+	f.register(schema.Avro, `{"type":"record","name":"A","fields":[{"name":"a","type":["A",
+		{"type":"record","name":"B","fields":[{"name":"a","type":["A","B"]}]}]}]}`)
+	v := envelope(t, "null", strings.Repeat(`{"a":`, 100)+"1"+strings.Repeat("}", 100))
+	if _, err := f.encode(schema.Avro, selectLatest, v); classOf(err) != "record" {
+		t.Error(err)
+	}
+}
+
 func TestSinkProjectsToLatestVersion(t *testing.T) {
 	f := newFixture(t)
 	raw := f.produce(f.register(schema.Avro, record(`"int"`)), `{"a":1}`)
 	f.register(schema.Avro, record(`"long"`, `"string","default":"x"`))
-	if got := show(f.decode(schema.Avro, selectLatest, raw)); got != `{a int64, b string} {"a":1,"b":"x"}` {
+	got := show(f.decode(schema.Avro, selectLatest, raw))
+	if got != `{a int64, b string} {"a":1,"b":"x"}` {
 		t.Error(got)
 	}
 }

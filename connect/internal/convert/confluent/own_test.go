@@ -10,6 +10,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/base/suite"
 	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/schema"
 )
@@ -20,7 +21,8 @@ const (
 		{"field":"note","type":"string","optional":true},
 		{"field":"price","type":"bytes","name":"org.apache.kafka.connect.data.Decimal","version":1,
 			"parameters":{"scale":"2","connect.decimal.precision":"6"},"default":"/w=="},
-		{"field":"at","type":"int64","optional":true,"name":"io.debezium.time.MicroTimestamp","version":1},
+		{"field":"at","type":"int64","optional":true,"name":"io.debezium.time.MicroTimestamp",
+			"version":1},
 		{"field":"day","type":"int32","name":"org.apache.kafka.connect.data.Date"},
 		{"field":"tags","type":"map","keys":{"type":"int32"},"values":{"type":"boolean"}}]}`
 	row = `{"id":7,"note":null,"price":"AJY=","at":1,"day":-1,"tags":[[1,true]]}`
@@ -83,7 +85,8 @@ func TestNullAndDefault(t *testing.T) {
 		{"field":"a","type":"int32","optional":true,"default":5}]}`, `{"a":null}`)
 	f := newFixture(t)
 	for _, kind := range kinds {
-		for ignore, want := range map[bool]string{false: `{a int32?} {"a":5}`, true: `{a int32?} {"a":null}`} {
+		for ignore, want := range map[bool]string{
+			false: `{a int32?} {"a":5}`, true: `{a int32?} {"a":null}`} {
 			raw, err := f.encode(kind, fmt.Sprint("ignore.default.for.nullables=", ignore), v)
 			if f.check(err); show(f.decode(kind, "", raw)) != want {
 				t.Errorf("%s: got %s, want %s", kind, show(f.decode(kind, "", raw)), want)
@@ -224,6 +227,7 @@ func (g *generator) value(s *data.Schema) any {
 }
 
 func TestRoundTrip(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	f := newFixture(t)
 	for _, kind := range kinds {
 		source, sink := f.open(kind, convert.Role{}, ""), f.open(kind, convert.Role{Sink: true}, "")

@@ -84,7 +84,8 @@ func (d *definer) structure(n *node) (o jsontext.Object) {
 	case s.Type == data.TypeMap && s.Key != nil && s.Key.Type == data.TypeString && !s.Key.Optional:
 		o.Add("type", `"object"`).Add("additionalProperties", child(s.Value).String())
 	case s.Type == data.TypeMap:
-		entry := object(data.Field{Name: "key", Schema: s.Key}, data.Field{Name: "value", Schema: s.Value})
+		entry := object(
+			data.Field{Name: "key", Schema: s.Key}, data.Field{Name: "value", Schema: s.Value})
 		o.Add("type", `"array"`).Add("items", entry.String())
 	case n.numeric:
 		o.Add("type", `"number"`)

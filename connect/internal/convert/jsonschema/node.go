@@ -47,7 +47,8 @@ func (n *node) append(dst []byte, v any) (_ []byte, err error) {
 			return buffer.Bytes(), err
 		}
 	}
-	return data.JSONFormat{NumericDecimals: n.numeric}.Append(dst, data.Value{Schema: n.schema, Data: v})
+	format := data.JSONFormat{NumericDecimals: n.numeric}
+	return format.Append(dst, data.Value{Schema: n.schema, Data: v})
 }
 
 // closeWith ends an array or an object, each of whose members is followed by a comma.

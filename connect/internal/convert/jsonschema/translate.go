@@ -63,7 +63,9 @@ func number(v *jsonschema.Value) (n int) {
 	return n
 }
 
-func isNull(v *jsonschema.Value) bool { return v.Scalar == nil && v.Members == nil && v.Items == nil }
+func isNull(v *jsonschema.Value) bool {
+	return v.Scalar == nil && v.Members == nil && v.Items == nil
+}
 
 // collect adds v to h, and all that v refers to without descending into the value.
 func (t *translator) collect(h *shape, v *jsonschema.Value) *shape {
@@ -103,7 +105,10 @@ func (h *shape) kind() string {
 	if constant := h.get("const"); constant != nil {
 		values = []*jsonschema.Value{constant}
 	}
-	notString := func(v *jsonschema.Value) bool { _, ok := v.Scalar.(string); return !ok && !isNull(v) }
+	notString := func(v *jsonschema.Value) bool {
+		_, ok := v.Scalar.(string)
+		return !ok && !isNull(v)
+	}
 	switch {
 	case h.mixed || len(kinds) > 1:
 	case len(kinds) == 1:

@@ -18,8 +18,8 @@ const (
 	ExtrasField = "__connect_additional_properties__"
 
 	plansMax = 10_000
-	// retriesMax bounds the union branches that are tried in vain, in addition to one for each value.
-	retriesMax = 100_000
+	// These bound the values that are visited, including those in the wrong branches of unions.
+	stepsMin, stepsPerValue = 100_000, 256
 )
 
 // Projector converts values to other schemas. It matches fields by name, and fails rather than
@@ -34,10 +34,10 @@ type Projector struct {
 	// Rename, if set, gives the other name that a field can have in the target.
 	Rename func(string) string
 
-	plans   map[[2]*data.Schema][]int // the target's index of each field
-	names   map[*data.Schema]map[string]int
-	retries int
-	json    convert.Converter
+	plans         map[[2]*data.Schema][]int // the target's index of each field
+	names         map[*data.Schema]map[string]int
+	steps, values int // of the current projection
+	json          convert.Converter
 }
 
 // mismatch is an error that the two schemas have caused, whatever the value.
@@ -58,7 +58,7 @@ func (p *Projector) Project(v data.Value, to *data.Schema) (any, error) {
 	if p.plans == nil || len(p.plans)+len(p.names) > plansMax {
 		p.plans, p.names = map[[2]*data.Schema][]int{}, map[*data.Schema]map[string]int{}
 	}
-	p.retries = retriesMax
+	p.steps, p.values = 0, 0
 	return p.value(v.Schema, to, v.Data)
 }
 
@@ -86,7 +86,7 @@ func (p *Projector) value(from, to *data.Schema, v any) (_ any, err error) {
 	if v == nil && from != nil && (p.ReplaceNull || !from.Optional) {
 		v = from.Default
 	}
-	p.retries++
+	p.steps, p.values = p.steps+1, p.values+1
 	switch found := data.TypeOf(v); {
 	case v == nil && to.Optional:
 		return nil, nil
@@ -145,7 +145,8 @@ func (p *Projector) union(from, to *data.Schema, v any) (any, error) {
 			if rank(f.Schema) != wanted {
 				continue
 			}
-			if p.retries--; p.retries < 0 {
+			before := p.values
+			if p.steps > stepsMin+stepsPerValue*before {
 				return nil, errors.New("the unions of the schema are too ambiguous")
 			}
 			if member, err := p.value(from, f.Schema, v); err == nil {
@@ -153,7 +154,7 @@ func (p *Projector) union(from, to *data.Schema, v any) (any, error) {
 				values[i] = member
 				return &data.Struct{Schema: to, Values: values}, nil
 			}
-			p.retries--
+			p.values = before
 		}
 	}
 	return nil, errors.New("the value fits no branch of the union")

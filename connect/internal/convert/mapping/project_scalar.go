@@ -105,7 +105,7 @@ func (p *Projector) decimal(from, to *data.Schema, v any) (_ any, err error) {
 	return unscaled, nil
 }
 
-// variableDecimal returns a number as the members of a VariableDecimal, with all its decimal places.
+// variableDecimal returns a number as the members of a VariableDecimal, and keeps trailing zeros.
 func variableDecimal(number string) (data.Map, error) {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(number), "e")
 	_, fraction, _ := strings.Cut(mantissa, ".")
