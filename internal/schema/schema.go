@@ -30,6 +30,14 @@ type Schema interface {
 	MessageAt(indexes []int) (Message, error)
 }
 
+// Strict is an optional interface of a Schema whose parser tolerates faults, because registries
+// have stored schemas with them.
+type Strict interface {
+	// CheckNew returns the first fault for which a registry rejects the schema as a new version. The
+	// error names the path and the remedy.
+	CheckNew() error
+}
+
 // Message is the type of a record's key or value. It is immutable and safe for concurrent use.
 type Message interface {
 	// Name returns the name that the record name strategies use: the full name of an Avro record or a

@@ -52,12 +52,15 @@ func (s *State) Check(subject string, version int, d schema.Definition) ([]strin
 	if err != nil {
 		return nil, err
 	}
-	if version == 0 {
-		if known, _ := s.match(c, false); known != nil {
-			return nil, nil
-		}
+	switch known, _ := s.match(c, false); {
+	case known == nil:
+		err = s.parseNew(c)
+	case version == 0:
+		return nil, nil
+	default:
+		err = s.parse(c)
 	}
-	if err := s.parse(c); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	return s.incompatibilities(c, against), nil

@@ -8,13 +8,15 @@ import (
 )
 
 // Config has the fields of a config as the REST API returns them. The registry acts on
-// compatibilityLevel, normalize and alias, and only stores Confluent's other fields.
+// compatibilityLevel, normalize, validateNewSchemas and alias, and only stores Confluent's other
+// fields.
 type Config map[string]json.RawMessage
 
 const (
-	fieldLevel     = "compatibilityLevel"
-	fieldNormalize = "normalize"
-	fieldAlias     = "alias"
+	fieldLevel       = "compatibilityLevel"
+	fieldNormalize   = "normalize"
+	fieldAlias       = "alias"
+	fieldValidateNew = "validateNewSchemas"
 )
 
 // configField is a field's name and the first bytes that its JSON value can have.
@@ -24,7 +26,7 @@ func configFields() []configField {
 	const text, boolean, object = `"`, "tf", "{"
 	return []configField{{fieldLevel, text}, {fieldNormalize, boolean}, {fieldAlias, text},
 		{"aliasForDeks", text}, {"compatibilityGroup", text}, {"compatibilityPolicy", text},
-		{"validateFields", boolean}, {"validateNewSchemas", boolean}, {"validateRules", boolean},
+		{"validateFields", boolean}, {fieldValidateNew, boolean}, {"validateRules", boolean},
 		{"defaultMetadata", object}, {"overrideMetadata", object},
 		{"defaultRuleSet", object}, {"overrideRuleSet", object}}
 }
@@ -93,13 +95,14 @@ func (s *State) level(subject string) Level {
 	return s.options.Level
 }
 
-func (s *State) normalizes(subject string) bool {
+// enabled returns the value of a boolean field for a subject.
+func (s *State) enabled(subject, field string, byDefault bool) bool {
 	for _, scope := range scopes(subject) {
-		if c, _ := s.configs.Get(scope); c[fieldNormalize] != nil {
-			return string(c[fieldNormalize]) == "true"
+		if c, _ := s.configs.Get(scope); c[field] != nil {
+			return string(c[field]) == "true"
 		}
 	}
-	return false
+	return byDefault
 }
 
 // Alias returns the subject for which a subject is an alias, or else the subject itself. No other

@@ -49,7 +49,7 @@ func (s *State) newCandidate(
 		}
 	}
 	return &candidate{subject: subject, Definition: newContent(subject, d).Definition,
-		normalize: normalize || s.normalizes(subject)}, nil
+		normalize: normalize || s.enabled(subject, fieldNormalize, false)}, nil
 }
 
 func isObject(raw json.RawMessage) bool {

@@ -57,7 +57,7 @@ func (s *State) Register(r Registration) (Version, []Record, error) {
 
 // added returns the entry for a new version with an ID of the registry's choice.
 func (s *State) added(c *candidate, version int) (*entry, error) {
-	if err := s.parse(c); err != nil {
+	if err := s.parseNew(c); err != nil {
 		return nil, err
 	}
 	for _, ref := range c.References {
@@ -90,6 +90,22 @@ func (s *State) added(c *candidate, version int) (*entry, error) {
 		}
 	}
 	return e, checkRange(e)
+}
+
+// parseNew is like parse, but also rejects the faults that only a stored schema may have.
+func (s *State) parseNew(c *candidate) error {
+	if err := s.parse(c); err != nil {
+		return err
+	}
+	strict, ok := c.parsed.(schema.Strict)
+	if !ok || s.effectiveMode(c.subject) == Import || !s.enabled(c.subject, fieldValidateNew, true) {
+		return nil
+	}
+	if err := strict.CheckNew(); err != nil {
+		return Errorf(CodeInvalidSchema, "Invalid schema of type %s: %v, or set %s to false in the "+
+			"config of subject %q", c.Format(), err, fieldValidateNew, c.subject)
+	}
+	return nil
 }
 
 // imported returns the entry with the client's ID, without a compatibility check. It keeps the text

@@ -292,6 +292,36 @@ func TestCheck(t *testing.T) {
 	l.equal(l.add("s", record("R", "price")).Version.Version, "3")
 }
 
+func TestInvalidDefaultsOnlyInStoredSchemas(t *testing.T) {
+	l := newTopic(t)
+	invalid := avro(`{"type":"record","name":"R","fields":[{"name":"a","type":"int","default":null}]}`)
+	l.add("s", record("R"))
+	_, err := l.register(Registration{Subject: "s", Definition: invalid})
+	if l.fails(CodeInvalidSchema)(err); !strings.Contains(fmt.Sprint(err), "R.a: ") {
+		t.Errorf("the error lacks the path: %v", err)
+	}
+	l.fails(CodeInvalidSchema)(l.Check("s", 0, invalid))
+	l.fails(CodeInvalidSchema)(l.Check("s", 1, invalid))
+
+	l.ok(l.set(":.lax:", fieldValidateNew, "false"))
+	l.add(":.lax:s", invalid)
+
+	l.ok(l.write(l.SetMode("s", "IMPORT", true)))
+	_, err = l.Check("s", 0, invalid)
+	l.ok(err)
+	_, err = l.register(Registration{Subject: "s", Definition: invalid, ID: 7})
+	l.ok(err)
+	l.ok(l.write(l.SetMode("s", "READWRITE", false)))
+
+	l = l.compacted(0)
+	invalid.Text += " " // so that it has to be parsed
+	l.equal(l.add("s", invalid).ID, "7")
+	l.equal(value(l.Lookup("s", invalid, false, false)).ID, "7")
+	_, err = l.Check("s", schema.Latest, invalid)
+	l.ok(err)
+	l.add("s", record("R", "a"))
+}
+
 func TestDeletion(t *testing.T) {
 	l := newTopic(t)
 	l.add("s", avro(`"int"`))

@@ -22,10 +22,7 @@ const tooComplex = "the reader and the writer are too complex to compare; " +
 // does. They ignore logical types, and the namespace of a name. A type that is used more than once
 // is reported at its first path.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
-	root := s.root.ShortName()
-	if root == "" {
-		root = string(s.root.Kind)
-	}
+	root := s.rootStep()
 	w, ok := writer.(*Schema)
 	if !ok {
 		return []schema.Incompatibility{{Path: root, Reason: "the writer's schema is not Avro"}}
@@ -147,10 +144,8 @@ func (c *checker) compare(r, w *Type) bool {
 	case r.Kind != w.Kind:
 		return slices.Contains(promotions[w.Kind], r.Kind) ||
 			c.fail("", "the reader's %s cannot read the writer's %s", r, w)
-	case r.Kind == Array:
-		return c.part("[]", r.Items, w.Items)
-	case r.Kind == Map:
-		return c.part("{}", r.Items, w.Items)
+	case r.Items != nil:
+		return c.part(itemsStep(r.Kind), r.Items, w.Items)
 	case r.ShortName() != w.ShortName() && !slices.Contains(typeAliases(r), w.Name):
 		ok = c.fail("", "the reader's %s has another name than the writer's %s; keep the name, "+
 			"or add it to the reader's aliases", r, w)

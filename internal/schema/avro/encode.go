@@ -23,8 +23,8 @@ const (
 	bytesPerStep    = 8
 )
 
-var errWork = errors.New("expanding defaults and matching unions takes too many steps; " +
-	`give all fields, and write union values as {"type": value}`)
+var errWork = errors.New(`matching unions takes too many steps; write their values as ` +
+	`{"type": value}`)
 
 // Encode appends the payload for a JSON document to dst.
 func (s *Schema) Encode(dst, document []byte) ([]byte, error) {
@@ -48,21 +48,12 @@ func (s *Schema) Encode(dst, document []byte) ([]byte, error) {
 	return e.out, nil
 }
 
-// DefaultPayload returns the default in Avro's binary encoding. It fails if there is no default,
-// or if it does not match the type.
-func (f *Field) DefaultPayload() ([]byte, error) {
-	e := encoder{work: workMin}
-	if err := e.fallback(f); err != nil {
-		return nil, at(f.Name, err)
-	}
-	return e.out, nil
-}
-
 type encoder struct {
 	out   []byte
 	work  int64 // the remaining steps
 	depth int
-	// inDefault selects the notation of defaults: no tags, no logical types, and rounded floats.
+	// inDefault selects the notation of defaults, as Java reads it: no tags, no logical types,
+	// integers without a fraction or an exponent, and rounded floats.
 	inDefault bool
 }
 
@@ -168,9 +159,12 @@ func (e *encoder) value(t *Type, v *Value) error {
 
 func (e *encoder) integer(t *Type, v *Value) (err error) {
 	var n int64
-	if v.Shape == JSONString {
+	switch {
+	case v.Shape == JSONString:
 		n, err = clocks[t.Logical].parse(v.Text)
-	} else {
+	case e.inDefault && strings.ContainsAny(v.Text, ".eE"):
+		err = fmt.Errorf("expected %s, found the floating-point number %.40s", t, v.Text)
+	default:
 		n, err = parseInteger(t, v.Text)
 	}
 	e.long(n)
@@ -256,23 +250,6 @@ func (e *encoder) record(t *Type, members Object) error {
 		}
 	}
 	return nil
-}
-
-// fallback encodes the default of a field.
-func (e *encoder) fallback(f *Field) error {
-	if f.Default == nil {
-		return errors.New("the field is missing and has no default")
-	}
-	if f.Default.Shape == JSONString && f.Type.Kind.floating() { // see quotedFloat
-		return e.float(f.Type, f.Default)
-	}
-	nested := e.inDefault
-	e.inDefault = true
-	err := e.value(f.Type, f.Default)
-	if e.inDefault = nested; err == nil || nested || e.work < 0 {
-		return err
-	}
-	return errors.New("the schema's default for the field is invalid: " + err.Error())
 }
 
 func (e *encoder) items(t *Type, v *Value) error {

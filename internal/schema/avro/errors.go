@@ -1,6 +1,7 @@
 package avro
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -38,6 +39,17 @@ func at(step string, err error) error {
 func atIndex(i int, err error) error { return at(fmt.Sprintf("[%d]", i), err) }
 
 func atKey(key string, err error) error { return at(fmt.Sprintf("[%.40q]", key), err) }
+
+// rootStep returns the first step of a path in the schema.
+func (s *Schema) rootStep() string { return cmp.Or(s.root.ShortName(), string(s.root.Kind)) }
+
+// itemsStep returns the step from an array or a map to the type of its items.
+func itemsStep(k Kind) string {
+	if k == Map {
+		return "{}"
+	}
+	return "[]"
+}
 
 // joinPath omits the middle of a long path.
 func joinPath(steps []string) string {

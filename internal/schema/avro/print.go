@@ -55,9 +55,7 @@ func (p *printer) member(name, text string) {
 func (p *printer) array(n int, item func(int)) {
 	p.write("[")
 	for i := range n {
-		if i > 0 {
-			p.write(",")
-		}
+		p.out = appendComma(p.out, i)
 		item(i)
 	}
 	p.write("]")

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/schema"
 )
 
-// Schema is a parsed schema. It implements schema.Schema and schema.Message.
+// Schema is a parsed schema. It implements schema.Schema, schema.Strict and schema.Message.
 type Schema struct {
 	root     *Type
 	imported []string // the full names of the imports' root types
@@ -17,8 +17,8 @@ type Schema struct {
 	library  func() (*avro.Schema, error)
 }
 
-// Parse parses and validates a schema. Like Confluent's registry with validateNewSchemas=false, it
-// accepts any namespace and alias, and defaults that do not match their type.
+// Parse parses and validates a schema. As Confluent's registry does for a stored schema, it accepts
+// any namespace and alias, and defaults that do not match their type. CheckNew rejects the latter.
 func Parse(source schema.Source) (*Schema, error) {
 	s := &Schema{}
 	p := parser{types: map[string]*Type{}, importing: true}

@@ -83,6 +83,41 @@ func TestParseErrors(t *testing.T) {
 	wantError(t, err, `in reference "a.B"`)
 }
 
+func TestCheckNew(t *testing.T) {
+	field := func(text string) string { return recordOf("n.R", "f "+text) }
+	invalid := recordOf("S", `g "int","default":null`)
+	for _, c := range []struct{ text, want string }{
+		{linkedList, ""},
+		{field(`["null","int"],"default":1`), ""},
+		{field(`["int","null"],"default":null`), ""},
+		{field(`"double","default":"NaN"`), ""},
+		{field(money + `,"default":"\u00FF"`), ""},
+		{field(order + `,"default":{"id":1,"other":2}`), ""},
+		{field(`"string","default":null`), "R.f: the schema's default does not match the field's " +
+			"type: expected string, found null; correct or remove the default"},
+		{field(`["null","int"],"default":"null"`), "expected int, found a string"},
+		{field(`["null","int"],"default":{"int":1}`), "expected int, found an object"},
+		{field(`"int","default":1.0`), "found the floating-point number 1.0"},
+		{field(`"int","default":2147483648`), "not a 32-bit integer"},
+		{field(money + `,"default":0`), "expected bytes (decimal), found a number"},
+		{field(`{"type":"enum","name":"E","symbols":["A"]},"default":"B"`), "use one of A"},
+		{field(`{"type":"fixed","name":"F","size":2},"default":""`), "needs 2 bytes"},
+		{field(order + `,"default":{}`), "type: id: the field is missing"},
+		{field(invalid + `,"default":{}`), "R.f.g: the"},
+		{field(`{"type":"array","items":{"type":"map","values":` + optional(invalid) + "}}"),
+			"R.f[]{}.g: the"},
+		{field(`"R","default":{}`), "nested more than 200"},
+		{doubling(50, `x "null","default":null`), "too many steps"},
+	} {
+		if err := mustParse(t, c.text).CheckNew(); c.want != "" {
+			wantError(t, err, c.want)
+		} else if err != nil {
+			t.Errorf("%s: %v", c.text, err)
+		}
+	}
+	wantError(t, mustParse(t, field(`"S"`), invalid).CheckNew(), "R.f.g: the")
+}
+
 func TestNormalized(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`{"z":{"b":1,"a":2},"type":"int","a":[2,1]} // comment`,
@@ -208,6 +243,7 @@ func FuzzSchema(f *testing.F) {
 		}
 		checkSchema(t, example{}, s)
 		checkPayload(t, s, payload)
+		_ = s.CheckNew() // must end, without a panic
 		if encoded, err := s.Encode(nil, []byte(document)); err == nil {
 			checkPayload(t, s, encoded)
 		}
