@@ -8,6 +8,7 @@
 //	go run ./cmd/conformance -long real-input           transfer 1 GiB between all clients
 //	go run ./cmd/conformance -long groups-kill-9        kill the broker 200 times under groups
 //	go run ./cmd/conformance -long groups-many          1,000 members; 10,000 groups
+//	go run ./cmd/conformance -long schemas-kill-9       kill schema registries 200 times
 //	go run ./cmd/conformance -long exactly-once         Connect and Streams under kill -9
 //	go run ./cmd/conformance -long migration            replace Kafka nodes; see package migration
 //
@@ -29,6 +30,7 @@
 //	hostile       hostile/*
 //	crash         crash/*
 //	transactions  transactions/*
+//	schemas       schemas/*; -long schemas-kill-9
 //	exactlyonce   streams-group/*; -long exactly-once
 //	logdir        directory/*
 //	takeover      kafka-directory/*

@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/conformance/internal/cases/exactlyonce"
 	"odradek/cmd/conformance/internal/cases/groups"
 	"odradek/cmd/conformance/internal/cases/realinput"
+	"odradek/cmd/conformance/internal/cases/schemas"
 	"odradek/cmd/conformance/internal/java"
 )
 
@@ -58,6 +59,7 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 		realinput.Name+": transfer a text file between all clients with every codec;\n"+
 		groups.ManyName+": time a group of 1,000 members, and 10,000 groups;\n"+
 		groups.KillName+": kill the broker repeatedly while groups consume;\n"+
+		schemas.KillName+": kill schema registry instances repeatedly while clients register;\n"+
 		migrationName+": replace the nodes of a Kafka cluster under load, and put them back;\n"+
 		exactlyonce.Name+": kill Kafka Connect, Kafka Streams and three nodes repeatedly")
 	flags.DurationVar(&o.duration, "time", 30*time.Minute, "with -long "+exactlyonce.Name+
@@ -65,7 +67,8 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 	flags.StringVar(&o.atLeastOnce, "at-least-once", "", "with -long "+exactlyonce.Name+
 		": run this `APPLICATION`, "+exactlyonce.ConnectName+" or "+exactlyonce.StreamsName+
 		",\nwithout transactions, to see the check fail")
-	flags.IntVar(&o.kills, "kills", 200, "with -long "+groups.KillName+": `NUMBER` of kills")
+	flags.IntVar(&o.kills, "kills", 200,
+		"with -long "+groups.KillName+" or "+schemas.KillName+": `NUMBER` of kills")
 	flags.IntVar(&o.rounds, "rounds", 20, "with -long "+migrationName+": `NUMBER` of kill rounds")
 	flags.Var(&o.bytes, "bytes", "with -long "+realinput.Name+": file `SIZE`, such as 64MiB")
 	flags.BoolVar(&o.json, "json", false, "with -long "+realinput.Name+
@@ -93,7 +96,8 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 
 // validate rejects invalid values and incompatible flags.
 func (o options) validate() error {
-	long := []string{realinput.Name, groups.ManyName, groups.KillName, exactlyonce.Name, migrationName}
+	long := []string{realinput.Name, groups.ManyName, groups.KillName, exactlyonce.Name, migrationName,
+		schemas.KillName}
 	switch {
 	case len(o.serve) > 0 && o.bootstrap != "":
 		return errors.New("-serve and -bootstrap are mutually exclusive")

@@ -18,6 +18,7 @@ import (
 	"odradek/cmd/conformance/internal/cases/hostile"
 	"odradek/cmd/conformance/internal/cases/logdir"
 	"odradek/cmd/conformance/internal/cases/realinput"
+	"odradek/cmd/conformance/internal/cases/schemas"
 	"odradek/cmd/conformance/internal/cases/security"
 	"odradek/cmd/conformance/internal/cases/share"
 	"odradek/cmd/conformance/internal/cases/takeover"
@@ -100,8 +101,10 @@ func run(ctx context.Context, o options) error {
 		return groups.RunMany(ctx, s, o.partitions)
 	case groups.KillName:
 		return groups.RunKill(ctx, s, o.kills)
+	case schemas.KillName:
+		return schemas.RunKill(ctx, s, o.kills)
 	}
 	return s.Run(ctx, slices.Concat(basic.Cases(s), share.Cases(), groups.Cases(), security.Cases(),
-		hostile.Cases(), crash.Cases(), transactions.Cases(),
+		hostile.Cases(), crash.Cases(), transactions.Cases(), schemas.Cases(),
 		[]suite.Case{exactlyonce.StreamsGroupCase()}, logdir.Cases(), takeover.Cases()))
 }

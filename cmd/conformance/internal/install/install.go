@@ -2,11 +2,13 @@ package install
 
 import (
 	"context"
+	"crypto/sha256"
 	_ "embed"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"odradek/cmd/conformance/internal/command"
@@ -14,8 +16,6 @@ import (
 
 // Python is Debian's interpreter, for which the python3-* packages are installed.
 const Python = "/usr/bin/python3"
-
-const kafkajsVersion = "2.2.4"
 
 // The Go clients are built in a separate module, so that this one does not depend on them.
 var (
@@ -53,26 +53,60 @@ func GoProgram(ctx context.Context, dir string, sources ...string) (string, erro
 	return binary, err
 }
 
-// KafkaJS installs kafkajs in the user's cache if it is missing. It returns the command that runs a
-// script with that library.
+// KafkaJS installs kafkajs if it is missing. It returns the command that runs a script with it.
 func KafkaJS(ctx context.Context, script string) ([]string, error) {
-	if !command.Exists("node") || !command.Exists("npm") {
-		return nil, errors.New("kafkajs: node or npm not found in PATH")
+	return node(ctx, script, "kafkajs@2.2.4")
+}
+
+// NodeSerializers is like KafkaJS, for the schema registry clients of Confluent and KafkaJS.
+func NodeSerializers(ctx context.Context, script string) ([]string, error) {
+	return node(ctx, script,
+		"@confluentinc/schemaregistry@1.10.1", "@kafkajs/confluent-schema-registry@4.1.0")
+}
+
+// PythonSerializers is like KafkaJS, for Confluent's Python serializers. Debian's are too old.
+func PythonSerializers(ctx context.Context, script string) ([]string, error) {
+	if err := pythonModule(ctx, "python3-pip", "pip"); err != nil {
+		return nil, err
 	}
+	const requirement = "confluent-kafka[avro,protobuf,json]==2.16.2"
+	home, err := cached(ctx, requirement, Python, "-m", "pip", "install", "--quiet", "--no-compile",
+		requirement, "--target")
+	// -S hides Debian's packages.
+	return []string{"env", "PYTHONPATH=" + home, Python, "-S", script}, err
+}
+
+func node(ctx context.Context, script string, packages ...string) ([]string, error) {
+	if !command.Exists("node") || !command.Exists("npm") {
+		return nil, fmt.Errorf("%s: node or npm not found in PATH", packages[0])
+	}
+	home, err := cached(ctx, strings.Join(packages, " "), "npm", slices.Concat(
+		[]string{"install", "--no-audit", "--no-fund", "--ignore-scripts"}, packages,
+		[]string{"--prefix"})...)
+	return []string{"env", "NODE_PATH=" + filepath.Join(home, "node_modules"),
+		"KAFKAJS_NO_PARTITIONER_WARNING=1", "node", script}, err
+}
+
+// cached returns a directory in the user's cache that has the named packages. If there is none, it
+// runs the installer with the directory as its last argument.
+func cached(ctx context.Context, name, installer string, arguments ...string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return nil, fmt.Errorf("kafkajs: %w", err)
+		return "", fmt.Errorf("%s: %w", name, err)
 	}
-	home := filepath.Join(cache, "odradek-conformance", "kafkajs-"+kafkajsVersion)
-	modules := filepath.Join(home, "node_modules")
-	if _, err := os.Stat(filepath.Join(modules, "kafkajs", "package.json")); err != nil {
-		if _, err := command.Output(ctx, nil, "npm", "install", "--no-audit", "--no-fund",
-			"--prefix", home, "kafkajs@"+kafkajsVersion); err != nil {
-			return nil, fmt.Errorf("kafkajs cannot be installed: %w", err)
-		}
+	sum := sha256.Sum256([]byte(name))
+	home := filepath.Join(cache, "odradek-conformance", fmt.Sprintf("%x", sum[:8]))
+	complete := filepath.Join(home, "installed")
+	if _, err := os.Stat(complete); err == nil {
+		return home, nil
 	}
-	return []string{"env", "NODE_PATH=" + modules, "KAFKAJS_NO_PARTITIONER_WARNING=1", "node",
-		script}, nil
+	if err := os.RemoveAll(home); err != nil { // left by an interrupted installation
+		return "", err
+	}
+	if _, err := command.Output(ctx, nil, installer, append(arguments, home)...); err != nil {
+		return "", fmt.Errorf("%s cannot be installed: %w", name, err)
+	}
+	return home, os.WriteFile(complete, nil, 0o600)
 }
 
 // Kcat installs kcat if it is missing.

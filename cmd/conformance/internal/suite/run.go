@@ -26,6 +26,8 @@ var ErrNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
 type Case struct {
 	Name string
 	Run  Func
+	// Timeout, if it exceeds the suite's, replaces it.
+	Timeout time.Duration
 }
 
 // Func runs a case. It returns nil if the case passes.
@@ -58,7 +60,7 @@ func (s *Suite) runCase(ctx context.Context, c Case) {
 	if !s.Only.MatchString(c.Name) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, c.Timeout))
 	defer cancel()
 	begin := time.Now()
 	err := c.Run(ctx, s)
