@@ -11,19 +11,23 @@ import (
 
 func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	needTools(t)
-	c, console := composeCluster(t)
+	c, registry, console := composeCluster(t)
+	registry.start()
 	console.start()
 	console.awaitProbe(console.ready, "200")
-	for _, n := range c.nodes {
-		n.start()
-	}
 	first, last := c.nodes[0], c.nodes[2]
+	first.start()
+	c.nodes[1].start()
+	registry.awaitPage(http.DefaultClient, registry.ready, tooFewBrokers)
+	last.start()
 	p := startPrometheus(t, first.localize(readFile(t, "compose/prometheus.yaml")),
 		readFile(t, "helm/monitoring/alerts.yaml"))
 	c.awaitReady()
 	first.shell("odradek topics create orders -p 3 --if-not-exists -b 127.0.0.1:19092 " +
 		"-c remote.storage.enable=true")
 	first.shell("echo before | odradek produce orders -b odradek-2:9092")
+	p.await("odradek_registry_ready == 1")
+	registry.awaitProbe(registry.ready, "200")
 	const outage = `ALERTS{alertstate="firing",
 		alertname=~"Odradek(NodeDown|BrokerFenced|UnderReplicated)"}`
 	p.await("sum(odradek_ready) == 3 and on () absent(" + outage + ")")
@@ -32,6 +36,8 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	p.await("count(count by (alertname) (" + outage + ")) == 3")
 	first.shell("echo during | odradek produce orders -b 127.0.0.1:29092")
 	console.awaitPage(http.DefaultClient, "http://127.0.0.1:8080/topics", "orders")
+	registry.register(http.DefaultClient, "http://127.0.0.1:8081", "registry:8081", "a-value", "200")
+	console.awaitPage(http.DefaultClient, "http://127.0.0.1:8080/schemas/a-value", "OrderNumber")
 
 	last.start()
 	c.awaitReady()
@@ -41,7 +47,7 @@ func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
 	last.shell("test -s /var/lib/kafka/data-remote/cluster")
 }
 
-func composeCluster(t *testing.T) (c *cluster, console *container) {
+func composeCluster(t *testing.T) (c *cluster, registry, console *container) {
 	var project struct {
 		Services map[string]struct {
 			Command     []string
@@ -81,11 +87,16 @@ func composeCluster(t *testing.T) (c *cluster, console *container) {
 			c.addresses[p.HostIP+":"+p.Published] = n.localize(fmt.Sprint(":", p.Target))
 		}
 	}
-	service := project.Services["console"]
-	console = &container{cluster: c, host: "0.0.0.0", command: service.Command,
-		ready: service.Healthcheck.Test[len(service.Healthcheck.Test)-1]}
-	port := service.Ports[0]
-	console.expose(fmt.Sprint(port.Target))
-	c.addresses[port.HostIP+":"+port.Published] = console.localize(fmt.Sprint(":", port.Target))
-	return c, console
+	server := func(name string) *container {
+		service := project.Services[name]
+		n := &container{cluster: c, host: "0.0.0.0", command: service.Command,
+			ready: service.Healthcheck.Test[len(service.Healthcheck.Test)-1]}
+		port := service.Ports[0]
+		n.expose(fmt.Sprint(port.Target))
+		local := n.localize(fmt.Sprint(":", port.Target))
+		c.addresses[port.HostIP+":"+port.Published] = local
+		c.addresses[fmt.Sprint(name, ":", port.Target)] = local
+		return n
+	}
+	return c, server("registry"), server("console")
 }

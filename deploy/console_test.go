@@ -16,7 +16,8 @@ func TestOnlyBrokersMatchTheirSelector(t *testing.T) {
 	needTools(t)
 	r := render(t, "-f", "testdata/secure.yaml", "--set", features)
 	for name, want := range map[string]bool{"StatefulSet/odradek": true,
-		"Deployment/odradek-console": false, "Job/odradek-scale-down": false} {
+		"Deployment/odradek-console": false, "Deployment/odradek-registry": false,
+		"Job/odradek-scale-down": false} {
 		labels, matches := r[name].Spec.Template.Metadata.Labels, true
 		for key, value := range r["Service/odradek"].Spec.Selector {
 			matches = matches && labels[key] == value

@@ -10,7 +10,8 @@ import (
 )
 
 // features turns on the parts of the chart that testdata/secure.yaml does not.
-const features = "external.enabled=true,rack.enabled=true,console.enabled=true,podLabels.team=data"
+const features = "external.enabled=true,rack.enabled=true,console.enabled=true," +
+	"podLabels.team=data," + registryValues
 
 func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 	needTools(t)
@@ -20,6 +21,8 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 		"extraVolumeMounts[0].name=shared,extraVolumeMounts[0].mountPath=/shared")
 	const open = "external.enabled=true,external.allowUnauthenticated=true,external."
 	const console = "console.enabled=true,tls.secretName=a,"
+	const registry = "registry.enabled=true,tls.secretName=a,"
+	const withUser = registry + "sasl.enabled=true,registry.saslSecretName=b,"
 	for value, want := range map[string]string{
 		"voters=2":                "schema",
 		"replicaCount=3":          "schema",
@@ -54,6 +57,14 @@ func TestChartLintsAndRejectsInvalidValues(t *testing.T) {
 		console + "console.service=true,sasl.enabled=true": "without HTTPS",
 		console + "tls.clientAuth=required":                "needs a certificate",
 		console + "console.httpsSecretName=a":              "the nodes' key",
+
+		registry + "registry.allowPlainHttp=true": "registry.allowUnauthenticated",
+		registry + "sasl.enabled=true":            "set registry.saslSecretName",
+		withUser + "registry.replicas=1":          "without HTTPS",
+		withUser + "registry.httpsSecretName=a":   "the registry must not have",
+
+		withUser + "registry.allowPlainHttp=true,console.enabled=true":  "only over HTTPS",
+		withUser + "registry.httpsSecretName=c,tls.clientAuth=required": "registry.clientSecretName",
 	} {
 		_, err := output(exec.Command("helm", "template", "./helm", "--set", value))
 		expectText(t, fmt.Sprint(err), want)

@@ -76,7 +76,9 @@ type containerSpec struct {
 		ContainerPort json.Number
 	}
 	VolumeMounts                  []struct{ Name, MountPath string }
-	LivenessProbe, ReadinessProbe struct{ HTTPGet struct{ Path, Port string } }
+	LivenessProbe, ReadinessProbe struct {
+		HTTPGet struct{ Path, Port, Scheme string }
+	}
 }
 
 // release holds the manifests of a Helm release, keyed by KIND/NAME.
@@ -139,8 +141,8 @@ func (r release) container(c *cluster, host string, pod podSpec, spec containerS
 		c.addresses[host+":"+p.Name] = c.addresses[host+":"+ports[p.Name]]
 	}
 	live, ready := spec.LivenessProbe.HTTPGet, spec.ReadinessProbe.HTTPGet
-	n.live = "http://:" + ports[live.Port] + live.Path
-	n.ready = "http://:" + ports[ready.Port] + ready.Path
+	n.live = cmp.Or(strings.ToLower(live.Scheme), "http") + "://:" + ports[live.Port] + live.Path
+	n.ready = cmp.Or(strings.ToLower(ready.Scheme), "http") + "://:" + ports[ready.Port] + ready.Path
 	name, _, _ := strings.Cut(host, ".")
 	fields := map[string]string{
 		"metadata.name": name, "spec.nodeName": "machine-of-" + name, "requests.cpu": "1"}
@@ -190,11 +192,12 @@ func (r release) files(pod podSpec) map[string]map[string]string {
 	return files
 }
 
-// addCertificates adds the Secrets certificates and console, for the subjects node and console.
+// addCertificates adds the Secrets certificates (for the subject node), console and registry.
 func (r release) addCertificates(t *testing.T) {
 	authority, err := certs.NewAuthority("test", time.Now().Add(24*time.Hour))
 	check(t, err)
-	for secret, subject := range map[string]string{"certificates": "node", "console": "console"} {
+	for secret, subject := range map[string]string{
+		"certificates": "node", "console": "console", "registry": "registry"} {
 		issued, err := authority.Issue(subject, "127.0.0.1")
 		check(t, err)
 		r["Secret/"+secret] = manifest{Data: map[string]string{

@@ -10,7 +10,7 @@ import (
 // Packages up to 0.3 ran a standalone node on each machine before it could be configured.
 func TestRemedyForStandaloneDirectoriesWorks(t *testing.T) {
 	needTools(t)
-	c, _ := composeCluster(t)
+	c, _, _ := composeCluster(t)
 	const dir = "/var/lib/kafka/data"
 	for i, n := range c.nodes {
 		dirs := "ODRADEK_LOG_DIRS=" + dir

@@ -1,6 +1,7 @@
 # Three nodes on one machine, for development. See docs/deployment.md.
 #
-#   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092; console on :8080
+#   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092; console on :8080,
+#                                                   # schema registry on :8081
 #   docker compose --profile monitoring up --wait   # also Prometheus on :9090 and Grafana on :3000
 #
 # Nothing is authenticated, so ports are published on loopback only.
@@ -62,6 +63,25 @@ services:
     ports: ["127.0.0.1:39092:9094"]
     volumes: ["data-3:/var/lib/kafka/data", "remote:/var/lib/kafka/data-remote"]
 
+  registry:
+    image: ${ODRADEK_IMAGE:-odradek:latest}
+    restart: unless-stopped
+    command:
+      - odradek
+      - registry
+      - --bootstrap=odradek-1:9092,odradek-2:9092,odradek-3:9092
+      - --listen=0.0.0.0:8081
+      - --allow-unauthenticated
+      - --allow-host=registry
+      # The default would count only the nodes that have started.
+      - --replication-factor=3
+    healthcheck:
+      test: [CMD, wget, -O, /dev/null, "http://127.0.0.1:8081/readyz"]
+      interval: 5s
+      timeout: 5s
+      start_period: 5m
+    ports: ["127.0.0.1:${REGISTRY_PORT:-8081}:8081"]
+
   console:
     image: ${ODRADEK_IMAGE:-odradek:latest}
     restart: unless-stopped
@@ -71,6 +91,7 @@ services:
       - --bootstrap=odradek-1:9092,odradek-2:9092,odradek-3:9092
       - --listen=0.0.0.0:8080
       - --allow-unauthenticated
+      - --registry-url=http://registry:8081
     healthcheck:
       test: [CMD, wget, -O, /dev/null, "http://127.0.0.1:8080/assets/web/icon.svg"]
       interval: 5s

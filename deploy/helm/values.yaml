@@ -94,6 +94,26 @@ console:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}
 
+registry:
+  # Runs the schema registry behind a ClusterIP Service on port 8081. Its clients authenticate with
+  # their Kafka credentials (sasl.enabled) over HTTPS, unless allowed otherwise.
+  enabled: false
+  replicas: 2
+  # Lets every client change every schema, even with sasl.enabled.
+  allowUnauthenticated: false
+  allowPlainHttp: false
+  # With sasl.enabled, a Secret with the username and password of the registry's own Kafka user.
+  saslSecretName: ""
+  # A Secret with tls.crt, tls.key and ca.crt, for HTTPS.
+  httpsSecretName: ""
+  # A Secret with tls.crt and tls.key, for tls.clientAuth=required.
+  clientSecretName: ""
+  # More flags of `odradek registry`, such as --compatibility=FULL or --mechanism=SCRAM-SHA-512.
+  extraArgs: []
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
 # The brokers' service account. Without create or name, they use the namespace's default account,
 # unless rack or external needs the Kubernetes API: the chart then creates one.
 serviceAccount:
@@ -110,6 +130,8 @@ networkPolicy:
   scrapers: [{podSelector: {}}]
   # The peers of the console's Service. Defaults to clients.
   console: []
+  # The peers of the registry's Service. Defaults to clients.
+  registry: []
 
 monitoring:
   # A PodMonitor and a PrometheusRule, with the labels that your Prometheus Operator selects.
@@ -132,7 +154,7 @@ tolerations: []
 priorityClassName: ""
 # For the brokers only.
 podAnnotations: {}
-# For all pods: the brokers, the console and the scale-down guard.
+# For all pods: the brokers, the console, the registry and the scale-down guard.
 podLabels: {}
 podSecurityContext:
   runAsNonRoot: true

@@ -13,6 +13,11 @@ console:
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}
+registry:
+  replicas: 2
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
 {{- end }}
 
 {{/* Adds the missing defaults to .Values. Unlike merge, it keeps a value that is false. */}}

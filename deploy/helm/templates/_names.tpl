@@ -8,6 +8,14 @@
 {{ include "odradek.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{- define "odradek.registryHost" -}}
+{{ include "odradek.name" . }}-registry.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "odradek.registryUrl" -}}
+{{ empty .Values.registry.httpsSecretName | ternary "http" "https" }}://{{ include "odradek.registryHost" . }}:8081
+{{- end }}
+
 {{- define "odradek.job" -}}
 odradek/{{ .Release.Namespace }}/{{ .Release.Name }}
 {{- end }}
@@ -25,6 +33,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/* The brokers' selector is immutable, so other pods need another name to stay outside it. */}}
 {{- define "odradek.consoleSelector" -}}
 app.kubernetes.io/name: odradek-console
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "odradek.registrySelector" -}}
+app.kubernetes.io/name: odradek-registry
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 

@@ -56,12 +56,16 @@ listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
 
+{{- define "odradek.replicationFactor" -}}
+{{ min 3 (max .Values.replicas .Values.voters) }}
+{{- end }}
+
 {{/*
 A broker caps min.insync.replicas at a partition's replication factor, so topics from a smaller
 cluster stay writable. With a factor of 2, a minimum of 2 would stop writes during every restart.
 */}}
 {{- define "odradek.replication" -}}
-{{- $factor := min 3 (max .Values.replicas .Values.voters) -}}
+{{- $factor := include "odradek.replicationFactor" . | int -}}
 default.replication.factor: {{ $factor }}
 {{- $configured := get .Values.config "default.replication.factor" | default $factor }}
 min.insync.replicas: {{ ternary 2 1 (ge (max .Values.voters (min $factor $configured)) 3) }}

@@ -7,19 +7,17 @@
 {{- if and $console.service .Values.sasl.enabled (not (or $console.httpsSecretName $console.allowPlainHttp)) }}
 {{- fail "console.service would accept passwords without HTTPS; set console.httpsSecretName, or console.allowPlainHttp=true behind a proxy that terminates TLS" }}
 {{- end }}
-{{- if and (eq .Values.tls.clientAuth "required") (not $console.clientSecretName) }}
-{{- fail "with tls.clientAuth=required, the console needs a certificate; set console.clientSecretName" }}
-{{- end }}
-{{- if and $console.clientSecretName (eq .Values.tls.clientAuth "none") }}
-{{- fail "console.clientSecretName requires tls.clientAuth" }}
-{{- end }}
-{{- if and .Values.tls.secretName (has .Values.tls.secretName (list $console.clientSecretName $console.httpsSecretName)) }}
-{{- fail "the console must not have the nodes' key; give it another Secret than tls.secretName" }}
-{{- end }}
+{{- include "odradek.checkClientSecrets" (list . "console") }}
 {{- $name := print (include "odradek.name" .) "-console" }}
-{{- $qualified := print $name "." .Release.Namespace }}
-{{- $hosts := list $name $qualified (print $qualified ".svc") (print $qualified ".svc." .Values.clusterDomain) }}
 {{- $secrets := dict "ca" .Values.tls.secretName "client" $console.clientSecretName "https" $console.httpsSecretName }}
+{{- $registry := .Values.registry }}
+{{- $usesRegistry := and $registry.enabled (not (contains "--registry-url" (toJson $console.extraArgs))) }}
+{{- if $usesRegistry }}
+{{- if and .Values.sasl.enabled (not (or $registry.allowUnauthenticated $registry.httpsSecretName)) }}
+{{- fail "the console sends credentials to the registry only over HTTPS; set registry.httpsSecretName, or add --registry-url=https://PROXY to console.extraArgs" }}
+{{- end }}
+{{- $_ := set $secrets "registry-ca" $registry.httpsSecretName }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -52,7 +50,7 @@ spec:
             - console
             - --bootstrap={{ include "odradek.domain" . }}:9092
             - --listen={{ if $console.service }}0.0.0.0{{ else }}127.0.0.1{{ end }}:8080
-            - --allow-host={{ join "," $hosts }}
+            - --allow-host={{ include "odradek.serviceHosts" (list . $name) }}
             {{- with $console.publicUrl }}
             - {{ print "--public-url=" . | quote }}
             {{- end }}
@@ -61,22 +59,12 @@ spec:
             {{- end }}
             - --read-only={{ $console.readOnly }}
             - --simulator=false
-            {{- if $console.allowUnauthenticated }}
-            - --allow-unauthenticated
+            {{- include "odradek.securityFlags" (list $console $secrets) | nindent 12 }}
+            {{- if $usesRegistry }}
+            - --registry-url={{ include "odradek.registryUrl" . }}
+            {{- if $registry.httpsSecretName }}
+            - --registry-tls-ca=/mnt/registry-ca/ca.crt
             {{- end }}
-            {{- if $console.allowPlainHttp }}
-            - --allow-plain-http
-            {{- end }}
-            {{- if $secrets.ca }}
-            - --tls-ca=/mnt/ca/ca.crt
-            {{- end }}
-            {{- if $secrets.client }}
-            - --tls-cert=/mnt/client/tls.crt
-            - --tls-key=/mnt/client/tls.key
-            {{- end }}
-            {{- if $secrets.https }}
-            - --https-cert=/mnt/https/tls.crt
-            - --https-key=/mnt/https/tls.key
             {{- end }}
             {{- with $console.extraArgs }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
@@ -87,20 +75,8 @@ spec:
             tcpSocket: {port: console}
           {{- end }}
           resources: {{ toJson $console.resources }}
-          volumeMounts:
-            {{- range $volume, $secret := $secrets }}{{ if $secret }}
-            - {name: {{ $volume }}, mountPath: /mnt/{{ $volume }}, readOnly: true}
-            {{- end }}{{ end }}
-      volumes:
-        {{- range $volume, $secret := $secrets }}{{ if $secret }}
-        - name: {{ $volume }}
-          secret:
-            secretName: {{ quote $secret }}
-            defaultMode: 288 # 0440
-            {{- if eq $volume "ca" }}
-            items: [{key: ca.crt, path: ca.crt}]
-            {{- end }}
-        {{- end }}{{ end }}
+          {{- include "odradek.secretMounts" $secrets | nindent 10 }}
+      {{- include "odradek.secretVolumes" $secrets | nindent 6 }}
 {{- if $console.service }}
 ---
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "odradek.applyDefaults" . -}}
 {{- if .Values.monitoring.podMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -18,6 +19,31 @@ spec:
         # Unlike its address, a pod's name survives a restart.
         - targetLabel: instance
           sourceLabels: [__meta_kubernetes_pod_name]
+{{- end }}
+{{- if and .Values.monitoring.podMonitor .Values.registry.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "odradek.name" . }}-registry
+  {{- include "odradek.metadata" . | nindent 2 }}
+    {{- with .Values.monitoring.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "odradek.registrySelector" . | nindent 6 }}
+  podMetricsEndpoints:
+    - port: registry
+      {{- with .Values.registry.httpsSecretName }}
+      scheme: https
+      tlsConfig:
+        ca: {secret: {name: {{ quote . }}, key: ca.crt}}
+        serverName: {{ include "odradek.registryHost" $ }}
+      {{- end }}
+      relabelings:
+        # The alerts treat each job that starts with "odradek" as a cluster of nodes.
+        - targetLabel: job
+          replacement: registry/{{ .Release.Namespace }}/{{ .Release.Name }}
 {{- end }}
 {{- if .Values.monitoring.rules }}
 {{- if not .Values.monitoring.podMonitor }}

@@ -27,6 +27,13 @@ spec:
             matchLabels:
               {{- include "odradek.consoleSelector" . | nindent 14 }}
     {{- end }}
+    {{- if .Values.registry.enabled }}
+    - ports: [{port: client}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "odradek.registrySelector" . | nindent 14 }}
+    {{- end }}
     {{- if .Values.external.enabled }}
     - ports: [{port: external}]
       {{- with .Values.external.sourceRanges }}
@@ -59,6 +66,33 @@ spec:
   {{- with .Values.networkPolicy.console | default .Values.networkPolicy.clients }}
   ingress:
     - ports: [{port: console}]
+      from: {{- toYaml . | nindent 8 }}
+  {{- end }}
+{{- end }}
+{{- if .Values.registry.enabled }}
+{{- $peers := .Values.networkPolicy.registry | default .Values.networkPolicy.clients | default list }}
+{{- if .Values.console.enabled }}
+{{- $console := dict "matchLabels" (include "odradek.consoleSelector" . | fromYaml) }}
+{{- $peers = append $peers (dict "podSelector" $console) }}
+{{- end }}
+{{- /* The metrics share the API's port, so without authentication a scraper could change schemas. */}}
+{{- if not .Values.registry.allowUnauthenticated }}
+{{- $peers = concat $peers (.Values.networkPolicy.scrapers | default list) }}
+{{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "odradek.name" . }}-registry
+  {{- include "odradek.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "odradek.registrySelector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  {{- with $peers }}
+  ingress:
+    - ports: [{port: registry}]
       from: {{- toYaml . | nindent 8 }}
   {{- end }}
 {{- end }}
