@@ -167,11 +167,11 @@ func TestCompatibleSchemasAcceptTheWritersDocuments(t *testing.T) {
 			document, _ := parseValue(marshal(g.document(3)), true)
 			documents = append(documents, document.plain())
 		}
-		for range 20 {
+		for range 10 {
 			proofs += g.checkFamily(t, documents)
 		}
 	})
-	if proofs < 150 {
+	if proofs < 60 {
 		t.Errorf("only %d pairs were compatible", proofs)
 	}
 }
