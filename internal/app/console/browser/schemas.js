@@ -1,5 +1,6 @@
 // A schema registry with a few subjects, and a topic whose records use them.
 
+import { lines } from "./demo.js";
 import { expect, markup, unique } from "./fixtures.js";
 
 /** @import { Cluster } from "./cluster.js" */
@@ -18,6 +19,14 @@ export function orderSchema(...fields) {
 }
 
 /**
+ * Returns a value whose schema ID is not registered.
+ * @param {number} n Selects the ID.
+ */
+export function unknownSchema(n) {
+  return Buffer.from([0, 0, 99, 99, n, 0]);
+}
+
+/**
  * Starts a registry and a console for it. The topic's first record has an unknown schema ID, and
  * the others are orders 1 to 3 for Köln.
  * @param {Sandbox} sandbox
@@ -30,31 +39,28 @@ export async function loadSchemas(sandbox, cluster) {
   /**
    * @param {string} subject
    * @param {object} body
-   * @returns {Promise<number>} The ID.
    */
   async function register(subject, body) {
     const url = `http://${address}/subjects/${encodeURIComponent(subject)}/versions`;
     const headers = { "Content-Type": "application/json" };
     const response = await fetch(url, { method: "POST", headers, body: JSON.stringify(body) });
     expect(response.status).toBe(200);
-    return (await response.json()).id;
   }
   const city = [{ name: "city", type: "string" }];
   const schema = JSON.stringify({ type: "record", name: "shop.Address", fields: city });
   await expect(() => register(`${topic}-address`, { schema })).toPass();
   const references = [{ name: "shop.Address", subject: `${topic}-address`, version: 1 }];
-  const id = await register(`${topic}-value`, { schema: orderSchema(), references });
+  await register(`${topic}-value`, { schema: orderSchema(), references });
   const note = { name: "note", type: "string", default: "" };
   await register(`${topic}-value`, { schema: orderSchema(note), references });
   const proto = 'syntax = "proto3"; message Click { string path = 1; }';
   await register(`:.staging:../${markup}`, { schemaType: "PROTOBUF", schema: proto });
 
   await cluster.run(["topics", "create", topic, "-p", "1"]);
-  for (const [n, schemaID] of [id + 1000, id, id, id].entries()) {
-    const input = Buffer.from([0, 0, 0, 0, 0, 2 * n, 10, ...Buffer.from("Köln")]);
-    input.writeInt32BE(schemaID, 1);
-    await cluster.run(["produce", topic, "--raw"], { input });
-  }
+  await cluster.run(["produce", topic, "--raw"], { input: unknownSchema(1) });
+  const input = lines(3, (n) => JSON.stringify({ id: n + 1, shipTo: { city: "Köln" } }));
+  const encode = ["--value-schema", "1", "--registry-url", address];
+  await cluster.run(["produce", topic, ...encode], { input });
   const { url } = await cluster.console("--registry-url", `http://${address}`);
   return { url, topic, registry };
 }

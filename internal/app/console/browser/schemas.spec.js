@@ -1,5 +1,5 @@
 import { expect, markup, test } from "./fixtures.js";
-import { loadSchemas, orderSchema } from "./schemas.js";
+import { loadSchemas, orderSchema, unknownSchema } from "./schemas.js";
 
 test("evolves a schema and uses it for records", async ({ page, cluster, sandbox }) => {
   const { url, topic, registry } = await loadSchemas(sandbox, cluster);
@@ -49,7 +49,7 @@ test("evolves a schema and uses it for records", async ({ page, cluster, sandbox
   await expect(page.locator("#status")).toContainText("Search incomplete: 3 matches");
 
   await registry.kill();
-  await cluster.run(["produce", topic, "--raw"], { input: Buffer.from([0, 0, 0, 9, 9, 0]) });
+  await cluster.run(["produce", topic, "--raw"], { input: unknownSchema(2) });
   await page.reload();
   await expect(page.getByRole("alert")).toContainText("the schema registry is unavailable");
   await page.getByLabel("Value as").selectOption("hex");
