@@ -24,6 +24,7 @@ import (
 	"odradek/connect/worker"
 	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/base/wait"
+	"odradek/internal/schema/client"
 	"odradek/internal/testserver"
 	"odradek/node/nodetest"
 )
@@ -166,9 +167,13 @@ func TestSchemaRegistryFormatsKeepAllData(t *testing.T) {
 	// table, and rejects a timestamp(1) whose unit is in doubt.
 	scalars := slices.DeleteFunc(slices.Clone(expressions),
 		func(e string) bool { return e[0] == 'a' || e == "v26" })
+	// An update omits unchanged TOAST columns, and no JSON Schema can both lose and gain properties.
+	registry, err := client.New(client.Config{URLs: d.registry})
+	check(t, err)
+	check(t, registry.SetLevel(t.Context(), "json.public.t-value", "NONE"))
 	plain := d.replicate("plain", "JsonConverter", "", "")
 	archives := []*fixture{d.replicate("avro", "AvroConverter", "", ""),
-		d.replicate("json", "JsonSchemaConverter object.additional.properties=false", "", "")}
+		d.replicate("json", "JsonSchemaConverter", "", "")}
 	d.replicate("protobuf", "ProtobufConverter", create, `column.exclude.list=.*[.](a\d+|v26)`)
 	expectEqualTables := func() {
 		for name, list := range map[string][]string{
