@@ -81,7 +81,7 @@ func (c *converter) Open(access connect.Access) (err error) {
 	if err != nil {
 		return fmt.Errorf("%sssl.*: %w", clientPrefix, err)
 	}
-	config.Transport = &breaker{next: c.transport, failures: map[string]failure{}}
+	config.Transport = &breaker{next: c.transport, now: time.Now, failures: map[string]failure{}}
 	registry, err := client.New(config)
 	c.serde = serde.New(registry, serde.Options{})
 	return err
@@ -101,6 +101,7 @@ const restFactor = 10
 // is refreshed separately, and would otherwise cost a whole timeout.
 type breaker struct {
 	next     http.RoundTripper
+	now      func() time.Time
 	failures map[string]failure // by host
 }
 
@@ -111,7 +112,7 @@ type failure struct {
 
 // RoundTrip implements http.RoundTripper.
 func (b *breaker) RoundTrip(request *http.Request) (*http.Response, error) {
-	began := time.Now()
+	began := b.now()
 	if f := b.failures[request.URL.Host]; began.Before(f.until) {
 		if request.Body != nil {
 			return nil, errors.Join(f.cause, request.Body.Close())
@@ -120,8 +121,9 @@ func (b *breaker) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	response, err := b.next.RoundTrip(request)
 	if err != nil {
+		ended := b.now()
 		b.failures[request.URL.Host] = failure{
-			cmp.Or(request.Context().Err(), err), time.Now().Add(restFactor * time.Since(began))}
+			cmp.Or(request.Context().Err(), err), ended.Add(restFactor * ended.Sub(began))}
 	}
 	return response, err
 }

@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"odradek/connect"
@@ -183,23 +182,24 @@ func TestInvalidSettings(t *testing.T) {
 	}
 }
 
-type failingTransport struct{ calls int }
+// hangingTransport fails each request after a second of its own clock.
+type hangingTransport struct {
+	calls int
+	now   time.Time
+}
 
-func (f *failingTransport) RoundTrip(*http.Request) (*http.Response, error) {
-	f.calls++
-	time.Sleep(time.Second)
+func (h *hangingTransport) RoundTrip(*http.Request) (*http.Response, error) {
+	h.calls, h.now = h.calls+1, h.now.Add(time.Second)
 	return nil, errors.New("timeout")
 }
 
 func TestBreakerRestsAfterATimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		next := &failingTransport{}
-		b := &breaker{next: next, failures: map[string]failure{}}
-		for i, want := range []int{1, 1, 2} {
-			if _, err := b.RoundTrip(&http.Request{URL: &url.URL{}}); err == nil || next.calls != want {
-				t.Fatalf("request %d: %d calls, %v", i, next.calls, err)
-			}
-			time.Sleep(restFactor * time.Second * 2 / 3)
+	next := &hangingTransport{}
+	b := &breaker{next, func() time.Time { return next.now }, map[string]failure{}}
+	for i, want := range []int{1, 1, 2} {
+		if _, err := b.RoundTrip(&http.Request{URL: &url.URL{}}); err == nil || next.calls != want {
+			t.Fatalf("request %d: %d calls, %v", i, next.calls, err)
 		}
-	})
+		next.now = next.now.Add(restFactor * time.Second * 2 / 3)
+	}
 }
