@@ -21,8 +21,8 @@ func NewHosts(names []string) Hosts {
 	return hosts
 }
 
-// Serves reports whether a result of HostName is in the set or is an IP address. DNS rebinding needs
-// a name that the other site controls, so any IP address is safe.
+// Serves reports whether a result of HostName is in the set or is an IP address. DNS rebinding
+// needs a name that the other site controls, so any IP address is safe.
 func (h Hosts) Serves(name string) bool {
 	if h[name] {
 		return true

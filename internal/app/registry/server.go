@@ -24,9 +24,9 @@ const (
 	// clients then cannot occupy all connections.
 	keptAliveMax      = connectionsMax * 3 / 4
 	readHeaderTimeout = 10 * time.Second
-	// transferTimeout bounds the receipt of a request, and the sending of its response.
-	transferTimeout = time.Minute
-	idleTimeout     = 2 * time.Minute
+	// sendTimeout bounds the sending of a response.
+	sendTimeout = time.Minute
+	idleTimeout = 2 * time.Minute
 	// headerBytesMax fits the largest bearer token that a broker accepts, 64 KiB.
 	headerBytesMax = 96 << 10
 	// shutdownTimeout is how long Close lets requests continue.
@@ -153,8 +153,8 @@ func newHTTPServer(handler http.Handler, logger *slog.Logger) *http.Server {
 			handler.ServeHTTP(w, r)
 		}),
 		ConnState: connections.Track, ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelWarn),
-		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: transferTimeout,
-		WriteTimeout: api.Timeout + transferTimeout, IdleTimeout: idleTimeout,
+		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: api.Timeout,
+		WriteTimeout: api.Timeout + sendTimeout, IdleTimeout: idleTimeout,
 		MaxHeaderBytes: headerBytesMax,
 	}
 }

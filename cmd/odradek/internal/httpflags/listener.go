@@ -21,8 +21,8 @@ var hostNamePattern = regexp.MustCompile(`^[\w.-]+(:\d+)?$`)
 type Listener struct {
 	// Server names the server in messages, and Example is its usual address.
 	Server, Example string
-	// AddressFlag is the name of the flag for Address, which the caller defines. Prefix is prepended to
-	// the names of all other flags.
+	// AddressFlag is the name of the flag for Address, which the caller defines. Prefix is prepended
+	// to the names of all other flags.
 	AddressFlag, Prefix string
 
 	Address      string

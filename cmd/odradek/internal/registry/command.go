@@ -108,4 +108,4 @@ func run(ctx context.Context, o *options, k *connection.Connector, log *logging.
 	}
 }
 
-const openWarning = "the schema registry has no authentication: every client can change every schema"
+const openWarning = "the schema registry has no authentication: any client can change any schema"

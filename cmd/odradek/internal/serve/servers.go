@@ -16,8 +16,8 @@ func (o *options) listen(ctx context.Context) error {
 	return o.registry.Listen()
 }
 
-// beforeNode checks that the node's settings suit the servers, and starts the registry, whose probes
-// must respond while the node waits for its cluster.
+// beforeNode checks that the node's settings suit the servers, and starts the registry, whose
+// probes must respond while the node waits for its cluster.
 func (o *options) beforeNode(node config.Node, layers config.Layers, log *stderrLog) error {
 	if err := o.web.CheckNode(node, layers); err != nil {
 		return err

@@ -39,7 +39,8 @@ func startSecured(t testing.TB, now func() time.Time) *secured {
 		nodetest.Setting("connection.failed.authentication.delay.ms", "0"),
 		nodetest.Setting("listener.name.sasl_plaintext.plain.sasl.jaas.config",
 			`PlainLoginModule required user_root="pw" user_ann="pw" user_ben="pw";`),
-		nodetest.Setting("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		nodetest.Setting("authorizer.class.name",
+			"org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
 		nodetest.Setting("super.users", "User:root;User:ANONYMOUS"), nodetest.Setting("shards", "1"))
 	root, err := kgo.NewClient(kgo.SeedBrokers(node.Addrs()...),
 		kgo.SASL(plain.Auth{User: "root", Pass: "pw"}.AsMechanism()))

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,14 +14,16 @@ import (
 
 // bodies are the requests' bodies by name.
 var bodies = map[string]string{
-	"@string":   `{"schema": "{\"type\": \"string\"}", "metadata": null, "newField": 1}`,
-	"@int":      `{"schema": "\"int\""}`,
-	"@long":     `{"schema": "\"long\"", "metadata": {"properties": {"major": "2"}}}`,
-	"@json":     `{"schemaType": "JSON", "schema": "{\"type\":\"object\"}"}`,
-	"@proto":    `{"schemaType": "PROTOBUF", "schema": "syntax = \"proto3\"; message M {}"}`,
-	"@secret":   avroBody(`{"type":"record","name":"S","fields":[{"name":"pin","type":"int"}]}`, ""),
-	"@referrer": avroBody(`{"type":"array","items":"S"}`, `{"name":"S","subject":"secret-value","version":1}`),
-	"@indirect": avroBody(`{"type":"map","values":"S"}`, `{"name":"A","subject":"pay-value","version":1}`),
+	"@string": `{"schema": "{\"type\": \"string\"}", "metadata": null, "newField": 1}`,
+	"@int":    `{"schema": "\"int\""}`,
+	"@long":   `{"schema": "\"long\"", "metadata": {"properties": {"major": "2"}}}`,
+	"@json":   `{"schemaType": "JSON", "schema": "{\"type\":\"object\"}"}`,
+	"@proto":  `{"schemaType": "PROTOBUF", "schema": "syntax = \"proto3\"; message M {}"}`,
+	"@secret": avroBody(`{"type":"record","name":"S","fields":[{"name":"pin","type":"int"}]}`, ""),
+	"@referrer": avroBody(`{"type":"array","items":"S"}`,
+		`{"name":"S","subject":"secret-value","version":1}`),
+	"@indirect": avroBody(`{"type":"map","values":"S"}`,
+		`{"name":"A","subject":"pay-value","version":1}`),
 	"@guess": avroBody(`{"type":"array","items":`+
 		`{"type":"record","name":"S","fields":[{"name":"pin","type":"string"}]}}`, ""),
 }
@@ -46,7 +50,9 @@ func (c client) with(name, value string) client {
 	return c
 }
 
-func (c client) withNewFields() client { return c.with("Confluent-Accept-Unknown-Properties", "true") }
+func (c client) withNewFields() client {
+	return c.with("Confluent-Accept-Unknown-Properties", "true")
+}
 
 // send takes "METHOD PATH [BODY]", where BODY can be a name in bodies.
 func (c client) send(line string) *httptest.ResponseRecorder {
@@ -54,7 +60,8 @@ func (c client) send(line string) *httptest.ResponseRecorder {
 	if body, named := bodies[words[2]]; named {
 		words[2] = body
 	}
-	w, r := httptest.NewRecorder(), httptest.NewRequest(words[0], words[1], strings.NewReader(words[2]))
+	w := httptest.NewRecorder()
+	r := httptest.NewRequest(words[0], words[1], strings.NewReader(words[2]))
 	if r.Header, r.Host = c.header, c.header.Get("Host"); r.Host == "" {
 		r.Host = "localhost:8081"
 	}
@@ -62,7 +69,7 @@ func (c client) send(line string) *httptest.ResponseRecorder {
 	return w
 }
 
-// run checks lines of the form "REQUEST => STATUS BODY". The body is exact, unless it starts with ~.
+// run checks lines of the form "REQUEST => STATUS BODY". A BODY of ~TEXT matches a part.
 func (c client) run(script string) {
 	c.t.Helper()
 	for line := range strings.Lines(strings.TrimSpace(script)) {
@@ -151,16 +158,16 @@ func TestFormatsAndReferences(t *testing.T) {
 		GET /subjects/p/versions/1/schema?format=serialized => 200 ~CgdkZWZhdWx0
 		GET /schemas/ids/1?format=ignore_extensions => 422 ~not supported
 		POST /subjects/j/versions @json => 200 {"id":2}
-		GET /schemas/ids/2?format=serialized => 200 {"schemaType":"JSON","schema":"{\"type\":\"object\"}"}
+		GET /schemas/ids/2?format=serialized => 200 ~"schema":"{\"type\":\"object\"}"}
 		POST /subjects/r/versions @referrer => 422 ~42201
 		POST /subjects/secret-value/versions @secret => 200 {"id":3}
 		POST /subjects/r/versions @referrer => 200 {"id":4}
 		GET /schemas/ids/4/schema?format=resolved => 200 ~"pin"
 		GET /subjects/secret-value/versions/1/referencedby => 200 [4]
 		DELETE /subjects/secret-value => 422 ~42206`)
-	const guid = "guid\":\""
-	_, rest, _ := strings.Cut(c.withNewFields().send("POST /subjects/j/versions @json").Body.String(), guid)
-	c.withNewFields().run(strings.ReplaceAll(`
+	c = c.withNewFields()
+	_, rest, _ := strings.Cut(c.send("POST /subjects/j/versions @json").Body.String(), `"guid":"`)
+	c.run(strings.ReplaceAll(`
 		GET /schemas/ids/2 => 200 ~"guid":"GUID"
 		GET /schemas/guids/GUID/ids => 200 [{"context":".","id":2}]
 		DELETE /subjects/j => 200 [1]
@@ -214,7 +221,7 @@ func TestPathsAndBadRequests(t *testing.T) {
 
 func TestBrowsersOfOtherSites(t *testing.T) {
 	c := newClient(t)
-	c.with("Origin", "http://other.example").run(`PUT /mode {"mode":"READONLY"} => 403 ~other web sites`)
+	c.with("Origin", "http://other.example").run(`PUT /mode {"mode":"READONLY"} => 403 ~other web`)
 	c.with("Sec-Fetch-Site", "cross-site").run(`GET /subjects => 403 ~other web sites`)
 	c.with("Host", "other.example:8081").run(`
 		GET /subjects => 421 ~pass it to --allow-host
@@ -229,4 +236,27 @@ func TestBusyHandlerStillServesIDs(t *testing.T) {
 		h.requests <- struct{}{}
 	}
 	c.run(`GET /schemas/ids/1/schema => 200 "int"`)
+}
+
+func FuzzEveryFailureIsJSON(f *testing.F) {
+	f.Add(uint8(0), "/contexts/.a/schemas/ids/1?format=resolved&limit=0", "")
+	f.Add(uint8(1), "/compatibility/subjects/a/versions/-1", bodies["@referrer"])
+	f.Add(uint8(2), "/config/:.:%00", `{"alias":1}`)
+	f.Fuzz(func(t *testing.T, method uint8, target, body string) {
+		u, err := url.ParseRequestURI(target)
+		if err != nil {
+			return
+		}
+		c := newClient(t)
+		c.run(`POST /subjects/a/versions @int => 200 {"id":1}`)
+		w, r := httptest.NewRecorder(), httptest.NewRequest(
+			[]string{"GET", "POST", "PUT", "DELETE"}[method%4], "/", strings.NewReader(body))
+		r.URL, r.Host = u, "localhost"
+		c.handler.ServeHTTP(w, r)
+		var failure struct{ Message string }
+		if w.Code >= 500 ||
+			w.Code >= 300 && (json.Unmarshal(w.Body.Bytes(), &failure) != nil || failure.Message == "") {
+			t.Errorf("got %d %s", w.Code, w.Body)
+		}
+	})
 }

@@ -129,8 +129,8 @@ func (q *request) requireReferences(s *state.State, parent string, d schema.Defi
 	return nil
 }
 
-const reasonsWithheld = "the schema is incompatible; the reasons are withheld, because the subject " +
-	"references schemas that you may not read"
+const reasonsWithheld = "the schema is incompatible; the reasons are withheld, because the " +
+	"subject references schemas that you may not read"
 
 // hidesReasons reports whether an incompatibility with a version of the subject could describe a
 // schema that the user may not read.

@@ -40,8 +40,8 @@ type request struct {
 	route   *route
 	path    []string // without the prefix /contexts/{context}
 	context string   // from that prefix, or ""
-	// subject is the qualified {subject} or {scope}. If the route has neither, it is the context of the
-	// prefix, or "".
+	// subject is the qualified {subject} or {scope}. If the route has neither, it is the context of
+	// the prefix, or "".
 	subject       string
 	query         url.Values
 	offset, limit int
@@ -55,7 +55,8 @@ func (q *request) read() (err error) {
 		return state.Errorf(http.StatusBadRequest, "invalid query: %v", err)
 	}
 	for _, name := range flags {
-		if value := q.query.Get(name); value != "" && !q.flag(name) && !strings.EqualFold(value, "false") {
+		value := q.query.Get(name)
+		if value != "" && !q.flag(name) && !strings.EqualFold(value, "false") {
 			return state.Errorf(http.StatusBadRequest, "invalid %s=%.40q; use true or false", name, value)
 		}
 	}

@@ -75,7 +75,7 @@ func (q *request) describe(err error) (status int, body any) {
 			`Basic realm="Odradek schema registry", charset="UTF-8"`)
 	case status == http.StatusForbidden || status == http.StatusMisdirectedRequest:
 		q.log("schema registry request denied", "error", failure.Message)
-	case status >= http.StatusInternalServerError && q.Context().Err() == nil:
+	case status >= http.StatusInternalServerError && q.route != nil && q.Context().Err() == nil:
 		q.handler.options.Logger.Warn("schema registry request failed", "error", failure.Message)
 	}
 	return status, failure
@@ -118,8 +118,8 @@ func (q *request) present(v state.Version) versionBody {
 	return versionBody{Version: v.Version, Deleted: v.Deleted}
 }
 
-// formatted applies the parameter format to a version's text. Clients send the same format for every
-// type of schema, so one that does not apply to the type has no effect.
+// formatted applies the parameter format to a version's text. Clients send the same format for
+// every type of schema, so one that does not apply to the type has no effect.
 func (q *request) formatted(v state.Version) (state.Version, error) {
 	format := q.query.Get("format")
 	if v.Type == schema.Protobuf && format == "ignore_extensions" {

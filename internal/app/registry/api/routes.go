@@ -22,7 +22,7 @@ type route struct {
 
 func on(pattern string, action auth.Action, handle func(*request) (any, error)) route {
 	method, path, _ := strings.Cut(pattern, " ")
-	return route{method, strings.FieldsFunc(path, func(r rune) bool { return r == '/' }), action, handle}
+	return route{method, segments(&url.URL{RawPath: path}), action, handle}
 }
 
 var routes = []route{

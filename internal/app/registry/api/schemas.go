@@ -57,9 +57,7 @@ func getByID(q *request) (any, error) {
 			return nil, err
 		}
 		context, _ := schema.SplitSubject(v.Subject)
-		for _, other := range s.Schemas(state.Filter{Prefix: ":" + context + ":", Deleted: true}) {
-			body.MaxID = max(body.MaxID, other.ID)
-		}
+		body.MaxID = s.HighestID(context)
 	}
 	return body, nil
 }
@@ -137,7 +135,8 @@ func listIDsOfGUID(q *request) (any, error) {
 	uses, err := q.readableVersions(s.UsesOfGUID(v.GUID))
 	var ids []contextID
 	for _, v := range uses {
-		if context, _ := schema.SplitSubject(v.Subject); !slices.Contains(ids, contextID{context, v.ID}) {
+		context, _ := schema.SplitSubject(v.Subject)
+		if !slices.Contains(ids, contextID{context, v.ID}) {
 			ids = append(ids, contextID{context, v.ID})
 		}
 	}

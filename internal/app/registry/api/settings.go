@@ -34,7 +34,8 @@ func setConfig(q *request) (any, error) {
 	if err := q.registry.SetConfig(q.ctx, q.subject, change); err != nil {
 		return nil, err
 	}
-	q.log("schema config changed", "subject", q.subject, "level", string(change[levelInResponse]))
+	q.log("schema config changed", "subject", q.subject,
+		"level", strings.Trim(string(change[levelInResponse]), `"`))
 	s, err := q.registry.Cached(q.ctx)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,7 @@
 // Invariants:
 //   - A broker's decision is used for at most Lifetime.
 //   - An outage is never reported as a rejection or a denial.
-//   - No password or token outlives its request.
+//   - Only a salted hash identifies cached credentials. No password or token is logged.
 //
 // Read authenticator.go first, then permissions.go. See docs/schemas.md.
 package auth

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/registry/state"
 )
 
-// connectionIdleMax is how long a connection stays open for questions about further topics.
+// connectionIdleMax is how long a connection stays open for requests about further topics.
 const connectionIdleMax = time.Second
 
 // session is what is known about one password or token.
