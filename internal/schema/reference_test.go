@@ -35,7 +35,8 @@ func TestResolveOrdersImportsAndKeepsContexts(t *testing.T) {
 		"base":        {Text: "base"},
 		"other":       {Text: "other"},
 	})
-	want := []Import{{"base", "base in test"}, {"left", "left"}, {"other", "other"}, {"right", "right"}}
+	want := []Import{{"base", "base in test"}, {"left", "left"},
+		{"other", "other"}, {"right", "right"}}
 	if diff := cmp.Diff(want, source.Imports); err != nil || diff != "" {
 		t.Errorf("error %v, imports (-want +got):\n%s", err, diff)
 	}

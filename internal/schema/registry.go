@@ -33,5 +33,5 @@ var (
 	ErrUnavailable = errors.New("the schema registry is unavailable")
 )
 
-// Outage reports whether err is a failure to use the registry. It must not be held against a record.
+// Outage reports whether err is a failure to use the registry. The record is not at fault.
 func Outage(err error) bool { return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrDenied) }

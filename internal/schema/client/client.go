@@ -150,8 +150,8 @@ func (c *Client) ByGUID(ctx context.Context, guid string) (schema.Version, error
 func (c *Client) ByVersion(
 	ctx context.Context, subject string, version int,
 ) (schema.Version, error) {
-	return c.version(ctx, http.MethodGet, Path("subjects", subject, "versions", VersionSegment(version)),
-		flag("deleted", version != schema.Latest), nil)
+	path := Path("subjects", subject, "versions", VersionSegment(version))
+	return c.version(ctx, http.MethodGet, path, flag("deleted", version != schema.Latest), nil)
 }
 
 // Lookup implements schema.Registry.

@@ -1,4 +1,3 @@
-// Package formats parses a schema of any format.
 package formats
 
 import (

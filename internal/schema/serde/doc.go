@@ -7,8 +7,8 @@
 // Either magic byte is accepted in both places. Only Protobuf has indexes: a count and the position
 // of the message at each level, as zigzag varints. A count of 0 selects the first message.
 //
-// Lookups are cached, and repeated once a minute, so that a long-running process notices a new latest
-// version or a replaced registry. During an outage the cached results stay in use.
+// Lookups are cached, and repeated once a minute, so that a long-running process notices a new
+// latest version or a replaced registry. During an outage the cached results stay in use.
 //
 // Read serde.go first.
 package serde

@@ -28,8 +28,8 @@ type Options struct {
 	MissTTL time.Duration
 }
 
-// Entry is a registered, parsed schema. It is immutable. A lookup returns the same pointer while its
-// result stays cached and unchanged, so callers can cache their own work by it.
+// Entry is a registered, parsed schema. It is immutable. A lookup returns the same pointer while
+// its result stays cached and unchanged, so callers can cache their own work by it.
 type Entry struct {
 	schema.Version
 	Schema schema.Schema

@@ -24,13 +24,13 @@ var files embed.FS
 // order is the value of every record.
 const order = `{"id":7,"customer":{"name":"Zoë"}}`
 
-// format has the names of a format's files, and of the reference from order to customer.
-type format struct{ name, extension, reference string }
+// format has a format's names: for its files, the reference to customer and a numeric type.
+type format struct{ name, extension, reference, number string }
 
 var formats = []format{
-	{"AVRO", ".avsc", "shop.Customer"},
-	{"PROTOBUF", ".proto", "customer.proto"},
-	{"JSON", ".json", "customer.json"},
+	{"AVRO", ".avsc", "shop.Customer", "double"},
+	{"PROTOBUF", ".proto", "customer.proto", "double"},
+	{"JSON", ".json", "customer.json", "number"},
 }
 
 // program is a script that uses a client library. Its arguments are the registry's URL, a prefix
@@ -73,7 +73,8 @@ func (p program) exchange(ctx context.Context, s *suite.Suite, i *instance) erro
 			return err
 		}
 	}
-	output, err := command.Output(ctx, input.Bytes(), words[0], append(words[1:], i.url, prefix, order)...)
+	words = append(words, i.url, prefix, order)
+	output, err := command.Output(ctx, input.Bytes(), words[0], words[1:]...)
 	if err != nil {
 		return err
 	}

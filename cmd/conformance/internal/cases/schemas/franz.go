@@ -29,8 +29,7 @@ func subjectLife(ctx context.Context, i *instance, f format) error {
 	customerText, _ := files.ReadFile("files/customer" + f.extension) // embedded
 	orderText, _ := files.ReadFile("files/order" + f.extension)
 	customer := sr.Schema{Type: kind, Schema: string(customerText)}
-	changed := sr.Schema{Type: kind, Schema: strings.Replace(customer.Schema, "string", map[string]string{
-		"AVRO": "double", "PROTOBUF": "double", "JSON": "number"}[f.name], 1)}
+	changed := sr.Schema{Type: kind, Schema: strings.Replace(customer.Schema, "string", f.number, 1)}
 	order := sr.Schema{Type: kind, Schema: string(orderText),
 		References: []sr.SchemaReference{{Name: f.reference, Subject: "a/customer", Version: 1}}}
 
@@ -62,7 +61,8 @@ func subjectLife(ctx context.Context, i *instance, f format) error {
 	level := i.SetCompatibility(ctx, sr.SetCompatibility{Level: sr.CompatNone}, "a/customer")[0]
 	expect("set the level", "NONE", level.Level, level.Err)
 	create("unchecked", "ID 3, version 2", "a/customer", changed)
-	expect("delete a reference", "error 42206", nil, i.DeleteSchema(ctx, "a/customer", 1, sr.SoftDelete))
+	err = i.DeleteSchema(ctx, "a/customer", 1, sr.SoftDelete)
+	expect("delete a reference", "error 42206", nil, err)
 	versions, err := i.DeleteSubject(ctx, "order", sr.SoftDelete)
 	expect("delete", "[1]", versions, err)
 	stored, err := i.SchemaByID(ctx, 2)

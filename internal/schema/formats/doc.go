@@ -1,0 +1,2 @@
+// Package formats parses a schema of any format.
+package formats
