@@ -43,7 +43,7 @@ GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modul
 # packages below them. Simulations and the stream engine are exempt: they are single-threaded, only
 # their tests start goroutines, and they would take minutes.
 THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/streams/streamstest \
-	%/internal/simulation, \
+	%/internal/simulation odradek/internal/registry/simulation, \
 	$(shell $(GO) list $(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .))))))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 

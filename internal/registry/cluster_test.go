@@ -17,6 +17,7 @@ import (
 	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/internal/gateway/franz"
+	"odradek/internal/registry/instance"
 	"odradek/internal/registry/state"
 	"odradek/internal/schema"
 	"odradek/node/nodetest"
@@ -322,24 +323,76 @@ func setPolicy(s *site, policy string) {
 	check(responses[0].Err)
 }
 
-// TestRestoredCluster restores the broker's files, so the topics keep their IDs.
-func TestRestoredCluster(t *testing.T) {
-	t.Parallel()
-	s, backup := newSite(t), t.TempDir()
-	r := s.open()
-	s.register(r, "a", 1)
+// backUp copies the broker's files. The topics keep their IDs when the copy is restored.
+func (s *site) backUp() (restore func()) {
+	backup := s.TempDir()
 	s.Stop(1)
 	check(os.CopyFS(backup, os.DirFS(s.Dir(1))))
 	s.Restart(1)
+	return func() {
+		s.Stop(1)
+		check(os.RemoveAll(s.Dir(1)))
+		check(os.CopyFS(s.Dir(1), os.DirFS(backup)))
+		s.Restart(1)
+	}
+}
+
+func TestRestoredCluster(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	r := s.open()
+	s.register(r, "a", 1)
+	restore := s.backUp()
 	s.register(r, "a", 2)
-	s.Stop(1)
-	check(os.RemoveAll(s.Dir(1)))
-	check(os.CopyFS(s.Dir(1), os.DirFS(backup)))
-	s.Restart(1)
+	restore()
 	s.awaitLog("the topic has lost schemas")
 	if id := s.register(r, "a", 3); id != 3 {
 		t.Errorf("the next ID is %d, want 3", id)
 	}
 	_, err := r.ByID(t.Context(), "", 2)
 	wantError(t, err, state.CodeSchemaNotFound, "import it again")
+}
+
+// pausedGateway is a gateway whose clock can jump.
+type pausedGateway struct {
+	gateway.Gateway
+	pause time.Duration
+}
+
+func (g *pausedGateway) Now() time.Time { return g.Gateway.Now().Add(g.pause) }
+
+// TestRestoreDuringPause lets the restored topic grow beyond the position of a paused follower.
+func TestRestoreDuringPause(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	create := func(subjects ...string) {
+		r := s.open()
+		defer r.Close()
+		for n, subject := range subjects {
+			s.register(r, subject, n)
+		}
+	}
+	create("kept")
+	restore := s.backUp()
+	create("lost")
+	g := &pausedGateway{Gateway: s.admin}
+	follower := instance.NewFollower(g, instance.Config{})
+	defer follower.Close()
+	subjects := func() (text string) {
+		s.await(func() error {
+			snapshot, err := follower.CatchUp(instance.Offsets{})
+			if err == nil {
+				text = fmt.Sprint(snapshot.State.Subjects(state.Filter{}))
+			}
+			return err
+		})
+		return text
+	}
+	before := subjects()
+	restore()
+	create("new1", "new2", "new3")
+	g.pause = time.Minute
+	if after := subjects(); before != "[kept lost]" || after != "[kept new1 new2 new3]" {
+		t.Errorf("the subjects are %s before the restore, and %s after it", before, after)
+	}
 }

@@ -32,6 +32,7 @@ type run struct {
 	brokers int
 	reached map[string]int
 	calm    bool // the fault phase has ended
+	frozen  bool // instances that start now only read
 
 	inherited   []gateway.Record // what another registry left in the first topic
 	inheritedIn topicID
@@ -119,6 +120,7 @@ func (r *run) finish() {
 	r.await("an instance has not finished its last write", func() bool {
 		return r.allServers(func(s *server) bool { return s.finished })
 	})
+	r.frozen = true
 	r.bed.Sync()
 	if r.bed.Failed() {
 		return

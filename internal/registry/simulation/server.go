@@ -41,7 +41,8 @@ type decision struct {
 func (r *run) serve(p *testbed.Process) error {
 	config := instance.Config{Timeout: testbed.TransactionTimeout, Logger: p.Logger,
 		ReplicationFactor: int16(r.brokers)}
-	s := &server{run: r, process: p, follower: instance.NewFollower(p.Gateway, config)}
+	s := &server{run: r, process: p, finished: r.frozen,
+		follower: instance.NewFollower(p.Gateway, config)}
 	defer s.follower.Close()
 	s.writer = instance.NewWriter(p.Gateway, s.follower, config)
 	defer s.writer.Close()

@@ -1,0 +1,39 @@
+package registry
+
+import (
+	"testing"
+
+	"odradek/internal/schema"
+)
+
+func TestCacheKeepsWhatIsUsed(t *testing.T) {
+	c, computed := cache[int]{costMax: 10}, 0
+	for n := range 200 {
+		c.get(sourceHash{1}, 1, func() int { computed++; return 0 })
+		if got := c.get(sourceHash{2, byte(n)}, 1, func() int { return n }); got != n {
+			t.Fatalf("value %d is %d", n, got)
+		}
+	}
+	if size := len(c.young) + len(c.old); computed != 1 || size > 20 {
+		t.Errorf("a value in use was computed %d times, and the cache has %d values", computed, size)
+	}
+}
+
+// TestReusedVersion gives a subject's version another schema, which a cache by name would miss.
+func TestReusedVersion(t *testing.T) {
+	r, ctx := NewMemory(), t.Context()
+	outer := schema.Definition{Text: `{"type":"array","items":"R"}`,
+		References: []schema.Reference{{Name: "R", Subject: "inner", Version: 1}}}
+	for n, want := range []string{`[{"f0":0}]`, `[{"f1":0}]`} {
+		must(r.Register(ctx, "inner", numbered(n), false))
+		must(r.Register(ctx, "outer", outer, false))
+		message := must(must(must(r.Current(ctx)).Parse("outer", outer)).Message(""))
+		if got := must(message.Decode(nil, []byte{2, 0, 0})); string(got) != want {
+			t.Errorf("the record is %s, want %s", got, want)
+		}
+		for _, subject := range []string{"outer", "inner"} {
+			must(r.DeleteSubject(ctx, subject, false))
+			must(r.DeleteSubject(ctx, subject, true))
+		}
+	}
+}
