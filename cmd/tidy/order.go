@@ -123,6 +123,7 @@ const testOrder = `
 	internal/base/process, jepsen/live < streams;
 	node < internal/app/registry, internal/registry;
 	node, streams/streamstest < streams/schemas;
+	internal/registry < internal/app/console;
 	internal/app/registry < connect, internal/app/console, internal/schema, streams/schemas;
 	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
 	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
