@@ -33,17 +33,17 @@ func (s *State) apply(k key, value []byte) error {
 	case k.Type == keySchema:
 		return s.applySchema(k, value)
 	case k.Type == keyConfig && deleted:
-		s.configs.Delete(k.Subject)
+		s.configs.delete(k.Subject)
 	case k.Type == keyConfig:
 		return s.applyConfig(k.Subject, value)
 	case k.Type == keyMode && deleted:
-		s.modes.Delete(k.Subject)
+		s.modes.delete(k.Subject)
 	case k.Type == keyMode:
 		var v modeValue
 		if err := json.Unmarshal(value, &v); err != nil || v.Mode == "" {
 			return errors.New("the value has no mode")
 		}
-		s.modes.Set(k.Subject, v.Mode)
+		s.modes.set(k.Subject, v.Mode)
 	case k.Type == keyDeleteSubject && !deleted:
 		return s.applyDeleteSubject(k.Subject, value)
 	case k.Type == keyClearSubject && !deleted:
@@ -63,7 +63,7 @@ func (s *State) applySchema(k key, value []byte) error {
 		identical(holder.Definition, e.Definition):
 		e.content = holder.content
 	case !s.equivalent(holder, e):
-		s.foreign.conflicts.Set(k.String(), conflict{k, e.id})
+		s.foreign.conflicts.set(k.String(), conflict{k, e.id})
 		if old := s.get(e.subject, e.version); e.deleted && old != nil && old.id == e.id {
 			s.insert(old.withDeleted()) // Karapace reprints the text of a version that it deletes
 			return nil
@@ -99,7 +99,7 @@ func (s *State) applyConfig(scope string, value []byte) error {
 	if err := json.Unmarshal(value, &stored); err != nil {
 		return fmt.Errorf("invalid value: %w", err)
 	}
-	s.configs.Set(scope, merge(stored))
+	s.configs.set(scope, merge(stored))
 	return nil
 }
 
@@ -143,8 +143,8 @@ func (s *State) applyNoop(subject string, value []byte) error {
 			return fmt.Errorf("invalid value: %w", err)
 		}
 		s.reserve(context, v.ID)
-		if floor, _ := s.floors.Get(context); v.ID > floor {
-			s.floors.Set(context, v.ID)
+		if floor, _ := s.floors.get(context); v.ID > floor {
+			s.floors.set(context, v.ID)
 		}
 	}
 	return nil

@@ -62,13 +62,13 @@ func scopes(scope string) []string {
 // inherit it has all inherited fields, and otherwise a subject or context must have a config.
 func (s *State) Config(scope string, inherit bool) (Config, error) {
 	scope = canonical(scope)
-	own, ok := s.configs.Get(scope)
+	own, ok := s.configs.get(scope)
 	if !ok && !inherit && scope != "" {
 		return nil, noConfig(scope)
 	}
 	configs := []Config{{fieldLevel: encode(s.level(scope)), fieldAlias: own[fieldAlias]}, own}
 	for _, outer := range scopes(scope) {
-		if c, ok := s.configs.Get(outer); ok && inherit {
+		if c, ok := s.configs.get(outer); ok && inherit {
 			configs = append(configs, c)
 		}
 	}
@@ -86,7 +86,7 @@ func noConfig(scope string) error {
 
 func (s *State) level(subject string) Level {
 	for _, scope := range scopes(subject) {
-		if c, _ := s.configs.Get(scope); c[fieldLevel] != nil {
+		if c, _ := s.configs.get(scope); c[fieldLevel] != nil {
 			if level, err := ParseLevel(c.text(fieldLevel)); err == nil {
 				return level
 			}
@@ -98,7 +98,7 @@ func (s *State) level(subject string) Level {
 // enabled returns the value of a boolean field for a subject.
 func (s *State) enabled(subject, field string, byDefault bool) bool {
 	for _, scope := range scopes(subject) {
-		if c, _ := s.configs.Get(scope); c[field] != nil {
+		if c, _ := s.configs.get(scope); c[field] != nil {
 			return string(c[field]) == "true"
 		}
 	}
@@ -108,7 +108,7 @@ func (s *State) enabled(subject, field string, byDefault bool) bool {
 // Alias returns the subject for which a subject is an alias, or else the subject itself. No other
 // method follows aliases.
 func (s *State) Alias(subject string) string {
-	if c, ok := s.configs.Get(canonical(subject)); ok && nameOf(subject) != "" {
+	if c, ok := s.configs.get(canonical(subject)); ok && nameOf(subject) != "" {
 		if alias := c.text(fieldAlias); alias != "" {
 			return schema.Qualify(subject, alias)
 		}
@@ -126,7 +126,7 @@ func (s *State) SetConfig(scope string, change Config) ([]Record, error) {
 	} else if err := s.checkWritable(scope); err != nil {
 		return nil, err
 	}
-	old, _ := s.configs.Get(scope)
+	old, _ := s.configs.get(scope)
 	value := merge(change, old)
 	if bytes.Equal(encode(value), encode(old)) {
 		return nil, nil

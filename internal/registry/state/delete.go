@@ -53,10 +53,10 @@ func (s *State) DeleteSubject(subject string, permanent bool) ([]int, []Record, 
 	if permanent {
 		records = s.erase(entries)
 	}
-	if _, ok := s.configs.Get(subject); ok {
+	if _, ok := s.configs.get(subject); ok {
 		records = append(records, s.put(key{Type: keyConfig, Subject: subject}, nil)...)
 	}
-	if _, ok := s.modes.Get(subject); ok {
+	if _, ok := s.modes.get(subject); ok {
 		records = append(records, s.put(key{Type: keyMode, Subject: subject}, nil)...)
 	}
 	var numbers []int

@@ -13,7 +13,7 @@ func (f Floor) Record() Record {
 
 // Floors returns the floor of each context that has had an ID.
 func (s *State) Floors() (floors []Floor) {
-	s.highest.Scan(func(context string, id int) bool {
+	s.highest.scan(func(context string, id int) bool {
 		if id > 0 {
 			floors = append(floors, Floor{context, id})
 		}
@@ -24,14 +24,14 @@ func (s *State) Floors() (floors []Floor) {
 
 // HighestID returns a context's floor.
 func (s *State) HighestID(context string) int {
-	id, _ := s.highest.Get(context)
+	id, _ := s.highest.get(context)
 	return id
 }
 
 // Unrecorded returns the records that s lacks in order to keep the floors.
 func (s *State) Unrecorded(floors []Floor) (records []Record) {
 	for _, f := range floors {
-		if recorded, _ := s.floors.Get(f.Context); f.ID > recorded {
+		if recorded, _ := s.floors.get(f.Context); f.ID > recorded {
 			records = append(records, f.Record())
 		}
 	}
@@ -39,7 +39,7 @@ func (s *State) Unrecorded(floors []Floor) (records []Record) {
 }
 
 func (s *State) reserve(context string, id int) {
-	if highest, known := s.highest.Get(context); !known || id > highest {
-		s.highest.Set(context, id)
+	if highest, known := s.highest.get(context); !known || id > highest {
+		s.highest.set(context, id)
 	}
 }

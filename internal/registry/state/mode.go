@@ -18,7 +18,7 @@ const (
 func (s *State) Mode(scope string, inherit bool) (Mode, error) {
 	if scope = canonical(scope); inherit || scope == "" {
 		return s.effectiveMode(scope), nil
-	} else if mode, ok := s.modes.Get(scope); ok {
+	} else if mode, ok := s.modes.get(scope); ok {
 		return mode, nil
 	}
 	return "", Errorf(CodeNoMode, "Subject '%s' does not have subject-level mode configured", scope)
@@ -27,7 +27,7 @@ func (s *State) Mode(scope string, inherit bool) (Mode, error) {
 func (s *State) effectiveMode(scope string) Mode {
 	effective, found := ReadWrite, false
 	for _, outer := range scopes(scope) {
-		if mode, ok := s.modes.Get(outer); ok && (!found || mode == ReadOnlyOverride) {
+		if mode, ok := s.modes.get(outer); ok && (!found || mode == ReadOnlyOverride) {
 			effective, found = mode, true
 		}
 	}
@@ -61,7 +61,7 @@ func (s *State) SetMode(scope string, mode Mode, force bool) ([]Record, error) {
 		return nil, Errorf(CodeInvalidMode,
 			"invalid mode %.40q; use READWRITE, READONLY, READONLY_OVERRIDE or IMPORT", mode)
 	}
-	if old, _ := s.modes.Get(scope); old == mode {
+	if old, _ := s.modes.get(scope); old == mode {
 		return nil, nil
 	}
 	if mode == Import && !force && s.effectiveMode(scope) != Import {

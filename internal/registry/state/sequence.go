@@ -34,7 +34,7 @@ func (s *State) applySequenced(r sequenced) error {
 	if r.Type == keySchema && (r.seq != r.Offset || r.seq < q.next) {
 		// Decoding reserves the ID. If the record does count, applying it removes the conflict.
 		if e, err := s.decodeEntry(r.key, r.Value); err == nil {
-			s.foreign.conflicts.Set(r.key.String(), conflict{r.key, e.id})
+			s.foreign.conflicts.set(r.key.String(), conflict{r.key, e.id})
 		}
 	}
 	switch {

@@ -1,10 +1,6 @@
 package state
 
-import (
-	"slices"
-
-	"github.com/tidwall/btree"
-)
+import "slices"
 
 // repairsMax bounds the keys that one transaction repairs.
 const repairsMax = 1000
@@ -14,11 +10,11 @@ const repairsMax = 1000
 // The maps are indexed by our own spelling.
 type foreign struct {
 	// spellings has the other spellings that have a value in the topic.
-	spellings btree.Map[string, []string]
+	spellings table[[]string]
 	// orphans are deleted, but can have a value under a spelling that got no tombstone.
-	orphans btree.Map[string, key]
+	orphans table[key]
 	// conflicts were skipped, because another schema has their ID or because of their seq.
-	conflicts btree.Map[string, conflict]
+	conflicts table[conflict]
 	sequence
 }
 
@@ -28,7 +24,7 @@ type conflict struct {
 }
 
 func (f foreign) fork() foreign {
-	f.spellings, f.orphans, f.conflicts = *f.spellings.Copy(), *f.orphans.Copy(), *f.conflicts.Copy()
+	f.spellings, f.orphans, f.conflicts = f.spellings.fork(), f.orphans.fork(), f.conflicts.fork()
 	f.held = slices.Clone(f.held)
 	return f
 }
@@ -38,36 +34,36 @@ func (f *foreign) noteSpelling(k key, r Record) {
 		return
 	}
 	own, raw, tombstone := k.String(), string(r.Key), len(r.Value) == 0
-	others, _ := f.spellings.Get(own)
+	others, _ := f.spellings.get(own)
 	if raw != own {
 		others = slices.DeleteFunc(slices.Clone(others), func(s string) bool { return s == raw })
 		if !tombstone {
 			others = append(others, raw)
 		}
 		if len(others) == 0 {
-			f.spellings.Delete(own)
+			f.spellings.delete(own)
 		} else {
-			f.spellings.Set(own, others)
+			f.spellings.set(own, others)
 		}
 	}
 	if tombstone && (raw != own || len(others) > 0) {
-		f.orphans.Set(own, k)
+		f.orphans.set(own, k)
 	} else {
-		f.orphans.Delete(own)
+		f.orphans.delete(own)
 	}
 }
 
 // supersede drops the skipped records of a key, because a later record has the key.
 func (f *foreign) supersede(k key) {
-	if f.conflicts.Len() > 0 {
-		f.conflicts.Delete(k.String())
+	if !f.conflicts.empty() {
+		f.conflicts.delete(k.String())
 	}
 	f.held = slices.DeleteFunc(f.held, func(h sequenced) bool { return h.key == k })
 }
 
 // put returns the records that give a key a value, or delete it for nil, in all its spellings.
 func (s *State) put(k key, value any) (records []Record) {
-	others, _ := s.foreign.spellings.Get(k.String())
+	others, _ := s.foreign.spellings.get(k.String())
 	for _, raw := range others {
 		records = append(records, Record{Key: []byte(raw)})
 	}
@@ -76,7 +72,7 @@ func (s *State) put(k key, value any) (records []Record) {
 
 // Repairs returns records that change nothing now, but keep compaction from changing the state.
 func (s *State) Repairs() (records []Record) {
-	s.foreign.orphans.Scan(func(_ string, k key) bool {
+	s.foreign.orphans.scan(func(_ string, k key) bool {
 		records = append(records, s.put(k, nil)...)
 		return len(records) < repairsMax
 	})
@@ -89,7 +85,7 @@ func (s *State) Repairs() (records []Record) {
 // dropConflicts returns the records that overwrite those that were skipped for having e's ID. They
 // would take over the ID once e's record has been compacted away.
 func (s *State) dropConflicts(e *entry) (records []Record) {
-	s.foreign.conflicts.Scan(func(_ string, c conflict) bool {
+	s.foreign.conflicts.scan(func(_ string, c conflict) bool {
 		if c.id != e.id || contextOf(c.Subject) != e.context {
 			return true
 		}

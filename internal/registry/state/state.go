@@ -24,13 +24,13 @@ type State struct {
 
 	versions  btree.BTreeG[*entry] // by subject and version
 	ids       btree.BTreeG[*entry] // by context and ID
-	guids     btree.BTreeG[guidItem]
-	referrers btree.BTreeG[referrer]
+	guids     btree.BTreeG[*guidItem]
+	referrers btree.BTreeG[*referrer]
 
-	configs btree.Map[string, Config]
-	modes   btree.Map[string, Mode]
-	highest btree.Map[string, int] // by context: the highest ID in any record
-	floors  btree.Map[string, int] // by context: the highest ID in a Floor record
+	configs table[Config]
+	modes   table[Mode]
+	highest table[int] // by context: the highest ID in any record
+	floors  table[int] // by context: the highest ID in a Floor record
 
 	foreign foreign
 }
@@ -76,13 +76,13 @@ func New(options Options) *State {
 		options.Parser = Uncached{}
 	}
 	return &State{options: options, versions: newTree(compareVersions), ids: newTree(compareIDs),
-		guids: newTree(func(a, b guidItem) int {
+		guids: newTree(func(a, b *guidItem) int {
 			if c := bytes.Compare(a.guid[:], b.guid[:]); c != 0 {
 				return c
 			}
 			return compareIDs(a.entry, b.entry)
 		}),
-		referrers: newTree(func(a, b referrer) int {
+		referrers: newTree(func(a, b *referrer) int {
 			return cmp.Or(strings.Compare(a.subject, b.subject), cmp.Compare(a.target, b.target),
 				compareVersions(a.from, b.from))
 		})}
@@ -93,8 +93,8 @@ func (s *State) Fork() *State {
 	f := *s // Copy writes to its receiver, which other goroutines may be reading
 	f.versions, f.ids = *f.versions.Copy(), *f.ids.Copy()
 	f.guids, f.referrers = *f.guids.Copy(), *f.referrers.Copy()
-	f.configs, f.modes = *f.configs.Copy(), *f.modes.Copy()
-	f.highest, f.floors = *f.highest.Copy(), *f.floors.Copy()
+	f.configs, f.modes = f.configs.fork(), f.modes.fork()
+	f.highest, f.floors = f.highest.fork(), f.floors.fork()
 	f.foreign = f.foreign.fork()
 	return &f
 }
@@ -122,12 +122,12 @@ func (s *State) insert(e *entry) {
 	s.remove(s.get(e.subject, e.version))
 	s.versions.Set(e)
 	s.ids.Set(e)
-	s.guids.Set(guidItem{e.sum, e})
+	s.guids.Set(&guidItem{e.sum, e})
 	if e.guid != e.sum {
-		s.guids.Set(guidItem{e.guid, e})
+		s.guids.Set(&guidItem{e.guid, e})
 	}
 	for _, ref := range e.References {
-		s.referrers.Set(referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
+		s.referrers.Set(&referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
 	}
 }
 
@@ -137,10 +137,10 @@ func (s *State) remove(e *entry) {
 	}
 	s.versions.Delete(e)
 	s.ids.Delete(e)
-	s.guids.Delete(guidItem{e.sum, e})
-	s.guids.Delete(guidItem{e.guid, e})
+	s.guids.Delete(&guidItem{e.sum, e})
+	s.guids.Delete(&guidItem{e.guid, e})
 	for _, ref := range e.References {
-		s.referrers.Delete(referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
+		s.referrers.Delete(&referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
 	}
 }
 
@@ -168,7 +168,7 @@ func (s *State) withID(context string, id int) iter.Seq[*entry] {
 
 func (s *State) withGUID(g guid) iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
-		s.guids.Ascend(guidItem{g, &entry{}}, func(i guidItem) bool {
+		s.guids.Ascend(&guidItem{g, &entry{}}, func(i *guidItem) bool {
 			return i.guid == g && yield(i.entry)
 		})
 	}
@@ -177,7 +177,7 @@ func (s *State) withGUID(g guid) iter.Seq[*entry] {
 // referringTo iterates over the versions, live or not, that refer to target.
 func (s *State) referringTo(target *entry) iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
-		s.referrers.Ascend(referrer{target.subject, target.version, &entry{}}, func(r referrer) bool {
+		s.referrers.Ascend(&referrer{target.subject, target.version, &entry{}}, func(r *referrer) bool {
 			return r.subject == target.subject && r.target == target.version && yield(r.from)
 		})
 	}

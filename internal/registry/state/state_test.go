@@ -143,7 +143,7 @@ func (l *topic) summary() string {
 
 func (l *topic) dump() string {
 	return fmt.Sprintf("%v %v %s %s %s %s", l.Schemas(Filter{Prefix: anyContext, Deleted: true}),
-		l.Floors(), l.configs.Keys(), l.configs.Values(), l.modes.Keys(), l.modes.Values())
+		l.Floors(), rowsOf(l.configs), rowsOf(l.modes))
 }
 
 func avro(text string, references ...schema.Reference) schema.Definition {
@@ -451,4 +451,12 @@ func TestForkLeavesTheOriginal(t *testing.T) {
 	l.ok(l.write(l.SetMode("", ReadOnly, false)))
 	l.equal(original.dump(), before)
 	l.equal(len(original.put(key{keySchema, "orders-value", 1}, nil)), "2")
+}
+
+func rowsOf[V any](t table[V]) (rows []row) {
+	t.scan(func(key string, value V) bool {
+		rows = append(rows, row{key, value})
+		return true
+	})
+	return rows
 }
