@@ -50,16 +50,18 @@ func (k *cluster) runFollower(g gateway.Gateway) {
 			_, err = follower.CatchUp(wanted)
 		}
 		k.snapshot.Store(follower.Snapshot())
-		for _, r := range reads {
-			r.snapshot, r.err = follower.Snapshot(), err
-			close(r.done)
-		}
 		if log.note(err); err == nil {
 			failures = 0
 			k.failure.Store(nil)
 		} else {
 			failures++
 			k.failure.Store(&err)
+		}
+		for _, r := range reads {
+			r.snapshot, r.err = follower.Snapshot(), err
+			close(r.done)
+		}
+		if err != nil {
 			wait.Sleep(k.ctx, wait.Backoff(failures, followInterval, time.Second))
 		}
 	}
