@@ -165,8 +165,8 @@ const moduleOrder = `
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;
 	golang.org/x/net/http/httpproxy < connect/internal/httptransport;
-	github.com/twmb/avro, google.golang.org/protobuf
-		< internal/schema, connect/internal/convert, streams/schemas, tests;
+	github.com/twmb/avro < streams/schemas, tests;
+	google.golang.org/protobuf < internal/schema, connect/internal/convert, streams/schemas, tests;
 	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
 	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2 < internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;

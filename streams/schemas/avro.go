@@ -28,7 +28,7 @@ func Avro[T any](r *Registry, subject, text string, options ...Option) *Codec[T]
 	}
 	return c.withText(text, func(parsed schema.Schema) (_ format[T], err error) {
 		f := &avroFormat[T]{schema: parsed.(*avro.Schema)}
-		if f.library, err = f.schema.Library(); err != nil {
+		if f.library, err = toLibrary(f.schema); err != nil {
 			return nil, err
 		}
 		if derived != nil {
@@ -39,6 +39,14 @@ func Avro[T any](r *Registry, subject, text string, options ...Option) *Codec[T]
 		f.maps = hasMaps(f.schema.Root(), map[*avro.Type]bool{})
 		return f, nil
 	})
+}
+
+func toLibrary(s *avro.Schema) (*library.Schema, error) {
+	text, err := s.Essential()
+	if err != nil {
+		return nil, err
+	}
+	return library.Parse(text, library.WithLaxNames(func(string) error { return nil }))
 }
 
 type avroFormat[T any] struct {
@@ -68,7 +76,7 @@ func (f *avroFormat[T]) append(dst []byte, value T) ([]byte, error) {
 
 func (f *avroFormat[T]) decoder(message schema.Message) (func([]byte) (T, error), error) {
 	writer := message.(*avro.Schema)
-	resolved, err := writer.Library()
+	resolved, err := toLibrary(writer)
 	if err == nil {
 		resolved, err = library.Resolve(resolved, f.library)
 	}
@@ -91,7 +99,7 @@ func (f *avroFormat[T]) decoder(message schema.Message) (func([]byte) (T, error)
 
 func (f *avroFormat[T]) written(registered schema.Schema) (schema.Message, string, error) {
 	s := registered.(*avro.Schema)
-	theirs, err := s.Library()
+	theirs, err := toLibrary(s)
 	if err != nil {
 		return nil, "", err
 	}

@@ -7,7 +7,7 @@
 // The conversion to and from JSON does not use the Go library, which rounds numbers, guesses the
 // branch of a union and does not bound the size of a decoded value.
 //
-// Programs that convert payloads to Go values use [Schema.Library], after [Schema.Validate].
+// Programs that convert payloads to Go values use [Schema.Essential] and [Schema.Validate].
 //
 // Read schema.go and type.go first.
 package avro

@@ -8,8 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/twmb/avro"
+	"unicode/utf16"
 
 	"odradek/internal/schema"
 )
@@ -327,11 +326,16 @@ func checkName(name string) error {
 	if len(name) > nameBytesMax {
 		return errLongName(name)
 	}
-	if err := avro.JavaNaming(name); err != nil {
-		return fmt.Errorf("invalid name %.100q: %w", name, err)
+	if !javaName.MatchString(name) || strings.ContainsFunc(name, isSupplementary) {
+		return fmt.Errorf("invalid name %.100q: use letters, digits and _, and no digit first", name)
 	}
 	return nil
 }
+
+var javaName = regexp.MustCompile(`^[\pL_][\pL\p{Nd}_]*$`)
+
+// isSupplementary reports whether Java sees r as two characters, neither of them a letter.
+func isSupplementary(r rune) bool { return utf16.RuneLen(r) == 2 }
 
 func (p *parser) count(name string) error {
 	if len(name) > nameBytesMax {

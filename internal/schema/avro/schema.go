@@ -2,9 +2,6 @@ package avro
 
 import (
 	"fmt"
-	"sync"
-
-	"github.com/twmb/avro"
 
 	"odradek/internal/schema"
 )
@@ -14,7 +11,6 @@ type Schema struct {
 	root     *Type
 	imported []string // the full names of the imports' root types
 	text     string
-	library  func() (*avro.Schema, error)
 }
 
 // Parse parses and validates a schema. As Confluent's registry does for a stored schema, it accepts
@@ -46,13 +42,6 @@ func Parse(source schema.Source) (*Schema, error) {
 	if _, depth := scan(s.text); depth > schema.NestingMax {
 		return nil, fmt.Errorf("invalid Avro schema: %w", errNesting)
 	}
-	s.library = sync.OnceValues(func() (*avro.Schema, error) {
-		text, err := format(s.root, essential, nil)
-		if err != nil {
-			return nil, err
-		}
-		return avro.Parse(text, avro.WithLaxNames(func(string) error { return nil }))
-	})
 	return s, nil
 }
 
@@ -77,13 +66,13 @@ func (s *Schema) Resolved() string {
 // Root returns the parsed tree, which can have cycles. The caller must not modify it.
 func (s *Schema) Root() *Type { return s.root }
 
-// Library returns the schema for encoding and decoding Go values. It has the imported types,
-// valid defaults and valid logical types, but no other properties. A field keeps the aliases that
-// are not a field's name or an earlier field's alias.
-func (s *Schema) Library() (*avro.Schema, error) { return s.library() }
+// Essential returns a text for libraries that encode and decode Go values. It has the imported
+// types, valid defaults and valid logical types, but no other properties. A field keeps the aliases
+// that are not a field's name or an earlier field's alias.
+func (s *Schema) Essential() (string, error) { return format(s.root, essential, nil) }
 
 // Raw reports whether the schema is bytes. Its payload is then the value itself, without the length
-// that Avro's encoding, and so Library, puts first.
+// that Avro's encoding puts first.
 func (s *Schema) Raw() bool { return s.root.Kind == Bytes }
 
 // Message returns s if the name is empty or that of the root type.

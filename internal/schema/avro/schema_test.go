@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/avro"
+
 	"odradek/internal/base/suite"
 	"odradek/internal/schema"
 )
@@ -212,7 +214,11 @@ func TestGenerated(t *testing.T) {
 			continue
 		}
 		checkSchema(t, e, s)
-		library, err := s.Library()
+		essential, err := s.Essential()
+		if err != nil {
+			t.Fatal(err)
+		}
+		library, err := avro.Parse(essential, avro.WithLaxNames(func(string) error { return nil }))
 		if err != nil && !libraryLimits.MatchString(err.Error()) {
 			t.Errorf("seed %d: the library rejects %s: %v", seed, s.Resolved(), err)
 		}
