@@ -95,7 +95,7 @@ func TestEveryFlagIsExplained(t *testing.T) {
 
 func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
 	// The help describes broker settings and the embedded console's flags as groups.
-	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --console-|` +
+	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --(console|registry)-|` +
 		`jepsen streams --child$|queues alter --partitions$)`)
 	definition := regexp.MustCompile(`(?m)^  (?:-., |    )--([\w.-]+)`)
 	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
