@@ -117,7 +117,8 @@ func (d *Draft) override(values map[string]string, imported clientconfig.Propert
 	set(registryURLKey, r.url)
 	set(registryUserKey, r.user, append(secrets, registryPasswordFileKey, registryTokenFileKey)...)
 	set(registryPasswordFileKey, r.passwordFile)
-	set(registryTokenFileKey, r.tokenFile, append(secrets, registryUserKey, registryPasswordFileKey)...)
+	set(registryTokenFileKey, r.tokenFile,
+		append(secrets, registryUserKey, registryPasswordFileKey)...)
 	set(ssl(config.SSLTruststoreLocation), r.ca, ssl(config.SSLTruststoreCertificates))
 	set(ssl(config.SSLKeystoreLocation), r.certificate,
 		ssl(config.SSLKeystoreChain), ssl(config.SSLKeyLocation), ssl(config.SSLKeystoreKey))

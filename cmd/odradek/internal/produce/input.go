@@ -114,6 +114,11 @@ func (s *scanner) next() ([]byte, error) {
 		if s.parser.skips(line) {
 			continue
 		}
+		if p := s.parser; p.values.spec != "" && !p.tombstone && len(p.separator) == 0 &&
+			len(bytes.TrimSpace(line)) == 0 {
+			p.notes.blank.Add(1)
+			continue
+		}
 		if s.isText && len(line) == 0 && !s.parser.tombstone {
 			s.parser.notes.empty.Add(1)
 		}

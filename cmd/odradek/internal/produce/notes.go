@@ -11,11 +11,11 @@ import (
 // notes collects the choices made about the input that the user may not expect. The fields are
 // atomic because input is still being read after an interrupt.
 type notes struct {
-	binary, utf16, onlyCR                 atomic.Bool
-	marks, crlf, empty, tombstones, moved atomic.Int64
+	binary, utf16, onlyCR                        atomic.Bool
+	marks, crlf, blank, empty, tombstones, moved atomic.Int64
 }
 
-// print writes the notes. If quiet, it writes only those about changed bytes.
+// print writes the notes. If quiet, it writes only those about changed or omitted bytes.
 func (n *notes) print(out io.Writer, quiet bool) {
 	note := func(applies bool, text string) {
 		if applies {
@@ -28,6 +28,7 @@ func (n *notes) print(out io.Writer, quiet bool) {
 	note(n.utf16.Load(), "converted UTF-16 to UTF-8; --raw keeps the bytes")
 	count(&n.marks, "line", "removed the byte-order mark of %s; --raw keeps it")
 	count(&n.crlf, "line", "removed the CR at the end of %s; --raw keeps it")
+	count(&n.blank, "blank line", "omitted %s; --tombstone sends an empty line as null")
 	if quiet {
 		return
 	}

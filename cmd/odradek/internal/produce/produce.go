@@ -35,8 +35,8 @@ const (
 const help = `Write each line of stdin or a file to a topic as one record.
 
 Lines end with LF or CRLF. A byte-order mark is removed, and UTF-16 with such a mark is converted to
-UTF-8. A blank line is a record too, except with --key-separator, --json or --skip-blank. --raw
-keeps every byte but the delimiter; use it for binary data.
+UTF-8. A blank line is a record too, except with --key-separator, --json, --value-schema or
+--skip-blank. --raw keeps every byte but the delimiter; use it for binary data.
 
 --json imports the output of "odradek consume --json" or the console's JSON Lines export, with keys,
 values, headers and timestamps. Records are partitioned by key unless --keep-partitions is given.

@@ -206,7 +206,7 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		}
 	case len(document) == 0:
 		return &clierr.Error{Message: "the " + e.part + " is empty, not a JSON document",
-			Hint: "--skip-blank omits blank lines, and --tombstone sends an empty value as null"}
+			Hint: "--tombstone sends an empty value as null"}
 	case string(document) == "null" && !isNamed:
 		*data = nil // as in Confluent's serializers
 		return nil

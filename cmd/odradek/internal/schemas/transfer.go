@@ -42,6 +42,9 @@ export omits them. It also omits the subjects that you may not read.`,
 		Example: "odradek schemas export > schemas.json",
 		Args:    cmdline.Args(0, 0, "nothing"),
 	}, func(ctx context.Context, _ []string) error {
+		if err := s.checkWholeRegistry(); err != nil {
+			return err
+		}
 		snapshot, err := transfer.Export(ctx, s.registry.Client)
 		if err != nil {
 			return s.registry.Explain("export schemas", err)
@@ -55,6 +58,15 @@ export omits them. It also omits the subjects that you may not read.`,
 		fmt.Fprintln(s.Err, "exported", countVersions(snapshot.Versions))
 		return nil
 	})
+}
+
+// checkWholeRegistry rejects the URL of a context, whose settings would pass for the registry's.
+func (s *session) checkWholeRegistry() error {
+	if strings.Contains(s.registry.Address, "/contexts/") {
+		return clierr.Usagef("remove /contexts/ from the registry's URL: an export has all contexts, " +
+			"and an import takes --context")
+	}
+	return nil
 }
 
 func countVersions(versions []client.Revision) string {
@@ -88,6 +100,8 @@ import that was interrupted in any way can be repeated.`,
 	return s.run(command, func(ctx context.Context, args []string) error {
 		if command.Flags().Changed("context") && !contextName.MatchString(*into) {
 			return clierr.Usagef("--context: expected a name such as .staging, not %q", *into)
+		} else if err := s.checkWholeRegistry(); err != nil {
+			return err
 		}
 		text, name, err := textfile.Read(s.In, args[0], exportBytesMax)
 		if err != nil {

@@ -89,6 +89,7 @@ var flagAliases = []struct {
 	{alias: "sasl-mechanism", flag: "mechanism"},
 	{alias: "tls-enabled", flag: "tls"},
 	{alias: "tls-truststore", flag: "tls-ca"},
+	{alias: "registry", flag: "registry-url"},
 	{alias: "schema-registry-url", flag: "registry-url"},
 	{alias: "no-confirm", flag: "yes"},
 	// Elsewhere, --replicas takes node IDs or a minimum.
@@ -145,6 +146,8 @@ var kafkaTools = map[string]string{
 	"topics":  "kafka-topics",
 }
 
+const registryAdvice = "pass --registry-url and the other --registry- flags, or --profile"
+
 // flagAdvice explains unknown flags, on commands that have the flag named by ifHas.
 var flagAdvice = map[string]struct{ ifHas, advice string }{
 	"X":                    {"bootstrap", "pass --bootstrap, --user and --tls, or --profile"},
@@ -155,6 +158,12 @@ var flagAdvice = map[string]struct{ ifHas, advice string }{
 	"producer-property":    {"bootstrap", kafkatool.ClientPropertyAdvice},
 	"consumer-property":    {"bootstrap", kafkatool.ClientPropertyAdvice},
 	"command-property":     {"bootstrap", kafkatool.ClientPropertyAdvice},
+	"b":                    {"registry-url", registryAdvice},
+	"bootstrap":            {"registry-url", registryAdvice},
+	"url":                  {"registry-url", registryAdvice},
+	"user":                 {"registry-url", registryAdvice},
+	"password-file":        {"registry-url", registryAdvice},
+	"tls-ca":               {"registry-url", registryAdvice},
 	"password": {"password-file",
 		"other users can read a command line, so pass --password-file FILE"},
 }
