@@ -21,8 +21,8 @@ func Pretty(d schema.Definition) string {
 }
 
 // Lines returns the hunks of a unified diff, without newlines, or nil if the definitions are equal.
-// Each line begins with "@@", " ", "-" or "+". The type, references, metadata and rules are compared
-// too, as comments after the text.
+// Each line begins with "@@", " ", "-" or "+". The type, references, metadata and rules are
+// compared too, as comments after the text.
 func Lines(before, after schema.Definition) []string {
 	unified := diff.Diff("", describe(before), "", describe(after))
 	if unified == nil {

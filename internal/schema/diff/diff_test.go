@@ -17,7 +17,8 @@ func TestLines(t *testing.T) {
 		before, after d
 		want          []string
 	}{
-		"layout": {d{Text: `{"type":"int"}`}, d{Type: schema.Avro, Text: "{ \"type\":\n\"int\" }\n"}, nil},
+		"layout": {d{Text: `{"type":"int"}`},
+			d{Type: schema.Avro, Text: "{ \"type\":\n\"int\" }\n"}, nil},
 		"text": {d{Text: `{"type":"int"}`}, d{Text: `{"type":"long"}`},
 			[]string{"@@ -1,3 +1,3 @@", " {", `-  "type": "int"`, `+  "type": "long"`, " }"}},
 		"type": {d{Text: `{}`}, d{Type: schema.JSON, Text: `{}`},
