@@ -1,6 +1,7 @@
 package schemas
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -50,8 +51,11 @@ type written struct {
 	prefix []byte
 }
 
+// The lengths of a prefix, without Protobuf's message indexes.
+const idBytes, guidBytes = 5, 17
+
 type decoderKey struct {
-	id      int
+	id      [guidBytes]byte // as in the prefix
 	message string
 }
 
@@ -202,12 +206,35 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 		return value, task.Outage{Err: err}
 	case errors.Is(err, serde.ErrUnparsable):
 		return value, task.Unskippable(err)
+	case errors.Is(err, serde.ErrNoSchema), err != nil && bytes.HasPrefix(data, make([]byte, idBytes)):
+		return value, flow.SchemaError{Err: serde.ErrNoSchema} // no registry assigns the ID 0
 	case err != nil:
-		return value, flow.SchemaError{Err: err}
+		return value, c.schemaError(err)
 	}
-	key := decoderKey{p.ID, p.Message.Name()}
+	decode, err := c.decoderOf(f, data, p)
+	if err != nil {
+		return value, err
+	}
+	if value, err = decode(p.Data); err != nil {
+		err = fmt.Errorf("schema %d: %w", p.ID, err)
+	}
+	return value, err
+}
+
+// decoderOf returns the function that decodes p, which is the payload of data.
+func (c *Codec[T]) decoderOf(
+	f format[T], data []byte, p serde.Payload,
+) (func([]byte) (T, error), error) {
+	key := decoderKey{message: p.Message.Name()}
+	if copy(key.id[:], data); data[0] == 0 {
+		clear(key.id[idBytes:])
+	}
 	cached, _ := c.decoders.Load(key)
 	d, _ := cached.(*decoder[T])
+	if d != nil && d.entry != p.Entry && d.entry.Schema.Normalized() != p.Schema.Normalized() {
+		return nil, task.Unskippable(fmt.Errorf("the registry now has another schema under the ID %d, "+
+			"so older data would be misread; restore the registry with its IDs", p.ID))
+	}
 	if d == nil || d.entry != p.Entry {
 		d = &decoder[T]{entry: p.Entry}
 		if d.err = c.checkFormat(p.Entry); d.err == nil {
@@ -216,13 +243,20 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 		c.decoders.Store(key, d)
 	}
 	if d.err != nil {
-		return value, flow.SchemaError{
-			Err: fmt.Errorf("schema %d does not fit %v: %w", p.ID, reflect.TypeFor[T](), d.err)}
+		return nil, c.schemaError(
+			fmt.Errorf("schema %d does not fit %v: %w", p.ID, reflect.TypeFor[T](), d.err))
 	}
-	if value, err = d.decode(p.Data); err != nil {
-		err = fmt.Errorf("schema %d: %w", p.ID, err)
+	return d.decode, nil
+}
+
+// schemaError marks an error about the schema that data names. It is not held against the record,
+// because with a wrong, new or restored registry it occurs for all records.
+func (c *Codec[T]) schemaError(err error) error {
+	if c.tolerant {
+		return flow.SchemaError{Err: err}
 	}
-	return value, err
+	return flow.SchemaError{Err: err, Remedy: "check that the registry is that of the topic's " +
+		"producers, or pass schemas.TolerateSchemaErrors to the codec to treat this as a bad record"}
 }
 
 func (c *Codec[T]) checkFormat(entry *serde.Entry) error {
@@ -244,6 +278,14 @@ func (c *Codec[T]) CheckCodec(key bool) error {
 			"schema ID changes; pin the ID with schemas.Key", c.subject)
 	}
 	return nil
+}
+
+// SchemaHeader is for package streams. It returns the header that can replace the prefix.
+func (c *Codec[T]) SchemaHeader(key bool) string {
+	if key {
+		return serde.KeyHeader
+	}
+	return serde.ValueHeader
 }
 
 // CodecName is for package streams, which records it to detect a change of format.

@@ -12,10 +12,9 @@
 // # Errors
 //
 // A task waits while the registry is unavailable or denies access, under every
-// streams.ErrorPolicy. An input record with an invalid payload, or with an unknown or unfit schema,
-// is a bad record. An error that is not the record's fault stops the application: the registry
-// rejects the codec's schema, a stored value has an unknown or unfit schema, or a key has another
-// schema ID.
+// streams.ErrorPolicy. An input record with an invalid payload is a bad record. An error that need
+// not be the record's fault stops the application: the registry rejects the codec's schema, a key
+// has another schema ID, or a schema is unknown or unfit (see [TolerateSchemaErrors]).
 //
 // Use [InMemory] in tests. See docs/streams-schemas.md.
 package schemas

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/emptypb"
+
 	"odradek/internal/base/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
@@ -99,12 +101,36 @@ func TestDeadLetterOfAnUpdateWaitsForItsValue(t *testing.T) {
 	}
 }
 
+func TestWrongRegistryStops(t *testing.T) {
+	data := must(schemas.Avro[Order](schemas.InMemory(), "s", "").Append(nil, Order{"tea", 1}))
+	for want, register := range map[string]func(*schemas.Registry){
+		"not found":    func(*schemas.Registry) {},
+		"does not fit": func(r *schemas.Registry) { stringKeys(r, 1, false) },
+		"indexes": func(r *schemas.Registry) {
+			must(schemas.Protobuf[*emptypb.Empty](r, "s").Register(background))
+		},
+	} {
+		r, topology := schemas.InMemory(), streams.NewTopology("app")
+		register(r)
+		streams.From(topology, "in", streams.String, schemas.Avro[Order](r, "s", "")).
+			To("out", streams.String, streams.JSON[Order]())
+		d := streamstest.NewDriver(t, topology, skipping)
+		in := streamstest.Input(d, "in", streams.String, streams.Bytes)
+		in.Pipe("text", []byte("tea"))
+		in.Pipe("small integer", []byte{0, 0, 0, 0, 0, 0, 0, 7})
+		err := in.TryPipe(streams.Record[string, []byte]{Value: data})
+		expect(t, err, want)
+		expect(t, err, "TolerateSchemaErrors")
+	}
+}
+
 func TestOnlyTheRecordsFaultsAreSkipped(t *testing.T) {
 	r := schemas.InMemory()
 	orders := schemas.Avro[Order](r, "orders", orderSchema)
+	tolerant := schemas.Avro[Order](r, "orders", orderSchema, schemas.TolerateSchemaErrors())
 	keeping := func(stored streams.Codec[Order]) *streams.Topology {
 		topology := streams.NewTopology("app")
-		streams.From(topology, "in", streams.String, orders).WithCodecs(nil, stored).
+		streams.From(topology, "in", streams.String, tolerant).WithCodecs(nil, stored).
 			GroupByKey().Reduce("first", func(first, _ Order) Order { return first })
 		return topology
 	}

@@ -109,7 +109,6 @@ func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {
 
 // CheckID implements flow.Pinned.
 func (k *keyCodec[T]) CheckID(data []byte) error {
-	const idBytes, guidBytes = 5, 17
 	var found string
 	switch {
 	case bytes.HasPrefix(data, k.prefix):
@@ -127,6 +126,9 @@ func (k *keyCodec[T]) CheckID(data []byte) error {
 		"different partitions or rows; pin the ID that all producers use, or read the topic with "+
 		"schemas.MixedKeys", found, k.id)
 }
+
+// SchemaHeader implements flow.Prefixed.
+func (k *keyCodec[T]) SchemaHeader(key bool) string { return k.codec.SchemaHeader(key) }
 
 // MixesIDs implements flow.Pinned.
 func (k *keyCodec[T]) MixesIDs() bool { return k.mixed }

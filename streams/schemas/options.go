@@ -6,8 +6,8 @@ import "odradek/internal/schema"
 type Option func(*options)
 
 type options struct {
-	lookupOnly, normalize bool
-	references            []schema.Reference
+	lookupOnly, normalize, tolerant bool
+	references                      []schema.Reference
 }
 
 // LookupOnly keeps a codec from registering its schema, like Confluent's
@@ -17,6 +17,11 @@ func LookupOnly() Option { return func(o *options) { o.lookupOnly = true } }
 // Normalize makes the registry ignore differences of order when it compares schemas, like
 // Confluent's normalize.schemas=true.
 func Normalize() Option { return func(o *options) { o.normalize = true } }
+
+// TolerateSchemaErrors makes an input record whose schema is unknown, or does not fit the codec, a
+// bad record instead of stopping the application. With a wrong or empty registry, a
+// streams.ErrorPolicy that skips bad records then skips all input.
+func TolerateSchemaErrors() Option { return func(o *options) { o.tolerant = true } }
 
 // Reference binds a name in the codec's schema to a version of a subject. The name is an Avro full
 // name, a JSON Schema $ref, or a Protobuf import path, which is then not registered.

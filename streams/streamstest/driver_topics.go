@@ -157,6 +157,7 @@ func encodeRecord[K, V any](c flow.Codecs[K, V], r streams.Record[K, V]) (gatewa
 
 func decodeRecord[K, V any](c flow.Codecs[K, V], raw gateway.Record) (streams.Record[K, V], error) {
 	r := streams.Record[K, V]{Time: time.UnixMilli(raw.Timestamp).UTC()}
+	raw = c.InlineIDs(raw)
 	var keyErr, valueErr error
 	if r.NullKey = raw.Key == nil; !r.NullKey {
 		r.Key, keyErr = c.Key.Decode(raw.Key)

@@ -88,7 +88,7 @@ func (d *Driver) start() error {
 	d.retired, d.tasks, d.stores, d.hops = d.Counters(), nil, map[storeID]*store.Store{}, 0
 	for _, spec := range d.config.Graph.Stores {
 		for _, e := range d.logs[spec.Changelog] {
-			if err := spec.CheckKey(e.Key); err != nil {
+			if err := spec.CheckKey(spec.InlineIDs(e.Record).Key); err != nil {
 				return err
 			}
 			d.restore(spec, e)
@@ -153,6 +153,7 @@ func (d *Driver) store(spec *graph.Store, partition int32) *store.Store {
 
 func (d *Driver) restore(spec *graph.Store, e Entry) {
 	if e.Key != nil {
+		e.Record = spec.InlineIDs(e.Record)
 		records := []store.Record{{Key: spec.StoredKey(e.Key), Value: e.Value, Time: e.Timestamp}}
 		_ = d.store(spec, e.Partition).Restore(records, state.Checkpoint{}) // in-memory: no errors
 	}

@@ -85,9 +85,11 @@ func (c *Coder[T]) Decode(data []byte) (value T) {
 	}
 	value, err := c.codec.Decode(data)
 	if err != nil {
-		if _, unfit := errors.AsType[SchemaError](err); unfit && !c.input {
+		if e, unfit := errors.AsType[SchemaError](err); unfit && !c.input {
 			c.op.Stop(fmt.Errorf("decode stored %s: %w; restore the schema in the registry, use one "+
 				"that can read it, or reset the application", c.what, err))
+		} else if e.Remedy != "" {
+			c.op.Stop(fmt.Errorf("decode %s: %w; %s", c.what, err, e.Remedy))
 		}
 		c.op.Fail(fmt.Errorf("decode %s: %w", c.what, err))
 	}

@@ -44,10 +44,13 @@ func (c Codecs[K, V]) CheckKey(encoded []byte) error {
 	return nil
 }
 
-// SchemaError means that the schema of some data is unknown or does not fit the codec. In an input
-// topic that is a bad record. In the application's own data it stops the task, since the current
-// record is not at fault.
-type SchemaError struct{ Err error }
+// SchemaError means that the schema of some data is unknown or does not fit the codec. In the
+// application's own data it stops the task, since the current record is not at fault.
+type SchemaError struct {
+	Err error
+	// Remedy is set if the error also stops the task in an input topic. Otherwise it is a bad record.
+	Remedy string
+}
 
 // Error returns the text of the cause.
 func (e SchemaError) Error() string { return e.Err.Error() }

@@ -31,6 +31,7 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 	node.Writes = to.Topic
 	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
 		keys, values := codecs.Coders(op)
+		ids := codecs.idHeaders()
 		var out *task.Sink
 		if to.Topic != nil {
 			out = op.Sink()
@@ -38,8 +39,8 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 		return func(r Record[K, V]) {
 			// Encode first, so that a record that fails here creates no topic.
 			record := gateway.Record{
-				Key:   keys.EncodeNullable(r.Key, r.NullKey),
-				Value: values.EncodeNullable(r.Value, r.NullValue), Headers: r.Headers, Timestamp: r.Time,
+				Key: keys.EncodeNullable(r.Key, r.NullKey), Value: values.EncodeNullable(r.Value, r.NullValue),
+				Headers: ids.strip(r.Headers), Timestamp: r.Time,
 			}
 			if to.Topic == nil {
 				out = op.Route(to.TopicFor(r))
@@ -66,7 +67,7 @@ func sink[K, V any](
 	keyer, _ := codecs.Key.(PartitionKeyer)
 	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
 		keys, values := codecs.Coders(op)
-		out := op.Sink()
+		out, ids := op.Sink(), codecs.idHeaders()
 		return func(r Record[K, V]) {
 			if r.NullKey && dropNullKeys {
 				op.CountDropped()
@@ -79,7 +80,7 @@ func sink[K, V any](
 			}
 			out.Send(partitionKey, gateway.Record{
 				Key: key, Value: values.EncodeNullable(r.Value, r.NullValue),
-				Headers: r.Headers, Timestamp: r.Time,
+				Headers: ids.strip(r.Headers), Timestamp: r.Time,
 			})
 		}
 	})

@@ -1,12 +1,16 @@
 package flow
 
 import (
+	"errors"
 	"fmt"
 
 	"odradek/internal/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )
+
+var errKeyHeader = errors.New("a key has its schema ID in a header, so equal keys could be in " +
+	"different partitions; read the topic with schemas.MixedKeys")
 
 // Source adds a node that reads a topic. If eventTime is nil, records keep their timestamps.
 func Source[K, V any](
@@ -19,6 +23,7 @@ func Source[K, V any](
 		s := &source[K, V]{op: op, eventTime: eventTime, emit: out.Open(op)}
 		s.keys, s.values = codecs.Coders(op)
 		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
+		s.ids, s.mixed = codecs.idHeaders(), MixesIDs(codecs.Key)
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
 		return s
 	})
@@ -29,6 +34,8 @@ type source[K, V any] struct {
 	op        *task.Operator
 	keys      *Coder[K]
 	values    *Coder[V]
+	ids       idHeaders
+	mixed     bool // the keys can have any schema ID
 	nullKey   Null[K]
 	nullValue Null[V]
 	eventTime func(Record[K, V]) (int64, error)
@@ -39,10 +46,14 @@ type source[K, V any] struct {
 // Decode implements task.Source.
 func (s *source[K, V]) Decode(raw *gateway.Record) int64 {
 	r := &s.decoded
-	r.Key, r.Value = s.keys.Decode(raw.Key), s.values.Decode(raw.Value)
+	key, value := inline(s.ids.key, raw.Headers, raw.Key), inline(s.ids.value, raw.Headers, raw.Value)
+	if len(key) != len(raw.Key) && !s.mixed {
+		s.op.Stop(errKeyHeader)
+	}
+	r.Key, r.Value = s.keys.Decode(key), s.values.Decode(value)
 	r.NullKey = raw.Key == nil || s.nullKey.Is(r.Key)
 	r.NullValue = raw.Value == nil || s.nullValue.Is(r.Value)
-	r.Time, r.Headers = raw.Timestamp, raw.Headers
+	r.Time, r.Headers = raw.Timestamp, s.ids.strip(raw.Headers)
 	if s.eventTime != nil {
 		var err error
 		if r.Time, err = s.eventTime(*r); err != nil {

@@ -1,6 +1,24 @@
 package graph
 
-import "fmt"
+import (
+	"fmt"
+
+	"odradek/internal/gateway"
+)
+
+// InlineIDs returns a record of the store's changelog with any schema IDs of its headers in front
+// of its key and value, since a store keeps no headers.
+func (s *Store) InlineIDs(r gateway.Record) gateway.Record {
+	type inliner interface {
+		InlineIDs(gateway.Record) gateway.Record
+	}
+	if s.Global && len(r.Headers) > 0 {
+		if schema, ok := s.Schema.(inliner); ok {
+			return schema.InlineIDs(r)
+		}
+	}
+	return r
+}
 
 // StoredKey returns the key under which the store keeps a record of its changelog. Other programs
 // write the topic of a global store, so its keys are converted to the spelling that lookups use.

@@ -78,6 +78,7 @@ func (r *Restorer) pollAudit(timeout time.Duration) error {
 		}
 		for _, record := range batch.Records {
 			if record.Key != nil {
+				record = a.store.Spec.InlineIDs(record)
 				a.listed[string(a.store.Spec.StoredKey(record.Key))] = record.Value != nil
 			}
 		}

@@ -37,7 +37,7 @@ func (l *changelog) resumeAt(logStartOffset, highWatermark int64) int64 {
 func (r *Restorer) compare(l *changelog, batch *gateway.Batch) (bool, error) {
 	o, end := &l.overlap, l.checkpoint.Offset
 	for ; len(batch.Records) > 0 && batch.Records[0].Offset < end; batch.Records = batch.Records[1:] {
-		if err := l.compareRecord(&batch.Records[0]); err != nil {
+		if err := l.compareRecord(l.store.Spec.InlineIDs(batch.Records[0])); err != nil {
 			return false, err
 		}
 	}
@@ -53,7 +53,7 @@ func (r *Restorer) compare(l *changelog, batch *gateway.Batch) (bool, error) {
 	return !o.failed, nil
 }
 
-func (l *changelog) compareRecord(record *gateway.Record) error {
+func (l *changelog) compareRecord(record gateway.Record) error {
 	if record.Key == nil {
 		return nil
 	}

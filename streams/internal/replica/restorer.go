@@ -204,6 +204,7 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	r.records = r.records[:0]
 	for _, record := range batch.Records {
 		if record.Key != nil {
+			record = s.Spec.InlineIDs(record)
 			if err := s.Spec.CheckKey(record.Key); err != nil {
 				return fmt.Errorf("%w: %w", errKey, err)
 			}

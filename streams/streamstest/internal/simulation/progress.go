@@ -129,6 +129,7 @@ func (r *run) lag(s *replica.Store, partition int32, ends offsets) string {
 		}
 		for _, record := range records {
 			if record.Key != nil {
+				record = s.Spec.InlineIDs(record)
 				record.Key = s.Spec.StoredKey(record.Key)
 				want.apply([]gateway.Record{record})
 			}

@@ -1,0 +1,52 @@
+package flow
+
+import (
+	"slices"
+
+	"odradek/internal/gateway"
+)
+
+// Prefixed is a codec whose data begins with a schema ID, which producers can move to a header.
+type Prefixed interface{ SchemaHeader(key bool) string }
+
+// idHeaders are the names of those headers. A name is empty unless the codec is Prefixed.
+type idHeaders struct{ key, value string }
+
+func (c Codecs[K, V]) idHeaders() (names idHeaders) {
+	if prefixed, ok := As[Prefixed](c.Key); ok {
+		names.key = prefixed.SchemaHeader(true)
+	}
+	if prefixed, ok := As[Prefixed](c.Value); ok {
+		names.value = prefixed.SchemaHeader(false)
+	}
+	return names
+}
+
+// InlineIDs returns the record with the schema IDs of its headers in front of its key and value.
+func (c Codecs[K, V]) InlineIDs(r gateway.Record) gateway.Record {
+	names := c.idHeaders()
+	r.Key, r.Value = inline(names.key, r.Headers, r.Key), inline(names.value, r.Headers, r.Value)
+	return r
+}
+
+// inline prepends the last header with the name to data, unless that is null.
+func inline(name string, headers []gateway.Header, data []byte) []byte {
+	for i := len(headers) - 1; i >= 0 && name != "" && data != nil; i-- {
+		if h := headers[i]; h.Key == name {
+			return append(append([]byte{}, h.Value...), data...)
+		}
+	}
+	return data
+}
+
+// strip returns the headers without the named ones. Consumers prefer such a header to a prefix, so
+// it must not outlive the bytes that it describes.
+func (names idHeaders) strip(headers []gateway.Header) []gateway.Header {
+	named := func(h gateway.Header) bool {
+		return h.Key != "" && (h.Key == names.key || h.Key == names.value)
+	}
+	if names == (idHeaders{}) || !slices.ContainsFunc(headers, named) {
+		return headers
+	}
+	return slices.DeleteFunc(slices.Clone(headers), named)
+}
