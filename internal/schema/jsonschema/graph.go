@@ -59,6 +59,9 @@ func compile(document *Value, imports []schema.Import) (*graph, error) {
 	c.UseLoader(l)
 	c.UseRegexpEngine((&patterns{meter: &g.meter, known: map[string]*pattern{}}).compile)
 	if g.root, err = c.Compile(rootURL); err != nil {
+		if first := l.dangling(); first != nil && isDangling(err) {
+			return nil, first
+		}
 		return nil, compileError(err)
 	}
 	const negatedURL = "registry:negated"
@@ -78,6 +81,13 @@ func compile(document *Value, imports []schema.Import) (*graph, error) {
 		nodes = append(nodes, anchor)
 	}
 	return g, g.prepare(nodes, l)
+}
+
+func isDangling(err error) bool {
+	load, _ := errors.AsType[*library.LoadURLError](err)
+	_, pointer := errors.AsType[*library.JSONPointerNotFoundError](err)
+	_, anchor := errors.AsType[*library.AnchorNotFoundError](err)
+	return pointer || anchor || load != nil && load.Err == errNoImport
 }
 
 func compileError(err error) error {

@@ -32,12 +32,14 @@ type loader struct {
 	names  []string // in the order of the imports
 
 	anchors    []string // the locations of $dynamicAnchor
+	links      links
 	subschemas int
 	pathBytes  int
 }
 
 func newLoader(root *Value, imports []schema.Import) (*loader, error) {
 	l := &loader{byName: map[string]string{}, byURL: map[string]*Value{rootURL: root}}
+	l.links = links{resources: map[string]*Value{}, anchors: map[string]bool{}}
 	base := resolve(rootURL, idOf(root))
 	documents := []string{rootURL}
 	for i, imported := range imports {
@@ -122,7 +124,10 @@ func (l *loader) convert(v *Value, location, base string, named bool) (any, erro
 }
 
 func (l *loader) convertObject(v *Value, location, base string, named bool) (_ any, err error) {
-	object := make(map[string]any, len(v.Members))
+	object, inRoot := make(map[string]any, len(v.Members)), strings.HasPrefix(location, rootURL+"#")
+	if inRoot && l.links.resources[base] == nil {
+		l.links.resources[base] = v
+	}
 	for _, m := range v.Members {
 		keyword, text := m.Key, m.Value.Text()
 		if named {
@@ -145,6 +150,9 @@ func (l *loader) convertObject(v *Value, location, base string, named bool) (_ a
 		}
 		if err != nil {
 			return nil, err
+		}
+		if text, ok := object[m.Key].(string); ok && inRoot {
+			l.links.note(base, keyword, text)
 		}
 	}
 	return object, nil

@@ -16,8 +16,7 @@ type Schema struct {
 	graph    *graph
 }
 
-// Parse parses a schema and validates it against its metaschema. If it has several invalid
-// references, the error names any one of them.
+// Parse parses a schema and validates it against its metaschema.
 func Parse(source schema.Source) (*Schema, error) {
 	document, err := parseValue([]byte(source.Text), false)
 	if err != nil {

@@ -141,6 +141,20 @@ func TestBacktrackingIsBounded(t *testing.T) {
 	expect(t, s.Text(), err, "time limit")
 }
 
+func TestFirstDanglingReferenceIsReported(t *testing.T) {
+	const valid = `"definitions":{"x":{"$id":"#x"},"y":{"$id":"y.json","not":{}}},"allOf":[` +
+		`{"$ref":"#x"},{"$ref":"y.json#/not"},{"$ref":"http://json-schema.org/draft-07/schema#"}]`
+	bad := []string{"a.json", "#/definitions/b", "#c", "y.json#/d"}
+	for range 20 {
+		bad = append(bad[1:], bad[0])
+		_, err := Parse(schema.Source{Text: fmt.Sprintf(`{%s,"properties":{"z":{"$ref":%q},`+
+			`"y":{"$ref":%q},"x":{"$ref":%q},"w":{"$ref":%q}}}`, valid, bad[0], bad[1], bad[2], bad[3])})
+		if !strings.Contains(fmt.Sprint(err), `"`+bad[0]+`"`) {
+			t.Errorf("got %v, want %s", err, bad[0])
+		}
+	}
+}
+
 func TestReferences(t *testing.T) {
 	const integer, id = `{"type":"integer"}`, `"$id":"https://example.com/s/root.json",`
 	for _, c := range [][]string{
