@@ -199,7 +199,7 @@ func (c *checker) checkExclusive(p pair, r protoreflect.OneofDescriptor) {
 }
 
 // checkMembers checks that a oneof of the writer loses no member, unless it is removed as a whole.
-// The reader's oneof can have another name.
+// The reader's oneof can have another name, and a member can move out of it.
 func (c *checker) checkMembers(p pair, w protoreflect.OneofDescriptor) {
 	if w.IsSynthetic() {
 		return
@@ -209,7 +209,7 @@ func (c *checker) checkMembers(p pair, w protoreflect.OneofDescriptor) {
 		r = cmp.Or(r, oneof(p.reader.Fields().ByNumber(member.Number())))
 	}
 	for _, member := range each(w.Fields()) {
-		if r != nil && oneof(p.reader.Fields().ByNumber(member.Number())) != r {
+		if r != nil && p.reader.Fields().ByNumber(member.Number()) == nil {
 			c.report(fieldPath(p.path, member), "the reader's oneof %s lacks the writer's member %d; "+
 				"keep it, and mark it as deprecated", r.Name(), member.Number())
 		}

@@ -56,9 +56,9 @@ func TestFieldChanges(t *testing.T) {
 			{`oneof o { A a = 1; }`, `oneof o { A a = 1; B b = 2; }`, "", "M.b"},
 			{`oneof o { A a = 1; }`, `oneof p { A a = 1; B b = 2; }`, "", "M.b"},
 			{`oneof o { A a = 1; }`, `oneof o { B a = 1; }`, "M.a", "M.a"},
-			{`oneof o { A a = 1; } B b = 2;`, `oneof o { A a = 1; B b = 2; }`, "M.o", "M.b"},
+			{`oneof o { A a = 1; } B b = 2;`, `oneof o { A a = 1; B b = 2; }`, "M.o", ""},
 			{`A a = 1; optional B b = 2;`, `oneof o { A a = 1; B b = 2; }`, "M.o", ""},
-			{`oneof o { A a = 1; } oneof p { B b = 2; }`, `oneof o { A a = 1; B b = 2; }`, "M.o", "M.b"},
+			{`oneof o { A a = 1; } oneof p { B b = 2; }`, `oneof o { A a = 1; B b = 2; }`, "M.o", ""},
 		})
 }
 
