@@ -37,7 +37,10 @@ type definer struct {
 	format
 	records map[string]*data.Schema // the definition of each full name
 	unnamed []*data.Schema
-	err     error
+	// nonFinite is set by a literal with NaN or an infinity. Avro has no notation for those, so
+	// registries and readers reject them as a field's default.
+	nonFinite bool
+	err       error
 }
 
 func (d *definer) fail(err error) { d.err = cmp.Or(d.err, err) }
@@ -177,7 +180,10 @@ func (d *definer) field(f data.Field) string {
 	switch o.AddString("name", name).Add("type", d.schema(s)); {
 	case s == nil, s.Default != nil && s.Optional && s.Type == data.TypeStruct:
 	case s.Default != nil:
-		o.Add("default", d.literal(s, s.Default))
+		d.nonFinite = false
+		if text := d.literal(s, s.Default); !d.nonFinite {
+			o.Add("default", text)
+		}
 	case s.Optional:
 		o.Add("default", "null")
 	}
@@ -190,6 +196,9 @@ func (d *definer) field(f data.Field) string {
 
 // literal returns a default in Avro's notation.
 func (d *definer) literal(s *data.Schema, v any) string {
+	if v == nil && s != nil && !s.Optional {
+		v = s.Default
+	}
 	if v == nil || s == nil {
 		return "null"
 	}
@@ -222,6 +231,9 @@ func (d *definer) literal(s *data.Schema, v any) string {
 	default:
 		text, err := data.AppendJSON(nil, data.Value{Schema: s, Data: v})
 		d.fail(err)
+		if s.Type == data.TypeFloat32 || s.Type == data.TypeFloat64 {
+			d.nonFinite = d.nonFinite || strings.HasPrefix(string(text), `"`)
+		}
 		return string(text)
 	}
 	return "[" + strings.Join(items, ",") + "]"

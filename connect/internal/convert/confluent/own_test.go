@@ -95,6 +95,40 @@ func TestNullAndDefault(t *testing.T) {
 	}
 }
 
+// The registry checks each default against its type.
+func TestAvroDefaultsAreValid(t *testing.T) {
+	const pair = `"type":"struct","fields":[{"field":"b","type":"int32","default":3},
+		{"field":"c","type":"float","optional":true}]`
+	f := newFixture(t)
+	for _, c := range []struct {
+		kind, literal string
+		kept          bool
+	}{
+		{`"type":"double"`, `1`, true},
+		{`"type":"string"`, `"NaN"`, true},
+		{`"type":"double"`, `"NaN"`, false},
+		{`"type":"float","optional":true`, `"-Infinity"`, false},
+		{`"type":"array","items":{"type":"double"}`, `["Infinity",1]`, false},
+		{`"type":"map","keys":{"type":"string"},"values":{"type":"float"}`, `{"k":"NaN"}`, false},
+		{`"type":"array","items":{"type":"int32","optional":true}`, `[null,1]`, true},
+		{pair, `{"b":1,"c":"NaN"}`, false},
+		{pair, `{"b":1,"c":2}`, true},
+	} {
+		v := envelope(t, `{"type":"struct","fields":[{"field":"a",`+c.kind+`,"default":`+c.literal+
+			`}]}`, `{"a":`+c.literal+`}`)
+		if s, ok := v.Schema.Fields[0].Schema.Default.(*data.Struct); ok {
+			s.Values[0] = nil // it stands for the member's own default
+		}
+		raw, err := f.encode(schema.Avro, "", v)
+		f.check(err)
+		got, err := f.decode(schema.Avro, "", raw)
+		f.check(err)
+		if show(got, nil) != show(v, nil) || (got.Schema.Fields[0].Schema.Default != nil) != c.kept {
+			t.Errorf("%+v: got %s, default %v", c, show(got, nil), got.Schema.Fields[0].Schema.Default)
+		}
+	}
+}
+
 func TestOptions(t *testing.T) {
 	const (
 		text = `{"field":"a","type":"string","optional":true}`
