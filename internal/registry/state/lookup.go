@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"odradek/internal/schema"
@@ -40,6 +41,8 @@ func (s *State) newCandidate(
 	for i, ref := range d.References {
 		if other, twice := bound[ref.Name]; ref.Name == "" || twice && other != ref {
 			return nil, Errorf(CodeInvalidSchema, "Invalid schema: %s needs a name of its own", ref)
+		} else if strings.HasPrefix(nameOf(ref.Subject), ":.") {
+			return nil, Errorf(CodeInvalidSchema, "Invalid schema: %s names two contexts", ref)
 		}
 		bound[ref.Name] = ref
 		if ref.Version != schema.Latest {

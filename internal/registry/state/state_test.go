@@ -218,6 +218,8 @@ func TestInvalidRequests(t *testing.T) {
 		{CodeInvalidSchema, Registration{Subject: "a", Definition: avro(`"long"`), Version: 7}},
 		{CodeInvalidSchema, Registration{Subject: "a",
 			Definition: schema.Definition{Text: `"long"`, Metadata: []byte(`[]`)}}},
+		{CodeInvalidSchema, Registration{Subject: "b",
+			Definition: avro(`"long"`, schema.Reference{Name: "A", Subject: ":.::.:a", Version: 1})}},
 		{CodeTooLarge, Registration{Subject: "a", Definition: avro(strings.Repeat(" ", 1<<20))}},
 		{CodeNotPermitted, Registration{Subject: "a", Definition: avro(`"long"`), ID: 7}},
 		{CodeInvalidSubject, Registration{Subject: ":.x:", Definition: avro(`"int"`)}},
