@@ -139,6 +139,8 @@ func TestCompatibilityAndSettings(t *testing.T) {
 		PUT /config/a null => 422 ~42203
 		PUT /config/ {"compatibilityLevel":"FULL"} => 200 {"compatibility":"FULL"}
 		PUT /config/b {"alias":"a"} => 200 {"alias":"a"}
+		DELETE /subjects/b => 422 ~is an alias
+		DELETE /subjects/b/versions/1 => 422 ~is an alias
 		GET /subjects/b/versions/1 => 200 ~"subject":"a"
 		DELETE /config/a => 200 {"compatibilityLevel":"NONE"}
 		GET /mode/a => 404 ~40409

@@ -32,7 +32,12 @@ func (q *request) selectSubject() error {
 	if err != nil {
 		return err
 	}
-	q.subject = s.Alias(q.subject)
+	target := s.Alias(q.subject)
+	if target != q.subject && action == auth.Delete { // the client may mean to delete the alias
+		return state.Errorf(state.CodeNotPermitted, "subject %.300q is an alias, so nothing was "+
+			"deleted; name its target, or delete its config to remove the alias", q.subject)
+	}
+	q.subject = target
 	return q.require(action, q.subject)
 }
 
