@@ -166,6 +166,7 @@ func TestRegistryRefusesToStart(t *testing.T) {
 		alone + "localhost":                     "expected HOST:PORT, such as 127.0.0.1:8081",
 		alone + "0 --compatibility some":        "--compatibility",
 		alone + "0 --topic a,b":                 "--topic: invalid name",
+		alone + "0 --previous-group=":           "name a group that does not exist",
 		serve + "--registry-topic t":            "requires --registry HOST:PORT",
 		serve + "--registry :0":                 "pass --registry-allow-unauthenticated",
 		"cluster start --dir DIR --registry :0": "pass --registry-allow-unauthenticated",

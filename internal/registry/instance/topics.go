@@ -75,7 +75,8 @@ func checkWritable(admin gateway.Admin, c Config) (bytesMax int, err error) {
 		return 0, fmt.Errorf("check that no other registry is running: %w", err)
 	} else if members > 0 {
 		return 0, fmt.Errorf("writing is %w: another schema registry is running, because group %q "+
-			"has members; stop all its instances", gateway.ErrInvalid, c.Group)
+			"has members; stop all its instances, or if it uses another topic, give this registry "+
+			"another previous-group", gateway.ErrInvalid, c.Group)
 	}
 	all, err := admin.DescribeConfigs(c.topics())
 	if err != nil {

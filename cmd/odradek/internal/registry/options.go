@@ -58,6 +58,10 @@ func (o *options) listen() (_ *server.Server, err error) {
 		return nil, clierr.Usagef("--%stopic: invalid name %q: use up to 245 letters, digits, "+
 			"'.', '_' and '-'", o.Prefix, o.store.Topic)
 	}
+	if o.store.Group == "" {
+		return nil, clierr.Usagef("--%sprevious-group is empty; to skip the check, name a group that "+
+			"does not exist", o.Prefix)
+	}
 	if o.store.ReplicationFactor < 0 {
 		return nil, clierr.Usagef("--%sreplication-factor must be positive", o.Prefix)
 	}
