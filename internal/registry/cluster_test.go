@@ -396,3 +396,35 @@ func TestRestoreDuringPause(t *testing.T) {
 		t.Errorf("the subjects are %s before the restore, and %s after it", before, after)
 	}
 }
+
+// TestRestoreWithARestartedInstance lets an instance without memory write to the restored topics.
+func TestRestoreWithARestartedInstance(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	restore := s.backUp()
+	r := s.open()
+	for n := range 3 {
+		s.register(r, "lost", n)
+	}
+	r.Close()
+	g := &pausedGateway{Gateway: s.admin}
+	config := instance.Config{Logger: slog.New(slog.NewTextHandler(s, nil))}
+	survivor := instance.NewFollower(g, config)
+	defer survivor.Close()
+	catchUp := func() error { _, err := survivor.CatchUp(instance.Offsets{}); return err }
+	s.await(catchUp)
+	restore()
+	r = s.open()
+	s.register(r, "new", 9)
+	g.pause = time.Minute
+	s.await(catchUp)
+	s.awaitLog(`decoded wrongly" topic=_schemas id=1 old_subject=lost`)
+
+	// The survivor does not wait for a quiet interval.
+	writer := instance.NewWriter(g, survivor, config)
+	defer writer.Close()
+	check(writer.Maintain(survivor.Snapshot()))
+	if id := s.register(r, "new", 10); id != 4 {
+		t.Errorf("the next ID is %d, want 4", id)
+	}
+}

@@ -235,4 +235,13 @@ func (f *Follower) reportLoad(t *tail) {
 		logger.Warn("the topic's first records are gone; if retention or delete-records removed "+
 			"schemas, "+lossRemedy, "log_start_offset", t.start)
 	}
+	if f.snapshot == nil {
+		return
+	}
+	reassigned := t.state.Reassigned(f.snapshot.State)
+	for _, v := range reassigned[:min(len(reassigned), warningsMax)] {
+		logger.Error("an ID now has another schema, so its older records can be decoded wrongly",
+			"id", v.ID, "old_subject", v.Subject, "old_version", v.Version.Version,
+			"affected_versions", len(reassigned))
+	}
 }

@@ -46,6 +46,13 @@ func (s *Snapshot) lost() []state.Floor {
 		func(f state.Floor) bool { return f.ID <= s.State.HighestID(f.Context) })
 }
 
+// remembersMore reports whether this process knows a higher ID than both topics have.
+func (s *Snapshot) remembersMore() bool {
+	return slices.ContainsFunc(s.earlier.Floors(), func(f state.Floor) bool {
+		return f.ID > max(s.State.HighestID(f.Context), s.ids.HighestID(f.Context))
+	})
+}
+
 // committed reports whether the transaction that began at an earlier snapshot has committed. It is
 // not known after a reload, because compaction may have removed the transaction's first record.
 func (s *Snapshot) committed(start *Snapshot) (committed, known bool) {

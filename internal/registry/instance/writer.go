@@ -99,19 +99,20 @@ func (w *Writer) retryDelay(failures int) time.Duration {
 }
 
 // Maintain does the writing that no request causes. Call it about every 10% of Config.Timeout while
-// there are no requests. It acts only if the topics have not changed since the previous call.
+// there are no requests. It acts only if the topics have not changed since the previous call, or if
+// they lack IDs that it remembers, which a restarted instance would assign again.
 func (w *Writer) Maintain(s *Snapshot) error {
 	w.Close()
 	previous := w.idleAt
 	w.idleAt = s
-	if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
+	if s != nil && s.remembersMore() {
+		return w.saveFloors()
+	} else if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
 		return nil
 	}
 	w.reportLoss(s)
 	if len(s.ids.Unrecorded(s.floors())) > 0 || len(s.lost()) > 0 {
-		r := &Request{Decide: func(*state.State) ([]state.Record, error) { return nil, nil }}
-		w.Write([]*Request{r})
-		return r.Err
+		return w.saveFloors()
 	}
 	if !w.checked {
 		if _, err := checkWritable(w.gateway, w.config); err != nil {
@@ -120,6 +121,13 @@ func (w *Writer) Maintain(s *Snapshot) error {
 		w.checked = true
 	}
 	return w.seal(s)
+}
+
+// saveFloors commits a transaction without a change. Every transaction records the floors.
+func (w *Writer) saveFloors() error {
+	r := &Request{Decide: func(*state.State) ([]state.Record, error) { return nil, nil }}
+	w.Write([]*Request{r})
+	return r.Err
 }
 
 // seal appends a record outside a transaction if the topic ends in a transaction marker. Karapace

@@ -91,6 +91,17 @@ func sortedReferences(subject string, d schema.Definition) []schema.Reference {
 	return references
 }
 
+// Reassigned returns the versions of an earlier state whose IDs have another schema in s.
+func (s *State) Reassigned(earlier *State) (versions []Version) {
+	earlier.ids.Scan(func(old *entry) bool {
+		if e := first(s.withID(old.context, old.id)); e != nil && !s.equivalent(old, e) {
+			versions = append(versions, old.public())
+		}
+		return true
+	})
+	return versions
+}
+
 // equivalent reports whether two versions can have one ID. Karapace and imports give an ID to texts
 // that differ in their formatting.
 func (s *State) equivalent(a, b *entry) bool {
