@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,7 +31,8 @@ func TestRecordsWithSchemas(t *testing.T) {
 		"decode": schemaTopic.decode, "undecodable": schemaTopic.undecodable,
 		"outage": schemaTopic.outage, "integers": schemaTopic.integers,
 		"unknown": schemaTopic.unknownIDs, "produce": schemaTopic.produce,
-		"expansion": schemaTopic.expansion,
+		"expansion": schemaTopic.expansion, "none": schemaTopic.noRegistry,
+		"replaced": schemaTopic.replaced,
 	} {
 		cluster.CreateTopic(name, 1)
 		t.Run(name, func(t *testing.T) {
@@ -53,6 +55,11 @@ func order(id int64) string { return prefixed(1, binary.AppendVarint(nil, id)...
 
 func (v schemaTopic) writeRecords(records ...*kgo.Record) {
 	v.must(v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
+}
+
+// newSession discards the connection to the registry and its cache.
+func (v schemaTopic) newSession() {
+	v.session = visit(v.t, v.producer.OptValue(kgo.SeedBrokers).([]string)).session
 }
 
 func (v schemaTopic) decode() {
@@ -94,16 +101,44 @@ func (v schemaTopic) undecodable() {
 	v.get(v.path+"/records/0/0/value.json").expect(400, "does not match schema 1")
 	v.get(v.path+"/export?q=8").expect(400, "Nothing was exported", "undecoded=stored")
 	v.get(v.path+"/export?q=8&undecoded=stored").expect(200, `"offset":2`)
+}
+
+// noRegistry checks that binary data is no failure unless the format asks for a schema.
+func (v schemaTopic) noRegistry() {
 	v.router = routes(web.Options{Timeout: time.Minute}, nil)
-	v.get(v.path+"?q=8").expect(200, "matches may be missing", "no schema registry")
-	v.get(v.path + "/export?q=8").expect(200)
+	v.writeRecords(&kgo.Record{Key: binary.BigEndian.AppendUint64(nil, 1<<40), Value: []byte("a")})
+	v.get(v.path).expect(200, "1 record,").lacks("decode")
+	v.write(prefixed(1, []byte("text")...))
+	v.get(v.path+"?q=text").expect(200, "1 record,", "connect a registry").lacks("decoded")
+	v.get(v.path + "/records/0/1").expect(200).lacks("decoded")
+	v.get(v.path+"/export?q=text").expect(200, `"offset":1`)
+	v.get(v.path+"?q=text&value=schema").expect(200, "matches may be missing", "no schema registry")
+	v.get(v.path+"/export?q=text&value=schema").expect(400, "no schema registry")
+}
+
+// replaced checks that a produced record is not shown with the previous registry's schema.
+func (v schemaTopic) replaced() {
+	var current atomic.Value
+	current.Store(registrytest.Handler())
+	r := startRegistry(v.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		current.Load().(http.Handler).ServeHTTP(w, r)
+	}))
+	v.router = routes(web.Options{Timeout: time.Minute}, r.config)
+	v.newSession()
+	r.add(v.name+"-value", schema.Avro, avroRecord("Order", idField))
+	v.write(order(7))
+	v.get(v.path).expect(200, `{"id":7}`)
+	current.Store(registrytest.Handler())
+	r.add(v.name+"-value", schema.Avro, avroRecord("Stock", `{"name":"left","type":"long"}`))
+	done := v.post(v.path+"/produce", "value", `{"left": 3}`, "value-encoding", "schema")
+	v.get(done.expect(http.StatusSeeOther).Header().Get("Location")).expect(200, "as Stock")
 }
 
 func (v schemaTopic) outage() {
 	poll := v.link(v.get(v.path+"?q=id"), "data-tail")
 	v.write(order(7), prefixed(2, 0), prefixed(3, 0))
 	for status, text := range map[int]string{503: "is unavailable", 403: "denied access"} {
-		v.session = visit(v.t, v.producer.OptValue(kgo.SeedBrokers).([]string)).session
+		v.newSession()
 		v.registry.status.Store(int64(status))
 		before := v.registry.requests.Load()
 		v.get(v.path).expect(200, text, "00 00 00 00 01 0e")

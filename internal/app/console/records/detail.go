@@ -47,13 +47,9 @@ func (b *browser) detail(r *web.Request) error {
 	}
 	d := detail{Record: record, Path: recordPath(record),
 		Codec: batch.Codec(record.Attrs.CompressionType())}
-	if err := b.readers.acquire(r); err != nil {
+	if d.Key, d.Value, err = b.fullFields(r, s, record); err != nil {
 		return err
 	}
-	d.Key, d.Value = s.fields(record, func(_ string, data []byte, as display.Format) display.Field {
-		return display.Full(data, as, fieldBytesMax)
-	})
-	b.readers.release()
 	for _, h := range record.Headers[:min(len(record.Headers), headersMax)] {
 		d.Headers = append(d.Headers, [2]display.Field{
 			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),
@@ -69,6 +65,23 @@ func (b *browser) detail(r *web.Request) error {
 	return r.Render(web.Page{Template: "detail.html", Data: d,
 		Title:  fmt.Sprintf("%s partition %d offset %d", record.Topic, record.Partition, record.Offset),
 		Assets: []string{"records/records.css", "records/controls.js"}})
+}
+
+// fullFields returns the key and value for a record's page. Decoding them counts as a read, because
+// their JSON can be far larger than their bytes.
+func (b *browser) fullFields(
+	r *web.Request, s *selection, record *kgo.Record,
+) (key, value field, err error) {
+	if b.registry != nil {
+		if err := b.readers.acquire(r); err != nil {
+			return key, value, err
+		}
+		defer b.readers.release()
+	}
+	key, value = s.fields(record, func(_ string, data []byte, as display.Format) display.Field {
+		return display.Full(data, as, fieldBytesMax)
+	})
+	return key, value, nil
 }
 
 // download sends the stored bytes of "key", "value" or "header-N", or the whole record as "json".

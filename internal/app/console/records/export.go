@@ -79,7 +79,7 @@ func (b *browser) export(r *web.Request) error {
 // file has no place for a warning.
 func (s *selection) searchError(r *web.Request) error {
 	d := s.schemas
-	if d.blocked != nil || d.failed == nil || d.registry == nil || r.Field("undecoded") == "stored" {
+	if d.blocked != nil || d.failed == nil || r.Field("undecoded") == "stored" {
 		return d.blocked
 	}
 	return web.Invalid("Cannot decode %v. To search the stored bytes of such records, add "+

@@ -41,6 +41,7 @@ type listing struct {
 	Notes          []string
 	// Blocked and Undecoded explain why keys or values with a schema appear as stored.
 	Blocked, Undecoded error
+	SuggestRegistry    bool
 	// Previous and Next are the URLs of the adjacent pages in display order, if there are any.
 	First, Previous, Next string
 	// Tail is the URL for the next poll of a live tail. It is set only if the page has the newest
@@ -122,6 +123,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 	}
 	l.Total, l.Bytes = scan.Distance(topic.Start(), topic.End()), page.Bytes
 	l.Failures, l.Blocked, l.Undecoded = partitionFailures(topic), l.schemas.blocked, l.schemas.failed
+	l.SuggestRegistry = l.schemas.wanted
 	if r.Field("since") != "" {
 		l.advanceTail(r, topic, query.To, page)
 	} else {

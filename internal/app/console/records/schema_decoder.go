@@ -49,6 +49,8 @@ type schemaDecoder struct {
 	blocked, failed error
 	// unavailable is set once the registry has failed to respond.
 	unavailable error
+	// wanted is set if there is no registry, and some data seemed to need one.
+	wanted bool
 }
 
 // decoded is the result for a key or value. It is zero if the data has no schema.
@@ -72,9 +74,11 @@ func (d *schemaDecoder) decode(record *kgo.Record, part string, as display.Forma
 		return decoded{}
 	}
 	switch e := f.evidence(); {
+	case d.registry == nil && as != asSchema:
+		d.wanted = d.wanted || e == schemaLike
 	case as == asSchema || e == schemaLike:
 		out = d.open(f)
-	case e != noSchema && d.registry != nil:
+	case e != noSchema:
 		out = d.openDoubtful(f, e)
 	}
 	if out.err != nil {

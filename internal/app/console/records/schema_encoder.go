@@ -92,6 +92,7 @@ func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, e
 	if err != nil {
 		return nil, registry.Wrap(op, err)
 	}
+	connection.ClearCache() // so that the new record is shown with the same schema
 	message, err := entry.Schema.Message(in.Schema.Message)
 	if err != nil {
 		return nil, registry.Wrap(op, err)
