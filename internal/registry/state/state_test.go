@@ -142,7 +142,7 @@ func (l *topic) summary() string {
 }
 
 func (l *topic) dump() string {
-	return fmt.Sprintf("%v %v %s %s %s %s", l.Schemas(Filter{Prefix: anyContext, Deleted: true}),
+	return fmt.Sprintf("%v %v %s %s", l.Schemas(Filter{Prefix: anyContext, Deleted: true}),
 		l.Floors(), rowsOf(l.configs), rowsOf(l.modes))
 }
 
