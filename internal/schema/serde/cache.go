@@ -64,6 +64,16 @@ func (c *cache) get(
 	}
 }
 
+// Expire makes each lookup go to the registry again. In an outage, the cached results stay in use.
+func (s *Serde) Expire() {
+	s.cache.mutex.Lock()
+	defer s.cache.mutex.Unlock()
+	for k, cached := range s.cache.slots {
+		cached.expires = time.Time{}
+		s.cache.slots[k] = cached
+	}
+}
+
 // claim returns the slot of k, and whether the caller must load it.
 func (c *cache) claim(k key) (slot, bool) {
 	c.mutex.Lock()

@@ -3,6 +3,7 @@ package confluent
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
@@ -19,11 +20,19 @@ const (
 
 // cache holds what a converter has derived from schemas. When it is full, it is emptied.
 type cache struct {
+	byTopic  map[string]*lookups
 	bySchema map[schemaKey]*writer
 	// byText makes equal schemas at different addresses share one registration.
 	byText   map[textKey]*writer
 	bindings map[bindingKey]*binding
 	bytes    int
+}
+
+// lookups are cached for each topic, because a replaced registry can give one topic's schema the ID
+// that another topic's had.
+type lookups struct {
+	*serde.Serde
+	expired time.Time // by the latest record that failed
 }
 
 type schemaKey struct {
@@ -41,9 +50,10 @@ type bindingKey struct {
 // writer is the subject and the definition for the records of one schema in one topic.
 type writer struct {
 	serde.Writer
-	name string // of the message
-	last *binding
-	err  error
+	lookups *lookups
+	name    string // of the message
+	last    *binding
+	err     error
 }
 
 // binding is a message of a registered schema.
@@ -57,7 +67,7 @@ type binding struct {
 
 func newCache() cache {
 	return cache{bySchema: map[schemaKey]*writer{}, byText: map[textKey]*writer{},
-		bindings: map[bindingKey]*binding{}}
+		bindings: map[bindingKey]*binding{}, byTopic: map[string]*lookups{}}
 }
 
 func (c *cache) reserve(text string) {
@@ -65,6 +75,16 @@ func (c *cache) reserve(text string) {
 		*c = newCache()
 	}
 	c.bytes += entryBytes + len(text)
+}
+
+func (c *converter) lookups(topic string) *lookups {
+	l := c.byTopic[topic]
+	if l == nil {
+		c.reserve(topic)
+		l = &lookups{Serde: serde.New(c.registry, serde.Options{})}
+		c.byTopic[topic] = l
+	}
+	return l
 }
 
 var errSchemaless = errors.New("the record has no schema; register one and set " + useLatest +
@@ -103,6 +123,7 @@ func (c *converter) define(key textKey) *writer {
 	}
 	w := &writer{name: key.name, Writer: serde.Writer{Definition: schema.Definition{Text: key.text},
 		Register: c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
+	w.lookups = c.lookups(key.topic)
 	if c.kind != schema.Avro { // old registries know no other type, and reject the field
 		w.Type = c.kind
 	}

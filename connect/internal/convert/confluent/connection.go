@@ -11,7 +11,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
 	"odradek/internal/schema/client"
-	"odradek/internal/schema/serde"
 )
 
 const (
@@ -82,8 +81,7 @@ func (c *converter) Open(access connect.Access) (err error) {
 		return fmt.Errorf("%sssl.*: %w", clientPrefix, err)
 	}
 	config.Transport = &breaker{next: c.transport, now: time.Now, failures: map[string]failure{}}
-	registry, err := client.New(config)
-	c.serde = serde.New(registry, serde.Options{})
+	c.registry, err = client.New(config)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"odradek/connect"
 	"odradek/connect/data"
@@ -27,7 +28,7 @@ type converter struct {
 	projector mapping.Projector
 
 	transport *http.Transport
-	serde     *serde.Serde
+	registry  schema.Registry
 	cache
 }
 
@@ -89,11 +90,11 @@ func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
 func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, err error) {
 	switch {
 	case c.id >= 0 && !c.role.Sink:
-		entry, err = c.serde.ByID(ctx, w.Subject, c.id)
+		entry, err = w.lookups.ByID(ctx, w.Subject, c.id)
 	case c.latest:
-		entry, err = c.serde.ByVersion(ctx, w.Subject, schema.Latest)
+		entry, err = w.lookups.ByVersion(ctx, w.Subject, schema.Latest)
 	default:
-		entry, err = c.serde.ByWriter(ctx, &w.Writer)
+		entry, err = w.lookups.ByWriter(ctx, &w.Writer)
 	}
 	switch {
 	case errors.Is(err, schema.ErrNotFound):
@@ -111,6 +112,9 @@ func (c *converter) project(v data.Value, b *binding, to *data.Schema) (any, err
 	switch {
 	case err == nil:
 		return value, nil
+	case mapping.IsMismatch(err) && c.role.Sink: // its transforms run later
+		return nil, c.unusable(fmt.Errorf("the record does not match schema %d: %w; register a "+
+			"version that matches, or remove %s", b.entry.ID, err, useLatest))
 	case mapping.IsMismatch(err):
 		return nil, c.unusable(fmt.Errorf("the record does not match schema %d: %w; register a "+
 			"version that matches, or adapt the record with a transform", b.entry.ID, err))
@@ -118,14 +122,35 @@ func (c *converter) project(v data.Value, b *binding, to *data.Schema) (any, err
 	return nil, fmt.Errorf("schema %d: %w", b.entry.ID, err)
 }
 
-// Decode implements convert.Remote.
+// recheckInterval bounds the lookups that a topic's bad records cause.
+const recheckInterval = time.Second
+
+// Decode implements convert.Remote. A record can fail because of an outdated lookup, such as that
+// of the latest version, so it gets a second attempt.
 func (c *converter) Decode(
+	ctx context.Context, raw []byte, topic string, headers []connect.Header,
+) (data.Value, error) {
+	v, err := c.decode(ctx, raw, topic, headers)
+	if err == nil || schema.Outage(err) || errors.Is(err, serde.ErrNoSchema) {
+		return v, err
+	}
+	l := c.lookups(topic)
+	if time.Since(l.expired) < recheckInterval {
+		return v, err
+	}
+	l.Expire()
+	v, err = c.decode(ctx, raw, topic, headers)
+	l.expired = time.Now()
+	return v, err
+}
+
+func (c *converter) decode(
 	ctx context.Context, raw []byte, topic string, headers []connect.Header,
 ) (v data.Value, err error) {
 	if raw == nil {
 		return v, nil
 	}
-	payload, err := c.serde.Open(ctx, "", raw, c.header(headers))
+	payload, err := c.lookups(topic).Open(ctx, "", raw, c.header(headers))
 	if err != nil {
 		return v, c.explain(err, raw)
 	}

@@ -13,6 +13,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"
 )
@@ -178,6 +179,41 @@ func TestInvalidSettings(t *testing.T) {
 		if _, err := f.configure(schema.Protobuf, convert.Role{}, settings); !matches(
 			fmt.Sprint("error: ", err), "error: "+want) {
 			t.Errorf("%s: got %v", settings, err)
+		}
+	}
+}
+
+// A new registry assigns the old IDs to other schemas.
+func TestSinkFollowsAReplacedRegistry(t *testing.T) {
+	const record = `{"type":"record","name":"R","fields":[%s]}`
+	const a, b = `{"name":"a","type":"int"}`, `{"name":"b","type":"int"}`
+	f := newFixture(t)
+	sink := f.open(schema.Avro, convert.Role{Sink: true}, "")
+	for _, c := range []struct{ topic, fields, document, want string }{
+		{"t", a + "," + b, `{"a":1,"b":2}`, `{a int32, b int32} {"a":1,"b":2}`},
+		{"u", b + "," + a, `{"a":1,"b":2}`, `{b int32, a int32} {"b":2,"a":1}`},
+		{"t", b, `{"b":2}`, `{b int32} {"b":2}`},
+	} {
+		replacement := registrytest.Handler()
+		f.intercept = func(w http.ResponseWriter, r *http.Request) bool {
+			replacement.ServeHTTP(w, r)
+			return false
+		}
+		raw := f.produce(f.register(schema.Avro, fmt.Sprintf(record, c.fields)), c.document)
+		if got := show(sink.Decode(t.Context(), raw, c.topic, nil)); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestSinkFindsANewLatestVersionBeforeRejectingARecord(t *testing.T) {
+	f := newFixture(t)
+	sink := f.open(schema.Avro, convert.Role{Sink: true}, selectLatest)
+	for _, c := range [][3]string{{`"int"`, "1", "int32 1"},
+		{`"long"`, "5000000000", "int64 5000000000"}} {
+		raw := f.produce(f.register(schema.Avro, c[0]), c[1])
+		if got := show(sink.Decode(t.Context(), raw, "t", nil)); got != c[2] {
+			t.Errorf("got %s, want %s", got, c[2])
 		}
 	}
 }
