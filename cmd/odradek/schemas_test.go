@@ -92,6 +92,50 @@ func TestDecodedRecordsCanBeImported(t *testing.T) {
 	}
 }
 
+func TestWrongMessageNameRegistersNothing(t *testing.T) {
+	t.Parallel()
+	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)
+	clitest.ExpectText(t, b.runLine(t, "odradek produce a --value-message Monee "+
+		"--value-schema testdata/schemas/money.proto"+api), "Monee", "exit status 1")
+	if subjects, _, status := runCommand(false, "", splitWords("schemas list"+api)...); status != 0 ||
+		subjects != "" {
+		t.Errorf("schemas list printed %q, with status %d", subjects, status)
+	}
+}
+
+// Each context has its own schema 1, and the bytes of a record fit both.
+func TestSchemaContexts(t *testing.T) {
+	t.Parallel()
+	b, url := startTestBroker(t), registrytest.Start(t)
+	api := " --registry-url " + url
+	eu := api + "/contexts/.eu"
+	b.mustRun(t, `{"id": 1}`,
+		splitWords("produce a --value-schema testdata/schemas/order.avsc"+api)...)
+	for _, subject := range []string{":.eu:b-value", ":.us:c-value"} {
+		if _, stderr, status := runCommand(false, `"long"`,
+			splitWords("schemas register "+subject+api)...); status != 0 {
+			t.Fatal(stderr)
+		}
+	}
+	b.mustRun(t, "7\n8", splitWords("produce b --value-schema latest"+eu)...)
+	for _, test := range []struct{ line, stdout, stderr string }{
+		{"consume a --decode" + api, `{"id":1}` + "\n", ""},
+		{"consume b --decode" + eu, "7\n8\n", ""},
+		{"consume b --decode" + api, `{"id":7}` + "\n" + `{"id":8}` + "\n", `with "/contexts/.eu"`},
+		{"consume b --decode" + eu + "," + url, "", "select different contexts"},
+		{"schemas list" + eu, ":.eu:b-value\t1\t1\tAVRO\tfalse\n", ""},
+	} {
+		args := splitWords(test.line)
+		if args[0] == "consume" {
+			args = append(args, "-b", b.address)
+		}
+		stdout, stderr, _ := runCommand(false, "", args...)
+		if stdout != test.stdout || strings.Count(stderr, test.stderr) != 1 {
+			t.Errorf("%s printed %q and %q", test.line, stdout, stderr)
+		}
+	}
+}
+
 func TestRegistryOutageLosesNoRecord(t *testing.T) {
 	t.Parallel()
 	var down atomic.Bool

@@ -39,6 +39,7 @@ type Config struct {
 type Client struct {
 	instances []*sr.Client
 	preferred atomic.Int32 // the instance that responded last
+	context   string       // that the URLs select, or ""
 }
 
 // New validates the configuration. It sends no request.
@@ -59,8 +60,12 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{}
+	c := &Client{context: contextOf(urls[0])}
 	for _, u := range urls {
+		if contextOf(u) != c.context { // a failover would change the meaning of each ID
+			return nil, errors.New("the schema registry URLs select different contexts; " +
+				"end each with the same /contexts/.NAME")
+		}
 		instance, err := sr.NewClient(append(options, sr.URLs(u.String()))...)
 		if err != nil {
 			return nil, err
@@ -69,6 +74,18 @@ func New(config Config) (*Client, error) {
 	}
 	return c, nil
 }
+
+// contextOf returns the context that a URL ends with, or "".
+func contextOf(u *url.URL) string {
+	_, name, _ := strings.Cut(u.Path, "/contexts/")
+	if name = strings.Trim(name, ":/"); name == "" || strings.Contains(name, "/") {
+		return ""
+	}
+	return "." + strings.TrimPrefix(name, ".")
+}
+
+// Context returns the context that the URLs select, such as ".staging", or "" if they select none.
+func (c *Client) Context() string { return c.context }
 
 // ParseURLs parses Config.URLs. Its errors do not quote them, because they can contain a password.
 func ParseURLs(list string) (urls []*url.URL, err error) {

@@ -22,11 +22,12 @@ func (c *Client) Contexts(ctx context.Context) (names []string, err error) {
 	return sorted(append(names, schema.DefaultContext)), err
 }
 
-// Subjects returns the sorted, qualified subjects of all contexts. deleted adds the soft-deleted.
+// Subjects returns the sorted, qualified subjects of all contexts, or of the one that the URLs
+// select. deleted adds the soft-deleted.
 func (c *Client) Subjects(ctx context.Context, deleted bool) (subjects []string, err error) {
 	err = c.Do(ctx, http.MethodGet, Path("subjects"), flag("deleted", deleted), nil, &subjects)
-	if err != nil {
-		return nil, err
+	if err != nil || c.context != "" {
+		return sorted(subjects), err
 	}
 	contexts, err := c.Contexts(ctx)
 	if err != nil && !errors.Is(err, schema.ErrDenied) {

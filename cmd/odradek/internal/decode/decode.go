@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -51,6 +52,7 @@ type Decoder struct {
 	keys, values, isRaw bool
 	forever             bool
 	undecodable         atomic.Int64
+	checked             sync.Map // the subjects that checkContext has seen
 }
 
 // Open returns a decoder, or nil without --decode. During an outage the decoder retries for
@@ -100,17 +102,20 @@ func (d *Decoder) part(
 	if data == nil {
 		return nil, nil, nil
 	}
-	header := Header(record, isKey)
+	subject, header := serde.Subject(record.Topic, isKey), Header(record, isKey)
 	var payload serde.Payload
 	err := d.retry(ctx, func() (err error) {
-		payload, err = d.serde.Open(ctx, serde.Subject(record.Topic, isKey), data, header)
+		payload, err = d.serde.Open(ctx, subject, data, header)
 		return err
 	})
 	switch {
 	case header == nil && errors.Is(err, serde.ErrNoSchema),
 		header == nil && errors.Is(err, schema.ErrNotFound) && bytes.HasPrefix(data, idZero):
 		return data, nil, nil
-	case err != nil:
+	case header == nil && data[0] == 0 && !schema.Outage(err): // an ID, not a GUID
+		d.checkContext(ctx, subject)
+	}
+	if err != nil {
 		return data, nil, d.fail(record, isKey, err)
 	}
 	document, err := payload.AppendJSON(nil)
@@ -122,6 +127,25 @@ func (d *Decoder) part(
 		used.Message = payload.Message.Name()
 	}
 	return document, used, nil
+}
+
+// checkContext warns once if a subject exists only outside the default context. Each context has
+// its own IDs, so its records could be decoded with an unrelated schema that happens to fit.
+func (d *Decoder) checkContext(ctx context.Context, subject string) {
+	if _, seen := d.checked.LoadOrStore(subject, true); seen || d.registry.Context() != "" {
+		return
+	} else if _, err := d.registry.Versions(ctx, subject, true); !errors.Is(err, schema.ErrNotFound) {
+		return
+	}
+	contexts, _ := d.registry.Contexts(ctx) // decoding does not depend on it
+	for _, name := range contexts {
+		if _, err := d.registry.Versions(ctx, schema.JoinSubject(name, subject), true); err == nil {
+			fmt.Fprintf(d.connector.Console.Err, "warning: %s is in the context %q, but its IDs are "+
+				"looked up in the default one; end --registry-url with %q\n",
+				subject, name, "/contexts/"+name)
+			return
+		}
+	}
 }
 
 func (d *Decoder) retry(ctx context.Context, attempt func() error) error {

@@ -20,6 +20,7 @@ import (
 	"odradek/cmd/odradek/internal/schemafile"
 	"odradek/internal/app/admin/recordjson"
 	"odradek/internal/schema"
+	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 )
 
@@ -110,6 +111,11 @@ func (e *encoder) parseSpec(flag string) error {
 				"id:N, or a UTF-8 schema file; `odradek schemas register` can set a type and references"}
 		}
 		e.file = &d
+		// A wrong message name must not leave a new version behind. Other errors are the registry's.
+		if parsed, err := formats.Parse(schema.Source{Type: d.Format(), Text: d.Text}); err == nil {
+			_, err = parsed.Message(e.message)
+			return clierr.Wrap(flag+" "+e.spec, err)
+		}
 	}
 	return nil
 }

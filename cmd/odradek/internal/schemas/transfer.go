@@ -62,7 +62,7 @@ export omits them. It also omits the subjects that you may not read.`,
 
 // checkWholeRegistry rejects the URL of a context, whose settings would pass for the registry's.
 func (s *session) checkWholeRegistry() error {
-	if strings.Contains(s.registry.Address, "/contexts/") {
+	if s.registry.Context() != "" {
 		return clierr.Usagef("remove /contexts/ from the registry's URL: an export has all contexts, " +
 			"and an import takes --context")
 	}
