@@ -45,6 +45,20 @@ func TestUnchanged(t *testing.T) {
 	}
 }
 
+func TestUnchangedSurvivesConversionToAnotherSchema(t *testing.T) {
+	list := &data.Schema{Type: data.TypeArray, Default: []any{1.0}}
+	row := &data.Schema{Type: data.TypeStruct, Fields: []data.Field{{Name: "a", Schema: list}}}
+	notes := Notes{{Path: []string{Value, "a"}, Unchanged: true}}
+	for want, values := range map[int][]any{1: {nil, []any{}, []any{1.0}}, 0: {[]any{2.0}}} {
+		for _, v := range values {
+			filled := data.Value{Schema: row, Data: &data.Struct{Schema: row, Values: []any{v}}}
+			if got := notes.Unchanged(filled, Value); len(got) != want {
+				t.Errorf("%v: got %q", v, got)
+			}
+		}
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	f.Add(`[{"path":["key","a"],"type":"bit","text":"01","crc":[1],"later":{}}]`)
 	f.Add(`[{"path":["value"],"unchanged":true},{}]`)

@@ -3,6 +3,7 @@ package exact
 import (
 	"encoding/json"
 	"hash/crc32"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -78,14 +79,22 @@ func (notes Notes) Find(v data.Value, path ...string) (Note, bool) {
 }
 
 // Unchanged returns the names of the unchanged TOAST columns of the row at path. The row has no
-// such field, or a null one that a transform added.
+// such field, or one that a transform or a converter has filled in.
 func (notes Notes) Unchanged(row data.Value, path ...string) (names []string) {
 	for _, n := range notes {
 		if last := len(n.Path) - 1; n.Unchanged && slices.Equal(n.Path[:last], path) {
-			if field, _ := row.Field(n.Path[last]); field.Data == nil {
+			if field, _ := row.Field(n.Path[last]); isFiller(field) {
 				names = append(names, n.Path[last])
 			}
 		}
 	}
 	return names
+}
+
+// isFiller reports whether v is what a missing field becomes when a record is converted to another
+// schema: null, the field's default, or Protobuf's empty list.
+func isFiller(v data.Value) bool {
+	list, isList := v.Data.([]any)
+	return v.Data == nil || isList && len(list) == 0 ||
+		v.Schema != nil && reflect.DeepEqual(v.Data, v.Schema.Default)
 }
