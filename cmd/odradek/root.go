@@ -53,7 +53,7 @@ const (
 // switch is global.
 func init() { cobra.EnableCommandSorting = false }
 
-// newRoot builds the command tree. Register new commands here.
+// newRoot builds the command tree.
 func newRoot(c *console.Console) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "odradek",
@@ -76,6 +76,21 @@ against any Kafka-compatible broker.`,
 		&cobra.Group{ID: groupRecords, Title: "Topics and records"},
 		&cobra.Group{ID: groupInside, Title: "Operations and testing"},
 	)
+	addCommands(root, c)
+	cmdline.AcceptUnits(root)
+	root.SetOut(c.Out)
+	root.SetErr(c.Err)
+	root.SetIn(c.In)
+	spellings.Apply(root)
+	root.SetFlagErrorFunc(spellings.FlagError)
+	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cmdline.PrintHelp(c.Out, command) })
+	root.SetHelpCommand(&cobra.Command{Hidden: true})
+	root.CompletionOptions.HiddenDefaultCmd = true
+	return root
+}
+
+// addCommands registers the commands.
+func addCommands(root *cobra.Command, c *console.Console) {
 	cmdline.Group(root,
 		inGroup(groupBroker, serve.Command(c)),
 		inGroup(groupBroker, serve.InitCommand(c)),
@@ -114,16 +129,6 @@ against any Kafka-compatible broker.`,
 		inGroup(groupInside, bench.Command(c)),
 		inGroup(groupInside, versionCommand(c)),
 	)
-	cmdline.AcceptUnits(root)
-	root.SetOut(c.Out)
-	root.SetErr(c.Err)
-	root.SetIn(c.In)
-	spellings.Apply(root)
-	root.SetFlagErrorFunc(spellings.FlagError)
-	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cmdline.PrintHelp(c.Out, command) })
-	root.SetHelpCommand(&cobra.Command{Hidden: true})
-	root.CompletionOptions.HiddenDefaultCmd = true
-	return root
 }
 
 func inGroup(id string, command *cobra.Command) *cobra.Command {
