@@ -10,10 +10,11 @@ import (
 
 func TestChangedMeaningOfAnID(t *testing.T) {
 	const a, b = `{"name":"a","type":"int"}`, `{"name":"b","type":"int"}`
-	text := func(fields string) string { return `{"type":"record","name":"R","fields":[` + fields + `]}` }
+	text := func(list string) string { return `{"type":"record","name":"R","fields":[` + list + `]}` }
 	var now time.Time
 	var current struct{ schema.Registry }
-	r := &Registry{open: func() schema.Registry { return &current }, now: func() time.Time { return now }}
+	r := &Registry{open: func() schema.Registry { return &current },
+		now: func() time.Time { return now }}
 	codec := Avro[map[string]any](r, "s", text(a+","+b))
 	for i, fields := range []string{a + "," + b, a + ", " + b, b + "," + a} {
 		replacement := InMemory()
