@@ -33,7 +33,7 @@ public class Oracle {
   static Schema parse(JsonNode input, String key, ObjectNode result) {
     if (!input.has(key)) return null;
     try {
-      var parser = new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
+      var parser = newParser();
       List<Schema> imports = new ArrayList<>();
       for (JsonNode text : input.path("Imports")) imports.add(parser.parse(text.textValue()));
       Schema schema = parser.parse(input.get(key).textValue());
@@ -45,11 +45,20 @@ public class Oracle {
           if (!NameValidator.UTF_VALIDATOR.validate(name).isOK()) return null;
         }
       }
-      result.put(key, schema.toString(imports, false));
+      // A registry must be able to parse the text that it stores.
+      String printed = schema.toString(imports, false);
+      parser = newParser();
+      for (JsonNode text : input.path("Imports")) parser.parse(text.textValue());
+      parser.parse(printed);
+      result.put(key, printed);
       return schema;
     } catch (RuntimeException e) {
       return null;
     }
+  }
+
+  static Schema.Parser newParser() {
+    return new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
   }
 
   static String verdict(Schema reader, Schema writer) {
