@@ -43,7 +43,7 @@ GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modul
 # packages below them. Simulations and the stream engine are exempt: they are single-threaded, only
 # their tests start goroutines, and they would take minutes.
 THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/streams/streamstest \
-	%/internal/simulation odradek/internal/registry/simulation, \
+	%/simulation, \
 	$(shell $(GO) list $(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .))))))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 
@@ -146,7 +146,7 @@ seeds: binary
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
-	ODRADEK_SEED=1-100 $(GO) test ./internal/registry/simulation -run Campaign
+	ODRADEK_SEED=1-100 $(GO) test ./internal/app/registry/simulation -run Campaign
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary

@@ -83,7 +83,7 @@ const importOrder = `
 	core/order, internal/gateway, internal/schema
 		< internal/registry < internal/app/registry < cmd;
 	internal/app/admin, internal/clientconfig, netio/certs < internal/app/registry;
-	internal/registry, sim < internal/registry/simulation;
+	internal/registry, sim < internal/app/registry/simulation;
 	internal/registry, streams < streams/schemas < examples, cmd;
 	internal/schema < jepsen/live;
 

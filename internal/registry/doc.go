@@ -5,7 +5,9 @@
 //
 //   - state is the state machine.
 //   - instance reads and writes the topic through a gateway, without goroutines.
-//   - simulation runs instances on a simulated cluster.
 //
-// This package makes them safe for concurrent use. Read registry.go first. See docs/schemas.md.
+// This package makes them safe for concurrent use, and internal/app/registry/simulation runs them
+// on a simulated cluster.
+//
+// Read registry.go first. See docs/schemas.md.
 package registry

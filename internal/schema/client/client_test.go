@@ -64,7 +64,7 @@ func TestOnlyARegistryJudgesASchema(t *testing.T) {
 
 func TestFailoverKeepsTheInstanceThatResponded(t *testing.T) {
 	var requests []string
-	client := mustNew(t, instance(t, &requests, 503, ""),
+	client := mustNew(t, instance(t, &requests, 503, "")+"/contexts/.test",
 		instance(t, &requests, 200, `{"schema":"\"int\""}`)+"/contexts/.test")
 	for _, subject := range []string{"a/b c", ".."} {
 		if _, err := client.ByVersion(t.Context(), subject, 2); err != nil {
@@ -72,7 +72,7 @@ func TestFailoverKeepsTheInstanceThatResponded(t *testing.T) {
 		}
 	}
 	want := []string{
-		"503 GET /subjects/a%2Fb%20c/versions/2?deleted=true",
+		"503 GET /contexts/.test/subjects/a%2Fb%20c/versions/2?deleted=true",
 		"200 GET /contexts/.test/subjects/a%2Fb%20c/versions/2?deleted=true",
 		"200 GET /contexts/.test/subjects/%2E%2E/versions/2?deleted=true",
 	}

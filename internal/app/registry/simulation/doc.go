@@ -3,7 +3,7 @@
 //
 // The checks replay the committed transactions in a model that shares no code with package state.
 //
-//	ODRADEK_SEED=1-200 go test ./internal/registry/simulation -run Campaign
+//	ODRADEK_SEED=1-200 go test ./internal/app/registry/simulation -run Campaign
 //
 // Read run.go first. See docs/schemas.md.
 package simulation

@@ -33,7 +33,7 @@ func TestCampaign(t *testing.T) {
 		}
 		if f := report.Failure; f != nil {
 			t.Errorf("seed %d violates %s: %v\n%sreplay: ODRADEK_SEED=%[1]d ODRADEK_EXPLAIN=1 "+
-				"go test ./internal/registry/simulation -run Campaign", seed, f.Rule, f, f.Detail)
+				"go test ./internal/app/registry/simulation -run Campaign", seed, f.Rule, f, f.Detail)
 		} else if testing.Verbose() {
 			t.Logf("seed %d: hash %s, %v, %d commits",
 				seed, report.Hash, report.Simulated, report.Reached["commit.committed"])
