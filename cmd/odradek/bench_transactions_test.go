@@ -19,11 +19,21 @@ func TestBenchTransactions(t *testing.T) {
 func testBenchTransactions(t *testing.T, client string) {
 	b := startTestBroker(t)
 	defer b.stop(t)
-	out, errs, status := runCommandAt(b.address, false, "", "bench", "transactions", client,
-		"--producers", "3", "--records", "7", "--time", "200ms", "--json")
+	var out string
 	var row struct{ Transactions, CommitP50Us, P50Us int64 }
-	if status != clierr.ExitOK || json.Unmarshal([]byte(out), &row) != nil {
-		t.Fatalf("status %d, %s%s", status, out, errs)
+	// A busy machine can need longer for a few transactions.
+	for _, duration := range []string{"200ms", "2s", "20s"} {
+		var errs string
+		var status int
+		out, errs, status = runCommandAt(b.address, false, "", "bench", "transactions", client,
+			"--producers", "3", "--records", "7", "--time", duration, "--json")
+		if strings.Contains(errs, "no transaction was committed") {
+			continue
+		} else if status != clierr.ExitOK || json.Unmarshal([]byte(out), &row) != nil {
+			t.Fatalf("status %d, %s%s", status, out, errs)
+		} else if row.Transactions >= 3 {
+			break
+		}
 	}
 	if row.Transactions < 3 || row.CommitP50Us <= 0 || row.P50Us < row.CommitP50Us {
 		t.Errorf("%s", out)
