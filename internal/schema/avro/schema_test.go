@@ -214,11 +214,11 @@ func TestGenerated(t *testing.T) {
 			continue
 		}
 		checkSchema(t, e, s)
+		var library *avro.Schema
 		essential, err := s.Essential()
-		if err != nil {
-			t.Fatal(err)
+		if err == nil {
+			library, err = avro.Parse(essential, avro.WithLaxNames(func(string) error { return nil }))
 		}
-		library, err := avro.Parse(essential, avro.WithLaxNames(func(string) error { return nil }))
 		if err != nil && !libraryLimits.MatchString(err.Error()) {
 			t.Errorf("seed %d: the library rejects %s: %v", seed, s.Resolved(), err)
 		}
