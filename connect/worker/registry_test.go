@@ -60,13 +60,15 @@ func (f *registryFixture) register(text string) {
 func (f *registryFixture) awaitStatus(name, state, cause string, records int) {
 	f.Helper()
 	f.await(fmt.Sprint(state, " ", cause, " ", records, " 0"), func() any {
-		for _, t := range f.get(f.process, name).Tasks {
-			if strings.Contains(t.Error, cause) {
-				t.Error = cause
-			}
-			return fmt.Sprint(t.State, " ", t.Error, " ", t.Records, " ", t.Rejected)
+		tasks := f.get(f.process, name).Tasks
+		if len(tasks) == 0 {
+			return nil
 		}
-		return nil
+		t := tasks[0]
+		if strings.Contains(t.Error, cause) {
+			t.Error = cause
+		}
+		return fmt.Sprint(t.State, " ", t.Error, " ", t.Records, " ", t.Rejected)
 	})
 }
 

@@ -118,8 +118,8 @@ func (d *definer) message(name string, fields []data.Field) string {
 			label = "optional "
 		}
 		if s == nil || s != f.Schema && (s.Type == data.TypeArray || s.Type == data.TypeMap) {
-			d.fail(mapping.InField(f.Name, errors.New("Protobuf has no arrays of arrays, of maps or "+
-				"of values without a schema")))
+			d.fail(mapping.InField(f.Name, errors.New("a Protobuf array cannot hold arrays, maps or "+
+				"values without a schema")))
 			break
 		}
 		fmt.Fprintf(&text, "%s%s %s = %d%s;\n", label, d.typeName(in, s, name), name, i+1, d.options(s))

@@ -109,7 +109,7 @@ func (c *codec) oneof(d protoreflect.OneofDescriptor) field {
 		}}
 }
 
-var errNull = errors.New("Protobuf cannot tell this null from zero or an empty list; use " +
+var errNull = errors.New("in Protobuf this null would become zero or an empty list; use " +
 	optionalSetting + "=true for a scalar, or accept the difference with " + zeroSetting + "=true")
 
 // field converts a field. Its schema is optional, since a later version can lack the field.
