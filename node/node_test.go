@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +21,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/loopback"
+	"odradek/internal/base/suite"
 	"odradek/netio"
 )
 
@@ -78,7 +78,7 @@ func listen(t *testing.T) net.Listener {
 
 func TestRestartKeepsRecordsAndCloseIsIdempotent(t *testing.T) {
 	checkLeaks(t)
-	var log bytes.Buffer
+	var log suite.Log
 	c := testConfig(t, "metrics.listener=127.0.0.1:0")
 	c.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	for want := range int64(2) {
@@ -154,7 +154,7 @@ func TestJoinTimeoutReportsTheCause(t *testing.T) {
 	standalone, closed := start(t, testConfig(t)).Addrs()[0], must(loopback.FreeAddress())
 	for target, want := range map[string]string{standalone: "is standalone",
 		closed: "connection refused"} {
-		var log bytes.Buffer
+		var log suite.Log
 		c := testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
 		c.Join, c.Logger = []string{target}, slog.New(slog.NewTextHandler(&log, nil))
 		var err error

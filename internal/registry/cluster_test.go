@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
 	"odradek/internal/gateway"
 	"odradek/internal/gateway/franz"
@@ -29,9 +30,7 @@ type site struct {
 	*nodetest.Cluster
 	admin   *franz.Gateway
 	timeout time.Duration
-
-	mutex sync.Mutex
-	log   strings.Builder
+	log     suite.Log
 }
 
 func newSite(t testing.TB, options ...nodetest.Option) *site {
@@ -49,19 +48,13 @@ func newSite(t testing.TB, options ...nodetest.Option) *site {
 	return s
 }
 
-func (s *site) Write(line []byte) (int, error) {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	return s.log.Write(line)
-}
-
 func (s *site) connect(ctx context.Context) (gateway.Gateway, error) {
 	return franz.New(ctx, slog.New(slog.DiscardHandler), kgo.SeedBrokers(s.Addrs()...))
 }
 
 func (s *site) open() *Registry {
 	r := must(Open(Config{Connect: s.connect, timeout: s.timeout,
-		Logger: slog.New(slog.NewTextHandler(s, nil))}))
+		Logger: slog.New(slog.NewTextHandler(&s.log, nil))}))
 	s.Cleanup(r.Close)
 	return r
 }
@@ -76,8 +69,6 @@ func (s *site) await(check func() error) {
 func (s *site) awaitLog(text string) {
 	s.Helper()
 	s.await(func() error {
-		s.mutex.Lock()
-		defer s.mutex.Unlock()
 		if !strings.Contains(s.log.String(), text) {
 			return fmt.Errorf("the log lacks %q", text)
 		}
@@ -408,7 +399,7 @@ func TestRestoreWithARestartedInstance(t *testing.T) {
 	}
 	r.Close()
 	g := &pausedGateway{Gateway: s.admin}
-	config := instance.Config{Logger: slog.New(slog.NewTextHandler(s, nil))}
+	config := instance.Config{Logger: slog.New(slog.NewTextHandler(&s.log, nil))}
 	survivor := instance.NewFollower(g, config)
 	defer survivor.Close()
 	catchUp := func() error { _, err := survivor.CatchUp(instance.Offsets{}); return err }

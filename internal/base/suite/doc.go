@@ -1,4 +1,5 @@
-// Package suite divides the tests into a quick and a long suite, which share one build.
+// Package suite divides the tests into a quick and a long suite, which share one build. It also
+// has [Log], for tests that read the log of concurrent code.
 //
 // The quick suite is `go test ./...`. The long suite, `make long`, sets LONG_TESTS=1 and runs every
 // test at its full size. A test that takes more than about a second should scale itself with

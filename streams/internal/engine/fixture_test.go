@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -163,9 +164,7 @@ type instance struct {
 	cancel, disconnect context.CancelFunc
 	done               chan struct{}
 	err                error
-
-	logLock sync.Mutex
-	log     strings.Builder
+	log                suite.Log
 }
 
 // start runs an instance. By default its session never expires within a test.
@@ -176,7 +175,7 @@ func (f *fixture) start(t *streams.Topology, c streams.Config) *instance {
 	c.Bootstrap, c.StateDir = f.cluster.Addrs(), cmp.Or(c.StateDir, f.TempDir())
 	c.SessionTimeout = cmp.Or(c.SessionTimeout, 2*waitMax)
 	c.CommitInterval = cmp.Or(c.CommitInterval, 10*time.Millisecond)
-	c.Logger = slog.New(slog.NewTextHandler(in, nil))
+	c.Logger = slog.New(slog.NewTextHandler(&in.log, nil))
 	dial := func(_ context.Context, protocol, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(network, protocol, address)
 		if err == nil {
@@ -200,19 +199,9 @@ func (f *fixture) start(t *streams.Topology, c streams.Config) *instance {
 	return in
 }
 
-func (in *instance) Write(p []byte) (int, error) {
-	in.logLock.Lock()
-	defer in.logLock.Unlock()
-	return in.log.Write(p)
-}
-
 func (in *instance) awaitLog(text string) {
 	in.f.Helper()
-	in.f.await("the log message "+text, func() bool {
-		in.logLock.Lock()
-		defer in.logLock.Unlock()
-		return strings.Contains(in.log.String(), text)
-	})
+	in.f.await("the log message "+text, func() bool { return strings.Contains(in.log.String(), text) })
 }
 
 // awaitTasks waits until the instance has exactly these tasks, none of them lagging.

@@ -64,7 +64,7 @@ func TestGuardCausesASnapshotOnlyIfChangesMayBeMissing(t *testing.T) {
 		h.sql("INSERT INTO items VALUES (4); DELETE FROM items WHERE id = 4")
 		h.open()
 		h.expect("items c {id:4,v:null}", "items d {id:4}", threeReads[0])
-		h.contains(&h.log, "rows deleted then get no event")
+		h.contains(h.log, "rows deleted then get no event")
 	}
 }
 
@@ -96,7 +96,7 @@ func TestRowFilterSurvivesANewKey(t *testing.T) {
 func TestGuardUsesOnlyItsOwnObjects(t *testing.T) {
 	const published = "SELECT count(*) FROM pg_publication_rel"
 	h := started(t, createItems+"CREATE SCHEMA odradek_guard; CREATE ROLE @_app")
-	h.contains(&h.log, "exists without an enabled event trigger")
+	h.contains(h.log, "exists without an enabled event trigger")
 	h.sql("DROP SCHEMA odradek_guard")
 	h.open()
 	h.sql("CREATE FUNCTION odradek_guard.repair(oid, oid) RETURNS int RETURN 0")

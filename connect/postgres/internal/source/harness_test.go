@@ -1,7 +1,6 @@
 package source
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -20,6 +19,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
 	"odradek/internal/testserver"
 )
@@ -54,7 +54,7 @@ type harness struct {
 	name     string // of the database and the slot
 	admin    *pgconn.PgConn
 	settings map[string]string
-	log      bytes.Buffer
+	log      *suite.Log // shared with copies of the harness
 
 	deployment string
 	suspended  []string
@@ -83,14 +83,14 @@ func newHarnessOn(
 		"database.hostname": "127.0.0.1", "database.port": strconv.Itoa(server.Port),
 		"database.user": server.User, "database.password": server.Password,
 		"database.dbname": h.name, "database.sslmode": "disable"}
-	h.deployment = "first"
+	h.deployment, h.log = "first", new(suite.Log)
 	h.set(settings...)
 	_, err := server.Query(ctx, "postgres", "CREATE DATABASE "+h.name)
 	h.check(err)
 	h.admin = h.session()
 	t.Cleanup(func() {
 		if h.close(); t.Failed() {
-			t.Log(&h.log)
+			t.Log(h.log)
 		}
 		// Drop the slot to make room for other tests. Ignore a failure: the exiting backend may still
 		// hold the slot.
@@ -170,7 +170,7 @@ func (h *harness) tryOpen(settings ...string) error {
 	task, err := Plugin().NewTask("test", h.settings)
 	h.check(err)
 	task.Offsets, task.Access = h.offsets, connect.UnrestrictedAccess()
-	task.Logger = slog.New(slog.NewTextHandler(&h.log, nil))
+	task.Logger = slog.New(slog.NewTextHandler(h.log, nil))
 	task.Deployment, task.Suspended, task.ClientOptions = h.deployment, h.suspended, h.client
 	parts := new(sync.Map)
 	h.parts, task.OnPart = parts, func(part string, cause error) {

@@ -171,8 +171,8 @@ func TestSignals(t *testing.T) {
 	h.signal("execute", "{")
 	h.signal("execute", `{"data-collections": ["items"]}`)
 	h.expect()
-	h.contains(&h.log, "its data is invalid")
-	h.contains(&h.log, "items matches no captured table")
+	h.contains(h.log, "its data is invalid")
+	h.contains(h.log, "items matches no captured table")
 }
 
 func TestChunksFollowTheOrderOfAnyKey(t *testing.T) {

@@ -37,7 +37,7 @@ func TestTableThatLosesItsKeyLeavesThePublicationUntilItHasOne(t *testing.T) {
 	h.survey()
 	h.expect(threeReads[0])
 	h.equal(h.faults(), "")
-	h.contains(&h.log, "rows deleted then get no event")
+	h.contains(h.log, "rows deleted then get no event")
 }
 
 func TestStateOfTheReleasedVersionIsAdoptedAndRepaired(t *testing.T) {
@@ -121,7 +121,7 @@ func TestSnapshotFollowsTheAdministratorsPublication(t *testing.T) {
 	h.open()
 	h.sql("INSERT INTO items VALUES (0, 'x'), (4, 'x'); DELETE FROM parts")
 	h.expect("items r {id:3}", "items c {id:4}")
-	h.contains(&h.log, "tables=public.one")
+	h.contains(h.log, "tables=public.one")
 }
 
 func TestPartitionedTables(t *testing.T) {

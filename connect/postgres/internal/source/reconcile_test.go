@@ -80,7 +80,7 @@ func TestReplacedTableWithoutATruncateEventIsALoss(t *testing.T) {
 	h := started(t, threeItems)
 	h.sql("DROP TABLE items;" + createItems + "INSERT INTO items VALUES (1, 'a')")
 	h.expectNext(threeReads[0])
-	h.contains(&h.log, "data was lost")
+	h.contains(h.log, "data was lost")
 }
 
 func TestChangesUnderATemporaryNameAreRepaired(t *testing.T) {
@@ -114,8 +114,8 @@ func TestNewTableWithoutAKeyRepeatsNoRow(t *testing.T) {
 func TestEntriesThatMatchNothingAreNamed(t *testing.T) {
 	h := started(t, createItems+"CREATE UNLOGGED TABLE carts ()",
 		"table.include.list=public.items,public.item,public.carts")
-	h.contains(&h.log, `entry=public.item cause="no table`)
-	h.contains(&h.log, `entry=public.carts cause="the table is unlogged`)
+	h.contains(h.log, `entry=public.item cause="no table`)
+	h.contains(h.log, `entry=public.carts cause="the table is unlogged`)
 	h.equal(strings.Count(h.log.String(), "entry="), 2)
 }
 
@@ -200,7 +200,7 @@ func TestSuspendedMessagesCatchUpExactlyOnce(t *testing.T) {
 		h.expectNext("db.message m {prefix:a}")
 		h.suspendNext()
 		h.expectNext("items c {id:1,v:null}")
-		h.contains(&h.log, "message.prefix.exclude.list")
+		h.contains(h.log, "message.prefix.exclude.list")
 		h.suspended = nil
 		h.open()
 		h.expectNext("db.message m {prefix:b}")
@@ -226,5 +226,5 @@ func TestMigrationsRepeatNoOutboxMessage(t *testing.T) {
 	h.sql(dropKey + "INSERT INTO items VALUES (4);" + addKey)
 	h.survey()
 	h.expect()
-	h.contains(&h.log, "outbox messages may be missing")
+	h.contains(h.log, "outbox messages may be missing")
 }

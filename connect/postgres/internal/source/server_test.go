@@ -21,7 +21,7 @@ func TestServerRestarts(t *testing.T) {
 	h.restart("wal_level=logical", "max_replication_slots=1",
 		"synchronous_standby_names=*", "synchronous_commit=local")
 	h.open()
-	h.contains(&h.log, "commits may wait for this connector")
+	h.contains(h.log, "commits may wait for this connector")
 	h.expect()
 	h.contains(h.tryOpen("snapshot.mode=always"), "raise max_replication_slots")
 	h.open("snapshot.mode=initial")

@@ -76,7 +76,7 @@ func TestValuesOutsideTheirSchema(t *testing.T) {
 	h.open()
 	h.sql("INSERT INTO t VALUES (1, 'NaN', '{ok,NULL}')")
 	h.expect("t c {id:1,n:null,m:[ok,null]}")
-	h.contains(&h.log, "set decimal.handling.mode=string")
+	h.contains(h.log, "set decimal.handling.mode=string")
 	h.sql("INSERT INTO t VALUES (2, 2, '{{ok}}')")
 	h.expect()
 	h.contains(h.faults(), "decode column public.t.m at LSN")
