@@ -74,8 +74,8 @@ lint:
 	$(GO) tool -modfile=tools.mod staticcheck ./...
 	$(GO) run ./cmd/tidy
 
-# The JavaScript and CSS of the console and the simulator's timeline: Biome, and TypeScript on the
-# JSDoc types. Both targets need Node.js and `npm ci`.
+# The JavaScript and CSS of the console, the simulator's timeline and the conformance clients: Biome,
+# and TypeScript on the JSDoc types. Both targets need Node.js and `npm ci`.
 fmt-js:
 	$(NPM) run fmt
 

@@ -8,11 +8,12 @@ const HEADER = "__value_schema_id";
 const [url, prefix, document] = process.argv.slice(2);
 const order = JSON.parse(document);
 const connect = () => new sr.SchemaRegistryClient({ baseURLs: [url] });
+/** @param {string} name */
 const text = (name) => fs.readFileSync(`${__dirname}/${name}`, "utf8");
 const descriptors = JSON.parse(text("descriptors.json"));
 const files = pb.createFileRegistry(pb.fromJson(FileDescriptorSetSchema, descriptors));
 
-/** @param {{format: string, topic: string, value: string, header?: string}} record */
+/** @param {{format: string, topic: string, message?: string, value: string, header?: string}} record */
 async function read(record) {
   const Deserializer = {
     AVRO: sr.AvroDeserializer,
@@ -28,12 +29,13 @@ async function read(record) {
 
 /**
  * @param {string} format
- * @param {sr.Serializer} serializer
+ * @param {{serialize(topic: string, value: object, headers: object): Promise<Buffer>}} serializer
  * @param {object} value
  * @param {string} [message] the name of a Protobuf message
  */
 async function write(format, serializer, value, message) {
   const topic = `${prefix}-${format}`;
+  /** @type {Record<string, Buffer>} */
   const headers = {};
   const bytes = await serializer.serialize(topic, value, headers);
   const header = headers[HEADER]?.toString("hex");
@@ -41,7 +43,7 @@ async function write(format, serializer, value, message) {
 }
 
 /**
- * @param {sr.Client} client
+ * @param {{register(subject: string, info: object): Promise<number>}} client
  * @param {string} schemaType
  * @param {string} extension
  * @param {string} name of the reference

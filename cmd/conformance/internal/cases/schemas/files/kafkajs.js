@@ -3,6 +3,7 @@ const fs = require("node:fs");
 const { SchemaRegistry } = require("@kafkajs/confluent-schema-registry");
 
 const [host, prefix, document] = process.argv.slice(2);
+/** @param {string} name */
 const text = (name) => fs.readFileSync(`${__dirname}/${name}`, "utf8");
 
 /** @param {{format: string, topic: string, value: string, header?: string}} record */
