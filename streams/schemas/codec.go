@@ -1,7 +1,6 @@
 package schemas
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -206,8 +205,8 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 		return value, task.Outage{Err: err}
 	case errors.Is(err, serde.ErrUnparsable):
 		return value, task.Unskippable(err)
-	case errors.Is(err, serde.ErrNoSchema), err != nil && bytes.HasPrefix(data, make([]byte, idBytes)):
-		return value, flow.SchemaError{Err: serde.ErrNoSchema} // no registry assigns the ID 0
+	case errors.Is(err, serde.ErrNoSchema):
+		return value, flow.SchemaError{Err: err}
 	case err != nil:
 		return value, c.schemaError(err)
 	}
@@ -281,12 +280,7 @@ func (c *Codec[T]) CheckCodec(key bool) error {
 }
 
 // SchemaHeader is for package streams. It returns the header that can replace the prefix.
-func (c *Codec[T]) SchemaHeader(key bool) string {
-	if key {
-		return serde.KeyHeader
-	}
-	return serde.ValueHeader
-}
+func (c *Codec[T]) SchemaHeader(key bool) string { return serde.HeaderName(key) }
 
 // CodecName is for package streams, which records it to detect a change of format.
 func (c *Codec[T]) CodecName(bool) string {

@@ -4,15 +4,40 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/internal/schema"
 )
 
-// The record headers that can name a schema. If one occurs several times, the last counts.
+// The record headers that can name a schema.
 const (
 	KeyHeader   = "__key_schema_id"
 	ValueHeader = "__value_schema_id"
 )
+
+// HeaderName returns the name of the header that can name the schema of a key or value.
+func HeaderName(key bool) string {
+	if key {
+		return KeyHeader
+	}
+	return ValueHeader
+}
+
+// recordHeader is the underlying type of each library's record header.
+type recordHeader = struct {
+	Key   string
+	Value []byte
+}
+
+// Header returns the value of the last header with that name, or nil.
+func Header[H ~recordHeader](headers []H, key bool) []byte {
+	for _, h := range slices.Backward(headers) {
+		if h := recordHeader(h); h.Key == HeaderName(key) {
+			return h.Value
+		}
+	}
+	return nil
+}
 
 const (
 	magicID   = 0

@@ -3,6 +3,7 @@ package serde
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"time"
@@ -61,7 +62,10 @@ func Subject(topic string, key bool) string {
 }
 
 // Open finds the schema of a key or value. The subject, which can be empty, selects the context.
-// The header is the value of the record's KeyHeader or ValueHeader, or nil.
+// The header is the result of Header.
+//
+// A prefix with the unknown ID 0 gives ErrNoSchema: small big-endian integers begin like that, and
+// registries number their schemas from 1.
 func (s *Serde) Open(ctx context.Context, subject string, data, header []byte) (Payload, error) {
 	frame := data
 	if header != nil {
@@ -72,7 +76,9 @@ func (s *Serde) Open(ctx context.Context, subject string, data, header []byte) (
 		return Payload{}, err
 	}
 	entry, err := s.identified(ctx, subject, name)
-	if err != nil {
+	if header == nil && name == (identifier{}) && errors.Is(err, schema.ErrNotFound) {
+		return Payload{}, ErrNoSchema
+	} else if err != nil {
 		return Payload{}, err
 	}
 	var indexes []int

@@ -79,6 +79,9 @@ func TestWireFormats(t *testing.T) {
 		{"00 00000001", "0e", `7`},
 		{"", "00 000000", "error: " + ErrNoSchema.Error()},
 		{"", "7b 00000001 0e", "error: " + ErrNoSchema.Error()},
+		{"", "00 00000000 000007", "error: " + ErrNoSchema.Error()},
+		{"00 00000000", "0e", "error: schema 0: " + schema.ErrNotFound.Error()},
+		{"00 00000009", "00 00000000", "error: schema 9: " + schema.ErrNotFound.Error()},
 		{"", "00 00000009 0e", "error: schema 9: " + schema.ErrNotFound.Error()},
 		{"", "00 00000002 0601", "error: schema 2: " + errIndexes.Error()},
 	} {

@@ -1,7 +1,6 @@
 package decode
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -93,24 +92,20 @@ func (d *Decoder) Record(
 	return &decoded, schemas, err
 }
 
-// idZero begins a small 64-bit integer, a common key. Registries number their schemas from 1.
-var idZero = make([]byte, 5)
-
 func (d *Decoder) part(
 	ctx context.Context, record *kgo.Record, isKey bool, data []byte,
 ) ([]byte, *recordjson.Schema, error) {
 	if data == nil {
 		return nil, nil, nil
 	}
-	subject, header := serde.Subject(record.Topic, isKey), Header(record, isKey)
+	subject, header := serde.Subject(record.Topic, isKey), serde.Header(record.Headers, isKey)
 	var payload serde.Payload
 	err := d.retry(ctx, func() (err error) {
 		payload, err = d.serde.Open(ctx, subject, data, header)
 		return err
 	})
 	switch {
-	case header == nil && errors.Is(err, serde.ErrNoSchema),
-		header == nil && errors.Is(err, schema.ErrNotFound) && bytes.HasPrefix(data, idZero):
+	case header == nil && errors.Is(err, serde.ErrNoSchema):
 		return data, nil, nil
 	case header == nil && data[0] == 0 && !schema.Outage(err): // an ID, not a GUID
 		d.checkContext(ctx, subject)
@@ -154,24 +149,6 @@ func (d *Decoder) retry(ctx context.Context, attempt func() error) error {
 		limit = time.Duration(1<<63 - 1)
 	}
 	return d.registry.Retry(ctx, limit, d.BeforeWait, attempt)
-}
-
-// HeaderName returns the name of the header that can identify the schema of a key or value.
-func HeaderName(isKey bool) string {
-	if isKey {
-		return serde.KeyHeader
-	}
-	return serde.ValueHeader
-}
-
-// Header returns the value of the last header with that name, or nil.
-func Header(record *kgo.Record, isKey bool) (value []byte) {
-	for _, h := range record.Headers {
-		if h.Key == HeaderName(isKey) {
-			value = h.Value
-		}
-	}
-	return value
 }
 
 // fail returns the error for a key or value, or reports it and returns nil if raw data is accepted.

@@ -16,7 +16,6 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/decode"
 	"odradek/cmd/odradek/internal/schemafile"
 	"odradek/internal/app/admin/recordjson"
 	"odradek/internal/schema"
@@ -89,7 +88,7 @@ func (o *produce) checkSchemas(command *cobra.Command) error {
 }
 
 func (e *encoder) isKey() bool    { return e.part == "key" }
-func (e *encoder) header() string { return decode.HeaderName(e.isKey()) }
+func (e *encoder) header() string { return serde.HeaderName(e.isKey()) }
 
 func (e *encoder) parseSpec(flag string) error {
 	digits, isID := strings.CutPrefix(e.spec, "id:")
@@ -206,7 +205,7 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 	case e.spec == "" || entry == nil && !isNamed:
 		return e.missing(isNamed)
 	case entry == nil:
-		header = decode.Header(record, e.isKey())
+		header = serde.Header(record.Headers, e.isKey())
 		if entry, err = e.lookup(named.ID, header); err != nil {
 			return err
 		}

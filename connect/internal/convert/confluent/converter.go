@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"odradek/connect"
@@ -150,9 +149,9 @@ func (c *converter) decode(
 	if raw == nil {
 		return v, nil
 	}
-	payload, err := c.lookups(topic).Open(ctx, "", raw, c.header(headers))
+	payload, err := c.lookups(topic).Open(ctx, "", raw, serde.Header(headers, c.role.Key))
 	if err != nil {
-		return v, c.explain(err, raw)
+		return v, c.explain(err)
 	}
 	b := c.bind(payload.Entry, payload.Message)
 	if b.err != nil {
@@ -173,28 +172,12 @@ func (c *converter) decode(
 	return data.Value{Schema: b.acyclic, Data: value}, err
 }
 
-// header returns the header that names the schema, or nil.
-func (c *converter) header(headers []connect.Header) []byte {
-	name := serde.ValueHeader
-	if c.role.Key {
-		name = serde.KeyHeader
-	}
-	for _, h := range slices.Backward(headers) {
-		if h.Key == name {
-			return h.Value
-		}
-	}
-	return nil
-}
-
 // explain classifies a failure to find the schema of a record. An unknown ID is not held against
-// the record, because a wrong, new or restored registry knows none of a topic's IDs. No registry
-// assigns the ID 0, with which small big-endian integers begin.
-func (c *converter) explain(err error, raw []byte) error {
-	switch zeros := make([]byte, 5); {
-	case errors.Is(err, serde.ErrNoSchema),
-		errors.Is(err, schema.ErrNotFound) && len(raw) >= len(zeros) && slices.Equal(raw[:5], zeros):
-		return fmt.Errorf("%w; use the converter that matches the topic's format", serde.ErrNoSchema)
+// the record, because a wrong, new or restored registry knows none of a topic's IDs.
+func (c *converter) explain(err error) error {
+	switch {
+	case errors.Is(err, serde.ErrNoSchema):
+		return fmt.Errorf("%w; use the converter that matches the topic's format", err)
 	case errors.Is(err, schema.ErrNotFound):
 		return c.unusable(fmt.Errorf("%w; check that %s is the registry of the topic's producers",
 			err, urlSetting))

@@ -79,6 +79,10 @@ func TestSchemaInHeader(t *testing.T) {
 	if got := show(sink.Decode(t.Context(), raw[5:], "t", headers)); got != `string "x"` {
 		t.Error(got)
 	}
+	guid[1]++ // an unknown schema, whose payload looks like the ID 0
+	if _, err := sink.Decode(t.Context(), make([]byte, 8), "t", headers); classOf(err) != "schema" {
+		t.Error(err)
+	}
 }
 
 func classOf(err error) string {

@@ -41,15 +41,11 @@ type frame struct {
 
 // frameOf returns the "key" or "value" of a record.
 func frameOf(record *kgo.Record, part string) frame {
-	f := frame{part: part, subject: serde.Subject(record.Topic, part == "key"), data: record.Value}
-	name := serde.ValueHeader
-	if part == "key" {
-		f.data, name = record.Key, serde.KeyHeader
-	}
-	for _, h := range record.Headers {
-		if h.Key == name {
-			f.header = h.Value
-		}
+	key := part == "key"
+	f := frame{part: part, subject: serde.Subject(record.Topic, key), data: record.Value,
+		header: serde.Header(record.Headers, key)}
+	if key {
+		f.data = record.Key
 	}
 	return f
 }
