@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,7 +41,7 @@ var connectionSettings = append([]connect.Setting{
 
 // clientConfig validates the settings of the connection, without I/O.
 func clientConfig(config connect.Config) (client.Config, error) {
-	c := client.Config{URLs: config.String(urlSetting),
+	c := client.Config{URLs: registryURLs(config),
 		Timeout: config.Duration("http.read.timeout.ms"),
 		Token:   strings.TrimSpace(config.String(bearerToken))}
 	invalid := func(name, message string) (client.Config, error) {
@@ -63,6 +64,20 @@ func clientConfig(config connect.Config) (client.Config, error) {
 		return invalid("http.connect.timeout.ms", "must be positive")
 	}
 	return c, nil
+}
+
+// registryURLs returns the URLs. With a trust store or a key store, their default scheme is https.
+func registryURLs(config connect.Config) string {
+	hasStore := slices.ContainsFunc(
+		[]string{"truststore.location", "truststore.certificates", "keystore.location", "keystore.key"},
+		func(name string) bool { return config.String(clientPrefix+"ssl."+name) != "" })
+	urls := strings.Split(config.String(urlSetting), ",")
+	for i, u := range urls {
+		if hasStore && !strings.Contains(u, "://") {
+			urls[i] = "https://" + strings.TrimSpace(u)
+		}
+	}
+	return strings.Join(urls, ",")
 }
 
 // Open implements convert.Remote.
