@@ -62,10 +62,6 @@ func New(config Config) (*Client, error) {
 	}
 	c := &Client{context: contextOf(urls[0])}
 	for _, u := range urls {
-		if contextOf(u) != c.context { // a failover would change the meaning of each ID
-			return nil, errors.New("the schema registry URLs select different contexts; " +
-				"end each with the same /contexts/.NAME")
-		}
 		instance, err := sr.NewClient(append(options, sr.URLs(u.String()))...)
 		if err != nil {
 			return nil, err
@@ -99,6 +95,10 @@ func ParseURLs(list string) (urls []*url.URL, err error) {
 				"https://host:8081; separate several with commas")
 		}
 		urls = append(urls, u)
+		if contextOf(u) != contextOf(urls[0]) { // a failover would change the meaning of each ID
+			return nil, errors.New("the schema registry URLs select different contexts; " +
+				"end each with the same /contexts/.NAME")
+		}
 	}
 	return urls, nil
 }

@@ -173,6 +173,7 @@ func TestInvalidSettings(t *testing.T) {
 		"schema.registry.url=":                                   "required",
 		"schema.registry.url=mock://a":                           "has the form",
 		"schema.registry.ssl.truststore.locaton=a":               "spelling",
+		"schema.registry.url=a,a/contexts/.b":                    "different contexts",
 		"basic.auth.credentials.source=USER_INFO":                "USER:PASSWORD",
 		"basic.auth.credentials.source=SASL_INHERIT":             "unsupported value",
 		"bearer.auth.client.id=a":                                "only bearer.auth.token",
