@@ -50,10 +50,10 @@ type bindingKey struct {
 // writer is the subject and the definition for the records of one schema in one topic.
 type writer struct {
 	serde.Writer
-	lookups *lookups
-	name    string // of the message
-	last    *binding
-	err     error
+	topic string
+	name  string // of the message
+	last  *binding
+	err   error
 }
 
 // binding is a message of a registered schema.
@@ -121,9 +121,9 @@ func (c *converter) define(key textKey) *writer {
 	if w := c.byText[key]; w != nil {
 		return w
 	}
-	w := &writer{name: key.name, Writer: serde.Writer{Definition: schema.Definition{Text: key.text},
-		Register: c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
-	w.lookups = c.lookups(key.topic)
+	w := &writer{topic: key.topic, name: key.name, Writer: serde.Writer{
+		Definition: schema.Definition{Text: key.text},
+		Register:   c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
 	if c.kind != schema.Avro { // old registries know no other type, and reject the field
 		w.Type = c.kind
 	}

@@ -87,13 +87,13 @@ func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
 }
 
 func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, err error) {
-	switch {
+	switch lookups := c.lookups(w.topic); {
 	case c.id >= 0 && !c.role.Sink:
-		entry, err = w.lookups.ByID(ctx, w.Subject, c.id)
+		entry, err = lookups.ByID(ctx, w.Subject, c.id)
 	case c.latest:
-		entry, err = w.lookups.ByVersion(ctx, w.Subject, schema.Latest)
+		entry, err = lookups.ByVersion(ctx, w.Subject, schema.Latest)
 	default:
-		entry, err = w.lookups.ByWriter(ctx, &w.Writer)
+		entry, err = lookups.ByWriter(ctx, &w.Writer)
 	}
 	switch {
 	case errors.Is(err, schema.ErrNotFound):
