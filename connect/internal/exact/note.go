@@ -92,9 +92,9 @@ func (notes Notes) Unchanged(row data.Value, path ...string) (names []string) {
 }
 
 // isFiller reports whether v is what a missing field becomes when a record is converted to another
-// schema: null, the field's default, or Protobuf's empty list.
+// schema: null, the field's default, or Protobuf's zero value.
 func isFiller(v data.Value) bool {
-	list, isList := v.Data.([]any)
-	return v.Data == nil || isList && len(list) == 0 ||
+	value := reflect.ValueOf(v.Data)
+	return v.Data == nil || value.IsZero() || value.Kind() == reflect.Slice && value.Len() == 0 ||
 		v.Schema != nil && reflect.DeepEqual(v.Data, v.Schema.Default)
 }

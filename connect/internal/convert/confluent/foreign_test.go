@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/exact"
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"
 )
@@ -300,5 +301,39 @@ func TestSchemaThatExpandsExponentially(t *testing.T) {
 	}
 	if _, err := f.encode(schema.Avro, selectLatest, data.Value{Data: data.Map{}}); err != nil {
 		t.Error(err)
+	}
+}
+
+// The PostgreSQL sink must not write what an omitted TOAST column has become.
+func TestOmittedColumnsStayUnchanged(t *testing.T) {
+	columns := []string{"text", "blob", "list", "pairs"}
+	var notes exact.Notes
+	for _, name := range columns {
+		notes = append(notes, exact.Note{Path: []string{exact.Value, name}, Unchanged: true})
+	}
+	for kind, text := range map[schema.Type]string{
+		schema.Avro: `{"type":"record","name":"R","fields":[{"name":"id","type":"int"},
+			{"name":"text","type":["string","null"],"default":""},
+			{"name":"blob","type":"bytes","default":"b"},
+			{"name":"list","type":{"type":"array","items":"int"},"default":[1]},
+			{"name":"pairs","type":{"type":"map","values":"int"},"default":{"k":1,"a":2}}]}`,
+		schema.Protobuf: `syntax = "proto3"; message R { int32 id = 1; string text = 2; bytes blob = 3;
+			repeated int32 list = 4; map<string, string> pairs = 5; }`,
+		schema.JSON: `{"type":"object","properties":{"id":{"type":"integer"},
+			"text":{"type":"string","default":"a"},"blob":{"default":{"k":1,"a":2}},
+			"list":{"type":"array","items":{"type":"integer"},"default":[1]},
+			"pairs":{"type":"object","additionalProperties":{"type":"integer"},"default":{"k":1,"a":2}}}}`,
+	} {
+		f := newFixture(t)
+		f.register(kind, text)
+		raw, err := f.encode(kind, selectLatest,
+			envelope(t, `{"type":"struct","fields":[{"field":"id","type":"int32"}]}`, `{"id":1}`))
+		f.check(err)
+		for _, settings := range []string{"", selectLatest} {
+			row, err := f.decode(kind, settings, raw)
+			if got := notes.Unchanged(row, exact.Value); len(got) != len(columns) {
+				t.Errorf("%s %s: only %q are unchanged in %s", kind, settings, got, show(row, err))
+			}
+		}
 	}
 }
