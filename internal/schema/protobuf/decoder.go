@@ -25,6 +25,8 @@ type decoder struct {
 	*types
 	free   int // of schema.DecodedBytesMax
 	sawAny bool
+	// mayLack is set once a required field can be missing. The check for that is slow.
+	mayLack bool
 }
 
 func newDecoder(t *types) *decoder { return &decoder{types: t, free: schema.DecodedBytesMax} }
@@ -52,8 +54,8 @@ func (d *decoder) unmarshal(
 	if err != nil {
 		return nil, plain(err)
 	}
-	if proto.CheckInitialized(m) != nil { // its error names a random one of the missing fields
-		return nil, walk(m, checkRequired)
+	if d.mayLack && proto.CheckInitialized(m) != nil {
+		return nil, walk(m, checkRequired) // the library names a random one of the missing fields
 	}
 	return m, nil
 }
@@ -72,6 +74,8 @@ func (d *decoder) scan(t protoreflect.MessageDescriptor, b []byte, depth int) er
 		return errRecordNesting
 	}
 	d.sawAny = d.sawAny || t.FullName() == anyName
+	// An entry without a value stands for an empty message, which is not scanned.
+	d.mayLack = d.mayLack || t.RequiredNumbers().Len() > 0 || t.IsMapEntry()
 	d.free -= messageBytes
 	for i, fields := 0, t.Fields(); i < fields.Len(); i++ {
 		if d.free--; !fields.Get(i).HasPresence() {

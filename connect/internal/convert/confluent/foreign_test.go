@@ -337,3 +337,22 @@ func TestOmittedColumnsStayUnchanged(t *testing.T) {
 		}
 	}
 }
+
+func TestProtobufRequiredFields(t *testing.T) {
+	const inner = ` message I { required int32 n = 1; }`
+	for _, c := range []struct{ fields, document, payload string }{
+		{`required int32 a = 1;`, `{}`, ""},
+		{`optional I a = 1;`, `{"a":{}}`, "\x0a\x00"},
+		{`map<string, I> a = 1;`, `{"a":{"":{}}}`, "\x0a\x00"},
+	} {
+		f := newFixture(t)
+		f.register(schema.Protobuf, `syntax = "proto2"; message R {`+c.fields+`}`+inner)
+		_, writeErr := f.encode(schema.Protobuf, selectLatest, envelope(t, "null", c.document))
+		_, readErr := f.decode(schema.Protobuf, "", []byte("\x00\x00\x00\x00\x01\x00"+c.payload))
+		for _, err := range []error{writeErr, readErr} {
+			if !matches(fmt.Sprint("error: ", err), "error: required field") {
+				t.Errorf("%s: got %v", c.fields, err)
+			}
+		}
+	}
+}

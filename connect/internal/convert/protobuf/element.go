@@ -38,6 +38,7 @@ var errRange = errors.New("the number is out of the range of its type")
 func (c *codec) element(f protoreflect.FieldDescriptor, params map[string]string) element {
 	switch f.Kind() {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
+		c.hasRequired = c.hasRequired || f.Message().RequiredNumbers().Len() > 0
 		return c.wellKnown(f.Message(), params)
 	case protoreflect.EnumKind:
 		return c.enum(f.Enum())

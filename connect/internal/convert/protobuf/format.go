@@ -94,14 +94,17 @@ type codec struct {
 	message  *protobuf.Message
 	root     element
 	messages map[protoreflect.FullName]element
-	budget   mapping.Budget // of the payload being decoded
+	// hasRequired is set if a message has a required field. The check for those is slow.
+	hasRequired bool
+	budget      mapping.Budget // of the payload being decoded
 }
 
 // Compile implements mapping.Format.
 func (f format) Compile(m schema.Message) (mapping.Codec, error) {
 	c := &codec{format: f, message: m.(*protobuf.Message),
 		messages: map[protoreflect.FullName]element{}}
-	if d := c.message.Descriptor(); isWrapper(d) {
+	d := c.message.Descriptor()
+	if c.hasRequired = d.RequiredNumbers().Len() > 0; isWrapper(d) {
 		c.root = c.wrapper(d, nil)
 	} else {
 		c.root = c.structure(d)
@@ -119,7 +122,8 @@ func (c *codec) Append(dst []byte, v any) ([]byte, error) {
 		return nil, err
 	}
 	// A key's bytes determine its partition.
-	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(dst, value.Message().Interface())
+	options := proto.MarshalOptions{Deterministic: true, AllowPartial: !c.hasRequired}
+	return options.MarshalAppend(dst, value.Message().Interface())
 }
 
 // Decode implements mapping.Codec.

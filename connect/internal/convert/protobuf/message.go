@@ -153,7 +153,7 @@ func (c *codec) field(d protoreflect.FieldDescriptor) field {
 
 // repeated converts a list or a map of e.
 func repeated(d protoreflect.FieldDescriptor, e element) element {
-	item := mapping.Optional(e.schema)
+	item, blank := mapping.Optional(e.schema), dynamicpb.NewMessage(d.ContainingMessage())
 	list := element{&data.Schema{Type: data.TypeArray, Value: item},
 		func(v value, _ *data.Schema) (_ any, err error) {
 			items := itemsOf(d, v)
@@ -164,7 +164,7 @@ func repeated(d protoreflect.FieldDescriptor, e element) element {
 			return elements, err
 		},
 		func(v any) (value, error) {
-			container := dynamicpb.NewMessage(d.ContainingMessage()).NewField(d)
+			container := blank.NewField(d)
 			for _, element := range v.([]any) {
 				if element == nil {
 					return value{}, errors.New("a Protobuf list cannot contain null")
