@@ -2,7 +2,6 @@ package auth
 
 import (
 	"context"
-	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"log/slog"
@@ -57,7 +56,7 @@ type Authenticator struct {
 	options  Options
 	lifetime context.Context
 	stop     context.CancelFunc
-	salt     []byte
+	salt     string
 	// byClient and byAccount limit the number of different credentials that are rejected. A client
 	// that repeats an outdated password therefore does not lock out others at its address.
 	byClient, byAccount *httpguard.Throttle
@@ -71,12 +70,13 @@ type Authenticator struct {
 	mechanismsExpire time.Time
 }
 
-// sessionKey is the salted hash of an Authorization header.
+// sessionKey is the salted hash of an Authorization header. It never leaves the process, so it
+// need not be an HMAC.
 type sessionKey [sha256.Size]byte
 
 // New returns an authenticator without contacting the cluster. The caller must call Close.
 func New(o Options) *Authenticator {
-	a := &Authenticator{options: o, salt: []byte(rand.Text()), sessions: map[sessionKey]*session{},
+	a := &Authenticator{options: o, salt: rand.Text(), sessions: map[sessionKey]*session{},
 		byClient:  httpguard.NewThrottle(50, time.Second),
 		byAccount: httpguard.NewThrottle(5, time.Minute),
 		attempts:  make(chan struct{}, exchangesMax), renewals: make(chan struct{}, exchangesMax)}
@@ -118,9 +118,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, r *http.Request) (*Use
 	} else if u.given.User, u.given.Password, basic = r.BasicAuth(); !basic {
 		return nil, errNoCredentials
 	}
-	hash := hmac.New(sha256.New, a.salt)
-	hash.Write([]byte(header))
-	key := sessionKey(hash.Sum(nil))
+	key := sessionKey(sha256.Sum256([]byte(a.salt + header)))
 	u.session = a.session(key)
 	if u.verdict = u.session.current(a.options.Now()); u.verdict == nil {
 		if err := u.session.lock(ctx); err != nil {
