@@ -1,7 +1,6 @@
 package api
 
 import (
-	"context"
 	"log/slog"
 	"net/http"
 	"time"
@@ -42,6 +41,7 @@ type Handler struct {
 	origins             http.CrossOriginProtection
 	requests, transfers chan struct{}
 	counts              counts
+	encodings           encodings
 }
 
 // New returns a handler.
@@ -55,16 +55,15 @@ func New(o Options) *Handler {
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
-	ctx, cancel := context.WithTimeout(r.Context(), Timeout)
-	defer cancel()
+	start, header := time.Now(), w.Header()
+	header["X-Content-Type-Options"], header["Cache-Control"] = noSniff, noStore
+	ctx := &lazyTimeout{parent: r.Context(), deadline: start.Add(Timeout)}
+	defer ctx.stop()
 	q := &request{Request: r, handler: h, registry: h.options.Registry, ctx: ctx, writer: w}
 	if q.serveMonitoring() {
 		return
 	}
 	defer q.releaseTransfer()
-	start := time.Now()
 	body, err := q.serve()
 	h.counts.add(q.respond(body, err), time.Since(start))
 }
@@ -82,7 +81,10 @@ func (q *request) serve() (body any, err error) {
 	if err := q.match(); err != nil {
 		return nil, err
 	}
-	if err := q.read(); err != nil {
+	if err := q.parseQuery(); err != nil {
+		return nil, err
+	}
+	if err := q.readBody(); err != nil {
 		return nil, err
 	}
 	if q.variable("{id}") == "" || q.query.Get("format") != "" {

@@ -49,8 +49,11 @@ type request struct {
 	transferring  bool
 }
 
-// read validates the query and receives the body.
-func (q *request) read() (err error) {
+// parseQuery validates the query, and sets the fields that come from it.
+func (q *request) parseQuery() (err error) {
+	if q.limit = -1; q.URL.RawQuery == "" {
+		return nil
+	}
 	if q.query, err = url.ParseQuery(q.URL.RawQuery); err != nil {
 		return state.Errorf(http.StatusBadRequest, "invalid query: %v", err)
 	}
@@ -63,9 +66,12 @@ func (q *request) read() (err error) {
 	if q.offset, err = q.number("offset", 0); err != nil {
 		return err
 	}
-	if q.limit, err = q.number("limit", -1); err != nil {
-		return err
-	}
+	q.limit, err = q.number("limit", q.limit)
+	return err
+}
+
+// readBody receives the body, if the method has one.
+func (q *request) readBody() (err error) {
 	if q.Method != http.MethodPost && q.Method != http.MethodPut {
 		return nil
 	}

@@ -15,6 +15,14 @@ import (
 
 const mediaType = "application/vnd.schemaregistry.v1+json"
 
+// The values of headers, which all responses share.
+var (
+	noSniff      = []string{"nosniff"}
+	noStore      = []string{"no-store"}
+	registryJSON = []string{mediaType}
+	plainJSON    = []string{"application/json"}
+)
+
 // The bodies that respond does not simply marshal.
 type (
 	// text is a schema's text.
@@ -34,10 +42,10 @@ func (q *request) respond(body any, err error) (status int) {
 	if err != nil {
 		status, body = q.describe(err)
 	}
-	w.Header().Set("Content-Type", mediaType)
+	w.Header()["Content-Type"] = registryJSON
 	if accept := q.Header.Get("Accept"); !strings.Contains(accept, mediaType) &&
 		(strings.Contains(accept, "application/json") || strings.Contains(accept, "text/html")) {
-		w.Header().Set("Content-Type", "application/json")
+		w.Header()["Content-Type"] = plainJSON
 	}
 	if body == (noContent{}) {
 		status = http.StatusNoContent
@@ -48,6 +56,8 @@ func (q *request) respond(body any, err error) (status int) {
 	case noContent:
 	case text:
 		_, _ = io.WriteString(w, string(body))
+	case *versionBody:
+		_, _ = w.Write(q.handler.encodings.encode(body))
 	case versionList:
 		_, err = io.WriteString(w, "[")
 		for i := 0; i < len(body) && err == nil; i++ {
@@ -103,7 +113,7 @@ type versionBody struct {
 }
 
 // present returns a version with the fields that the client accepts.
-func (q *request) present(v state.Version) versionBody {
+func (q *request) present(v state.Version) *versionBody {
 	if !q.acceptsNewFields() {
 		v.GUID, v.Deleted = "", false
 	}
@@ -115,7 +125,7 @@ func (q *request) present(v state.Version) versionBody {
 		}
 		v.References = references
 	}
-	return versionBody{Version: v.Version, Deleted: v.Deleted}
+	return &versionBody{Version: v.Version, Deleted: v.Deleted}
 }
 
 // formatted applies the parameter format to a version's text. Clients send the same format for
