@@ -18,11 +18,22 @@ const (
 	brokerPercentMax = 400
 	// runtimeBytes allows for the runtime's own memory, which counts towards the soft limit.
 	runtimeBytes = 16 << 20
+	// registryHeadroomBytes replaces headroomBytes in a schema registry. Its heap is mostly text,
+	// which is cheap to collect.
+	registryHeadroomBytes = 48 << 20
 )
 
 // TuneBroker adapts the collector to the live heap after every collection, until done is closed.
 // memoryBytes is the memory limit of the process, or 0. GOGC and GOMEMLIMIT take precedence.
 func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
+	tune(done, log, memoryBytes, headroomBytes)
+}
+
+// TuneRegistry is like TuneBroker for a schema registry. It sets no memory limit.
+func TuneRegistry(done <-chan struct{}) { tune(done, nil, 0, registryHeadroomBytes) }
+
+// tune uses log only if memoryBytes is positive.
+func tune(done <-chan struct{}, log env.Log, memoryBytes, headroom int64) {
 	limited, warned := memoryBytes > 0 && os.Getenv("GOMEMLIMIT") == "", false
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"},
 		{Name: "/memory/classes/heap/stacks:bytes"}}
@@ -32,7 +43,7 @@ func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
 		metrics.Read(samples)
 		live := int64(samples[0].Value.Uint64() + samples[1].Value.Uint64())
 		// SetGCPercent and SetMemoryLimit stop the world, so call them only when the value changes.
-		if next := brokerPercent(live); next != percent {
+		if next := growthPercent(live, headroom); next != percent {
 			percent = next
 			SetGCPercent(percent)
 		}
@@ -53,8 +64,8 @@ func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
 	}
 }
 
-func brokerPercent(liveBytes int64) int {
-	return int(min(max(100*headroomBytes/max(liveBytes, 1), brokerPercentMin), brokerPercentMax))
+func growthPercent(liveBytes, headroom int64) int {
+	return int(min(max(100*headroom/max(liveBytes, 1), brokerPercentMin), brokerPercentMax))
 }
 
 // softLimit returns the runtime's soft memory limit, which leaves most of the memory to off-heap

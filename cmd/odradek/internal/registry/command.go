@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cmdline"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/gctune"
 	"odradek/core/env"
 	"odradek/internal/app/saslcheck"
 	"odradek/internal/logging"
@@ -79,6 +80,7 @@ func run(ctx context.Context, o *options, k *connection.Connector, log *logging.
 		return err
 	}
 	defer server.Close()
+	go gctune.TuneRegistry(ctx.Done())
 	var brokers *saslcheck.Verifier
 	if k.Security.SASL != nil {
 		brokers = &saslcheck.Verifier{Seeds: seeds, Dial: k.DialTransport, Timeout: k.Timeout}
