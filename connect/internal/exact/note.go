@@ -3,7 +3,6 @@ package exact
 import (
 	"encoding/json"
 	"hash/crc32"
-	"reflect"
 	"slices"
 	"sync"
 
@@ -89,12 +88,4 @@ func (notes Notes) Unchanged(row data.Value, path ...string) (names []string) {
 		}
 	}
 	return names
-}
-
-// isFiller reports whether v is what a missing field becomes when a record is converted to another
-// schema: null, the field's default, or Protobuf's zero value.
-func isFiller(v data.Value) bool {
-	value := reflect.ValueOf(v.Data)
-	return v.Data == nil || value.IsZero() || value.Kind() == reflect.Slice && value.Len() == 0 ||
-		v.Schema != nil && reflect.DeepEqual(v.Data, v.Schema.Default)
 }

@@ -9,6 +9,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
+	"odradek/connect/internal/exact"
 	"odradek/internal/schema/avro"
 )
 
@@ -66,10 +67,10 @@ func annotated(t *avro.Type) *data.Schema {
 			s.Name = cmp.Or(s.Name, t.Name)
 		}
 	}
-	switch exact, _ := t.Props.Text("connect.type"); {
-	case t.Kind == avro.Int && exact == "int8":
+	switch narrow, _ := t.Props.Text("connect.type"); {
+	case t.Kind == avro.Int && narrow == "int8":
 		s.Type = data.TypeInt8
-	case t.Kind == avro.Int && exact == "int16":
+	case t.Kind == avro.Int && narrow == "int16":
 		s.Type = data.TypeInt16
 	}
 	if doc, ok := t.Props.Text("connect.doc"); ok {
@@ -114,14 +115,21 @@ func (x *translator) field(f *avro.Field) *data.Schema {
 		s.Parameters = nil
 		addParameters(s, f.Props)
 	}
-	// Transforms replace a null with the default of its schema, but Avro's default stands only for a
-	// missing field.
-	if f.Default == nil || s.Optional && !x.isTarget && t.Props.Get("connect.default") == nil {
+	if f.Default == nil {
 		return s
 	}
 	x.defaults = append(x.defaults, func() {
-		if payload, err := f.DefaultPayload(); err == nil { // registries accept invalid defaults
-			s.Default, _ = newReader(payload).value(f.Type, s)
+		payload, err := f.DefaultPayload()
+		if err != nil { // registries accept invalid defaults
+			return
+		}
+		// Transforms replace a null with the default of its schema, but Avro's default stands only for a
+		// missing field.
+		v, _ := newReader(payload).value(f.Type, s)
+		if !s.Optional || x.isTarget || t.Props.Get("connect.default") != nil {
+			s.Default = v
+		} else if v != nil {
+			exact.MarkFiller(s, v)
 		}
 	})
 	return s

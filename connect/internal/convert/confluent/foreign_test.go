@@ -313,9 +313,9 @@ func TestOmittedColumnsStayUnchanged(t *testing.T) {
 	}
 	for kind, text := range map[schema.Type]string{
 		schema.Avro: `{"type":"record","name":"R","fields":[{"name":"id","type":"int"},
-			{"name":"text","type":["string","null"],"default":""},
+			{"name":"text","type":["string","null"],"default":"a"},
 			{"name":"blob","type":"bytes","default":"b"},
-			{"name":"list","type":{"type":"array","items":"int"},"default":[1]},
+			{"name":"list","type":[{"type":"array","items":"int"},"null"],"default":[1]},
 			{"name":"pairs","type":{"type":"map","values":"int"},"default":{"k":1,"a":2}}]}`,
 		schema.Protobuf: `syntax = "proto3"; message R { int32 id = 1; string text = 2; bytes blob = 3;
 			repeated int32 list = 4; map<string, string> pairs = 5; }`,
