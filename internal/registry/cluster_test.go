@@ -388,6 +388,34 @@ func TestRestoreDuringPause(t *testing.T) {
 	}
 }
 
+// staleGateway lists the offsets of a longer topic once, as a broker does that still has a deleted
+// topic of the same name.
+type staleGateway struct {
+	gateway.Gateway
+	listed bool
+}
+
+func (g *staleGateway) ListOffsets(
+	b gateway.Boundary, partitions []gateway.TopicPartition,
+) ([]int64, error) {
+	offsets, err := g.Gateway.ListOffsets(b, partitions)
+	if err == nil && b == gateway.LastStableOffset && !g.listed {
+		offsets[0], g.listed = offsets[0]+1000, true
+	}
+	return offsets, err
+}
+
+func TestLoadOfATopicThatEndsEarly(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.register(s.open(), "a", 1)
+	follower := instance.NewFollower(&staleGateway{Gateway: s.admin},
+		instance.Config{Timeout: s.timeout})
+	defer follower.Close()
+	s.await(func() error { _, err := follower.CatchUp(instance.Offsets{}); return err })
+	must(follower.Snapshot().State.ByID("", 1))
+}
+
 // TestRestoreWithARestartedInstance lets an instance without memory write to the restored topics.
 func TestRestoreWithARestartedInstance(t *testing.T) {
 	t.Parallel()
@@ -410,6 +438,9 @@ func TestRestoreWithARestartedInstance(t *testing.T) {
 	g.pause = time.Minute
 	s.await(catchUp)
 	s.awaitLog(`decoded wrongly" topic=_schemas id=1 old_subject=lost`)
+	s.register(r, "new", 8) // after the survivor's load
+	s.await(catchUp)
+	s.awaitLog(`decoded wrongly" topic=_schemas id=2 old_subject=lost`)
 
 	// The survivor does not wait for a quiet interval.
 	writer := instance.NewWriter(g, survivor, config)

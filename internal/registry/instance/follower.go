@@ -26,6 +26,10 @@ type Follower struct {
 	loadStart time.Time
 	earlier   *state.State
 	snapshot  *Snapshot
+	// replaced is the state before a reload, until the topic has the highest IDs again. Until then,
+	// an instance that does not remember them can assign them.
+	replaced *state.State
+	reported map[string]bool // the versions of replaced whose ID has another schema
 
 	contact      time.Time // when the last successful probe ended
 	startChecked time.Time
@@ -122,6 +126,13 @@ func (f *Follower) probe() (Offsets, error) {
 	if err != nil {
 		return Offsets{}, err
 	}
+	for i, end := range ends {
+		// The awaited offset is that of an earlier topic with this name, or from before a restore.
+		if t := &f.tails[i]; f.reader != nil && max(t.next, end) < t.stable {
+			f.discard(fmt.Errorf("topic %s no longer reaches offset %d", t.Topic, t.stable))
+			return f.probe()
+		}
+	}
 	if f.reader == nil {
 		err = f.beginLoad(topics, Offsets(starts), Offsets(ends))
 	} else if !f.verifyAfterOutage() && (f.tails[0].verifying || f.tails[1].verifying) &&
@@ -216,6 +227,12 @@ func (f *Follower) publish() {
 		return
 	} else if !f.live() {
 		f.reportLoad(schemas)
+		if f.replaced == nil && f.snapshot != nil {
+			f.replaced, f.reported = f.snapshot.State, map[string]bool{}
+		}
+	}
+	if f.replaced != nil {
+		f.reportReassigned(schemas.state)
 	}
 	f.snapshot = &Snapshot{State: schemas.state, ids: ids.state, earlier: f.earlier,
 		topicIDs: [...][16]byte{schemas.id, ids.id}, next: f.position(), load: f.loads,
@@ -235,13 +252,22 @@ func (f *Follower) reportLoad(t *tail) {
 		logger.Warn("the topic's first records are gone; if retention or delete-records removed "+
 			"schemas, "+lossRemedy, "log_start_offset", t.start)
 	}
-	if f.snapshot == nil {
-		return
-	}
-	reassigned := t.state.Reassigned(f.snapshot.State)
-	for _, v := range reassigned[:min(len(reassigned), warningsMax)] {
+}
+
+func (f *Follower) reportReassigned(s *state.State) {
+	reassigned, logger := s.Reassigned(f.replaced), f.config.Logger
+	for _, v := range reassigned {
+		key := fmt.Sprint(v.Version.Version, " ", v.Subject)
+		if f.reported[key] || len(f.reported) == warningsMax {
+			continue
+		}
+		f.reported[key] = true
 		logger.Error("an ID now has another schema, so its older records can be decoded wrongly",
 			"id", v.ID, "old_subject", v.Subject, "old_version", v.Version.Version,
 			"affected_versions", len(reassigned))
+	}
+	if !slices.ContainsFunc(f.replaced.Floors(),
+		func(old state.Floor) bool { return old.ID > s.HighestID(old.Context) }) {
+		f.replaced = nil
 	}
 }
