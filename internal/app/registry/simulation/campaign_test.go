@@ -35,8 +35,8 @@ func TestCampaign(t *testing.T) {
 			t.Errorf("seed %d violates %s: %v\n%sreplay: ODRADEK_SEED=%[1]d ODRADEK_EXPLAIN=1 "+
 				"go test ./internal/app/registry/simulation -run Campaign", seed, f.Rule, f, f.Detail)
 		} else if testing.Verbose() {
-			t.Logf("seed %d: hash %s, %v, %d commits",
-				seed, report.Hash, report.Simulated, report.Reached["commit.committed"])
+			t.Logf("seed %d: hash %s, %v, %d commits, %d stale reads", seed, report.Hash,
+				report.Simulated, report.Reached["commit.committed"], report.Reached["read.stale"])
 		}
 		for name, count := range report.Reached {
 			events[name] += count
@@ -51,7 +51,8 @@ func checkCoverage(t *testing.T, events map[string]int) {
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		t.Logf("%8d %s", events[name], name)
 	}
-	wanted := strings.Fields(`instance.crash instance.pause instance.restart log.compacted
+	wanted := strings.Fields(`instance.crash instance.pause instance.restart
+		compacted.schema compacted.tombstone reload instance.disconnected
 		commit.fenced commit.unknown.committed commit.unknown.aborted
 		topic.deleted topic.deleted-while-down topic.ids-deleted
 		register delete-version delete-subject set-level error.409`)

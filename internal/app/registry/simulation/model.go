@@ -118,12 +118,10 @@ func (m *model) String() string {
 
 func describe(s *state.State) string {
 	var text strings.Builder
-	for _, v := range s.Schemas(everything()) {
+	for _, v := range s.Schemas(state.Filter{Prefix: ":*:", Deleted: true}) {
 		config, _ := s.Config(v.Subject, true)
 		fmt.Fprintf(&text, "%s %s %v\n", v.Subject, config["compatibilityLevel"],
 			modelVersion{v.Version.Version, v.ID, v.Text, v.Deleted})
 	}
 	return text.String()
 }
-
-func everything() state.Filter { return state.Filter{Prefix: ":*:", Deleted: true} }

@@ -20,10 +20,15 @@ const (
 	ruleChecked  = "checked-against-predecessors"
 	ruleReplay   = "replay-gives-the-same-state"
 	ruleFresh    = "catch-up-sees-acknowledged-writes"
+	ruleRead     = "snapshot-is-a-committed-state"
+	ruleLog      = "log-reports-a-loss-and-no-false-alarm"
 	ruleProgress = "progress"
 )
 
-const topic = instance.DefaultTopic
+const (
+	topic      = instance.DefaultTopic
+	lossLogged = "loss.logged" // a key of run.reached
+)
 
 // run is the state that outlives the instances.
 type run struct {
@@ -33,13 +38,15 @@ type run struct {
 	reached map[string]int
 	calm    bool // the fault phase has ended
 	frozen  bool // instances that start now only read
+	deleted bool // the deletion of the main topic has begun
 
-	inherited   []gateway.Record // what another registry left in the first topic
-	inheritedIn topicID
-	meanings    map[schemaID]string
-	requests    []*request
-	// acknowledged is the highest ID of the default context that a response has had, for each topic.
-	acknowledged map[topicID]int
+	inherited    []gateway.Record // what another registry left in the first topic
+	inheritedIn  topicID
+	meanings     map[schemaID]string
+	highest      map[string]int // the highest ID in meanings, by context
+	requests     []*request
+	acknowledged []*decision
+	reads        []read
 	servers      []*server
 }
 
@@ -48,7 +55,7 @@ type topicID = [16]byte
 // Run runs one seed. With log set, the report's story includes the logs of brokers and instances.
 func Run(seed uint64, log bool) testbed.Report {
 	r := &run{random: chance.New(seed, "registry"), reached: map[string]int{},
-		meanings: map[schemaID]string{}, acknowledged: map[topicID]int{}}
+		meanings: map[schemaID]string{}, highest: map[string]int{}}
 	r.brokers = 1 + 2*r.below(2)
 	r.bed = testbed.New(testbed.Config{Seed: seed, Brokers: r.brokers, Instances: 2 + r.below(2),
 		Main: r.serve, FollowAll: true, Log: log})
@@ -94,18 +101,28 @@ func (r *run) inherit() {
 	})
 }
 
-// operate deletes one of the topics, once a transaction has saved the highest IDs in both.
+// operate deletes one of the topics, once a transaction has saved the highest IDs in both. In other
+// runs it disconnects an instance until tombstones that it has not read can have expired.
 func (r *run) operate(seed uint64) {
-	r.await("no write has succeeded", func() bool { return len(r.acknowledged) > 0 })
+	r.await("no registration has succeeded", func() bool { return r.reached["register"] > 0 })
 	if r.bed.Failed() {
 		return
 	}
 	switch seed % 4 {
+	case 0:
+		if retention := r.bed.TombstoneRetention; retention > 0 {
+			reconnect := r.bed.Withdraw(r.servers[len(r.servers)-1].process, true)
+			r.bed.Wait(2 * retention)
+			reconnect()
+			r.bed.Reach("instance.disconnected")
+		}
 	case 1:
+		r.deleted = true
 		r.bed.DeleteTopic(topic)
 		r.bed.Reach("topic.deleted")
 	case 2:
 		r.bed.StopAll()
+		r.deleted = true
 		r.bed.DeleteTopic(topic)
 		r.bed.StartAll(0)
 		r.bed.Reach("topic.deleted-while-down")
@@ -125,14 +142,27 @@ func (r *run) finish() {
 	if r.bed.Failed() {
 		return
 	}
-	want := r.checkHistory()[r.bed.Topic(topic).ID].String()
-	r.checkReplay(want)
+	history := r.replayCommits()
+	for _, q := range r.requests {
+		r.checkOutcome(q)
+	}
+	want := history[len(history)-1]
+	if got := describe(r.reload(topic)); got != want {
+		r.fail(ruleReplay, "the topic has\n%sinstead of\n%s", got, want)
+	}
+	r.reload(topic + instance.IDsSuffix)
 	if !r.bed.Await(func() bool {
 		return r.allServers(func(s *server) bool {
 			return describe(s.follower.Snapshot().State) == want
 		})
 	}) {
 		r.fail(ruleReplay, "an instance's state differs from the committed one:\n%s", want)
+	}
+	for _, read := range r.reads {
+		r.checkRead(history, read)
+	}
+	if r.deleted && r.reached[lossLogged] == 0 {
+		r.fail(ruleLog, "no instance has logged the loss of the topic")
 	}
 	if !r.bed.Stop() {
 		r.fail(ruleProgress, "an instance did not stop")

@@ -3,6 +3,7 @@ package simulation
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -19,43 +20,49 @@ type server struct {
 	process  *testbed.Process
 	follower *instance.Follower
 	writer   *instance.Writer
-	finished bool // it has written after the faults, and now only reads
-}
-
-// request is a client's request and its fate.
-type request struct {
-	instance.Request
-	name     string
-	version  state.Version // the response to a registration
-	changes  bool          // the last decision had records
-	returned bool
-	commits  int // the committed transactions that have its records
+	written  []*decision // those of run.acknowledged that are its own
+	finished bool        // it has written after the faults, and now only reads
 }
 
 // decision is the note of a transaction.
 type decision struct {
-	topic   topicID
-	changes []*request
+	topic    topicID
+	content  string // the state on which the requests were decided
+	changes  []change
+	position int // of its result in the history
+}
+
+// change is a request that has records.
+type change struct {
+	request *request
+	last    state.Record
+}
+
+// read is a snapshot that an instance could have served.
+type read struct {
+	content, by     string
+	after, afterOwn []*decision // the acknowledged writes when it began to catch up
 }
 
 func (r *run) serve(p *testbed.Process) error {
-	config := instance.Config{Timeout: testbed.TransactionTimeout, Logger: p.Logger,
-		ReplicationFactor: int16(r.brokers)}
-	s := &server{run: r, process: p, finished: r.frozen,
-		follower: instance.NewFollower(p.Gateway, config)}
+	s := &server{run: r, process: p, finished: r.frozen}
+	warnings := slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelWarn})
+	config := instance.Config{Timeout: testbed.TransactionTimeout, ReplicationFactor: int16(r.brokers),
+		Logger: slog.New(slog.NewMultiHandler(p.Logger.Handler(), warnings))}
+	s.follower = instance.NewFollower(p.Gateway, config)
 	defer s.follower.Close()
 	s.writer = instance.NewWriter(p.Gateway, s.follower, config)
 	defer s.writer.Close()
 	r.servers = append(r.servers, s)
+	var seen *instance.Snapshot
 	for p.Gateway.Sleep(r.random.Between(0, 60*time.Millisecond)) == nil {
 		err := s.step()
 		if err != nil && !gateway.Retriable(err) && !errors.Is(err, gateway.ErrStopped) {
 			return err
 		}
-		if snapshot := s.follower.Snapshot(); snapshot != nil && !s.finished {
-			for _, v := range snapshot.State.Schemas(everything()) {
-				r.observe(v.Subject, v.ID, v.Text)
-			}
+		if snapshot := s.follower.Snapshot(); snapshot != seen {
+			seen = snapshot
+			r.reads = append(r.reads, read{content: describe(snapshot.State), by: p.Name})
 		}
 	}
 	return nil
@@ -70,7 +77,9 @@ func (s *server) step() error {
 	case n == 2:
 		return s.catchUp()
 	case n == 3:
-		_ = s.writer.Maintain(s.follower.Snapshot())
+		// The writer gets the same snapshot again while the follower's thread waits for a broker.
+		snapshot := s.follower.Snapshot()
+		return errors.Join(s.writer.Maintain(snapshot), s.writer.Maintain(snapshot))
 	default:
 		requests := make([]*request, 1+s.below(4))
 		for i := range requests {
@@ -81,59 +90,16 @@ func (s *server) step() error {
 	return nil
 }
 
-// catchUp checks freshness only on a single broker, because a deposed leader lists stale offsets.
 func (s *server) catchUp() error {
-	var id topicID
-	if before := s.follower.Snapshot(); before != nil {
-		id = before.TopicID()
-	}
-	acknowledged := s.acknowledged[id]
-	after, err := s.follower.CatchUp(instance.Offsets{})
-	if err == nil && s.brokers == 1 && after.TopicID() == id &&
-		after.State.HighestID(schema.DefaultContext) < acknowledged {
-		s.fail(ruleFresh, "%s has caught up, but lacks ID %d", s.process.Name, acknowledged)
+	after := s.acknowledged
+	snapshot, err := s.follower.CatchUp(instance.Offsets{})
+	if err == nil {
+		s.reads = append(s.reads, read{describe(snapshot.State), s.process.Name, after, s.written})
 	}
 	return err
 }
 
-func (s *server) newRequest() *request {
-	subject := choose(s.run, "a", "a", "b", "c", ":.other:a")
-	permanent, version := s.random.OneIn(2), choose(s.run, schema.Latest, 1, 2, 3)
-	level := choose(s.run, state.Backward, state.Forward, state.FullTransitive, state.None)
-	r := &request{}
-	switch s.below(10) {
-	case 0, 1:
-		r.name, r.Decide = "delete-version", func(t *state.State) ([]state.Record, error) {
-			_, records, err := t.DeleteVersion(subject, version, permanent)
-			return records, err
-		}
-	case 2, 3:
-		r.name, r.Decide = "delete-subject", func(t *state.State) ([]state.Record, error) {
-			_, records, err := t.DeleteSubject(subject, permanent)
-			return records, err
-		}
-	case 4:
-		r.name, r.Decide = "set-level", func(t *state.State) ([]state.Record, error) {
-			return t.SetConfig(subject, state.Config{"compatibilityLevel": fmt.Appendf(nil, "%q", level)})
-		}
-	default:
-		return s.register(subject)
-	}
-	return r
-}
-
-func (s *server) register(subject string) *request {
-	text := schemaText(choose(s.run, "int", "int", "long", "string"), s.below(8))
-	r := &request{name: "register"}
-	r.Decide = func(t *state.State) (records []state.Record, err error) {
-		r.version, records, err = t.Register(
-			state.Registration{Subject: subject, Definition: schema.Definition{Text: text}})
-		return records, err
-	}
-	return r
-}
-
-// write reports whether all requests have succeeded.
+// write reports whether the requests were decided and committed.
 func (s *server) write(requests []*request) bool {
 	var d *decision
 	var batch []*instance.Request
@@ -141,12 +107,12 @@ func (s *server) write(requests []*request) bool {
 		decide := r.Decide
 		r.Decide = func(t *state.State) ([]state.Record, error) {
 			if i == 0 {
-				d = &decision{topic: s.follower.Snapshot().TopicID()}
+				d = &decision{topic: s.follower.Snapshot().TopicID(), content: describe(t)}
 				s.process.Note = d
 			}
 			records, err := decide(t)
 			if r.changes = len(records) > 0; r.changes {
-				d.changes = append(d.changes, r)
+				d.changes = append(d.changes, change{r, records[len(records)-1]})
 			}
 			return records, err
 		}
@@ -155,19 +121,28 @@ func (s *server) write(requests []*request) bool {
 	s.requests = append(s.requests, requests...)
 	s.writer.Write(batch)
 	s.process.Note = nil
-	succeeded := true
 	for _, r := range requests {
-		r.returned, succeeded = true, succeeded && r.Err == nil
-		if e, failed := errors.AsType[*state.Error](r.Err); failed {
-			s.reached[fmt.Sprint("error.", e.Code)]++
-			continue
-		}
-		s.reached[r.name]++
-		if v := r.version; v.ID > 0 {
-			if s.observe(v.Subject, v.ID, v.Text); !strings.HasPrefix(v.Subject, ":") {
-				s.acknowledged[d.topic] = max(s.acknowledged[d.topic], v.ID)
-			}
-		}
+		s.respond(r)
 	}
-	return succeeded
+	if errors.Is(requests[0].Err, schema.ErrUnavailable) {
+		return false
+	}
+	s.acknowledged, s.written = append(s.acknowledged, d), append(s.written, d)
+	return true
+}
+
+// respond checks a response. No fault is permanent, so only stopping ends the retries early.
+func (s *server) respond(r *request) {
+	r.returned = true
+	e, failed := errors.AsType[*state.Error](r.Err)
+	if !failed {
+		if s.reached[r.name]++; r.name == "register" {
+			s.observe(r.subject, r.registered.ID, r.registered.Schema)
+		}
+		return
+	}
+	s.reached[fmt.Sprint("error.", e.Code)]++
+	if e.Code == state.CodeStorage && !strings.Contains(e.Message, gateway.ErrStopped.Error()) {
+		s.fail(ruleProgress, "%s has not retried: %v", s.process.Name, e)
+	}
 }
