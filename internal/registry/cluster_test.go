@@ -200,6 +200,14 @@ func TestLostTopic(t *testing.T) {
 	}{
 		{"deleted while down", false, func(s *site) { s.deleteTopics("_schemas") }},
 		{"deleted while running", true, func(s *site) { s.deleteTopics("_schemas") }},
+		{"replaced by an unwritable topic", false, func(s *site) {
+			s.deleteTopics("_schemas")
+			s.CreateTopic(DefaultTopic, 1)
+			r := s.open()
+			defer r.Close()
+			s.awaitLog("the topic has lost schemas")
+			setPolicy(s, "compact")
+		}},
 		{"both deleted while running", true,
 			func(s *site) { s.deleteTopics("_schemas", "_schemas_ids") }},
 		{"truncated while running", true, func(s *site) {

@@ -64,7 +64,10 @@ func (w *Writer) Close() {
 // Write performs the requests in order and in one transaction, and sets their errors. It retries
 // for up to 3 times Config.Timeout. When it returns, every instance can read the changes that
 // succeeded.
-func (w *Writer) Write(requests []*Request) {
+func (w *Writer) Write(requests []*Request) { _ = w.write(requests) }
+
+// write returns the error that has ended the retries, if any.
+func (w *Writer) write(requests []*Request) error {
 	t := transaction{Writer: w, requests: requests,
 		deadline: w.gateway.Now().Add(3 * w.config.Timeout)}
 	// That an idle producer has been fenced does not mean that another writer is active now.
@@ -80,11 +83,12 @@ func (w *Writer) Write(requests []*Request) {
 			!slices.ContainsFunc(requests, (*Request).wanted) ||
 			w.gateway.Sleep(w.retryDelay(failures)) != nil {
 			t.fail(err)
-			return
+			return err
 		}
 		w.config.Logger.Debug("retrying a write", "error", err)
 		err = t.attempt()
 	}
+	return nil
 }
 
 func (r *Request) wanted() bool { return r.Abandoned == nil || !r.Abandoned() }
@@ -106,13 +110,12 @@ func (w *Writer) Maintain(s *Snapshot) error {
 	previous := w.idleAt
 	w.idleAt = s
 	if s != nil && s.remembersMore() {
-		return w.saveFloors()
+		return w.saveFloors(s)
 	} else if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
 		return nil
 	}
-	w.reportLoss(s)
 	if len(s.ids.Unrecorded(s.floors())) > 0 || len(s.lost()) > 0 {
-		return w.saveFloors()
+		return w.saveFloors(s)
 	}
 	if !w.checked {
 		if _, err := checkWritable(w.gateway, w.config); err != nil {
@@ -123,10 +126,15 @@ func (w *Writer) Maintain(s *Snapshot) error {
 	return w.seal(s)
 }
 
-// saveFloors commits a transaction without a change. Every transaction records the floors.
-func (w *Writer) saveFloors() error {
+// saveFloors commits a transaction without a change. Every transaction records the floors, and
+// reports a loss. The snapshot can have a commit in only one topic, so a loss is reported from it
+// only if no transaction is permitted.
+func (w *Writer) saveFloors(s *Snapshot) error {
 	r := &Request{Decide: func(*state.State) ([]state.Record, error) { return nil, nil }}
-	w.Write([]*Request{r})
+	err := w.write([]*Request{r})
+	if errors.Is(err, gateway.ErrInvalid) || errors.Is(err, gateway.ErrAuthorization) {
+		w.reportLoss(s)
+	}
 	return r.Err
 }
 
@@ -145,7 +153,7 @@ func (w *Writer) seal(s *Snapshot) error {
 	return p.Commit(gateway.Generation{}, nil).Err
 }
 
-// reportLoss requires a snapshot that is at the same transaction in both topics.
+// reportLoss logs the floors that the main topic lacks, unless it has just logged the same.
 func (w *Writer) reportLoss(s *Snapshot) {
 	lost := s.lost()
 	if slices.Equal(lost, w.reported) {
