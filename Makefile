@@ -146,7 +146,7 @@ seeds: binary
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
-	ODRADEK_SEED=1-100 $(GO) test ./internal/app/registry/simulation -run Campaign
+	ODRADEK_SEED=1-150 $(GO) test ./internal/app/registry/simulation -run Campaign
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
