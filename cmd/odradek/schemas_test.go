@@ -92,6 +92,26 @@ func TestDecodedRecordsCanBeImported(t *testing.T) {
 	}
 }
 
+// Consumers prefer the header, so they would read an edited record with its former schema.
+func TestImportedSchemaMustMatchItsHeader(t *testing.T) {
+	t.Parallel()
+	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)
+	b.mustRun(t, `syntax = "proto3"; message K { int32 id = 1; } message L { int32 qty = 1; }`,
+		splitWords("schemas register a-value"+api)...)
+	for named, want := range map[string]int{
+		`"id":1,"message":"L"`: 0, `"id":1`: 0, `"id":1,"message":"K"`: 1, `"id":2,"message":"L"`: 1,
+	} {
+		record := `{"value":{"qty":5},"valueSchema":{` + named + `},` +
+			`"headers":[{"name":"__value_schema_id","valueBase64":"AAAAAAECAg=="}]}` // schema 1, L
+		_, stderr, status := runCommandAt(b.address, false, record,
+			splitWords("produce a --json --value-schema same"+api)...)
+		if status != want || strings.Contains(stderr, "differs from the header") != (want != 0) {
+			t.Errorf("%s: status %d: %s", named, status, stderr)
+		}
+	}
+	clitest.ExpectText(t, b.runLine(t, "odradek consume a --decode"+api), `{"qty":5}`+"\n"+`{"qty":5}`)
+}
+
 func TestWrongMessageNameRegistersNothing(t *testing.T) {
 	t.Parallel()
 	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)

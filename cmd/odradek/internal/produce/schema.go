@@ -39,7 +39,7 @@ type encoder struct {
 	// resolve sets these. With sameSchema, it sets only lookup.
 	entry    *serde.Entry
 	selected schema.Message
-	lookup   func(id int, header []byte) (*serde.Entry, error)
+	lookup   func(id int, header []byte) (serde.Payload, error)
 }
 
 func (o *produce) registerSchemas(command *cobra.Command) {
@@ -132,17 +132,16 @@ func (o *produce) resolveSchemas(ctx context.Context) error {
 	s := serde.New(registry, serde.Options{})
 	for _, e := range []*encoder{&o.keys, &o.values} {
 		if e.spec == sameSchema {
-			e.lookup = func(id int, header []byte) (entry *serde.Entry, err error) {
+			e.lookup = func(id int, header []byte) (found serde.Payload, err error) {
 				err = registry.Retry(ctx, o.Timeout, nil, func() (err error) {
 					if header == nil {
-						entry, err = s.ByID(ctx, e.subject, id)
-						return err
+						found.Entry, err = s.ByID(ctx, e.subject, id)
+					} else {
+						found, err = s.Open(ctx, e.subject, nil, header)
 					}
-					payload, err := s.Open(ctx, e.subject, nil, header)
-					entry = payload.Entry
 					return err
 				})
-				return entry, registry.Explain("look up the "+e.part+" schema", err)
+				return found, registry.Explain("look up the "+e.part+" schema", err)
 			}
 		} else if e.spec != "" {
 			resolve := func() error { return o.resolve(ctx, registry, s, e) }
@@ -206,9 +205,15 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		return e.missing(isNamed)
 	case entry == nil:
 		header = serde.Header(record.Headers, e.isKey())
-		if entry, err = e.lookup(named.ID, header); err != nil {
+		found, err := e.lookup(named.ID, header)
+		if err != nil {
 			return err
+		} else if header != nil && !agrees(named, found) {
+			return &clierr.Error{
+				Message: fmt.Sprintf("%sSchema differs from the header %s", e.part, e.header()),
+				Hint:    "remove the header to write the record with another schema or message"}
 		}
+		entry, message = found.Entry, found.Message
 	case len(document) == 0:
 		return &clierr.Error{Message: "the " + e.part + " is empty, not a JSON document",
 			Hint: "--tombstone sends an empty value as null"}
@@ -232,6 +237,17 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 	}
 	*data = encoded
 	return nil
+}
+
+// agrees reports whether an imported record names the schema and the message that its header does.
+func agrees(named *recordjson.Schema, header serde.Payload) bool {
+	if named.ID != 0 && named.ID != header.ID {
+		return false
+	} else if named.Message == "" || header.Format() != schema.Protobuf {
+		return true
+	}
+	message, err := header.Schema.Message(named.Message)
+	return err == nil && message.Name() == header.Message.Name()
 }
 
 // dropHeader removes an imported header, which consumers would prefer to the new prefix.
