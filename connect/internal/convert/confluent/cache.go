@@ -52,8 +52,10 @@ type writer struct {
 	serde.Writer
 	topic string
 	name  string // of the message
-	last  *binding
-	err   error
+	// unnumbered is the records' schema, until keepNumbers has adapted the definition.
+	unnumbered *data.Schema
+	last       *binding
+	err        error
 }
 
 // binding is a message of a registered schema.
@@ -105,7 +107,7 @@ func (c *converter) writer(topic string, s *data.Schema) *writer {
 	case err != nil:
 		w = &writer{err: err}
 	default:
-		w = c.define(key)
+		w = c.define(key, s)
 	}
 	c.reserve(key.text)
 	c.bySchema[schemaKey{topic, s}] = w
@@ -114,10 +116,10 @@ func (c *converter) writer(topic string, s *data.Schema) *writer {
 
 // named returns a writer without a definition.
 func (c *converter) named(topic, name string) *writer {
-	return c.define(textKey{topic: topic, name: name})
+	return c.define(textKey{topic: topic, name: name}, nil)
 }
 
-func (c *converter) define(key textKey) *writer {
+func (c *converter) define(key textKey, s *data.Schema) *writer {
 	if w := c.byText[key]; w != nil {
 		return w
 	}
@@ -126,6 +128,9 @@ func (c *converter) define(key textKey) *writer {
 		Register:   c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
 	if c.kind != schema.Avro { // old registries know no other type, and reject the field
 		w.Type = c.kind
+	}
+	if _, numbered := c.format.(mapping.Numbered); numbered {
+		w.unnumbered = s
 	}
 	switch {
 	case c.strategy == topicStrategy:

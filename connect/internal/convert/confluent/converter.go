@@ -12,6 +12,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
+	"odradek/internal/schema/client"
 	"odradek/internal/schema/serde"
 )
 
@@ -27,7 +28,7 @@ type converter struct {
 	projector mapping.Projector
 
 	transport *http.Transport
-	registry  schema.Registry
+	registry  *client.Client
 	cache
 }
 
@@ -93,7 +94,9 @@ func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, 
 	case c.latest:
 		entry, err = lookups.ByVersion(ctx, w.Subject, schema.Latest)
 	default:
-		entry, err = lookups.ByWriter(ctx, &w.Writer)
+		if err = c.keepNumbers(ctx, w); err == nil {
+			entry, err = lookups.ByWriter(ctx, &w.Writer)
+		}
 	}
 	switch {
 	case errors.Is(err, schema.ErrNotFound):

@@ -19,6 +19,14 @@ type Format interface {
 	Compile(m schema.Message) (Codec, error)
 }
 
+// Numbered is a Format whose payloads identify fields by numbers. A reader with an older schema
+// takes a renumbered field for another, and no compatibility level forbids that.
+type Numbered interface {
+	// Redefine is like Define, but keeps the numbers that the fields have in earlier versions of the
+	// message, and gives none of their numbers to another field. The first version takes precedence.
+	Redefine(s *data.Schema, earlier []schema.Message) (text string, err error)
+}
+
 // Codec converts the payloads of one message. It is not safe for concurrent use.
 type Codec interface {
 	// Schema returns the schema of the values. It can contain itself; see Acyclic.

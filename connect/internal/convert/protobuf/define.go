@@ -40,7 +40,9 @@ func wrapperFor(scalar string) string {
 }
 
 // Define implements mapping.Format. Fields are numbered by their position.
-func (f format) Define(s *data.Schema) (text, name string, err error) {
+func (f format) Define(s *data.Schema) (text, name string, err error) { return f.define(s, nil) }
+
+func (f format) define(s *data.Schema, h history) (text, name string, err error) {
 	text = "syntax = \"proto3\";\n"
 	if scalar := scalarNames[s.Type]; scalar != "" {
 		text += "package google.protobuf;\n"
@@ -61,7 +63,7 @@ func (f format) Define(s *data.Schema) (text, name string, err error) {
 	if last > 0 {
 		text += "package " + strings.Join(parts[:last], ".") + ";\n"
 	}
-	message := d.message(parts[last], s.Fields)
+	message := d.message(parts[last], s.Fields, h)
 	for _, file := range d.imports {
 		text += "import " + strconv.Quote(file) + ";\n"
 	}
@@ -77,8 +79,9 @@ type definer struct {
 
 // scope is a message that is being defined.
 type scope struct {
-	nested map[string]*data.Schema // only the fields of each nested message
-	text   strings.Builder         // their definitions
+	nested  map[string]*data.Schema // only the fields of each nested message
+	text    strings.Builder         // their definitions
+	history history
 }
 
 func (d *definer) fail(err error) { d.err = cmp.Or(d.err, err) }
@@ -104,10 +107,10 @@ func (d *definer) identifier(name string) string {
 	return name
 }
 
-func (d *definer) message(name string, fields []data.Field) string {
-	in := &scope{nested: map[string]*data.Schema{}}
+func (d *definer) message(name string, fields []data.Field, h history) string {
+	in, number := &scope{nested: map[string]*data.Schema{}, history: h}, h.numbering()
 	var text strings.Builder
-	for i, f := range fields {
+	for _, f := range fields {
 		label, s, name := "", f.Schema, d.identifier(f.Name)
 		switch {
 		case s != nil && s.Type == data.TypeArray:
@@ -122,7 +125,8 @@ func (d *definer) message(name string, fields []data.Field) string {
 				"values without a schema")))
 			break
 		}
-		fmt.Fprintf(&text, "%s%s %s = %d%s;\n", label, d.typeName(in, s, name), name, i+1, d.options(s))
+		fmt.Fprintf(&text, "%s%s %s = %d%s;\n",
+			label, d.typeName(in, s, name), name, number(name), d.options(s))
 	}
 	return "message " + name + " {\n" + text.String() + in.text.String() + "}\n"
 }
@@ -146,7 +150,7 @@ func (d *definer) typeName(in *scope, s *data.Schema, field string) string {
 	}
 	if first := in.nested[name]; first == nil {
 		in.nested[name] = content
-		in.text.WriteString(d.message(name, content.Fields))
+		in.text.WriteString(d.message(name, content.Fields, in.history.nested(name)))
 	} else if !first.Equal(content) {
 		d.fail(fmt.Errorf("two different structs are named %.200q; rename one", name))
 	}
