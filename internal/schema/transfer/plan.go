@@ -76,22 +76,12 @@ func (p *Plan) compareVersions(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	ordered := x.inOrder()
-	var subjects []string
-	for _, v := range ordered {
-		subjects = append(subjects, v.Subject)
-	}
-	histories, err := client.Each(slices.Compact(slices.Sorted(slices.Values(subjects))),
-		func(subject string) ([]client.Revision, error) { return history(ctx, c, subject) })
+	present, err := p.snapshot.presentIn(ctx, c)
 	if err != nil {
 		return err
 	}
-	present := map[client.Place]client.Revision{}
-	for _, v := range slices.Concat(histories...) {
-		present[placeOf(v)] = v
-	}
 	var conflicts []string
-	for _, v := range ordered {
+	for _, v := range x.inOrder() {
 		switch old, ok := present[placeOf(v)]; {
 		case !ok:
 			p.Add = append(p.Add, v)
@@ -116,6 +106,24 @@ func (p *Plan) compareVersions(ctx context.Context, c *client.Client) error {
 		err = fmt.Errorf("%w:\n  %s", ErrConflict, strings.Join(conflicts, "\n  "))
 	}
 	return err
+}
+
+// presentIn returns the versions that the snapshot's subjects have in a registry.
+func (s *Snapshot) presentIn(
+	ctx context.Context, c *client.Client,
+) (map[client.Place]client.Revision, error) {
+	var subjects []string
+	for _, v := range s.Versions {
+		subjects = append(subjects, v.Subject)
+	}
+	slices.Sort(subjects)
+	histories, err := client.Each(slices.Compact(subjects),
+		func(subject string) ([]client.Revision, error) { return history(ctx, c, subject) })
+	present := map[client.Place]client.Revision{}
+	for _, v := range slices.Concat(histories...) {
+		present[placeOf(v)] = v
+	}
+	return present, err
 }
 
 // checkID describes the conflict if the registry has another schema under v's ID.

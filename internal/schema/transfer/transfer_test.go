@@ -46,6 +46,7 @@ type target struct {
 	// The response to change number lost is an error. With crash, later requests do not arrive.
 	lost  int64
 	crash bool
+	merge bool
 }
 
 func newTarget(t *testing.T) *target {
@@ -74,6 +75,9 @@ func (r *target) RoundTrip(request *http.Request) (*http.Response, error) {
 
 func (r *target) load(t *testing.T, text string) error {
 	s, err := Parse(text)
+	if err == nil && r.merge {
+		err = s.Merge(t.Context(), r.Client)
+	}
 	if err != nil {
 		return err
 	}
@@ -143,6 +147,53 @@ func TestConflictsChangeNothing(t *testing.T) {
 			err != nil && r.changes.Load() != before {
 			t.Errorf("%s: got %v after %d changes, want %s", version, err, r.changes.Load()-before, want)
 		}
+	}
+}
+
+func TestMergeRestoresLostIDsAndCanBeRepeated(t *testing.T) {
+	snapshot := func(versions ...string) string { // each is "SUBJECT VERSION ID TYPE DELETED"
+		for i, v := range versions {
+			f := strings.Fields(v)
+			versions[i] = fmt.Sprintf(`{"subject":%q,"version":%s,"id":%s,"schema":%q,"deleted":%t}`,
+				f[0], f[1], f[2], `"`+f[3]+`"`, len(f) > 4)
+		}
+		return `{"format": "odradek-schemas-1", "versions": [` + strings.Join(versions, ",") + `]}`
+	}
+	backup := snapshot("a 1 1 int", "a 2 2 long", "a 3 3 float", "b 1 1 int", "b 2 4 string")
+	current := snapshot("a 1 1 int", "a 2 5 float", "b 1 1 int")
+	merged := newTarget(t)
+	if err := merged.load(t, snapshot("a 1 1 int", "a 2 5 float", "a 1002 2 long deleted",
+		"a 1003 3 float deleted", "b 1 1 int", "b 2 4 string")); err != nil {
+		t.Fatal(err)
+	}
+	for lost, interrupted := int64(1), true; interrupted; lost++ {
+		r := newTarget(t)
+		if err := r.load(t, current); err != nil {
+			t.Fatal(err)
+		}
+		r.merge, r.lost, r.crash = true, r.changes.Load()+lost, true
+		interrupted, r.lost, r.crash = r.load(t, backup) != nil, 0, false
+		if err := r.load(t, backup); err != nil {
+			t.Fatalf("change %d: the repetition failed: %v", lost, err)
+		}
+		// These snapshots have no modes, so IMPORT can remain after a crash.
+		_, got, _ := strings.Cut(r.export(t), `"versions"`)
+		_, want, _ := strings.Cut(merged.export(t), `"versions"`)
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Fatalf("change %d:\n%s", lost, diff)
+		}
+	}
+}
+
+func TestMergeKeepsTheNumberOfAReferencedVersion(t *testing.T) {
+	r := newTarget(t)
+	r.merge = true
+	if err := r.load(t, `{"format": "odradek-schemas-1", "versions": [
+		{"subject": "z", "version": 2, "id": 30, "schema": "\"int\""}]}`); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.load(t, fixture); !errors.Is(err, ErrConflict) {
+		t.Error(err)
 	}
 }
 

@@ -97,6 +97,8 @@ import that was interrupted in any way can be repeated.`,
 	guard := safety.New(command, s.Console)
 	into := command.Flags().String("context", "",
 		"import into the context `NAME`, which has its own IDs")
+	merge := command.Flags().Bool("merge", false,
+		"if a subject's version numbers are taken, add its\nversions soft-deleted, with higher numbers")
 	return s.run(command, func(ctx context.Context, args []string) error {
 		if command.Flags().Changed("context") && !contextName.MatchString(*into) {
 			return clierr.Usagef("--context: expected a name such as .staging, not %q", *into)
@@ -117,6 +119,11 @@ import that was interrupted in any way can be repeated.`,
 				return clierr.Wrap("--context", err)
 			}
 		}
+		if *merge {
+			if err := snapshot.Merge(ctx, s.registry.Client); err != nil {
+				return s.registry.Explain("import schemas", err)
+			}
+		}
 		plan, err := s.planImport(ctx, guard, snapshot)
 		if plan == nil {
 			return err
@@ -132,7 +139,8 @@ func (s *session) planImport(
 	plan, err := snapshot.Compare(ctx, s.registry.Client)
 	if errors.Is(err, transfer.ErrConflict) {
 		return nil, &clierr.Error{Message: "nothing was imported, because " + err.Error(),
-			Hint: "import into an empty registry, or into a new context with --context NAME"}
+			Hint: "if clients took the version numbers after this registry lost them, pass --merge; " +
+				"otherwise import into an empty registry, or into a new context with --context NAME"}
 	} else if err != nil {
 		return nil, s.registry.Explain("import schemas", err)
 	} else if plan.Empty() {
