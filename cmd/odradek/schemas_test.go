@@ -98,6 +98,8 @@ func TestImportedSchemaMustMatchItsHeader(t *testing.T) {
 	b, api := startTestBroker(t), " --registry-url "+registrytest.Start(t)
 	b.mustRun(t, `syntax = "proto3"; message K { int32 id = 1; } message L { int32 qty = 1; }`,
 		splitWords("schemas register a-value"+api)...)
+	b.mustRun(t, `syntax = "proto3"; message L { int64 qty = 1; }`,
+		splitWords("schemas register b-value"+api)...)
 	for named, want := range map[string]int{
 		`"id":1,"message":"L"`: 0, `"id":1`: 0, `"id":1,"message":"K"`: 1, `"id":2,"message":"L"`: 1,
 	} {

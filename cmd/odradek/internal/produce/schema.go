@@ -208,7 +208,7 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		found, err := e.lookup(named.ID, header)
 		if err != nil {
 			return err
-		} else if header != nil && !agrees(named, found) {
+		} else if header != nil && !e.agrees(named, found) {
 			return &clierr.Error{
 				Message: fmt.Sprintf("%sSchema differs from the header %s", e.part, e.header()),
 				Hint:    "remove the header to write the record with another schema or message"}
@@ -240,10 +240,14 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 }
 
 // agrees reports whether an imported record names the schema and the message that its header does.
-func agrees(named *recordjson.Schema, header serde.Payload) bool {
-	if named.ID != 0 && named.ID != header.ID {
-		return false
-	} else if named.Message == "" || header.Format() != schema.Protobuf {
+func (e *encoder) agrees(named *recordjson.Schema, header serde.Payload) bool {
+	if named.ID != 0 && named.ID != header.ID { // a schema can have several IDs
+		other, err := e.lookup(named.ID, nil)
+		if err != nil || other.Text != header.Text || !slices.Equal(other.References, header.References) {
+			return false
+		}
+	}
+	if named.Message == "" || header.Format() != schema.Protobuf {
 		return true
 	}
 	message, err := header.Schema.Message(named.Message)
