@@ -9,26 +9,27 @@ import (
 // Merge raises version numbers by a multiple of mergeStep.
 const mergeStep = 1000
 
-// Merge adapts the snapshot to a registry that lost it, and whose clients have since taken its
-// version numbers for new IDs. In such a subject, the missing versions get higher numbers and are
-// soft-deleted: their IDs can be read again, and the latest version stays the same.
+// Merge adapts the snapshot to a registry that lost it, and whose clients have since registered
+// schemas. If a subject has a version that the snapshot lacks, its missing versions get higher
+// numbers and are soft-deleted: their IDs can be read again, and the latest version stays.
 //
 // The numbers depend only on the snapshot, so that an import can be repeated. A version that
-// another refers to keeps its number, and so remains a conflict.
+// another refers to is left as it is, and can remain a conflict.
 func (s *Snapshot) Merge(ctx context.Context, c *client.Client) error {
 	present, err := s.presentIn(ctx, c)
 	if err != nil {
 		return err
 	}
 	highest, diverged, referenced := map[string]int{}, map[string]bool{}, map[client.Place]bool{}
+	ids := map[client.Place]int{}
 	for _, v := range s.Versions {
-		highest[v.Subject] = max(highest[v.Subject], v.Version.Version)
-		if old, ok := present[placeOf(v)]; ok && old.ID != v.ID {
-			diverged[v.Subject] = true
-		}
+		ids[placeOf(v)], highest[v.Subject] = v.ID, max(highest[v.Subject], v.Version.Version)
 		for _, target := range references(v.Subject, v.Definition) {
 			referenced[target] = true
 		}
+	}
+	for at, v := range present {
+		diverged[at.Subject] = diverged[at.Subject] || ids[at] != v.ID
 	}
 	for i, v := range s.Versions {
 		if at := placeOf(v); diverged[v.Subject] && present[at].ID != v.ID && !referenced[at] {

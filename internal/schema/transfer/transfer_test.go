@@ -159,11 +159,13 @@ func TestMergeRestoresLostIDsAndCanBeRepeated(t *testing.T) {
 		}
 		return `{"format": "odradek-schemas-1", "versions": [` + strings.Join(versions, ",") + `]}`
 	}
-	backup := snapshot("a 1 1 int", "a 2 2 long", "a 3 3 float", "b 1 1 int", "b 2 4 string")
-	current := snapshot("a 1 1 int", "a 2 5 float", "b 1 1 int")
+	backup := snapshot("a 1 1 int", "a 2 2 long", "a 3 3 float", "b 1 1 int", "b 2 4 string",
+		"c 2 2 long")
+	current := snapshot("a 1 1 int", "a 2 5 float", "b 1 1 int", "c 1 5 float")
 	merged := newTarget(t)
 	if err := merged.load(t, snapshot("a 1 1 int", "a 2 5 float", "a 1002 2 long deleted",
-		"a 1003 3 float deleted", "b 1 1 int", "b 2 4 string")); err != nil {
+		"a 1003 3 float deleted", "b 1 1 int", "b 2 4 string",
+		"c 1 5 float", "c 1002 2 long deleted")); err != nil {
 		t.Fatal(err)
 	}
 	for lost, interrupted := int64(1), true; interrupted; lost++ {

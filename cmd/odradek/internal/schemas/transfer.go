@@ -98,7 +98,7 @@ import that was interrupted in any way can be repeated.`,
 	into := command.Flags().String("context", "",
 		"import into the context `NAME`, which has its own IDs")
 	merge := command.Flags().Bool("merge", false,
-		"if a subject's version numbers are taken, add its\nversions soft-deleted, with higher numbers")
+		"if a subject has other versions, add the export's\nsoft-deleted, with higher numbers")
 	return s.run(command, func(ctx context.Context, args []string) error {
 		if command.Flags().Changed("context") && !contextName.MatchString(*into) {
 			return clierr.Usagef("--context: expected a name such as .staging, not %q", *into)
@@ -139,8 +139,8 @@ func (s *session) planImport(
 	plan, err := snapshot.Compare(ctx, s.registry.Client)
 	if errors.Is(err, transfer.ErrConflict) {
 		return nil, &clierr.Error{Message: "nothing was imported, because " + err.Error(),
-			Hint: "if clients took the version numbers after this registry lost them, pass --merge; " +
-				"otherwise import into an empty registry, or into a new context with --context NAME"}
+			Hint: "--merge moves the versions whose numbers are taken, unless others refer to them; " +
+				"or import into an empty registry, or into a new context with --context NAME"}
 	} else if err != nil {
 		return nil, s.registry.Explain("import schemas", err)
 	} else if plan.Empty() {
