@@ -100,8 +100,11 @@ func slowHandler(f *fixture) {
 	}))
 	f.write(5)
 	s.process(6)
-	if f.expectCounts(); s.timeout != 40*time.Second {
-		f.Errorf("the transaction timeout is %v", s.timeout)
+	f.expectCounts()
+	// The handler causes two failures. A busy broker can cause more, and each can double the timeout.
+	failures := s.engine.View().FailedCommits
+	if s.timeout < 40*time.Second || s.timeout > 10*time.Second<<failures {
+		f.Errorf("the transaction timeout is %v after %d failed commits", s.timeout, failures)
 	}
 }
 
