@@ -100,14 +100,18 @@ func TestImportedSchemaMustMatchItsHeader(t *testing.T) {
 		splitWords("schemas register a-value"+api)...)
 	b.mustRun(t, `syntax = "proto3"; message L { int64 qty = 1; }`,
 		splitWords("schemas register b-value"+api)...)
-	for named, want := range map[string]int{
-		`"id":1,"message":"L"`: 0, `"id":1`: 0, `"id":1,"message":"K"`: 1, `"id":2,"message":"L"`: 1,
+	for named, want := range map[string]string{
+		`"id":1,"message":"L"`: "",
+		`"id":1`:               "",
+		`"id":1,"message":"K"`: "differs from the header",
+		`"id":2,"message":"L"`: "differs from the header",
+		`"id":9,"message":"L"`: "look up the value schema",
 	} {
 		record := `{"value":{"qty":5},"valueSchema":{` + named + `},` +
 			`"headers":[{"name":"__value_schema_id","valueBase64":"AAAAAAECAg=="}]}` // schema 1, L
 		_, stderr, status := runCommandAt(b.address, false, record,
 			splitWords("produce a --json --value-schema same"+api)...)
-		if status != want || strings.Contains(stderr, "differs from the header") != (want != 0) {
+		if status != min(len(want), 1) || !strings.Contains(stderr, want) {
 			t.Errorf("%s: status %d: %s", named, status, stderr)
 		}
 	}

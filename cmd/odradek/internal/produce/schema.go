@@ -206,12 +206,11 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 	case entry == nil:
 		header = serde.Header(record.Headers, e.isKey())
 		found, err := e.lookup(named.ID, header)
+		if err == nil && header != nil {
+			err = e.checkHeader(named, found)
+		}
 		if err != nil {
 			return err
-		} else if header != nil && !e.agrees(named, found) {
-			return &clierr.Error{
-				Message: fmt.Sprintf("%sSchema differs from the header %s", e.part, e.header()),
-				Hint:    "remove the header to write the record with another schema or message"}
 		}
 		entry, message = found.Entry, found.Message
 	case len(document) == 0:
@@ -239,19 +238,25 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 	return nil
 }
 
-// agrees reports whether an imported record names the schema and the message that its header does.
-func (e *encoder) agrees(named *recordjson.Schema, header serde.Payload) bool {
+// checkHeader requires an imported record to name the schema and the message that its header does.
+func (e *encoder) checkHeader(named *recordjson.Schema, header serde.Payload) error {
+	same := true
 	if named.ID != 0 && named.ID != header.ID { // a schema can have several IDs
 		other, err := e.lookup(named.ID, nil)
-		if err != nil || other.Text != header.Text || !slices.Equal(other.References, header.References) {
-			return false
+		if err != nil {
+			return err
 		}
+		same = other.Text == header.Text && slices.Equal(other.References, header.References)
 	}
-	if named.Message == "" || header.Format() != schema.Protobuf {
-		return true
+	if same && named.Message != "" && header.Format() == schema.Protobuf {
+		message, err := header.Schema.Message(named.Message)
+		same = err == nil && message.Name() == header.Message.Name()
 	}
-	message, err := header.Schema.Message(named.Message)
-	return err == nil && message.Name() == header.Message.Name()
+	if same {
+		return nil
+	}
+	return &clierr.Error{Message: e.part + "Schema differs from the header " + e.header(),
+		Hint: "remove the header to write the record with another schema or message"}
 }
 
 // dropHeader removes an imported header, which consumers would prefer to the new prefix.
