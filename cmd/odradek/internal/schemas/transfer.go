@@ -83,7 +83,8 @@ func (s *session) importCommand() *cobra.Command {
 		Use:   "import FILE [flags]",
 		Short: "Restore an export, with the same IDs",
 		Long: `Add the contents of an export to a registry, with the same IDs and version numbers. If the
-registry has another schema under one of them, nothing is changed. The file - is stdin.
+registry has another schema under one of them, nothing is changed; --merge can resolve that for
+version numbers. The file - is stdin.
 
 The registry is in IMPORT mode meanwhile, so other clients cannot register new schemas. Afterwards
 it has the configs and modes of the export. After an error or Ctrl-C it has its previous modes. An
