@@ -69,6 +69,7 @@ const importOrder = `
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units
 		< connect < examples, jepsen/live;
+	core/metadata/config, core/sasl < internal/kerberos < node, internal/clientconfig;
 	core/metadata/config < internal/clientconfig < connect;
 	core/metadata/config < internal/connectapi < connect;
 	core/batch, netio/certs, internal/app/admin, internal/clientconfig, internal/connectapi,
@@ -144,8 +145,9 @@ const moduleOrder = `
 		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
 		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
 		tests;
+	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork < internal/kerberos, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
+		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
 		internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
 		internal/base/rawconn, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, tests;

@@ -8,10 +8,8 @@ const (
 	MechanismSCRAM256    = "SCRAM-SHA-256"
 	MechanismSCRAM512    = "SCRAM-SHA-512"
 	MechanismOAuthBearer = "OAUTHBEARER"
+	MechanismGSSAPI      = "GSSAPI"
 )
-
-// mechanismKerberos is Kafka's default. It is not supported.
-const mechanismKerberos = "GSSAPI"
 
 // Mechanisms returns the supported SASL mechanisms.
 func Mechanisms() []string {
@@ -53,7 +51,7 @@ func saslDefinitions() []Definition {
 				" time, or its connection is closed. With 0, a session ends only when its token expires."},
 		{Name: SASLMechanisms, Type: List, Default: MechanismSCRAM256 + "," + MechanismSCRAM512,
 			Importance: Medium, Scope: PerListener, FixedHere: restart,
-			check: listOf(append(Mechanisms(), mechanismKerberos)...), Idle: []string{mechanismKerberos},
+			check: listOf(append(Mechanisms(), MechanismGSSAPI)...), Idle: []string{MechanismGSSAPI},
 			Doc: "The authentication mechanisms enabled on SASL listeners. GSSAPI (Kerberos), which is" +
 				" Kafka's default, is not supported."},
 		{Name: SASLJAAS, Type: Password, Unset: true, Importance: Medium, Scope: PerMechanism,

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,9 +36,6 @@ type OAuth struct {
 	ClockSkewMs   int64
 }
 
-// Login holds the credentials with which a node authenticates to other nodes.
-type Login struct{ Mechanism, User, Password string }
-
 // staticOnly drops the dynamic settings. A data directory from Apache Kafka may contain dynamic
 // SASL settings, which must not admit users that the static configuration does not.
 func (l Layers) staticOnly() Layers { return Layers{Nothing{}, Nothing{}, l.Static} }
@@ -57,7 +53,7 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 	for _, mechanism := range splitList(enabled) {
 		var err error
 		switch mechanism {
-		case mechanismKerberos:
+		case MechanismGSSAPI:
 			continue
 		case MechanismPlain:
 			s.Passwords, s.Latin1Passwords, err = l.passwords(listener)
@@ -117,34 +113,4 @@ func (l Layers) oauth(listener string) (*OAuth, error) {
 	return &OAuth{KeysURL: text(OAuthKeysURL), KeysRefreshMs: number(text(OAuthKeysRefreshMs)),
 		Issuer: text(OAuthIssuer), Audiences: splitList(text(OAuthAudience)),
 		SubjectClaim: text(OAuthSubjectClaim), ClockSkewMs: 1000 * number(text(OAuthClockSkew))}, nil
-}
-
-// login returns this node's credentials for a listener on other nodes, or nil without SASL. The
-// mechanism is read from the named setting.
-func (l Layers) login(listener Listener, setting string) (*Login, error) {
-	if listener.SASL == nil {
-		return nil, nil
-	}
-	mechanism, _, _ := l.BrokerValue(setting)
-	mechanism = cmp.Or(mechanism, listener.SASL.Mechanisms[0])
-	if !slices.Contains(listener.SASL.Mechanisms, mechanism) || mechanism == MechanismOAuthBearer {
-		return nil, invalid(setting, mechanism,
-			"nodes must authenticate with PLAIN or SCRAM, and listener "+
-				listener.Name+" must enable the mechanism in "+SASLMechanisms)
-	}
-	context, err := l.jaasContext(listener.Name, mechanism)
-	if err != nil {
-		return nil, err
-	}
-	login, class := &Login{Mechanism: mechanism}, scramModule
-	if mechanism == MechanismPlain {
-		class = plainModule
-	}
-	login.User, login.Password = context.credentials(class)
-	if login.User == "" || login.Password == "" {
-		return nil, fmt.Errorf(`this node needs credentials for listener %s of other nodes: set %s=%s`+
-			` required username="NAME" password="PASSWORD";`, listener.Name,
-			MechanismSetting(listener.Name, mechanism, SASLJAAS), simpleName(class))
-	}
-	return login, nil
 }
