@@ -54,7 +54,7 @@ RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENA
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
-.PHONY: avro-java
+.PHONY: avro-java kerberos
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
@@ -233,6 +233,13 @@ connectors: binary
 	bin/odradek jepsen connect --time 1s --scale 2
 	$(MAKE) --no-print-directory tiered-kill TIME=10s
 
+# Runs the tests that start MIT's KDC, which .ci/servers installs. Outside internal/kerberos, their
+# names must contain Kerberos, GSSAPI or KDC.
+kerberos:
+	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 ./internal/kerberos/...
+	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' ./internal/testserver \
+		$(filter-out ./internal/kerberos/%, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
+
 # Runs three nodes with tiered topics through kill -9 and store outages for TIME, deletes their disks
 # and restores the cluster. Needs SeaweedFS. The nodes' logs stay in bin/_artifacts.
 tiered-kill:
@@ -324,7 +331,7 @@ embedding:
 # CI runs two sequences of targets at once. The foreground has the tests that use real time, which
 # mostly wait. The CPU-bound background has a lower priority, so that it does not delay them. It
 # compiles the race detector's packages and the last release before the foreground needs them.
-FOREGROUND := long conformance browser deploy embedding portable-tests connectors race upgrade
+FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race upgrade
 BACKGROUND := lint lint-js lint-workflows size race-build api darwin seeds explore museum
 
 ci:

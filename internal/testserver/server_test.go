@@ -1,7 +1,9 @@
 package testserver
 
 import (
+	"errors"
 	"fmt"
+	"path/filepath"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
@@ -35,5 +37,28 @@ func TestS3StartsEmptyAndRequiresCredentials(t *testing.T) {
 	}
 	if _, err := anonymous.BucketExists(t.Context(), s.Bucket); err == nil {
 		t.Error("an unsigned request succeeded")
+	}
+}
+
+func TestKDCAcceptsOnlyCurrentKeysAcrossKill(t *testing.T) {
+	s, dir := KDC(t), t.TempDir()
+	cache, rotated := filepath.Join(dir, "cache"), filepath.Join(dir, "keytab")
+	first, err := s.NewKeytab("alice/admin")
+	if err := errors.Join(err, s.Kinit(cache, first, "alice/admin")); err != nil {
+		t.Fatal(err)
+	}
+	if s.AddPrincipal("alice/admin") == nil || s.WriteKeytab(rotated, "bob") == nil {
+		t.Error("a failure of kadmin was not reported")
+	}
+	s.Kill()
+	if s.Kinit(cache, first, "alice/admin") == nil {
+		t.Error("a killed KDC issued a ticket")
+	}
+	if err := errors.Join(s.RotateKeytab(rotated, "alice/admin"), s.Restart(),
+		s.Kinit(cache, rotated, "alice/admin@"+s.Realm)); err != nil {
+		t.Fatal(err)
+	}
+	if s.Kinit(cache, first, "alice/admin") == nil {
+		t.Error("the KDC accepted a replaced key")
 	}
 }

@@ -30,10 +30,16 @@ func S3(t TB) *S3Server {
 	return during(t, StartS3)
 }
 
+// KDC is StartKDC for the duration of a test.
+func KDC(t TB, settings ...string) *KDCServer {
+	t.Helper()
+	return during(t, func() (*KDCServer, error) { return StartKDC(settings...) })
+}
+
 func during[S io.Closer](t TB, start func() (S, error)) S {
 	t.Helper()
 	if !Enabled() {
-		t.Skip("needs a server; run `make connectors` or set ODRADEK_TEST_SERVERS=1")
+		t.Skip("needs a server; run .ci/servers and set ODRADEK_TEST_SERVERS=1")
 	}
 	server, err := start()
 	if err != nil {
