@@ -14,8 +14,11 @@ import (
 const (
 	// MetadataVersionFeature determines the format of metadata records.
 	MetadataVersionFeature = "metadata.version"
-	// MetadataVersionMin and MetadataVersionMax are the supported levels, 3.3-IV3 to 4.3-IV0.
-	MetadataVersionMin = 7
+	// MetadataVersionMin and MetadataVersionLatest are the supported levels, 3.3-IV3 to 4.4-IV2.
+	MetadataVersionMin    = 7
+	MetadataVersionLatest = 33
+	// MetadataVersionMax is the level of a new cluster, 4.3-IV0, and the highest that Odradek 0.3
+	// supports. Only an operator raises the level above it, because that rules out a downgrade.
 	MetadataVersionMax = 30
 	// GroupVersionFeature enables the consumer group protocol (KIP-848) at GroupVersionMax. At level 0
 	// Apache Kafka rejects members of such groups, even if its log directory already has the groups.
@@ -34,8 +37,8 @@ const (
 func Features() []record.Feature {
 	return []record.Feature{
 		{Name: GroupVersionFeature, Min: 0, Max: GroupVersionMax},
-		{Name: MetadataVersionFeature, Min: MetadataVersionMin, Max: MetadataVersionMax},
-		{Name: ShareVersionFeature, Min: 0, Max: 1},
+		{Name: MetadataVersionFeature, Min: MetadataVersionMin, Max: MetadataVersionLatest},
+		{Name: ShareVersionFeature, Min: 0, Max: ShareVersionMax},
 		{Name: StreamsVersionFeature, Min: 0, Max: 1},
 		{Name: TransactionVersionFeature, Min: 0, Max: TransactionVersionMax},
 	}
@@ -43,11 +46,11 @@ func Features() []record.Feature {
 
 // Bootstrap returns the bootstrap records that the metadata log still lacks.
 //
-// A new log gets all feature levels and firstUsers. An existing log never gets firstUsers, so that
-// a deleted user does not reappear. An existing log gets group.version and transaction.version only
-// if this node last ran Odradek 0.1, which lacked those features. Its share.version and
-// streams.version are added later, by completeUpgrade. The levels of a cluster that Apache Kafka
-// created are never raised.
+// A new log gets firstUsers and the highest feature levels that Odradek 0.3 supports. An existing
+// log never gets firstUsers, so that a deleted user does not reappear. An existing log gets
+// group.version and transaction.version only if this node last ran Odradek 0.1, which lacked those
+// features. Its share.version and streams.version are added later, by completeUpgrade. The levels
+// of a cluster that Apache Kafka created are never raised.
 func Bootstrap(img *image.Image, self kafka.BrokerID,
 	firstUsers ...*record.UserScramCredentialRecord) []record.Record {
 	var missing []record.Record

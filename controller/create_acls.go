@@ -14,11 +14,15 @@ import (
 // aclsMax limits the number of ACLs, because every node keeps them all in memory.
 const aclsMax = 1_000_000
 
+// networkACLsFrom is the first metadata.version with CIDR ranges as ACL hosts, 4.4-IV1 (KIP-1276).
+const networkACLsFrom = 32
+
 // CreateACLs handles a CreateAcls request, versions 1 to 3.
 //
-// Each entry is created or fails with INVALID_REQUEST or POLICY_VIOLATION. An existing entry
-// succeeds without a record. A value that is valid only in filters, such as ANY or MATCH, fails the
-// whole request with UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer every entry gets
+// Each entry is created or fails with INVALID_REQUEST or POLICY_VIOLATION, or with
+// UNSUPPORTED_VERSION for a CIDR range that some node might ignore. An existing entry succeeds
+// without a record. A value that is valid only in filters, such as ANY or MATCH, fails the whole
+// request with UNKNOWN_SERVER_ERROR, as in Kafka. Without an authorizer every entry gets
 // SECURITY_DISABLED.
 func CreateACLs(v View, _ *kafka.Caller,
 	request *kmsg.CreateACLsRequest) ([]record.Record, *kmsg.CreateACLsResponse) {
@@ -31,7 +35,7 @@ func CreateACLs(v View, _ *kafka.Caller,
 	faults, created := make([]*fault, len(request.Creations)), map[acl.Entry]bool{}
 	for i := 0; i < len(faults) && requestErr == nil; i++ {
 		e := CreatedACL(&request.Creations[i])
-		if faults[i] = checkACL(&e); faults[i] != nil || created[e] || v.hasACL(e) {
+		if faults[i] = v.checkACL(&e); faults[i] != nil || created[e] || v.hasACL(e) {
 			continue
 		}
 		if v.Image.ACLs().Len()+len(records) >= aclsMax { //sim:unreached requires a million ACLs
@@ -81,7 +85,7 @@ func isFilter(c kmsg.CreateACLsRequestCreation) bool {
 		e.Operation == acl.AnyOperation || e.Permission == acl.AnyPermission
 }
 
-func checkACL(e *acl.Entry) *fault {
+func (v View) checkACL(e *acl.Entry) *fault {
 	const code = kafka.ErrInvalidRequest
 	switch {
 	case e.Resource == acl.Cluster && e.Name != acl.ClusterName:
@@ -102,6 +106,23 @@ func checkACL(e *acl.Entry) *fault {
 	case max(len(e.Name), len(e.Principal), len(e.Host)) > configValueBytesMax:
 		return faultf(code, "The resource name, principal or host is longer than %d bytes.",
 			configValueBytesMax)
+	}
+	return v.checkACLHost(e.Host)
+}
+
+func (v View) checkACLHost(host string) *fault {
+	level, _ := v.Image.Feature(MetadataVersionFeature)
+	switch {
+	case host == "":
+		return faultf(kafka.ErrInvalidRequest, "Host pattern cannot be null or empty")
+	case !acl.IsNetwork(host):
+		return nil
+	case level < networkACLsFrom:
+		return faultf(kafka.ErrUnsupportedVersion,
+			"CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.")
+	}
+	if _, ok := acl.ParseNetwork(host); !ok {
+		return faultf(kafka.ErrInvalidRequest, "Invalid CIDR notation '%s': Could not parse [%[1]s]", host)
 	}
 	return nil
 }

@@ -1,16 +1,44 @@
 package controller
 
 import (
+	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 )
 
+// CheckFeatures returns an error that names each finalized feature level that this version does not
+// support, and the remedy. A node must not serve such a cluster, because a level can change the
+// meaning of records that the node is able to read.
+func CheckFeatures(levels iter.Seq2[string, int16]) error {
+	var errs []error
+	features := append(ClusterFeatures(), record.Feature{Name: "kraft.version", Max: 1})
+	for name, level := range levels {
+		supported := rangeOf(features, name)
+		if level <= supported.Max {
+			continue
+		}
+		has := fmt.Sprintf("supports only levels %d to %d", supported.Min, supported.Max)
+		if supported.Max == 0 {
+			has = "does not have that feature"
+		}
+		remedy := "run a newer Odradek or Apache Kafka on this node"
+		if name != MetadataVersionFeature {
+			remedy += fmt.Sprintf(", or lower the level with `odradek features downgrade %s=%d`", name,
+				supported.Max)
+		}
+		errs = append(errs, fmt.Errorf("the cluster has %s=%d, but this version of Odradek %s; %s",
+			name, level, has, remedy))
+	}
+	return errors.Join(errs...)
+}
+
 // unsupportedReason returns a message that names a registered node without support for a feature
 // level, or "" if all nodes support it. Controllers that are not voters are ignored, because the
-// registration of a removed controller is never deleted.
+// registration of a removed controller stays until UnregisterController deletes it.
 func (v View) unsupportedReason(feature string, level int16) string {
 	if !v.Layers().Clustered() {
 		return ""

@@ -11,6 +11,9 @@ const (
 	StreamsVersionFeature = "streams.version"
 )
 
+// ShareVersionMax is the share.version at which Apache Kafka writes dead letters (KIP-1191).
+const ShareVersionMax = 2
+
 // ownMetadataFrom is the lowest metadata.version of a cluster that Odradek has created.
 const ownMetadataFrom = 30
 

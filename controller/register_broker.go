@@ -91,10 +91,10 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
 					level <= f.MaxSupportedVersion
 			})
-		// Admit a broker that does not support share.version or streams.version, since it still preserves
+		// Admit a broker that lacks level 1 of share.version or streams.version, since it still preserves
 		// the records of share and streams groups. This allows a downgrade. It also lets such a broker
 		// restart during a rolling upgrade if Apache Kafka had already enabled those features.
-		if finalized && !known && !isGroupFeature(feature.Name) {
+		if finalized && !known && (level > 1 || !isGroupFeature(feature.Name)) {
 			return kafka.ErrUnsupportedVersion
 		}
 	}

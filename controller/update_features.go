@@ -17,9 +17,9 @@ const (
 )
 
 // UpdateFeatures handles an UpdateFeatures request, versions 0 to 2. Any supported feature can be
-// raised, since a directory from Apache Kafka may have older levels. metadata.version is never
-// lowered, because this broker writes records in the newest format; Kafka also rejects nearly all
-// such downgrades. The update is atomic: the first invalid feature fails the request with
+// raised, since a directory from Apache Kafka may have older levels. metadata.version is
+// lowered only from 4.4-IV0, which has the records of 4.3-IV0; Kafka also rejects nearly all such
+// downgrades. The update is atomic: the first invalid feature fails the request with
 // INVALID_UPDATE_VERSION.
 //   - v1: safe and unsafe downgrades (KIP-778), and validate_only.
 //   - v2: no per-feature results (KIP-1022).
@@ -104,6 +104,8 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return nil // safe to disable: the groups keep their state
 	case name == EligibleFeature:
 		return nil // safe to disable: SettleEligible then clears the ELRs
+	case name == MetadataVersionFeature && level >= MetadataVersionMax && current < networkACLsFrom:
+		return nil // safe to lower: both levels have the same records
 	case name == GroupVersionFeature:
 		return invalid("To disable the consumer protocol, remove it from" +
 			" group.coordinator.rebalance.protocols.")

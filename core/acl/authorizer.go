@@ -132,7 +132,7 @@ func (a *Authorizer) AuthorizeSome(subject *Subject, operation Operation,
 	for _, principal := range [...]string{subject.principal, EveryUser} {
 		for e := range a.Entries.OfPrincipal(principal) {
 			if e.Resource != resource || e.Permission != Allow || !e.appliesTo(operation) ||
-				!slices.Contains(subject.hosts, e.Host) {
+				!slices.Contains(subject.hosts, e.Host) && !subject.inNetwork(e.Host) {
 				continue
 			}
 			s := search{entries: a.Entries, subject: subject, operation: operation}
@@ -194,6 +194,9 @@ func (s *search) pattern(pattern Pattern) {
 				s.entry(e)
 				e = s.entries.After(*e)
 			}
+		}
+		if mayHaveNetworks(s.entries) {
+			s.networks(pattern, principal)
 		}
 	}
 }

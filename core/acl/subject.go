@@ -1,6 +1,7 @@
 package acl
 
 import (
+	"net/netip" //tidy:allow banned-import it only parses addresses
 	"slices"
 	"strings"
 
@@ -17,14 +18,18 @@ type Subject struct {
 	// hosts holds the values of Entry.Host that match the subject: Wildcard, the subject's address as
 	// given, and that address in Java's format.
 	hosts []string
-	node  bool
+	// address is matched against CIDR ranges. It is the zero address, which no range contains, if
+	// the host is unknown.
+	address netip.Addr
+	node    bool
 }
 
 // NewSubject returns the Subject for a principal that connects from an IP address.
 func NewSubject(principal kafka.Principal, host string) Subject {
 	host, _, _ = strings.Cut(host, "%") // drop the zone of a link-local address, as in fe80::1%eth0
+	address, _ := netip.ParseAddr(host)
 	return Subject{principal: principal.Type + ":" + principal.Name, node: principal == Node(),
-		hosts: slices.Compact([]string{Wildcard, host, javaAddress(host)})}
+		hosts: slices.Compact([]string{Wildcard, host, javaAddress(host)}), address: address.Unmap()}
 }
 
 // javaAddress formats an address as Java does, to match ACLs created for Apache Kafka: IPv6 with

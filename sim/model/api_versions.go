@@ -61,8 +61,8 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 					MaxVersion: f.most})
 		}
 		response.FinalizedFeatures = append(response.FinalizedFeatures,
-			kmsg.ApiVersionsResponseFinalizedFeature{Name: f.name, MinVersionLevel: f.most,
-				MaxVersionLevel: f.most})
+			kmsg.ApiVersionsResponseFinalizedFeature{Name: f.name, MinVersionLevel: f.initial,
+				MaxVersionLevel: f.initial})
 	}
 	return response
 }

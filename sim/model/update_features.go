@@ -9,14 +9,14 @@ import (
 // feature is a cluster-wide feature flag.
 type feature struct {
 	name string
-	// least and most are the lowest and highest supported levels. A new cluster starts at the highest.
-	least, most int16
+	// least and most are the lowest and highest supported levels. A new cluster has initial.
+	least, initial, most int16
 }
 
-// features returns the supported features. Source: Kafka 4.3, Feature.
+// features returns the supported features. Source: Kafka 4.4, Feature.
 func features() []feature {
-	return []feature{{"group.version", 0, 1}, {"metadata.version", 7, 30},
-		{"share.version", 0, 1}, {"streams.version", 0, 1}, {"transaction.version", 0, 2}}
+	return []feature{{"group.version", 0, 1, 1}, {"metadata.version", 7, 30, 33},
+		{"share.version", 0, 1, 2}, {"streams.version", 0, 1, 1}, {"transaction.version", 0, 2, 2}}
 }
 
 // Upgrade types (KIP-778).
@@ -25,8 +25,8 @@ const (
 	unsafeDowngrade = 3
 )
 
-// updateFeatures validates feature updates, which succeed or fail together. All features are
-// already at their highest level. Downgrades are rejected, because Kafka could not read the
+// updateFeatures validates feature updates, which succeed or fail together. Package ask never
+// raises a level. Downgrades are rejected, because Kafka could not read the
 // existing metadata.
 func (k *Kafka) updateFeatures(q *kmsg.UpdateFeaturesRequest) kmsg.Response {
 	response := kmsg.NewPtrUpdateFeaturesResponse()
@@ -60,6 +60,9 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 			known = &f
 		}
 	}
+	if known != nil && k.Broker.Apache {
+		known.initial = known.most
+	}
 	switch {
 	case kind < upgrade || kind > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
@@ -70,7 +73,7 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 	case level < known.least || level > known.most:
 		return invalid("Local controller %d only supports versions %d-%d", k.Broker.ID, known.least,
 			known.most)
-	case level == known.most:
+	case level >= known.initial:
 		return nil
 	case kind == upgrade:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type " +
@@ -85,5 +88,5 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 		reason = "Unsafe metadata downgrade is not supported in this version."
 	}
 	return errorf(kafka.ErrInvalidUpdateVersion, all+"Unsupported metadata.version downgrade from %d "+
-		"to %d. %s", known.most, level, reason)
+		"to %d. %s", known.initial, level, reason)
 }

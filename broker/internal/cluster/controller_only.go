@@ -33,6 +33,9 @@ func (m *Manager) startControllerOnly(t *task.Task, found *log.Recovered) error 
 	loader := m.metadataLoader
 	for !m.Stopping {
 		if _, begun := loader.image.Feature(controller.MetadataVersionFeature); begun {
+			if err := controller.CheckFeatures(loader.image.Features()); err != nil {
+				return err
+			}
 			m.Image = image.Empty()
 			loader.start()
 			loader.awaitApplied(t, loader.image.Provenance().LastOffset)

@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/changelog"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
+	"odradek/controller"
 	"odradek/controller/raft"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -100,6 +101,9 @@ func (m *Manager) metadataCommitted(b batch.Batch) {
 	}
 	before := l.image
 	changes, err := l.load(b)
+	if err == nil && l.publishing { // before that, a later record may lower the level again
+		err = controller.CheckFeatures(l.image.Features())
+	}
 	if err != nil {
 		l.failed = true
 		m.Refuse(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))

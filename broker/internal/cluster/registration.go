@@ -42,12 +42,33 @@ func (m *Manager) sendRegistration(t *task.Task, request *kmsg.BrokerRegistratio
 			t.Sleep(retryBackoff)
 		case kafka.ErrNotController, kafka.ErrKafkaStorageError:
 			t.Sleep(retryBackoff)
+		case kafka.ErrUnsupportedVersion:
+			return fmt.Errorf("the active controller rejected the broker registration: %w: %w", code,
+				m.findUnsupportedFeature(t))
 		default:
 			return fmt.Errorf("the active controller rejected the broker registration: %w",
 				cmp.Or(m.View(m.metadataLoader.image).TieringRejection(code), error(code)))
 		}
 	}
 	return errors.New("the node was stopped while waiting for an active controller")
+}
+
+// findUnsupportedFeature explains an UNSUPPORTED_VERSION response, which names no feature. The node
+// replicates the metadata log even without a registration, so it waits for the level to arrive.
+func (m *Manager) findUnsupportedFeature(t *task.Task) error {
+	for until := t.Now().Plus(featureLevelsTimeout); !m.Stopping && t.Now() < until; {
+		if err := controller.CheckFeatures(m.metadataLoader.image.Features()); err != nil {
+			return err
+		}
+		t.Sleep(retryBackoff)
+	}
+	supported := ""
+	for _, f := range Features() {
+		supported += fmt.Sprintf(", %s %d to %d", f.Name, f.Min, f.Max)
+	}
+	return fmt.Errorf("the cluster has a feature level that this node lacks; compare `odradek "+
+		"features describe` with the supported levels (%s), and run a newer Odradek or Apache Kafka on "+
+		"this node", supported[2:])
 }
 
 // previousSessionTimeout estimates how long the session of this node's previous process lasts.
@@ -75,8 +96,9 @@ func (m *Manager) errDuplicate() error {
 }
 
 const (
-	registrationTimeout = 2 * time.Second
-	retryBackoff        = 50 * time.Millisecond
+	registrationTimeout  = 2 * time.Second
+	featureLevelsTimeout = 10 * time.Second
+	retryBackoff         = 50 * time.Millisecond
 )
 
 // registration builds this node's BrokerRegistration request.

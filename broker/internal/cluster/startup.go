@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -76,7 +77,13 @@ func (m *Manager) joinCluster(t *task.Task, listeners []config.Listener) error {
 	if err := m.registerWithEpoch(t, m.registration(listeners)); err != nil {
 		return err
 	}
-	return m.View(m.metadataLoader.image).CheckTiering() // a Kafka controller has not checked
+	return m.checkMetadata() // a Kafka controller has not checked the tiered topics
+}
+
+// checkMetadata returns an error if this broker cannot serve the loaded metadata.
+func (m *Manager) checkMetadata() error {
+	img := m.metadataLoader.image
+	return cmp.Or(controller.CheckFeatures(img.Features()), m.View(img).CheckTiering())
 }
 
 // startBroker joins the cluster, reconciles the recovered logs, opens the assigned partitions, and
@@ -118,7 +125,7 @@ func (m *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	if m.Node.Cluster != nil {
 		return m.startBroker(t, listeners)
 	}
-	if err := m.View(m.metadataLoader.image).CheckTiering(); err != nil {
+	if err := m.checkMetadata(); err != nil {
 		return nil, err
 	}
 	if aside, err = m.store.Reconcile(t, removed); err != nil {

@@ -23,6 +23,9 @@ func ApplyBatch(delta *image.Delta, b batch.Batch) error {
 	for records.Next() {
 		r := records.Record()
 		if err := apply(delta, r); err != nil {
+			if newer := controller.CheckFeatures(delta.Features()); newer != nil {
+				err = fmt.Errorf("%w: %w", err, newer)
+			}
 			return fmt.Errorf("offset %d: %w", b.Offset(r), err)
 		}
 	}
@@ -58,7 +61,8 @@ func ApplyRecords(before *image.Image, level int16, records []record.Record,
 	return next, err
 }
 
-// MetadataLevel returns the metadata.version for encoding records. A new cluster gets the latest.
+// MetadataLevel returns the metadata.version for encoding records. Before the first record, it is
+// the level of a new cluster.
 func MetadataLevel(img *image.Image) int16 {
 	if level, ok := img.Feature(controller.MetadataVersionFeature); ok {
 		return level

@@ -20,10 +20,12 @@ type ACL struct {
 // unchanged entries: adding or removing one takes logarithmic time.
 type ACLs struct {
 	byPattern, byPrincipal tree.Tree[*ACL, struct{}]
+	// networks is the number of entries whose host is a CIDR range.
+	networks int
 }
 
 func newACLs() ACLs {
-	return ACLs{tree.New[*ACL, struct{}](compareACLs), tree.New[*ACL, struct{}](comparePrincipals)}
+	return ACLs{tree.New[*ACL, struct{}](compareACLs), tree.New[*ACL, struct{}](comparePrincipals), 0}
 }
 
 // ACLs returns the access control entries.
@@ -31,6 +33,10 @@ func (i *Image) ACLs() *ACLs { return &i.acls }
 
 // Len returns the number of entries.
 func (a *ACLs) Len() int { return tree.Len(a.byPattern) }
+
+// HasNetworks reports whether any entry has a CIDR range. If none has, an authorizer looks up the
+// client's address instead of scanning a principal's entries.
+func (a *ACLs) HasNetworks() bool { return a.networks > 0 }
 
 // From yields the entries that are not less than first, in order.
 func (a *ACLs) From(first acl.Entry) iter.Seq[*ACL] {
@@ -69,7 +75,10 @@ func (d *Delta) addACL(r *record.AccessControlEntryRecord) {
 	d.storeAccess(r, string(r.ID[:]))
 	a, one := d.next.acls, aclOf(r)
 	d.next.acls = ACLs{tree.Set(a.byPattern, one, struct{}{}),
-		tree.Set(a.byPrincipal, one, struct{}{})}
+		tree.Set(a.byPrincipal, one, struct{}{}), a.networks}
+	if acl.IsNetwork(one.Host) {
+		d.next.acls.networks++
+	}
 }
 
 func (d *Delta) removeACL(id record.UUID) {
@@ -79,7 +88,10 @@ func (d *Delta) removeACL(id record.UUID) {
 	}
 	d.deleteAccess(record.KeyAccessControlEntry, string(id[:]))
 	a, one := d.next.acls, aclOf(old.(*record.AccessControlEntryRecord))
-	d.next.acls = ACLs{tree.Delete(a.byPattern, one), tree.Delete(a.byPrincipal, one)}
+	d.next.acls = ACLs{tree.Delete(a.byPattern, one), tree.Delete(a.byPrincipal, one), a.networks}
+	if acl.IsNetwork(one.Host) {
+		d.next.acls.networks--
+	}
 }
 
 func aclOf(r *record.AccessControlEntryRecord) *ACL {

@@ -3,6 +3,7 @@ package image
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 
@@ -52,6 +53,9 @@ func (i *Image) Begin() *Delta {
 // because a transaction's records take effect atomically.
 func (d *Delta) InTransaction() bool { return d.saved != nil }
 
+// Features yields the finalized feature levels as of the last applied record.
+func (d *Delta) Features() iter.Seq2[string, int16] { return d.next.Features() }
+
 // Apply applies one record. After an error the delta must be discarded.
 func (d *Delta) Apply(entry record.Record) error {
 	var err error
@@ -81,6 +85,8 @@ func (d *Delta) Apply(entry record.Record) error {
 		err = d.changeBroker(fence(r.BrokerID, r.BrokerEpoch, record.Clear))
 	case *record.RegisterControllerRecord:
 		d.next.controllers = tree.Set(d.next.controllers, r.ControllerID, r)
+	case *record.UnregisterControllerRecord:
+		d.next.controllers = tree.Delete(d.next.controllers, r.ControllerID)
 	case *record.FeatureLevelRecord:
 		d.setFeature(r)
 	case *record.ProducerIDsRecord:

@@ -257,3 +257,20 @@ func (r *RegisterControllerRecord) fields(c *schema.Coder, _ int16) {
 	features(c, &r.Features)
 	c.Tags()
 }
+
+// UnregisterControllerRecord removes a controller's registration. It requires metadata.version
+// 4.4-IV2.
+type UnregisterControllerRecord struct {
+	ControllerID kafka.BrokerID
+}
+
+// Key is KeyUnregisterController.
+func (r *UnregisterControllerRecord) Key() Key { return KeyUnregisterController }
+
+// Version is 0.
+func (r *UnregisterControllerRecord) Version() int16 { return 0 }
+
+func (r *UnregisterControllerRecord) fields(c *schema.Coder, _ int16) {
+	schema.Int32(c, &r.ControllerID)
+	c.Tags()
+}

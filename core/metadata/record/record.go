@@ -40,6 +40,7 @@ const (
 	KeyRemoveDelegationToken     Key = 26
 	KeyRegisterController        Key = 27
 	KeyClearELR                  Key = 28
+	KeyUnregisterController      Key = 29
 )
 
 // Record is one record of the metadata log: a pointer to one of the structs of
@@ -47,7 +48,7 @@ const (
 type Record interface {
 	// Key returns the record's type.
 	Key() Key
-	// Version returns the version that a Kafka 4.3 controller would write for these contents.
+	// Version returns the version that a Kafka 4.4 controller would write for these contents.
 	Version() int16
 	// fields encodes or decodes the record's fields in order.
 	fields(c *schema.Coder, version int16)
@@ -112,7 +113,7 @@ func Parse(value []byte) (Record, error) {
 
 // newRecord returns an empty record for a key, or nil if the key is unknown.
 func newRecord(key uint64) Record {
-	if key > uint64(KeyClearELR) {
+	if key > uint64(KeyUnregisterController) {
 		return nil
 	}
 	for _, kind := range kinds {
@@ -178,6 +179,8 @@ var kinds = [...]kind{
 		func() Record { return &AbortTransactionRecord{} }},
 	{KeyRegisterController, 0, "REGISTER_CONTROLLER_RECORD",
 		func() Record { return &RegisterControllerRecord{} }},
+	{KeyUnregisterController, 0, "UNREGISTER_CONTROLLER_RECORD",
+		func() Record { return &UnregisterControllerRecord{} }},
 	{KeyClearELR, 0, "CLEAR_ELR_RECORD", func() Record { return &ClearELRRecord{} }},
 	{KeyClientQuota, 0, "CLIENT_QUOTA_RECORD", func() Record { return &ClientQuotaRecord{} }},
 	{KeyAccessControlEntry, 0, "ACCESS_CONTROL_ENTRY_RECORD",

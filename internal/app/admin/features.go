@@ -77,7 +77,7 @@ func (u FeatureUpdate) Apply(ctx context.Context, client kmsg.Requestor) error {
 var metadataVersions = [...]string{7: "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2",
 	"3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0", "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0",
 	"3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1",
-	"4.3-IV0"}
+	"4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2"}
 
 // LevelName returns the name of a feature level, such as 3.9-IV0, or "" if it has none.
 func LevelName(feature string, level int16) string {
