@@ -26,6 +26,8 @@ type Config struct {
 	FirstUsers []*record.UserScramCredentialRecord
 	// SigningKeys verify the bearer tokens of OAUTHBEARER.
 	SigningKeys sasl.KeySource
+	// Kerberos verifies the tickets of GSSAPI.
+	Kerberos sasl.Acceptor
 	// LocalSecret, if not empty, lets a client in the same process authenticate as the node, with
 	// sasl.MechanismLocal. It must be random. A node of a cluster ignores it, because such a client
 	// can use the inter-broker credentials.

@@ -82,6 +82,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.access = access.New(ctx, up)
 	s.quotas = quotas.New(ctx)
 	s.sessions = session.New(ctx, s.access, s.quotas, up, c.SigningKeys)
+	s.sessions.Kerberos = c.Kerberos
 	if ctx.Node.Cluster == nil {
 		s.sessions.LocalSecret = c.LocalSecret
 	}

@@ -11,7 +11,8 @@ import (
 // Exchange is the server side of one authentication.
 type Exchange interface {
 	// Step processes the client's next message. It must not be called after a Result with an Identity
-	// or a Failure. It may take milliseconds of CPU time, and modifies only the Exchange.
+	// or a Failure. It may take milliseconds of CPU time, and modifies only the Exchange and the
+	// Acceptor.
 	Step(message []byte, store Store, now kafka.Timestamp) Result
 }
 
@@ -25,7 +26,9 @@ type Store interface {
 // Result is the outcome of a step. The exchange continues unless Identity or Failure is set.
 type Result struct {
 	// Reply is sent to the client, unless Failure is set.
-	Reply    []byte
+	Reply []byte
+	// NoReply is set if the mechanism ends without a message from the server, not even an empty one.
+	NoReply  bool
 	Identity *Identity
 	Failure  *Failure
 }
@@ -36,10 +39,13 @@ type Failure struct {
 	Message string
 	// Cause is for the broker's log. Client input in it is escaped and truncated.
 	Cause string
+	// Retriable is set if another attempt may succeed. Clients give up after a failed authentication,
+	// so the connection must be closed without a response.
+	Retriable bool
 }
 
 func fail(message, cause string, args ...any) Result {
-	return Result{Failure: &Failure{message, fmt.Sprintf(cause, args...)}}
+	return Result{Failure: &Failure{Message: message, Cause: fmt.Sprintf(cause, args...)}}
 }
 
 // invalidCredentials returns Kafka's generic message for a failed authentication.
@@ -85,6 +91,8 @@ type Server struct {
 	Settings *config.SASL
 	// Keys supplies the keys that verify bearer tokens. If it is nil, all tokens are rejected.
 	Keys KeySource
+	// Kerberos verifies Kerberos tickets. If it is nil, all tickets are rejected.
+	Kerberos Acceptor
 	// Node, if set, is the SCRAM login that nodes use at the controller listener. It needs no stored
 	// credential, because nodes authenticate before they have any metadata. A stored credential for
 	// the same user is also accepted, so that the password can be rotated node by node.
@@ -99,6 +107,8 @@ func (s Server) Begin(mechanism, nonce string) Exchange {
 		return plain{s.Settings.Passwords, s.Settings.Latin1Passwords}
 	case config.MechanismOAuthBearer:
 		return &bearer{settings: s.Settings.OAuth, keys: s.Keys}
+	case config.MechanismGSSAPI:
+		return &gssapi{settings: s.Settings.Kerberos, acceptor: s.Kerberos}
 	}
 	return &scramExchange{server: s, mechanism: SCRAMOf(mechanism), nonce: nonce}
 }

@@ -45,7 +45,7 @@ func (s *Server) saslHandshake(t *task.Task, q *Request,
 				body.Mechanism,
 				response.SupportedMechanisms))
 	}
-	server := sasl.Server{Settings: auth.settings, Keys: s.auth.keys}
+	server := sasl.Server{Settings: auth.settings, Keys: s.auth.keys, Kerberos: s.Kerberos}
 	if q.Session.ControllerListener {
 		server.Node = s.Node.Cluster.ControllerLogin
 	}

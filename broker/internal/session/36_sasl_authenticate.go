@@ -12,7 +12,8 @@ import (
 )
 
 // SaslAuthenticate (key 36) exchanges one SASL token. A failure is returned after
-// connection.failed.authentication.delay.ms and closes the connection.
+// connection.failed.authentication.delay.ms and closes the connection. As in Kafka, a retriable
+// Kerberos failure closes it without a response.
 //
 // Version 1 adds the session lifetime (KIP-368).
 func (s *Server) saslAuthenticate(t *task.Task, q *Request,
@@ -42,7 +43,7 @@ func (s *Session) receiveRawToken(frame *env.Frame) {
 	s.updatePause()
 	server.World.Loop.Spawn("a message of SASL", func(t *task.Task) {
 		result, _ := s.stepAuthentication(t, message)
-		if result.Failure != nil {
+		if result.Failure != nil || result.NoReply {
 			k.SkipResponse()
 			return
 		}

@@ -27,7 +27,7 @@ const (
 
 // authentication is the SASL state of a connection.
 //
-//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate (1 or 2)--> authenticated
+//	awaitsHandshake --SaslHandshake--> exchanging --SaslAuthenticate (1 to 3)--> authenticated
 //	                                       ^------------------SaslHandshake---------------'
 //
 // The connection is paused during each SASL request, so the state cannot change between admitting a
@@ -123,6 +123,10 @@ func (s *Session) stepAuthentication(t *task.Task, message []byte) (r sasl.Resul
 				auth.identity.Principal.Name, r.Identity.Principal.Name)}}
 	}
 	switch {
+	case r.Failure != nil && r.Failure.Retriable:
+		s.authenticationFailed(auth.mechanism + ": " + r.Failure.Cause)
+		t.Sleep(kafka.Milliseconds(auth.settings.FailureDelayMs))
+		s.Conn.Close()
 	case r.Failure != nil:
 		s.rejectAuthentication(t, auth.mechanism+": "+r.Failure.Cause)
 	case r.Identity != nil && !s.Closed:

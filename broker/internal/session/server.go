@@ -23,10 +23,12 @@ type Server struct {
 	*shard.Context
 	// LocalSecret, if not empty, enables sasl.MechanismLocal.
 	LocalSecret string
-	shards      shard.Siblings[*Server]
-	access      *access.Control
-	quotas      *quotas.Manager
-	dispatcher  Dispatcher
+	// Kerberos verifies the tickets of GSSAPI.
+	Kerberos   sasl.Acceptor
+	shards     shard.Siblings[*Server]
+	access     *access.Control
+	quotas     *quotas.Manager
+	dispatcher Dispatcher
 
 	listeners []env.Listener
 	sessions  sessionList

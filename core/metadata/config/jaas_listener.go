@@ -24,6 +24,8 @@ type jaasSources struct {
 	// latin1 maps each non-ASCII sasl.jaas.config setting to its ISO 8859-1 decoding, which Apache
 	// Kafka uses.
 	latin1 map[string]string
+	// properties holds the Java system properties.
+	properties map[string]string
 }
 
 // keepLatin1 records the ISO 8859-1 decoding of a sasl.jaas.config setting if it differs from the
@@ -144,6 +146,9 @@ func (s *Static) jaasWarnings() (warnings []string) {
 			continue
 		}
 		used = append(used, strings.ToLower(l.Name)+"."+jaasServer)
+		if problem := l.SASL.KerberosProblem; problem != nil {
+			warnings = append(warnings, "GSSAPI in "+SASLMechanisms+" has no effect: "+problem.Error())
+		}
 		if l.SASL.Latin1Passwords != nil {
 			warnings = append(warnings, "a PLAIN user or password of listener "+l.Name+" is not ASCII."+
 				` Java reads properties as ISO 8859-1, so that reading is accepted too; \uXXXX escapes in`+

@@ -39,7 +39,8 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	static = &Static{jaas: jaasSources{unreadable: sources.JAAS.Err != nil}}
+	static = &Static{jaas: jaasSources{unreadable: sources.JAAS.Err != nil,
+		properties: sources.JAAS.Properties}}
 	static.jaas.sections, static.jaas.err = sources.JAAS.serverSections()
 	var problems []error
 	for _, g := range given {

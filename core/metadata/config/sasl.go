@@ -13,7 +13,8 @@ const (
 
 // Mechanisms returns the supported SASL mechanisms.
 func Mechanisms() []string {
-	return []string{MechanismPlain, MechanismSCRAM256, MechanismSCRAM512, MechanismOAuthBearer}
+	return []string{MechanismPlain, MechanismSCRAM256, MechanismSCRAM512, MechanismOAuthBearer,
+		MechanismGSSAPI}
 }
 
 // Names of the authentication settings. Source: Kafka 4.3.
@@ -43,7 +44,7 @@ const oauthValidator = "org.apache.kafka.common.security.oauthbearer." +
 
 func saslDefinitions() []Definition {
 	const restart = "SASL authentication is configured at startup"
-	return slices.Concat(oauthDefinitions(), tokenDefinitions(), []Definition{
+	return slices.Concat(oauthDefinitions(), tokenDefinitions(), kerberosDefinitions(), []Definition{
 		{Name: FailedLoginDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
 			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
@@ -51,14 +52,15 @@ func saslDefinitions() []Definition {
 				" time, or its connection is closed. With 0, a session ends only when its token expires."},
 		{Name: SASLMechanisms, Type: List, Default: MechanismSCRAM256 + "," + MechanismSCRAM512,
 			Importance: Medium, Scope: PerListener, FixedHere: restart,
-			check: listOf(append(Mechanisms(), MechanismGSSAPI)...), Idle: []string{MechanismGSSAPI},
-			Doc: "The authentication mechanisms enabled on SASL listeners. GSSAPI (Kerberos), which is" +
-				" Kafka's default, is not supported."},
+			check: listOf(Mechanisms()...),
+			Doc: "The authentication mechanisms enabled on SASL listeners. If this is not set, a" +
+				" listener with a Krb5LoginModule also enables GSSAPI (Kerberos), which is Kafka's default."},
 		{Name: SASLJAAS, Type: Password, Unset: true, Importance: Medium, Scope: PerMechanism,
 			FixedHere: restart,
 			Doc: "The JAAS login modules. The user_NAME=\"PASSWORD\" options of a PlainLoginModule" +
 				" define the PLAIN users. The username and password options of a PlainLoginModule or" +
-				" ScramLoginModule are this node's credentials for connecting to other nodes."},
+				" ScramLoginModule are this node's credentials for connecting to other nodes. A" +
+				" Krb5LoginModule names the node's Kerberos principal and keytab."},
 		{Name: SASLReceiveBytes, Type: Int, Default: "524288", Importance: Low, Scope: PerListener,
 			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated."},
 		{Name: ControllerMechanism, Type: String, Unset: true, Importance: Medium,

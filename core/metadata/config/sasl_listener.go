@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,10 @@ type SASL struct {
 	Latin1Passwords map[string]string
 	// OAuth is nil unless OAUTHBEARER is enabled.
 	OAuth *OAuth
+	// Kerberos is nil unless this node accepts GSSAPI on the listener. KerberosProblem is why GSSAPI
+	// is missing from Mechanisms although the settings enable it, or nil.
+	Kerberos        *Kerberos
+	KerberosProblem error
 	// TokenSecret is empty if delegation tokens are disabled.
 	TokenSecret     string
 	ReceiveBytesMax int
@@ -42,19 +47,17 @@ func (l Layers) staticOnly() Layers { return Layers{Nothing{}, Nothing{}, l.Stat
 
 // sasl reads the settings of a listener with SASL.
 func (l Layers) sasl(listener string) (*SASL, error) {
-	enabled := l.ListenerValue(listener, SASLMechanisms)
-	if own, _, _ := l.BrokerValue(ControllerMechanism); own != "" && l.onlyConnectsTo(listener) {
-		enabled = own // as in Kafka, sasl.enabled.mechanisms does not apply to outgoing connections
-	}
 	delay, _, _ := l.BrokerValue(FailedLoginDelayMs)
 	s := &SASL{SessionMs: map[string]int64{}, FailureDelayMs: number(delay),
 		ReceiveBytesMax: int(number(l.ListenerValue(listener, SASLReceiveBytes)))}
 	s.TokenSecret, _, _ = l.BrokerValue(TokenSecret)
-	for _, mechanism := range splitList(enabled) {
+	for _, mechanism := range l.enabledMechanisms(listener) {
 		var err error
 		switch mechanism {
 		case MechanismGSSAPI:
-			continue
+			if s.Kerberos, s.KerberosProblem = l.kerberos(listener); s.KerberosProblem != nil {
+				continue // the other mechanisms still work
+			}
 		case MechanismPlain:
 			s.Passwords, s.Latin1Passwords, err = l.passwords(listener)
 		case MechanismOAuthBearer:
@@ -67,8 +70,8 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 		s.SessionMs[mechanism] = number(l.mechanismValue(listener, mechanism, MaxReauthMs))
 	}
 	if len(s.Mechanisms) == 0 {
-		return nil, invalid(SASLMechanisms, enabled, "listener "+listener+" needs one of "+
-			strings.Join(Mechanisms(), ", ")+"; GSSAPI (Kerberos) is not supported")
+		return nil, cmp.Or(s.KerberosProblem, invalid(SASLMechanisms, "",
+			"listener "+listener+" needs one of "+strings.Join(Mechanisms(), ", ")))
 	}
 	return s, nil
 }

@@ -45,7 +45,7 @@ func TestInvalidSASLSettingsAreRejected(t *testing.T) {
 	const protocols = "controller.listener.names=CONTROLLER\n" +
 		"listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 	for _, c := range [][2]string{
-		{"sasl.enabled.mechanisms=GSSAPI", "GSSAPI (Kerberos) is not supported"},
+		{"sasl.enabled.mechanisms=GSSAPI", "has no Kerberos keys"},
 		{"sasl.enabled.mechanisms=PLAIN", "no users"},
 		{"sasl.enabled.mechanisms=OAUTHBEARER\n" + OAuthKeysURL + "=file:k", OAuthAudience},
 		{"sasl.server.callback.handler.class=com.example.Own", "must be one of"},

@@ -158,7 +158,7 @@ var unservedSettings = [...]unserved{
 		reason: "is not a known TLS setting: `odradek serve --settings` lists them"},
 	{name: "security.providers", rejected: true, reason: noPlugins},
 	{name: "sasl.mechanism", reason: ofClients + ": see " + SASLMechanisms},
-	{name: "sasl.kerberos.", reason: "configures Kerberos, which is not supported"},
+	{name: "sasl.kerberos.", reason: "is not needed: nodes renew their tickets without kinit"},
 	{name: "sasl.oauthbearer.scope.claim.name",
 		reason: "is not needed: scopes are not used for authorization"},
 	{name: "sasl.oauthbearer.jwks.endpoint.retry.",
