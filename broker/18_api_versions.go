@@ -27,12 +27,13 @@ const clientNameBytesMax = 255
 //
 // Version 3 adds the client's software name and version (KIP-511), and features (KIP-584). Version
 // 4 adds features with minimum level 0 (KIP-1022). Version 5 adds the cluster ID and node ID that
-// the client expects (KIP-1242).
+// the client expects (KIP-1242); it must send both or neither.
 func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	body *kmsg.ApiVersionsRequest) kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
 	if body.Version >= 3 {
-		if !isClientName(body.ClientSoftwareName) || !isClientName(body.ClientSoftwareVersion) {
+		if !isClientName(body.ClientSoftwareName) || !isClientName(body.ClientSoftwareVersion) ||
+			body.Version >= 5 && (body.ClusterID == nil) != (body.NodeID == -1) {
 			response.ErrorCode = int16(kafka.ErrInvalidRequest)
 			response.FinalizedFeaturesEpoch = -1
 			return response

@@ -14,8 +14,8 @@ const (
 	identityVersion = 5
 	// wrongNodeBackoff is the pause before an address that led to another node is dialed again.
 	wrongNodeBackoff = 200 * time.Millisecond
-	// unverifiedLifetime is the maximum age of a connection to a peer that does not support
-	// identityVersion and so cannot confirm its identity. Reconnecting resolves the host name again.
+	// unverifiedLifetime is the maximum age of a connection to a peer that may not have confirmed its
+	// identity. Reconnecting resolves the host name again.
 	unverifiedLifetime = 30 * time.Second
 )
 

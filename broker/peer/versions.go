@@ -110,7 +110,10 @@ func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout tim
 		switch code := kafka.ErrorCode(r.ErrorCode); {
 		case code == kafka.None:
 			p.apis = r.ApiKeys
-			p.software, done = p.softwareOf(r), true
+			if p.software, done = p.softwareOf(r), true; p.software == Kafka {
+				// Kafka ignores the expected identity on SASL and controller listeners.
+				c.expiresAt = t.Now().Plus(unverifiedLifetime)
+			}
 			return nil
 		case code == kafka.ErrRebootstrapRequired:
 			return p.wrongNode(t.Now(), c)

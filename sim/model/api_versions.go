@@ -14,7 +14,7 @@ import (
 //  2. From version 3, the client software name and version must consist of letters, digits, dots
 //     and dashes, and begin and end with a letter or digit: INVALID_REQUEST (KIP-511).
 //  3. From version 5, the client may name the expected cluster and node. A mismatch is
-//     REBOOTSTRAP_REQUIRED (KIP-1242).
+//     REBOOTSTRAP_REQUIRED, and naming only one of them is INVALID_REQUEST (KIP-1242).
 //
 // Features whose minimum level is 0 are listed from version 4 (KIP-1022).
 func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Response {
@@ -26,7 +26,8 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 			MaxVersion: api.Max}}
 		return response
 	}
-	if q.Version >= 3 && !(isSoftware(q.ClientSoftwareName) && isSoftware(q.ClientSoftwareVersion)) {
+	if q.Version >= 3 && !(isSoftware(q.ClientSoftwareName) && isSoftware(q.ClientSoftwareVersion)) ||
+		q.Version >= 5 && (q.ClusterID != nil) != (q.NodeID != -1) {
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		return response
 	}

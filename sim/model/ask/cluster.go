@@ -52,7 +52,10 @@ func (a *Asker) clusterID() *string {
 func (a *Asker) apiVersions() kmsg.Request {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.ClientSoftwareName, q.ClientSoftwareVersion = "model-client", "1.0"
-	q.ClusterID, q.NodeID = a.clusterID(), int32(a.state.Broker.ID)
+	q.ClusterID = a.clusterID()
+	if half := a.draw.Fork("half an identity"); (q.ClusterID == nil) == half.OneIn(8) {
+		q.NodeID = int32(a.state.Broker.ID)
+	}
 	return q
 }
 
