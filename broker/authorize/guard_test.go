@@ -14,6 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/wire"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -49,13 +50,18 @@ func authorizeFilled(t *testing.T, key, version int16,
 	q := kmsg.RequestForKey(key)
 	fill(reflect.ValueOf(q).Elem())
 	q.SetVersion(version)
+	metadata := image.Empty()
+	if commit, ok := q.(*kmsg.TxnOffsetCommitRequest); ok { // version 6 has only the topic's ID
+		commit.Topics[0].TopicID = kafka.TopicID{1}
+		metadata = imageWithTopic(t, secret, kafka.TopicID{1})
+	}
 	q, err := wire.ParseKmsg(key, version, q.AppendTo(nil))
 	if err != nil {
 		t.Fatal(key, version, err)
 	}
 	g := Guard{Authorizer: acl.Authorizer{Entries: acl.List(entries)}, AtControllers: true,
 		Caller: &kafka.Caller{Principal: kafka.Anonymous()},
-		View:   controller.View{Image: image.Empty(), Static: &config.Static{}},
+		View:   controller.View{Image: metadata, Static: &config.Static{}},
 		Audit:  &Audit{Log: func(string) {}, Now: func() kafka.Instant { return 0 }}}
 	response, err = json.Marshal(g.Answer(q, func() kmsg.Response {
 		handled = q.AppendTo([]byte{})
@@ -65,6 +71,18 @@ func authorizeFilled(t *testing.T, key, version int16,
 		t.Fatal(err)
 	}
 	return response, handled
+}
+
+func imageWithTopic(t *testing.T, name string, id kafka.TopicID) *image.Image {
+	delta := image.Empty().Begin()
+	if err := delta.Apply(&record.TopicRecord{Name: name, TopicID: id}); err != nil {
+		t.Fatal(err)
+	}
+	next, _, err := delta.Finish(image.Provenance{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return next
 }
 
 // Every version of every API is allowed with its permissions from wire.Rights, and denied without

@@ -87,13 +87,17 @@ func (g *Guard) txnOffsetCommit(q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	case !g.group(q.Group):
 		return denyGroups(q)
 	}
-	denied := *q
-	denied.Topics = removeDenied(&q.Topics, func(t kmsg.TxnOffsetCommitRequestTopic) bool {
-		return g.topic(t.Topic)
+	var denied []kmsg.TxnOffsetCommitResponseTopic
+	removeDenied(&q.Topics, func(t kmsg.TxnOffsetCommitRequestTopic) bool {
+		code := g.topicError(q.Version >= 6, t.Topic, t.TopicID)
+		if code != kafka.None {
+			one := &kmsg.TxnOffsetCommitRequest{Topics: []kmsg.TxnOffsetCommitRequestTopic{t}}
+			denied = append(denied, group.Refuse(one, code).(*kmsg.TxnOffsetCommitResponse).Topics...)
+		}
+		return code == kafka.None
 	})
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.TxnOffsetCommitResponse) {
-		response := group.Refuse(&denied, kafka.ErrTopicAuthorizationFailed)
-		r.Topics = append(r.Topics, response.(*kmsg.TxnOffsetCommitResponse).Topics...)
+		r.Topics = append(r.Topics, denied...)
 	})
 }
 

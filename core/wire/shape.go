@@ -179,7 +179,8 @@ var shapes = [...]shape{
 	},
 	KeyTxnOffsetCommit: {
 		text(), text(), fixed(8), fixed(2), since(3, fixed(4)), since(3, text()), since(3, text()),
-		structs(text(), structs(fixed(4), fixed(8), since(2, fixed(4)), text())),
+		structs(until(5, text()), since(6, fixed(16)),
+			structs(fixed(4), fixed(8), since(2, fixed(4)), text())),
 	},
 	KeyWriteTxnMarkers: {
 		structs(fixed(8), fixed(2), fixed(1), structs(text(), list(fixed(4))), fixed(4),

@@ -157,9 +157,9 @@ var apis = [...]API{
 		Notes: "KIP-98, KIP-664; v2 transaction version (KIP-1228).",
 	},
 	KeyTxnOffsetCommit: {
-		Name: "TxnOffsetCommit", Min: 0, Max: 5, ServedFrom: 0, FlexibleFrom: 3,
+		Name: "TxnOffsetCommit", Min: 0, Max: 6, ServedFrom: 0, FlexibleFrom: 3,
 		Notes: "KIP-98; v2 leader epoch (KIP-320), v3 member ID and generation (KIP-447), v5" +
-			" AddOffsetsToTxn is not required (KIP-890).",
+			" AddOffsetsToTxn is not required (KIP-890), v6 topic IDs (KIP-1319).",
 	},
 	KeyDescribeACLs: {
 		Name: "DescribeAcls", Min: 1, Max: 3, ServedFrom: 1, FlexibleFrom: 2,

@@ -14,11 +14,13 @@ import (
 //   - The __consumer_offsets partition must be in the transaction, as for Produce. It is added
 //     implicitly from version 5, and by AddOffsetsToTxn before that.
 //   - The producer need not be a group member. A member may commit during a rebalance (KIP-447).
+//
+// Version 6 has the topic IDs and the errors of OffsetCommit version 10 (KIP-1319).
 func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	plain := plainCommit(q)
 	c := committing{k: k, x: x, q: plain, within: k.transactionOf(q.ProducerID)}
 	c.validate = func(topics []kmsg.OffsetCommitRequestTopic) kafka.ErrorCode {
-		seen, responded := resultFor[committedInTransaction](x.Seen, topics[0].Topic, kafka.TopicID{},
+		seen, responded := resultFor[committedInTransaction](x.Seen, topics[0].Topic, topics[0].TopicID,
 			topics[0].Partitions[0].Partition)
 		code := kafka.ErrorCode(seen.ErrorCode)
 		switch {
@@ -42,7 +44,7 @@ func (k *Kafka) txnOffsetCommit(x *Exchange, q *kmsg.TxnOffsetCommitRequest) kms
 	response := kmsg.NewPtrTxnOffsetCommitResponse()
 	for _, t := range c.run().Topics {
 		one := kmsg.NewTxnOffsetCommitResponseTopic()
-		one.Topic = t.Topic
+		one.Topic, one.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			one.Partitions = append(one.Partitions, committedInTransaction(p))
 		}
@@ -62,9 +64,12 @@ func plainCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	plain := kmsg.NewPtrOffsetCommitRequest()
 	plain.Version, plain.Group, plain.Generation = 9, q.Group, q.Generation
 	plain.MemberID, plain.InstanceID = q.MemberID, q.InstanceID
+	if q.Version >= 6 {
+		plain.Version = 10
+	}
 	for _, t := range q.Topics {
 		one := kmsg.NewOffsetCommitRequestTopic()
-		one.Topic = t.Topic
+		one.Topic, one.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			to := kmsg.NewOffsetCommitRequestTopicPartition()
 			to.Partition, to.Offset, to.LeaderEpoch, to.Metadata = p.Partition, p.Offset, p.LeaderEpoch,
@@ -131,13 +136,15 @@ func (k *Kafka) mayCommitInTransaction(q *kmsg.OffsetCommitRequest,
 	g := k.group(q.Group)
 	anonymous := q.Generation < 0 && q.MemberID == "" && q.InstanceID == nil
 	switch {
+	case g == nil && q.Generation >= 0 && q.Version >= 10:
+		return kafka.ErrGroupIDNotFound
 	case g == nil && q.Generation >= 0:
 		return kafka.ErrIllegalGeneration
 	case anonymous, g == nil:
 		return kafka.None
 	case g.Consumers != nil:
 		code := g.Consumers.mayCommit(q, k.partsOf(q, topics))
-		if code == kafka.ErrStaleMemberEpoch {
+		if code == kafka.ErrStaleMemberEpoch && q.Version < 10 {
 			return kafka.ErrIllegalGeneration
 		}
 		return code

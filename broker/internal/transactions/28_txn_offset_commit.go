@@ -14,7 +14,8 @@ import (
 // transaction commits.
 //
 // Version 2 adds the leader epoch (KIP-320). Version 3 validates the member and generation
-// (KIP-447). From version 5, the client need not send AddOffsetsToTxn first (KIP-890).
+// (KIP-447). From version 5, the client need not send AddOffsetsToTxn first (KIP-890). Version 6
+// identifies topics by ID, and adds GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 func (h *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 	body *kmsg.TxnOffsetCommitRequest) (response kmsg.Response) {
 	kind := &h.router.Kinds.Group
@@ -27,17 +28,32 @@ func (h *Handler) txnOffsetCommit(t *task.Task, q *session.Request,
 		func(t *task.Task, owner *Handler) {
 			response = owner.commitInTransaction(t, location.Partition, from, body)
 		})
-	h.markUnknown(response.(*kmsg.TxnOffsetCommitResponse))
+	h.markUnknown(body.Version, response.(*kmsg.TxnOffsetCommitResponse))
 	return response
+}
+
+// partitionError returns the error for an unknown topic or partition, or kafka.None.
+func (h *Handler) partitionError(version int16, name string, id kafka.TopicID,
+	partition int32) kafka.ErrorCode {
+	route := h.partitions.TopicNamed(name)
+	if version >= 6 {
+		if route = h.partitions.TopicByID(id); route == nil {
+			return kafka.ErrUnknownTopicID
+		}
+	}
+	if route == nil || route.Partition(kafka.Partition(partition)) == nil {
+		return kafka.ErrUnknownTopicOrPartition
+	}
+	return kafka.None
 }
 
 // anyPartitionExists reports whether any listed partition exists, or none is listed. A commit of
 // only unknown partitions writes nothing and needs no verification.
-func (h *Handler) anyPartitionExists(topics []kmsg.TxnOffsetCommitRequestTopic) bool {
+func (h *Handler) anyPartitionExists(body *kmsg.TxnOffsetCommitRequest) bool {
 	named := false
-	for _, topic := range topics {
+	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
-			if _, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); known {
+			if h.partitionError(body.Version, topic.Topic, topic.TopicID, p.Partition) == kafka.None {
 				return true
 			}
 			named = true
@@ -46,14 +62,14 @@ func (h *Handler) anyPartitionExists(topics []kmsg.TxnOffsetCommitRequestTopic) 
 	return !named
 }
 
-// markUnknown sets UNKNOWN_TOPIC_OR_PARTITION on unknown partitions, even if the whole request
-// failed.
-func (h *Handler) markUnknown(result *kmsg.TxnOffsetCommitResponse) {
+// markUnknown reports unknown topics and partitions as such, even if the whole request failed.
+func (h *Handler) markUnknown(version int16, result *kmsg.TxnOffsetCommitResponse) {
 	for _, topic := range result.Topics {
 		for i := range topic.Partitions {
 			p := &topic.Partitions[i]
-			if _, known := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition)); !known {
-				p.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
+			code := h.partitionError(version, topic.Topic, topic.TopicID, p.Partition)
+			if code != kafka.None {
+				p.ErrorCode = int16(code)
 			}
 		}
 	}
@@ -65,7 +81,7 @@ func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	from coordinator.Client, body *kmsg.TxnOffsetCommitRequest) kmsg.Response {
 	hosted := h.partitions.Get(id)
 	if c := h.router.CoordinatorAt(id); c == nil || hosted == nil || c.Refusal() != kafka.None ||
-		!h.anyPartitionExists(body.Topics) {
+		!h.anyPartitionExists(body) {
 		return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 	}
 	producer := coordinator.Producer{ID: kafka.ProducerID(body.ProducerID),

@@ -67,8 +67,8 @@ func (g consumerGroup) MayCommit(_ *Step, c offset.Committer,
 		return kafka.None
 	}
 	code := g.mayCommit(c, topics)
-	if c.Transactional && code == kafka.ErrStaleMemberEpoch {
-		return kafka.ErrIllegalGeneration
+	if code == kafka.ErrStaleMemberEpoch {
+		return c.StaleEpochError()
 	}
 	return code
 }

@@ -102,7 +102,7 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 // not its byte slices. A request for several groups must name only groups of this partition.
 //
 // The APIs are JoinGroup (0-9), SyncGroup (0-5), Heartbeat (0-4), LeaveGroup (0-5), OffsetCommit
-// (2-10), TxnOffsetCommit (0-5), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
+// (2-10), TxnOffsetCommit (0-6), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
 // DeleteGroups (0-3), OffsetDelete (0), ConsumerGroupHeartbeat (0-1), ConsumerGroupDescribe (0-1),
 // ShareGroupHeartbeat (1), ShareGroupDescribe (1), StreamsGroupHeartbeat (0) and
 // StreamsGroupDescribe (0).

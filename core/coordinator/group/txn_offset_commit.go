@@ -28,17 +28,23 @@ func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 	s.respond(toTxnResponse(response, q.Version))
 }
 
-// plainVersion is the OffsetCommit version with the same errors and fields as TxnOffsetCommit.
-const plainVersion = 8
+// plainVersion returns the OffsetCommit version with the same errors and fields as a version of
+// TxnOffsetCommit.
+func plainVersion(version int16) int16 {
+	if version >= 6 {
+		return 10
+	}
+	return 8
+}
 
 // toOffsetCommit converts a TxnOffsetCommit request to an OffsetCommit request.
 func toOffsetCommit(q *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequest {
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Version, request.Group, request.Generation = plainVersion, q.Group, q.Generation
+	request.Version, request.Group, request.Generation = plainVersion(q.Version), q.Group, q.Generation
 	request.MemberID, request.InstanceID = q.MemberID, q.InstanceID
 	for _, t := range q.Topics {
 		topic := kmsg.NewOffsetCommitRequestTopic()
-		topic.Topic = t.Topic
+		topic.Topic, topic.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			partition := kmsg.NewOffsetCommitRequestTopicPartition()
 			partition.Partition, partition.Offset = p.Partition, p.Offset
@@ -56,7 +62,7 @@ func toTxnResponse(plain *kmsg.OffsetCommitResponse, version int16) *kmsg.TxnOff
 	response.Version = version
 	for _, t := range plain.Topics {
 		topic := kmsg.NewTxnOffsetCommitResponseTopic()
-		topic.Topic = t.Topic
+		topic.Topic, topic.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			if version < 2 && kafka.ErrorCode(p.ErrorCode) == kafka.ErrCoordinatorLoadInProgress {
 				p.ErrorCode = int16(kafka.ErrCoordinatorNotAvailable)

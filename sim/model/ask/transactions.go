@@ -210,7 +210,7 @@ func (a *Asker) commitInTransaction(p *transactor) kmsg.Request {
 	q.MemberID, q.InstanceID = plain.MemberID, plain.InstanceID
 	for _, t := range plain.Topics {
 		one := kmsg.NewTxnOffsetCommitRequestTopic()
-		one.Topic = t.Topic
+		one.Topic, one.TopicID = t.Topic, t.TopicID
 		for _, p := range t.Partitions {
 			to := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 			to.Partition, to.Offset, to.LeaderEpoch, to.Metadata = p.Partition, p.Offset, p.LeaderEpoch,

@@ -18,8 +18,18 @@ type Committer struct {
 	GenerationOrEpoch int32
 	// Transactional is set for a TxnOffsetCommit.
 	Transactional bool
-	// Version is the request version.
+	// Version is the version of the OffsetCommit, or of the one that is equivalent to the
+	// TxnOffsetCommit.
 	Version int16
+}
+
+// StaleEpochError returns the error for an outdated member epoch. TxnOffsetCommit has
+// STALE_MEMBER_EPOCH only from version 6 (KIP-1319).
+func (c Committer) StaleEpochError() kafka.ErrorCode {
+	if c.Transactional && c.Version < 10 {
+		return kafka.ErrIllegalGeneration
+	}
+	return kafka.ErrStaleMemberEpoch
 }
 
 // IsNobody reports whether a request names neither a member nor a generation.

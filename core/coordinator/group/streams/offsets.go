@@ -14,10 +14,7 @@ const commitVersionMin = 9
 // CheckCommit validates an OffsetCommit or a TxnOffsetCommit. A commit can race with a heartbeat,
 // so an older member epoch is accepted for the tasks that the member has owned since that epoch.
 func (g *Group) CheckCommit(by offset.Committer, topics []offset.CommitTopic) kafka.ErrorCode {
-	epoch, stale := kafka.MemberEpoch(by.GenerationOrEpoch), kafka.ErrStaleMemberEpoch
-	if by.Transactional {
-		stale = kafka.ErrIllegalGeneration
-	}
+	epoch, stale := kafka.MemberEpoch(by.GenerationOrEpoch), by.StaleEpochError()
 	m, found := g.members.Get(by.MemberID)
 	switch {
 	case epoch < 0 && g.Empty(), by.Transactional && by.IsNobody():

@@ -54,7 +54,7 @@ func RejectsChange(code kafka.ErrorCode) bool {
 func IsRetriableInTxn(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrConcurrentTransactions, kafka.ErrNotCoordinator, kafka.ErrCoordinatorNotAvailable,
-		kafka.ErrCoordinatorLoadInProgress, kafka.ErrUnknownTopicOrPartition:
+		kafka.ErrCoordinatorLoadInProgress, kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID:
 		return true
 	}
 	return IsRetriableProduce(code)

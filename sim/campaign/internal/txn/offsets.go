@@ -32,7 +32,8 @@ func (p *txnProducer) commitOffset(t *task.Task, op *chance.Stream, one *attempt
 		}
 	}
 	q := kmsg.NewPtrTxnOffsetCommitRequest()
-	q.SetVersion(5)
+	version := op.Fork("offsets by topic ID")
+	q.SetVersion(rpc.DrawVersion(&version, 5, 6))
 	if old {
 		q.SetVersion(rpc.DrawVersion(op, 0, 4))
 	}
@@ -107,7 +108,7 @@ func (p *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetC
 	q.TransactionalID, q.ProducerID, q.ProducerEpoch = p.id, int64(p.producer), int16(p.epoch)
 	part := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	part.Partition, part.Offset = partition, offset
-	q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: transacted,
+	q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: transacted, TopicID: p.shared.transactedID,
 		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{part}}}
 	return p.retry(t, func() kafka.ErrorCode {
 		conn := p.Client.Coordinator(t, q.Group, rpc.DrawVersion(op, 0, 6))
