@@ -17,6 +17,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/diskio"
 	"odradek/internal/app/logdir"
+	"odradek/internal/app/nodelogin"
 	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/memlimit"
 	"odradek/internal/base/version"
@@ -51,6 +52,7 @@ type runner struct {
 	certificates *certs.Store
 	directories  *logdir.Set
 	objects      *objectstore.Store // nil without tiered storage
+	logins       *nodelogin.Logins
 	broker       broker.Config
 	// lackedDescriptors is when an open last failed for lack of file descriptors, or nil.
 	lackedDescriptors atomic.Pointer[time.Time]
@@ -93,6 +95,9 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		return err
 	}
 	watchers.Go(func() { r.certificates.Watch(ctx) })
+	if r.logins, err = nodelogin.Open(ctx, watchers, r.node.Cluster, r.events()); err != nil {
+		return nodeopts.Configf("%w", err)
+	}
 	if r.node.Remote.Enabled {
 		if r.objects, err = objectstore.Open(r.node.Remote); err != nil {
 			return nodeopts.Configf("%w", err)
@@ -187,6 +192,7 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		Boot: func(w *env.World) {
 			w.Log = r.events()
 			w.Disk.(*logdir.Disks).Install(w)
+			w.Credentials = r.logins.Bind(w.Network.(*netio.Shard).Post)
 			if r.objects != nil {
 				w.Objects = r.objects.Bind(w.Network.(*netio.Shard).Post)
 			}

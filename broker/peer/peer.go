@@ -37,6 +37,9 @@ var errInterrupted = errors.New("interrupted")
 type Peer struct {
 	// LogIn, if set, is called for each new connection, and again before its session expires.
 	LogIn LogIn
+	// Prepare replaces LogIn if the credentials come from an outside service. While it fails, an open
+	// connection is used until its session ends.
+	Prepare Prepare
 	// TLS is passed as env.Options.TLS when the Peer dials.
 	TLS string
 	// OnProgress, if set, is called when more of an incomplete response has arrived. A request polls
@@ -91,7 +94,7 @@ func (p *Peer) Connected() bool { return p.conn != nil }
 // timeout, which restarts after each step of connecting and whenever more of a large request or
 // response is transferred.
 //
-// Errors wrap ErrGone. After any error other than ErrUnsupported, the connection is closed.
+// Errors wrap ErrGone. After a request has failed in flight, the connection is closed.
 func (p *Peer) Ask(t *task.Task, q kmsg.Request, deadline kafka.Instant) (kmsg.Response, error) {
 	timeout := deadline.Since(t.Now())
 	c, err := p.connect(t, deadline)
@@ -143,18 +146,24 @@ func (p *Peer) connect(t *task.Task, deadline kafka.Instant) (*connection, error
 			return nil, err
 		}
 	}
-	if c := p.conn; c != nil && t.Now() >= c.expiresAt && len(c.pending) == 0 {
-		c.close()
-	}
-	if p.conn != nil && t.Now() < p.conn.renewAt {
-		return p.conn, nil
+	if c := p.conn; c != nil && t.Now() < c.renewAt && (t.Now() < c.expiresAt || len(c.pending) > 0) {
+		return c, nil
 	}
 	p.dialing = true
 	defer func() {
 		p.dialing = false
 		p.dialed.Broadcast()
 	}()
+	if p.conn != nil && p.Prepare != nil {
+		p.keepUsable(t, p.conn, deadline)
+	}
+	if c := p.conn; c != nil && t.Now() >= c.expiresAt && len(c.pending) == 0 {
+		c.close()
+	}
 	if c := p.conn; c != nil {
+		if t.Now() < c.renewAt {
+			return c, nil
+		}
 		return c, p.authenticate(t, c, timeout)
 	}
 	if t.Now() < p.dialAt {
@@ -191,8 +200,7 @@ type connection struct {
 	inPlace bool
 	// woken is the value of next after the last Wake. It limits Wake to once per request.
 	woken int32
-	// renewAt is the time from which the connection must reauthenticate before sending.
-	renewAt kafka.Instant
+	session
 	// expiresAt is when the connection is replaced; see unverifiedLifetime.
 	expiresAt kafka.Instant
 	// responded is set by the first response to Ask. served is set once that response is known to come

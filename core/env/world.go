@@ -38,6 +38,8 @@ type World struct {
 	Log Log
 	// Objects is the store of tiered storage. It is nil if the node has none.
 	Objects ObjectStore
+	// Credentials is required only if nodes authenticate to each other with GSSAPI or OAUTHBEARER.
+	Credentials Credentials
 }
 
 // Precise returns Clock.Now plus the time elapsed in the loop's current turn, for measuring work.

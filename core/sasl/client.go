@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 
@@ -19,6 +20,9 @@ import (
 // the mechanism.
 var ErrRefused = errors.New("authentication failed")
 
+// acknowledgeRejection is the client's reply to an OAUTHBEARER error status (RFC 7628).
+const acknowledgeRejection = "\x01"
+
 // Client is the client side of SASL authentication, for nodes and simulated clients.
 type Client struct {
 	// Login holds the credentials. For OAUTHBEARER the password is the bearer token.
@@ -26,6 +30,8 @@ type Client struct {
 	// ByToken is set if the user and password belong to a delegation token.
 	ByToken bool
 	Nonce   string
+	// Begun, if set, is an exchange with a ticket or token, and replaces the user and password.
+	Begun *env.Authentication
 	// Ask sends a request over the connection and returns its response.
 	Ask func(kmsg.Request) (kmsg.Response, error)
 }
@@ -41,6 +47,9 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 		return 0, fmt.Errorf("%w: %w: the listener supports the mechanisms %q", ErrRefused,
 			kafka.ErrorCode(r.ErrorCode), r.SupportedMechanisms)
 	}
+	if c.Begun != nil {
+		return c.complete()
+	}
 	session, message, err := c.mechanism().Authenticate(context.Background(), "")
 	for done := false; !done && err == nil; {
 		response, err = c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
@@ -55,6 +64,36 @@ func (c Client) LogIn() (sessionMs int64, err error) {
 		done, message, err = session.Challenge(r.SASLAuthBytes)
 	}
 	return sessionMs, err
+}
+
+// complete sends the messages of c.Begun.
+func (c Client) complete() (sessionMs int64, err error) {
+	for done, message := false, c.Begun.First; !done || len(message) > 0; {
+		response, err := c.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: message})
+		if err != nil {
+			return 0, err
+		}
+		r := response.(*kmsg.SASLAuthenticateResponse)
+		sessionMs = r.SessionLifetimeMillis
+		switch {
+		case r.ErrorCode != 0:
+			c.Begun.Rejected()
+			return 0, fmt.Errorf("%w: mechanism %s: the other node's log has the cause", ErrRefused,
+				c.Mechanism)
+		case done:
+			return sessionMs, nil
+		case c.Mechanism == config.MechanismOAuthBearer && len(r.SASLAuthBytes) > 0:
+			if string(message) == acknowledgeRejection {
+				return 0, errors.New("the server did not end a failed authentication")
+			}
+			message = []byte(acknowledgeRejection)
+		default:
+			if done, message, err = c.Begun.Challenge(r.SASLAuthBytes); err != nil {
+				return 0, fmt.Errorf("authenticate the other node with %s: %w", c.Mechanism, err)
+			}
+		}
+	}
+	return sessionMs, nil
 }
 
 func (c Client) mechanism() library.Mechanism {

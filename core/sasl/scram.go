@@ -138,7 +138,7 @@ func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, pro
 		return a, ""
 	}
 	a.identity.Principal = kafka.User(x.user)
-	if node := x.server.Node; node != nil && node.User == x.user {
+	if node := x.server.Node; node != nil && !node.External() && node.User == x.user {
 		a.password = node.Password
 	}
 	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil && a.password == "" {

@@ -10,8 +10,10 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/broker/peer"
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/sasl"
+	"odradek/core/task"
 )
 
 // Authentication is the part of session.Server that this package uses.
@@ -39,18 +41,27 @@ func (d *Dialer) newPeer(listener string, address env.Address, clientID string) 
 	if listener == d.Node.Cluster.Controllers.Name {
 		login = d.Node.Cluster.ControllerLogin
 	}
-	if login != nil {
-		p.LogIn = d.authenticator(address, *login)
+	switch {
+	case login == nil:
+	case login.External():
+		p.Prepare = func(t *task.Task, deadline kafka.Instant) (peer.LogIn, error) {
+			begun, err := d.World.Credentials.Begin(t, listener, address, deadline)
+			return d.authenticator(address, *login, &begun), err
+		}
+	default:
+		p.LogIn = d.authenticator(address, *login, nil)
 	}
 	p.TLS = d.TLSOf(listener)
 	return p
 }
 
 // authenticator returns the SASL client for a peer. It logs rejected credentials, which only an
-// operator can fix.
-func (d *Dialer) authenticator(address env.Address, login config.Login) peer.LogIn {
+// operator can fix. begun is nil for a password.
+func (d *Dialer) authenticator(address env.Address, login config.Login,
+	begun *env.Authentication) peer.LogIn {
 	return func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-		sessionMs, err := sasl.Client{Login: login, Nonce: d.sessions.Nonce(), Ask: send}.LogIn()
+		client := sasl.Client{Login: login, Begun: begun, Nonce: d.sessions.Nonce(), Ask: send}
+		sessionMs, err := client.LogIn()
 		if errors.Is(err, sasl.ErrRefused) {
 			d.sessions.ReportAuthFailure(fmt.Errorf("SASL authentication to %s failed: %w", address, err))
 		}

@@ -21,7 +21,8 @@ func TestABrokerNeedNotEnableTheControllerMechanism(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := *node.Cluster.ControllerLogin; got != (Login{MechanismPlain, "node", "secret"}) {
+	if got := *node.Cluster.ControllerLogin; got != (Login{Mechanism: MechanismPlain, User: "node",
+		Password: "secret"}) {
 		t.Errorf("the controller login is %+v", got)
 	}
 }

@@ -44,7 +44,9 @@ const oauthValidator = "org.apache.kafka.common.security.oauthbearer." +
 
 func saslDefinitions() []Definition {
 	const restart = "SASL authentication is configured at startup"
-	return slices.Concat(oauthDefinitions(), tokenDefinitions(), kerberosDefinitions(), []Definition{
+	const defaultMechanism = " Defaults to the listener's first mechanism other than GSSAPI. If the" +
+		" node has no password for that one, it defaults to GSSAPI where that is enabled."
+	return slices.Concat(oauthDefinitions(), oauthLoginDefinitions(), tokenDefinitions(), kerberosDefinitions(), []Definition{
 		{Name: FailedLoginDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
 			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
@@ -64,11 +66,11 @@ func saslDefinitions() []Definition {
 		{Name: SASLReceiveBytes, Type: Int, Default: "524288", Importance: Low, Scope: PerListener,
 			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated."},
 		{Name: ControllerMechanism, Type: String, Unset: true, Importance: Medium,
-			Doc: "The SASL mechanism that this node uses to connect to controllers: PLAIN, SCRAM-SHA-256" +
-				" or SCRAM-SHA-512. Defaults to the listener's first mechanism."},
+			Doc: "The SASL mechanism that this node uses to connect to controllers." +
+				defaultMechanism},
 		{Name: InterBrokerMechanism, Type: String, Unset: true, Importance: Medium,
-			Doc: "The SASL mechanism that this node uses to connect to other brokers: PLAIN," +
-				" SCRAM-SHA-256 or SCRAM-SHA-512. Defaults to the listener's first mechanism."},
+			Doc: "The SASL mechanism that this node uses to connect to other brokers." +
+				defaultMechanism},
 		{Name: InterBrokerProtocol, Type: String, Unset: true, Importance: Medium,
 			check: eitherAnyCase(protocolNames()...),
 			Doc: "If inter.broker.listener.name is not set, brokers connect to each other through the" +

@@ -61,7 +61,9 @@ func (l Layers) sasl(listener string) (*SASL, error) {
 		case MechanismPlain:
 			s.Passwords, s.Latin1Passwords, err = l.passwords(listener)
 		case MechanismOAuthBearer:
-			s.OAuth, err = l.oauth(listener)
+			if !l.onlyConnectsTo(listener) {
+				s.OAuth, err = l.oauth(listener)
+			}
 		}
 		if err != nil {
 			return nil, err

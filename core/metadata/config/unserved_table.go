@@ -14,7 +14,6 @@ const (
 	noZooKeeper = "configures ZooKeeper, which is not used: remove it"
 	noTimeout   = "is not needed: requests between nodes time out when they stop making progress"
 	noDeadline  = "is a startup timeout; a node waits for its quorum indefinitely and logs why"
-	noOAuth     = "configures a node as an OAUTHBEARER client; nodes authenticate by SCRAM or PLAIN"
 	noSuchName  = "is not listed by `odradek serve --settings`"
 	onlyDynamic = "can only be set dynamically: use `odradek configs alter broker`"
 	bySnapshots = "is not needed: " + MetadataSnapshotBytes + " bounds the metadata log"
@@ -166,16 +165,15 @@ var unservedSettings = [...]unserved{
 	{name: "sasl.oauthbearer.jwt.validator.class", rejected: true, reason: noPlugins,
 		harmless: kafkaSecurity + "oauthbearer.DefaultJwtValidator," +
 			kafkaSecurity + "oauthbearer.BrokerJwtValidator"},
-	{name: "sasl.oauthbearer.jwt.retriever.class", reason: noOAuth},
-	{name: "sasl.oauthbearer.assertion.", reason: noOAuth},
-	{name: "sasl.oauthbearer.client.", reason: noOAuth},
-	{name: "sasl.oauthbearer.scope", reason: noOAuth},
-	{name: "sasl.oauthbearer.token.endpoint.url", reason: noOAuth},
 	{name: "sasl.client.callback.handler.class", rejected: true, reason: noPlugins},
 	{name: "sasl.login.callback.handler.class", rejected: true, reason: noPlugins,
 		harmless: kafkaSecurity + "oauthbearer.OAuthBearerLoginCallbackHandler"},
-	{name: "sasl.login.class", rejected: true, reason: noPlugins},
-	{name: "sasl.login.", reason: noOAuth},
+	{name: "sasl.login.class", rejected: true, reason: noPlugins,
+		harmless: kafkaSecurity + "kerberos.KerberosLogin," +
+			oauthPackage + "internals.OAuthBearerRefreshingLogin"},
+	{name: "sasl.login.", catchAll: true, reason: noSuchName},
+	{name: "sasl.oauthbearer.assertion.", catchAll: true, reason: noSuchName},
+	{name: "sasl.oauthbearer.client.", catchAll: true, reason: noSuchName},
 	{name: "sasl.", rejected: true, catchAll: true, reason: noSuchName},
 	{name: listenerPrefix, rejected: true, reason: "cannot be set per listener"},
 	{name: "delegation.token.expiry.check.interval.ms",

@@ -11,11 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/app/nodelogin"
 	"odradek/internal/app/nodeopts"
 	"odradek/netio/certs"
 )
@@ -44,22 +42,12 @@ func LoadSecurity(cluster *config.Cluster, layers config.Layers) (s Security, er
 			return s, fmt.Errorf("listener %s: %w", l.Name, err)
 		}
 	}
-	switch l := cluster.ControllerLogin; {
-	case l == nil:
-	case l.Mechanism == "OAUTHBEARER":
-		s.auth = oauth.Auth{Token: l.Password}.AsMechanism()
-	case l.User == "":
-		err = nodeopts.Configf("%s on the controller listener requires a user name", l.Mechanism)
-	case l.Mechanism == "PLAIN":
-		s.auth = plain.Auth{User: l.User, Pass: l.Password}.AsMechanism()
-	case l.Mechanism == "SCRAM-SHA-256":
-		s.auth = scram.Auth{User: l.User, Pass: l.Password}.AsSha256Mechanism()
-	case l.Mechanism == "SCRAM-SHA-512":
-		s.auth = scram.Auth{User: l.User, Pass: l.Password}.AsSha512Mechanism()
-	default:
-		err = nodeopts.Configf("unsupported SASL mechanism %q on the controller listener", l.Mechanism)
+	if l := cluster.ControllerLogin; l != nil {
+		if s.auth, err = nodelogin.Mechanism(l); err != nil {
+			return s, nodeopts.Configf("listener %s: %w", cluster.Controllers.Name, err)
+		}
 	}
-	return s, err
+	return s, nil
 }
 
 func (s Security) dial(ctx context.Context, network, address string) (net.Conn, error) {

@@ -14,7 +14,7 @@ import (
 
 	"odradek/core/metadata/config"
 	server "odradek/core/sasl"
-	"odradek/internal/clientconfig"
+	"odradek/internal/app/nodelogin"
 )
 
 // placeholder is the seed that stands for the node, whose port may not be known yet.
@@ -75,8 +75,7 @@ func (s *Starting) AsNode(
 	l = at(slices.IndexFunc(node.Listeners,
 		func(l config.Listener) bool { return l.Name == node.Cluster.Brokers }))
 	if login := node.Cluster.BrokerLogin; login != nil {
-		identity, err = clientconfig.Credentials{Mechanism: login.Mechanism, User: login.User,
-			Password: login.Password}.SASL()
+		identity, err = nodelogin.Mechanism(login)
 	}
 	return l, identity, err
 }
