@@ -21,6 +21,7 @@ import (
 	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/memlimit"
 	"odradek/internal/base/version"
+	"odradek/internal/kerberos/acceptor"
 	"odradek/internal/logging"
 	"odradek/internal/objectstore"
 	"odradek/netio"
@@ -134,6 +135,9 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		return err
 	}
 	if r.broker.SigningKeys, err = jwks.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
+		return err
+	}
+	if r.broker.Kerberos, err = acceptor.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
 		return err
 	}
 	r.metrics.Attach(r.directories.Opened, r.certificates)

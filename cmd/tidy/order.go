@@ -69,7 +69,8 @@ const importOrder = `
 	sim, streams < streams/streamstest < examples, cmd;
 	diskio/providers, netio/certs, internal/gateway, internal/base/units
 		< connect < examples, jepsen/live;
-	core/metadata/config, core/sasl < internal/kerberos < node, internal/clientconfig;
+	core/metadata/config, core/sasl, internal/base/wait < internal/kerberos
+		< node, internal/clientconfig;
 	core/metadata/config < internal/clientconfig < connect;
 	internal/base/wait, netio/certs < internal/oauth;
 	internal/clientconfig, internal/oauth < internal/app/nodelogin < node;

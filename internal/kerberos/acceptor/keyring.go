@@ -20,7 +20,7 @@ type keyring struct {
 	// keys is never empty. It holds only keys of the listener's principals, newest first.
 	keys        []key
 	serviceName string
-	// defaultRealm is empty if there is no krb5.conf.
+	// defaultRealm is that of krb5.conf, or else that of the keys.
 	defaultRealm string
 	skew         time.Duration
 	permitted    []int32
@@ -68,6 +68,12 @@ func readKeyring(settings *config.Kerberos) (*keyring, error) {
 	if !slices.ContainsFunc(r.keys, func(k key) bool { return r.permit("", k.KeyType) == nil }) {
 		return nil, fmt.Errorf("keytab %s: %w", path, r.permit("key", r.keys[0].KeyType))
 	}
+	if r.defaultRealm == "" {
+		r.defaultRealm = r.keys[0].realm
+		if slices.ContainsFunc(r.keys, func(k key) bool { return k.realm != r.defaultRealm }) {
+			return nil, fmt.Errorf("keytab %s has several realms: set default_realm in krb5.conf", path)
+		}
+	}
 	slices.SortStableFunc(r.keys, func(a, b key) int { return cmp.Compare(b.version, a.version) })
 	return r, nil
 }
@@ -102,18 +108,18 @@ func (r *keyring) permit(what string, enctype int32) error {
 		kerberos.EnctypeName(enctype), remedy)
 }
 
-// decrypt decrypts a ticket and returns the key that did it. Like Java, it tries the keys whatever
-// their version and host: Active Directory's versions often differ from the keytab's, and all names
-// of an account share its keys. Neither field of a ticket is authenticated.
-func (r *keyring) decrypt(ticket *messages.Ticket) (key, error) {
+// decrypt decrypts a ticket. Like Java, it tries the keys whatever their version and host: Active
+// Directory's versions often differ from the keytab's, and all names of an account share its keys.
+// Neither field of a ticket is authenticated.
+func (r *keyring) decrypt(ticket *messages.Ticket) error {
 	name, enctype := ticket.SName.PrincipalNameString(), ticket.EncPart.EType
 	if err := r.permit("ticket", enctype); err != nil {
-		return key{}, err
+		return err
 	}
 	var versions []uint32
 	for _, k := range r.keys {
 		if k.KeyType == enctype && r.serves(name) && ticket.Decrypt(k.EncryptionKey) == nil {
-			return k, nil
+			return nil
 		}
 		if k.name == name && k.realm == ticket.Realm {
 			versions = append(versions, k.version)
@@ -121,12 +127,12 @@ func (r *keyring) decrypt(ticket *messages.Ticket) (key, error) {
 	}
 	switch version := ticket.EncPart.KVNO; {
 	case len(versions) == 0:
-		return key{}, fmt.Errorf("the ticket is for the wrong service %.200q; this listener is %s",
+		return fmt.Errorf("the ticket is for the wrong service %.200q; this listener is %s",
 			name+"@"+ticket.Realm, r.keys[0].principal())
 	case version != 0 && !slices.Contains(versions, uint32(version)):
-		return key{}, fmt.Errorf("the ticket has unknown key version %d; the keytab has the versions %v;"+
+		return fmt.Errorf("the ticket has unknown key version %d; the keytab has the versions %v;"+
 			" update the keytab, or let the client get a new ticket", version, slices.Compact(versions))
 	}
-	return key{}, fmt.Errorf("no %s key in the keytab decrypts the ticket; the ticket is corrupt, or"+
+	return fmt.Errorf("no %s key in the keytab decrypts the ticket; the ticket is corrupt, or"+
 		" the KDC has other keys for %s", kerberos.EnctypeName(enctype), name)
 }

@@ -77,17 +77,15 @@ func (s *service) withConsequence(err error) error {
 
 // decrypt decrypts a ticket, and returns the keyring that did it. If the current keys fail, it
 // reads the keytab, which may just have received a new key.
-func (s *service) decrypt(ticket *messages.Ticket) (*keyring, key, error) {
-	if keys := s.keys.Load(); keys != nil {
-		if k, err := keys.decrypt(ticket); err == nil {
-			return keys, k, nil
-		}
+func (s *service) decrypt(ticket *messages.Ticket) (*keyring, error) {
+	if keys := s.keys.Load(); keys != nil && keys.decrypt(ticket) == nil {
+		return keys, nil
 	}
 	select {
 	case s.reading <- struct{}{}:
 		defer func() { <-s.reading }()
 	case <-time.After(reloadTimeout):
-		return nil, key{}, fmt.Errorf("the ticket needs a new key, but reading the keytab is slow; %w",
+		return nil, fmt.Errorf("the ticket needs a new key, but reading the keytab is slow; %w",
 			sasl.ErrRetriable)
 	}
 	read, readErr := readKeyring(s.settings)
@@ -96,11 +94,11 @@ func (s *service) decrypt(ticket *messages.Ticket) (*keyring, key, error) {
 	}
 	keys := s.keys.Load()
 	if keys == nil {
-		return nil, key{}, readErr
+		return nil, readErr
 	}
-	k, err := keys.decrypt(ticket)
+	err := keys.decrypt(ticket)
 	if err != nil && readErr != nil {
 		err = fmt.Errorf("%w; %w; %w", err, readErr, sasl.ErrRetriable)
 	}
-	return keys, k, err
+	return keys, err
 }

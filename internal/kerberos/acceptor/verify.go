@@ -1,7 +1,6 @@
 package acceptor
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
@@ -39,14 +38,14 @@ func (s *service) accept(token []byte, now time.Time, replays *replayCache) (_ *
 	if err != nil {
 		return nil, err
 	}
-	keys, serviceKey, err := s.decrypt(&request.Ticket)
+	keys, err := s.decrypt(&request.Ticket)
 	if err != nil {
 		return nil, err
 	}
 	part := &request.Ticket.DecryptedEncPart
 	client := part.CName.PrincipalNameString() + "@" + part.CRealm
 	result := &sasl.Ticket{Components: part.CName.NameString, Realm: part.CRealm,
-		DefaultRealm: cmp.Or(keys.defaultRealm, serviceKey.realm)}
+		DefaultRealm: keys.defaultRealm}
 	if err = keys.checkTicket(part, now); err == nil {
 		err = keys.checkAuthenticator(request, now)
 	}
