@@ -14,7 +14,8 @@
 //
 // The clients are kcat (librdkafka), kafka-python, franz-go and the odradek CLI. kcat and
 // kafka-python are installed with apt-get if missing. Kafka's Java tools require java and
-// -kafka-classpath or $KAFKA_CLASSPATH. Unavailable clients are skipped and listed at the end.
+// -kafka-classpath or $KAFKA_CLASSPATH, which should hold Kafka 4.4; Kafka 4.3 works too.
+// Unavailable clients are skipped and listed at the end.
 //
 // The command must never report a case as passed without running it, or modify broker data outside
 // its own topics, which have the prefix conformance-.
@@ -27,6 +28,7 @@
 //	share         share/*
 //	groups        groups/*; -long groups-many and groups-kill-9
 //	security      security/*
+//	kerberos      kerberos/*
 //	hostile       hostile/*
 //	crash         crash/*
 //	transactions  transactions/*
@@ -37,8 +39,8 @@
 //	realinput     -long real-input
 //
 // The other packages below internal support them: suite runs and reports cases, server starts
-// brokers, clients and member drive the client libraries, java runs Kafka's tools, install provides
-// missing programs, and command runs them.
+// brokers, clients and member drive the client libraries, java runs Kafka's tools, realm runs a
+// KDC, install provides missing programs, and command runs them.
 //
 // Read main.go first, then internal/suite and internal/cases/basic.
 package main

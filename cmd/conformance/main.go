@@ -16,6 +16,7 @@ import (
 	"odradek/cmd/conformance/internal/cases/exactlyonce"
 	"odradek/cmd/conformance/internal/cases/groups"
 	"odradek/cmd/conformance/internal/cases/hostile"
+	"odradek/cmd/conformance/internal/cases/kerberos"
 	"odradek/cmd/conformance/internal/cases/logdir"
 	"odradek/cmd/conformance/internal/cases/realinput"
 	"odradek/cmd/conformance/internal/cases/schemas"
@@ -105,6 +106,6 @@ func run(ctx context.Context, o options) error {
 		return schemas.RunKill(ctx, s, o.kills)
 	}
 	return s.Run(ctx, slices.Concat(basic.Cases(s), share.Cases(), groups.Cases(), security.Cases(),
-		hostile.Cases(), crash.Cases(), transactions.Cases(), schemas.Cases(),
+		kerberos.Cases(), hostile.Cases(), crash.Cases(), transactions.Cases(), schemas.Cases(),
 		[]suite.Case{exactlyonce.StreamsGroupCase()}, logdir.Cases(), takeover.Cases()))
 }

@@ -148,7 +148,7 @@ const moduleOrder = `
 		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
 		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
 		tests;
-	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork < internal/kerberos, tests;
+	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork < internal/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl
 		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
 		internal/gateway/franz, internal/app/saslcheck, internal/app/registry,

@@ -125,8 +125,8 @@ func (s *KDCServer) Tool(name string, arguments ...string) *exec.Cmd {
 func (s *KDCServer) run(name string, arguments ...string) (string, error) {
 	output, err := s.Tool(name, arguments...).CombinedOutput()
 	if errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("%s is not installed; run .ci/servers, or install MIT Kerberos "+
-			"(Debian: krb5-kdc, krb5-admin-server and krb5-user)", name)
+		return "", fmt.Errorf("%w; run .ci/servers, or install MIT Kerberos "+
+			"(Debian: krb5-kdc, krb5-admin-server and krb5-user)", err)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w\n%s", name, strings.Join(arguments, " "), err, output)

@@ -114,6 +114,18 @@ func Kcat(ctx context.Context) error {
 	return debian(ctx, "kcat", func() bool { return command.Exists("kcat") })
 }
 
+// KcatKerberos installs kcat and Cyrus SASL's GSSAPI plug-in if they are missing.
+func KcatKerberos(ctx context.Context) error {
+	if err := Kcat(ctx); err != nil {
+		return err
+	}
+	return debian(ctx, "libsasl2-modules-gssapi-mit", func() bool {
+		multiarch, _ := filepath.Glob("/usr/lib/*/sasl2/libgssapiv2.so*") // the patterns are valid
+		others, _ := filepath.Glob("/usr/lib*/sasl2/libgssapiv2.so*")
+		return len(multiarch)+len(others) > 0
+	})
+}
+
 // KafkaPython installs kafka-python if it is missing.
 func KafkaPython(ctx context.Context) error { return pythonModule(ctx, "python3-kafka", "kafka") }
 

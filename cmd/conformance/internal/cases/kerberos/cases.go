@@ -1,0 +1,147 @@
+package kerberos
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"regexp"
+	"strings"
+
+	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/suite"
+	"odradek/internal/base/wait"
+)
+
+// The rules map allowed to team-alice, and denied to alice. None matches unmapped.
+const (
+	rules    = "RULE:[2:$2-$1](app-.*)s/app/team/,RULE:[1:$1]"
+	allowed  = "alice/app"
+	denied   = "alice"
+	unmapped = "alice/other"
+)
+
+// The counters that show the end of a session.
+const (
+	reauthenticated = "successful_reauthentication_total"
+	disconnected    = "expired_connections_killed_count"
+)
+
+var (
+	authorizationError  = regexp.MustCompile(`(?i)authorization.?(failed|exception)|not authorized`)
+	authenticationError = regexp.MustCompile(`(?i)authentication.?(failed|error|exception)`)
+)
+
+// client writes lines to partition 0 of a topic over SASL_PLAINTEXT, and reads the first count lines
+// over SASL_SSL.
+type client interface {
+	produce(ctx context.Context, principal, topic string, lines io.Reader) error
+	consume(ctx context.Context, principal, topic string, count int) ([]byte, error)
+}
+
+// Cases returns the kerberos/* cases.
+func Cases() []suite.Case {
+	return []suite.Case{
+		newCase("franz-go", newFranz), newCase("kcat", newKcat), newCase("java", newJava)}
+}
+
+func newCase(name string, newClient func(context.Context, *kerberized) (client, error)) suite.Case {
+	return suite.Case{Name: "kerberos/" + name, Run: func(ctx context.Context, s *suite.Suite) error {
+		r, err := realm.Start(allowed, denied, unmapped)
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%w: %w", suite.ErrSkip, err)
+		} else if err != nil {
+			return err
+		}
+		defer r.Close()
+		b, err := startBroker(ctx, s, r)
+		if err != nil {
+			return err
+		}
+		defer b.Kill()
+		c, err := newClient(ctx, b)
+		if err != nil {
+			return err
+		}
+		if err := b.check(ctx, c); err != nil {
+			return fmt.Errorf("%w; the broker's log ends with: %s", err, b.Output())
+		}
+		return nil
+	}}
+}
+
+func (b *kerberized) check(ctx context.Context, c client) error {
+	topic := b.suite.TopicName()
+	for _, command := range []string{
+		"topics create " + topic + " --partitions 1",
+		"acls allow team-alice write " + topic,
+		"acls allow team-alice read " + topic + " --group *",
+		"acls allow " + denied + "@" + b.realm.Realm + " write " + topic, // not a mapped name
+	} {
+		if _, err := b.admin(ctx, strings.Fields(command)...); err != nil {
+			return err
+		}
+	}
+	written, err := b.produceAcrossSessions(ctx, c, topic)
+	if err != nil {
+		return fmt.Errorf("produce as %s: %w", allowed, err)
+	}
+	read, err := c.consume(ctx, allowed, topic, bytes.Count(written, []byte("\n")))
+	if err := cmp.Or(err, suite.Equal(read, written)); err != nil {
+		return fmt.Errorf("consume as %s: %w", allowed, err)
+	}
+	if _, err := c.consume(ctx, denied, topic, 1); !authorizationError.MatchString(fmt.Sprint(err)) {
+		return fmt.Errorf("consume as %s: the error is %v, want %s", denied, err, authorizationError)
+	}
+	for principal, want := range map[string]*regexp.Regexp{
+		denied: authorizationError, unmapped: authenticationError,
+	} {
+		err := c.produce(ctx, principal, topic, strings.NewReader("forbidden\n"))
+		if !want.MatchString(fmt.Sprint(err)) {
+			return fmt.Errorf("produce as %s: the error is %v, want %s", principal, err, want)
+		}
+	}
+	stored, err := b.admin(ctx, "consume", topic)
+	return cmp.Or(err, suite.Equal(stored, written))
+}
+
+// produceAcrossSessions feeds one producer until its first session has ended, and then some more. It
+// returns the lines.
+func (b *kerberized) produceAcrossSessions(ctx context.Context, c client, topic string) ([]byte, error) {
+	in, out := io.Pipe()
+	var written bytes.Buffer
+	fed := make(chan error, 1)
+	go func() {
+		fed <- b.feed(ctx, io.MultiWriter(out, &written), c)
+		out.Close()
+	}()
+	err := c.produce(ctx, allowed, topic, in)
+	in.Close()
+	err = cmp.Or(err, <-fed)
+	return written.Bytes(), err
+}
+
+func (b *kerberized) feed(ctx context.Context, to io.Writer, c client) error {
+	for n := 0; wait.Sleep(ctx, suite.PollInterval); n++ {
+		// The lines are long because kcat reads its input in blocks.
+		if _, err := fmt.Fprintln(to, n, strings.Repeat("ticket ", 1000)); err != nil {
+			return err
+		}
+		ended, err := b.counter(ctx, reauthenticated)
+		// Before version 2.2, librdkafka does not re-authenticate. It reconnects instead.
+		if _, isKcat := c.(kcat); isKcat && ended == 0 && err == nil {
+			ended, err = b.counter(ctx, disconnected)
+		}
+		if err != nil {
+			return err
+		}
+		if ended > 0 {
+			_, err = to.Write(suite.ExampleLines())
+			return err
+		}
+	}
+	return errors.New("the client did not re-authenticate")
+}
