@@ -40,7 +40,7 @@ func (r *run) checkAdmin(ctx context.Context, n *node) error {
 	}
 	r.active = active
 	r.routes[route{n.program, active.program}] = true
-	if r.secured {
+	if r.hasACLs() {
 		return r.checkDenied(ctx, n)
 	}
 	return nil

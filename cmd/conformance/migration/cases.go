@@ -11,13 +11,21 @@ type testCase struct {
 	name string
 	// secured selects dynamic voters, dedicated controllers, SASL_SSL, ACLs and two log directories.
 	secured bool
-	steps   func(*run, context.Context) error
+	// kerberos selects GSSAPI on all listeners, and ACLs.
+	kerberos bool
+	// soleVoter makes the first of the three brokers the only controller.
+	soleVoter bool
+	steps     func(*run, context.Context) error
 }
+
+func (c testCase) hasACLs() bool { return c.secured || c.kerberos }
 
 func cases() []testCase {
 	return []testCase{
 		{name: "static", steps: (*run).roundTrip},
 		{name: "secured", steps: (*run).roundTrip, secured: true},
+		{name: "kerberos", steps: (*run).roundTrip, kerberos: true},
+		{name: "sole-voter", steps: (*run).roundTrip, soleVoter: true},
 		{name: "add-broker", steps: (*run).addBroker},
 		{name: "new-disks", steps: (*run).newDisks},
 		{name: "kill", steps: (*run).killRounds},

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"odradek/cmd/conformance/internal/realm"
 	"odradek/internal/base/loopback"
 	"odradek/jepsen/live"
 )
@@ -64,6 +65,9 @@ func (r *run) addNode(broker, controller bool) (n *node, err error) {
 		if *address, err = loopback.FreeAddress(); err != nil {
 			return nil, err
 		}
+		if r.kerberos {
+			*address = realm.Address(*address)
+		}
 	}
 	r.nodes = append(r.nodes, n)
 	return n, nil
@@ -78,8 +82,13 @@ func (r *run) startKafka(ctx context.Context) error {
 			return err
 		}
 	}
+	if r.kerberos {
+		if err := r.startRealm(); err != nil {
+			return err
+		}
+	}
 	for i := range count {
-		if _, err := r.addNode(i < 3, i >= count-3); err != nil {
+		if _, err := r.addNode(i < 3, i >= count-3 && (i == 0 || !r.soleVoter)); err != nil {
 			return err
 		}
 	}
@@ -120,6 +129,9 @@ func (r *run) writeConfig(n *node) error {
 	} else {
 		lines = append(lines, "controller.quorum.voters="+r.voters("%d@%s"))
 	}
+	if r.kerberos {
+		protocol, lines = "SASL_PLAINTEXT", append(lines, r.kerberosProperties())
+	}
 	lines = append(lines, "log.dirs="+dirs, fmt.Sprintf(
 		"listener.security.protocol.map=CLIENT:%[1]s,INTERNAL:%[1]s,CONTROLLER:%[1]s\n", protocol))
 	return r.write(filepath.Base(n.config()), strings.Join(lines, "\n"))
@@ -157,7 +169,7 @@ func (r *run) start(ctx context.Context, nodes ...*node) error {
 	var ids []string
 	for _, n := range nodes {
 		ids = append(ids, fmt.Sprint(n.id))
-		n.Binary, n.Arguments = r.Binary, []string{"serve", "--config", n.config()}
+		n.Binary, n.Arguments = r.odradekCommand("serve", "--config", n.config())
 		if n.program == kafka {
 			n.Binary, n.Arguments = "java", r.javaArguments("kafka.Kafka", n.config())
 		}
@@ -213,8 +225,12 @@ func (r *run) command(ctx context.Context, arguments ...string) error {
 		arguments = append(arguments, "--tls-ca", r.path(authorityFile), "--user", operator,
 			"--password-file", r.path(passwordFile))
 	}
+	if r.kerberos {
+		arguments = append(arguments, "--command-config", r.path(operatorFile))
+	}
+	name, arguments := r.odradekCommand(arguments...)
 	return r.watch(ctx, what, func(ctx context.Context) error {
-		return runProgram(ctx, r.Binary, arguments...)
+		return runProgram(ctx, name, arguments...)
 	})
 }
 

@@ -4,6 +4,9 @@
 //	static      replace three nodes with static voters one by one, and put Kafka back
 //	secured     the same with dynamic voters, three dedicated controllers, SASL_SSL, ACLs
 //	            and two log directories
+//	kerberos    the same as static, with GSSAPI on all listeners, mapped names and ACLs;
+//	            needs MIT Kerberos
+//	sole-voter  the same as static, but only one of the three brokers is a controller
 //	add-broker  add an Odradek broker to Kafka, reassign partitions to it, and remove it
 //	new-disks   start Odradek on an empty directory under a Kafka controller, and vice versa
 //	kill        kill -9 nodes of a mixed cluster, and put Kafka back

@@ -12,6 +12,9 @@ import (
 // javaArguments returns the JVM arguments that run a class. They tune the JVM for a short run on a
 // small machine.
 func (r *run) javaArguments(arguments ...string) []string {
+	if r.realm != nil {
+		arguments = append([]string{r.realm.JavaOption()}, arguments...)
+	}
 	return append([]string{"-Xms192m", "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
 		"-XX:-UsePerfData", "-Dlog4j2.configurationFile=" + r.path("log4j2.properties"),
 		"-Dlog4j.configuration=file:" + r.path("log4j.properties"), "-cp", r.ClassPath}, arguments...)

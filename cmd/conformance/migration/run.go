@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/conformance/internal/realm"
 	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
@@ -61,6 +62,7 @@ type run struct {
 	dir     string
 	nodes   []*node
 	traffic live.Traffic
+	realm   *realm.Realm // nil without Kerberos
 	// client authenticates as the same user as the clients that generate the traffic.
 	client *kgo.Client
 	// features holds the levels that Kafka finalized when it created the cluster.
@@ -115,7 +117,7 @@ func (r *run) execute(ctx context.Context) error {
 }
 
 func (r *run) startTraffic(ctx context.Context) (err error) {
-	if r.secured {
+	if r.hasACLs() {
 		if err := r.retry(ctx, "create the ACLs", r.createACLs); err != nil {
 			return err
 		}
@@ -143,6 +145,9 @@ func (r *run) close() (err error) {
 	r.traffic.Close()
 	if r.client != nil {
 		r.client.Close()
+	}
+	if r.realm != nil {
+		err = errors.Join(err, r.realm.Close())
 	}
 	return err
 }

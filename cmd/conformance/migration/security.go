@@ -27,6 +27,8 @@ const (
 	password = "migration-test"
 
 	authorityFile, keyStoreFile, passwordFile = "ca.pem", "node.pem", "password"
+
+	authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
 
 // writeCredentials issues the nodes' certificate and configures the traffic's clients.
@@ -41,7 +43,7 @@ func (r *run) writeCredentials() error {
 	}
 	r.traffic.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
 	r.traffic.TLS.RootCAs.AppendCertsFromPEM([]byte(authority.Certificate))
-	r.traffic.Options = []kgo.Opt{authenticateAs(application)}
+	r.traffic.Options = []kgo.Opt{r.authenticateAs(application)}
 	return errors.Join(r.write(authorityFile, authority.Certificate),
 		r.write(keyStoreFile, issued.Key+issued.Certificate), r.write(passwordFile, password))
 }
@@ -54,8 +56,7 @@ func (r *run) securityProperties() string {
 			"username=%q password=%q", module, operator, password)
 	}
 	return strings.Join([]string{
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		"super.users=User:" + operator,
+		authorizer, "super.users=User:" + operator,
 		"ssl.keystore.type=PEM", "ssl.keystore.location=" + r.path(keyStoreFile),
 		"ssl.truststore.type=PEM", "ssl.truststore.location=" + r.path(authorityFile),
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
@@ -68,16 +69,22 @@ func (r *run) securityProperties() string {
 	}, "\n")
 }
 
-func authenticateAs(user string) kgo.Opt {
+func (r *run) authenticateAs(user string) kgo.Opt {
+	if r.kerberos {
+		return r.realm.Franz(principalPrefix + user)
+	}
 	return kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha256Mechanism())
 }
 
-// newClient returns a client, which authenticates as user if the cluster is secured.
+// newClient returns a client, which authenticates as user if the cluster has ACLs.
 func (r *run) newClient(user string) (*kgo.Client, error) {
 	options := []kgo.Opt{kgo.SeedBrokers(r.bootstrap()...), kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(pollInterval), kgo.AlwaysRetryEOF()}
 	if r.secured {
-		options = append(options, kgo.DialTLSConfig(r.traffic.TLS), authenticateAs(user))
+		options = append(options, kgo.DialTLSConfig(r.traffic.TLS))
+	}
+	if r.hasACLs() {
+		options = append(options, r.authenticateAs(user))
 	}
 	return kgo.NewClient(options...)
 }

@@ -121,7 +121,7 @@ func (r *run) replaceAll(ctx context.Context, with program) error {
 			}
 		}
 		if next == nil {
-			break
+			continue
 		}
 		if err := r.replace(ctx, next, with); err != nil {
 			return err
