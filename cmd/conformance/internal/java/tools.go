@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 
 	"odradek/cmd/conformance/internal/command"
 )
@@ -35,7 +36,7 @@ rootLogger.appenderRef.stderr.ref = stderr
 var toolClasses = map[string]string{
 	"broker-api-versions": "org.apache.kafka.tools.BrokerApiVersionsCommand",
 	"cluster":             "org.apache.kafka.tools.ClusterTool",
-	"configs":             "kafka.admin.ConfigCommand",
+	"configs":             "org.apache.kafka.tools.ConfigCommand",
 	"console-consumer":    "org.apache.kafka.tools.consumer.ConsoleConsumer",
 	"consumer-groups":     "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 	"console-producer":    "org.apache.kafka.tools.ConsoleProducer",
@@ -60,6 +61,8 @@ var toolClasses = map[string]string{
 type Tools struct {
 	ClassPath     string
 	LogConfigFile string // holds LogConfig
+	// Release is Kafka's major and minor version, such as "4.4".
+	Release string
 }
 
 // Find checks that the tools run from classPath, and writes their logging configuration to dir.
@@ -75,9 +78,11 @@ func Find(ctx context.Context, dir, classPath string) (*Tools, error) {
 	if err := os.WriteFile(t.LogConfigFile, []byte(LogConfig), 0o600); err != nil {
 		return nil, err
 	}
-	if _, err := t.Run(ctx, nil, "topics", "--version"); err != nil {
+	version, err := t.Run(ctx, nil, "topics", "--version")
+	if err != nil {
 		return nil, fmt.Errorf("the Java tools do not run: %w", err)
 	}
+	t.Release = string(regexp.MustCompile(`\d+\.\d+`).Find(version))
 	return t, nil
 }
 
@@ -90,6 +95,9 @@ func (t *Tools) jvmArguments(main string, args ...string) []string {
 
 // Arguments returns the JVM arguments that run a tool.
 func (t *Tools) Arguments(tool string, args []string) []string {
+	if tool == "configs" && t.Release < "4.4" {
+		return t.jvmArguments("kafka.admin.ConfigCommand", args...)
+	}
 	return t.jvmArguments(toolClasses[tool], args...)
 }
 

@@ -246,10 +246,10 @@ func deleteTopic(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	return fillStep(ctx, s, k.Address, []string{"topics", "delete", "gone"})
 }
 
-// upgrade raises the cluster's feature levels to those of Kafka 4.3.
+// upgrade raises the cluster's feature levels to those of the running Kafka.
 func upgrade(ctx context.Context, s *suite.Suite, k *server.Broker) error {
 	_, err := s.Java.Run(ctx, nil, "features", "--bootstrap-server", k.Address, "upgrade",
-		"--release-version", "4.3")
+		"--release-version", s.Java.Release)
 	return err
 }
 
