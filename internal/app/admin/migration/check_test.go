@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -67,7 +69,7 @@ func (f fixture) apply(change string) {
 	}
 	switch b := f.cluster.brokers[0]; place {
 	case "file":
-		f.Sources.File += pair + "\n"
+		f.Sources.File += strings.ReplaceAll(pair, "DIR", f.dir) + "\n"
 	case "static":
 		set(&b.configs, kmsg.ConfigSourceStaticBrokerConfig)
 	case "dynamic":
@@ -88,9 +90,31 @@ func (f fixture) apply(change string) {
 	case "meta":
 		f.write("meta.properties",
 			"version=1\nnode.id=1\ncluster.id=prod\ndirectory.id=bp0hZPy0S1WBGMK3fojYxw\n"+pair)
+	case "kerberos":
+		f.kerberize(name, int32(number))
+	case "krb5.conf":
+		f.write("krb5.conf", "[libdefaults]\n"+pair+"\n")
 	case "magic":
 		f.write(name+"/00000000000000000000.log", strings.Repeat("x", 16)+string(rune(number)))
 	}
+}
+
+// kerberize puts GSSAPI on the controller listener. The keytab has one key, for the given principal and
+// encryption type; the node's principal is kafka/a.
+func (f fixture) kerberize(principal string, enctype int32) {
+	keys := keytab.New()
+	err := keys.AddEntry(principal, "A.TEST", "password", time.Unix(1, 0), 1, enctype)
+	data, marshalErr := keys.Marshal()
+	if err := errors.Join(err, marshalErr); err != nil {
+		f.t.Fatal(err)
+	}
+	f.write("keytab", string(data))
+	f.apply("krb5.conf default_realm=A.TEST")
+	f.Sources.JAAS = config.JAASFile{Name: "jaas",
+		Properties: map[string]string{"java.security.krb5.conf": f.dir + "/krb5.conf"},
+		Text: `KafkaServer { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true
+			serviceName=kafka principal="kafka/a" keyTab="` + f.dir + `/keytab"; };`}
+	f.apply("file listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT")
 }
 
 func (f fixture) write(name, text string) {

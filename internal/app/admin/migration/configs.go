@@ -73,7 +73,7 @@ func (c *checker) checkBrokerConfigs() {
 		for _, setting := range b.configs {
 			switch setting.Source {
 			case kmsg.ConfigSourceStaticBrokerConfig:
-				found.add(c.checkStatic(b, setting), fmt.Sprint(b.id))
+				found.add(c.checkStatic(setting), fmt.Sprint(b.id))
 			case kmsg.ConfigSourceDynamicBrokerConfig, kmsg.ConfigSourceDynamicDefaultBrokerConfig:
 				if c.node == nil || b == c.running() ||
 					!c.isMember() && setting.Source == kmsg.ConfigSourceDynamicDefaultBrokerConfig {
@@ -89,14 +89,11 @@ func (c *checker) checkBrokerConfigs() {
 // other nodes, whose properties files cannot be read from here. An unsupported setting blocks only
 // that broker's migration, so it is just a warning when a particular node is being checked. An
 // unfinished ZooKeeper migration blocks every node.
-func (c *checker) checkStatic(b *runningBroker, setting kadm.Config) Finding {
+func (c *checker) checkStatic(setting kadm.Config) Finding {
 	name, value := setting.Key, setting.MaybeValue()
 	if name == "zookeeper.metadata.migration.enable" && value == "true" {
 		return Finding{Status: Blocker, Summary: "the migration from ZooKeeper is not finished",
 			Remedy: "complete Kafka's migration to KRaft"}
-	}
-	if strings.HasSuffix(name, config.SASLMechanisms) && b != c.running() && hasKerberos(value) {
-		return Finding{Status: Warning, Summary: name + " " + kerberosSummary, Remedy: kerberosRemedy}
 	}
 	if name == "group.coordinator.rebalance.protocols" && strings.Contains(value, "consumer") &&
 		c.cluster.features["group.version"].Level == 0 {

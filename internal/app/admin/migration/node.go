@@ -7,15 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
 	"odradek/internal/app/admin"
-	"odradek/netio/certs"
 )
-
-const (
-	kerberosSummary = "enables GSSAPI, but Kerberos clients cannot authenticate with Odradek"
-	kerberosRemedy  = "first move those clients to SCRAM, PLAIN, OAUTHBEARER or client certificates"
-)
-
-func hasKerberos(mechanisms string) bool { return strings.Contains(mechanisms, "GSSAPI") }
 
 // loadSettings loads the settings as a starting node does. After a failure it retries without the
 // unsupported entries, so that one run also finds the problems of the later stages.
@@ -114,35 +106,5 @@ func (c *checker) checkMembership() {
 			fix("set " + config.QuorumVoters + " or " + config.QuorumBootstrap + " as on the other nodes")
 	default:
 		c.add(OK, "node", "these settings add a new node %d", id)
-	}
-}
-
-// checkSecurity loads the key stores and trust stores, and lists the usable SASL mechanisms.
-func (c *checker) checkSecurity() {
-	layers := config.StaticLayers(c.static)
-	_, err := certs.Open(c.node, layers, func(warning error) {
-		c.add(Warning, "security", "%v", warning).fix("review the listener's TLS settings")
-	})
-	if err != nil {
-		c.add(Blocker, "security", "%v", err).
-			fix("correct the TLS settings; the user that runs Odradek must be able to read the files")
-	} else if names := c.node.TLSListeners(); len(names) > 0 {
-		c.add(OK, "security", "loaded the key stores and trust stores of %s", strings.Join(names, ", "))
-	}
-	for _, l := range c.node.AllListeners() {
-		if l.SASL == nil {
-			continue
-		}
-		_, own := c.static.Get(config.ListenerSetting(l.Name, config.SASLMechanisms))
-		_, shared := c.static.Get(config.SASLMechanisms)
-		// If the setting is absent, Kafka defaults to GSSAPI (Kerberos).
-		if !own && !shared || hasKerberos(layers.ListenerValue(l.Name, config.SASLMechanisms)) {
-			c.add(Warning, "security", "in Kafka, listener %s %s", l.Name, kerberosSummary).
-				fix(kerberosRemedy)
-		}
-		c.add(OK, "security", "listener %s accepts %s", l.Name, strings.Join(l.SASL.Mechanisms, ", "))
-	}
-	if c.node.Authorization != nil {
-		c.add(OK, "security", "the cluster's ACLs will be enforced")
 	}
 }
