@@ -63,7 +63,7 @@ func (a *alteration) alterGroup(name string, changes []change) *apiError {
 			return errorf(kafka.ErrInvalidConfig, "%s", config.WhyNoGroupSetting(c.name))
 		}
 		if c.name == config.GroupDeadLetterTopic {
-			if err := validateDeadLetterName(strings.TrimSpace(value)); err != nil {
+			if err := a.validateDeadLetterName(strings.TrimSpace(value)); err != nil {
 				return err
 			}
 		}
@@ -132,9 +132,9 @@ func boundedGroupSettings() []string {
 }
 
 // validateDeadLetterName rejects a dead-letter topic name that does not start with "dlq.", the
-// prefix required by default.
-func validateDeadLetterName(topic string) *apiError {
-	if topic == "" || strings.HasPrefix(topic, "dlq.") {
+// prefix required by default. Apache Kafka checks the prefix only when it writes a dead letter.
+func (k *Kafka) validateDeadLetterName(topic string) *apiError {
+	if topic == "" || k.Broker.Apache || strings.HasPrefix(topic, "dlq.") {
 		return nil
 	}
 	return errorf(kafka.ErrInvalidConfig, "%s: DLQ topic name must start with 'dlq.' (%s)",

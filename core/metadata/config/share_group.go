@@ -114,13 +114,11 @@ func redeliveryDefinitions() []Definition {
 			check: within(limits{1, 100}), Extension: true,
 			Doc: "The factor by which the redelivery delay grows with each failed delivery."},
 		{Name: GroupDeadLetterTopic, Type: String, Default: "", Importance: Medium,
-			Extension: true,
 			Doc: "The topic for records that a share group rejects or that reach the delivery" +
 				" limit; empty for none. The name must start with the broker's" +
 				" errors.deadletterqueue.topic.name.prefix, and the topic must set" +
 				" errors.deadletterqueue.group.enable."},
 		{Name: GroupDeadLetterCopyRecord, Type: Boolean, Default: "false", Importance: Medium,
-			Extension: true,
 			Doc: "Whether a dead letter contains the original record. Otherwise it has only" +
 				" headers that identify the record."},
 	}

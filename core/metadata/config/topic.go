@@ -96,7 +96,7 @@ var topicDefinitions = [...]Definition{
 		Synonyms: synonymOf("log.cleaner.delete.retention.ms"),
 		Doc: "The time in milliseconds that a compacted topic retains tombstones, so that a" +
 			" consumer reading from the beginning still sees the deletions."},
-	{Name: DeadLetterEnable, Type: Boolean, Default: "false", Importance: Medium, Extension: true,
+	{Name: DeadLetterEnable, Type: Boolean, Default: "false", Importance: Medium,
 		Doc: "Whether share groups can use the topic as their dead-letter topic."},
 	{Name: FileDeleteDelayMs, Type: Long, Default: "60000", Importance: Medium,
 		check:    least(0),

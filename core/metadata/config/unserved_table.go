@@ -106,6 +106,7 @@ var unservedSettings = [...]unserved{
 		reason: "is not needed: writes that arrive during a flush share the next one"},
 	{name: "share.", reason: noSuchName},
 	{name: "group.share.assignors", reason: "is fixed: share groups use the simple assignor"},
+	{name: "group.share.dlq.manager.class.name", reason: noPlugins},
 	{name: "group.share.persister.class.name", reason: noPlugins},
 	{name: "group.share.enable", reason: "is obsolete: the share.version feature replaces it"},
 	{name: "group.share.", reason: noSuchName},
