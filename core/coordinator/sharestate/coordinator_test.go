@@ -126,7 +126,11 @@ func TestSharePartitionLifecycle(t *testing.T) {
 		{"acquired state", writeOp(2, 5, 30, span(40, 40, 1, 1)), "INVALID_REQUEST"},
 		{"too many ranges", writeOp(2, 5, 12, span(13, 13, accepted, 2), span(30, 30, accepted, 1)),
 			"MESSAGE_TOO_LARGE"},
-		{"unchecked epochs", writeOp(-1, -1, 20), "NONE update 20 []"},
+		{"negative state epoch", writeOp(-1, 5, 20), "INVALID_REQUEST"},
+		{"negative leader epoch", writeOp(2, -1, 20), "INVALID_REQUEST"},
+		{"read without an epoch", readOp(-1), "INVALID_REQUEST"},
+		{"initialize without an epoch", initializeOp(-1, 0), "INVALID_REQUEST"},
+		{"advance", writeOp(2, 5, 20), "NONE update 20 []"},
 		{"reset", initializeOp(3, 4), "NONE snapshot 4 []"},
 		{"write from before the reset", writeOp(2, 5, 30), "FENCED_STATE_EPOCH"},
 		{"write for a deleted group", writeOp(9, 5, 30), "FENCED_STATE_EPOCH"},
@@ -139,7 +143,11 @@ func TestSharePartitionLifecycle(t *testing.T) {
 		before := len(w.log)
 		got := w.run(step.op)[0].Code.String()
 		for _, r := range w.log[before:] {
-			state, kind := w.run(readOp(-1))[0], []string{"snapshot", "update"}[r.Key[1]]
+			var state record.State
+			if p, ok := w.partitions.Get(step.op.Key); ok {
+				state = p.State
+			}
+			kind := []string{"snapshot", "update"}[r.Key[1]]
 			got += fmt.Sprintf(" %s %d %v", kind, state.StartOffset, state.Ranges)
 		}
 		if got != step.want {

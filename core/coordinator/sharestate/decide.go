@@ -38,9 +38,14 @@ func (c *Coordinator) decide(now kafka.Timestamp, op *Operation) (coordinator.Re
 
 // validate runs the checks that do not depend on the state, and returns an error message or "".
 func validate(op *Operation) string {
+	writes := op.API == kmsg.WriteShareGroupState
 	switch {
 	case op.Key.Partition.Partition < 0:
 		return "The partition id cannot be a negative number."
+	case op.LeaderEpoch < 0 && (writes || op.API == kmsg.ReadShareGroupState):
+		return "The leader epoch cannot be a negative number."
+	case op.StateEpoch < 0 && (writes || op.API == kmsg.InitializeShareGroupState):
+		return "The state epoch cannot be a negative number."
 	case op.Key.Group == "" || len(op.Key.Group) > wire.TextBytesMax:
 		return "The group ID is empty or too long."
 	case op.StartOffset < kafka.NoOffset:
@@ -65,9 +70,8 @@ func initialize(now kafka.Timestamp, p *partition, op *Operation) (coordinator.R
 	}
 	switch {
 	case p == nil:
-	case op.StateEpoch == NoStateEpoch, op.StateEpoch > p.StateEpoch,
-		op.StateEpoch == p.StateEpoch && op.Overwrite:
-		state.SnapshotEpoch, state.StateEpoch = p.SnapshotEpoch+1, max(p.StateEpoch, op.StateEpoch)
+	case op.StateEpoch > p.StateEpoch, op.StateEpoch == p.StateEpoch && op.Overwrite:
+		state.SnapshotEpoch = p.SnapshotEpoch + 1
 	case op.StateEpoch == p.StateEpoch:
 		return nil, Outcome{}
 	default:
@@ -82,7 +86,7 @@ func read(p *partition, op *Operation) (coordinator.Record, Outcome) {
 	switch {
 	case p == nil:
 		return nil, uninitialized("Read")
-	case p.fences(op.LeaderEpoch):
+	case op.LeaderEpoch < p.LeaderEpoch:
 		return nil, fencedLeaderEpoch()
 	}
 	outcome := summary(p)
@@ -113,9 +117,9 @@ func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 	switch {
 	case p == nil:
 		return nil, uninitialized("Write")
-	case p.fences(op.LeaderEpoch):
+	case op.LeaderEpoch < p.LeaderEpoch:
 		return nil, fencedLeaderEpoch()
-	case op.StateEpoch != NoStateEpoch && op.StateEpoch != p.StateEpoch:
+	case op.StateEpoch != p.StateEpoch:
 		return nil, fencedStateEpoch()
 	}
 	next := p.Progress
@@ -148,10 +152,6 @@ func (c *Coordinator) write(now kafka.Timestamp, p *partition, op *Operation) (
 		StateEpoch: p.StateEpoch, Created: now, Written: now}}, Outcome{}
 }
 
-func (p *partition) fences(epoch kafka.LeaderEpoch) bool {
-	return epoch != kafka.NoLeaderEpoch && epoch < p.LeaderEpoch
-}
-
 func uninitialized(operation string) Outcome {
 	return Failure(kafka.ErrInvalidRequest,
 		operation+" operation on uninitialized share partition not allowed.")
@@ -163,6 +163,6 @@ func fencedLeaderEpoch() Outcome {
 }
 
 func fencedStateEpoch() Outcome {
-	return Failure(kafka.ErrFencedStateEpoch, "The share coordinator rejected the request because "+
-		"the share-group state epoch did not match.")
+	return Failure(kafka.ErrFencedStateEpoch,
+		"The coordinator rejected the request because the state epoch did not match.")
 }

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// NoStateEpoch in an Operation disables the check of the state epoch.
+// NoStateEpoch is an absent state epoch. An initialization or a write with it is rejected.
 const NoStateEpoch = -1
 
 // Operation is the part of a share state request that concerns one share partition. The partitions

@@ -13,7 +13,7 @@ import (
 )
 
 func drawWrite(t *rapid.T) Operation {
-	op := writeOp(1, -1, kafka.Offset(rapid.IntRange(0, 10).Draw(t, "start")))
+	op := writeOp(1, 0, kafka.Offset(rapid.IntRange(0, 10).Draw(t, "start")))
 	op.DeliveryCompleteCount = rapid.Int32Range(0, 9).Draw(t, "complete")
 	for range rapid.IntRange(0, 5).Draw(t, "ranges") {
 		first, length := rapid.IntRange(0, 30).Draw(t, "first"), rapid.IntRange(0, 9).Draw(t, "length")
@@ -54,7 +54,7 @@ func TestWritesCommute(t *testing.T) {
 		w.run(initializeOp(1, 0))
 		for range 2 {
 			w.run(rapid.Permutation(writes).Draw(t, "order")...)
-			if got := w.run(readOp(-1))[0]; fmt.Sprint(got) != fmt.Sprint(want) {
+			if got := w.run(readOp(0))[0]; fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Fatalf("got  %+v\nwant %+v", got, want)
 			}
 		}

@@ -2,6 +2,7 @@ package share
 
 import (
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
 
@@ -40,8 +41,15 @@ func (g *Group) wakeBy(deadline kafka.Instant) {
 	}
 }
 
-// membersRemoved raises the group epoch by one for each removed member.
+// membersRemoved raises the group epoch by one for each removed member. An empty group has nothing
+// to assign, so its assignment epoch follows at once, and its next member need not wait for the
+// assignment interval.
 func (g *Group) membersRemoved(c *Call, cause string, ids ...string) {
 	hash := metadataHash(c, g.subscription(nil, ids...))
-	g.rebalance(c, g.epoch()+kafka.MemberEpoch(len(ids)), hash, cause)
+	epoch := g.epoch() + kafka.MemberEpoch(len(ids))
+	g.rebalance(c, epoch, hash, cause)
+	if len(ids) == g.members.Len() {
+		c.Decision.Write(&record.ShareGroupTargetAssignmentMetadata{GroupID: g.id,
+			Value: &record.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch}})
+	}
 }
