@@ -147,9 +147,9 @@ func TestConnectTakesAWorkerFile(t *testing.T) {
 			t.Fatalf("%s: got %q, want %q", line, got, want)
 		}
 	}
-	kerberos := appendText(t, dir, "kerberos.properties",
-		"group.id=g\nsecurity.protocol=SASL_SSL\nsasl.mechanism=GSSAPI")
-	expect("odradek connect run --check "+kerberos+" "+source, "unsupported SASL mechanism")
+	iam := appendText(t, dir, "iam.properties",
+		"group.id=g\nsecurity.protocol=SASL_SSL\nsasl.mechanism=AWS_MSK_IAM")
+	expect("odradek connect run --check "+iam+" "+source, "unsupported SASL mechanism")
 	appendText(t, dir, "in", "one\n")
 	run := startCommand(t, "connect", "run", file, source)
 	run.awaitLog(t, `(in): 1 record`)

@@ -1,15 +1,18 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/connect"
 	"odradek/core/metadata/config"
@@ -20,6 +23,7 @@ import (
 
 const (
 	bootstrapServers = "bootstrap.servers"
+	saslMechanism    = "sasl.mechanism"
 	dialTimeout      = 10 * time.Second
 )
 
@@ -64,10 +68,11 @@ func connectionSettings(prefix string) []connect.Setting {
 		{Name: bootstrapServers},
 		{Name: "security.protocol", Default: "PLAINTEXT",
 			Values: []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
-		{Name: "sasl.mechanism", Default: "SCRAM-SHA-256",
-			Values: []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"}},
+		{Name: saslMechanism, Default: "SCRAM-SHA-256",
+			Values: []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER", "GSSAPI"}},
 		{Name: "sasl.jaas.config", Type: connect.Password},
 		{Name: "sasl.oauthbearer.token.endpoint.url"},
+		{Name: clientconfig.KerberosService},
 		{Name: config.SSLEndpointIdentification, Default: "https", Values: []string{"https", ""}},
 		{Name: config.SSLEnabledProtocols},
 		{Name: config.SSLCipherSuites},
@@ -94,6 +99,10 @@ func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 	for _, s := range connectionSettings("") {
 		values[s.Name] = clientSetting(task.Config, prefixes, s.Name)
 	}
+	hasMechanism := func(prefix string) bool { return task.Config.Has(prefix + saslMechanism) }
+	if !slices.ContainsFunc(prefixes, hasMechanism) {
+		delete(values, saslMechanism) // the default depends on the credentials
+	}
 	readFile := func(path string) (string, error) {
 		contents, err := task.Access.ReadFile(path)
 		return string(contents), err
@@ -116,11 +125,7 @@ func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 	}
 	options := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.ClientID("odradek-mirror")}
 	if properties.Protocol.SASL() {
-		if properties.Credentials.Password == "" {
-			return nil, errors.New("SASL needs a password in sasl.jaas.config, or a file: URL in " +
-				"sasl.oauthbearer.token.endpoint.url")
-		}
-		mechanism, err := properties.Credentials.SASL()
+		mechanism, err := mechanismOf(task, properties, task.Config.String(prefixes[0]+saslMechanism))
 		if err != nil {
 			return nil, err
 		}
@@ -134,6 +139,32 @@ func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 		options = append(options, tlsDialer(profile))
 	}
 	return options, nil
+}
+
+// mechanismOf returns the SASL mechanism for one client. Kerberos credentials are files, so the
+// worker's own keytab and ticket cache serve only if the task may read them.
+func mechanismOf(
+	task *connect.Task, p clientconfig.Properties, otherwise string,
+) (sasl.Mechanism, error) {
+	env := clientconfig.Environment{Getenv: os.Getenv,
+		Open: func(path string) (*os.File, error) { return task.Access.OpenFile(path, os.O_RDONLY, 0) }}
+	creds := p.Credentials
+	if creds.Mechanism == config.MechanismGSSAPI ||
+		creds.Mechanism+creds.User == "" && p.Kerberos.Configured(env) {
+		tickets, err := p.Kerberos.Client(env)
+		if err != nil {
+			return nil, err
+		}
+		return tickets.RenewingMechanism(func(err error) {
+			task.Logger.Warn("cannot renew the Kerberos tickets", "error", err)
+		}), nil
+	}
+	if creds.Password == "" {
+		return nil, errors.New("SASL needs a password or a Krb5LoginModule in sasl.jaas.config, or a " +
+			"file: URL in sasl.oauthbearer.token.endpoint.url")
+	}
+	creds.Mechanism = cmp.Or(creds.Mechanism, otherwise)
+	return creds.SASL()
 }
 
 func tlsDialer(profile *certs.Profile) kgo.Opt {

@@ -22,7 +22,7 @@ func TestInvalidSettingsAreNamed(t *testing.T) {
 		"source.cluster.alias=a/b", "target.cluster.alias=source", "replication.factor=0",
 		"refresh.topics.interval.seconds=0", "topic.filter.class=my.Filter", "topics.regex=a",
 		"replication.policy.separator=", "consumer.isolation.level=read_uncommitted",
-		"source.cluster.sasl.mechanism=GSSAPI", "source.cluster.bootstrap.servers="} {
+		"source.cluster.sasl.mechanism=AWS_MSK_IAM", "source.cluster.bootstrap.servers="} {
 		_, err := mirror.Source().Configure(settingsOf("source.cluster.bootstrap.servers=h:1", setting))
 		if name, _, _ := strings.Cut(setting, "="); !strings.HasPrefix(fmt.Sprint(err), name+":") {
 			t.Errorf("%s: %v", setting, err)

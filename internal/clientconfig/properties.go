@@ -1,6 +1,7 @@
 package clientconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -23,6 +24,7 @@ type Properties struct {
 	Protocol    config.Protocol
 	TLS         config.TLS
 	Credentials Credentials
+	Kerberos    Kerberos
 }
 
 // Credentials are SASL credentials. For OAUTHBEARER, Password is the token.
@@ -54,35 +56,45 @@ func Parse(
 	p.TLS = config.ReadTLS(func(name string) string { return values[name] })
 	p.TLS.AnyHost = p.TLS.AnyHost || values[config.SSLEndpointIdentification] == "none"
 	if p.Protocol.SASL() {
-		p.Credentials, err = credentialsIn(values, readToken)
+		err = p.readSASL(values, readToken)
 	}
 	return p, err
 }
 
-func credentialsIn(
+func (p *Properties) readSASL(
 	values map[string]string, readToken func(path string) (string, error),
-) (Credentials, error) {
-	creds := Credentials{Mechanism: values["sasl.mechanism"], User: values["sasl.username"],
+) error {
+	creds := &p.Credentials
+	*creds = Credentials{Mechanism: values["sasl.mechanism"], User: values["sasl.username"],
 		Password: values["sasl.password"]}
+	p.Kerberos = Kerberos{Keytab: values[KerberosKeytab], Principal: values[KerberosPrincipal],
+		Service: values[KerberosService]}
 	if text := values["sasl.jaas.config"]; text != "" {
 		modules, err := config.ParseJAAS(text)
 		if err == nil && len(modules) != 1 {
 			err = errors.New("expected exactly one login module")
 		}
 		if err != nil {
-			return creds, fmt.Errorf("sasl.jaas.config: %w", err)
+			return fmt.Errorf("sasl.jaas.config: %w", err)
 		}
 		creds.User, creds.Password = modules[0].Option("username"), modules[0].Option("password")
 		creds.delegated = strings.EqualFold(modules[0].Option("tokenauth"), "true")
+		if modules[0].Class == krb5Module {
+			p.Kerberos.Module = &modules[0]
+			creds.Mechanism = cmp.Or(creds.Mechanism, config.MechanismGSSAPI)
+		} else if strings.EqualFold(creds.Mechanism, config.MechanismGSSAPI) {
+			return errors.New("sasl.jaas.config: GSSAPI requires a " + krb5Module)
+		}
 	}
 	endpoint, err := url.Parse(values["sasl.oauthbearer.token.endpoint.url"])
 	if err == nil && endpoint.Scheme == "file" && creds.Mechanism == "OAUTHBEARER" {
 		creds.Password, err = readToken(endpoint.Path)
 	}
-	return creds, err
+	return err
 }
 
-// SASL returns the client mechanism for the credentials.
+// SASL returns the client mechanism for the credentials. It rejects GSSAPI, so that untrusted
+// credentials cannot select this process's tickets; see Kerberos.Client.
 func (creds Credentials) SASL() (mechanism sasl.Mechanism, err error) {
 	salted := scram.Auth{User: creds.User, Pass: creds.Password, IsToken: creds.delegated}
 	switch creds.Mechanism {
@@ -96,7 +108,7 @@ func (creds Credentials) SASL() (mechanism sasl.Mechanism, err error) {
 		mechanism = salted.AsSha512Mechanism()
 	default:
 		return nil, fmt.Errorf("unsupported SASL mechanism %q: use SCRAM-SHA-256, SCRAM-SHA-512, "+
-			"PLAIN or OAUTHBEARER", creds.Mechanism)
+			"PLAIN, OAUTHBEARER or GSSAPI", creds.Mechanism)
 	}
 	if creds.User == "" {
 		return nil, ErrNoUser

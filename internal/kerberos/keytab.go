@@ -15,12 +15,15 @@ import (
 const keytabBytesMax = 16 << 20
 
 // ReadKeytab reads a keytab that has at least one key. The path may start with FILE: or WRFILE:.
-func ReadKeytab(path string) (*keytab.Keytab, error) {
+func ReadKeytab(path string) (*keytab.Keytab, error) { return ReadKeytabWith(path, os.Open) }
+
+// ReadKeytabWith is ReadKeytab with another way to open the file.
+func ReadKeytabWith(path string, open func(string) (*os.File, error)) (*keytab.Keytab, error) {
 	if kind, rest, ok := strings.Cut(path, ":"); ok &&
 		(strings.EqualFold(kind, "FILE") || strings.EqualFold(kind, "WRFILE")) {
 		path = rest
 	}
-	file, err := os.Open(path)
+	file, err := open(path)
 	if err != nil {
 		return nil, fmt.Errorf("read keytab: %w", err)
 	}

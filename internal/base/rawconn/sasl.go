@@ -28,15 +28,17 @@ func (c *Conn) Handshake(mechanism string) (response kmsg.SASLHandshakeResponse,
 // It returns a *RejectedError if either side rejects the other.
 func (c *Conn) Authenticate(ctx context.Context, mechanism sasl.Mechanism, address string) error {
 	session, message, err := mechanism.Authenticate(ctx, address)
-	for done := false; err == nil && !done; {
+	// GSSAPI is done before its last message has been sent and accepted.
+	for done := false; err == nil && (!done || len(message) > 0); {
 		var response kmsg.SASLAuthenticateResponse
 		request := &kmsg.SASLAuthenticateRequest{Version: 1, SASLAuthBytes: message}
 		if err := c.RoundTrip(request, &response); err != nil {
 			return err
 		}
-		if err = kerr.ErrorForCode(response.ErrorCode); err == nil {
+		switch message, err = nil, kerr.ErrorForCode(response.ErrorCode); {
+		case err == nil && !done:
 			done, message, err = session.Challenge(response.SASLAuthBytes)
-		} else if response.ErrorMessage != nil {
+		case err != nil && response.ErrorMessage != nil:
 			err = errors.New(*response.ErrorMessage)
 		}
 	}

@@ -50,26 +50,31 @@ func (c *Client) readCache() (*cache, error) {
 	kind, path, typed := strings.Cut(name, ":")
 	switch {
 	case !typed || len(kind) == 1 || strings.Contains(kind, "/"):
-		return readCacheFile(name)
+		return c.readCacheFile(name)
 	case kind == "FILE" || kind == "DIR" && strings.HasPrefix(path, ":"):
-		return readCacheFile(strings.TrimPrefix(path, ":"))
+		return c.readCacheFile(strings.TrimPrefix(path, ":"))
 	case kind != "DIR":
 		return nil, fmt.Errorf("ticket cache %s: %w: set KRB5CCNAME=FILE:/tmp/krb5cc_%d and run "+
 			"kinit again, or use a keytab", name, errCacheType, os.Getuid())
 	}
 	// Without a file named primary, the primary cache is tkt.
-	primary, _ := os.ReadFile(filepath.Join(path, "primary"))
-	found, err := readCacheFile(filepath.Join(path, cmp.Or(strings.TrimSpace(string(primary)), "tkt")))
+	primary, _ := c.readFile(filepath.Join(path, "primary"))
+	file := cmp.Or(strings.TrimSpace(string(primary)), "tkt")
+	found, err := c.readCacheFile(filepath.Join(path, file))
 	self := c.self()
 	if self.realm == "" || err == nil && found.owner.is(self) {
 		return found, err
 	}
-	entries, _ := os.ReadDir(path) // If the directory is unreadable, err says so.
-	for _, entry := range entries {
-		if !strings.HasPrefix(entry.Name(), "tkt") {
+	var names []string
+	if dir, err := c.open(path); err == nil { // An unreadable directory has already caused an error.
+		names, _ = dir.Readdirnames(-1)
+		dir.Close()
+	}
+	for _, name := range names {
+		if !strings.HasPrefix(name, "tkt") {
 			continue
 		}
-		other, err := readCacheFile(filepath.Join(path, entry.Name()))
+		other, err := c.readCacheFile(filepath.Join(path, name))
 		if err == nil && other.owner.is(self) {
 			return other, nil
 		}
@@ -77,14 +82,20 @@ func (c *Client) readCache() (*cache, error) {
 	return found, err
 }
 
-func readCacheFile(path string) (*cache, error) {
-	file, err := os.Open(path)
+func (c *Client) readFile(path string) ([]byte, error) {
+	file, err := c.open(path)
 	if err != nil {
-		return nil, fmt.Errorf("no ticket cache (%w): run kinit, or use a keytab", err)
+		return nil, err
 	}
 	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, maxCacheBytes))
-	if err != nil {
+	return io.ReadAll(io.LimitReader(file, maxCacheBytes))
+}
+
+func (c *Client) readCacheFile(path string) (*cache, error) {
+	data, err := c.readFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("ticket cache %s does not exist: run kinit, or use a keytab", path)
+	} else if err != nil {
 		return nil, fmt.Errorf("read the ticket cache: %w", err)
 	}
 	found, err := contained(func() (*cache, error) { return parseCache(data) })

@@ -1,12 +1,11 @@
 package initiator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"net"
-	"slices"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +34,7 @@ type Client struct {
 	login    config.KerberosLogin
 	profile  *kerberos.Profile
 	conf     *krb5config.Config
+	open     func(path string) (*os.File, error)
 	resolver resolver
 	now      func() time.Time
 	// changed wakes Renew when a ticket is new or has become due.
@@ -72,13 +72,16 @@ type failure struct {
 }
 
 // New reads krb5.conf and checks that the credentials are readable. It does not use the network.
-func New(login config.KerberosLogin) (*Client, error) {
+func New(login config.KerberosLogin) (*Client, error) { return NewWith(login, os.Open) }
+
+// NewWith is New with another way to open keytabs and ticket caches, including the default ones.
+func NewWith(login config.KerberosLogin, open func(string) (*os.File, error)) (*Client, error) {
 	profile, err := kerberos.ReadProfile(login.ConfigFile)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{login: login, profile: profile, resolver: net.DefaultResolver, now: time.Now,
-		changed: make(chan struct{}, 1), turn: make(chan struct{}, 1),
+	c := &Client{login: login, profile: profile, open: open, resolver: net.DefaultResolver,
+		now: time.Now, changed: make(chan struct{}, 1), turn: make(chan struct{}, 1),
 		failures: map[string]failure{}, responsive: map[string]endpoint{},
 		services: map[string]*service{}}
 	if c.conf, err = profile.Config(); err != nil {
@@ -201,61 +204,4 @@ func paced[T any](
 		c.failures[key] = failure{err, c.now()}
 	}
 	return result, err
-}
-
-// Renew logs in, and then replaces each ticket when half of its lifetime has passed, until ctx
-// ends. It reports every failure and retries. Without Renew, tickets are replaced when connections
-// need them, so an idle client may have none when the KDC is down.
-func (c *Client) Renew(ctx context.Context, report func(error)) {
-	c.renewers.Add(1)
-	defer c.renewers.Add(-1)
-	for backoff := retryPause; ; {
-		select {
-		case c.turn <- struct{}{}:
-		case <-ctx.Done():
-			return
-		}
-		next, err := c.renewDue(ctx)
-		<-c.turn
-		if ctx.Err() != nil {
-			return
-		}
-		pause := min(max(next.Sub(c.now()), retryPause), maxRenewPause)
-		if err == nil {
-			backoff = retryPause
-		} else if report(&Error{err}); next.Before(c.now()) {
-			pause, backoff = backoff, min(2*backoff, maxRenewPause)
-		}
-		select {
-		case <-time.After(pause):
-		case <-c.changed:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// renewDue replaces the tickets that are due, and returns when the next one is.
-func (c *Client) renewDue(ctx context.Context) (next time.Time, err error) {
-	if err = c.refreshTGT(ctx); c.tgt == nil || err != nil && !c.tgt.validAt(c.now()) {
-		return time.Time{}, err
-	}
-	next = c.tgt.renewAt
-	c.mu.Lock()
-	hosts := slices.Sorted(maps.Keys(c.services))
-	c.mu.Unlock()
-	for _, host := range hosts {
-		if _, due := c.held(host); due {
-			_, failed := c.refresh(ctx, host)
-			err = cmp.Or(err, failed)
-		}
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, s := range c.services {
-		if s.refreshAt.Before(next) {
-			next = s.refreshAt
-		}
-	}
-	return next, err
 }

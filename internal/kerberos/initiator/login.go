@@ -22,8 +22,12 @@ import (
 	"odradek/internal/kerberos"
 )
 
-// maxKeyAttempts bounds the keys that one login tries. Each failure counts towards a lockout.
-const maxKeyAttempts = 2
+const (
+	// maxKeyAttempts bounds the keys that one login tries. Each failure counts towards a lockout.
+	maxKeyAttempts = 2
+	// expiryWarning is how long before its end a TGT that only kinit can replace is reported.
+	expiryWarning = 15 * time.Minute
+)
 
 // checkLogin determines the principal and the keytab. A missing or expired ticket cache is no error
 // yet, because kinit may run later.
@@ -52,7 +56,9 @@ func (c *Client) checkLogin() error {
 		_, err := c.keys()
 		return err
 	}
-	if _, err := c.cachedTGT(); errors.Is(err, errCacheType) && login.Keytab == "" {
+	_, err := c.cachedTGT()
+	if _, unreadable := errors.AsType[*os.PathError](err); login.Keytab == "" &&
+		(unreadable || errors.Is(err, errCacheType)) {
 		return err
 	}
 	return nil
@@ -98,6 +104,9 @@ func (c *Client) refreshFromCache(ctx context.Context) error {
 	case now.Before(c.tgt.renewAt):
 		return nil
 	case !c.tgt.renewTill.After(c.tgt.end):
+		if c.login.Keytab == "" && c.tgt.end.Sub(now) > expiryWarning {
+			return nil
+		}
 		return fmt.Errorf("the ticket of %s in %s expires at %s and cannot be renewed: run kinit",
 			c.self(), c.cacheName(), c.tgt.end.UTC().Format(time.RFC3339))
 	}
@@ -138,7 +147,7 @@ func (c *Client) cachedTGT() (*ticket, error) {
 // keys reads the keytab, and returns the client's keys of permitted types, the newest first. The
 // highest version need not be the newest, because a recreated principal starts again at 1.
 func (c *Client) keys() (keys []types.EncryptionKey, err error) {
-	table, err := kerberos.ReadKeytab(c.login.Keytab)
+	table, err := kerberos.ReadKeytabWith(c.login.Keytab, c.open)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -74,11 +75,24 @@ func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err
 func (f *runtimeFlags) checkMechanism() error {
 	protocol, _ := config.ParseProtocol(f.Properties["security.protocol"])
 	mechanism := strings.ToUpper(f.Properties["sasl.mechanism"])
-	if !protocol.SASL() || mechanism == "" || f.given("mechanism") {
+	if !protocol.SASL() || f.given("mechanism") || f.given("keytab") || f.given("krb5-service") {
 		return nil
+	}
+	if mechanism == "" || mechanism == config.MechanismGSSAPI {
+		return checkKerberos(f.Properties, f.Console.Getenv)
 	}
 	_, err := clientconfig.Credentials{Mechanism: mechanism, User: "any"}.SASL()
 	return clierr.Wrap("sasl.mechanism", err)
+}
+
+// checkKerberos validates the Krb5LoginModule, if there is one. It does not read the keytab.
+func checkKerberos(values map[string]string, getenv func(string) string) error {
+	p, err := clientconfig.Parse(values, textfile.ReadSecret)
+	if err != nil || p.Kerberos.Module == nil {
+		return err
+	}
+	_, err = p.Kerberos.Login(clientconfig.Environment{Getenv: getenv, Open: os.Open})
+	return clierr.Wrap("sasl.jaas.config", err)
 }
 
 // resolve expands the references in values, with the providers that file declares and the built-in

@@ -88,6 +88,7 @@ func (f *runtimeFlags) openLog(out io.Writer, asJSON bool) (log *logging.Handler
 		log.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
 	})
 	log = logging.New(queue, logging.Options{JSON: asJSON, Now: f.Console.Now})
+	f.LogTo(slog.New(log))
 	log.SetLevel(env.Level(f.level))
 	for _, file := range slices.Sorted(maps.Keys(f.ignored)) {
 		if notice := connectapi.IgnoredNotice(f.ignored[file]); notice != "" {

@@ -3,8 +3,10 @@ package connection
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,11 +43,13 @@ type Connector struct {
 	profileFlag ProfileFlag
 	profile     Profile // set with File
 	path        string  // of File
+	// logger is shared with copies. It is nil unless Register was called.
+	logger *atomic.Pointer[slog.Logger]
 }
 
 // Register adds the connection flags to a command and its subcommands.
 func Register(c *console.Console, command *cobra.Command) *Connector {
-	k := &Connector{Console: c}
+	k := &Connector{Console: c, logger: new(atomic.Pointer[slog.Logger])}
 	flags := command.PersistentFlags()
 	flags.StringVarP(&k.Bootstrap, "bootstrap", "b", "",
 		"bootstrap brokers, comma-separated `HOST:PORT`\n(default $"+
@@ -55,17 +59,20 @@ func Register(c *console.Console, command *cobra.Command) *Connector {
 	k.flags.add(flags)
 	k.profileFlag.Add(flags)
 	cmdline.Cluster.Mark(flags, "bootstrap", "profile", "command-config", "tls", "tls-ca", "tls-cert",
-		"tls-key", "user", "password-file", "mechanism")
+		"tls-key", "user", "password-file", "mechanism", "keytab", "krb5-service")
 	k.flagSet = flags
 	return k
 }
 
 // Load reads the profile and the security settings on first use, and returns the bootstrap
-// addresses.
+// addresses. Kerberos tickets are renewed in the background until the first ctx ends.
 func (k *Connector) Load(ctx context.Context) (seeds []string, err error) {
 	if k.Security == nil {
 		if k.Security, err = k.loadSecurity(ctx); err != nil {
 			return nil, err
+		}
+		if k.Security.tickets != nil {
+			go k.renewTickets(ctx)
 		}
 	}
 	return k.Seeds()
@@ -108,6 +115,9 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 	if err != nil {
 		return nil, err
 	}
+	if err := k.awaitKDC(ctx, seeds[0]); err != nil {
+		return nil, err
+	}
 	client, err := kgo.NewClient(
 		slices.Concat(k.options(seeds), k.watchOptions(ctx, seeds), options)...)
 	if err != nil {
@@ -139,9 +149,11 @@ func (k *Connector) NewClient(ctx context.Context, options ...kgo.Opt) (*kgo.Cli
 func (k *Connector) OptionsFor(
 	ctx context.Context, properties map[string]string,
 ) ([]kgo.Opt, error) {
-	// The flags and the environment have the credentials of a different cluster.
-	isolated := &console.Console{Getenv: func(string) string { return "" }}
-	other := &Connector{Console: isolated, Timeout: k.Timeout, Properties: properties}
+	// The flags and the environment have the credentials of a different cluster. Java options supply
+	// only Kerberos settings, and a ticket is of no use to another service.
+	isolated := &console.Console{Getenv: javaOptionsOnly(k.Console.Getenv), Err: k.Console.Err}
+	other := &Connector{Console: isolated, Timeout: k.Timeout, Properties: properties,
+		logger: k.logger}
 	seeds, err := other.Load(ctx)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/metadata/config"
 	"odradek/internal/base/rawconn"
 )
 
@@ -48,8 +50,12 @@ func (k *Connector) Diagnose(ctx context.Context, address string) error {
 	}
 	if handshake, err := conn.Handshake(""); err == nil &&
 		len(handshake.SupportedMechanisms) > 0 {
+		flags := "--user NAME"
+		if slices.Equal(handshake.SupportedMechanisms, []string{config.MechanismGSSAPI}) {
+			flags = "--mechanism GSSAPI after kinit,"
+		}
 		return &clierr.Error{Message: address + " requires SASL authentication", Cause: ErrSASLRequired,
-			Hint: "pass --user NAME or --command-config FILE; enabled mechanisms: " +
+			Hint: "pass " + flags + " or --command-config FILE; enabled mechanisms: " +
 				strings.Join(handshake.SupportedMechanisms, ", ")}
 	}
 	return nil

@@ -10,7 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/cmd/odradek/internal/clierr"
+	"odradek/core/metadata/config"
 	"odradek/internal/base/rawconn"
+	"odradek/internal/kerberos/initiator"
 )
 
 // Dialer is the type of Connector.Dial.
@@ -71,11 +73,19 @@ func (k *Connector) authenticate(ctx context.Context, conn *rawconn.Conn, addres
 			Hint: "omit --user, or select another listener with --bootstrap"}
 	}
 	err = conn.Authenticate(ctx, mechanism, address)
-	if rejected, ok := errors.AsType[*rawconn.RejectedError](err); ok {
-		return &clierr.Error{Cause: rejected.Cause,
-			Message: address + " rejected the credentials: " + clierr.Message(rejected.Cause),
-			Hint: "check that the user name and the password or token are valid for " + mechanism.Name() +
-				" (--mechanism)"}
+	if own, ok := errors.AsType[*initiator.Error](err); ok {
+		return &clierr.Error{Message: own.Error(), Cause: own}
 	}
-	return err
+	rejected, ok := errors.AsType[*rawconn.RejectedError](err)
+	if !ok {
+		return err
+	}
+	hint := "check that the user name and the password or token are valid for " + mechanism.Name() +
+		" (--mechanism)"
+	if mechanism.Name() == config.MechanismGSSAPI {
+		hint = "the broker's log has the cause; check that its keytab has the current key for this " +
+			"host name, that the clocks agree, and that its rules map your principal to a user"
+	}
+	return &clierr.Error{Cause: rejected.Cause, Hint: hint,
+		Message: address + " rejected the credentials: " + clierr.Message(rejected.Cause)}
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/profiles/store"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
+	"odradek/internal/clientconfig"
 )
 
 // The properties for settings that Kafka's clients lack.
@@ -28,12 +29,14 @@ const (
 var pathKeys = []string{config.SSLTruststoreLocation, config.SSLKeystoreLocation,
 	config.SSLKeyLocation, passwordFileKey, connectPasswordFileKey, connectCAKey,
 	registryPrefix + config.SSLTruststoreLocation, registryPrefix + config.SSLKeystoreLocation,
-	registryPrefix + config.SSLKeyLocation, registryPasswordFileKey, registryTokenFileKey}
+	registryPrefix + config.SSLKeyLocation, registryPasswordFileKey, registryTokenFileKey,
+	clientconfig.KerberosKeytab}
 
 // publicKeys are the other properties whose values may be printed.
 var publicKeys = []string{"bootstrap.servers", "security.protocol", "sasl.mechanism",
 	"sasl.username", config.SSLEndpointIdentification, connectURLKey, connectUserKey,
-	"ssl.truststore.type", "ssl.keystore.type", registryURLKey, registryUserKey}
+	"ssl.truststore.type", "ssl.keystore.type", registryURLKey, registryUserKey,
+	clientconfig.KerberosPrincipal, clientconfig.KerberosService}
 
 // Profile is a named set of connection settings. The zero value means no profile.
 type Profile struct {

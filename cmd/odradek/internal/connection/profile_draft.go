@@ -46,7 +46,9 @@ func NewDraft(flags *pflag.FlagSet) *Draft {
 }
 
 // Properties returns the validated contents of the profile. It does not connect.
-func (d *Draft) Properties(ctx context.Context) (values map[string]string, err error) {
+func (d *Draft) Properties(
+	ctx context.Context, c *console.Console,
+) (values map[string]string, err error) {
 	values = map[string]string{}
 	path := d.security.propertiesFile
 	if path != "" {
@@ -66,17 +68,19 @@ func (d *Draft) Properties(ctx context.Context) (values map[string]string, err e
 		return nil, clierr.Wrap("resolve relative paths", err)
 	}
 	values = connectionProperties(values)
-	d.override(values, imported)
+	d.override(c, values, imported)
 	makePathsAbsolute(values, dir)
 	_, err = parseSeeds(cmp.Or(d.bootstrap, imported.Bootstrap), d.bootstrap == "")
 	if err = cmp.Or(checkAddresses(values), err); err != nil {
 		return nil, err
 	}
-	return values, d.validate(ctx, values)
+	return values, d.validate(ctx, values, javaOptionsOnly(c.Getenv))
 }
 
 // override applies the flags to imported properties, with the effect that they have on a command.
-func (d *Draft) override(values map[string]string, imported clientconfig.Properties) {
+func (d *Draft) override(
+	c *console.Console, values map[string]string, imported clientconfig.Properties,
+) {
 	set := func(key, value string, replaced ...string) {
 		if value != "" {
 			values[key] = value
@@ -89,12 +93,15 @@ func (d *Draft) override(values map[string]string, imported clientconfig.Propert
 	if f.wantsTLS() || imported.Protocol.TLS() {
 		protocol = "SSL"
 	}
-	if f.user+f.mechanism+f.passwordFile != "" || imported.Protocol.SASL() {
+	if f.wantsSASL() || imported.Protocol.SASL() {
 		protocol = "SASL_" + protocol
-		set("sasl.mechanism",
-			strings.ToUpper(cmp.Or(f.mechanism, imported.Credentials.Mechanism, mechanismDefault)))
+		set("sasl.mechanism", f.mechanismFor(c, imported, cmp.Or(f.user, imported.Credentials.User)))
 	}
-	if f.user != imported.Credentials.User {
+	if values["sasl.mechanism"] == config.MechanismGSSAPI {
+		set(clientconfig.KerberosPrincipal, f.user)
+		set(clientconfig.KerberosKeytab, f.keytab)
+		set(clientconfig.KerberosService, f.service)
+	} else if f.user != imported.Credentials.User {
 		set("sasl.username", f.user, "sasl.jaas.config", "sasl.password", passwordFileKey)
 	}
 	set("bootstrap.servers", d.bootstrap)
@@ -126,7 +133,9 @@ func (d *Draft) override(values map[string]string, imported clientconfig.Propert
 }
 
 // validate loads the settings as a command would.
-func (d *Draft) validate(ctx context.Context, values map[string]string) error {
+func (d *Draft) validate(
+	ctx context.Context, values map[string]string, getenv func(string) string,
+) error {
 	for _, key := range pathKeys {
 		path := values[key]
 		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() ||
@@ -139,10 +148,18 @@ func (d *Draft) validate(ctx context.Context, values map[string]string) error {
 		return err
 	}
 	c := &console.Console{Getenv: func(name string) string {
-		const later = "supplied at each use"
-		return map[string]string{passwordVariable: later, registryPasswordVariable: later}[name]
+		if name == passwordVariable || name == registryPasswordVariable {
+			return "supplied at each use"
+		}
+		return getenv(name)
 	}}
-	if _, err := new(securityFlags).load(ctx, c, file, ""); err != nil {
+	if err := checkKerberosPaths(file.Kerberos); err != nil {
+		return err
+	}
+	// The flags are in values by now, but load rejects some combinations of these.
+	f := securityFlags{mechanism: d.security.mechanism, keytab: d.security.keytab,
+		service: d.security.service, passwordFile: d.security.passwordFile}
+	if _, err := f.load(ctx, c, file, ""); err != nil {
 		return err
 	}
 	if d.registry.Given() {

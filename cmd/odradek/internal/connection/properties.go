@@ -46,7 +46,10 @@ func parseClientProperties(
 		return p, err
 	}
 	if overrides["sasl.jaas.config"]+overrides["sasl.username"] != "" {
-		delete(values, passwordFileKey) // it belongs to the file's user
+		// These belong to the file's user.
+		delete(values, passwordFileKey)
+		delete(values, clientconfig.KerberosKeytab)
+		delete(values, clientconfig.KerberosPrincipal)
 	}
 	maps.Copy(values, overrides)
 	p, err = clientconfig.Parse(values, textfile.ReadSecret)

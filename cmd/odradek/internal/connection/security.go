@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -14,6 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/textfile"
 	"odradek/core/metadata/config"
 	"odradek/internal/clientconfig"
+	"odradek/internal/kerberos/initiator"
 	"odradek/netio/certs"
 )
 
@@ -44,6 +44,7 @@ type securityFlags struct {
 	tls                           bool
 	ca, certificate, key          string
 	user, passwordFile, mechanism string
+	keytab, service               string
 	propertiesFile                string
 }
 
@@ -57,7 +58,11 @@ func (f *securityFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.passwordFile, "password-file", "",
 		"`FILE` that contains the SASL password or token\n(default $"+passwordVariable+", or a prompt)")
 	flags.StringVar(&f.mechanism, "mechanism", "",
-		"SASL mechanism `NAME`: SCRAM-SHA-256 (default),\nSCRAM-SHA-512, PLAIN or OAUTHBEARER")
+		"SASL mechanism `NAME`: SCRAM-SHA-256 (default),\nSCRAM-SHA-512, PLAIN, OAUTHBEARER or GSSAPI")
+	flags.StringVar(&f.keytab, "keytab", "",
+		"Kerberos keytab `FILE` of --user; without it,\nGSSAPI uses the tickets from kinit")
+	flags.StringVar(&f.service, "krb5-service", "",
+		"Kerberos service `NAME` of the brokers (default kafka)")
 	flags.StringVar(&f.propertiesFile, "command-config", "",
 		"Kafka client properties `FILE` with security settings\n(default $"+
 			commandConfigVariable+")")
@@ -67,14 +72,21 @@ func (f *securityFlags) add(flags *pflag.FlagSet) {
 type Security struct {
 	TLS  *certs.Profile
 	SASL sasl.Mechanism
-	// User is the SASL user name, or empty if it is unknown.
+	// User is the SASL user name, or empty if it is unknown. Brokers map Kerberos principals to
+	// user names.
 	User string
 	// bootstrap is bootstrap.servers from the properties file.
 	bootstrap   string
 	credentials clientconfig.Credentials
+	// tickets is set for GSSAPI.
+	tickets *initiator.Client
 }
 
 func (f *securityFlags) wantsTLS() bool { return f.tls || f.ca+f.certificate+f.key != "" }
+
+func (f *securityFlags) wantsSASL() bool {
+	return f.user+f.mechanism+f.passwordFile+f.keytab+f.service != ""
+}
 
 // load applies the flags to a file's settings, reads the files that they name, and prompts for a
 // missing password.
@@ -92,10 +104,19 @@ func (f *securityFlags) load(
 		creds = clientconfig.Credentials{Mechanism: creds.Mechanism, User: f.user}
 	}
 	creds.User = cmp.Or(creds.User, defaultUser)
-	if creds.User+f.mechanism+f.passwordFile == "" && !file.Protocol.SASL() {
+	if creds.User == "" && !f.wantsSASL() && !file.Protocol.SASL() {
 		return s, nil
 	}
-	creds.Mechanism = strings.ToUpper(cmp.Or(f.mechanism, creds.Mechanism, mechanismDefault))
+	creds.Mechanism = f.mechanismFor(c, file, creds.User)
+	if creds.Mechanism == config.MechanismGSSAPI {
+		if s.tickets, err = f.loadKerberos(c, file.Kerberos); err != nil {
+			return nil, err
+		}
+		s.SASL = s.tickets.Mechanism()
+		return s, nil
+	} else if f.keytab+f.service != "" {
+		return nil, clierr.Usagef("--keytab and --krb5-service apply only to --mechanism GSSAPI")
+	}
 	if _, err := creds.SASL(); errors.Is(err, clientconfig.ErrNoUser) { // validate before prompting
 		return nil, clierr.Usagef("%s authentication requires --user NAME", creds.Mechanism)
 	} else if err != nil {

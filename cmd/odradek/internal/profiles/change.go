@@ -38,7 +38,7 @@ $ODRADEK_PASSWORD or prompts.`,
 		if err != nil {
 			return err
 		}
-		values, err := draft.Properties(command.Context())
+		values, err := draft.Properties(command.Context(), c)
 		if err != nil {
 			return err
 		}

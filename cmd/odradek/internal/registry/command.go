@@ -86,6 +86,7 @@ func run(ctx context.Context, o *options, k *connection.Connector, log *logging.
 		brokers = &saslcheck.Verifier{Seeds: seeds, Dial: k.DialTransport, Timeout: k.Timeout}
 	}
 	logger := slog.New(log)
+	k.LogTo(logger)
 	if err := server.Start(o.storeAt(seeds, k.DialTransport, k.Security.SASL, logger),
 		brokers); err != nil {
 		return o.explain(err)

@@ -19,6 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/webconsole"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/units"
+	"odradek/internal/clientconfig"
 )
 
 // shownSettings appear in the help. --settings lists all settings.
@@ -220,7 +221,7 @@ func environment(c *console.Console) []string {
 		}
 		ours := strings.HasPrefix(name, config.EnvironmentPrefix)
 		if ours && !known || strings.HasPrefix(name, config.KafkaEnvironmentPrefix) ||
-			slices.Contains(javaOptionVariables, name) {
+			slices.Contains(clientconfig.JavaOptionVariables, name) {
 			found = append(found, pair) // if the name is unknown, config.Load reports it
 		}
 	}

@@ -12,7 +12,7 @@ func TestJavaOptionsNameTheJAASFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	const option = "-D" + jaasProperty + "="
+	const option = "-Djava.security.auth.login.config="
 	for _, environment := range [][]string{
 		{"KAFKA_OPTS=" + option + "earlier " + option + path},
 		{"KAFKA_OPTS=" + option + "=" + path, "JAVA_TOOL_OPTIONS=" + option + "weaker"},

@@ -76,6 +76,7 @@ func run(ctx context.Context, o *options, k *connection.Connector) error {
 	cluster := &access.Cluster{Seeds: seeds, Dial: k.DialTransport, SASL: k.Security.SASL,
 		Secured: k.Security.TLS != nil, Timeout: k.Timeout}
 	logger := newLogger(o.console)
+	k.LogTo(logger)
 	if err := server.Start(ctx, cluster, logger); err != nil {
 		return o.explain(err)
 	}
