@@ -43,10 +43,11 @@ type Client struct {
 	renewers atomic.Int32
 
 	// turn is a lock that is held while credentials are read or a KDC is contacted. It guards the
-	// next three fields.
+	// next four fields.
 	turn     chan struct{}
 	tgt      *ticket
 	failures map[string]failure
+	wrong    wrongKeys
 	// responsive holds the endpoint that last responded, by realm.
 	responsive map[string]endpoint
 

@@ -27,7 +27,8 @@ func contained[T any](operation func() (T, error)) (result T, err error) {
 	return operation()
 }
 
-const wrongKey = "the keytab does not hold the principal's current key: export the keytab again"
+var errWrongKey = errors.New(
+	"the keytab does not hold the principal's current key: export the keytab again")
 
 // rejection is an error message from a KDC or a broker.
 type rejection struct{ message messages.KRBError }
@@ -39,8 +40,6 @@ func (r *rejection) Error() string {
 	case errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN:
 		return "the KDC does not know this service principal: check the service name, connect with " +
 			"the host name in the broker's principal, and check [domain_realm] in krb5.conf"
-	case errorcode.KDC_ERR_PREAUTH_FAILED:
-		return wrongKey
 	case errorcode.KDC_ERR_CLIENT_REVOKED, errorcode.KDC_ERR_NAME_EXP, errorcode.KDC_ERR_KEY_EXPIRED:
 		return "the principal is locked or has expired, or its password has: ask the KDC's administrator"
 	case errorcode.KDC_ERR_ETYPE_NOSUPP:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -25,9 +26,17 @@ import (
 const (
 	// maxKeyAttempts bounds the keys that one login tries. Each failure counts towards a lockout.
 	maxKeyAttempts = 2
+	// wrongKeyPause is how long keys that the KDC rejected are not tried again, for the same reason.
+	wrongKeyPause = time.Minute
 	// expiryWarning is how long before its end a TGT that only kinit can replace is reported.
 	expiryWarning = 15 * time.Minute
 )
+
+// wrongKeys is the content of a keytab that the KDC rejected.
+type wrongKeys struct {
+	keys []types.EncryptionKey
+	at   time.Time
+}
 
 // checkLogin determines the principal and the keytab. A missing or expired ticket cache is no error
 // yet, because kinit may run later.
@@ -187,14 +196,19 @@ func (c *Client) logIn(ctx context.Context) (*ticket, error) {
 	if err != nil {
 		return nil, err
 	}
+	if reflect.DeepEqual(keys, c.wrong.keys) && c.now().Sub(c.wrong.at).Abs() < wrongKeyPause {
+		return nil, errWrongKey
+	}
 	self := c.self()
 	request, err := messages.NewASReqForTGT(self.realm, c.conf, self.PrincipalName)
 	if err != nil {
 		return nil, err
 	}
-	// The KDC encrypts its reply with the first type that it has, so the keytab must have them all.
-	request.ReqBody.EType = slices.DeleteFunc(slices.Clone(request.ReqBody.EType),
-		func(id int32) bool { return len(keysOfType(keys, id)) == 0 })
+	// The KDC encrypts its reply with the first type that it has, so the keytab's types lead. The
+	// others may be needed for the session key.
+	lacking := func(id int32) int { return 1 - min(len(keysOfType(keys, id)), 1) }
+	request.ReqBody.EType = slices.SortedStableFunc(slices.Values(request.ReqBody.EType),
+		func(a, b int32) int { return lacking(a) - lacking(b) })
 	encoded, err := c.sendAS(ctx, request, nil)
 	if rejectedWith(err, errorcode.KDC_ERR_PREAUTH_REQUIRED) {
 		// An older key is right if the keytab was updated first, or this KDC is a lagging replica.
@@ -206,7 +220,10 @@ func (c *Client) logIn(ctx context.Context) (*ticket, error) {
 			}
 		}
 	}
-	if err != nil {
+	if rejectedWith(err, errorcode.KDC_ERR_PREAUTH_FAILED) {
+		c.wrong = wrongKeys{keys, c.now()}
+		return nil, errWrongKey
+	} else if err != nil {
 		return nil, err
 	}
 	var reply messages.ASRep
@@ -225,7 +242,7 @@ func (c *Client) logIn(ctx context.Context) (*ticket, error) {
 		}
 		return c.issued(reply.KDCRepFields, request.ReqBody, self)
 	}
-	return nil, errors.New(wrongKey)
+	return nil, errWrongKey
 }
 
 // sendAS sends a login request. With a key, it includes the encrypted time as proof of identity.

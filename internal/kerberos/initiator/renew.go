@@ -73,7 +73,7 @@ func (c *Client) renewDue(ctx context.Context) (next time.Time, err error) {
 
 // RenewingMechanism is Mechanism for one franz-go client at a time. It runs Renew from when it
 // first has a ticket until that client is closed.
-func (c *Client) RenewingMechanism(report func(error)) sasl.ClosingMechanism {
+func (c *Client) RenewingMechanism(report func(error)) sasl.Mechanism {
 	return &renewing{mechanism: mechanism{c}, report: report}
 }
 

@@ -39,7 +39,7 @@ func (c *Client) fetch(ctx context.Context, host string) (*ticket, error) {
 	if _, rejected := errors.AsType[*rejection](err); rejected && !unknownServer(err) {
 		// The KDC may have a new key, or have been restored, since it issued the TGT.
 		old := c.tgt
-		if c.tgt = nil; c.refreshTGT(ctx) != nil && c.tgt == nil {
+		if c.tgt = nil; c.refreshTGT(ctx) != nil && !c.tgt.validAt(c.now()) {
 			c.tgt = old
 			return nil, err
 		}
