@@ -1,0 +1,78 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/testserver"
+	"odradek/node/nodetest"
+)
+
+func TestCommandsLogInWithKerberos(t *testing.T) {
+	kdc, dir := testserver.KDC(t), t.TempDir()
+	const module = "com.sun.security.auth.module.Krb5LoginModule required "
+	// Commands find this name for the address 127.0.0.1.
+	brokerKeytab, err := kdc.NewKeytab("kafka/localhost")
+	if err := errors.Join(err, kdc.AddPrincipal("alice"), kdc.AddPrincipal("other/localhost"),
+		kdc.WriteKeytab(dir+"/keytab", "alice"), kdc.Kinit(dir+"/cache", dir+"/keytab", "alice"),
+	); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("KRB5_CONFIG", kdc.Config)
+	t.Setenv("KRB5CCNAME", dir+"/cache")
+	broker := nodetest.Start(t, nodetest.Topic("orders", 1), nodetest.SecurityProtocol("SASL_PLAINTEXT"),
+		nodetest.Setting("sasl.enabled.mechanisms", "GSSAPI"),
+		nodetest.Setting("listener.name.sasl_plaintext.gssapi.sasl.jaas.config", module+
+			`useKeyTab=true serviceName=kafka principal="kafka/localhost" keyTab="`+brokerKeytab+`";`))
+	const protocol = "security.protocol=SASL_PLAINTEXT\n"
+	const login = module + `useKeyTab=true keyTab="DIR/keytab" principal=alice;`
+	appendText(t, dir, "java", protocol+"sasl.kerberos.service.name=kafka\nsasl.jaas.config="+login)
+	appendText(t, dir, "kcat", protocol+"sasl.kerberos.keytab=DIR/keytab\nsasl.kerberos.principal=alice")
+	appendText(t, dir, "bare", protocol)
+	appendText(t, dir, "jaas", "KafkaClient {"+login+"};")
+	environment := map[string]string{"XDG_CONFIG_HOME": dir}
+	expect := func(line, want string) {
+		t.Helper()
+		line = strings.NewReplacer("DIR", dir, "BROKER", broker.Addr(1)).Replace(line)
+		var out bytes.Buffer
+		log := newWatchedBuffer()
+		c := &console.Console{In: strings.NewReader(""), Out: &out, Err: log, Now: time.Now,
+			Getenv: func(name string) string { return environment[name] }}
+		status := run(t.Context(), splitWords(line), c)
+		if got := showRun(out.String(), log.String(), status); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", line, got, want)
+		}
+	}
+	const list = "topics list -b BROKER "
+	expect(list, "--mechanism GSSAPI after kinit")
+	expect(list+"--mechanism gssapi", "orders")
+	expect(list+"--mechanism GSSAPI --user bob", "belongs to alice@")
+	expect(list+"--mechanism GSSAPI --krb5-service absent", "does not know this service principal")
+	expect(list+"--mechanism GSSAPI --krb5-service other", "the broker's log has the cause")
+	if err := os.Remove(dir + "/cache"); err != nil {
+		t.Fatal(err)
+	}
+	expect(list+"--mechanism GSSAPI", "does not exist: run kinit")
+	expect(list+"--keytab DIR/keytab --user alice", "orders")
+	expect(list+"--keytab DIR/keytab --user bob", "it holds alice@")
+	expect(list+"--keytab DIR/keytab", "--keytab requires --user")
+	expect(list+"--keytab DIR/keytab --user alice --mechanism PLAIN", "only to --mechanism GSSAPI")
+	expect(list+"--command-config DIR/java", "orders")
+	expect(list+"--command-config DIR/kcat", "orders")
+	for name, flags := range map[string]string{"flags": "--keytab DIR/keytab --user alice",
+		"imported": "--command-config DIR/java"} {
+		expect("profiles create "+name+" -b BROKER "+flags, name)
+		expect("topics list --profile "+name, "orders")
+	}
+	environment["KAFKA_OPTS"] = "-Djava.security.auth.login.config=" + dir + "/jaas " +
+		"-Djava.security.krb5.conf=" + kdc.Config
+	t.Setenv("KRB5_CONFIG", dir+"/absent")
+	expect(list+"--command-config DIR/bare", "orders")
+	kdc.Kill()
+	expect(list+"--command-config DIR/bare", "no KDC responded")
+}
