@@ -105,7 +105,7 @@ func Add(world *sim.World, c Config) (*Node, error) {
 		}
 		shard := broker.Boot(w, broker.Config{Static: n.Static, Journal: c.Journal, Lost: n.Lost,
 			SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
-			SigningKeys: c.Security.SigningKeys, ClusterID: n.ClusterID,
+			SigningKeys: c.Security.SigningKeys, Kerberos: c.Security.Kerberos, ClusterID: n.ClusterID,
 			Tell: func(notice error) {
 				n.notices = append(n.notices, notice.Error())
 				w.Trace.Event("tells", notice.Error(), 0, 0)

@@ -19,8 +19,9 @@ type Security struct {
 	Listener bool
 	// Controllers enables SASL on the controller listener.
 	Controllers bool
-	// SigningKeys is passed to broker.Config.
+	// SigningKeys and Kerberos are passed to broker.Config.
 	SigningKeys sasl.KeySource
+	Kerberos    sasl.Acceptor
 }
 
 // protocolMap returns the value of listener.security.protocol.map in a cluster.

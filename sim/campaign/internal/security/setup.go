@@ -49,6 +49,9 @@ func Add(r *harness.Run) {
 	})
 	r.AddActors(2, "login", newAuthClient)
 	r.AddActors(1, "acl-client", newACLClient)
+	if r.Shape.Traits.Kerberos {
+		r.AddActors(1, "kerberos", newKerberosClient)
+	}
 }
 
 func passwordOf(user string) string { return user + "-secret" }
@@ -87,6 +90,9 @@ func securedSettings(s *shape.Shape) (all []config.Entry) {
 		set(config.MechanismSetting(server.SecureListener, config.MechanismPlain, config.MaxReauthMs),
 			plainSessionMs)
 	}
+	if s.Traits.Kerberos {
+		all = append(all, kerberosSettings()...)
+	}
 	return append(all, authorizerSettings()...)
 }
 
@@ -95,7 +101,7 @@ func security(s *shape.Shape) server.Security {
 		base64.RawURLEncoding.EncodeToString(signingKey("issuer").Public().(ed25519.PublicKey))))
 	assert.That(err == nil, "the issuer's key can be read")
 	return server.Security{Listener: true, Controllers: s.Traits.InterBrokerSASL,
-		SigningKeys: func(_, _ string) *sasl.Keys { return keys }}
+		SigningKeys: func(_, _ string) *sasl.Keys { return keys }, Kerberos: ticketAcceptor{}}
 }
 
 // loginAt implements client.Options.LoginAt. It returns the nodes' credentials if the address is a

@@ -36,6 +36,8 @@ type Traits struct {
 	// Secured adds a SASL listener, and InterBrokerSASL uses SASL between nodes. See
 	// security/setup.go.
 	Secured, InterBrokerSASL bool
+	// Kerberos adds GSSAPI to the SASL listener; see security/kerberos.go.
+	Kerberos bool
 }
 
 // DrawTraits chooses the traits and the node roles. It must be called after SetNodes, because they
@@ -65,6 +67,7 @@ func (s *Shape) DrawTraits() {
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)
 	s.Traits.InterBrokerSASL = s.Traits.Secured && several && has("nodes log in", 2)
+	s.Traits.Kerberos = s.Traits.Secured && has("kerberos", 2)
 	if s.Traits.DeletionDisabled {
 		s.Settings = append(s.Settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})
 	}
