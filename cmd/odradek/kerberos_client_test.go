@@ -25,14 +25,16 @@ func TestCommandsLogInWithKerberos(t *testing.T) {
 	}
 	t.Setenv("KRB5_CONFIG", kdc.Config)
 	t.Setenv("KRB5CCNAME", dir+"/cache")
-	broker := nodetest.Start(t, nodetest.Topic("orders", 1), nodetest.SecurityProtocol("SASL_PLAINTEXT"),
+	broker := nodetest.Start(t, nodetest.Topic("orders", 1),
+		nodetest.SecurityProtocol("SASL_PLAINTEXT"),
 		nodetest.Setting("sasl.enabled.mechanisms", "GSSAPI"),
 		nodetest.Setting("listener.name.sasl_plaintext.gssapi.sasl.jaas.config", module+
 			`useKeyTab=true serviceName=kafka principal="kafka/localhost" keyTab="`+brokerKeytab+`";`))
 	const protocol = "security.protocol=SASL_PLAINTEXT\n"
 	const login = module + `useKeyTab=true keyTab="DIR/keytab" principal=alice;`
 	appendText(t, dir, "java", protocol+"sasl.kerberos.service.name=kafka\nsasl.jaas.config="+login)
-	appendText(t, dir, "kcat", protocol+"sasl.kerberos.keytab=DIR/keytab\nsasl.kerberos.principal=alice")
+	appendText(t, dir, "kcat",
+		protocol+"sasl.kerberos.keytab=DIR/keytab\nsasl.kerberos.principal=alice")
 	appendText(t, dir, "bare", protocol)
 	appendText(t, dir, "jaas", "KafkaClient {"+login+"};")
 	environment := map[string]string{"XDG_CONFIG_HOME": dir}

@@ -132,7 +132,8 @@ func clientSection(file config.JAASFile) (*config.LoginModule, error) {
 	}
 	options := modules[i].Options
 	for j := range options {
-		if options[j].Value, err = config.ExpandProperties(options[j].Value, file.Properties); err != nil {
+		options[j].Value, err = config.ExpandProperties(options[j].Value, file.Properties)
+		if err != nil {
 			return nil, fmt.Errorf("JAAS file %s: %w", file.Name, err)
 		}
 	}

@@ -154,7 +154,8 @@ func (c *Client) follow(ctx context.Context, server principal) (t *ticket, err e
 	for _, realms := range c.profile.Values("capaths", c.self().realm, server.realm) {
 		path = append(path, strings.Fields(realms)...)
 	}
-	path = slices.DeleteFunc(append(path, server.realm), func(realm string) bool { return realm == "." })
+	path = slices.DeleteFunc(path, func(realm string) bool { return realm == "." }) // a direct trust
+	path = append(path, server.realm)
 	t = c.tgt
 	for range maxHops {
 		at := t.grantsFor()

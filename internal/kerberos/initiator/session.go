@@ -120,7 +120,7 @@ func (s *session) verifyBroker(token []byte) ([]byte, error) {
 	plain, err := crypto.DecryptEncPart(reply.EncPart, s.service.key, keyusage.AP_REP_ENCPART)
 	if err != nil || proof.Unmarshal(plain) != nil ||
 		proof.CTime.Unix() != s.sent.CTime.Unix() || proof.Cusec != s.sent.Cusec {
-		return nil, errors.New("it did not prove that it has this principal's key, and may be an impostor")
+		return nil, errors.New("it did not prove that it has the key, and may be an impostor")
 	}
 	established := kerberos.Context{Key: s.sent.SubKey, Sequence: uint64(s.sent.SeqNumber)}
 	if len(proof.Subkey.KeyValue) > 0 {
