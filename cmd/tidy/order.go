@@ -98,7 +98,7 @@ const importOrder = `
 
 	core/env < internal/logging < sim, internal/app/console;
 	core/metadata/config, internal/base/units < internal/app/admin < cmd;
-	diskio/providers, internal/app/admin, internal/app/logdir, internal/kerberos, internal/oauth
+	diskio/providers, internal/app/admin, internal/app/logdir, internal/app/nodelogin
 		< internal/app/admin/migration < cmd;
 	internal/base/editdistance < core/metadata/config;
 	core/quota, core/sasl < internal/app/admin;

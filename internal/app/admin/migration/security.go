@@ -5,9 +5,8 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/app/nodelogin"
 	"odradek/internal/kerberos/acceptor"
-	"odradek/internal/kerberos/initiator"
-	"odradek/internal/oauth"
 	"odradek/netio/certs"
 )
 
@@ -69,30 +68,21 @@ func (c *checker) checkKerberos(l config.Listener) {
 // checkLogin reads the files with which the node authenticates to other nodes. It contacts neither
 // a KDC nor a token endpoint.
 func (c *checker) checkLogin(peers string, login *config.Login) {
-	var err error
-	remedy := kerberosRemedy
-	switch {
-	case login == nil:
+	if login == nil {
 		return
-	case login.Kerberos != nil:
-		_, err = initiator.New(*login.Kerberos)
-	case login.OAuth != nil:
-		err = checkTokenSource(*login.OAuth)
-		remedy = "correct the sasl.oauthbearer.* settings; " + readableRemedy
 	}
-	if err != nil {
-		c.add(Blocker, "security", "the node cannot authenticate to %s: %v", peers, err).fix(remedy)
-	} else {
-		c.add(OK, "security", "the node authenticates to %s with %s", peers, login.Mechanism)
+	mechanism, err := nodelogin.Mechanism(login)
+	// Without its token file, the node would start but could not join.
+	if err == nil && login.OAuth != nil && strings.HasPrefix(login.OAuth.TokenURL, "file:") {
+		_, _, err = mechanism.Authenticate(context.Background(), "")
 	}
-}
-
-// checkTokenSource also reads a token that comes from a file, without which the node would start
-// but could not join.
-func checkTokenSource(login config.OAuthLogin) error {
-	source, err := oauth.New(login)
-	if err == nil && strings.HasPrefix(login.TokenURL, "file:") {
-		_, err = source.Token(context.Background())
+	if err == nil {
+		c.add(OK, "security", "the node has %s credentials for other %s", login.Mechanism, peers)
+		return
 	}
-	return err
+	remedy := "correct the node's " + login.Mechanism + " settings; " + readableRemedy
+	if login.Kerberos != nil {
+		remedy = kerberosRemedy
+	}
+	c.add(Blocker, "security", "the node cannot authenticate to %s: %v", peers, err).fix(remedy)
 }
