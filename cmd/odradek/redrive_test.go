@@ -136,6 +136,32 @@ func (f *redriveFixture) redrive(ctx context.Context, options ...kgo.Opt) error 
 		queue.RedriveRequest{Queue: "q", Report: func([]queue.Redriven) error { return nil }})
 }
 
+// Apache Kafka copies a job's key and value, but not its headers.
+func TestRedriveRestoresHeaders(t *testing.T) {
+	f := newRedriveFixture(t)
+	producer := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for i, value := range []string{"deleted", "copied", "", "", "uncopied", "replaced"} {
+		f.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Value: []byte(value),
+			Headers: []kgo.RecordHeader{{Key: "n", Value: fmt.Append(nil, i)}}}).FirstErr())
+	}
+	f.expect("odradek delete-records jobs --partition 0 --before 1 --yes")
+	f.addDeadLetters("jobs", "deleted", "copied", "absent", "absent too", "", "other")
+	f.expect("odradek queues redrive q", "cannot read the original of 4 jobs", "republished 6 jobs")
+	out, stderr, _ := runCommandAt(f.address, false, "", "consume", "jobs", "--format", "%s:%h;")
+	for job, want := range map[string]int{"copied:n=1;": 2, "uncopied:n=4;": 2, "deleted:;": 1,
+		"other:;": 1} {
+		if got := strings.Count(out, job); got != want {
+			t.Errorf("%s occurs %d times in %s, want %d; %s", job, got, out, want, stderr)
+		}
+	}
+}
+
+func TestDeadLetterTopicThatBrokersCreate(t *testing.T) {
+	f := newRedriveFixture(t, "--"+config.DeadLetterAutoCreate, "true")
+	f.expect("odradek topics delete dlq.jobs --yes --force")
+	f.expect("odradek queues redrive q", "no dead letters")
+}
+
 func TestRedriveSkipsOnlyOversizedJobs(t *testing.T) {
 	suite.LongOnly(t)
 	f := newRedriveFixture(t)

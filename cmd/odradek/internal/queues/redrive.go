@@ -32,6 +32,8 @@ type redriveOptions struct {
 	// has been printed.
 	warned               map[string]bool
 	republished, skipped int64
+	// headersUnknown counts the republished jobs that may have lost their headers.
+	headersUnknown int64
 	// skippedLetters holds the locations of the skipped dead letters, for the --retry hint.
 	skippedLetters queue.Selection
 }
@@ -50,10 +52,11 @@ after Ctrl-C or an error. A second redrive waits for the first. If a redrive is 
 broker, up to 100 jobs are aborted; consumers with read_uncommitted, the default for queues, receive
 those twice.
 
-If a dead letter has no copy of its job, the original record is read. A job that cannot be
-republished, because it was deleted or its topic rejects it, is reported and skipped, and the exit
-status is 1. Later runs do not return to it. Remove the cause and pass it to --retry, which
-republishes the dead letters that it names each time it is used.
+If a dead letter has no copy of its job, or a copy without headers as Apache Kafka writes it, the
+original record is read. A job that cannot be republished, because it was deleted or its topic
+rejects it, is reported and skipped, and the exit status is 1. Later runs do not return to it.
+Remove the cause and pass it to --retry, which republishes the dead letters that it names each time
+it is used.
 
 --dry-run and --json list the jobs. Piped output is tab-separated: topic, partition, offset,
 deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:OFFSET.`,
@@ -88,6 +91,9 @@ func (o *redriveOptions) run(ctx context.Context, request queue.RedriveRequest) 
 			}
 		}
 		err := o.redrive(ctx, c, request)
+		if o.headersUnknown > 0 {
+			fmt.Fprintln(o.Console.Err, "note: "+queue.HeadersNote(o.headersUnknown))
+		}
 		switch jobs := units.Plural(o.republished, "job"); {
 		case o.republished > 0 && o.guard.DryRun():
 			fmt.Fprintf(o.Console.Err, "dry run: %s would be republished\n", jobs)
@@ -154,7 +160,9 @@ func (o *redriveOptions) report(results []queue.Redriven) error {
 			fmt.Fprintf(o.Console.Err, "skipped %s (dead letter %s): %s\n", r.Source, at, r.Skipped)
 			continue
 		}
-		o.republished++
+		if o.republished++; r.HeadersUnknown {
+			o.headersUnknown++
+		}
 		if !o.warned[r.Source.Topic] {
 			o.warned[r.Source.Topic] = true
 			fmt.Fprintf(o.Console.Err, "warning: any other group that reads topic %s will also see the "+

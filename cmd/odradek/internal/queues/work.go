@@ -184,6 +184,11 @@ func (o *workOptions) work(interrupt context.Context, c clients) error {
 			poll(jobs, watchInterval, func() bool { return o.readPolicy(jobs, c, log) })
 		})
 	}
+	if policy := log.policy.Load(); policy != nil {
+		if err := c.CheckDeadLetters(fetching, o.config.Queue, policy.DeadLetterTopic); err != nil {
+			log.printf("warning: %v", err)
+		}
+	}
 	if o.untilEmpty {
 		watchers.Go(func() { o.reportStall(fetching, c, log) })
 		watchers.Go(func() {

@@ -24,6 +24,9 @@ var ErrNotFound = errors.New("the queue does not exist")
 var ErrUnsupported = errors.New("the cluster does not support queues: the feature share.version " +
 	"is not enabled; upgrade every node")
 
+// shareFeature is the feature that enables share groups.
+const shareFeature = "share.version"
+
 const (
 	// retryInterval is the pause before a request is retried.
 	retryInterval = 50 * time.Millisecond
@@ -57,7 +60,7 @@ func (c *Client) Names(ctx context.Context) (names []string, err error) {
 
 // CheckSupport returns ErrUnsupported unless the cluster has share groups enabled.
 func (c *Client) CheckSupport(ctx context.Context) error {
-	level, err := c.featureLevel(ctx, "share.version")
+	level, err := c.featureLevel(ctx, shareFeature)
 	if err == nil && level == 0 {
 		return ErrUnsupported
 	}

@@ -30,6 +30,12 @@ const (
 // deadLetterOptIn is the topic config that lets brokers write dead letters to a topic.
 const deadLetterOptIn = "errors.deadletterqueue.group.enable"
 
+// The broker configs for dead-letter topics.
+const (
+	deadLetterPrefix     = "errors.deadletterqueue.topic.name.prefix"
+	deadLetterAutoCreate = "errors.deadletterqueue.auto.create.topics.enable"
+)
+
 // Config is the effective value of a group config.
 type Config struct {
 	Value string
@@ -38,26 +44,27 @@ type Config struct {
 }
 
 // Settings returns the group configs. Odradek omits its own extension configs unless they are set
-// or requested by name, so a second request asks for them by name.
+// or requested by name, so a second request asks for them by name. In Odradek 0.3 they include the
+// dead-letter configs.
 func (c *Client) Settings(ctx context.Context, name string) (map[string]Config, error) {
-	configs, err := c.describeConfigs(ctx, name, nil)
+	configs, err := describeConfigs(ctx, c.kafka, name, nil)
 	if err != nil {
 		return nil, err
 	}
-	extensions, err := c.describeConfigs(ctx, name,
+	extensions, err := describeConfigs(ctx, c.kafka, name,
 		[]string{Backoff, BackoffMax, backoffMultiplier, DeadLetterTopic, copyRecord})
 	maps.Copy(configs, extensions)
 	return configs, err
 }
 
-func (c *Client) describeConfigs(
-	ctx context.Context, name string, keys []string,
+func describeConfigs(
+	ctx context.Context, broker kmsg.Requestor, name string, keys []string,
 ) (map[string]Config, error) {
 	op := "describe the configs of queue " + name
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Resources = []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: name, ConfigNames: keys}}
-	response, err := request.RequestWith(ctx, c.kafka)
+	response, err := request.RequestWith(ctx, broker)
 	if err != nil || len(response.Resources) != 1 {
 		return nil, wrap(op, cmp.Or(err, admin.ErrMissingResult))
 	}

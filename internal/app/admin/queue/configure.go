@@ -208,6 +208,11 @@ func (p *planner) planDeadLetters(
 	if slices.Contains(p.Spec.Topics, topic) || len(offsets[topic]) > 0 {
 		return fmt.Errorf("queue %s cannot consume its own dead-letter topic %s", p.Name, topic)
 	}
+	if p.Configs[DeadLetterTopic] != nil {
+		if err := p.checkKafka(ctx, p.Name, topic, p.nameProblem); err != nil {
+			return err
+		}
+	}
 	exists, err := p.planTopic(ctx, topic, 1, map[string]*string{deadLetterOptIn: new("true")})
 	if err != nil || !exists {
 		return err

@@ -38,7 +38,8 @@ type Queue struct {
 	// no dead-letter topic, and a lower bound if DeadIsPartial is set.
 	Dead          int64
 	DeadIsPartial bool
-	// Warnings explain values that are unknown because a request failed.
+	// Warnings explain values that are unknown because a request failed, and why dead letters
+	// are being lost.
 	Warnings []error
 }
 
@@ -156,6 +157,7 @@ func (c *Client) Describe(ctx context.Context, name string) (*Queue, error) {
 	q.addDetail(ctx, func(ctx context.Context) error { return c.addOldest(ctx, q) })
 	if topic := q.Configs[DeadLetterTopic].Value; topic != "" {
 		q.addDetail(ctx, func(ctx context.Context) error { return c.countDead(ctx, q, topic) })
+		q.addDetail(ctx, func(ctx context.Context) error { return c.CheckDeadLetters(ctx, name, topic) })
 	}
 	return q, nil
 }
@@ -172,9 +174,7 @@ func (q *Queue) addDetail(ctx context.Context, step func(context.Context) error)
 // LacksLiveCounts reports whether the cluster is known to lack Odradek's queue extensions. Apache
 // Kafka can take seconds to respond to AddLiveCounts, so a caller that polls should check first.
 func (c *Client) LacksLiveCounts(ctx context.Context, name string) bool {
-	configs, err := c.describeConfigs(ctx, name, []string{Backoff})
-	_, extended := configs[Backoff]
-	return err == nil && !extended
+	return lacksExtensions(ctx, c.kafka, name)
 }
 
 // AddLiveCounts sets InFlight, Delayed and Archiving of q's partitions by querying their leaders.

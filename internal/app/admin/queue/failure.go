@@ -3,8 +3,10 @@ package queue
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -21,7 +23,7 @@ type FailurePolicy struct {
 func (c *Client) FailurePolicy(ctx context.Context, name string) (FailurePolicy, error) {
 	ctx, cancel := context.WithTimeout(ctx, detailTimeout)
 	defer cancel()
-	configs, err := c.describeConfigs(ctx, name, []string{MaxDeliveries, DeadLetterTopic})
+	configs, err := describeConfigs(ctx, c.kafka, name, []string{MaxDeliveries, DeadLetterTopic})
 	limit, _ := strconv.Atoi(configs[MaxDeliveries].Value) // 0 if absent
 	return FailurePolicy{limit, configs[DeadLetterTopic].Value}, err
 }
@@ -45,7 +47,11 @@ func (c *Client) Archiving(ctx context.Context, name string, topics []string) (s
 // DeadLetterProblem returns why brokers cannot write dead letters to a topic, or "" if it finds no
 // reason.
 func (c *Client) DeadLetterProblem(ctx context.Context, topic string) string {
-	if _, err := c.topic(ctx, topic); errors.Is(err, kerr.UnknownTopicOrPartition) {
+	if problem := c.nameProblem(ctx, topic); problem != "" {
+		return problem
+	}
+	_, err := c.topic(ctx, topic)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) && !c.createsDeadLetterTopics(ctx) {
 		return "topic " + topic + " does not exist"
 	}
 	configs, err := c.adm.DescribeTopicConfigs(ctx, topic)
@@ -53,6 +59,19 @@ func (c *Client) DeadLetterProblem(ctx context.Context, topic string) string {
 		return "topic " + topic + " has " + deadLetterOptIn + "=false"
 	}
 	return ""
+}
+
+// nameProblem checks the prefix of a dead-letter topic. Apache Kafka lets a group name any topic,
+// and checks the prefix only when it writes a dead letter.
+func (c *Client) nameProblem(ctx context.Context, topic string) string {
+	if prefix := c.BrokerConfig(ctx, deadLetterPrefix); !strings.HasPrefix(topic, prefix) {
+		return fmt.Sprintf("topic %s does not start with %q (%s)", topic, prefix, deadLetterPrefix)
+	}
+	return ""
+}
+
+func (c *Client) createsDeadLetterTopics(ctx context.Context) bool {
+	return strings.EqualFold(c.BrokerConfig(ctx, deadLetterAutoCreate), "true")
 }
 
 // MayHaveDeadLetters reports whether a redrive from the topic could republish jobs. It is false if

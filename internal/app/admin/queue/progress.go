@@ -55,6 +55,9 @@ type span struct {
 func (c *Client) pendingSpans(ctx context.Context, name, topic string, exact bool) ([]span, error) {
 	detail, err := c.topic(ctx, topic)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
+		if c.createsDeadLetterTopics(ctx) {
+			return nil, nil // the first dead letter will create it
+		}
 		return nil, fmt.Errorf("the dead-letter topic %s does not exist; creating queue %s again "+
 			"recreates it", topic, name)
 	}

@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/units"
 )
 
 // ErrNoDeadLetterTopic means that a queue discards failed jobs.
@@ -44,6 +45,15 @@ type Redriven struct {
 	NewOffset int64
 	// Skipped, if not empty, explains why the job cannot be republished.
 	Skipped string
+	// HeadersUnknown is set if the dead letter has a copy without headers, and the original is
+	// unavailable. If Apache Kafka wrote that dead letter, the job may have had headers.
+	HeadersUnknown bool
+}
+
+// HeadersNote describes jobs that have HeadersUnknown.
+func HeadersNote(jobs int64) string {
+	return "cannot read the original of " + units.Plural(jobs, "job") + " without headers; " +
+		"dead letters from Apache Kafka omit a job's headers"
 }
 
 // redrive holds the state of a call to Redrive.
@@ -56,9 +66,8 @@ type redrive struct {
 	// partition is never republished.
 	partitions kadm.ShareOffsets
 	// foreign maps each topic that was not found in partitions to the reason for skipping its jobs.
-	foreign map[string]string
-	// originals are the records that were last read from a source partition.
-	originals []*kgo.Record
+	foreign   map[string]string
+	originals originals
 }
 
 // Redrive republishes a queue's pending dead letters to their source partitions. Each job is
@@ -71,7 +80,8 @@ func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
 	if err != nil {
 		return err
 	}
-	r := &redrive{Client: c, RedriveRequest: request, foreign: map[string]string{}}
+	r := &redrive{Client: c, RedriveRequest: request, foreign: map[string]string{},
+		originals: originals{client: c}}
 	if r.partitions, err = c.startOffsets(ctx, name); err != nil {
 		return err
 	}
@@ -160,7 +170,7 @@ func (r *redrive) gather(ctx context.Context, letters []DeadLetter) (jobs []Redr
 	for _, letter := range letters[:min(len(letters), transactionJobsMax)] {
 		job := Redriven{DeadLetter: letter, NewOffset: -1}
 		if err = ctx.Err(); err == nil {
-			job.Skipped, err = r.resolve(ctx, &job.DeadLetter)
+			job.Skipped, err = r.resolve(ctx, &job)
 		}
 		if err != nil || job.Skipped != "" {
 			if len(jobs) > 0 {
@@ -176,52 +186,34 @@ func (r *redrive) gather(ctx context.Context, letters []DeadLetter) (jobs []Redr
 	return jobs, nil
 }
 
-// resolve checks that a dead letter's source partition belongs to the queue. If the dead letter has
-// no copy of the job, resolve reads the job from that partition.
-func (r *redrive) resolve(ctx context.Context, letter *DeadLetter) (skipped string, err error) {
+// resolve checks that a dead letter's source partition belongs to the queue, and reads from that
+// partition whatever the dead letter lacks of the job.
+func (r *redrive) resolve(ctx context.Context, letter *Redriven) (skipped string, err error) {
 	source := letter.Source
 	if _, found := r.partitions[source.Topic][source.Partition]; !found {
 		return r.explainForeign(ctx, source.Topic)
 	}
 	if letter.job != nil {
-		return "", nil
-	}
-	isSource := func(o *kgo.Record) bool { return Location{o.Topic, o.Partition, o.Offset} == source }
-	if !slices.ContainsFunc(r.originals, isSource) {
-		got, err := r.fetch(ctx, source, oneBatch)
-		if err == nil && got.Next <= source.Offset {
-			err = r.checkEnd(ctx, source)
+		known := len(letter.job.Headers) > 0
+		if !known {
+			known, err = r.originals.restoreHeaders(ctx, &letter.DeadLetter)
 		}
-		if r.originals = got.Records; err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
-			return "", err
-		}
+		letter.HeadersUnknown = !known
+		return "", err
 	}
-	i := slices.IndexFunc(r.originals, isSource)
-	if i < 0 {
+	original, err := r.originals.find(ctx, source)
+	if err != nil {
+		return "", err
+	}
+	if original == nil {
 		return "the dead letter has no copy of the job, and the original was deleted", nil
 	}
-	original := r.originals[i]
 	if original.Timestamp.After(letter.Time) && len(r.Retry) == 0 {
 		return "the dead letter has no copy of the job, and the record at its offset is newer; " +
 			"retry it only if the topic was not recreated", nil
 	}
 	letter.job = &kgo.Record{Key: original.Key, Value: original.Value, Headers: original.Headers}
 	return "", nil
-}
-
-// checkEnd is called when a fetch from at returned no records. It returns nil if at is at or past
-// the end of the log, so that the record does not exist. Otherwise it returns an error: the record
-// may exist but be above the high watermark of a new leader.
-func (c *Client) checkEnd(ctx context.Context, at Location) error {
-	topic, err := c.topic(ctx, at.Topic)
-	if err != nil {
-		return err
-	}
-	log := c.offsets(topic).Readable(ctx, at.Topic, []int32{at.Partition})[at.Partition]
-	if log.Err == nil && log.End <= at.Offset {
-		return nil
-	}
-	return wrap("read "+at.String(), cmp.Or[error](log.Err, kerr.OffsetNotAvailable))
 }
 
 // explainForeign returns the reason for skipping a job whose partition does not belong to the

@@ -31,7 +31,8 @@ func showDeadLetters(r *web.Request, s subject) error {
 		From:     queue.Location{Partition: int32(partition), Offset: offset},
 		CountMax: web.PageSize, FetchesMax: pageFetchesMax})
 	if !errors.Is(err, queue.ErrNoDeadLetterTopic) {
-		page.Warning = err
+		page.Warning = cmp.Or(queues(r).CheckDeadLetters(r.Context(), s.Group.Name, page.Dead.Topic),
+			err)
 	}
 	return render(r, web.Page{Template: "dead_letters.html", Title: s.Group.Name + " dead letters",
 		Data: page})

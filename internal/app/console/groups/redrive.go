@@ -53,7 +53,7 @@ func redrive(r *web.Request, s subject) error {
 }
 
 type redriveResult struct {
-	republished, skipped int64
+	republished, skipped, headersUnknown int64
 	// reason is why the last skipped dead letter was not republished.
 	reason string
 	passed queue.Selection
@@ -62,7 +62,9 @@ type redriveResult struct {
 func (t *redriveResult) add(chunk []queue.Redriven) error {
 	for _, letter := range chunk {
 		if letter.Skipped == "" {
-			t.republished++
+			if t.republished++; letter.HeadersUnknown {
+				t.headersUnknown++
+			}
 		} else {
 			t.skipped, t.reason = t.skipped+1, letter.Skipped
 			t.passed = t.passed.With(letter.At)
@@ -74,6 +76,9 @@ func (t *redriveResult) add(chunk []queue.Redriven) error {
 // String returns the counts as sentences.
 func (t *redriveResult) String() string {
 	text := "Republished " + units.Plural(t.republished, "job") + "."
+	if t.headersUnknown > 0 {
+		text += " Note: " + queue.HeadersNote(t.headersUnknown) + "."
+	}
 	if t.skipped > 0 {
 		text += fmt.Sprintf(" Skipped %s: %s. To retry, run odradek queues redrive with --retry %s.",
 			units.Plural(t.skipped, "dead letter"), t.reason, t.passed)
