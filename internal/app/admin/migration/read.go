@@ -66,6 +66,7 @@ func (c *checker) readCluster(ctx context.Context) {
 	c.Progress("probing the brokers")
 	k.health.Probe(ctx, client, c.Timeout)
 	c.readBrokers(ctx, client)
+	c.checkDeadLetters(ctx, client)
 	for names := range slices.Chunk(k.health.Metadata.Topics.Names(), topicsPerStep) {
 		step := fmt.Sprintf("reading topic %d of %d", len(k.topics)+1, len(k.health.Metadata.Topics))
 		if err := c.step(ctx, step, func(ctx context.Context) error {
