@@ -40,9 +40,11 @@ type queueHistory struct {
 	jobs   map[jobID]string
 	events []workerEvent
 	// ledger has a line "PARTITION OFFSET VALUE" for each successful run of a job.
-	ledger     string
-	letters    []*kgo.Record
-	violations []string
+	ledger  string
+	letters []*kgo.Record
+	// copyOptional allows dead letters without a copy, which Apache Kafka writes if a read fails.
+	copyOptional bool
+	violations   []string
 }
 
 // readLogs reads the ledger and the workers' events.
@@ -146,16 +148,22 @@ func (h *queueHistory) checkLedger() map[jobID]bool {
 func (h *queueHistory) checkLetters() map[jobID]bool {
 	dead := map[jobID]bool{}
 	for _, letter := range h.letters {
-		headers := map[string]string{}
-		for _, header := range letter.Headers {
-			headers[header.Key] = string(header.Value)
-		}
-		var id jobID
-		_, err := fmt.Sscan(headers["__dlq.errors.partition"]+" "+headers["__dlq.errors.offset"],
-			&id.Partition, &id.Offset)
-		if dead[id] = true; err != nil || string(letter.Value) != h.jobs[id] {
+		id, err := sourceOf(letter)
+		matches := string(letter.Value) == h.jobs[id] || h.copyOptional && letter.Value == nil
+		if dead[id] = true; err != nil || !matches {
 			h.violate(id, "has the dead letter %q, but was produced as %q", letter.Value, h.jobs[id])
 		}
 	}
 	return dead
+}
+
+// sourceOf returns the job that a dead letter's headers name.
+func sourceOf(letter *kgo.Record) (id jobID, err error) {
+	headers := map[string]string{}
+	for _, header := range letter.Headers {
+		headers[header.Key] = string(header.Value)
+	}
+	_, err = fmt.Sscan(headers["__dlq.errors.partition"]+" "+headers["__dlq.errors.offset"],
+		&id.Partition, &id.Offset)
+	return id, err
 }

@@ -50,6 +50,8 @@ type Traffic struct {
 	Options []kgo.Opt
 	// ConsumerProtocol adds a KIP-848 group to the two classic ones, and ShareGroup a share group.
 	ConsumerProtocol, ShareGroup bool
+	// DeadLetters makes the share group reject some jobs, each of which must get a dead letter.
+	DeadLetters bool
 
 	target       target
 	admin        *kgo.Client
@@ -130,11 +132,14 @@ func (t *Traffic) startClients(ctx context.Context) error {
 	t.groups = startGroups(ctx, groupConfig, t.topic, &t.recorder, t.admin, t.target,
 		trafficGroups, seed)
 	if t.ShareGroup {
-		if t.share, err = newShareWorkload(ctx, t.admin, t.target); err != nil {
+		if t.share, err = newShareWorkload(ctx, t.admin, t.target, t.DeadLetters); err != nil {
 			return err
 		}
 		t.producers.Go(func() { t.share.produce(ctx, t.stop) })
 		t.readers.Go(func() { t.share.consume(ctx) })
+		if t.DeadLetters {
+			t.readers.Go(func() { t.share.readDeadLetters(ctx) })
+		}
 	}
 	t.probe, err = startProduceProbe(ctx, trafficBackoff,
 		clientOptions(t.target, kgo.ProducerLinger(0))...)
@@ -166,9 +171,7 @@ func (t *Traffic) AwaitProgress(ctx context.Context) error {
 func (t *Traffic) progress() map[string]int {
 	counts := map[string]int{}
 	if t.share != nil {
-		for p, accepted := range t.share.progress() {
-			counts[fmt.Sprint("share group on partition ", p)] = accepted
-		}
+		t.share.addProgress(counts)
 	}
 	r := &t.recorder
 	r.mutex.Lock()
@@ -223,8 +226,9 @@ func (t *Traffic) Check(ctx context.Context) (summary string, err error) {
 	}
 	ended := t.recorder.ended()
 	return fmt.Sprintf("%d records, %d offset commits, %d transactions committed and %d aborted, "+
-		"%d share records in %d deliveries", t.recorder.acknowledged, t.recorder.commitsAcknowledged,
-		ended.Committed, ended.Aborted, jobs.Jobs, jobs.Deliveries), nil
+		"%d share records in %d deliveries, %d dead letters", t.recorder.acknowledged,
+		t.recorder.commitsAcknowledged, ended.Committed, ended.Aborted, jobs.Jobs, jobs.Deliveries,
+		jobs.Dead), nil
 }
 
 // Close cancels the clients. It may be called at any stage, even if Start failed.

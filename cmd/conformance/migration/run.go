@@ -132,6 +132,7 @@ func (r *run) startTraffic(ctx context.Context) (err error) {
 	r.traffic.Bootstrap = r.bootstrap()
 	r.traffic.ConsumerProtocol = r.features["group.version"] > 0
 	r.traffic.ShareGroup = r.features["share.version"] > 0
+	r.traffic.DeadLetters = r.features["share.version"] > 1
 	if err := r.watch(ctx, "start the clients", r.traffic.Start); err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ func (sc *scenario) protocol() string {
 
 // Cases returns the kafka-directory/* cases.
 func Cases() []suite.Case {
-	all := []suite.Case{odradekFirstCase()}
+	all := []suite.Case{odradekFirstCase(), deadLettersCase()}
 	for _, sc := range scenarios() {
 		all = append(all, suite.Case{Name: "kafka-directory/" + sc.name,
 			Run: func(ctx context.Context, s *suite.Suite) error {
@@ -161,8 +161,7 @@ func serveWithOdradek(
 			return nil, err
 		}
 	}
-	serve := []string{s.Binary, "serve", "--config", "{dir}/kafka.properties",
-		"--listeners", "PLAINTEXT://{address}", "--advertised.listeners", "PLAINTEXT://{address}"}
+	serve := odradekOnKafkaFile(s)
 	if sc.odradekArgs != nil {
 		serve = append(server.OdradekCommand(s.Binary), sc.odradekArgs...)
 	}
@@ -190,6 +189,12 @@ func serveWithOdradek(
 		err = sc.toKafka(dir)
 	}
 	return after, err
+}
+
+// odradekOnKafkaFile returns the command that runs Odradek with Kafka's properties file.
+func odradekOnKafkaFile(s *suite.Suite) []string {
+	return []string{s.Binary, "serve", "--config", "{dir}/kafka.properties",
+		"--listeners", "PLAINTEXT://{address}", "--advertised.listeners", "PLAINTEXT://{address}"}
 }
 
 func serveWithKafka(
