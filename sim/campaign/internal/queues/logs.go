@@ -86,7 +86,8 @@ func (o *operator) addDeadLetter(partition int32, c client.Content) {
 	source, badPartition := strconv.ParseUint(fields["partition"], 10, 31)
 	offset, badOffset := strconv.ParseInt(fields["offset"], 10, 64)
 	if i < 0 || badPartition != nil || badOffset != nil || fields["topic"] != jobsTopic ||
-		source >= partitionsMax || int32(source)%o.shared.deadLetters.Partitions != partition {
+		source >= partitionsMax || int32(source)%o.shared.deadLetters.Partitions != partition ||
+		!hasCause(fields) {
 		o.Fail("%s-%d has a record with invalid headers: %v", deadLetterTopic, partition, fields)
 		return
 	}
@@ -99,6 +100,19 @@ func (o *operator) addDeadLetter(partition int32, c client.Content) {
 	}
 	o.Run.Sometimes(coverage.DeadLetterCopied, c.Value != nil)
 	g.histories[source].DeadLetters = append(g.histories[source].DeadLetters, letter)
+}
+
+// hasCause reports whether a dead letter's headers give a cause that Apache Kafka could have
+// written. No delivery limit is below 2.
+func hasCause(fields map[string]string) bool {
+	deliveries, err := strconv.ParseInt(fields["delivery.count"], 10, 16)
+	switch fields["message"] {
+	case "Offset rejected by client.":
+		return err == nil && deliveries >= 1
+	case "Offset delivery count exceeded the threshold.":
+		return err == nil && deliveries >= 2
+	}
+	return false
 }
 
 func (o *operator) eachRecord(b batch.Batch, visit func(kafka.Offset, client.Content)) {
