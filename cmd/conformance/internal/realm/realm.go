@@ -62,7 +62,9 @@ func (r *Realm) add(principal string) (err error) {
 }
 
 // Address returns a loopback address with the host name in Broker.
-func Address(loopback string) string { return strings.Replace(loopback, "127.0.0.1", "localhost", 1) }
+func Address(loopback string) string {
+	return strings.Replace(loopback, "127.0.0.1", "localhost", 1)
+}
 
 // Keytab returns the path of a principal's keytab.
 func (r *Realm) Keytab(principal string) string { return r.keytabs[principal] }

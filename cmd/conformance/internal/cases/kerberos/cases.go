@@ -35,8 +35,8 @@ var (
 	authenticationError = regexp.MustCompile(`(?i)authentication.?(failed|error|exception)`)
 )
 
-// client writes lines to partition 0 of a topic over SASL_PLAINTEXT, and reads the first count lines
-// over SASL_SSL.
+// client writes lines to partition 0 of a topic over SASL_PLAINTEXT, and reads the first count
+// lines over SASL_SSL.
 type client interface {
 	produce(ctx context.Context, principal, topic string, lines io.Reader) error
 	consume(ctx context.Context, principal, topic string, count int) ([]byte, error)
@@ -108,9 +108,11 @@ func (b *kerberized) check(ctx context.Context, c client) error {
 	return cmp.Or(err, suite.Equal(stored, written))
 }
 
-// produceAcrossSessions feeds one producer until its first session has ended, and then some more. It
-// returns the lines.
-func (b *kerberized) produceAcrossSessions(ctx context.Context, c client, topic string) ([]byte, error) {
+// produceAcrossSessions feeds one producer until its first session has ended, and then some more.
+// It returns the lines.
+func (b *kerberized) produceAcrossSessions(
+	ctx context.Context, c client, topic string,
+) ([]byte, error) {
 	in, out := io.Pipe()
 	var written bytes.Buffer
 	fed := make(chan error, 1)

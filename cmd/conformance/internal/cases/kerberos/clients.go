@@ -111,7 +111,9 @@ func (k kcat) consume(ctx context.Context, principal, topic string, count int) (
 	return k.run(ctx, principal, nil, arguments...)
 }
 
-func (k kcat) run(ctx context.Context, principal string, in io.Reader, args ...string) ([]byte, error) {
+func (k kcat) run(
+	ctx context.Context, principal string, in io.Reader, args ...string,
+) ([]byte, error) {
 	cache := k.path("tickets")
 	if err := k.realm.Kinit(cache, k.realm.Keytab(principal), principal); err != nil {
 		return nil, err
@@ -136,17 +138,15 @@ func newJava(_ context.Context, b *kerberized) (client, error) {
 
 func (j java) produce(ctx context.Context, principal, topic string, lines io.Reader) error {
 	_, err := j.run(ctx, principal, "SASL_PLAINTEXT", lines, "console-producer",
-		"--bootstrap-server", j.plaintext, "--topic", topic, "--request-timeout-ms", "30000",
-		"--producer.config")
+		"--bootstrap-server", j.plaintext, "--topic", topic, "--request-timeout-ms", "30000")
 	return err
 }
 
 func (j java) consume(ctx context.Context, principal, topic string, count int) ([]byte, error) {
 	return j.run(ctx, principal, "SASL_SSL", nil, "console-consumer", "--bootstrap-server", j.tls,
-		"--topic", topic, "--from-beginning", "--max-messages", fmt.Sprint(count), "--consumer.config")
+		"--topic", topic, "--from-beginning", "--max-messages", fmt.Sprint(count))
 }
 
-// run runs a tool, whose last argument is the option that takes a properties file.
 func (j java) run(
 	ctx context.Context, principal, protocol string, in io.Reader, tool string, args ...string,
 ) ([]byte, error) {
@@ -157,7 +157,7 @@ func (j java) run(
 	}
 	out, log, err := output(exec.CommandContext(ctx, "java", slices.Concat(
 		[]string{j.realm.JavaOption()},
-		j.suite.Java.ShortRunArguments(tool, append(args, j.path(file))))...), in)
+		j.suite.Java.ShortRunArguments(tool, append(args, "--command-config", j.path(file))))...), in)
 	if err == nil && strings.Contains(log, "ERROR") { // the tools exit with status 0 after some errors
 		err = errors.New(log)
 	}
