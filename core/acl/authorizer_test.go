@@ -110,6 +110,9 @@ func (c *countingIndex) After(key Entry) *Entry {
 	return c.Index.After(key)
 }
 
+// HasNetworks reports that no entry has a CIDR range, as the index of a metadata image does.
+func (c *countingIndex) HasNetworks() bool { return false }
+
 func TestAuthorizeNeedsFewLookups(t *testing.T) {
 	var entries []Entry
 	for i := range 50_000 {

@@ -12,7 +12,10 @@ func IsNetwork(host string) bool { return strings.Contains(host, "/") }
 // ParseNetwork parses a CIDR range. It also accepts the spellings that only Apache Kafka accepts,
 // such as leading zeros, because a DENY entry that Kafka stored must keep its effect.
 func ParseNetwork(host string) (network netip.Prefix, ok bool) {
-	text, length, _ := strings.Cut(host, "/")
+	text, length, found := strings.Cut(host, "/")
+	if !found {
+		return netip.Prefix{}, false
+	}
 	bits, err := strconv.Atoi(length)
 	if err != nil {
 		return netip.Prefix{}, false
@@ -50,7 +53,8 @@ func (s *Subject) inNetwork(host string) bool {
 	return ok && network.Contains(s.address)
 }
 
-// mayHaveNetworks reports whether an index may have an entry with a CIDR range.
+// mayHaveNetworks reports whether an index may have an entry with a CIDR range. An index can
+// rule that out with an optional HasNetworks method.
 func mayHaveNetworks(entries Index) bool {
 	counted, ok := entries.(interface{ HasNetworks() bool })
 	return !ok || counted.HasNetworks()

@@ -24,10 +24,14 @@ type Subject struct {
 	node    bool
 }
 
-// NewSubject returns the Subject for a principal that connects from an IP address.
+// NewSubject returns the Subject for a principal that connects from an IP address. A CIDR range
+// stands for its first address.
 func NewSubject(principal kafka.Principal, host string) Subject {
 	host, _, _ = strings.Cut(host, "%") // drop the zone of a link-local address, as in fe80::1%eth0
 	address, _ := netip.ParseAddr(host)
+	if network, ok := ParseNetwork(host); ok {
+		address = network.Addr()
+	}
 	return Subject{principal: principal.Type + ":" + principal.Name, node: principal == Node(),
 		hosts: slices.Compact([]string{Wildcard, host, javaAddress(host)}), address: address.Unmap()}
 }

@@ -16,10 +16,14 @@ func ParsePrincipal(user string) kafka.Principal {
 	return kafka.User(strings.TrimPrefix(user, kafka.UserType+":"))
 }
 
-// ParseACLHost returns the canonical form of an IP address or "*". ok is false for other text.
+// ParseACLHost returns the canonical form of an IP address, a CIDR range or "*". ok is false for
+// other text, and for a range with host bits, which covers more than it appears to.
 func ParseACLHost(text string) (host string, ok bool) {
 	if address, err := netip.ParseAddr(text); err == nil {
 		return address.String(), true
+	}
+	if network, err := netip.ParsePrefix(text); err == nil && !network.Addr().Is4In6() {
+		return network.String(), network == network.Masked()
 	}
 	return text, text == acl.Wildcard
 }

@@ -44,6 +44,9 @@ func ListACLs(ctx context.Context, broker kmsg.Requestor, principal *string) ([]
 // whole request failed.
 func CreateACLs(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) ([]error, error) {
 	const op = "add ACLs"
+	if err := checkNetworks(ctx, broker, entries); err != nil {
+		return nil, err
+	}
 	var q kmsg.CreateACLsRequest
 	for _, e := range entries {
 		q.Creations = append(q.Creations, kmsg.CreateACLsRequestCreation{
@@ -117,4 +120,21 @@ func AuthorizerSettings(ctx context.Context, client kmsg.Requestor, id int32) (
 	settings.SuperUsers = acl.ParseSuperUsers(values[config.SuperUsers])
 	settings.AllowIfNoACL = values[config.AllowIfNoACL] == "true"
 	return settings, values[config.AllowIfNoACL] != "", nil
+}
+
+// networkACLsFrom is the first metadata.version with CIDR ranges as hosts, 4.4-IV1.
+const networkACLsFrom = 32
+
+// checkNetworks rejects CIDR ranges in a cluster that may not enforce them. Brokers before Apache
+// Kafka 4.4 would store such an ACL without an error.
+func checkNetworks(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) error {
+	if !slices.ContainsFunc(entries, func(e acl.Entry) bool { return acl.IsNetwork(e.Host) }) {
+		return nil
+	}
+	features, err := DescribeFeatures(ctx, broker)
+	if err == nil && features[MetadataVersion].Level < networkACLsFrom {
+		return errors.New("add ACLs: a CIDR range requires metadata.version 4.4-IV1; raise it with " +
+			"`odradek features upgrade metadata.version=4.4`, which cannot be undone")
+	}
+	return err
 }

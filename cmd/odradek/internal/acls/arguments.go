@@ -31,7 +31,8 @@ func addACLFlags(command *cobra.Command) *aclFlags {
 	flags.StringArrayVar(&f.transactionalIDs, "transactional-id", nil,
 		"apply to this transactional `ID`; may be repeated")
 	flags.BoolVar(&f.cluster, "cluster", false, "apply to the cluster resource")
-	flags.StringVar(&f.host, "host", acl.Wildcard, "apply to connections from this IP `ADDRESS`")
+	flags.StringVar(&f.host, "host", acl.Wildcard,
+		"apply to connections from this IP `ADDRESS` or CIDR range")
 	safety.Once(command, "host")
 	command.Args = cmdline.Args(2, -1, "a user and operations, such as alice read,write")
 	return f
@@ -43,7 +44,8 @@ func (f *aclFlags) entries(args []string, permission acl.Permission) (all []acl.
 	principal, patterns := admin.ParsePrincipal(args[0]), f.patterns(args[2:])
 	host, ok := admin.ParseACLHost(f.host)
 	if !ok {
-		return nil, clierr.Usagef("--host must be a single IP address, not %q", host)
+		return nil, clierr.Usagef("--host must be an IP address or a CIDR range such as 10.0.0.0/8, "+
+			"not %q", f.host)
 	}
 	if principal.Name == "" || len(patterns) == 0 {
 		return nil, errNoResource

@@ -44,6 +44,9 @@ Piped output is tab-separated: operation, resource, name, allowed, reason.`,
 		} else if err != nil {
 			return clierr.Usagef("%v", err)
 		}
+		if host := requested[0].Host; acl.IsNetwork(host) {
+			return clierr.Usagef("--host must be a single IP address, not %q", host)
+		}
 		actions, err := actionsOf(requested)
 		if err != nil {
 			return err

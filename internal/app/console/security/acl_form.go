@@ -94,7 +94,8 @@ func (f aclForm) entries() (all []acl.Entry, err error) {
 	case principal.Name == "" || len(base.Principal) > nameBytesMax:
 		return nil, errors.New("enter a user name, or * for all users")
 	case !validHost:
-		return nil, errors.New("the host must be a single IP address, or * for all hosts")
+		return nil, errors.New("the host must be a single IP address, a CIDR range such as " +
+			"10.0.0.0/8, or * for all hosts")
 	case base.Permission == 0 || f.Resource == 0:
 		return nil, errors.New("select a permission and a resource type")
 	}

@@ -30,7 +30,7 @@ func TestBindingIsExact(t *testing.T) {
 func TestInvalidACLForms(t *testing.T) {
 	for form, want := range map[string]string{
 		"principal=User:&topic=a":                         "user name",
-		"principal=a&topic=a&host=192.0.2.0/24":           "single IP address",
+		"principal=a&topic=a&host=192.0.2.1/24":           "single IP address",
 		"principal=a&topic=a&preset=consumer":             "enter the group",
 		"principal=a&name=a&preset=custom":                "at least one operation",
 		"principal=a&name=a&preset=custom&operation=ANY":  "unknown operation",
