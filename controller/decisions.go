@@ -66,6 +66,9 @@ func Decisions() []Decision {
 		newDecision(UnregisterBroker, func(r *kmsg.UnregisterBrokerResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),
+		newDecision(unregisterController, func(r *kmsg.UnregisterControllerResponse, each func(*int16)) {
+			each(&r.ErrorCode)
+		}),
 		newDecision(AllocateProducerIDs, func(r *kmsg.AllocateProducerIDsResponse, each func(*int16)) {
 			each(&r.ErrorCode)
 		}),

@@ -48,6 +48,8 @@ func ErrorResponse(caller *kafka.Caller, request kmsg.Request, code kafka.ErrorC
 		return &kmsg.UpdateFeaturesResponse{ErrorCode: e.code, ErrorMessage: message}
 	case *kmsg.UnregisterBrokerRequest:
 		return &kmsg.UnregisterBrokerResponse{ErrorCode: e.code, ErrorMessage: message}
+	case *kmsg.UnregisterControllerRequest:
+		return &kmsg.UnregisterControllerResponse{ErrorCode: e.code, ErrorMessage: message}
 	case *kmsg.DescribeQuorumRequest:
 		return &kmsg.DescribeQuorumResponse{ErrorCode: e.code, ErrorMessage: message}
 	case *kmsg.AddRaftVoterRequest:

@@ -94,6 +94,7 @@ var requests = [...]func() kmsg.Request{
 	KeyDescribeShareGroupOffsets:    empty[kmsg.DescribeShareGroupOffsetsRequest],
 	KeyAlterShareGroupOffsets:       empty[kmsg.AlterShareGroupOffsetsRequest],
 	KeyDeleteShareGroupOffsets:      empty[kmsg.DeleteShareGroupOffsetsRequest],
+	KeyUnregisterController:         empty[kmsg.UnregisterControllerRequest],
 }
 
 // empty returns a zero request. Decoding sets the defaults.

@@ -165,4 +165,5 @@ var rights = [...]Rights{
 	KeyDescribeShareGroupOffsets: {Group: acl.Describe, Topic: acl.Describe, Notes: omitted},
 	KeyAlterShareGroupOffsets:    {Group: acl.Read, Topic: acl.Read},
 	KeyDeleteShareGroupOffsets:   {Group: acl.Delete, Topic: acl.Read},
+	KeyUnregisterController:      {Cluster: acl.Alter},
 }

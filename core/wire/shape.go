@@ -316,6 +316,9 @@ var shapes = [...]shape{
 	KeyUnregisterBroker: {
 		fixed(4),
 	},
+	KeyUnregisterController: {
+		fixed(4),
+	},
 	KeyDescribeTransactions: {
 		list(text()),
 	},

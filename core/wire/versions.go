@@ -424,6 +424,10 @@ var apis = [...]API{
 		Name: "DeleteShareGroupOffsets", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
 		Notes: "KIP-932. The group must be empty.",
 	},
+	KeyUnregisterController: {
+		Name: "UnregisterController", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "Requires metadata.version 4.4-IV2.",
+	},
 }
 
 // lookup returns the entry for key, or nil if the API is unsupported.

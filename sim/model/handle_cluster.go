@@ -15,6 +15,8 @@ func (k *Kafka) handleCluster(x *Exchange) kmsg.Response {
 		return k.updateFeatures(q)
 	case *kmsg.UnregisterBrokerRequest:
 		return k.unregisterBroker(q)
+	case *kmsg.UnregisterControllerRequest:
+		return k.unregisterController(q)
 	case *kmsg.AddRaftVoterRequest:
 		return k.addRaftVoter(x, q)
 	case *kmsg.RemoveRaftVoterRequest:

@@ -58,6 +58,7 @@ func sampleRecords() []record.Record {
 		&record.ProducerIDsRecord{BrokerID: 1, BrokerEpoch: 12, NextProducerID: 1000},
 		&record.RemoveTopicRecord{TopicID: id},
 		&record.UnregisterBrokerRecord{BrokerID: 1, BrokerEpoch: 12},
+		&record.UnregisterControllerRecord{ControllerID: 1},
 		&record.AbortTransactionRecord{Reason: &name},
 		&record.ZkMigrationStateRecord{State: 0},
 		&record.NoOpRecord{},

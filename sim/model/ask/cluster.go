@@ -18,6 +18,10 @@ func (a *Asker) clusterRequests(key int16) kmsg.Request {
 		q := kmsg.NewPtrUnregisterBrokerRequest()
 		q.BrokerID = int32(a.state.Broker.ID) + int32(a.draw.Below(3))
 		return q
+	case wire.KeyUnregisterController:
+		q := kmsg.NewPtrUnregisterControllerRequest()
+		q.ControllerID = int32(a.state.Broker.ID) + int32(a.draw.Below(3))
+		return q
 	case wire.KeyAddRaftVoter:
 		q := kmsg.NewPtrAddRaftVoterRequest()
 		q.ClusterID, q.VoterID, q.VoterDirectoryID = a.clusterID(), int32(a.draw.Below(3)), [16]byte{1}

@@ -31,7 +31,9 @@ The node must be stopped and must not host any replicas; move them with "odradek
 a lost node held the only replica of a partition, delete that topic with "odradek topics delete".
 
 With two voters, stopping one loses the quorum. Run the command with --voter-only while the node is
-still running, then stop the node and run it again without the flag.`,
+still running, then stop the node and run it again without the flag.
+
+From metadata.version 4.4-IV2, the command also deletes the node's registration as a controller.`,
 		Example: cmdline.Examples(
 			"odradek cluster remove 3",
 			"odradek cluster remove 2 --voter-only   # before stopping one of two voters",
@@ -63,6 +65,8 @@ type removal struct {
 	// voter is nil unless the node is a voter of a dynamic quorum.
 	voter      *admin.VoterChange
 	unregister bool
+	// controller is set if the node may have a controller registration that can be deleted.
+	controller bool
 }
 
 func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Change, err error) {
@@ -71,8 +75,11 @@ func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Cha
 			return c, err
 		}
 		r.unregister = mayBeRegistered(ctx, r.client, r.id)
+		if r.controller, err = admin.CanUnregisterControllers(ctx, r.client); err != nil {
+			return c, err
+		}
 	}
-	if r.voter, err = planVoterRemoval(ctx, r.client, r.id); err != nil {
+	if err := r.planVoterRemoval(ctx); err != nil {
 		return c, err
 	}
 	c.Basis, c.Apply = r.id, r.apply
@@ -85,14 +92,21 @@ func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Cha
 	case voterOnly:
 		return c, &clierr.Error{Message: fmt.Sprintf("node %d is not a voter of a dynamic quorum", r.id),
 			Hint: "`odradek cluster health` lists the controllers"}
-	case !r.unregister:
-		return c, &clierr.Error{Message: fmt.Sprintf("node %d is not a registered broker", r.id),
-			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
+	case !r.unregister && !r.controller:
+		return c, r.errUnknown("broker")
 	}
 	if r.unregister {
 		c.Effects = append(c.Effects, fmt.Sprint("unregister broker ", r.id))
 	}
+	if r.controller {
+		c.Effects = append(c.Effects, fmt.Sprintf("unregister controller %d, if it is registered", r.id))
+	}
 	return c, nil
+}
+
+func (r *removal) errUnknown(role string) error {
+	return &clierr.Error{Message: fmt.Sprintf("node %d is not a registered %s", r.id, role),
+		Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 }
 
 func (r *removal) apply(ctx context.Context) error {
@@ -102,6 +116,19 @@ func (r *removal) apply(ctx context.Context) error {
 			return err
 		}
 		suffix = ", which was a voter"
+	}
+	if r.controller {
+		switch found, err := admin.UnregisterController(ctx, r.client, int32(r.id)); {
+		case err != nil:
+			return err
+		case found:
+			fmt.Fprintf(r.console.Err, "unregistered controller %d\n", r.id)
+		case r.voter == nil && !r.unregister:
+			return r.errUnknown("broker or controller")
+		}
+	}
+	if !r.unregister && r.voter == nil {
+		return nil
 	}
 	if !r.unregister {
 		fmt.Fprintf(r.console.Err, "removed node %d from the voter set\n", r.id)
@@ -152,16 +179,21 @@ func checkRemovable(ctx context.Context, client *kgo.Client, id kafka.BrokerID) 
 	return nil
 }
 
-// planVoterRemoval returns nil unless the node is a voter of a dynamic quorum.
-func planVoterRemoval(ctx context.Context, client *kgo.Client, id kafka.BrokerID) (
-	*admin.VoterChange, error) {
-	quorum, err := admin.ReadQuorum(ctx, client)
+// planVoterRemoval sets r.voter if the node is a voter of a dynamic quorum. A static voter stays a
+// voter, and so keeps its registration as a controller.
+func (r *removal) planVoterRemoval(ctx context.Context) error {
+	quorum, err := admin.ReadQuorum(ctx, r.client)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	change, err := quorum.PlanRemove(int32(id))
-	if errors.Is(err, admin.ErrNotVoter) || errors.Is(err, admin.ErrStaticQuorum) {
-		return nil, nil
+	switch change, err := quorum.PlanRemove(int32(r.id)); {
+	case errors.Is(err, admin.ErrNotVoter), errors.Is(err, admin.ErrStaticQuorum):
+		r.controller = r.controller && !slices.ContainsFunc(quorum.Voters,
+			func(m admin.QuorumMember) bool { return m.ID == int32(r.id) })
+	case err != nil:
+		return err
+	default:
+		r.voter = &change
 	}
-	return &change, err
+	return nil
 }

@@ -49,7 +49,7 @@ func removeCommand(k *connection.Connector) *cobra.Command {
 if the remaining voters would have no running majority.
 
 A running node continues as an observer, and can become a voter again if it has --join or
-controller.quorum.auto.join.enable. To also unregister a broker, use "odradek cluster remove".` +
+controller.quorum.auto.join.enable. Once it has stopped, "odradek cluster remove" unregisters it.` +
 			changeOutputHelp,
 		Example: cmdline.Examples("odradek voters remove 3 --dry-run", "odradek voters remove 3 --yes"),
 		Args:    cmdline.Args(1, 1, "the node ID"),

@@ -25,6 +25,7 @@ func topicAPIs() []int16 {
 
 		wire.KeyAPIVersions, wire.KeyUpdateFeatures, wire.KeyDescribeCluster, wire.KeyUnregisterBroker,
 		wire.KeyDescribeQuorum, wire.KeyAddRaftVoter, wire.KeyRemoveRaftVoter,
+		wire.KeyUnregisterController,
 
 		wire.KeyDescribeACLs, wire.KeyCreateACLs, wire.KeyDeleteACLs,
 		wire.KeyCreateDelegationToken, wire.KeyRenewDelegationToken, wire.KeyExpireDelegationToken,

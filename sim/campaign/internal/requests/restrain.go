@@ -25,6 +25,8 @@ func (g *generator) restrain(request kmsg.Request) {
 			func(r kmsg.IncrementalAlterConfigsRequestResource) bool { return isBroker(r.ResourceType) })
 	case *kmsg.UnregisterBrokerRequest:
 		q.BrokerID = outsider
+	case *kmsg.UnregisterControllerRequest:
+		q.ControllerID = outsider
 	case *kmsg.FetchRequest:
 		q.ReplicaID, q.ReplicaState.ID = notANode(q.ReplicaID), notANode(q.ReplicaState.ID)
 	case *kmsg.FetchSnapshotRequest:

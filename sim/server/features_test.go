@@ -1,0 +1,61 @@
+package server_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/sim/server"
+)
+
+// A controller's registration can be deleted once metadata.version allows it. The deletion survives
+// snapshots and restarts, unless the controller still runs.
+func TestUnregisterController(t *testing.T) {
+	m, voters := newMembers(t), nodeIDs(1, 2, 3)
+	for id := kafka.BrokerID(1); id <= 4; id++ {
+		n, err := server.Add(m.world, server.Config{ID: id, Cluster: voters, OnlyController: id < 4,
+			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
+				{Name: config.MetadataSnapshotBytes, Value: "1"}}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.node[id] = n
+	}
+	m.agree(3, 1, 2, 3, 4)
+	s, broker := &adminScript{t: t, world: m.world}, m.node[4]
+	unregister := func(id kafka.BrokerID, want kafka.ErrorCode) {
+		t.Helper()
+		r := s.call(broker, &kmsg.UnregisterControllerRequest{ControllerID: int32(id)})
+		if got := kafka.ErrorCode(r.(*kmsg.UnregisterControllerResponse).ErrorCode); got != want {
+			t.Fatalf("controller %d: got %v, want %v", id, got, want)
+		}
+	}
+	active := broker.Quorum().Leader()
+	stopped, running := active%3+1, (active+1)%3+1
+	unregister(stopped, kafka.ErrUnsupportedVersion)
+	s.call(broker, &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: 5000,
+		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
+			Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionLatest}}})
+	m.stop(stopped)
+	unregister(active, kafka.ErrInvalidRequest)
+	unregister(4, kafka.ErrControllerIDNotRegistered)
+	unregister(stopped, kafka.None)
+	unregister(stopped, kafka.ErrControllerIDNotRegistered)
+	unregister(running, kafka.None)
+	m.world.RunFor(5 * time.Second)
+
+	m.stop(active, running, 4)
+	m.start(active, running, 4)
+	m.agree(3, active, running, 4)
+	if img := broker.ShardMetadata(0); img.Controller(stopped) != nil || img.Controller(running) == nil {
+		t.Errorf("registrations: %+v and %+v", img.Controller(stopped), img.Controller(running))
+	}
+	m.start(stopped)
+	if m.agree(3, 1, 2, 3, 4); broker.ShardMetadata(0).Controller(stopped) == nil {
+		t.Error("the restarted controller is not registered")
+	}
+}
