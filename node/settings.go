@@ -48,7 +48,9 @@ func (r *runner) configure(ctx context.Context) error {
 			"CONTROLLER://host:port to %s, and name it in %s", config.Listeners,
 			config.ControllerListenerNames)
 	}
-	r.configureSingleVoter()
+	if err := r.configureSingleVoter(); err != nil {
+		return err
+	}
 	r.configureWildcardHost(ctx)
 	if err := r.configureDefaultStore(); err != nil {
 		return err
@@ -97,23 +99,34 @@ func (r *runner) sources() config.Sources {
 
 // configureSingleVoter enables the quorum on a node that is the only entry of
 // controller.quorum.voters. If the node cannot form a quorum, it runs standalone instead of
-// failing, because most such nodes never get a second broker.
-func (r *runner) configureSingleVoter() {
+// failing, because most such nodes never get a second broker. That does not apply to the voter of a
+// cluster that Apache Kafka ran with other brokers, which would be left without a controller.
+func (r *runner) configureSingleVoter() error {
 	if r.node.Cluster != nil || r.layers().StaticVoterCount() != 1 {
-		return
+		return nil
 	}
 	static, node, err := r.static.WithQuorum()
 	// Ignore a read error here: the broker reports it when it opens the directory.
 	origin, _ := logdir.Property(r.node.LogDir, broker.OriginProperty)
-	if err == nil && origin == "" && len(r.options.LostVoters) == 0 {
+	switch {
+	case origin != "", len(r.options.LostVoters) > 0:
+	case logdir.HasQuorumState(r.node.LogDir) &&
+		logdir.IsSoleVoterOfCluster(r.node.LogDir, r.node.NodeID):
+		if err != nil {
+			return nodeopts.Configf("%w; node %d is the only controller of other brokers. To run it "+
+				"without them, remove %s and the controller listener", err, r.node.NodeID,
+				config.QuorumVoters)
+		}
+	case err == nil:
 		err = checkNewQuorum(&node, config.StaticLayers(static))
 	}
 	if err != nil {
 		r.events().Info("running standalone: other brokers cannot connect", "reason", err,
 			"remedy", "to add nodes, remove "+config.QuorumVoters+" and keep the controller listener")
-		return
+		return nil
 	}
 	r.static, r.node = static, node
+	return nil
 }
 
 // checkNewQuorum returns an error if a node that has never been in a quorum should not form one.

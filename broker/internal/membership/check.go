@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
@@ -54,15 +55,12 @@ func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 	others := m.otherIDs(voterIDs(state.remaining(past.voters)))
 	switch alone := m.isSoleVoter(past, state); {
 	case alone && len(others) > 0 && (past.fromKafka || past.ranStandalone):
+		err = m.checkTakeover(t, past)
 		state = state.fork(past, others, forkTakeover)
 	case alone && len(others) > 0:
 		return errStartedStandalone(others)
 	case m.Node.Cluster == nil:
-		brokers := slices.DeleteFunc(m.otherIDs(past.brokers),
-			func(id kafka.BrokerID) bool { return state.hasLost(id) || slices.Contains(m.lost, id) })
-		if len(brokers) > 0 && !past.fromKafka && !past.registeredStandalone() {
-			return errStartedStandalone(m.otherIDs(append(brokers, m.lost...)))
-		}
+		err = m.checkStandalone(past, state)
 		state.peers = nil
 	default:
 		err = m.checkVoterSet(past, state, others)
@@ -79,6 +77,51 @@ func (m *Member) Check(t *task.Task, l *log.Log, snapshot *image.Image) error {
 			"cause", state.forkCause)
 	}
 	return m.saveMembership(t, state)
+}
+
+// checkStandalone decides whether the only voter may run without the registered brokers. It may if
+// it did so before, or if the directory is from Apache Kafka and the settings name no voter.
+func (m *Member) checkStandalone(past *quorumHistory, state membership) error {
+	brokers := slices.DeleteFunc(m.otherIDs(past.brokers),
+		func(id kafka.BrokerID) bool { return state.hasLost(id) || slices.Contains(m.lost, id) })
+	switch {
+	case len(brokers) == 0 || past.registeredStandalone():
+	case !past.fromKafka:
+		return errStartedStandalone(m.otherIDs(append(brokers, m.lost...)))
+	case m.listsOneVoter() && state.forkEpoch == 0:
+		return fmt.Errorf("%w: this node is the only controller of brokers %s, but was started without "+
+			"its quorum. To run it without them, remove %s and the controller listener", ErrMembership,
+			joinIDs(brokers), config.QuorumVoters)
+	default:
+		m.World.Log.Warn("running standalone: the other brokers are fenced and cannot connect",
+			"brokers", joinIDs(brokers), "remedy", "to keep them, start with Apache Kafka's settings")
+	}
+	return nil
+}
+
+// checkTakeover rejects a fork that the operator may not intend. A dynamic quorum that has grown
+// from one static voter ignores controller.quorum.voters, so that voter's unchanged settings look
+// like a request to run alone.
+func (m *Member) checkTakeover(t *task.Task, past *quorumHistory) error {
+	if !past.dynamic || past.ranStandalone || !m.listsOneVoter() {
+		return nil
+	}
+	for _, v := range past.voters {
+		for _, e := range v.Endpoints {
+			at := config.JoinHostPort(e.Host, e.Port)
+			if v.ID != past.self && m.dialer.Reachable(t, env.Address(at)) {
+				return fmt.Errorf("%w: %s lists only this node, but voter %d of its dynamic quorum is "+
+					"running at %s. To stay in the cluster, replace the setting with %s. To run alone, "+
+					"remove it and the controller listener", ErrMembership, config.QuorumVoters, v.ID, at,
+					config.QuorumBootstrap)
+			}
+		}
+	}
+	return nil
+}
+
+func (m *Member) listsOneVoter() bool {
+	return config.StaticLayers(m.Static).StaticVoterCount() == 1
 }
 
 // isSoleVoter reports whether the settings, rather than the log, make this node the only voter.
