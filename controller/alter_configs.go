@@ -419,6 +419,9 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 		if err := config.CheckTLSChange(change.Name, a.resource.Name == ""); err != nil {
 			return faultf(code, "%v", err)
 		}
+		if problem := a.checkCordon(change); problem != nil {
+			return problem
+		}
 		if known {
 			if _, err := definition.Canonical(*change.Value); err != nil {
 				return faultf(code, "%v", err)

@@ -111,7 +111,7 @@ func (c *partitionCreation) assign(request *kmsg.CreatePartitionsRequestTopic,
 	}
 	for i := range assignments {
 		assignments[i] = brokerIDs(request.Assignment[i].Replicas)
-		problem := checkAssignment(c.view.Image, assignments[i], replicationFactor)
+		problem := c.view.checkAssignment(assignments[i], replicationFactor)
 		if problem != nil {
 			return nil, problem
 		}

@@ -260,7 +260,7 @@ func (c *topicCreation) assignManually(
 				"Found multiple manual partition assignments for partition %d", assignment.Partition)
 		}
 		replicas := brokerIDs(assignment.Replicas)
-		if problem := checkAssignment(c.view.Image, replicas, factor); problem != nil {
+		if problem := c.view.checkAssignment(replicas, factor); problem != nil {
 			return nil, problem
 		}
 		if len(initialISR(c.view.Image, replicas)) == 0 {

@@ -171,7 +171,7 @@ func (v View) firstLeader(isr []kafka.BrokerID) kafka.BrokerID {
 func (v View) placeable() func(*image.Broker) bool {
 	healthy := func(b *image.Broker) bool { return b.Active() && v.Sessions.brokerState(b.ID) == 0 }
 	for b := range v.Image.Brokers() {
-		if healthy(b) && !isCordoned(b) {
+		if healthy(b) && !v.isCordoned(b) {
 			return healthy
 		}
 	}

@@ -38,12 +38,6 @@ func defaultDirectory(b *image.Broker) record.UUID {
 	return record.UnassignedDirectory()
 }
 
-// isCordoned reports whether a broker has no directory that accepts new replicas.
-func isCordoned(b *image.Broker) bool {
-	return len(b.LogDirs) > 0 && !slices.ContainsFunc(b.LogDirs,
-		func(dir record.UUID) bool { return !slices.Contains(b.CordonedLogDirs, dir) })
-}
-
 // isSingleDir reports whether features are those of an Odradek broker with one log directory. Such
 // a broker has no offline replicas, and before 0.3 it cannot send AssignReplicasToDirs.
 func isSingleDir(features []record.Feature) bool {
@@ -110,8 +104,7 @@ func changedDirs(img *image.Image,
 		online = slices.DeleteFunc(slices.Clone(b.LogDirs),
 			func(dir record.UUID) bool { return slices.Contains(offline, dir) })
 	}
-	level, _ := img.Feature(MetadataVersionFeature)
-	if q.CordonedLogDirs != nil && level >= cordonsFrom {
+	if q.CordonedLogDirs != nil && TracksCordons(img) {
 		reported := slices.DeleteFunc(append([]record.UUID{}, b.LogDirs...),
 			func(dir record.UUID) bool { return !slices.Contains(q.CordonedLogDirs, [16]byte(dir)) })
 		if !slices.Equal(reported, b.CordonedLogDirs) {

@@ -118,7 +118,7 @@ func TestCordonedBrokerGetsNoReplicas(t *testing.T) {
 	}{{numberedDirs(104), true}, {numberedDirs(114, 104), false}, {nil, false},
 		{numberedDirs(), true}} {
 		c.reportDirs(4, nil, step.cordoned)
-		problem := checkAssignment(c.view.Image, []kafka.BrokerID{4}, 0)
+		problem := c.view.checkAssignment([]kafka.BrokerID{4}, 0)
 		if (problem == nil) != step.accepts {
 			t.Errorf("step %d: %v", i, problem)
 		}

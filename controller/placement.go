@@ -37,7 +37,7 @@ type rack struct {
 func newPlacer(v View) *placer {
 	p, random, placeable := &placer{}, v.Random, v.placeable()
 	for broker := range v.Image.Brokers() {
-		if isCordoned(broker) {
+		if v.isCordoned(broker) {
 			continue
 		}
 		r := p.rackOf(broker)
@@ -80,7 +80,8 @@ func (p *placer) rackOf(broker *image.Broker) *rack {
 func (p *placer) check(replicationFactor int) *fault {
 	switch {
 	case p.active == 0:
-		return faultf(kafka.ErrInvalidReplicationFactor, "All brokers are currently fenced.")
+		return faultf(kafka.ErrInvalidReplicationFactor, "All brokers are currently fenced, or have all"+
+			" their log directories cordoned.")
 	case replicationFactor > p.total:
 		return faultf(kafka.ErrInvalidReplicationFactor, "The target replication factor of %d"+
 			" cannot be reached because only %d broker(s) are registered or some brokers have all"+
@@ -139,18 +140,18 @@ func randomBelow(random Random, n int) int { return int(random.Uint64() % uint64
 
 // checkAssignment validates a manual replica assignment for one partition. replicationFactor is
 // that of the other partitions, or 0 if there are none. Source: Kafka, ReplicationControlManager.
-func checkAssignment(img *image.Image, replicas []kafka.BrokerID, replicationFactor int) *fault {
+func (v View) checkAssignment(replicas []kafka.BrokerID, replicationFactor int) *fault {
 	const code = kafka.ErrInvalidReplicaAssignment
 	if len(replicas) == 0 {
 		return faultf(code, "The manual partition assignment includes an empty replica list.")
 	}
 	sorted := slices.Sorted(slices.Values(replicas))
 	for i, id := range sorted {
-		if img.Broker(id) == nil {
+		if v.Image.Broker(id) == nil {
 			return faultf(code, "The manual partition assignment includes broker %d, but no such"+
 				" broker is registered.", id)
 		}
-		if isCordoned(img.Broker(id)) {
+		if v.isCordoned(v.Image.Broker(id)) {
 			return faultf(code, "The manual partition assignment includes broker %d, but all its log"+
 				" directories are cordoned.", id)
 		}

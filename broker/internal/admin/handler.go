@@ -67,9 +67,13 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 }
 
 // forward sends a client's request to the active controller and returns the response.
-func (h *Handler) forward(t *task.Task, q *session.Request) kmsg.Response {
+func (h *Handler) forward(t *task.Task, q *session.Request) (response kmsg.Response) {
+	complete := h.rejectCordons(q.Body)
 	if h.keystores != nil && h.Node.TLSListeners() != nil { //sim:unreached the simulator has no TLS
-		return h.forwardWithTLS(t, q)
+		response = h.forwardWithTLS(t, q)
+	} else {
+		response = h.cluster.SendToController(t, q.Caller, q.Body)
 	}
-	return h.cluster.SendToController(t, q.Caller, q.Body)
+	complete(response)
+	return response
 }

@@ -21,6 +21,7 @@ func (m *Manager) heartbeat(stop bool) *kmsg.BrokerHeartbeatRequest {
 	q.Version, q.BrokerID, q.BrokerEpoch = 1, int32(m.Node.NodeID), int64(m.registered)
 	q.CurrentMetadataOffset, q.WantShutdown = int64(m.metadataLoader.appliedEverywhere()), stop
 	q.OfflineLogDirs = rawIDs(m.store.FailedIDs())
+	m.addCordons(q)
 	m.addProgress(q)
 	return q
 }

@@ -23,6 +23,21 @@ func (m *Manager) addLogDirs(q *kmsg.BrokerRegistrationRequest) {
 	}
 }
 
+// addCordons adds the cordoned directories to a heartbeat, if there are any or the registration
+// still has some. It relies on shard 0 having applied the broker's dynamic settings.
+func (m *Manager) addCordons(q *kmsg.BrokerHeartbeatRequest) {
+	cordoned, img := [][16]byte{}, m.metadataLoader.image
+	for _, d := range m.store.Dirs {
+		if d.IsCordoned() && d.Failed() == nil {
+			cordoned = append(cordoned, d.ID)
+		}
+	}
+	b := img.Broker(m.Node.NodeID)
+	if controller.TracksCordons(img) && (len(cordoned) > 0 || b != nil && len(b.CordonedLogDirs) > 0) {
+		q.Version, q.CordonedLogDirs = 2, cordoned
+	}
+}
+
 func rawIDs(ids []record.UUID) (raw [][16]byte) {
 	for _, id := range ids {
 		raw = append(raw, id)

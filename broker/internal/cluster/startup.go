@@ -105,6 +105,10 @@ func (m *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 	m.Image = image.Empty()
 	loader.start()
 	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+	if m.Node.Cordons != nil && !controller.TracksCordons(loader.image) {
+		m.World.Log.Warn("the controller does not know of "+config.CordonedLogDirs+
+			", and may assign new replicas to this broker", "remedy", "raise metadata.version to 4.3")
+	}
 	m.host.AwaitDisqualified(t)
 	var unfenced task.Future[struct{}]
 	m.World.Loop.SpawnUrgent("heartbeats", func(t *task.Task) {

@@ -30,7 +30,8 @@ type alteration struct {
 // replica's current directory cancels its move. For a partition without a local replica, the
 // request fails with REPLICA_NOT_AVAILABLE or UNKNOWN_TOPIC_OR_PARTITION, but the directory is
 // remembered and used if the replica is created later. An unknown directory fails with
-// LOG_DIR_NOT_FOUND, and an offline replica or directory with KAFKA_STORAGE_ERROR.
+// LOG_DIR_NOT_FOUND, a cordoned one with INVALID_REPLICA_ASSIGNMENT, and an offline replica or
+// directory with KAFKA_STORAGE_ERROR.
 //
 // The last entry for a partition wins, and topics without partitions are omitted. Source: KIP-113.
 func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
@@ -81,6 +82,8 @@ func (m *Manager) validate(name namedPartition, dir int) alteration {
 		a.code = kafka.ErrLogDirNotFound
 	case m.store.Dirs[dir].Failed() != nil:
 		a.code = kafka.ErrKafkaStorageError
+	case m.store.Dirs[dir].IsCordoned():
+		a.code = kafka.ErrInvalidReplicaAssignment
 	case !known:
 		a.code = kafka.ErrUnknownTopicOrPartition
 	case m.lacksReplica(m.Image.Partition(id)):

@@ -26,7 +26,7 @@ type describedLog struct {
 // metadata log, and another has the remote size of each tiered partition that the broker leads.
 //
 // Version 3 adds a top-level error (KIP-784), and version 4 the total and usable bytes (KIP-827).
-// Version 5 adds cordoned directories (KIP-1066), which this broker never reports.
+// Version 5 adds cordoned directories (KIP-1066).
 func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
 	ids := m.requestedReplicas(body)
@@ -99,6 +99,7 @@ func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsRespon
 		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
 		return dir
 	}
+	dir.IsCordoned = d.IsCordoned()
 	if d.State() != dirstate.Stalled { // Space could hang on a stalled disk
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
 	}

@@ -30,6 +30,10 @@ func logDirDefinitions() []Definition {
 			Doc: "Whether the node initializes a missing or empty log directory. Set it to false, so" +
 				" that an unmounted disk is not mistaken for a new one, and prepare new directories with" +
 				" `odradek init DIR`."},
+		{Name: CordonedLogDirs, Type: List, Importance: Medium, Update: ClusterWide,
+			Doc: "The entries of log.dirs that receive no new replicas, or * for all of them. A broker" +
+				" whose directories are all cordoned gets no new partitions. It has no cluster-wide" +
+				" default."},
 		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},

@@ -108,7 +108,9 @@ type Node struct {
 	LogDir string
 	// LogDirs holds the directories that store partitions. If one of them is also the metadata log
 	// directory, its string equals LogDir exactly. On a controller-only node the list has just LogDir.
-	LogDirs                []string
+	LogDirs []string
+	// Cordons reports for each entry of LogDirs whether it is cordoned. It is nil if none is.
+	Cordons                []bool
 	LogDirFailureTimeoutMs int64
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
 	RequireInitializedDirs bool
@@ -168,6 +170,9 @@ func (l Layers) Node() (Node, error) {
 		return Node{}, err
 	}
 	directory, directories, err := l.logDirs()
+	if err == nil {
+		err = l.checkStaticCordons()
+	}
 	if err != nil {
 		return Node{}, err
 	}
@@ -186,6 +191,7 @@ func (l Layers) Node() (Node, error) {
 		Listeners:                listeners,
 		LogDir:                   directory,
 		LogDirs:                  directories,
+		Cordons:                  l.Cordons(),
 		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
 		RequireInitializedDirs:   text(AutoInitLogDirs) == "false",
 		LogDirStallTimeoutMs:     long(LogDirStallTimeoutMs),

@@ -82,8 +82,6 @@ var unservedSettings = [...]unserved{
 
 	{name: "num.replica.alter.log.dirs.threads", reason: noThreads},
 	{name: "alter.log.dirs.", reason: "is fixed: the throttle of moves has a window of 1 second"},
-	{name: "cordoned.log.dirs", rejected: true,
-		reason: "is not supported: `odradek cluster drain` moves the replicas off a node"},
 
 	{name: "num.network.threads", reason: noThreads},
 	{name: "num.io.threads", reason: noThreads},

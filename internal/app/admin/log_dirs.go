@@ -34,6 +34,21 @@ func (d *LogDirs) Tiers(replica kadm.DescribedLogDirPartition) *dirstate.Tiers {
 	return d.tiers[replicaID{PartitionID{replica.Topic, replica.Partition}, replica.Broker}]
 }
 
+// CordonedBrokers returns the brokers whose online directories are all cordoned, sorted.
+func (d *LogDirs) CordonedBrokers() (ids []int32) {
+	for id, dirs := range d.DescribedAllLogDirs {
+		cordoned, open := false, false
+		for _, dir := range dirs {
+			cordoned, open = cordoned || dir.IsCordoned, open || !dir.IsCordoned && dir.Err == nil
+		}
+		if cordoned && !open {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 // HasTiers reports whether any partition is tiered.
 func (d *LogDirs) HasTiers() bool { return len(d.tiers) > 0 }
 
@@ -79,7 +94,8 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 	dirs := kadm.DescribedLogDirs{}
 	for _, r := range response.Dirs {
 		dir := kadm.DescribedLogDir{Broker: broker, Dir: r.Dir, Topics: kadm.DescribedLogDirTopics{},
-			Err: kerr.ErrorForCode(r.ErrorCode), TotalBytes: r.TotalBytes, UsableBytes: r.UsableBytes}
+			Err: kerr.ErrorForCode(r.ErrorCode), TotalBytes: r.TotalBytes, UsableBytes: r.UsableBytes,
+			IsCordoned: r.IsCordoned}
 		for _, t := range r.Topics {
 			dir.Topics[t.Topic] = map[int32]kadm.DescribedLogDirPartition{}
 			for _, p := range t.Partitions {

@@ -133,6 +133,7 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	o.explainCordons(&layout)
 	m := &reassignment{reassignOptions: o, client: client, admin: adm, waiting: plan.moves,
 		sizes: layout.sizes}
 	m.inheritThrottle(ctx, layout.metadata.Topics.Names(), plan.resumed > 0)
@@ -174,16 +175,16 @@ func (o *reassignOptions) run(ctx context.Context) error {
 // fetchSizes returns the size of each replica. It tolerates a failed request to the broker being
 // drained, which may be down but not yet fenced.
 func fetchSizes(ctx context.Context, client *kgo.Client, drained kafka.BrokerID) (
-	replicaSizes, error) {
+	sizes replicaSizes, cordoned []int32, err error) {
 	dirs, err := admin.DescribeLogDirs(ctx, client, nil)
 	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
 		drained != kafka.NoBroker && dirs.DescribedAllLogDirs[int32(drained)] == nil {
 		err = nil
 	}
 	if err != nil {
-		return nil, clierr.Wrap("fetch replica sizes", err)
+		return nil, nil, clierr.Wrap("fetch replica sizes", err)
 	}
-	sizes := replicaSizes{}
+	sizes = replicaSizes{}
 	dirs.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(p kadm.DescribedLogDirPartition) {
 			name := fmt.Sprint(p.Topic, "-", p.Partition)
@@ -195,7 +196,7 @@ func fetchSizes(ctx context.Context, client *kgo.Client, drained kafka.BrokerID)
 			sizes[name] = s
 		})
 	})
-	return sizes, nil
+	return sizes, dirs.CordonedBrokers(), nil
 }
 
 func (o *reassignOptions) show(moves []balance.Move, sizes replicaSizes) error {

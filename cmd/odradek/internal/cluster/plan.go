@@ -24,6 +24,9 @@ type clusterLayout struct {
 	// metadata, which a broker may report from before the reassignment.
 	reassigning map[string]admin.Reassignment
 	sizes       replicaSizes
+	// cordoned lists the brokers without a directory for new replicas. The controller rejects every
+	// reassignment that names one, even for a replica that is already there.
+	cordoned []int32
 }
 
 // movePlan is the set of reassignments that balance or drain proposes.
@@ -52,7 +55,7 @@ func (o *reassignOptions) readLayout(ctx context.Context, client *kgo.Client, ad
 		return l, clierr.Wrap("fetch cluster metadata", err)
 	}
 	l.registered = admin.RegisteredBrokers(ctx, client).NodeIDs()
-	l.sizes, err = fetchSizes(ctx, client, o.drained)
+	l.sizes, l.cordoned, err = fetchSizes(ctx, client, o.drained)
 	return l, err
 }
 
@@ -70,12 +73,16 @@ func (o *reassignOptions) constraints(l *clusterLayout) (balance.Wishes, error) 
 		if b.Rack != nil {
 			n.Rack = *b.Rack
 		}
-		if n.ID != o.drained {
+		if n.ID != o.drained && !slices.Contains(l.cordoned, b.NodeID) {
 			constraints.Nodes = append(constraints.Nodes, n)
 		}
 	}
 	if len(constraints.Nodes) == 0 {
-		return constraints, &clierr.Error{Message: "no other broker is available to host the replicas"}
+		failure := &clierr.Error{Message: "no other broker is available to host the replicas"}
+		if len(l.cordoned) > 0 {
+			failure.Hint = "`odradek log-dirs` shows the cordoned directories"
+		}
+		return constraints, failure
 	}
 	return constraints, nil
 }
@@ -86,6 +93,9 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 		return plan, err
 	}
 	partitions, targets := l.partitions(), map[string][]kafka.BrokerID{}
+	if !constraints.Needed { // only a drain takes replicas off a cordoned broker
+		partitions = slices.DeleteFunc(partitions, l.isPinned)
+	}
 	for _, m := range balance.Plan(partitions, constraints) {
 		targets[fmt.Sprint(m.Topic, "-", m.Number)] = m.To
 	}
@@ -117,6 +127,25 @@ func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
 		}
 	}
 	return plan, nil
+}
+
+func (l *clusterLayout) isPinned(p balance.Partition) bool {
+	return slices.ContainsFunc(p.Replicas,
+		func(id kafka.BrokerID) bool { return slices.Contains(l.cordoned, int32(id)) })
+}
+
+// explainCordons reports how each cordoned broker limits the plan.
+func (o *reassignOptions) explainCordons(l *clusterLayout) {
+	effect := "its partitions are not balanced"
+	if o.drained != kafka.NoBroker {
+		effect = "a partition that moves also leaves it"
+	}
+	for _, id := range l.cordoned {
+		if id != int32(o.drained) {
+			fmt.Fprintf(o.Console.Err, "note: broker %d is cordoned: it gets no replicas, and %s\n", id,
+				effect)
+		}
+	}
 }
 
 // partitions returns the assignments that will result from the reassignments in flight.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -107,4 +108,28 @@ func TestResumedDrainShowsRemainingBytes(t *testing.T) {
 		sizes: layout.sizes}).report(console.NewStatus(c), 1)
 	clitest.ExpectText(t, out.String(), "a\t0\t1\t2\t700",
 		"0 of 1 partitions have moved, 700 B to copy")
+}
+
+// Broker 2 is cordoned, so no reassignment may name it.
+func TestPlansWithACordonedBroker(t *testing.T) {
+	partitions := kadm.PartitionDetails{}
+	for i, replicas := range [][]int32{{1, 2}, {2}, {1}, {1}} {
+		partitions[int32(i)] = kadm.PartitionDetail{Topic: "a", Partition: int32(i), Leader: replicas[0],
+			Replicas: replicas}
+	}
+	layout := &clusterLayout{cordoned: []int32{2}, registered: []int32{1, 2, 3, 4},
+		metadata: kadm.Metadata{Topics: kadm.TopicDetails{"a": {Topic: "a", Partitions: partitions}},
+			Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}, {NodeID: 4}}}}
+	for drained, want := range map[kafka.BrokerID]string{1: "023", 2: "01", kafka.NoBroker: "2"} {
+		plan, err := (&reassignOptions{drained: drained}).plan(layout)
+		moved := ""
+		for _, m := range plan.moves {
+			if moved += fmt.Sprint(m.Number); slices.Contains(m.To, 2) || len(m.To) != len(m.Replicas) {
+				t.Errorf("drain %d: %+v", drained, m)
+			}
+		}
+		if err != nil || moved != want {
+			t.Errorf("drain %d: moves partitions %s, want %s: %v", drained, moved, want, err)
+		}
+	}
 }

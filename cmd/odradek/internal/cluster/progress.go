@@ -51,7 +51,7 @@ func (r *reassignment) refreshSizes(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
 	defer cancel()
-	if sizes, err := fetchSizes(ctx, r.client, r.drained); err == nil {
+	if sizes, _, err := fetchSizes(ctx, r.client, r.drained); err == nil {
 		r.sizes = sizes
 	}
 	r.sizedAt = r.Console.Now()

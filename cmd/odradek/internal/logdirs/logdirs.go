@@ -2,6 +2,7 @@ package logdirs
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -27,7 +28,7 @@ names, show the size of each partition. A replica that is being moved also appea
 directory, as a future replica.
 
 Sizes are those on disk. For tiered topics, the table and --json add the size in remote storage,
-which is counted at each partition's leader.
+which is counted at each partition's leader. If a directory is cordoned, they also show which.
 
 Piped output is tab-separated: broker, directory, partitions, bytes, free bytes, total bytes, error.
 With --partitions: broker, directory, topic, partition, bytes, lag.`,
@@ -64,9 +65,12 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 				rows = partitionSizes(dirs)
 			}
 			if !*asJSON && !c.OutTerminal {
-				rows.Drop("incoming", "future", "remote size") // scripts rely on fixed piped columns
+				rows.Drop("incoming", "future", "remote size", "cordoned") // scripts rely on fixed columns
 			} else if !dirs.HasTiers() {
 				rows.Drop("remote size")
+			}
+			if !slices.ContainsFunc(dirs.Sorted(), func(d kadm.DescribedLogDir) bool { return d.IsCordoned }) {
+				rows.Drop("cordoned")
 			}
 			return c.Print(rows, *asJSON)
 		})
@@ -77,7 +81,7 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 func directorySizes(dirs *admin.LogDirs) *console.Table {
 	rows := &console.Table{
 		Columns: []string{"broker", "directory", "partitions", "incoming", "size", "remote size",
-			"free", "total", "error"},
+			"free", "total", "cordoned", "error"},
 		Empty: "no log directories",
 	}
 	for _, dir := range dirs.Sorted() {
@@ -96,7 +100,7 @@ func directorySizes(dirs *admin.LogDirs) *console.Table {
 			failed = clierr.Message(dir.Err)
 		}
 		rows.Add(dir.Broker, dir.Dir, held, incoming, units.ByteSize(dir.Size()), maybeSize(remote),
-			maybeSize(dir.UsableBytes), maybeSize(dir.TotalBytes), failed)
+			maybeSize(dir.UsableBytes), maybeSize(dir.TotalBytes), dir.IsCordoned, failed)
 	}
 	return rows
 }

@@ -24,7 +24,7 @@ const pollInterval = 250 * time.Millisecond
 
 const moveHelp = `Move replicas between the log directories of one broker while they are in use.
 Select them by topic, by partition, with --from, or with a combination. Without --to, each replica
-goes to the directory with the most free space.
+goes to the uncordoned directory with the most free space.
 
 The command prints the moves and waits for them. They continue if it is interrupted. To limit their
 rate, set replica.alter.log.dirs.io.max.bytes.per.second on the broker.

@@ -37,7 +37,7 @@ func (r *request) plan(dirs kadm.DescribedLogDirs) (moves []move, err error) {
 	}
 	free := map[string]int64{}
 	for _, d := range dirs {
-		if d.Err == nil && d.Dir != r.from {
+		if d.Err == nil && !d.IsCordoned && d.Dir != r.from {
 			free[d.Dir] = d.UsableBytes
 		}
 	}
@@ -53,9 +53,13 @@ func (r *request) plan(dirs kadm.DescribedLogDirs) (moves []move, err error) {
 		switch {
 		case to == "":
 			return nil, &clierr.Error{Message: "the broker has no other online log directory",
-				Hint: "add one to log.dirs, or move replicas to other brokers with `odradek cluster drain`"}
+				Hint: "add one to log.dirs or uncordon one, or move replicas to other brokers with " +
+					"`odradek cluster drain`"}
 		case to == p.Dir && !future.IsFuture:
 			continue
+		case dirs[to].IsCordoned:
+			return nil, &clierr.Error{Message: "the log directory " + to + " is cordoned",
+				Hint: "remove it from the broker's cordoned.log.dirs"}
 		case to == future.Dir:
 			free[to] -= p.Size - future.Size
 		case to != p.Dir:

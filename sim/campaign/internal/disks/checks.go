@@ -25,6 +25,7 @@ const (
 	ruleMove       = "D-MoveCompletes"
 	ruleIsolation  = "D-Isolation"
 	ruleFailover   = "D-Failover"
+	ruleCordon     = "D-Cordon"
 	ruleReturned   = "D-ReturnedCopy"
 )
 

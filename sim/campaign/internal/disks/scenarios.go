@@ -85,6 +85,10 @@ func (w *Workload) RunScenarios() {
 	if w.hangs.OneIn(2) && s.chooseTarget() {
 		s.hang()
 	}
+	if draw := chance.New(r.Shape.Seed, "cordon"); draw.OneIn(2) && s.chooseTarget() {
+		s.settle()
+		s.cordon()
+	}
 	s.owner.Close()
 	r.AwaitReplicas()
 }

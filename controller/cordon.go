@@ -1,0 +1,79 @@
+package controller
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+)
+
+// A broker reports the directories in its cordoned.log.dirs with each heartbeat, and the controller
+// records them in the registration. Only that broker knows the paths of its directories, so it
+// validates a new value before it forwards the request. Source: KIP-1066.
+
+// TracksCordons reports whether the metadata records the cordoned directories of each broker.
+func TracksCordons(img *image.Image) bool {
+	level, _ := img.Feature(MetadataVersionFeature)
+	return level >= cordonsFrom
+}
+
+// isCordoned reports whether a broker has no directory that accepts new replicas.
+func (v View) isCordoned(b *image.Broker) bool {
+	if b.ID == v.NodeID && v.Static != nil && !v.Layers().Clustered() { // it sends no heartbeats
+		cordons := v.Layers().Cordons()
+		return len(cordons) > 0 && !slices.Contains(cordons, false)
+	}
+	return len(b.LogDirs) > 0 && !slices.ContainsFunc(b.LogDirs,
+		func(dir record.UUID) bool { return !slices.Contains(b.CordonedLogDirs, dir) })
+}
+
+// CheckCordonRequest validates the directories that a client sets or appends to a broker's
+// cordoned.log.dirs. It runs on the node that received the request. Any node but that broker
+// accepts only directories that are cordoned already, so that a stopped broker can be uncordoned.
+func (v View) CheckCordonRequest(broker, value string) (code int16, message *string) {
+	if broker == strconv.Itoa(int(v.NodeID)) && v.Layers().Roles().Broker {
+		if err := v.Layers().CheckCordonedDirs(value); err != nil {
+			return faultf(kafka.ErrInvalidRequest, "%v", err).fields()
+		}
+		return 0, nil
+	}
+	current, _ := v.Image.Config(image.Resource{Type: record.BrokerResource, Name: broker}).
+		Get(config.CordonedLogDirs)
+	if added := withoutAll(cordonItems(value), cordonItems(current)); len(added) > 0 {
+		return faultf(kafka.ErrInvalidConfig, "When updating %s via controllers,  the new value must be"+
+			" a subset of the current configuration value.", config.CordonedLogDirs).fields()
+	}
+	return 0, nil
+}
+
+func cordonItems(value string) (items []string) {
+	for item := range strings.SplitSeq(value, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// checkCordon applies the rules for cordoned.log.dirs that do not depend on a broker's directories.
+func (a *alteration) checkCordon(change *record.ConfigRecord) *fault {
+	if change.Name != config.CordonedLogDirs {
+		return nil
+	}
+	if a.resource.Name == "" {
+		return faultf(kafka.ErrInvalidRequest, "Cannot update these configs at default cluster level,"+
+			" broker id must be specified: [%s]", change.Name)
+	}
+	if err := config.CheckCordonWildcard(*change.Value); err != nil {
+		return faultf(kafka.ErrInvalidRequest, "%v", err)
+	}
+	if !TracksCordons(a.view.Image) {
+		return faultf(kafka.ErrInvalidConfig, "The %s configuration value cannot be set because it"+
+			" requires metadata.version >= 4.3-IV0", change.Name)
+	}
+	return nil
+}
