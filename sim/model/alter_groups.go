@@ -99,10 +99,12 @@ func (k *Kafka) validateGroupSettings(group string, settings Settings) *apiError
 		return k.Broker.number("group." + name)
 	}
 	for _, name := range boundedGroupSettings() {
+		_, hasMin := config.Broker(boundName(name, "min"))
+		_, hasMax := config.Broker(boundName(name, "max"))
 		switch {
-		case name != config.GroupStreamsStandbyReplicas && value(name) < k.bound(name, "min"):
+		case hasMin && value(name) < k.bound(name, "min"):
 			return errorf(code, "%s must be greater than or equal to %s", name, boundName(name, "min"))
-		case value(name) > k.bound(name, "max"):
+		case hasMax && value(name) > k.bound(name, "max"):
 			return errorf(code, "%s must be less than or equal to %s", name, boundName(name, "max"))
 		}
 	}
@@ -128,7 +130,8 @@ func boundedGroupSettings() []string {
 		config.GroupShareDeliveryCountLimit, config.GroupShareRecordLocks,
 		config.GroupShareAssignmentIntervalMs, config.GroupStreamsHeartbeatIntervalMs,
 		config.GroupStreamsSessionTimeoutMs, config.GroupStreamsStandbyReplicas,
-		config.GroupStreamsAssignmentIntervalMs}
+		config.GroupStreamsAssignmentIntervalMs, config.GroupStreamsTaskOffsetIntervalMs,
+		config.GroupStreamsWarmupReplicas}
 }
 
 // validateDeadLetterName rejects a dead-letter topic name that does not start with "dlq.", the

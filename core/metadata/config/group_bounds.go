@@ -1,7 +1,7 @@
 package config
 
 // groupBounds maps group settings to the node settings that hold their lower and upper bounds, in
-// Kafka's order of validation. low is empty if there is no lower bound.
+// Kafka's order of validation. low or high is empty if there is no such bound.
 //
 //tidy:allow package-variable a read-only table
 var groupBounds = [...]struct{ name, low, high string }{
@@ -18,6 +18,8 @@ var groupBounds = [...]struct{ name, low, high string }{
 	{GroupStreamsSessionTimeoutMs, streamsMinSessionTimeoutMs, streamsMaxSessionTimeoutMs},
 	{GroupStreamsStandbyReplicas, "", streamsMaxStandbyReplicas},
 	{GroupStreamsAssignmentIntervalMs, streamsMinAssignmentIntervalMs, streamsMaxAssignmentIntervalMs},
+	{GroupStreamsTaskOffsetIntervalMs, streamsMinTaskOffsetIntervalMs, ""},
+	{GroupStreamsWarmupReplicas, "", streamsMaxWarmupReplicas},
 }
 
 // The relations between two settings, as error messages name them.
@@ -32,10 +34,10 @@ const (
 type constraint struct{ name, relation, other string }
 
 // checkConstraints returns an *InvalidValue for the first violated constraint. It skips a
-// constraint that names no second setting, which stands for a missing bound.
+// constraint that lacks a setting, which stands for a missing bound.
 func checkConstraints(constraints []constraint, valueOf func(name string) string) error {
 	for _, c := range constraints {
-		if c.other == "" {
+		if c.name == "" || c.other == "" {
 			continue
 		}
 		a, b := number(valueOf(c.name)), number(valueOf(c.other))
@@ -100,7 +102,9 @@ func (l Layers) groupNumber(group Overrides, name string) int64 {
 		if b.low != "" {
 			value = max(value, l.brokerNumber(b.low))
 		}
-		return min(value, l.brokerNumber(b.high))
+		if b.high != "" {
+			value = min(value, l.brokerNumber(b.high))
+		}
 	}
 	return value
 }

@@ -21,7 +21,7 @@ func TestShareAndStreamsSettingsAreClamped(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, share)
 	}
 	streams := config.StreamsGroupConfig{GroupConfig: membership, StandbyReplicas: 2,
-		InitialRebalanceDelayMs: 3000}
+		InitialRebalanceDelayMs: 3000, TaskOffsetIntervalMs: 60000, AcceptableRecoveryLag: 10000}
 	if got := layers.StreamsGroupConfig(group); got != streams {
 		t.Errorf("got %+v, want %+v", got, streams)
 	}

@@ -17,6 +17,12 @@ const (
 	StreamsInitialRebalanceDelayMs = "group.streams.initial.rebalance.delay.ms"
 	streamsMaxStandbyReplicas      = "group.streams.max.standby.replicas"
 	StreamsMaxSize                 = "group.streams.max.size"
+	streamsTaskOffsetIntervalMs    = "group.streams.task.offset.interval.ms"
+	streamsMinTaskOffsetIntervalMs = "group.streams.min.task.offset.interval.ms"
+	streamsAcceptableRecoveryLag   = "group.streams.acceptable.recovery.lag"
+	streamsWarmupReplicas          = "group.streams.num.warmup.replicas"
+	streamsMaxWarmupReplicas       = "group.streams.max.warmup.replicas"
+	streamsRackAwareTags           = "group.streams.rack.aware.assignment.tags"
 )
 
 // Names of a streams group's settings. Source: KIP-1071.
@@ -26,6 +32,11 @@ const (
 	GroupStreamsAssignmentIntervalMs    = "streams.assignment.interval.ms"
 	GroupStreamsStandbyReplicas         = "streams.num.standby.replicas"
 	GroupStreamsInitialRebalanceDelayMs = "streams.initial.rebalance.delay.ms"
+	GroupStreamsTaskOffsetIntervalMs    = "streams.task.offset.interval.ms"
+	GroupStreamsWarmupReplicas          = "streams.num.warmup.replicas"
+	groupStreamsAcceptableRecoveryLag   = "streams.acceptable.recovery.lag"
+	groupStreamsRackAwareTags           = "streams.rack.aware.assignment.tags"
+	groupStreamsAssignor                = "streams.assignor.name"
 )
 
 // StreamsSettings holds the node settings for streams groups that a group cannot override.
@@ -50,6 +61,10 @@ type StreamsGroupConfig struct {
 	GroupConfig
 	StandbyReplicas         int
 	InitialRebalanceDelayMs int64
+	TaskOffsetIntervalMs    int64
+	AcceptableRecoveryLag   int64
+	// RackAwareTags has the keys of the required client tags, separated by commas.
+	RackAwareTags string
 }
 
 // StreamsGroupConfig resolves a streams group's overrides, clamped to the node's bounds.
@@ -62,8 +77,13 @@ func (l Layers) StreamsGroupConfig(group Overrides) StreamsGroupConfig {
 		},
 		StandbyReplicas:         int(l.groupNumber(group, GroupStreamsStandbyReplicas)),
 		InitialRebalanceDelayMs: l.groupNumber(group, GroupStreamsInitialRebalanceDelayMs),
+		TaskOffsetIntervalMs:    l.groupNumber(group, GroupStreamsTaskOffsetIntervalMs),
+		AcceptableRecoveryLag:   l.groupNumber(group, groupStreamsAcceptableRecoveryLag),
+		RackAwareTags:           l.GroupValue(group, groupStreamsRackAwareTags),
 	}
 }
+
+const noWarmupTasks = " It has no effect on assignment: as in Kafka 4.4, there are no warm-up tasks."
 
 func streamsDefinitions() []Definition {
 	return []Definition{
@@ -106,6 +126,23 @@ func streamsDefinitions() []Definition {
 		{Name: StreamsMaxSize, Type: Int, Default: "2147483647", Importance: Medium,
 			check: least(1),
 			Doc:   "The maximum number of members in a streams group."},
+		{Name: streamsTaskOffsetIntervalMs, Type: Int, Default: "60000", Importance: Low,
+			check: least(1),
+			Doc:   "The default streams.task.offset.interval.ms for groups."},
+		{Name: streamsMinTaskOffsetIntervalMs, Type: Int, Default: "15000", Importance: Low,
+			check: least(1),
+			Doc:   "The minimum streams.task.offset.interval.ms that a group can set."},
+		{Name: streamsAcceptableRecoveryLag, Type: Long, Default: "10000", Importance: Low,
+			check: least(0),
+			Doc:   "The default streams.acceptable.recovery.lag for groups."},
+		{Name: streamsWarmupReplicas, Type: Int, Default: "2", Importance: Low, Inert: true,
+			check: least(0),
+			Doc:   "The default streams.num.warmup.replicas for groups." + noWarmupTasks},
+		{Name: streamsMaxWarmupReplicas, Type: Int, Default: "20", Importance: Low,
+			check: least(0),
+			Doc:   "The maximum streams.num.warmup.replicas that a group can set."},
+		{Name: streamsRackAwareTags, Type: List, Importance: Low,
+			Doc: "The default streams.rack.aware.assignment.tags for groups."},
 	}
 }
 
@@ -130,5 +167,25 @@ func streamsGroupDefinitions() []Definition {
 			check: least(0), Synonyms: synonymOf(StreamsInitialRebalanceDelayMs),
 			Doc: "The delay in milliseconds before the first assignment of an empty streams group," +
 				" which gives more members time to join."},
+		{Name: groupStreamsAssignor, Type: String, Default: "sticky", Importance: Medium,
+			check: either("sticky"),
+			Doc:   "The task assignor of a streams group. There is only one."},
+		{Name: groupStreamsRackAwareTags, Type: List, Importance: Low,
+			Synonyms: synonymOf(streamsRackAwareTags),
+			Doc: "The client tags that every member of a streams group should have. A member that" +
+				" lacks one gets the MISSING_CLIENT_TAGS status. As in Kafka 4.4, the sticky assignor" +
+				" does not place standbys by these tags."},
+		// The remaining settings are internal in Kafka 4.4, which lists them only if they are set.
+		{Name: GroupStreamsTaskOffsetIntervalMs, Type: Int, Default: "60000", Importance: Low,
+			check: least(1), Synonyms: synonymOf(streamsTaskOffsetIntervalMs), Extension: true,
+			Doc: "The interval in milliseconds at which members of a streams group report the" +
+				" changelog offsets of their local state."},
+		{Name: groupStreamsAcceptableRecoveryLag, Type: Long, Default: "10000", Importance: Low,
+			check: least(0), Synonyms: synonymOf(streamsAcceptableRecoveryLag), Extension: true,
+			Doc: "The changelog lag up to which a member of a streams group considers a warm-up" +
+				" task caught up. It is sent to the members." + noWarmupTasks},
+		{Name: GroupStreamsWarmupReplicas, Type: Int, Default: "2", Importance: Low, Inert: true,
+			check: least(0), Synonyms: synonymOf(streamsWarmupReplicas), Extension: true,
+			Doc: "The maximum number of warm-up tasks in a streams group." + noWarmupTasks},
 	}
 }

@@ -56,7 +56,7 @@ func (a *Asker) alterGroupSettings() kmsg.Request {
 // unknown setting.
 func (a *Asker) groupSetting() (name, value string) {
 	if !a.state.Broker.Apache && a.draw.OneIn(16) {
-		return oneOf(a.draw, []string{"share.unknown", "streams.num.warmup.replicas",
+		return oneOf(a.draw, []string{"share.unknown", "streams.unknown",
 			"session.timeout.ms", "consumer.unknown", ""}), "45000"
 	}
 	// Choose a consumer.* setting half of the time, because the model also checks how those settings
