@@ -56,6 +56,8 @@ var checks = [...]check{
 	wire.KeyDescribeShareGroupOffsets: typed((*Guard).describeShareGroupOffsets),
 	wire.KeyAlterShareGroupOffsets:    typed((*Guard).alterShareGroupOffsets),
 	wire.KeyDeleteShareGroupOffsets:   typed((*Guard).deleteShareGroupOffsets),
+
+	wire.KeyStreamsGroupTopologyDescriptionUpdate: typed((*Guard).streamsDescriptionUpdate),
 }
 
 func checkOf(key int16) check {

@@ -79,3 +79,23 @@ func TestEveryTopicOfATopologyIsAuthorized(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryTopicOfADescriptionIsAuthorized(t *testing.T) {
+	type description = kmsg.StreamsGroupDescribeResponseGroupTopologyDescription
+	source := kmsg.TopologyDescriptionNode{SourceTopics: []string{secret}}
+	with := func(nodes ...kmsg.TopologyDescriptionNode) description {
+		return description{Subtopologies: []kmsg.TopologyDescriptionSubtopology{{Nodes: nodes}}}
+	}
+	for _, d := range []description{with(source),
+		with(kmsg.TopologyDescriptionNode{SinkTopic: new(secret)}),
+		{GlobalStores: []kmsg.TopologyDescriptionGlobalStore{{Source: source}}}} {
+		q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}}
+		r := guardWith(allow(acl.Describe, acl.Group)).Answer(q, func() kmsg.Response {
+			return &kmsg.StreamsGroupDescribeResponse{
+				Groups: []kmsg.StreamsGroupDescribeResponseGroup{{Group: "g", TopologyDescription: &d}}}
+		}).(*kmsg.StreamsGroupDescribeResponse)
+		if g := r.Groups[0]; g.ErrorCode != topicDenied || g.TopologyDescription != nil {
+			t.Errorf("%+v: got %+v", d, g)
+		}
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"odradek/core/acl"
+	"odradek/core/coordinator/group"
+	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -15,15 +17,18 @@ func (g *Guard) streamsGroupHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) kmsg
 		return g.deniesAny(slices.Concat(s.SourceTopics, s.RepartitionSinkTopics),
 			slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics))
 	}
-	code := groupDenied
-	if g.group(q.Group) {
-		if q.Topology == nil || !slices.ContainsFunc(q.Topology.Subtopologies, hasHidden) {
-			return g.handle()
-		}
-		code = topicDenied
+	switch {
+	case !g.group(q.Group):
+		return denyGroups(q)
+	case q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasHidden):
+		return group.Refuse(q, kafka.ErrTopicAuthorizationFailed)
 	}
-	return &kmsg.StreamsGroupHeartbeatResponse{ErrorCode: code,
-		Status: []kmsg.StreamsGroupHeartbeatResponseStatus{}}
+	return g.handle()
+}
+
+func (g *Guard) streamsDescriptionUpdate(
+	q *kmsg.StreamsGroupTopologyDescriptionUpdateRequest) kmsg.Response {
+	return g.handleIfGroupAllowed(q, q.Group)
 }
 
 func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
@@ -35,7 +40,8 @@ func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.R
 	return amend(g, func(r *kmsg.StreamsGroupDescribeResponse) {
 		for i := range r.Groups {
 			group := &r.Groups[i]
-			if group.Topology != nil && slices.ContainsFunc(group.Topology.Subtopologies, hasHidden) {
+			if group.Topology != nil && slices.ContainsFunc(group.Topology.Subtopologies, hasHidden) ||
+				g.deniesDescription(group.TopologyDescription) {
 				*group = kmsg.StreamsGroupDescribeResponseGroup{Group: group.Group, ErrorCode: topicDenied,
 					AuthorizedOperations: operationsOmitted, ErrorMessage: kmsg.StringPtr(
 						"The described group uses topics that the client is not authorized to describe.")}
@@ -43,6 +49,23 @@ func (g *Guard) streamsGroupDescribe(q *kmsg.StreamsGroupDescribeRequest) kmsg.R
 			g.limitOperations(&group.AuthorizedOperations, acl.Group, group.Group)
 		}
 		r.Groups = append(denied.(*kmsg.StreamsGroupDescribeResponse).Groups, r.Groups...)
+	})
+}
+
+// deniesDescription reports whether a topology description names a topic that the caller may not
+// describe. Unlike the topology, it includes the output topics and those of global stores.
+func (g *Guard) deniesDescription(
+	d *kmsg.StreamsGroupDescribeResponseGroupTopologyDescription) bool {
+	if d == nil {
+		return false
+	}
+	hidden := func(n kmsg.TopologyDescriptionNode) bool {
+		return g.deniesAny(n.SourceTopics, nil) || n.SinkTopic != nil && g.deniesTopic(*n.SinkTopic)
+	}
+	return slices.ContainsFunc(d.Subtopologies, func(s kmsg.TopologyDescriptionSubtopology) bool {
+		return slices.ContainsFunc(s.Nodes, hidden)
+	}) || slices.ContainsFunc(d.GlobalStores, func(s kmsg.TopologyDescriptionGlobalStore) bool {
+		return hidden(s.Source)
 	})
 }
 

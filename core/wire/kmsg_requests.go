@@ -95,6 +95,8 @@ var requests = [...]func() kmsg.Request{
 	KeyAlterShareGroupOffsets:       empty[kmsg.AlterShareGroupOffsetsRequest],
 	KeyDeleteShareGroupOffsets:      empty[kmsg.DeleteShareGroupOffsetsRequest],
 	KeyUnregisterController:         empty[kmsg.UnregisterControllerRequest],
+
+	KeyStreamsGroupTopologyDescriptionUpdate: empty[kmsg.StreamsGroupTopologyDescriptionUpdateRequest],
 }
 
 // empty returns a zero request. Decoding sets the defaults.

@@ -161,7 +161,9 @@ var rights = [...]Rights{
 		Notes: "Checked for every topic of the topology. Creating its internal topics requires" +
 			" Create on them or on the cluster."},
 	KeyStreamsGroupDescribe: {Group: acl.Describe, Topic: acl.Describe,
-		Notes: "Checked for every topic of the topology."},
+		Notes: "Checked for every topic of the topology, and of its description if requested."},
+	KeyStreamsGroupTopologyDescriptionUpdate: {Group: acl.Read},
+
 	KeyDescribeShareGroupOffsets: {Group: acl.Describe, Topic: acl.Describe, Notes: omitted},
 	KeyAlterShareGroupOffsets:    {Group: acl.Read, Topic: acl.Read},
 	KeyDeleteShareGroupOffsets:   {Group: acl.Delete, Topic: acl.Read},

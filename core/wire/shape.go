@@ -399,7 +399,11 @@ var shapes = [...]shape{
 		orNull(structs(text(), text())), streamsOffsets(), streamsOffsets(), fixed(1),
 	},
 	KeyStreamsGroupDescribe: {
-		list(text()), fixed(1),
+		list(text()), fixed(1), since(1, fixed(1)),
+	},
+	KeyStreamsGroupTopologyDescriptionUpdate: {
+		text(), text(), fixed(4), inner(structs(text(), structs(streamsNode()...)),
+			structs(inner(streamsNode()...), inner(streamsNode()...))),
 	},
 	KeyDescribeShareGroupOffsets: {
 		structs(text(), orNull(structs(text(), list(fixed(4))))),
@@ -413,6 +417,10 @@ var shapes = [...]shape{
 }
 
 func streamsTopics() field { return structs(text(), fixed(4), fixed(2), structs(text(), text())) }
+
+func streamsNode() shape {
+	return shape{text(), fixed(1), list(text()), text(), list(text()), list(text())}
+}
 
 func streamsTasks() field { return orNull(structs(text(), list(fixed(4)))) }
 

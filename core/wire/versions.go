@@ -405,12 +405,16 @@ var apis = [...]API{
 			" (KIP-1226).",
 	},
 	KeyStreamsGroupHeartbeat: {
-		Name: "StreamsGroupHeartbeat", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-1071.",
+		Name: "StreamsGroupHeartbeat", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-1071; v1 requests the topology description (KIP-1331).",
 	},
 	KeyStreamsGroupDescribe: {
-		Name: "StreamsGroupDescribe", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
-		Notes: "KIP-1071.",
+		Name: "StreamsGroupDescribe", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-1071; v1 topology description (KIP-1331) and assignor (KIP-1357).",
+	},
+	KeyStreamsGroupTopologyDescriptionUpdate: {
+		Name: "StreamsGroupTopologyDescriptionUpdate", Min: 0, Max: 0, ServedFrom: 0, FlexibleFrom: 0,
+		Notes: "KIP-1331. Needs no plugin: the coordinator keeps the description in memory.",
 	},
 	KeyDescribeShareGroupOffsets: {
 		Name: "DescribeShareGroupOffsets", Min: 0, Max: 1, ServedFrom: 0, FlexibleFrom: 0,

@@ -15,7 +15,8 @@ import (
 // coordinator rejects a share group that still has state with COORDINATOR_NOT_AVAILABLE. A second
 // pass deletes that state and then the group.
 //
-// Version 3 adds an error message (KIP-1331).
+// Version 3 adds an error message (KIP-1331). Kafka sets it, with GROUP_DELETION_FAILED, if its
+// plugin cannot delete a topology description. Here the description is part of the group.
 func (h *Handler) deleteGroups(t *task.Task, q *session.Request, body *kmsg.DeleteGroupsRequest,
 ) kmsg.Response {
 	names, _ := coordination.Distinct(body.Groups)

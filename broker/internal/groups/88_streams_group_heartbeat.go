@@ -18,7 +18,10 @@ import (
 // A member uses it to join with its topology, stay alive, report its tasks and leave. The broker
 // creates the topology's missing internal topics in the background.
 //
-// As in Kafka 4.3, it rejects static members, warm-up tasks, source patterns and topology updates.
+// As in Kafka 4.4, it assigns no warm-up tasks, and rejects source patterns and topology updates.
+//
+// Version 1 adds the request for a topology description (KIP-1331), a 64-bit recovery lag and the
+// MISSING_CLIENT_TAGS status.
 func (h *Handler) streamsGroupHeartbeat(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupHeartbeatRequest) kmsg.Response {
 	if !h.View(h.Image).StreamsGroupsEnabled() {
@@ -83,6 +86,9 @@ func (h *Handler) streamsSettings(name string) streams.Settings {
 			AssignmentInterval:    kafka.Milliseconds(effective.AssignmentIntervalMs),
 			StandbyReplicas:       effective.StandbyReplicas,
 			MaxSize:               h.Node.Streams.MaxSize,
+			TaskOffsetInterval:    kafka.Milliseconds(effective.TaskOffsetIntervalMs),
+			AcceptableRecoveryLag: effective.AcceptableRecoveryLag,
+			RackAwareTags:         effective.RackAwareTags,
 		}
 	})
 }

@@ -12,6 +12,8 @@ import (
 
 // StreamsGroupDescribe (key 89) returns the state, topology and members of streams groups, with
 // current and target assignments (KIP-1071). It ignores duplicates.
+//
+// Version 1 adds the topology description (KIP-1331) and the assignor's name (KIP-1357).
 func (h *Handler) streamsGroupDescribe(t *task.Task, q *session.Request,
 	body *kmsg.StreamsGroupDescribeRequest) kmsg.Response {
 	if !h.View(h.Image).StreamsGroupsEnabled() {

@@ -96,6 +96,7 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, h.deleteShareGroupOffsets)
 	session.Route(routes, h.streamsGroupHeartbeat)
 	session.Route(routes, h.streamsGroupDescribe)
+	session.Route(routes, h.streamsDescriptionUpdate)
 }
 
 // Receive handles a message from another shard and reports whether it was for this package.

@@ -104,8 +104,8 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 // The APIs are JoinGroup (0-9), SyncGroup (0-5), Heartbeat (0-4), LeaveGroup (0-5), OffsetCommit
 // (2-10), TxnOffsetCommit (0-6), OffsetFetch (1-10), DescribeGroups (0-6), ListGroups (0-5),
 // DeleteGroups (0-3), OffsetDelete (0), ConsumerGroupHeartbeat (0-1), ConsumerGroupDescribe (0-1),
-// ShareGroupHeartbeat (1), ShareGroupDescribe (1), StreamsGroupHeartbeat (0) and
-// StreamsGroupDescribe (0).
+// ShareGroupHeartbeat (1), ShareGroupDescribe (1), StreamsGroupHeartbeat (0-1),
+// StreamsGroupDescribe (0-1) and StreamsGroupTopologyDescriptionUpdate (0).
 func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Request) (
 	d coordinator.Decision, taken int) {
 	assert.That(c.loaded, "the coordinator is loaded before it is used")
@@ -161,6 +161,8 @@ func (c *Coordinator) handle(s *Step, q kmsg.Request) {
 		c.streamsGroupHeartbeat(s, q)
 	case *kmsg.StreamsGroupDescribeRequest:
 		c.streamsGroupDescribe(s, q)
+	case *kmsg.StreamsGroupTopologyDescriptionUpdateRequest:
+		c.streamsDescriptionUpdate(s, q)
 	default:
 		assert.Unreachable("the group coordinator receives only group requests")
 	}

@@ -58,6 +58,8 @@ func errorResponse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 		return (&streams.Rejection{Code: code}).Response()
 	case *kmsg.StreamsGroupDescribeRequest:
 		return streamsDescribeError(q, code)
+	case *kmsg.StreamsGroupTopologyDescriptionUpdateRequest:
+		return (&streams.Rejection{Code: code}).UpdateResponse()
 	}
 	return topLevelError(q, code)
 }

@@ -12,6 +12,9 @@ func (c *Coordinator) streamsGroupDescribe(s *Step, q *kmsg.StreamsGroupDescribe
 		described := kmsg.NewStreamsGroupDescribeResponseGroup()
 		if g, ok := c.streams(id); ok {
 			described = g.Describe(streamsTopics{s.Topics, &c.hashes})
+			if q.IncludeTopologyDescription {
+				g.AddDescription(&described)
+			}
 			if q.IncludeAuthorizedOperations {
 				described.AuthorizedOperations = groupOperations
 			}

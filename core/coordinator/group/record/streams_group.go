@@ -56,6 +56,9 @@ type StreamsGroupMetadataValue struct {
 	// ValidatedTopologyEpoch is -1 while topics are missing or incorrectly partitioned.
 	ValidatedTopologyEpoch int32
 	LastAssignmentConfigs  []KeyValue
+	// StoredDescriptionTopologyEpoch and FailedDescriptionTopologyEpoch are the topology epochs whose
+	// descriptions Kafka's plugin has stored and rejected (KIP-1331). They are nil if absent.
+	StoredDescriptionTopologyEpoch, FailedDescriptionTopologyEpoch *int32 `json:",omitempty"`
 }
 
 // AppendKey implements Record.
@@ -89,7 +92,18 @@ func (v *StreamsGroupMetadataValue) fields(c *schema.Coder, _ int16) {
 	schema.Int64(c, &v.MetadataHash)
 	c.Tags(schema.Tag(0, v.ValidatedTopologyEpoch != -1, &v.ValidatedTopologyEpoch, schema.Int32),
 		schema.Tag(1, v.LastAssignmentConfigs != nil, &v.LastAssignmentConfigs,
-			func(c *schema.Coder, pairs *[]KeyValue) { schema.NullableArray(c, pairs, 3, keyValue) }))
+			func(c *schema.Coder, pairs *[]KeyValue) { schema.NullableArray(c, pairs, 3, keyValue) }),
+		optionalInt32(2, &v.StoredDescriptionTopologyEpoch),
+		optionalInt32(3, &v.FailedDescriptionTopologyEpoch))
+}
+
+func optionalInt32(tag int, value **int32) schema.Tagged {
+	return schema.Tag(tag, *value != nil, value, func(c *schema.Coder, value **int32) {
+		if *value == nil {
+			*value = new(int32)
+		}
+		schema.Int32(c, *value)
+	})
 }
 
 // KeyValue is an assignment setting or a client tag.

@@ -58,10 +58,16 @@ func (g *Group) change(id string, edit func(*member)) {
 		return
 	}
 	g.members.Delete(id)
-	g.timers.remove(id)
+	g.forget(id)
 	if g.Empty() {
 		g.shutdownBy = ""
 	}
+}
+
+// forget drops the in-memory state of a member that is not in the group.
+func (g *Group) forget(id string) {
+	g.timers.remove(id)
+	delete(g.progress, id)
 }
 
 func decodeCurrent(v *record.StreamsGroupCurrentMemberAssignmentValue) current {
@@ -83,7 +89,7 @@ func decodeCurrent(v *record.StreamsGroupCurrentMemberAssignmentValue) current {
 	return c
 }
 
-// decodeTasks ignores warm-up tasks, which Kafka 4.3 never assigns.
+// decodeTasks ignores warm-up tasks, which Kafka 4.4 never assigns.
 func decodeTasks(stored record.Tasks) tasks.Assignment {
 	decode := func(list []record.TaskIDs) tasks.Set {
 		var ids []tasks.ID

@@ -15,10 +15,10 @@ type (
 )
 
 // addEndpoints adds the routing table for interactive queries if the sender's copy is outdated.
+// changed is set if this heartbeat changes the table.
 func (s *step) addEndpoints(response *kmsg.StreamsGroupHeartbeatResponse,
-	q *kmsg.StreamsGroupHeartbeatRequest, sender *member, reassigned bool) {
+	q *kmsg.StreamsGroupHeartbeatRequest, sender *member, changed bool) {
 	g := s.g
-	changed := reassigned && sender.metadata.UserEndpoint != nil
 	if changed && g.Exists() { // no increase for the join that creates the group
 		g.endpointEpoch++
 	}
@@ -28,7 +28,7 @@ func (s *step) addEndpoints(response *kmsg.StreamsGroupHeartbeatResponse,
 	}
 	table := []endpointPartitions{}
 	for id, m := range g.members.Entries() {
-		if id != sender.id {
+		if id != sender.id && id != s.replaced {
 			table = s.appendEndpoint(table, m)
 		}
 	}

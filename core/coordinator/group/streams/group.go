@@ -23,6 +23,9 @@ type Group struct {
 	owners   owners
 	timers   timers
 	resolved resolved
+	// progress has the task offsets that each member has reported.
+	progress    map[string]progress
+	description description
 	// shutdownBy is the ID of the first member that requested an application shutdown. It is cleared
 	// when the group becomes empty.
 	shutdownBy string
@@ -37,7 +40,7 @@ const initialEpoch kafka.MemberEpoch = 1
 // New returns a group without records.
 func New(id string) *Group {
 	return &Group{id: id, members: order.NewMap[string, *member](cmp.Compare[string]),
-		owners: newOwners(), timers: newTimers()}
+		owners: newOwners(), timers: newTimers(), progress: map[string]progress{}}
 }
 
 // ID returns the group ID.

@@ -18,6 +18,8 @@ type step struct {
 	g *Group
 	resolved
 	records []record.Record
+	// replaced is the former member ID of a static member that rejoins under a new one, or "".
+	replaced string
 }
 
 func (s *step) write(records ...record.Record) { s.records = append(s.records, records...) }
@@ -28,7 +30,7 @@ func (g *Group) Heartbeat(c *Call,
 	q *kmsg.StreamsGroupHeartbeatRequest) ([]record.Record, kmsg.Response) {
 	s := &step{Call: c, g: g}
 	handle := s.heartbeat
-	if kafka.MemberEpoch(q.MemberEpoch) == kafka.LeaveEpoch {
+	if kafka.MemberEpoch(q.MemberEpoch) < kafka.JoinEpoch {
 		handle = s.leave
 	}
 	response, rejection := handle(q)
@@ -55,7 +57,10 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 	}
 	m := before.updated(s.Client, q)
 	changed := !m.hasMetadata || !sameValue(g.metadataRecord(before), g.metadataRecord(m))
-	if changed {
+	if s.replaced != "" {
+		s.write(g.memberTombstones(s.replaced)...)
+		s.write(g.metadataRecord(m), g.targetRecord(m.id, m.target))
+	} else if changed {
 		s.write(g.metadataRecord(m))
 	}
 	if r := s.useTopology(q); r != nil {
@@ -65,7 +70,8 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 		return nil, r
 	}
 
-	epoch := s.updateEpoch(changed)
+	g.recordProgress(q)
+	epoch := s.updateEpoch(changed && (q.InstanceID == nil || m.affectsAssignment(before)))
 	if g.Empty() {
 		g.timers.startInitialDelay(s.Call)
 	}
@@ -84,6 +90,9 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 	response := newResponse()
 	response.MemberID, response.MemberEpoch = m.id, int32(m.epoch)
 	response.HeartbeatIntervalMillis = int32(s.Settings.HeartbeatInterval.Milliseconds())
+	response.TaskOffsetIntervalMillis = int32(s.Settings.TaskOffsetInterval.Milliseconds())
+	response.AcceptableRecoveryLag = s.Settings.AcceptableRecoveryLag
+	response.TopologyDescriptionRequired = s.solicitDescription(q, m)
 	s.addStatus(response, q, m, delay)
 	reassigned := q.Topology != nil || !m.assigned.Equal(before.assigned)
 	// If the reported tasks differ from the assigned ones, the member may have missed a response.
@@ -91,7 +100,8 @@ func (s *step) heartbeat(q *kmsg.StreamsGroupHeartbeatRequest) (
 		response.ActiveTasks, response.StandbyTasks = m.assigned.Active.Wire(), m.assigned.Standby.Wire()
 		response.WarmupTasks = []kmsg.TaskIDs{}
 	}
-	s.addEndpoints(response, q, m, reassigned)
+	s.addEndpoints(response, q, m,
+		m.endpoint() != before.endpoint() || reassigned && m.metadata.UserEndpoint != nil)
 	return response, nil
 }
 
@@ -131,7 +141,7 @@ func (s *step) checkTasks(m *member, q *kmsg.StreamsGroupHeartbeatRequest) *Reje
 	if !s.layout.Ready() {
 		return nil
 	}
-	for _, entry := range slices.Concat(q.ActiveTasks, q.StandbyTasks) {
+	for _, entry := range slices.Concat(q.ActiveTasks, q.StandbyTasks, q.WarmupTasks) {
 		count, found := s.layout.TaskCounts[entry.SubtopologyID]
 		if !found {
 			return unknownSubtopology(entry.SubtopologyID)

@@ -144,7 +144,7 @@ func (m *model) check() {
 		}
 		running := c.owned.Plus(c.assigned)
 		hold("the group", running.Active)
-		hold("process "+c.id[:1], slices.Concat(running.Active, running.Standby))
+		hold("process "+c.id[:1], tasks.NewSet(slices.Concat(running.Active, running.Standby)))
 	}
 	if d := m.describe(); d.State == "Empty" && d.Epoch != d.AssignmentEpoch {
 		m.t.Fatalf("the empty group has epoch %d and assignment epoch %d", d.Epoch, d.AssignmentEpoch)

@@ -57,3 +57,35 @@ func TestLargestTopology(t *testing.T) {
 		t.Errorf("%d tasks are assigned in %d bytes", len(c.assigned.Active), size)
 	}
 }
+
+func TestDescriptionsHaveBoundedMemory(t *testing.T) {
+	const failed = kafka.ErrStreamsTopologyDescriptionUpdateFailed
+	w, large := newWorld(t), strings.Repeat("x", 1<<20-1000)
+	w.topology.Subtopologies = parseTopology("in")
+	beat := func(group string, epoch int32) {
+		q := w.request(&client{id: "a", epoch: epoch})
+		q.Group = group
+		w.call(q)
+	}
+	push := func(group, processor string, want kafka.ErrorCode) {
+		t.Helper()
+		if got := w.push(group, "a", processor); got != want {
+			t.Fatalf("group %s: got %v, want %v", group, got, want)
+		}
+	}
+	for _, group := range []string{"1", "2", "3", "4"} {
+		beat(group, 0)
+		push(group, large, kafka.None)
+	}
+	push("4", large, kafka.None) // a replacement needs no additional memory
+	beat("5", 0)
+	push("5", large, failed)
+	beat("2", -1)
+	push("5", large, kafka.None)
+	push("1", large+large, failed)
+	for group, stored := range map[string]bool{"1": false, "2": false, "3": true, "5": true} {
+		if got := w.description(group) == large; got != stored {
+			t.Errorf("group %s: stored is %v, want %v", group, got, stored)
+		}
+	}
+}

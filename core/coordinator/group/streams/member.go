@@ -2,6 +2,7 @@ package streams
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -52,7 +53,18 @@ func (c *current) reconciledTo(epoch kafka.MemberEpoch) bool {
 	return c.state == stable && c.epoch == epoch
 }
 
-func (c *current) assignedAt(id tasks.ID) kafka.MemberEpoch { return cmp.Or(c.since[id], c.epoch) }
+func (c *current) assignedAt(id tasks.ID) kafka.MemberEpoch {
+	if epoch, found := c.since[id]; found {
+		return epoch
+	}
+	return c.epoch
+}
+
+// covers reports whether all owned tasks are still assigned. A standby may have become active.
+func (c *current) covers(owned *tasks.Assignment) bool {
+	extra := owned.Minus(c.assigned)
+	return len(extra.Active) == 0 && len(extra.Standby.Without(c.assigned.Active.Has)) == 0
+}
 
 func (c *current) equal(other *current) bool {
 	return c.epoch == other.epoch && c.previousEpoch == other.previousEpoch &&
@@ -60,16 +72,17 @@ func (c *current) equal(other *current) bool {
 }
 
 // updated returns a copy of the member with the metadata from a heartbeat. A null field in the
-// request leaves the old value unchanged.
+// request leaves the old value unchanged, except for the endpoint in a join.
 func (m *member) updated(from coordinator.Client, q *kmsg.StreamsGroupHeartbeatRequest) *member {
 	next := *m
 	v := &next.metadata
 	v.ClientID, v.ClientHost, v.RackID = from.ID, from.Host, cmp.Or(q.RackID, v.RackID)
+	v.InstanceID = cmp.Or(q.InstanceID, v.InstanceID)
 	if q.RebalanceTimeoutMillis != -1 {
 		v.RebalanceTimeoutMs = q.RebalanceTimeoutMillis
 	}
 	if q.Topology != nil {
-		v.TopologyEpoch = q.Topology.Epoch
+		v.TopologyEpoch, v.UserEndpoint = q.Topology.Epoch, nil
 	}
 	if q.ProcessID != nil {
 		v.ProcessID = *q.ProcessID
@@ -86,3 +99,15 @@ func (m *member) updated(from coordinator.Client, q *kmsg.StreamsGroupHeartbeatR
 	}
 	return &next
 }
+
+// affectsAssignment reports whether an assignor could notice the change of a member's metadata.
+// Other changes, such as a new host, let a static member restart without a rebalance.
+func (m *member) affectsAssignment(before *member) bool {
+	a, b := &m.metadata, &before.metadata
+	return !before.hasMetadata || a.TopologyEpoch != b.TopologyEpoch || a.ProcessID != b.ProcessID ||
+		orZero(a.RackID) != orZero(b.RackID) || !slices.Equal(a.ClientTags, b.ClientTags)
+}
+
+func (m *member) endpoint() record.Endpoint { return orZero(m.metadata.UserEndpoint) }
+
+func orZero[T any](p *T) T { return *cmp.Or(p, new(T)) }

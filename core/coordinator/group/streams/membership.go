@@ -12,6 +12,15 @@ import (
 func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 	owned *tasks.Assignment) (*member, *Rejection) {
 	epoch := kafka.MemberEpoch(q.MemberEpoch)
+	if q.InstanceID != nil {
+		holder, r := s.g.staticMember(q)
+		switch {
+		case epoch == kafka.JoinEpoch && holder != nil:
+			return s.rejoinStatic(holder, q)
+		case epoch != kafka.JoinEpoch && r != nil:
+			return nil, r
+		}
+	}
 	m, found := s.g.members.Get(q.MemberID)
 	switch {
 	case found && epoch == kafka.JoinEpoch:
@@ -19,7 +28,7 @@ func (s *step) admit(q *kmsg.StreamsGroupHeartbeatRequest,
 	case found:
 		return m, s.checkEpoch(m, epoch, owned)
 	case epoch != kafka.JoinEpoch:
-		return nil, unknownMember(q)
+		return nil, s.g.unknownMember(q.MemberID)
 	case s.g.members.Len() >= s.Settings.MaxSize:
 		return nil, reject(kafka.ErrGroupMaxSizeReached,
 			"The streams group has reached its maximum capacity of %d members.", s.Settings.MaxSize)
@@ -37,28 +46,37 @@ func (s *step) checkEpoch(m *member, epoch kafka.MemberEpoch, owned *tasks.Assig
 		// The member's state is unknown (a newer broker version wrote it), or records are missing.
 		return reject(kafka.ErrFencedMemberEpoch, "The streams group member is in a unknown state. "+
 			"The member must abandon all its tasks and rejoin.")
-	case epoch == m.epoch, epoch == m.previousEpoch && owned != nil && owned.Minus(m.assigned).Empty():
-		return nil
 	case epoch > m.epoch:
 		relation = "greater"
+	case epoch == m.epoch, epoch == m.previousEpoch && owned != nil && m.covers(owned):
+		return nil
 	}
 	return reject(kafka.ErrFencedMemberEpoch, "The streams group member has a %s member epoch (%d) "+
 		"than the one known by the group coordinator (%d). The member must abandon all its "+
 		"partitions and rejoin.", relation, epoch, m.epoch)
 }
 
-func unknownMember(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
-	return reject(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", q.MemberID,
-		q.Group)
+func (g *Group) unknownMember(id string) *Rejection {
+	return reject(kafka.ErrUnknownMemberID, "Member %s is not a member of group %s.", id, g.id)
 }
 
 func (s *step) leave(q *kmsg.StreamsGroupHeartbeatRequest) (
 	*kmsg.StreamsGroupHeartbeatResponse, *Rejection) {
-	if !s.g.members.Has(q.MemberID) {
-		return nil, unknownMember(q)
+	if q.InstanceID != nil {
+		if _, r := s.g.staticMember(q); r != nil {
+			return nil, r
+		}
 	}
-	s.write(s.g.memberTombstones(q.MemberID)...)
-	s.write(s.g.epochAfterRemoving(1)...)
+	m, found := s.g.members.Get(q.MemberID)
+	switch {
+	case !found:
+		return nil, s.g.unknownMember(q.MemberID)
+	case kafka.MemberEpoch(q.MemberEpoch) == kafka.StaticLeaveEpoch:
+		s.write(s.g.currentRecord(m.suspended()))
+	default:
+		s.write(s.g.memberTombstones(m.id)...)
+		s.write(s.g.epochAfterRemoving(1)...)
+	}
 	response := newResponse()
 	response.MemberID, response.MemberEpoch = q.MemberID, q.MemberEpoch
 	return response, nil

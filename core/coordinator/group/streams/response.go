@@ -3,9 +3,12 @@ package streams
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/streams/internal/topology"
 )
 
@@ -14,6 +17,7 @@ const (
 	staleTopology       topology.Status = 0
 	shutdownApplication topology.Status = 4
 	assignmentDelayed   topology.Status = 5
+	missingClientTags   topology.Status = 6
 )
 
 // MissingTopics is a heartbeat response with the internal topics that the broker must create on the
@@ -59,4 +63,21 @@ func (s *step) addStatus(response *kmsg.StreamsGroupHeartbeatResponse,
 		add(shutdownApplication, "Streams group member %s encountered a fatal error and requested "+
 			"a shutdown for the entire application.", cmp.Or(s.g.shutdownBy, m.id))
 	}
+	// A client that sends version 0 fails on this status.
+	if missing := m.missingTags(s.Settings.RackAwareTags); missing != nil && q.Version >= 1 {
+		add(missingClientTags, "Missing required client tags for rack-aware standby assignment: [%s]."+
+			" Configure them via 'client.tag.<tagKey>' in your Streams config.",
+			strings.Join(missing, ", "))
+	}
+}
+
+// missingTags returns the keys in a comma-separated list for which the member has no client tag.
+func (m *member) missingTags(required string) (missing []string) {
+	for key := range strings.SplitSeq(required, ",") {
+		matches := func(tag record.KeyValue) bool { return tag.Key == key }
+		if key != "" && !slices.ContainsFunc(m.metadata.ClientTags, matches) {
+			missing = append(missing, key)
+		}
+	}
+	return missing
 }

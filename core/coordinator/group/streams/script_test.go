@@ -43,6 +43,8 @@ func (s *scenario) run(c *script.Command) {
 		s.topology.Subtopologies = parseTopology(c.Rest()...)
 	case "standbys":
 		s.settings.StandbyReplicas = c.Int(0)
+	case "required-tags":
+		s.settings.RackAwareTags = c.Arg(0)
 	case "max-size":
 		s.settings.MaxSize = c.Int(0)
 	case "initial-delay":
@@ -62,12 +64,11 @@ func (s *scenario) run(c *script.Command) {
 		c.Printf("%v", s.commit(strings.Trim(c.Arg(0), "-"), int32(c.Int(1)), c.Arg(2),
 			int32(c.Int(3)), c.Name != "commit"))
 	case "describe":
-		d := s.describe()
-		c.Printf("%s, epoch %d, assignment epoch %d", d.State, d.Epoch, d.AssignmentEpoch)
-		for _, m := range d.Members {
-			c.Printf("%s: epoch %d, target %s", m.MemberID, m.MemberEpoch,
-				formatTasks(m.TargetAssignment.ActiveTasks, m.TargetAssignment.StandbyTasks))
-		}
+		printGroup(c, s.describe())
+	case "push": // MEMBER PROCESSOR
+		c.Printf("%v", s.push("g", c.Arg(0), c.Arg(1)))
+	case "description":
+		c.Printf("%s", s.description("g"))
 	case "list":
 		r := s.call(&kmsg.ListGroupsRequest{StatesFilter: c.Rest()}).(*kmsg.ListGroupsResponse)
 		for _, g := range r.Groups {
@@ -79,6 +80,17 @@ func (s *scenario) run(c *script.Command) {
 		}
 	default:
 		c.Printf("%v", kafka.ErrorCode(s.otherAPI(c)))
+	}
+}
+
+func printGroup(c *script.Command, d kmsg.StreamsGroupDescribeResponseGroup) {
+	c.Printf("%s, epoch %d, assignment epoch %d", d.State, d.Epoch, d.AssignmentEpoch)
+	for _, m := range d.Members {
+		c.Printf("%s: epoch %d, target %s", m.MemberID, m.MemberEpoch,
+			formatTasks(m.TargetAssignment.ActiveTasks, m.TargetAssignment.StandbyTasks))
+		for _, o := range m.TaskOffsets {
+			c.Printf("%s: %s_%d at offset %d", m.MemberID, o.SubtopologyID, o.Partition, o.Offset)
+		}
 	}
 }
 
@@ -132,6 +144,9 @@ func (s *scenario) beat(c *script.Command) {
 	} else {
 		c.Printf("epoch %d, %s", r.MemberEpoch, formatTasks(r.ActiveTasks, r.StandbyTasks))
 	}
+	if r.TopologyDescriptionRequired {
+		c.Printf("description required")
+	}
 	for _, status := range r.Status {
 		c.Printf("status %d: %s", status.StatusCode, status.StatusDetail)
 	}
@@ -149,6 +164,9 @@ func applyOptions(q *heartbeat, c *script.Command) {
 	if c.Has("leave") {
 		q.MemberEpoch, q.Topology = -1, nil
 	}
+	if c.Has("v1") {
+		q.Version = 1
+	}
 	if c.Has("shutdown") {
 		q.ShutdownApplication = true
 	}
@@ -164,6 +182,10 @@ func applyOptions(q *heartbeat, c *script.Command) {
 			q.InstanceID = &value
 		case "tag":
 			q.ClientTags = append(q.ClientTags, kmsg.StreamsGroupHeartbeatRequestClientTag{Key: value})
+		case "state": // PARTITION:OFFSET in subtopology 0
+			partition, offset, _ := strings.Cut(value, ":")
+			q.TaskOffsets = append(q.TaskOffsets, kmsg.TaskOffset{SubtopologyID: "0",
+				Partition: int32(c.ParseInt(partition)), Offset: int64(c.ParseInt(offset))})
 		case "owns":
 			id, partition, _ := strings.Cut(value, "_")
 			q.ActiveTasks = tasks.Set{{Subtopology: id, Partition: int32(c.ParseInt(partition))}}.Wire()

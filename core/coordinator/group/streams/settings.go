@@ -17,12 +17,18 @@ type Settings struct {
 	AssignmentInterval time.Duration
 	StandbyReplicas    int
 	MaxSize            int
+	// TaskOffsetInterval and AcceptableRecoveryLag are passed on to the members.
+	TaskOffsetInterval    time.Duration
+	AcceptableRecoveryLag int64
+	// RackAwareTags has the client tags that every member should have, separated by commas.
+	RackAwareTags string
 }
 
 // DefaultSettings returns Kafka's defaults.
 func DefaultSettings() Settings {
 	return Settings{SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second,
-		InitialRebalanceDelay: 3 * time.Second, AssignmentInterval: time.Second, MaxSize: math.MaxInt32}
+		InitialRebalanceDelay: 3 * time.Second, AssignmentInterval: time.Second, MaxSize: math.MaxInt32,
+		TaskOffsetInterval: time.Minute, AcceptableRecoveryLag: 10_000}
 }
 
 // Topics is an immutable view of the cluster's topics.

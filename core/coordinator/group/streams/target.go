@@ -13,9 +13,14 @@ import (
 // value.
 func (s *step) currentInputs() (present record.StreamsGroupMetadataValue, changed bool) {
 	recorded := s.g.inputs()
-	present = record.StreamsGroupMetadataValue{Epoch: recorded.Epoch, MetadataHash: s.hash,
-		ValidatedTopologyEpoch: -1, LastAssignmentConfigs: []record.KeyValue{
-			{Key: "num.standby.replicas", Value: strconv.Itoa(s.Settings.StandbyReplicas)}}}
+	present = recorded // keeps the description epochs, with which Kafka cleans up its plugin
+	present.MetadataHash, present.ValidatedTopologyEpoch = s.hash, -1
+	present.LastAssignmentConfigs = []record.KeyValue{
+		{Key: "num.standby.replicas", Value: strconv.Itoa(s.Settings.StandbyReplicas)}}
+	if tags := s.Settings.RackAwareTags; tags != "" {
+		present.LastAssignmentConfigs = append(present.LastAssignmentConfigs,
+			record.KeyValue{Key: "rack.aware.assignment.tags", Value: tags})
+	}
 	if s.layout.Ready() {
 		present.ValidatedTopologyEpoch = s.topology.Epoch
 	}
@@ -62,7 +67,9 @@ func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 		if sender != nil && id == sender.id {
 			m = sender
 		}
-		members = append(members, m)
+		if id != s.replaced {
+			members = append(members, m)
+		}
 	}
 	if sender != nil && !s.g.members.Has(sender.id) {
 		members = append(members, sender)
@@ -70,8 +77,8 @@ func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 	spec := sticky.Spec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former}
 	spec.Tasks, spec.Stateful = s.topology.Tasks(s.layout)
 	for _, m := range members {
-		spec.Members = append(spec.Members,
-			sticky.Member{Process: m.metadata.ProcessID, Previous: m.target})
+		spec.Members = append(spec.Members, sticky.Member{Process: m.metadata.ProcessID,
+			Previous: m.target, Offsets: s.g.progress[m.id].offsets})
 	}
 	for i, target := range sticky.Assign(&spec) {
 		m := members[i]

@@ -85,7 +85,7 @@ func (g *Group) Expire(c *Call) []record.Record {
 		case t == g.timers.initialDelay:
 			delayEnded = true
 		case !found: // the member's join was never written to the log
-			g.timers.remove(t.Member)
+			g.forget(t.Member)
 		case t == &g.timers.members[m.id].session || m.state == unrevoked:
 			g.timers.queue.Start(t, c.Now.Plus(removalRetry))
 			if !removed[m.id] {

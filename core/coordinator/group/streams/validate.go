@@ -16,21 +16,31 @@ import (
 // clientTagsMax bounds a member's tags. Kafka Streams uses at most 5.
 const clientTagsMax = 1000
 
-// Rejection is the error of a heartbeat. A rejected heartbeat changes nothing.
+// Rejection is the error of a request. A rejected heartbeat changes nothing.
 type Rejection struct {
 	Code    kafka.ErrorCode
 	Message string
 }
 
-// Response returns the error response, without a message if Message is empty.
+// Response returns the response to a heartbeat, without a message if Message is empty.
 func (r *Rejection) Response() *kmsg.StreamsGroupHeartbeatResponse {
 	response := newResponse()
-	response.ErrorCode = int16(r.Code)
-	if r.Message != "" {
-		// Truncate the message: it may quote an ID that already has the protocol's maximum string length.
-		response.ErrorMessage = kmsg.StringPtr(truncate(r.Message))
-	}
+	response.ErrorCode, response.ErrorMessage = int16(r.Code), r.message()
 	return response
+}
+
+// UpdateResponse is like Response for a StreamsGroupTopologyDescriptionUpdate.
+func (r *Rejection) UpdateResponse() *kmsg.StreamsGroupTopologyDescriptionUpdateResponse {
+	return &kmsg.StreamsGroupTopologyDescriptionUpdateResponse{ErrorCode: int16(r.Code),
+		ErrorMessage: r.message()}
+}
+
+// message truncates the message, which may quote an ID that has the protocol's maximum length.
+func (r *Rejection) message() *string {
+	if r.Message == "" {
+		return nil
+	}
+	return new(truncate(r.Message))
 }
 
 func truncate(text string) string {
@@ -47,22 +57,28 @@ func unknownSubtopology(id string) *Rejection {
 	return invalid("Subtopology " + id + " does not exist in the topology.")
 }
 
+func tooManyTasks() *Rejection {
+	return reject(kafka.ErrInvalidRequest, "More than %d tasks are reported.", topology.TasksMax)
+}
+
 // Validate performs the checks of a heartbeat that do not depend on its group.
 func Validate(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
-	if r := checkSupported(q); r != nil {
-		return r
-	}
+	hasRegex := func(s topology.Subtopology) bool { return len(s.SourceTopicRegex) > 0 }
 	epoch := kafka.MemberEpoch(q.MemberEpoch)
 	switch {
+	case q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasRegex):
+		return invalid("Regular expressions for source topics are not supported yet.")
 	case strings.TrimSpace(q.MemberID) == "":
 		return invalid("MemberId can't be empty.")
 	case strings.TrimSpace(q.Group) == "":
 		return invalid("GroupId can't be empty.")
+	case q.InstanceID != nil && strings.TrimSpace(*q.InstanceID) == "":
+		return invalid("InstanceId can't be empty.")
 	case q.RackID != nil && strings.TrimSpace(*q.RackID) == "":
 		return invalid("RackId can't be empty.")
 	case epoch == kafka.JoinEpoch:
 		return cmp.Or(checkJoin(q), checkLists(q))
-	case epoch == kafka.StaticLeaveEpoch:
+	case epoch == kafka.StaticLeaveEpoch && q.InstanceID == nil:
 		return invalid("InstanceId can't be null.")
 	case epoch < kafka.StaticLeaveEpoch:
 		return reject(kafka.ErrInvalidRequest,
@@ -76,24 +92,6 @@ func Validate(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	return checkLists(q)
 }
 
-// checkSupported rejects the parts of KIP-1071 that Kafka 4.3 does not implement.
-func checkSupported(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
-	hasRegex := func(s topology.Subtopology) bool { return len(s.SourceTopicRegex) > 0 }
-	switch {
-	case q.InstanceID != nil:
-		return invalid("Static membership is not yet supported.")
-	case q.TaskOffsets != nil:
-		return invalid("TaskOffsets are not supported yet.")
-	case q.TaskEndOffsets != nil:
-		return invalid("TaskEndOffsets are not supported yet.")
-	case len(q.WarmupTasks) > 0:
-		return invalid("WarmupTasks are not supported yet.")
-	case q.Topology != nil && slices.ContainsFunc(q.Topology.Subtopologies, hasRegex):
-		return invalid("Regular expressions for source topics are not supported yet.")
-	}
-	return nil
-}
-
 func checkJoin(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 	switch {
 	case q.RebalanceTimeoutMillis == -1:
@@ -102,7 +100,7 @@ func checkJoin(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 		return invalid("ActiveTasks must be empty when (re-)joining.")
 	case q.StandbyTasks == nil || len(q.StandbyTasks) > 0:
 		return invalid("StandbyTasks must be empty when (re-)joining.")
-	case q.WarmupTasks == nil:
+	case q.WarmupTasks == nil || len(q.WarmupTasks) > 0:
 		return invalid("WarmupTasks must be empty when (re-)joining.")
 	case q.Topology == nil:
 		return invalid("Topology must be non-null when (re-)joining.")
@@ -116,7 +114,7 @@ func checkJoin(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 // checkLists bounds the reported tasks and the client tags. It also rejects duplicate tags, because
 // Kafka could not load a member record that has them.
 func checkLists(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
-	for _, list := range [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks} {
+	for _, list := range [][]kmsg.TaskIDs{q.ActiveTasks, q.StandbyTasks, q.WarmupTasks} {
 		count := 0
 		for _, entry := range list {
 			if len(entry.SubtopologyID) > topology.IDBytesMax {
@@ -125,7 +123,7 @@ func checkLists(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 			count += max(len(entry.Partitions), 1)
 		}
 		if count > topology.TasksMax {
-			return reject(kafka.ErrInvalidRequest, "More than %d tasks are reported.", topology.TasksMax)
+			return tooManyTasks()
 		}
 	}
 	if len(q.ClientTags) > clientTagsMax {
@@ -138,5 +136,5 @@ func checkLists(q *kmsg.StreamsGroupHeartbeatRequest) *Rejection {
 		}
 		seen[tag.Key] = true
 	}
-	return nil
+	return cmp.Or(checkOffsets(q.TaskOffsets), checkOffsets(q.TaskEndOffsets))
 }

@@ -12,9 +12,13 @@ import (
 func (g *Group) Verify() {
 	assert.That(g.Exists(), "a streams group in memory has records")
 	assert.That(g.assignmentEpoch() <= g.inputs().Epoch, "assignment epoch <= group epoch")
-	recount, targeted := newOwners(), map[tasks.ID]bool{}
+	recount, targeted, instances := newOwners(), map[tasks.ID]bool{}, map[string]bool{}
 	for _, m := range g.members.Entries() {
 		assert.That(m.epoch <= g.assignmentEpoch(), "member epoch <= assignment epoch")
+		if instance := m.metadata.InstanceID; instance != nil {
+			assert.That(!instances[*instance], "an instance ID has one member")
+			instances[*instance] = true
+		}
 		own := g.timers.members[m.id]
 		assert.That(own != nil && own.session.Set(), "every member has a session")
 		assert.That(m.state != unrevoked || own.revocation.Set(), "every revocation has a deadline")
@@ -27,6 +31,7 @@ func (g *Group) Verify() {
 			targeted[id] = true
 		}
 	}
+	assert.That(len(g.progress) <= len(g.timers.members), "task offsets expire with their member")
 	assert.That(len(recount.active) == len(g.owners.active) &&
 		len(recount.copies) == len(g.owners.copies), "the owner index matches the members")
 }

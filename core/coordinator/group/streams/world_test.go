@@ -19,7 +19,7 @@ import (
 
 type heartbeat = kmsg.StreamsGroupHeartbeatRequest
 
-// world runs a group coordinator with a log, a clock and topics. Its only group is "g".
+// world runs a group coordinator with a log, a clock and topics. Its default group is "g".
 type world struct {
 	t rapid.TB
 	*cluster
@@ -132,6 +132,24 @@ func (w *world) createMissing() {
 func (w *world) describe() kmsg.StreamsGroupDescribeResponseGroup {
 	r := w.call(&kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}})
 	return r.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
+}
+
+// push sends a topology description that consists of one processor.
+func (w *world) push(group, member, processor string) kafka.ErrorCode {
+	q := &kmsg.StreamsGroupTopologyDescriptionUpdateRequest{Group: group, MemberID: member}
+	q.TopologyDescription.Subtopologies = []kmsg.TopologyDescriptionSubtopology{
+		{Nodes: []kmsg.TopologyDescriptionNode{{Name: processor, NodeType: 2}}}}
+	return kafka.ErrorCode(w.call(q).(*kmsg.StreamsGroupTopologyDescriptionUpdateResponse).ErrorCode)
+}
+
+// description returns the processor that push has sent, or else the description's status.
+func (w *world) description(group string) string {
+	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{group}, IncludeTopologyDescription: true}
+	d := w.call(q).(*kmsg.StreamsGroupDescribeResponse).Groups[0]
+	if d.TopologyDescription == nil {
+		return fmt.Sprint("status ", d.TopologyDescriptionStatus)
+	}
+	return d.TopologyDescription.Subtopologies[0].Nodes[0].Name
 }
 
 func (w *world) commit(member string, epoch int32, topic string, partition int32,

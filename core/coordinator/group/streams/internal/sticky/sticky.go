@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/order"
 )
@@ -25,6 +27,8 @@ type Spec struct {
 type Member struct {
 	Process  string
 	Previous tasks.Assignment
+	// Offsets lists the tasks for which the member has reported local state.
+	Offsets []kmsg.TaskOffset
 }
 
 type assignor struct {
@@ -32,17 +36,28 @@ type assignor struct {
 	*loads
 	// wasActive and wasStandby are the previous owners of each task.
 	wasActive, wasStandby map[tasks.ID][]*member
+	// reported has, for each task, the members that have reported local state.
+	reported map[tasks.ID][]report
+}
+
+type report struct {
+	member *member
+	offset int64
 }
 
 // Assign returns the target assignment of each member, in the order of spec.Members.
 func Assign(spec *Spec) []tasks.Assignment {
-	a := assignor{spec, newLoads(spec.Members), map[tasks.ID][]*member{}, map[tasks.ID][]*member{}}
+	a := assignor{spec, newLoads(spec.Members), map[tasks.ID][]*member{}, map[tasks.ID][]*member{},
+		map[tasks.ID][]report{}}
 	for i, m := range spec.Members {
 		for _, id := range m.Previous.Active {
 			a.wasActive[id] = append(a.wasActive[id], a.members[i])
 		}
 		for _, id := range m.Previous.Standby {
 			a.wasStandby[id] = append(a.wasStandby[id], a.members[i])
+		}
+		for _, o := range m.Offsets {
+			a.reported[tasks.Of(o)] = append(a.reported[tasks.Of(o)], report{a.members[i], o.Offset})
 		}
 	}
 	a.assignActive()
@@ -59,6 +74,7 @@ func (a *assignor) assignActive() {
 	left := interleave(a.Tasks)
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasActive[id]) })
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.wasStandby[id]) })
+	left = slices.DeleteFunc(left, a.offerToReporter)
 	// Assign the tasks with the fewest former processes first.
 	order.SortStable(left, func(x, y tasks.ID) int { return len(a.Former[x]) - len(a.Former[y]) })
 	left = slices.DeleteFunc(left, func(id tasks.ID) bool { return a.offer(id, a.returned(id)) })
@@ -84,7 +100,7 @@ func (a *assignor) assignStandbys(count int) {
 	for _, id := range slices.Backward(interleave(a.Stateful)) {
 		for range count {
 			if !a.offer(id, a.wasActive[id]) && !a.offer(id, a.wasStandby[id]) &&
-				!a.offer(id, a.returned(id)) {
+				!a.offerToReporter(id) && !a.offer(id, a.returned(id)) {
 				break
 			}
 		}
@@ -118,6 +134,15 @@ func (a *assignor) offer(id tasks.ID, candidates []*member) bool {
 		a.give(id, best)
 	}
 	return best != nil
+}
+
+// offerToReporter gives a copy of a task to the eligible member that has reported the most local
+// state for it, if there is one.
+func (a *assignor) offerToReporter(id tasks.ID) bool {
+	reports := a.reported[id]
+	order.SortStable(reports, func(x, y report) int { return cmp.Compare(y.offset, x.offset) })
+	accepts := func(r report) bool { return a.offer(id, []*member{r.member}) }
+	return slices.ContainsFunc(reports, accepts)
 }
 
 // returned lists the least loaded member of each process in Former[id] that is in the group again.

@@ -15,6 +15,9 @@ type ID struct {
 	Partition   int32
 }
 
+// Of returns the task of a reported offset.
+func Of(o kmsg.TaskOffset) ID { return ID{o.SubtopologyID, o.Partition} }
+
 // Compare orders tasks by subtopology, then by partition.
 func (id ID) Compare(other ID) int {
 	return cmp.Or(cmp.Compare(id.Subtopology, other.Subtopology),
@@ -75,11 +78,6 @@ func (a Assignment) Has(id ID) bool { return a.Active.Has(id) || a.Standby.Has(i
 // Equal reports whether both have the same tasks in the same roles.
 func (a Assignment) Equal(b Assignment) bool {
 	return slices.Equal(a.Active, b.Active) && slices.Equal(a.Standby, b.Standby)
-}
-
-// Overlaps reports whether both have some task in the same role.
-func (a Assignment) Overlaps(b Assignment) bool {
-	return slices.ContainsFunc(a.Active, b.Active.Has) || slices.ContainsFunc(a.Standby, b.Standby.Has)
 }
 
 // Minus returns the difference for each role.
