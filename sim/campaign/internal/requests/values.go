@@ -63,7 +63,7 @@ var fieldValues = map[string]string{
 	"RepartitionSourceTopics": absent, "ActiveTasks": "- - - x", "StandbyTasks": absent,
 	"WarmupTasks": absent, "TaskOffsets": "- x", "TaskEndOffsets": "- x", "ProcessID": "process",
 	"StreamsGroupHeartbeat.Name": "changelog", "StreamsGroupHeartbeat.Key": "tag",
-	"StreamsGroupHeartbeat.InstanceID": absent, "StreamsGroupHeartbeat.Partitions": "0",
+	"StreamsGroupHeartbeat.Partitions": "0", "NodeType": "1 2 3 | 0", "TopologyEpoch": "0 | 1",
 
 	// Transactions.
 	"TransactionalIDs": "txn-1 txn-2", "TransactionTimeoutMillis": "200 10000",

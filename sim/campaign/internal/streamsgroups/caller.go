@@ -71,12 +71,14 @@ func (c *caller) commit(t *task.Task, member string, epoch int32, copies []taskC
 // describe sends StreamsGroupDescribe, validates the description and returns it. It returns nil if
 // no coordinator responded.
 func (c *caller) describe(t *task.Task) *description {
-	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{groupID}}
+	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{groupID},
+		Version: c.shared.version, IncludeTopologyDescription: true}
 	response, ok := c.call(t, q).(*kmsg.StreamsGroupDescribeResponse)
 	if !ok {
 		return nil
 	}
 	c.checkDescription(&response.Groups[0])
+	c.checkGraph(&response.Groups[0])
 	return &response.Groups[0]
 }
 
@@ -98,6 +100,9 @@ func summary(d *description) string {
 		return fmt.Sprint("the coordinator returns ", kafka.ErrorCode(d.ErrorCode))
 	}
 	text := fmt.Sprintf("%s at epoch %d, assignment epoch %d", d.State, d.Epoch, d.AssignmentEpoch)
+	if author := authorOf(d); author != "" {
+		text += ", described by " + author
+	}
 	for _, m := range d.Members {
 		text += fmt.Sprintf("; %s at epoch %d has %v", m.MemberID, m.MemberEpoch, assignedTo(m))
 	}

@@ -18,6 +18,7 @@ var (
 	rejoins      = rule{"SG-Rejoin", "A member can always join with epoch 0."}
 	converges    = rule{"SG-Converges", "Without faults, the group converges on its live members."}
 	durable      = rule{"SG-Durable", "A streams group survives restarts and compaction."}
+	faithful     = rule{"SG-Description", "A topology description is returned as a member sent it."}
 )
 
 func (c *caller) violates(r rule, format string, arguments ...any) {

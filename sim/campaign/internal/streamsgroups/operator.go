@@ -44,12 +44,13 @@ func (o *operator) createSource(t *task.Task) bool {
 }
 
 // Finish implements harness.Role. It waits until the group is stable and every thread runs exactly
-// the tasks that the coordinator lists for it.
+// the tasks that the coordinator lists for it. The topology description must be a live member's.
 func (o *operator) Finish(t *task.Task) {
 	w := o.shared
 	d, ok := o.await(t, func(d *description) bool {
-		agreeing := 0
+		agreeing, current := 0, w.version == 0
 		for _, described := range d.Members {
+			current = current || described.MemberID == authorOf(d)
 			for _, m := range w.threads {
 				if m.id == described.MemberID && slices.Equal(m.running, assignedTo(described)) {
 					agreeing++
@@ -57,7 +58,7 @@ func (o *operator) Finish(t *task.Task) {
 			}
 		}
 		return o.createSource(t) && d.State == "Stable" && agreeing == len(w.threads) &&
-			agreeing == len(d.Members)
+			agreeing == len(d.Members) && current
 	})
 	if !ok {
 		o.violates(converges, "%s", summary(d))

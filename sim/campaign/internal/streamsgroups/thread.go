@@ -97,8 +97,15 @@ func (m *thread) heartbeat(t *task.Task) {
 	}
 	switch code := kafka.ErrorCode(r.ErrorCode); code {
 	case kafka.None:
-		m.accept(r)
-	case kafka.ErrFencedMemberEpoch, kafka.ErrUnknownMemberID, kafka.ErrGroupIDNotFound:
+		if m.accept(r); r.TopologyDescriptionRequired {
+			m.sendGraph(t)
+		}
+	case kafka.ErrUnreleasedInstanceID: // the member that crashed has yet to time out
+		if m.reported = false; !m.shared.static || m.epoch != 0 {
+			m.Fail("a heartbeat of %s fails with %v", m.id, code)
+		}
+	case kafka.ErrFencedMemberEpoch, kafka.ErrUnknownMemberID, kafka.ErrGroupIDNotFound,
+		kafka.ErrFencedInstanceID:
 		if m.epoch == 0 {
 			m.violates(rejoins, "the join of %s fails with %v", m.id, code)
 		}
@@ -110,11 +117,20 @@ func (m *thread) heartbeat(t *task.Task) {
 
 func (m *thread) request() *kmsg.StreamsGroupHeartbeatRequest {
 	q := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-	q.Group, q.MemberID = groupID, m.id
+	q.Version, q.Group, q.MemberID = m.shared.version, groupID, m.id
+	if m.shared.static {
+		q.InstanceID = &m.Name
+	}
 	q.MemberEpoch, q.EndpointInformationEpoch = m.epoch, m.endpointEpoch
 	if !m.reported {
 		q.ActiveTasks, q.StandbyTasks = taskIDs(m.running, true), taskIDs(m.running, false)
 		q.WarmupTasks = []kmsg.TaskIDs{}
+	}
+	if !m.reported && q.Version >= 1 {
+		for _, c := range m.running {
+			q.TaskOffsets = append(q.TaskOffsets, kmsg.TaskOffset{SubtopologyID: c.topic,
+				Partition: c.partition, Offset: int64(m.restarts)})
+		}
 	}
 	if m.epoch == 0 {
 		q.Topology, q.ProcessID = m.shared.topology(), &m.process
@@ -125,13 +141,16 @@ func (m *thread) request() *kmsg.StreamsGroupHeartbeatRequest {
 	return q
 }
 
-// accept starts the new tasks of a response immediately.
+// accept starts the new tasks of a response immediately. It promotes a standby in place, and
+// demotes an active task only when it revokes it.
 func (m *thread) accept(r *kmsg.StreamsGroupHeartbeatResponse) {
 	if r.ActiveTasks != nil {
 		m.assigned = copiesOf(r.ActiveTasks, r.StandbyTasks)
 	}
 	for _, c := range m.assigned {
-		if !slices.Contains(m.running, c) {
+		active, standby := taskCopy{c.topic, c.partition, true}, taskCopy{c.topic, c.partition, false}
+		if !slices.Contains(m.running, c) && !slices.Contains(m.running, active) {
+			m.running = slices.DeleteFunc(m.running, func(held taskCopy) bool { return held == standby })
 			m.checkNewTask(c, r)
 			m.running, m.reported = append(m.running, c), false
 		}
@@ -155,6 +174,9 @@ func (m *thread) commitRunning(t *task.Task) {
 func (m *thread) leave(t *task.Task) {
 	epoch := m.epoch
 	m.membership = membership{epoch: int32(kafka.LeaveEpoch)}
+	if m.shared.static && m.restarts%4 != 0 {
+		m.epoch = int32(kafka.StaticLeaveEpoch)
+	}
 	r, ok := m.call(t, m.request()).(*kmsg.StreamsGroupHeartbeatResponse)
 	if ok && r.ErrorCode == 0 && len(m.inDoubt) == 0 && m.commit(t, m.id, epoch, nil) {
 		m.violates(fencedCommit, "%s committed at epoch %d after leaving", m.id, epoch)

@@ -18,6 +18,12 @@ type workload struct {
 	*shape.Streams
 	run     *harness.Run
 	threads []*thread
+	// version is the version of the heartbeats. From version 1 on, the members report task offsets and
+	// describe their topology. static gives them instance IDs.
+	version int16
+	static  bool
+	// authors has the IDs of the members that have sent a description.
+	authors map[string]bool
 	// started lets the members join, and converged lets them stop.
 	started, converged bool
 	// sourceRequested is set before the first attempt to create the source topic.
@@ -33,7 +39,10 @@ func Add(r *harness.Run) harness.Workload {
 	if r.Shape.Streams == nil {
 		return harness.NopWorkload{}
 	}
-	w := &workload{Streams: r.Shape.Streams, run: r}
+	w := &workload{Streams: r.Shape.Streams, run: r, authors: map[string]bool{}}
+	if draw := chance.New(r.Shape.Seed, "streams protocol"); !draw.OneIn(3) {
+		w.version, w.static = 1, draw.OneIn(2)
+	}
 	r.Ledger.Ignore(func(name string) bool { return strings.HasPrefix(name, groupID) })
 	r.AddActor("streams-operator", func(a *harness.Actor) harness.Role {
 		return &operator{caller: w.newCaller(a)}
