@@ -20,7 +20,7 @@ type Group struct {
 	// Protocol is the protocol type of the members, such as "consumer" or "connect".
 	Protocol string
 	// Assignor is the client-side assignor of a classic group or the server-side assignor of a
-	// consumer group. It is empty until one is chosen.
+	// consumer or streams group. It is empty until one is chosen.
 	Assignor    string
 	Coordinator kadm.BrokerDetail
 	// Epoch and AssignmentEpoch are -1 in a classic group.

@@ -41,6 +41,9 @@ func fromStreams(d kmsg.StreamsGroupDescribeResponseGroup, coordinator kadm.Brok
 		Coordinator: coordinator, Epoch: d.Epoch, AssignmentEpoch: d.AssignmentEpoch,
 		Authorized: kadm.DecodeACLOperations(d.AuthorizedOperations),
 		Err:        kerr.ErrorForCode(d.ErrorCode)}
+	if d.AssignorName != nil {
+		g.Assignor = *d.AssignorName
+	}
 	sources := map[string][]string{}
 	var subscribed []string
 	if d.Topology != nil {

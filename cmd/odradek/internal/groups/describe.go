@@ -21,11 +21,12 @@ import (
 
 type describeOptions struct {
 	*connection.Connector
-	all     bool
-	offsets bool
-	members bool
-	state   bool
-	asJSON  *bool
+	all      bool
+	offsets  bool
+	members  bool
+	state    bool
+	topology bool
+	asJSON   *bool
 }
 
 func describeCommand(k *connection.Connector) *cobra.Command {
@@ -42,7 +43,8 @@ a member epoch follows when that member has reconciled. Until then, the member's
 from its current assignment.
 
 In a share group, the committed offset is the start offset, and lag counts unfinished records. In a
-streams group, a member's assignment is the input partitions of its active tasks.
+streams group, a member's assignment is the input partitions of its active tasks. --topology shows
+the sources, processors and sinks of a streams group instead of the other sections.
 
 Piped output is tab-separated:
   default    group, topic, partition, committed, end, lag, member, client, host
@@ -50,6 +52,7 @@ Piped output is tab-separated:
              subscribed
   --state    group, type, state, assignor, coordinator, host, port, members, epoch,
              assignment epoch, lag
+  --topology group, subtopology, node, type, topics, stores, successors
 Without a section flag, --json prints one object per group that contains all sections.`,
 		Example: cmdline.Examples(
 			"odradek groups describe payments",
@@ -65,6 +68,7 @@ Without a section flag, --json prints one object per group that contains all sec
 	flags.BoolVar(&o.offsets, "offsets", false, "show only offsets and lag")
 	flags.BoolVar(&o.members, "members", false, "show only members and assignments")
 	flags.BoolVar(&o.state, "state", false, "show only one summary line per group")
+	flags.BoolVar(&o.topology, "topology", false, "show only the topology of a streams group")
 	o.asJSON = console.JSONFlag(command)
 	return command
 }
@@ -77,6 +81,9 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 	if o.offsets && o.members || o.offsets && o.state || o.members && o.state {
 		return clierr.Usagef("--offsets, --members and --state are mutually exclusive")
 	}
+	if o.topology && (o.offsets || o.members || o.state) {
+		return clierr.Usagef("--topology cannot be combined with --offsets, --members or --state")
+	}
 	return o.WithClients(command, func(
 		ctx context.Context, client *kgo.Client, _ *kadm.Client,
 	) error {
@@ -86,7 +93,9 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 				return clierr.Wrap("list groups", err)
 			}
 			for _, g := range listed {
-				names = append(names, g.Name)
+				if !o.topology || strings.EqualFold(g.Type, "streams") {
+					names = append(names, g.Name)
+				}
 			}
 		}
 		described, err := admin.DescribeGroups(ctx, client, names)
@@ -106,6 +115,9 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 		}
 		if len(groups) == 0 && failed != nil {
 			return failed
+		}
+		if o.topology {
+			return errors.Join(o.printTopologies(ctx, client, groups), failed)
 		}
 		return errors.Join(o.print(groups), failed)
 	})

@@ -139,6 +139,11 @@ func (r *streamsGroupRun) administer(ctx context.Context) error {
 	if err := r.tool(ctx, "--describe --offsets"+group, "words-repartition"); err != nil {
 		return err
 	}
+	// The restarted broker has requested the description again. Kafka 4.3 lacks the option.
+	err := r.tool(ctx, "--describe --topology"+group, "Processor: ")
+	if err != nil && !strings.Contains(err.Error(), "topology is not a recognized option") {
+		return err
+	}
 	r.instances[1].process.Kill()
 	if err := r.awaitGroup(ctx, groupSummary{state: "Empty"}); err != nil {
 		return err
