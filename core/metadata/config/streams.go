@@ -83,7 +83,7 @@ func (l Layers) StreamsGroupConfig(group Overrides) StreamsGroupConfig {
 	}
 }
 
-const noWarmupTasks = " It has no effect on assignment: as in Kafka 4.4, there are no warm-up tasks."
+const noWarmupTasks = " It has no effect on assignment: as in Kafka 4.4, no task is warmed up."
 
 func streamsDefinitions() []Definition {
 	return []Definition{

@@ -46,7 +46,8 @@ func Copy(sent *kmsg.TopologyDescription) (g *Graph, bytes int, problem string) 
 		g.GlobalStores = append(g.GlobalStores, kmsg.TopologyDescriptionGlobalStore{
 			Source: c.node(s.Source), Processor: c.node(s.Processor)})
 		if s.Source.NodeType != source || s.Processor.NodeType != processor {
-			c.problem = cmp.Or(c.problem, "Global store must be composed of a source and a processor node.")
+			c.problem = cmp.Or(c.problem,
+				"Global store must be composed of a source and a processor node.")
 		}
 	}
 	return g, c.bytes, c.problem
