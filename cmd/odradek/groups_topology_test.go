@@ -1,0 +1,62 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/app/admin"
+	"odradek/internal/base/wait"
+)
+
+func TestDescribeTopology(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	defer b.stop(t)
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(flags, want string) {
+		t.Helper()
+		if got := b.runLine(t, "odradek groups describe "+flags); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", flags, got, want)
+		}
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
+	check(err)
+	defer client.Close()
+	check(admin.AwaitCoordinator(t.Context(), client, "app"))
+	broker, none := client.SeedBrokers()[0], []kmsg.TaskIDs{}
+	check(wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+		r, err := (&kmsg.StreamsGroupHeartbeatRequest{Group: "app", MemberID: "m",
+			ActiveTasks: none, StandbyTasks: none, WarmupTasks: none,
+			Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{}}).RequestWith(t.Context(), broker)
+		if err == nil && !r.TopologyDescriptionRequired {
+			err = fmt.Errorf("no description is requested: %+v", r)
+		}
+		return err
+	}))
+	expect("app --state", "\tsticky\t")
+	expect("app --topology", "the coordinator has no description")
+
+	update := &kmsg.StreamsGroupTopologyDescriptionUpdateRequest{Group: "app", MemberID: "m"}
+	update.TopologyDescription = kmsg.TopologyDescription{
+		Subtopologies: []kmsg.TopologyDescriptionSubtopology{{SubtopologyID: "0",
+			Nodes: []kmsg.TopologyDescriptionNode{{Name: "out", NodeType: 3, SinkTopic: new("totals")}}}},
+		GlobalStores: []kmsg.TopologyDescriptionGlobalStore{{
+			Source: kmsg.TopologyDescriptionNode{Name: "in", NodeType: 1,
+				SourceTopics: []string{"rates"}, Successors: []string{"load"}},
+			Processor: kmsg.TopologyDescriptionNode{Name: "load", NodeType: 2, Stores: []string{"s"}}}}}
+	_, err = update.RequestWith(t.Context(), broker)
+	check(err)
+	expect("--all --topology", "app\t0\tout\tsink\ttotals\t\t\n"+
+		"app\tglobal\tin\tsource\trates\t\tload\napp\tglobal\tload\tprocessor\t\ts")
+	expect("app --topology --state", "cannot be combined")
+}
