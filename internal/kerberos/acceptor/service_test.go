@@ -1,9 +1,39 @@
 package acceptor
 
 import (
+	"context"
+	"errors"
 	"os"
+	"sync"
 	"testing"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 )
+
+func TestStartupWithoutKeytab(t *testing.T) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // no polls
+	f := newFixture(t, "kafka/h", "")
+	settings := &config.SASL{Mechanisms: []string{config.MechanismGSSAPI}, Kerberos: f.settings}
+	node := &config.Node{Listeners: []config.Listener{{Name: "L", SASL: settings}}}
+	var warnings error
+	warn := func(err error) { warnings = errors.Join(warnings, err) }
+	_, err := Watch(ctx, &running, node, warn)
+	expect(t, "only GSSAPI", err, "listener L: read keytab")
+
+	settings.Mechanisms = append(settings.Mechanisms, config.MechanismPlain)
+	a := must(Watch(ctx, &running, node, warn))
+	expect(t, "with another mechanism", warnings, "rejected until the file is repaired")
+	write(f.settings.Keytab, encodeKeytab(broker))
+	r := newRequest(broker)
+	r.mutual()
+	_, err = a.Accept(f.settings, r.token(), kafka.Timestamp(time.Now().UnixMilli()))
+	expect(t, "after the repair", err, "")
+}
 
 func TestRotation(t *testing.T) {
 	next := serviceKey("kafka/h", 3, aes256)
