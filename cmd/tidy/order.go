@@ -123,7 +123,7 @@ const testOrder = `
 	internal/objectstore/objecttest < sim, internal/objectstore;
 	internal/testserver < internal/objectstore;
 	diskio, netio/certs, internal/base/procfs < netio;
-	internal/base/loopback < node;
+	internal/base/loopback, internal/testserver < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
 	internal/base/process, jepsen/live < streams;
 	node < internal/app/registry, internal/registry;

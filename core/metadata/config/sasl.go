@@ -46,7 +46,7 @@ func saslDefinitions() []Definition {
 	const restart = "SASL authentication is configured at startup"
 	const defaultMechanism = " Defaults to the listener's first mechanism other than GSSAPI. If the" +
 		" node has no password for that one, it defaults to GSSAPI where that is enabled."
-	return slices.Concat(oauthDefinitions(), oauthLoginDefinitions(), tokenDefinitions(), kerberosDefinitions(), []Definition{
+	return slices.Concat(oauthDefinitions(), oauthLoginDefinitions(), tokenDefinitions(), []Definition{
 		{Name: FailedLoginDelayMs, Type: Int, Default: "100", Importance: Low, check: least(0),
 			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
@@ -75,7 +75,7 @@ func saslDefinitions() []Definition {
 			check: eitherAnyCase(protocolNames()...),
 			Doc: "If inter.broker.listener.name is not set, brokers connect to each other through the" +
 				" first listener with this security protocol."},
-	})
+	}, kerberosDefinitions())
 }
 
 func oauthDefinitions() []Definition {

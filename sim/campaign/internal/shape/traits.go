@@ -67,7 +67,7 @@ func (s *Shape) DrawTraits() {
 	s.Traits.Secured = s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.BitRot &&
 		has("secured", 6)
 	s.Traits.InterBrokerSASL = s.Traits.Secured && several && has("nodes log in", 2)
-	s.Traits.Kerberos = s.Traits.Secured && has("kerberos", 2)
+	s.Traits.Kerberos = s.Traits.Secured && has("GSSAPI", 3)
 	if s.Traits.DeletionDisabled {
 		s.Settings = append(s.Settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})
 	}
