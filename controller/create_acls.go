@@ -122,7 +122,8 @@ func (v View) checkACLHost(host string) *fault {
 			"CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.")
 	}
 	if _, ok := acl.ParseNetwork(host); !ok {
-		return faultf(kafka.ErrInvalidRequest, "Invalid CIDR notation '%s': Could not parse [%[1]s]", host)
+		return faultf(kafka.ErrInvalidRequest,
+			"Invalid CIDR notation '%s': Could not parse [%[1]s]", host)
 	}
 	return nil
 }

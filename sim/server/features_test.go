@@ -51,7 +51,8 @@ func TestUnregisterController(t *testing.T) {
 	m.stop(active, running, 4)
 	m.start(active, running, 4)
 	m.agree(3, active, running, 4)
-	if img := broker.ShardMetadata(0); img.Controller(stopped) != nil || img.Controller(running) == nil {
+	img := broker.ShardMetadata(0)
+	if img.Controller(stopped) != nil || img.Controller(running) == nil {
 		t.Errorf("registrations: %+v and %+v", img.Controller(stopped), img.Controller(running))
 	}
 	m.start(stopped)

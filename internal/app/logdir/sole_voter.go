@@ -54,7 +54,8 @@ func staticVoters(files fs.FS) (ids []kafka.BrokerID) {
 	var state struct {
 		CurrentVoters []struct{ VoterID kafka.BrokerID }
 	}
-	if text, err := fs.ReadFile(files, "quorum-state"); err != nil || json.Unmarshal(text, &state) != nil {
+	text, err := fs.ReadFile(files, "quorum-state")
+	if err != nil || json.Unmarshal(text, &state) != nil {
 		return nil
 	}
 	for _, v := range state.CurrentVoters {

@@ -69,7 +69,8 @@ With --partitions: broker, directory, topic, partition, bytes, lag.`,
 			} else if !dirs.HasTiers() {
 				rows.Drop("remote size")
 			}
-			if !slices.ContainsFunc(dirs.Sorted(), func(d kadm.DescribedLogDir) bool { return d.IsCordoned }) {
+			cordoned := func(d kadm.DescribedLogDir) bool { return d.IsCordoned }
+			if !slices.ContainsFunc(dirs.Sorted(), cordoned) {
 				rows.Drop("cordoned")
 			}
 			return c.Print(rows, *asJSON)

@@ -53,7 +53,8 @@ func (s *scenario) cordon() {
 }
 
 // expect repeats a request until it has the wanted result.
-func (s *scenario) expect(what string, want kafka.ErrorCode, send func(*task.Task) kafka.ErrorCode) {
+func (s *scenario) expect(what string, want kafka.ErrorCode,
+	send func(*task.Task) kafka.ErrorCode) {
 	s.await(fmt.Sprintf("%s results in %v", what, want), func() harness.Blocker {
 		got := kafka.ErrNetworkException
 		if s.owner.Do(what, func(t *task.Task) { got = send(t) }); got != want {
