@@ -11,6 +11,9 @@ import (
 
 // recorder collects the history of a run. It is safe for concurrent use.
 type recorder struct {
+	// excused is Traffic.Excused.
+	excused func(error) bool
+
 	mutex      sync.Mutex
 	events     check.Event
 	operations int

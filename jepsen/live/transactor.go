@@ -197,7 +197,8 @@ func transactionLost(err error) bool {
 
 // checkTransactionError records a violation if no transactional client should receive err.
 func (r *recorder) checkTransactionError(id string, err error) {
-	if isBrokerError(err) && !retriable(err) && !transactionLost(err) {
+	if isBrokerError(err) && !retriable(err) && !transactionLost(err) &&
+		(r.excused == nil || !r.excused(err)) {
 		r.addViolation(fmt.Sprintf("%s received an unexpected error: %v", id, err))
 	}
 }

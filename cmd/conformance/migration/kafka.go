@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // javaArguments returns the JVM arguments that run a class. They tune the JVM for a short run on a
@@ -74,4 +77,14 @@ func (n *node) latestSnapshot() (latest string, err error) {
 func (n *node) loaded(snapshot string) (bool, error) {
 	log, err := os.ReadFile(filepath.Join(n.Dir, "broker.log"))
 	return strings.Contains(string(log), "handleLoadSnapshot("+snapshot+")"), err
+}
+
+// isEndTxnRace reports whether a Kafka node's log explains an error. Kafka's coordinator throws an
+// exception if EndTxn arrives just as it begins to fence the producer.
+func (r *run) isEndTxnRace(err error) bool {
+	logs, _ := filepath.Glob(r.path("node-*/broker.log")) // no match leaves the error unexplained
+	return errors.Is(err, kerr.UnknownServerError) && slices.ContainsFunc(logs, func(name string) bool {
+		log, _ := os.ReadFile(name)
+		return strings.Contains(string(log), "already a pending state PREPARE_EPOCH_FENCE")
+	})
 }
