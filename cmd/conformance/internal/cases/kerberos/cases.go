@@ -141,7 +141,8 @@ func (b *kerberized) feed(ctx context.Context, to io.Writer, c client) error {
 			return err
 		}
 		if ended > 0 {
-			_, err = to.Write(suite.ExampleLines())
+			// Java's console producer ends a line at a carriage return.
+			_, err = to.Write(bytes.ReplaceAll(suite.ExampleLines(), []byte("\r"), nil))
 			return err
 		}
 	}
