@@ -84,6 +84,7 @@ func (c *checker) evaluate() []Finding {
 		c.checkTopicConfigs()
 	}
 	if c.node != nil && c.cluster != nil {
+		c.keepSoleVoterQuorum()
 		c.checkMembership()
 		c.compareRunningSettings()
 	}

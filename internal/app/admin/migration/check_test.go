@@ -90,6 +90,9 @@ func (f fixture) apply(change string) {
 	case "meta":
 		f.write("meta.properties",
 			"version=1\nnode.id=1\ncluster.id=prod\ndirectory.id=bp0hZPy0S1WBGMK3fojYxw\n"+pair)
+	case "voters":
+		q := f.cluster.health.Quorum.State
+		q.CurrentVoters = q.CurrentVoters[:number]
 	case "kerberos":
 		f.kerberize(name, int32(number))
 	case "krb5.conf":

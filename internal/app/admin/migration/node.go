@@ -69,6 +69,23 @@ func (c *checker) dropRejected(text string) string {
 	return strings.Join(lines, "\n")
 }
 
+// keepSoleVoterQuorum loads the settings again if the node is the only voter of a cluster with other
+// brokers. A starting node finds this in its metadata log, and then does not run standalone.
+func (c *checker) keepSoleVoterQuorum() {
+	h, id := c.cluster.health, int32(c.node.NodeID)
+	if c.node.Cluster != nil || config.StaticLayers(c.static).StaticVoterCount() != 1 ||
+		!h.IsVoter(id) || len(h.Quorum.State.CurrentVoters) != 1 ||
+		!slices.ContainsFunc(h.BrokerIDs(), func(n int32) bool { return n != id }) {
+		return
+	}
+	static, node, err := c.static.WithQuorum()
+	if err != nil {
+		c.addSettingErrors(err)
+		return
+	}
+	c.static, c.node = static, &node
+}
+
 // checkMembership compares the node's roles and voters with the cluster's.
 func (c *checker) checkMembership() {
 	h, id, layers := c.cluster.health, int32(c.node.NodeID), config.StaticLayers(c.static)
@@ -96,9 +113,8 @@ func (c *checker) checkMembership() {
 			listed, voters).fix("copy the setting from a running node")
 	case c.node.Cluster == nil && others:
 		c.add(Blocker, "node", "node %d would run standalone, cut off from the other nodes", id).
-			fix("configure a controller listener and " + config.QuorumBootstrap + "; for a single " +
-				"static voter, first run `odradek features upgrade kraft.version=1` (Kafka 4.1 or later) " +
-				"and remove " + config.QuorumVoters)
+			fix("configure a controller listener, and replace " + config.QuorumVoters + " with " +
+				config.QuorumBootstrap)
 	case c.isMember():
 		c.add(OK, "node", "these settings replace node %d", id)
 	case len(listed)+len(c.node.Cluster.Bootstrap) == 0:
