@@ -282,8 +282,8 @@ upgrade: binary
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from bin/odradek-released
 
-# Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, and Kafka's
-# libs/* in KAFKA_CLASSPATH.
+# Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, the
+# libs/* of Kafka 3.9 to 4.4 in KAFKA_CLASSPATH, and for the kerberos case MIT's KDC.
 migration:
 	$(GO) run ./cmd/conformance -long migration -run '$(CASES)'
 
