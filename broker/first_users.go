@@ -13,7 +13,7 @@ import (
 
 // FirstUsersFile is the file in a log directory that holds a new cluster's initial SCRAM
 // credentials. It is a metadata snapshot, as written by `kafka-storage format --add-scram`
-// (KIP-900).
+// (KIP-900) before Kafka 4.4. Later versions put them in the metadata log's snapshot at offset 0.
 const FirstUsersFile = "bootstrap.checkpoint"
 
 // EncodeFirstUsers returns the contents of FirstUsersFile. If a user has two credentials for one

@@ -13,11 +13,13 @@ import (
 	"odradek/core/task"
 )
 
+// FormattedSnapshot is the file that kafka-storage puts in a new metadata log directory.
+const FormattedSnapshot = "00000000000000000000-0000000000.checkpoint"
+
 // AdoptFormatted adds partition.metadata to a metadata log directory that has only the bootstrap
 // snapshot from kafka-storage, so that Recover finds an empty log there. It does not change any
 // other directory.
 func AdoptFormatted(t *task.Task, disk env.Disk) error {
-	const first = "00000000000000000000"
 	dir := DirName(kafka.MetadataTopic, 0)
 	entries, err := disk.List(dir)
 	if errors.Is(err, env.ErrNotExist) {
@@ -31,7 +33,7 @@ func AdoptFormatted(t *task.Task, disk env.Disk) error {
 			names = append(names, entry.Name)
 		}
 	}
-	if !slices.Equal(names, []string{first + "-0000000000.checkpoint"}) {
+	if !slices.Equal(names, []string{FormattedSnapshot}) {
 		return nil
 	}
 	err = fileio.Replace(t, disk, dir+"/"+filename.PartitionMetadata,

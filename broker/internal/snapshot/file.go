@@ -150,7 +150,9 @@ func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image,
 	return Parse(contents[:n], id)
 }
 
-// Parse decodes a snapshot into an image.
+// Parse decodes a snapshot into an image. A snapshot that ends at offset 0 contributes only its
+// voters: its other records are what kafka-storage proposes for a new cluster (KIP-1170), and may
+// differ from what the first controller has written to the log.
 func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 	delta := image.Empty().Begin()
 	complete := false
@@ -165,8 +167,10 @@ func Parse(contents []byte, id ID) (_ *image.Image, err error) {
 		if err := b.Check(); err != nil {
 			return nil, err
 		}
-		if err := ApplyBatch(delta, b); err != nil {
-			return nil, err
+		if id.End > 0 || b.IsControl() {
+			if err := ApplyBatch(delta, b); err != nil {
+				return nil, err
+			}
 		}
 		if complete = EndsWithFooter(b); b.BaseOffset() == 0 {
 			timestamp = lastTimestamp(b)

@@ -1,10 +1,12 @@
 package snapshot
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 )
@@ -56,6 +58,32 @@ func TestSnapshotNames(t *testing.T) {
 		"0000000000000000471x-0000000003.checkpoint"} {
 		if _, ok := parseSnapshotName(bad); ok {
 			t.Errorf("%q was accepted", bad)
+		}
+	}
+}
+
+// Each node has its own snapshot at offset 0, so its records must not become part of the metadata.
+func TestFormattedSnapshotContributesOnlyVoters(t *testing.T) {
+	delta := image.Empty().Begin()
+	delta.ApplyControl(&record.KRaftVersion{Level: 1})
+	delta.ApplyControl(&record.Voters{Voters: []record.VoterNode{{Voter: record.Voter{ID: 1}}}})
+	err := delta.Apply(&record.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 33})
+	if err != nil {
+		t.Fatal(err)
+	}
+	formatted, _, err := delta.Finish(image.Provenance{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	contents := slices.Concat(Batches(formatted, RecordsPerBatch)...)
+	for end, want := range map[kafka.Offset]int16{0: 0, 1: 33} {
+		loaded, err := Parse(contents, ID{End: end})
+		if err != nil {
+			t.Fatal(err)
+		}
+		level, _ := loaded.Feature("metadata.version")
+		if level != want || len(loaded.Quorum().Voters) != 1 {
+			t.Errorf("end offset %d: level %d, quorum %+v", end, level, loaded.Quorum())
 		}
 	}
 }

@@ -45,7 +45,7 @@ func BenchmarkManyPartitions(b *testing.B) {
 	run("expand", func(b *testing.B) { expandISRs(b, expandISRs(b, shrunk, 0), 1) })
 	run("write", func(*testing.B) { Batches(full.Image, RecordsPerBatch) })
 	run("load", func(b *testing.B) {
-		if _, err := Parse(contents, ID{}); err != nil {
+		if _, err := Parse(contents, ID{End: 1}); err != nil {
 			b.Fatal(err)
 		}
 	})

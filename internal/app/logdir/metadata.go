@@ -53,6 +53,10 @@ func HasQuorumState(dir string) bool {
 func InitialUsers(dir string) (users []*record.UserScramCredentialRecord, err error) {
 	path := filepath.Join(dir, broker.FirstUsersFile)
 	contents, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		path = filepath.Join(dir, log.DirName(kafka.MetadataTopic, 0), log.FormattedSnapshot)
+		contents, err = os.ReadFile(path)
+	}
 	if err == nil {
 		users, err = broker.ParseFirstUsers(contents)
 	}
