@@ -26,7 +26,8 @@ type consumerHeartbeatRequest = kmsg.ConsumerGroupHeartbeatRequest
 //   - The request must be valid and the group must use the consumer protocol. A join creates the
 //     group, or converts an empty classic group.
 //   - The member must exist with a matching epoch, or be joining.
-//   - A subscription change bumps the group epoch, and all members get new target assignments.
+//   - A change of the subscriptions or of the group's assignor bumps the group epoch, and all
+//     members get new target assignments.
 //   - The member reconciles towards its target. It first revokes the partitions that it has lost.
 //     Once it has acknowledged the revocation, it receives the target partitions that no other
 //     member owns.
@@ -62,7 +63,7 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg
 	if err != nil {
 		return heartbeatError(err)
 	}
-	before := *m
+	before, assignor := *m, k.assignor(c)
 	m.update(x, q)
 	k.learnTopicIDs(c, x)
 	if slices.ContainsFunc(k.allTopics(c), func(t TopicSize) bool { return t.ID.IsZero() }) {
@@ -75,7 +76,10 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg
 	if k.mayExceedBatch(c) {
 		return k.acceptUntracked(x, q.Group)
 	}
-	return k.completeHeartbeat(x, q, g, m, &before)
+	if len(c.Members) < were && m.AssignorID != before.AssignorID {
+		return k.acceptUntracked(x, q.Group) // the coordinator still counts the merged member's choice
+	}
+	return k.completeHeartbeat(x, q, g, m, &before, k.assignor(c) != assignor)
 }
 
 // mayExceedBatch reports whether a group subscribes to so many partitions that the coordinator's
@@ -93,10 +97,10 @@ func (k *Kafka) mayExceedBatch(c *Consumers) bool {
 // completeHeartbeat finishes a heartbeat whose fields have been applied to m. before is the
 // member's previous state.
 func (k *Kafka) completeHeartbeat(x *Exchange, q *consumerHeartbeatRequest, g *Group, m,
-	before *Consumer) kmsg.Response {
+	before *Consumer, newAssignor bool) kmsg.Response {
 	c := g.Consumers
 	resubscribed := !slices.Equal(before.Topics, m.Topics)
-	if now := k.allTopics(c); resubscribed || !slices.Equal(now, c.Topics) {
+	if now := k.allTopics(c); resubscribed || newAssignor || !slices.Equal(now, c.Topics) {
 		c.Epoch, c.Topics = c.Epoch+1, now
 	}
 	replaced, waits := k.assignmentAge(g, x)
@@ -177,10 +181,9 @@ func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 	if q.InstanceID != nil {
 		static = c.instance(*q.InstanceID)
 	}
-	// A returning static member does not enlarge the group, but Apache Kafka 4.3 still rejects it if
-	// the group is full.
+	// A returning static member does not enlarge the group.
 	if most := int(k.Broker.number("group.consumer.max.size")); len(c.Members) >= most && m == nil &&
-		(static == nil || k.Broker.Apache) {
+		static == nil {
 		return nil, errorf(kafka.ErrGroupMaxSizeReached,
 			"The consumer group has reached its maximum capacity of %d members.", most)
 	}

@@ -172,6 +172,9 @@ func (k *Kafka) removeConsumers(c *Consumers, ids ...string) {
 	c.Members = slices.DeleteFunc(c.Members,
 		func(m *Consumer) bool { return slices.Contains(ids, m.ID) })
 	c.Epoch++
+	if len(c.Members) == 0 {
+		c.AssignmentEpoch, c.AssignedFrom, c.AssignedUntil = c.Epoch, 0, 0
+	}
 	c.Topics, c.Silenced = k.allTopics(c), false
 }
 

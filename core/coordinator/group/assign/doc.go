@@ -8,7 +8,7 @@
 // An assignor is a deterministic, pure function from the members' subscriptions and current
 // targets to new targets. It does not deal with epochs, current ownership or reconciliation.
 //
-// As in Apache Kafka 4.3, neither assignor is rack-aware. Racks are still part of the group's
+// As in Apache Kafka 4.4, neither assignor is rack-aware. Racks are still part of the group's
 // metadata hash, so moving a replica to another rack triggers a new assignment.
 //
 // Invariants, checked by property tests:

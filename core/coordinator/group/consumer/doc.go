@@ -32,6 +32,6 @@
 // Read group.go first, then heartbeat.go, which lists the steps of a heartbeat. Each subject
 // has its own file: validate, membership, subscription, regex, target (the target assignment),
 // reconcile (the current assignment), timers, describe and commit. Sources: KIP-848, KIP-1101,
-// KIP-1251, KIP-1263; Kafka 4.3's GroupMetadataManager, ConsumerGroup and
+// KIP-1251, KIP-1263; Kafka 4.4's GroupMetadataManager, ConsumerGroup and
 // CurrentAssignmentBuilder.
 package consumer

@@ -151,8 +151,8 @@ type plan struct {
 }
 
 // changeMember writes the member's metadata if it changed, and raises the group epoch if the
-// subscriptions or the subscribed topics changed. known and updated are the member before and after
-// the request.
+// subscriptions, the subscribed topics or the group's assignor changed. known and updated are the
+// member before and after the request.
 func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	namesChanged := false
 	if !known.sameMetadata(updated) {
@@ -165,7 +165,8 @@ func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	}
 	// A new regular expression that has not been matched against the topic names yet does not raise
 	// the group epoch here. writeResolved raises the epoch once the matches are known.
-	bump := namesChanged || regex == regexResolved || s.g.needsRebalance
+	bump := namesChanged || regex == regexResolved || s.g.needsRebalance ||
+		s.changesAssignor(known, updated)
 	p.epoch = s.g.epoch
 	if bump || s.g.refresh.due(s.g, s.Topics) {
 		p.epoch = s.changeSubscription(bump, known, updated)

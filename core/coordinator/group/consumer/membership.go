@@ -196,6 +196,10 @@ func (s *step) fence(members []*member) {
 	}
 	s.logRebalance("member left or timed out")
 	s.write(s.g.epochRecord(s.g.epoch+1, change.hash(s.Call)))
+	if len(members) == s.g.members.Len() {
+		// Without a timestamp, the next member does not wait for the assignment interval.
+		s.write(assignmentRecord(s.g.id, s.g.epoch+1, 0))
+	}
 }
 
 // randomID returns a member ID for a client that sent none: a random UUID in Kafka's base64 form.

@@ -54,7 +54,7 @@ func (p MigrationPolicy) Downgrade() bool {
 	return p == MigrationDowngrade || p == MigrationBidirectional
 }
 
-// DefaultSettings returns the defaults of Kafka 4.3.
+// DefaultSettings returns the defaults of Kafka 4.4.
 func DefaultSettings() Settings { //sim:unreached only tests use the defaults
 	const sizeMax = 1<<31 - 1
 	return Settings{

@@ -80,6 +80,12 @@ func (g *Group) assignorAfter(settings *Settings, known, updated *member) string
 	return best
 }
 
+// changesAssignor reports whether the step changes the assignor that most members request.
+func (s *step) changesAssignor(known, updated *member) bool {
+	return !sameText(known.ServerAssignor, updated.ServerAssignor) &&
+		s.g.assignorAfter(&s.Settings, known, known) != s.g.assignorAfter(&s.Settings, known, updated)
+}
+
 // spec builds the assignor's input from the members as they are after the step.
 func (s *step) spec(updated *member) assign.Spec {
 	replaced := ""
