@@ -423,7 +423,7 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 			return problem
 		}
 		if known {
-			if _, err := definition.Canonical(*change.Value); err != nil {
+			if err := definition.CheckDynamic(*change.Value); err != nil {
 				return faultf(code, "%v", err)
 			}
 		}

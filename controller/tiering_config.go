@@ -42,6 +42,11 @@ func (v View) checkTieredTopic(name string, overrides *image.Config,
 		}
 	}
 	for _, limit := range limits {
+		if err := limit.checkLag(""); err != nil {
+			return invalidConfig(err)
+		}
+	}
+	for _, limit := range limits {
 		if next.Remote.CopyDisabled && limit.local != -2 && limit.local != limit.total {
 			return faultf(code, "When `remote.log.copy.disable` is set to true, the `local.%s` and `%[1]s`"+
 				" must be set to the identical value because there will be no more logs copied to the"+
@@ -66,7 +71,11 @@ func (v View) checkTieredDefaults(resource image.Resource, next config.Layers) *
 	}
 	old := retentionLimits(before, config.Nothing{})
 	for i, limit := range retentionLimits(next, config.Nothing{}) {
-		if err := limit.check("log."); err != nil && limit != old[i] {
+		err := limit.check("log.")
+		if err == nil || limit.total == old[i].total && limit.local == old[i].local {
+			err = limit.checkLag("log.")
+		}
+		if err != nil && limit != old[i] {
 			return faultf(kafka.ErrInvalidRequest, "%v", err)
 		}
 	}
@@ -87,22 +96,25 @@ func (v View) checkTieredDefaults(resource image.Resource, next config.Layers) *
 	return nil
 }
 
-// retentionLimit is a topic's total and local retention in one unit. local may be -2.
+// retentionLimit is a topic's total retention, local retention and copy lag in one unit. local may
+// be -2.
 type retentionLimit struct {
-	// name is the topic setting of the total retention.
-	name         string
-	total, local int64
+	// name and lagName are the topic settings of the total retention and of the copy lag.
+	name, lagName     string
+	total, local, lag int64
 }
 
 func retentionLimits(layers config.Layers, overrides config.Overrides) [2]retentionLimit {
-	limit := func(total, local string) retentionLimit {
-		l := retentionLimit{name: total}
+	limit := func(total, local, lag string) retentionLimit {
+		l := retentionLimit{name: total, lagName: lag}
 		l.total, _ = strconv.ParseInt(layers.TopicValue(overrides, total), 10, 64) // canonical
 		l.local, _ = strconv.ParseInt(layers.TopicValue(overrides, local), 10, 64)
+		l.lag, _ = strconv.ParseInt(layers.TopicValue(overrides, lag), 10, 64)
 		return l
 	}
-	return [...]retentionLimit{limit(config.RetentionBytes, config.LocalRetentionBytes),
-		limit(config.RetentionMs, config.LocalRetentionMs)}
+	return [...]retentionLimit{
+		limit(config.RetentionBytes, config.LocalRetentionBytes, config.RemoteCopyLagBytes),
+		limit(config.RetentionMs, config.LocalRetentionMs, config.RemoteCopyLagMs)}
 }
 
 // check rejects a local retention above the total. prefix starts the settings' names.
@@ -119,4 +131,18 @@ func (l retentionLimit) check(prefix string) error {
 			prefix+l.name, l.total)
 	}
 	return invalid
+}
+
+// checkLag rejects a copy lag above the local retention. prefix starts the settings' names.
+func (l retentionLimit) checkLag(prefix string) error {
+	local := l.local
+	if local == -2 {
+		local = l.total
+	}
+	if local < 0 || l.lag <= local {
+		return nil
+	}
+	return &config.InvalidValue{Name: prefix + l.lagName, Value: fmt.Sprint(l.lag),
+		Problem: fmt.Sprintf("Value must not exceed %slocal.%s (effective value: %d)", prefix, l.name,
+			local)}
 }

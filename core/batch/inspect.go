@@ -51,7 +51,7 @@ func (v *Verdict) validateRecords(b Batch, s *scanner, target Codec, r *Rules) {
 		v.reject(fault{kafka.ErrInvalidRecord, "the records do not match the batch header"})
 		return
 	}
-	if s.mayBreakRules(b, r) && v.rejectInvalidRecords(b, r) {
+	if v.rejectLargeRecord(b, size, r) || s.mayBreakRules(b, r) && v.rejectInvalidRecords(b, r) {
 		return
 	}
 	if s.dense && target == b.Codec() {
@@ -83,6 +83,23 @@ func (p *plain) fault() fault {
 		return fault{kafka.ErrMessageTooLarge, "the decompressed records are too large"}
 	}
 	return fault{kafka.ErrInvalidRecord, "the records cannot be decompressed"}
+}
+
+// rejectLargeRecord rejects a compressed batch with a record above r.RecordBytesMax. The records
+// must be well-formed, and size is their decompressed size.
+func (v *Verdict) rejectLargeRecord(b Batch, size int64, r *Rules) (rejected bool) {
+	if b.Codec() == Uncompressed || r.RecordBytesMax == 0 || size <= int64(r.RecordBytesMax) {
+		return false
+	}
+	records := r.Codecs.open(b, false, r.DecompressedMax)
+	for range b.RecordCount() {
+		if records.shape().size > r.RecordBytesMax {
+			v.reject(fault{kafka.ErrInvalidRecord,
+				"a record is larger than max.decompressed.message.bytes"})
+			return true
+		}
+	}
+	return false
 }
 
 // mayBreakRules reports whether any record may break the rules, in which case each must be checked.

@@ -60,6 +60,9 @@ type Rules struct {
 	// MaxMessageBytes is max.message.bytes. It limits the batch, including its header, both as
 	// received and as stored.
 	MaxMessageBytes int
+	// RecordBytesMax is max.decompressed.message.bytes, or 0 for no limit. It limits each record of a
+	// compressed batch, without its length prefix.
+	RecordBytesMax int
 	// CompactedTopic is set if cleanup.policy includes compact. Records then need keys.
 	CompactedTopic bool
 	// DecompressedMax bounds what the records may decompress to, in bytes.

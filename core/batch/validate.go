@@ -21,8 +21,9 @@ import (
 //	INVALID_RECORD                no batch, more than one, another format; base
 //	                              offset not 0; inconsistent counts; a control
 //	                              batch; a producer without a sequence; malformed
-//	                              records; no key in a compacted topic (with
-//	                              RecordErrors)
+//	                              records; a compressed record above
+//	                              RecordBytesMax; no key in a compacted topic
+//	                              (with RecordErrors)
 //	CORRUPT_MESSAGE               invalid length or CRC
 //	MESSAGE_TOO_LARGE             more than MaxMessageBytes, or decompresses to
 //	                              more than DecompressedMax
@@ -42,7 +43,7 @@ import (
 //
 // validate_kafka_test.go checks this list against results recorded from Kafka.
 //
-// Source: Kafka 4.3, ProduceRequest, UnifiedLog and LogValidator; KIP-467.
+// Source: Kafka 4.4, ProduceRequest, UnifiedLog and LogValidator; KIP-467.
 func Validate(records []byte, r *Rules) (v Verdict) {
 	v.Validate(records, r)
 	return v

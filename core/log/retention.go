@@ -152,7 +152,7 @@ func (l *Log) journalStart() journal.Sequence {
 //
 // If all segments are deletable, it first rolls the active one, unless that is empty. A log is
 // therefore never larger than retention.bytes plus its oldest segment, and is empty with
-// retention.bytes=0. Source: Kafka 4.3, UnifiedLog.deletableSegments.
+// retention.bytes=0. Source: Kafka 4.4, UnifiedLog.deletableSegments.
 func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bool, error) {
 	if l.failed != nil || l.truncating || l.move.frozen {
 		return false, nil // a later RetentionStep does the work

@@ -108,6 +108,22 @@ func (l *Log) ExpiredLocally(now kafka.Timestamp, limit Retention) (kafka.Offset
 	return l.chain.Active().Base, err
 }
 
+// DueEndAfter returns the base offset of the first segment that ends after an offset and is not yet
+// due for upload. A closed segment is due once its age or the size of the later segments reaches
+// the lag. A future timestamp does not delay it. Source: Kafka 4.4, RemoteLogManager.
+func (l *Log) DueEndAfter(offset kafka.Offset, now kafka.Timestamp, lag Retention) kafka.Offset {
+	later := l.chain.SizeBytes()
+	for _, s := range l.chain.Segments {
+		later -= s.Size
+		age := ageOf(s, now)
+		due := lag.Bytes >= 0 && later >= lag.Bytes || lag.Ms >= 0 && (age < 0 || age >= lag.Ms)
+		if !due && s.Next > offset && s.Size > 0 {
+			return s.Base
+		}
+	}
+	return l.chain.Active().Base
+}
+
 // RollIfOld rolls the active segment once it is older than segment.ms, so that it can be uploaded
 // even if no more records arrive.
 func (l *Log) RollIfOld(now kafka.Timestamp) error {

@@ -22,6 +22,7 @@ import (
 //	checksum   wrong CRC                                                 CORRUPT_MESSAGE
 //	header     inconsistent counts, control batch or missing sequence     INVALID_RECORD
 //	records    records do not match the header                            INVALID_RECORD
+//	           compressed record above max.decompressed.message.bytes     INVALID_RECORD
 //	           missing key in a compacted topic                           INVALID_RECORD
 //	           timestamp outside the topic's bounds                    INVALID_TIMESTAMP
 //	entry      partition is not in the transaction; see transaction_verification.go
@@ -56,6 +57,11 @@ func (a *appending) accept(records []byte) verdict {
 		return verdict{code: kafka.ErrInvalidRecord}
 	}
 	b.Entries = entries
+	most := a.k.Number(a.topic, "max.decompressed.message.bytes")
+	if b.Attributes&codecBits != 0 &&
+		slices.ContainsFunc(entries, func(r kmsg.Record) bool { return int64(r.Length) > most }) {
+		return verdict{code: kafka.ErrInvalidRecord}
+	}
 	if v := a.checkRecords(b); v.code != kafka.None {
 		return v
 	}

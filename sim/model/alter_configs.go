@@ -262,7 +262,7 @@ func (a *alteration) validateBrokerSetting(settings Settings, name string) *apiE
 	case !isSet:
 		return nil
 	case known:
-		if _, err := definition.Canonical(value); err != nil {
+		if err := definition.CheckDynamic(value); err != nil {
 			return errorf(code, "%v", err)
 		}
 	default:

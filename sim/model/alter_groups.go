@@ -102,10 +102,15 @@ func (k *Kafka) validateGroupSettings(group string, settings Settings) *apiError
 		_, hasMin := config.Broker(boundName(name, "min"))
 		_, hasMax := config.Broker(boundName(name, "max"))
 		switch {
-		case hasMin && value(name) < k.bound(name, "min"):
-			return errorf(code, "%s must be greater than or equal to %s", name, boundName(name, "min"))
-		case hasMax && value(name) > k.bound(name, "max"):
-			return errorf(code, "%s must be less than or equal to %s", name, boundName(name, "max"))
+		case (!hasMin || value(name) >= k.bound(name, "min")) &&
+			(!hasMax || value(name) <= k.bound(name, "max")):
+		case !hasMax:
+			return errorf(code, "%s must be greater than or equal to %d", name, k.bound(name, "min"))
+		case !hasMin:
+			return errorf(code, "%s must be less than or equal to %d", name, k.bound(name, "max"))
+		default:
+			return errorf(code, "%s must be in the range %d to %d inclusive.", name,
+				k.bound(name, "min"), k.bound(name, "max"))
 		}
 	}
 	for _, protocol := range []string{"consumer", "share", "streams"} {

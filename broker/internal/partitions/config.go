@@ -57,6 +57,7 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Rules.BeforeMaxMs = settings.TimestampBeforeMaxMs
 	h.Rules.AfterMaxMs = settings.TimestampAfterMaxMs
 	h.Rules.MaxMessageBytes = settings.MaxMessageBytes
+	h.Rules.RecordBytesMax = settings.MaxDecompressedMessageBytes
 	h.Rules.CompactedTopic = settings.CleanupCompact
 }
 

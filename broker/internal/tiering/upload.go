@@ -55,9 +55,11 @@ func (p *partition) upload(t *task.Task) (bool, error) {
 // uploadEnd returns the end of the closed segments after an offset that the next transfer copies.
 func (p *partition) uploadEnd(end kafka.Offset) kafka.Offset {
 	_, backlog := p.Log.ClosedAfter(end)
+	limit := min(p.uploadLimit(), p.Log.DueEndAfter(end, p.manager.World.Clock.Wall(),
+		log.Retention{Ms: p.Remote.CopyLagMs, Bytes: p.Remote.CopyLagBytes}))
 	for range closedSegmentsMax {
 		next := p.Log.ClosedEndAfter(end)
-		if _, rest := p.Log.ClosedAfter(end); next == kafka.NoOffset || next > p.uploadLimit() ||
+		if _, rest := p.Log.ClosedAfter(end); next == kafka.NoOffset || next > limit ||
 			backlog-rest >= int64(p.manager.limits.segmentBytes) {
 			break
 		}

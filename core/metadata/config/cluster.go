@@ -11,7 +11,7 @@ import (
 	"odradek/core/order"
 )
 
-// Names of the settings for multi-node clusters. Source: Kafka 4.3.
+// Names of the settings for multi-node clusters. Source: Kafka 4.4.
 const (
 	BrokerHeartbeatMs     = "broker.heartbeat.interval.ms"
 	BrokerSessionMs       = "broker.session.timeout.ms"

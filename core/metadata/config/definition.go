@@ -75,7 +75,7 @@ type Definition struct {
 	// Inert marks a setting that is validated, stored and described but has no effect. Doc explains
 	// why.
 	Inert bool
-	// Extension marks a topic or group setting that Kafka 4.3 lacks. DescribeConfigs returns it only
+	// Extension marks a topic or group setting that Kafka 4.4 lacks. DescribeConfigs returns it only
 	// if it is set or requested by name, so that the output can be applied to a Kafka cluster.
 	Extension bool
 	// Doc is the user documentation, in complete sentences.
@@ -139,7 +139,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
 	shareCoordinatorDefinitions(), streamsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions(),
-	remoteS3Definitions())
+	topicDefaultDefinitions(), remoteS3Definitions())
 
 // brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
 // configuration change looks up every setting of the node or topic.

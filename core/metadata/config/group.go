@@ -2,7 +2,7 @@ package config
 
 import "odradek/core/assert"
 
-// Names of a consumer group's settings. Source: Kafka 4.3, GroupConfig; KIP-848.
+// Names of a consumer group's settings. Source: Kafka 4.4, GroupConfig; KIP-848.
 const (
 	GroupAssignmentIntervalMs = "consumer.assignment.interval.ms"
 	GroupHeartbeatIntervalMs  = "consumer.heartbeat.interval.ms"

@@ -1,5 +1,7 @@
 package config
 
+import "fmt"
+
 // groupBounds maps group settings to the node settings that hold their lower and upper bounds, in
 // Kafka's order of validation. low or high is empty if there is no such bound.
 //
@@ -69,27 +71,34 @@ func (l Layers) checkGroupDefaults() error {
 
 // checkGroupBounds validates a group's overrides against the node's bounds and each other.
 func (l Layers) checkGroupBounds(group Overrides) error {
-	var constraints []constraint
 	for _, b := range groupBounds {
-		if _, set := group.Get(b.name); set {
-			constraints = append(constraints,
-				constraint{b.name, notLess, b.low}, constraint{b.name, notGreater, b.high})
+		if _, set := group.Get(b.name); !set {
+			continue
+		}
+		if value := l.GroupValue(group, b.name); number(value) != l.groupNumber(group, b.name) {
+			return &InvalidValue{Name: b.name, Value: value, Whole: true,
+				Problem: b.name + " must be " + l.describeBounds(b.low, b.high)}
 		}
 	}
-	constraints = append(constraints,
-		constraint{GroupSessionTimeoutMs, greater, GroupHeartbeatIntervalMs},
-		constraint{GroupShareSessionTimeoutMs, greater, GroupShareHeartbeatIntervalMs},
-		constraint{GroupStreamsSessionTimeoutMs, greater, GroupStreamsHeartbeatIntervalMs})
+	constraints := []constraint{{GroupSessionTimeoutMs, greater, GroupHeartbeatIntervalMs},
+		{GroupShareSessionTimeoutMs, greater, GroupShareHeartbeatIntervalMs},
+		{GroupStreamsSessionTimeoutMs, greater, GroupStreamsHeartbeatIntervalMs}}
 	if _, set := group.Get(GroupShareBackoffMaxMs); set {
 		constraints = append(constraints,
 			constraint{GroupShareBackoffMaxMs, notLess, GroupShareBackoffMs})
 	}
-	return checkConstraints(constraints, func(name string) string {
-		if definition, ok := Group(name); ok {
-			return l.OwnValue(group, definition)
-		}
-		return l.brokerText(name)
-	})
+	return checkConstraints(constraints, func(name string) string { return l.GroupValue(group, name) })
+}
+
+// describeBounds states the values of two node settings in Kafka's words. One name may be empty.
+func (l Layers) describeBounds(low, high string) string {
+	switch {
+	case low == "":
+		return notGreater + " " + l.brokerText(high)
+	case high == "":
+		return notLess + " " + l.brokerText(low)
+	}
+	return fmt.Sprintf("in the range %s to %s inclusive.", l.brokerText(low), l.brokerText(high))
 }
 
 // groupNumber returns a group's numeric setting, clamped to the node's bounds.

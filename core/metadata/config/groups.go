@@ -8,7 +8,7 @@ import (
 	"odradek/core/batch"
 )
 
-// Names of the node settings for groups and __consumer_offsets. Source: Kafka 4.3,
+// Names of the node settings for groups and __consumer_offsets. Source: Kafka 4.4,
 // GroupCoordinatorConfig.
 const (
 	ConsumerAssignmentIntervalMs    = "group.consumer.assignment.interval.ms"

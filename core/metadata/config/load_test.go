@@ -215,7 +215,7 @@ func TestHarmlessValuesOfUnservedSettings(t *testing.T) {
 	}
 }
 
-// TestAllKafkaSettingsAreKnown checks that every Kafka 4.3 broker setting is supported, accepted
+// TestAllKafkaSettingsAreKnown checks that every Kafka 4.4 broker setting is supported, accepted
 // with a warning, or rejected with a reason.
 func TestAllKafkaSettingsAreKnown(t *testing.T) {
 	for _, name := range kafkaSettingNames(t) {

@@ -10,7 +10,7 @@ const (
 	FlushBackground = "background"
 )
 
-// Names of the node settings that the code refers to. Source: Kafka 4.3, except for Odradek's
+// Names of the node settings that the code refers to. Source: Kafka 4.4, except for Odradek's
 // FlushPolicy, MetricsListener and Shards.
 const (
 	AdvertisedListeners     = "advertised.listeners"

@@ -6,7 +6,7 @@ import (
 )
 
 // Settings of tiered storage. Those that start with remote.storage. are Odradek's own; the others
-// are from Kafka 4.3.
+// are from Kafka 4.4.
 const (
 	RemoteSystemEnable         = "remote.log.storage.system.enable"
 	RemoteStorageURL           = "remote.storage.url"
@@ -54,6 +54,9 @@ type TopicRemote struct {
 	// LocalRetentionMs and LocalRetentionBytes are -1 for unlimited. The setting's value -2 is
 	// resolved to the total retention.
 	LocalRetentionMs, LocalRetentionBytes int64
+	// CopyLagMs and CopyLagBytes delay the upload of a segment until either is reached. They are -1
+	// for never. The setting's value -1 is resolved to the local retention.
+	CopyLagMs, CopyLagBytes int64
 }
 
 func remoteDefinitions() []Definition {
@@ -186,12 +189,21 @@ func (l Layers) topicRemote(topic Overrides) TopicRemote {
 		}
 		return max(number(l.TopicValue(topic, total)), -1)
 	}
+	lag := func(name string, localRetention int64) int64 {
+		if value := number(l.TopicValue(topic, name)); value != -1 {
+			return value
+		}
+		return localRetention
+	}
+	ms, bytes := local(LocalRetentionMs, RetentionMs), local(LocalRetentionBytes, RetentionBytes)
 	return TopicRemote{
 		Enabled:             l.TopicValue(topic, RemoteStorageEnable) == "true",
 		CopyDisabled:        l.TopicValue(topic, RemoteLogCopyDisable) == "true",
 		DeleteOnDisable:     l.TopicValue(topic, RemoteLogDeleteOnDisable) == "true",
-		LocalRetentionMs:    local(LocalRetentionMs, RetentionMs),
-		LocalRetentionBytes: local(LocalRetentionBytes, RetentionBytes),
+		LocalRetentionMs:    ms,
+		LocalRetentionBytes: bytes,
+		CopyLagMs:           lag(RemoteCopyLagMs, ms),
+		CopyLagBytes:        lag(RemoteCopyLagBytes, bytes),
 	}
 }
 

@@ -1,6 +1,6 @@
 package config
 
-// Names of settings that tune replication and shutdown. Source: Kafka 4.3.
+// Names of settings that tune replication and shutdown. Source: Kafka 4.4.
 const (
 	ControlledShutdown        = "controlled.shutdown.enable"
 	ReplicaFetchMinBytes      = "replica.fetch.min.bytes"

@@ -17,7 +17,7 @@ func Mechanisms() []string {
 		MechanismGSSAPI}
 }
 
-// Names of the authentication settings. Source: Kafka 4.3.
+// Names of the authentication settings. Source: Kafka 4.4.
 const (
 	FailedLoginDelayMs   = "connection.failed.authentication.delay.ms"
 	MaxReauthMs          = "connections.max.reauth.ms"
@@ -27,6 +27,8 @@ const (
 	ControllerMechanism  = "sasl.mechanism.controller.protocol"
 	InterBrokerMechanism = "sasl.mechanism.inter.broker.protocol"
 	InterBrokerProtocol  = "security.inter.broker.protocol"
+	OAuthAnyAudience     = "sasl.oauthbearer.allow.unverified.audience"
+	OAuthAnyIssuer       = "sasl.oauthbearer.allow.unverified.issuer"
 	OAuthAudience        = "sasl.oauthbearer.expected.audience"
 	OAuthClockSkew       = "sasl.oauthbearer.clock.skew.seconds"
 	OAuthIssuer          = "sasl.oauthbearer.expected.issuer"
@@ -80,6 +82,12 @@ func saslDefinitions() []Definition {
 
 func oauthDefinitions() []Definition {
 	return []Definition{
+		{Name: OAuthAnyAudience, Type: Boolean, Default: "false", Importance: Low, Scope: PerMechanism,
+			Doc: "Whether " + OAuthAudience + " may be unset. The listener then accepts tokens that were" +
+				" issued for other services."},
+		{Name: OAuthAnyIssuer, Type: Boolean, Default: "false", Importance: Low, Scope: PerMechanism,
+			Doc: "Whether " + OAuthIssuer + " may be unset. The listener then accepts tokens of any" +
+				" issuer that signs with the key set."},
 		{Name: OAuthAudience, Type: List, Unset: true, Importance: Medium, Scope: PerMechanism,
 			Doc: "The accepted audiences: a bearer token's aud claim must contain one of them. Required" +
 				" for OAUTHBEARER."},

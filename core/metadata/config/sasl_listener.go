@@ -35,10 +35,11 @@ type SASL struct {
 type OAuth struct {
 	KeysURL       string
 	KeysRefreshMs int64
-	Issuer        string
-	Audiences     []string
-	SubjectClaim  string
-	ClockSkewMs   int64
+	// Issuer and Audiences are not checked if they are empty.
+	Issuer       string
+	Audiences    []string
+	SubjectClaim string
+	ClockSkewMs  int64
 }
 
 // staticOnly drops the dynamic settings. A data directory from Apache Kafka may contain dynamic
@@ -110,7 +111,10 @@ func (l Layers) passwords(listener string) (users, latin1 map[string]string, err
 func (l Layers) oauth(listener string) (*OAuth, error) {
 	text := func(name string) string { return l.mechanismValue(listener, MechanismOAuthBearer, name) }
 	missing := slices.DeleteFunc([]string{OAuthKeysURL, OAuthIssuer, OAuthAudience},
-		func(name string) bool { return text(name) != "" })
+		func(name string) bool {
+			return text(name) != "" || name == OAuthIssuer && text(OAuthAnyIssuer) == "true" ||
+				name == OAuthAudience && text(OAuthAnyAudience) == "true"
+		})
 	if len(missing) > 0 {
 		return nil, fmt.Errorf("listener %s enables OAUTHBEARER but cannot verify tokens without %s",
 			listener, strings.Join(missing, ", "))

@@ -60,3 +60,21 @@ func TestInvalidSASLSettingsAreRejected(t *testing.T) {
 		}
 	}
 }
+
+// Each opt-out makes only its own setting optional.
+func TestUnverifiedClaimsAreOptIn(t *testing.T) {
+	const base = "listeners=SASL_PLAINTEXT://:1\nsasl.enabled.mechanisms=OAUTHBEARER\n" +
+		OAuthKeysURL + "=file:k\n"
+	const own = "listener.name.sasl_plaintext.oauthbearer."
+	for text, missing := range map[string]string{
+		OAuthAnyIssuer + "=true":                                      OAuthAudience,
+		OAuthAnyAudience + "=true":                                    OAuthIssuer,
+		OAuthAnyIssuer + "=TRUE\n" + own + OAuthAnyAudience + "=true": "",
+	} {
+		_, _, err := Load(Sources{File: base + text})
+		if (err == nil) != (missing == "") ||
+			err != nil && !strings.HasSuffix(err.Error(), "without "+missing) {
+			t.Errorf("%s: got %v, want %q to be missing", text, err, missing)
+		}
+	}
+}

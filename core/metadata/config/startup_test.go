@@ -36,6 +36,7 @@ func TestSettingsThatKafkaStartsWith(t *testing.T) {
 		"KAFKA_SSL_ENGINE_FACTORY_CLASS=a":                "Java class",
 		"KAFKA_SSL_CLIENT_AUTHENTICATION=required":        "use ssl.client.auth",
 		"KAFKA_LISTENER_NAME_A_PRINCIPAL_BUILDER_CLASS=a": "Java class",
+		"group.consumer.assignor.offload.enable=false":    "node 1",
 		"max.connections.per.ip.overrides=a:1":            "IP address",
 
 		"max.connections.per.ip=0\n" +

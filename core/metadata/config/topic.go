@@ -16,7 +16,7 @@ const (
 	LogAppendTime = "LogAppendTime"
 )
 
-// Names of a topic's settings. Source: Kafka 4.3, TopicConfig.
+// Names of a topic's settings. Source: Kafka 4.4, TopicConfig.
 const (
 	CleanupPolicy               = "cleanup.policy"
 	CompressionGzipLevel        = "compression.gzip.level"
@@ -34,6 +34,7 @@ const (
 	LocalRetentionBytes         = "local.retention.bytes"
 	LocalRetentionMs            = "local.retention.ms"
 	MaxCompactionLagMs          = "max.compaction.lag.ms"
+	MaxDecompressedMessageBytes = "max.decompressed.message.bytes"
 	MaxMessageBytes             = "max.message.bytes"
 	MessageTimestampAfterMaxMs  = "message.timestamp.after.max.ms"
 	MessageTimestampBeforeMaxMs = "message.timestamp.before.max.ms"
@@ -42,6 +43,8 @@ const (
 	MinCompactionLagMs          = "min.compaction.lag.ms"
 	MinInsyncReplicas           = "min.insync.replicas"
 	Preallocate                 = "preallocate"
+	RemoteCopyLagBytes          = "remote.copy.lag.bytes"
+	RemoteCopyLagMs             = "remote.copy.lag.ms"
 	RemoteLogCopyDisable        = "remote.log.copy.disable"
 	RemoteLogDeleteOnDisable    = "remote.log.delete.on.disable"
 	RemoteStorageEnable         = "remote.storage.enable"
@@ -56,6 +59,22 @@ const (
 
 // longMax is Kafka's value for "never" or "unlimited".
 const longMax = "9223372036854775807"
+
+// recordBytesMax is the largest array that a JVM can allocate.
+const recordBytesMax = 2147483639
+
+// topicDefaultDefinitions returns the defaults for topics that are not in General.
+func topicDefaultDefinitions() []Definition {
+	return []Definition{
+		{Name: MaxDecompressedMessageBytes, Type: Int, Default: "2147483639", Importance: Medium,
+			Update: ClusterWide, check: within(limits{1, recordBytesMax}),
+			Doc: "The default max.decompressed.message.bytes for topics."},
+		{Name: "log." + RemoteCopyLagBytes, Type: Long, Default: "-1", Importance: Medium,
+			Update: ClusterWide, check: least(-1), Doc: "The default remote.copy.lag.bytes for topics."},
+		{Name: "log." + RemoteCopyLagMs, Type: Long, Default: "0", Importance: Medium,
+			Update: ClusterWide, check: least(-1), Doc: "The default remote.copy.lag.ms for topics."},
+	}
+}
 
 // synonymOf returns a synonym list with one entry that needs no unit conversion.
 func synonymOf(name string) []Synonym { return []Synonym{{name, 1}} }
@@ -141,6 +160,11 @@ var topicDefinitions = [...]Definition{
 		check:    least(1),
 		Synonyms: synonymOf("log.cleaner.max.compaction.lag.ms"),
 		Doc:      "The maximum time in milliseconds before a record becomes eligible for compaction."},
+	{Name: MaxDecompressedMessageBytes, Type: Int, Default: "2147483639", Importance: Medium,
+		check:    within(limits{1, recordBytesMax}),
+		Synonyms: synonymOf(MaxDecompressedMessageBytes),
+		Doc: "The maximum size in bytes of one record of a compressed batch, after decompression." +
+			" A produced batch with a larger record fails with INVALID_RECORD."},
 	{Name: MaxMessageBytes, Type: Int, Default: "1048588", Importance: Medium,
 		check:    least(0),
 		Synonyms: synonymOf("message.max.bytes"),
@@ -179,6 +203,18 @@ var topicDefinitions = [...]Definition{
 		Doc: "In Kafka, whether new segment files are preallocated. It has no effect here: the" +
 			" journal is always preallocated, and segments reserve up to 8 MiB of disk space ahead of" +
 			" their writes."},
+	{Name: RemoteCopyLagBytes, Type: Long, Default: "-1", Importance: Medium,
+		check:    least(-1),
+		Synonyms: synonymOf("log." + RemoteCopyLagBytes),
+		Doc: "The bytes of newer records after which a closed segment is uploaded, unless" +
+			" remote.copy.lag.ms passes first. -1 means local.retention.bytes, which it must not" +
+			" exceed. A compacted topic is uploaded without delay."},
+	{Name: RemoteCopyLagMs, Type: Long, Default: "0", Importance: Medium,
+		check:    least(-1),
+		Synonyms: synonymOf("log." + RemoteCopyLagMs),
+		Doc: "The age in milliseconds of its newest record at which a closed segment is uploaded," +
+			" unless remote.copy.lag.bytes is reached first. -1 means local.retention.ms, which it must" +
+			" not exceed. A compacted topic is uploaded without delay."},
 	{Name: RemoteLogCopyDisable, Type: Boolean, Default: "false", Importance: Medium,
 		Doc: "Whether a tiered topic stops uploading segments. Its remote records remain readable until" +
 			" they expire. Local retention must then be -2 or equal the total retention."},

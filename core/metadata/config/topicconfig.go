@@ -25,6 +25,8 @@ type TopicConfig struct {
 	MaxCompactionLagMs     int64
 	MinCleanableDirtyRatio Ratio
 	MaxMessageBytes        int
+	// MaxDecompressedMessageBytes limits each record of a compressed batch.
+	MaxDecompressedMessageBytes int
 	// TimestampAfterMaxMs and TimestampBeforeMaxMs bound a record's CreateTime.
 	TimestampAfterMaxMs  int64
 	TimestampBeforeMaxMs int64
@@ -93,6 +95,8 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 		UncleanLeaderElection:  text(UncleanLeaderElection) == "true",
 		DeadLetterEnabled:      text(DeadLetterEnable) == "true",
 		Remote:                 l.topicRemote(topic),
+
+		MaxDecompressedMessageBytes: whole(MaxDecompressedMessageBytes),
 	}
 }
 

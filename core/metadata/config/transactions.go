@@ -1,6 +1,6 @@
 package config
 
-// Names of the node settings for transactions and __transaction_state. Source: Kafka 4.3,
+// Names of the node settings for transactions and __transaction_state. Source: Kafka 4.4,
 // TransactionStateManagerConfig and TransactionLogConfig.
 const (
 	TransactionCleanupIntervalMs = "transaction.remove.expired.transaction.cleanup.interval.ms"

@@ -45,6 +45,18 @@ func (d *Definition) Canonical(value string) (string, error) {
 }
 
 // isJavaSpace reports whether Java's String.trim removes r.
+// CheckDynamic validates a new dynamic value of a node setting. Unlike Canonical, it rejects
+// duplicate list items, because Kafka 4.4 ignores a stored value that has them.
+func (d *Definition) CheckDynamic(value string) error {
+	canonical, err := d.Canonical(value)
+	if err == nil && d.Type == List &&
+		len(splitList(canonical)) < len(splitList(strings.TrimFunc(value, isJavaSpace))) {
+		return &InvalidValue{Whole: true,
+			Problem: "Configuration '" + d.Name + "' values must not be duplicated."}
+	}
+	return err
+}
+
 func isJavaSpace(r rune) bool { return r <= ' ' }
 
 // parse parses a value as the setting's type. problem is empty on success.

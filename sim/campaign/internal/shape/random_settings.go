@@ -52,6 +52,10 @@ func ReservedTopicSettings() []string {
 // names start with a prefix in without, and those already in list.
 func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without []string,
 	list []config.Entry) (drawn []config.Entry) {
+	// These are reserved too, but removed before the draw, so that recorded seeds keep their choices.
+	table = slices.DeleteFunc(slices.Clone(table), func(d config.Definition) bool {
+		return d.Name == config.MaxDecompressedMessageBytes || strings.HasPrefix(d.Name, "remote.copy.")
+	})
 	for range draw.Below(randomSettingsMax + 1) {
 		d := anyOf(draw, table, without)
 		if d == nil || slices.ContainsFunc(slices.Concat(list, drawn),

@@ -298,8 +298,7 @@ func toolsConfigs(ctx context.Context, s *suite.Suite) error {
 			"DEFAULT_CONFIG:group.consumer.heartbeat.interval.ms=5000}.*" +
 			"consumer.session.timeout.ms=50000"},
 		suite.ToolStep{Line: "configs --alter" + entity + " --add-config consumer.session.timeout.ms=1",
-			Want: "consumer.session.timeout.ms must be greater than or equal to " +
-				"group.consumer.min.session.timeout.ms"},
+			Want: "consumer.session.timeout.ms must be (in the range|greater than or equal to)"},
 		suite.ToolStep{Line: "configs --alter" + entity + " --add-config no.such.config=1",
 			Want: "Unknown group config name: no.such.config"},
 		suite.ToolStep{Line: "configs --alter" + entity + " --delete-config consumer.session.timeout.ms",
