@@ -22,6 +22,8 @@ const (
 	// These are the bit patterns of 2^63 and 2^31 - 1 as doubles. Positive doubles compare in the same
 	// order as their bit patterns.
 	longMaxDouble, intMaxDouble = 0x43e0000000000000, 0x41dfffffffc00000
+	// exponentDouble has the bits that are all set in an infinity or a NaN.
+	exponentDouble = 0x7ff << 52
 )
 
 // AlterClientQuotas handles an AlterClientQuotas request, versions 0 to 1 (KIP-546).
@@ -138,6 +140,8 @@ func checkQuota(r *record.ClientQuotaRecord) *fault {
 	switch {
 	case !known || byAddress != (kind == quota.Connections):
 		return faultf(code, "Invalid configuration key %s", r.Name)
+	case r.Value&exponentDouble == exponentDouble:
+		return faultf(code, "Quota %s must be a finite number", r.Name)
 	case !positive:
 		return faultf(code, "Quota %s must be greater than 0", r.Name)
 	case kind == quota.RequestTime || kind == quota.Mutations:

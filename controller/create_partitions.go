@@ -15,7 +15,8 @@ import (
 // partitions get the replication factor of partition 0. With validate_only the response is the
 // same, but there are no records.
 //
-// Results are in request order, with duplicates last.
+// Results are in request order, with duplicates last. Too many new partitions in total fail the
+// whole request with POLICY_VIOLATION.
 func CreatePartitions(v View, _ *kafka.Caller,
 	request *kmsg.CreatePartitionsRequest) ([]record.Record, *kmsg.CreatePartitionsResponse) {
 	response := request.ResponseKind().(*kmsg.CreatePartitionsResponse)
@@ -28,6 +29,12 @@ func CreatePartitions(v View, _ *kafka.Caller,
 		result.Topic = name
 		result.ErrorCode, result.ErrorMessage = problem.fields()
 		response.Topics = append(response.Topics, result)
+	}
+	if problem := v.checkGrowth(request, names); problem != nil {
+		for i := range request.Topics {
+			addResult(request.Topics[i].Topic, problem)
+		}
+		return nil, response
 	}
 	g := partitionCreation{view: v, placer: newPlacer(v)}
 	for i := range request.Topics {
@@ -42,6 +49,21 @@ func CreatePartitions(v View, _ *kafka.Caller,
 		return nil, response
 	}
 	return g.records, response
+}
+
+// checkGrowth rejects a request that adds too many partitions.
+func (v View) checkGrowth(request *kmsg.CreatePartitionsRequest, names *names) *fault {
+	additional := 0
+	for _, requested := range request.Topics {
+		if topic := v.Image.Topic(requested.Topic); topic != nil && !names.isDuplicate(topic.Name) {
+			additional += max(0, int(requested.Count)-topic.PartitionCount())
+		}
+		if additional > partitionsPerRequestMax {
+			return faultf(kafka.ErrPolicyViolation,
+				"Excessively large number of additional partitions per request.")
+		}
+	}
+	return nil
 }
 
 // partitionCreation is the state of one CreatePartitions request.
@@ -69,9 +91,6 @@ func (c *partitionCreation) grow(request *kmsg.CreatePartitionsRequestTopic) *fa
 		return faultf(kafka.ErrInvalidReplicaAssignment, "Attempted to add %d additional"+
 			" partition(s), but only %d assignment(s) were specified.", additional,
 			len(request.Assignment))
-	case len(c.records)+additional > partitionsPerRequestMax:
-		return faultf(kafka.ErrPolicyViolation,
-			"Excessively large number of partitions per request.")
 	case int(request.Count) > partitionsPerTopicMax: //sim:unreached requires 90,000 partitions
 		return faultf(kafka.ErrPolicyViolation, "A topic cannot have more than %d partitions.",
 			partitionsPerTopicMax)

@@ -22,10 +22,12 @@ func (g *Guard) alterConfigs(q *kmsg.AlterConfigsRequest) kmsg.Response {
 	})
 	return amendRest(g, q, len(q.Resources), func(r *kmsg.AlterConfigsResponse) {
 		for _, resource := range denied {
-			code := configsError(resource.ResourceType)
-			r.Resources = append(r.Resources, kmsg.AlterConfigsResponseResource{ErrorCode: code,
-				ErrorMessage: errorMessage(code),
-				ResourceType: resource.ResourceType, ResourceName: resource.ResourceName})
+			result := kmsg.AlterConfigsResponseResource{ResourceType: resource.ResourceType,
+				ResourceName: resource.ResourceName, ErrorCode: configsError(resource.ResourceType)}
+			if resource.ResourceType != kmsg.ConfigResourceTypeBroker { // Kafka omits the message
+				result.ErrorMessage = errorMessage(result.ErrorCode)
+			}
+			r.Resources = append(r.Resources, result)
 		}
 	})
 }
@@ -39,7 +41,8 @@ func (g *Guard) incrementalAlterConfigs(q *kmsg.IncrementalAlterConfigsRequest) 
 		for _, resource := range denied {
 			result := kmsg.IncrementalAlterConfigsResponseResource{ResourceType: resource.ResourceType,
 				ResourceName: resource.ResourceName, ErrorCode: configsError(resource.ResourceType)}
-			if resource.ResourceType != kmsg.ConfigResourceTypeBrokerLogger { // Kafka omits the message
+			if resource.ResourceType != kmsg.ConfigResourceTypeBroker &&
+				resource.ResourceType != kmsg.ConfigResourceTypeBrokerLogger { // Kafka omits the message
 				result.ErrorMessage = errorMessage(result.ErrorCode)
 			}
 			r.Resources = append(r.Resources, result)

@@ -143,7 +143,9 @@ func validateQuota(first QuotaName, op kmsg.AlterClientQuotasRequestEntryOp) *ap
 	switch {
 	case !slices.Contains(whole, op.Key) && !slices.Contains(fractional, op.Key):
 		return errorf(code, "Invalid configuration key %s", op.Key)
-	case !(op.Value > 0):
+	case math.IsNaN(op.Value) || math.IsInf(op.Value, 0):
+		return errorf(code, "Quota %s must be a finite number", op.Key)
+	case op.Value <= 0:
 		return errorf(code, "Quota %s must be greater than 0", op.Key)
 	case slices.Contains(fractional, op.Key):
 	case op.Value > most:

@@ -24,20 +24,29 @@ func (k *Kafka) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response 
 		names = append(names, requested.Topic)
 	}
 	twice := repeated(names)
-	more := 0 // partitions added by this request
+	more := 0 // partitions that the request asks for
+	for _, requested := range q.Topics {
+		if t := k.topic(requested.Topic); t != nil && !slices.Contains(twice, requested.Topic) {
+			more += max(0, int(requested.Count)-len(t.Partitions))
+		}
+	}
+	if more > partitionsPerRequestMax {
+		for _, name := range names {
+			add(name, errorf(kafka.ErrPolicyViolation,
+				"Excessively large number of additional partitions per request."))
+		}
+		return response
+	}
 	for i := range q.Topics {
 		requested := &q.Topics[i]
 		if slices.Contains(twice, requested.Topic) {
 			continue
 		}
 		t := k.topic(requested.Topic)
-		err := k.validateGrowth(t, requested, more)
+		err := k.validateGrowth(t, requested)
 		add(requested.Topic, err)
-		if err == nil {
-			more += int(requested.Count) - len(t.Partitions)
-			if !q.ValidateOnly {
-				t.grow(int(requested.Count))
-			}
+		if err == nil && !q.ValidateOnly {
+			t.grow(int(requested.Count))
 		}
 	}
 	for _, name := range twice {
@@ -46,10 +55,8 @@ func (k *Kafka) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response 
 	return response
 }
 
-// validateGrowth checks a topic's new partition count and assignments. before is the number of
-// partitions that the request has already added.
-func (k *Kafka) validateGrowth(t *Topic, requested *kmsg.CreatePartitionsRequestTopic,
-	before int) *apiError {
+// validateGrowth checks a topic's new partition count and assignments.
+func (k *Kafka) validateGrowth(t *Topic, requested *kmsg.CreatePartitionsRequestTopic) *apiError {
 	if t == nil {
 		return codeError(kafka.ErrUnknownTopicOrPartition)
 	}
@@ -64,8 +71,6 @@ func (k *Kafka) validateGrowth(t *Topic, requested *kmsg.CreatePartitionsRequest
 	case requested.Assignment != nil && len(requested.Assignment) != more:
 		return errorf(kafka.ErrInvalidReplicaAssignment, "Attempted to add %d additional partition(s), "+
 			"but only %d assignment(s) were specified.", more, len(requested.Assignment))
-	case before+more > partitionsPerRequestMax:
-		return errorf(kafka.ErrPolicyViolation, "Excessively large number of partitions per request.")
 	}
 	for _, a := range requested.Assignment {
 		if err := k.validateReplicas(a.Replicas); err != nil {
