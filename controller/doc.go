@@ -16,7 +16,7 @@
 // records, committed or not. Otherwise two requests could create the same topic. Responses are
 // held until the records are committed.
 //
-// Error codes and messages follow Kafka 4.3, whose responses to the same requests are recorded
+// Error codes and messages follow Kafka 4.4. Responses of Kafka to the same requests are recorded
 // in testdata. Differences are noted in the file concerned.
 //
 // The package performs no I/O and reads no clock. The caller supplies random numbers.

@@ -19,7 +19,7 @@ import (
 // A transcript in testdata consists of blocks separated by blank lines. Each block is a request,
 // followed by lines with these prefixes:
 //
-//	kafka: the response of Apache Kafka 4.3
+//	kafka: the response of Apache Kafka 4.4, or of 4.3 where they agree
 //	ours:  Odradek's response, only if it differs; the block must then explain
 //	       the difference in a comment that starts with "# differs:"
 //	log:   the metadata records that Odradek writes

@@ -22,7 +22,7 @@ import (
 // Whenever a partition has no leader, replicas outside the ISR and the ELR report their logs too,
 // so that an unclean election does not prefer an empty log to a complete one.
 //
-// Source: KIP-966, "Unclean Recovery". Apache Kafka 4.3 elects the last candidate instead.
+// Source: KIP-966, "Unclean Recovery". Apache Kafka 4.4 elects the last candidate instead.
 
 // RecoveryTimeout is how long unclean recovery waits for the reports of replicas other than the
 // last candidate. It is long enough for machines that boot together after a power outage.

@@ -2,7 +2,7 @@
 // jepsen/oracle over TCP, either to record Kafka's responses or to check another broker against the
 // recordings.
 //
-// `oracle record` requires a fresh single-node Apache Kafka 4.3 with the settings printed by
+// `oracle record` requires a fresh single-node Apache Kafka 4.4 with the settings printed by
 // `oracle settings`. `oracle compare` requires a broker with the same settings, and exits with
 // status 1 if the comparison fails.
 //

@@ -31,8 +31,7 @@ func (a *API) Serves(version int16) bool { return a.ServedFrom <= version && ver
 func (a *API) Flexible(version int16) bool { return version >= a.FlexibleFrom }
 
 // apis is indexed by API key; an entry without a name is unsupported. Each API lists all versions
-// in which the broker behaves like Kafka 4.3 (4.4 for ApiVersions v5), but no version that the kmsg
-// library lacks.
+// in which the broker behaves like Kafka 4.4, but no version that the kmsg library lacks.
 //
 //tidy:allow package-variable a read-only table, filled at compile time
 var apis = [...]API{

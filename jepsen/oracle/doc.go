@@ -43,7 +43,7 @@
 //
 // # Recording
 //
-// After changing a script, start a fresh Apache Kafka 4.3 with Settings and run
+// After changing a script, start a fresh Apache Kafka 4.4 with Settings and run
 //
 //	go run ./cmd/oracle record --bootstrap 127.0.0.1:9092
 //
@@ -66,7 +66,7 @@
 //
 // # Invariants
 //
-//   - A script yields the same transcript on every fresh Apache Kafka 4.3 with Settings. Its
+//   - A script yields the same transcript on every fresh Apache Kafka 4.4 with Settings. Its
 //     records are dated 2020, which distinguishes their timestamps from the broker's current time.
 //   - A transcript shows exactly the fields that are on the wire in the response's version.
 //   - A response that differs from its canonical encoding is marked with a "!" line.

@@ -62,8 +62,8 @@ func (k *Kafka) apiVersions(x *Exchange, q *kmsg.ApiVersionsRequest) kmsg.Respon
 					MaxVersion: f.most})
 		}
 		response.FinalizedFeatures = append(response.FinalizedFeatures,
-			kmsg.ApiVersionsResponseFinalizedFeature{Name: f.name, MinVersionLevel: f.initial,
-				MaxVersionLevel: f.initial})
+			kmsg.ApiVersionsResponseFinalizedFeature{Name: f.name, MinVersionLevel: k.Broker.level(f),
+				MaxVersionLevel: k.Broker.level(f)})
 	}
 	return response
 }

@@ -27,6 +27,8 @@ type Broker struct {
 	// Static holds the startup settings, Dynamic the per-broker overrides and Defaults the
 	// cluster-wide overrides. They are sorted by name, with values as written.
 	Static, Dynamic, Defaults Settings
+	// Levels holds the feature levels that requests have set.
+	Levels Settings
 	// Apache is set if the broker is Apache Kafka, from which Odradek deliberately differs
 	// (jepsen/oracle/differences.txt). If it is set, package ask avoids requests that Apache Kafka
 	// handles badly, and the order of lists in responses is not checked.

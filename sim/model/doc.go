@@ -3,7 +3,7 @@
 // bytes, epochs, configs and limits.
 //
 // A Kafka value is one possible cluster state, as observable by that client. Answer returns the
-// response that Apache Kafka 4.3 would send in that state and applies the request. Where Kafka is
+// response that Apache Kafka 4.4 would send in that state and applies the request. Where Kafka is
 // nondeterministic (random IDs, timestamps, fetch sizes), the model accepts any valid observed
 // value.
 //

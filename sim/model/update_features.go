@@ -1,6 +1,8 @@
 package model
 
 import (
+	"strconv"
+
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -17,6 +19,18 @@ type feature struct {
 func features() []feature {
 	return []feature{{"group.version", 0, 1, 1}, {"metadata.version", 7, 30, 33},
 		{"share.version", 0, 1, 2}, {"streams.version", 0, 1, 1}, {"transaction.version", 0, 2, 2}}
+}
+
+// level returns the finalized level of a feature.
+func (b *Broker) level(f feature) int16 {
+	if text, raised := valueIn(b.Levels, f.name); raised {
+		level, _ := strconv.Atoi(text)
+		return int16(level)
+	}
+	if b.Apache {
+		return f.most
+	}
+	return f.initial
 }
 
 // Upgrade types (KIP-778).
@@ -44,6 +58,12 @@ func (k *Kafka) updateFeatures(q *kmsg.UpdateFeaturesRequest) kmsg.Response {
 		one.Feature, one.ErrorMessage = update.Feature, kmsg.StringPtr("NONE")
 		response.Results = append(response.Results, one)
 	}
+	for _, update := range q.FeatureUpdates {
+		if !q.ValidateOnly {
+			k.Broker.Levels = with(k.Broker.Levels, update.Feature,
+				strconv.Itoa(int(update.MaxVersionLevel)))
+		}
+	}
 	return response
 }
 
@@ -60,9 +80,6 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 			known = &f
 		}
 	}
-	if known != nil && k.Broker.Apache {
-		known.initial = known.most
-	}
 	switch {
 	case kind < upgrade || kind > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
@@ -73,7 +90,7 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 	case level < known.least || level > known.most:
 		return invalid("Local controller %d only supports versions %d-%d", k.Broker.ID, known.least,
 			known.most)
-	case level >= known.initial:
+	case level >= k.Broker.level(*known):
 		return nil
 	case kind == upgrade:
 		return invalid("Can't downgrade the version of this feature without setting the upgrade type " +
@@ -88,5 +105,5 @@ func (k *Kafka) validateLevel(name string, level int16, kind int8) *apiError {
 		reason = "Unsafe metadata downgrade is not supported in this version."
 	}
 	return errorf(kafka.ErrInvalidUpdateVersion, all+"Unsupported metadata.version downgrade from %d "+
-		"to %d. %s", known.initial, level, reason)
+		"to %d. %s", k.Broker.level(*known), level, reason)
 }

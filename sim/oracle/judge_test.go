@@ -24,7 +24,7 @@ var judgedTopics = []string{"createtopics", "deletetopics", "createpartitions", 
 	"scramcredentials", "describetransactions"}
 
 var judgedRecords = []string{"compression", "deleterecords", "fetch", "listoffsets",
-	"offsetforleaderepoch", "produce", "producers", "records", "segments"}
+	"offsetforleaderepoch", "produce", "producers", "records", "recordsizes", "segments"}
 
 var judgedGroups = []string{"findcoordinator", "offsetcommit", "offsetfetch", "offsetdelete",
 	"deletegroups", "listgroups", "describegroups", "joingroup", "syncgroup", "heartbeat",

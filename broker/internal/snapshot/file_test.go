@@ -67,7 +67,7 @@ func TestFormattedSnapshotContributesOnlyVoters(t *testing.T) {
 	delta := image.Empty().Begin()
 	delta.ApplyControl(&record.KRaftVersion{Level: 1})
 	delta.ApplyControl(&record.Voters{Voters: []record.VoterNode{{Voter: record.Voter{ID: 1}}}})
-	err := delta.Apply(&record.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 33})
+	err := delta.Apply(&record.FeatureLevelRecord{Name: "metadata.version", Level: 33})
 	if err != nil {
 		t.Fatal(err)
 	}

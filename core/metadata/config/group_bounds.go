@@ -87,7 +87,9 @@ func (l Layers) checkGroupBounds(group Overrides) error {
 		constraints = append(constraints,
 			constraint{GroupShareBackoffMaxMs, notLess, GroupShareBackoffMs})
 	}
-	return checkConstraints(constraints, func(name string) string { return l.GroupValue(group, name) })
+	return checkConstraints(constraints, func(name string) string {
+		return l.GroupValue(group, name)
+	})
 }
 
 // describeBounds states the values of two node settings in Kafka's words. One name may be empty.

@@ -22,7 +22,7 @@ type Settings struct {
 	MaxSize int
 }
 
-// DefaultSettings returns the defaults of Kafka 4.3.
+// DefaultSettings returns the defaults of Kafka 4.4.
 func DefaultSettings() Settings {
 	return Settings{SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second,
 		AssignmentInterval: time.Second, MaxSize: 200}
