@@ -105,13 +105,13 @@ func TestUnknownGroupSettings(t *testing.T) {
 	n := newNode(t)
 	value := "50000"
 	n.apply(t, []record.Record{&record.ConfigRecord{ResourceType: record.GroupResource,
-		ResourceName: "g", Name: "streams.num.warmup.replicas", Value: &value}})
+		ResourceName: "g", Name: "consumer.assignor.offload.enable", Value: &value}})
 	request := setForGroups("consumer.session.timeout.ms", "51000", "g")
 	records, response := controller.IncrementalAlterConfigs(n.view, client(), request)
 	if len(records) != 1 || response.Resources[0].ErrorCode != 0 {
 		t.Errorf("%d records, %+v", len(records), response.Resources[0])
 	}
-	request.Resources[0].Configs[0].Name = "streams.num.warmup.replicas"
+	request.Resources[0].Configs[0].Name = "consumer.assignor.offload.enable"
 	request.Resources[0].Configs[0].Op = kmsg.IncrementalAlterConfigOpDelete
 	records, response = controller.IncrementalAlterConfigs(n.view, client(), request)
 	if len(records) != 1 || response.Resources[0].ErrorCode != 0 {

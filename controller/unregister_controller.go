@@ -34,6 +34,7 @@ func unregisterController(v View, _ *kafka.Caller, request *kmsg.UnregisterContr
 		problem = faultf(kafka.ErrControllerIDNotRegistered,
 			"Controller ID %d is not currently registered.", id)
 	default:
+		response.ErrorMessage = new(string) // empty rather than null, as in Kafka
 		return []record.Record{&record.UnregisterControllerRecord{ControllerID: id}}, response
 	}
 	response.ErrorCode, response.ErrorMessage = problem.fields()

@@ -17,9 +17,11 @@ type feature struct {
 
 // features returns the supported features. Source: Kafka 4.4, Feature.
 func features() []feature {
-	return []feature{{"group.version", 0, 1, 1}, {"metadata.version", 7, 30, 33},
+	return []feature{{"group.version", 0, 1, 1}, metadataVersion(),
 		{"share.version", 0, 1, 2}, {"streams.version", 0, 1, 1}, {"transaction.version", 0, 2, 2}}
 }
+
+func metadataVersion() feature { return feature{"metadata.version", 7, 30, 33} }
 
 // level returns the finalized level of a feature.
 func (b *Broker) level(f feature) int16 {

@@ -21,7 +21,7 @@ var judgedTopics = []string{"createtopics", "deletetopics", "createpartitions", 
 	"describetopicpartitions", "describelogdirs", "alterreplicalogdirs", "listconfigresources",
 	"electleaders", "alterreassignments", "reassignments", "quorum", "lists", "apiversions",
 	"updatefeatures", "unregisterbroker", "acls", "delegationtokens", "clientquotas",
-	"scramcredentials", "describetransactions"}
+	"scramcredentials", "describetransactions", "unregistercontroller"}
 
 var judgedRecords = []string{"compression", "deleterecords", "fetch", "listoffsets",
 	"offsetforleaderepoch", "produce", "producers", "records", "recordsizes", "segments"}

@@ -57,7 +57,8 @@ func runClient(world *sim.World, serve func() bool,
 	do func(t *task.Task, w *env.World) error) error {
 	var err error
 	done := false
-	world.AddClient("client", func(w *env.World) {
+	// The name is the client's host, which ACLs with a CIDR range need to be an IP address.
+	world.AddClient("198.51.100.1", func(w *env.World) {
 		w.Loop.Spawn("ask the broker", func(t *task.Task) {
 			for !serve() {
 				t.Sleep(bootPoll)

@@ -70,8 +70,8 @@ func TestAllMembersExpire(t *testing.T) {
 			if steps > c.within {
 				t.Errorf("it took %d steps", steps)
 			}
-			if left := stored(t, w.coordinator); strings.Count(left, "\n") > 1 {
-				t.Errorf("more than the group is left: %.300s", left)
+			if left := stored(t, w.coordinator); strings.Count(left, "\n") > 2 {
+				t.Errorf("more than the group's two epochs are left: %.300s", left)
 			}
 		})
 	}

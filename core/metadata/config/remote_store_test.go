@@ -73,7 +73,8 @@ func TestLocalRetentionInheritsTheTotal(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := config.StaticLayers(static).TopicConfig(config.Nothing{}).Remote
-	if got != (config.TopicRemote{LocalRetentionMs: 3_600_000, LocalRetentionBytes: 5}) {
+	if got != (config.TopicRemote{LocalRetentionMs: 3_600_000, LocalRetentionBytes: 5,
+		CopyLagBytes: 5}) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -29,9 +29,9 @@ func TestShareAndStreamsSettingsAreClamped(t *testing.T) {
 
 func TestInvalidShareAndStreamsSettings(t *testing.T) {
 	for want, group := range map[string]overrideMap{
-		"group.share.max.delivery.count.limit":    {"share.delivery.count.limit": "11"},
-		"group.share.min.record.lock.duration.ms": {"share.record.lock.duration.ms": "14999"},
-		"group.streams.max.standby.replicas":      {"streams.num.standby.replicas": "3"},
+		"range 2 to 10 inclusive.":        {"share.delivery.count.limit": "11"},
+		"range 15000 to 60000 inclusive.": {"share.record.lock.duration.ms": "14999"},
+		"less than or equal to 2":         {"streams.num.standby.replicas": "3"},
 		"equal to share.redelivery.backoff.ms": {"share.redelivery.backoff.ms": "2",
 			"share.redelivery.backoff.max.ms": "1"},
 	} {
