@@ -123,6 +123,9 @@ func (o *update) check(name string, features map[string]admin.Feature) error {
 }
 
 func (o *update) risk(name string) string {
+	if o.downgrade && name == "share.version" && o.levels[name] == 1 {
+		return "Apache Kafka brokers will discard failed jobs instead of writing dead letters"
+	}
 	if o.downgrade {
 		return fmt.Sprintf("clients that need %s above %d will fail", name, o.levels[name])
 	}
