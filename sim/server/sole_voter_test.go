@@ -70,7 +70,13 @@ func TestLeftoverVoterListDoesNotForkALiveQuorum(t *testing.T) {
 	m.agree(3, 1, 2, 3)
 	m.shutDown(1)
 	m.disguiseAsKafka(1)
-	restore := m.configure(1, false, 1)
+	restore, err := m.node[1].Reconfigure(func(c *server.Config) {
+		c.Cluster = nil
+		c.Settings.Flags = []config.Entry{{Name: config.QuorumVoters, Value: "1@broker-1:9093"}}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	m.failsToStart(1, "of its dynamic quorum is running")
 	restore()
 	m.start(1)
