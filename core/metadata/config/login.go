@@ -22,8 +22,11 @@ func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	if listener.SASL == nil {
 		return nil, nil
 	}
-	enabled := listener.SASL.Mechanisms
+	enabled, noKerberos := listener.SASL.Mechanisms, listener.SASL.KerberosProblem
 	if mechanism, _, _ := l.BrokerValue(setting); mechanism != "" {
+		if mechanism == MechanismGSSAPI && noKerberos != nil {
+			return nil, noKerberos
+		}
 		if !slices.Contains(enabled, mechanism) {
 			return nil, invalid(setting, mechanism,
 				"listener "+listener.Name+" must enable the mechanism in "+SASLMechanisms)
@@ -36,6 +39,9 @@ func (l Layers) login(listener Listener, setting string) (*Login, error) {
 	login, err := l.loginWith(listener.Name, first)
 	if slices.Contains(enabled, MechanismGSSAPI) && (err != nil || login.External()) {
 		return l.loginWith(listener.Name, MechanismGSSAPI)
+	}
+	if err != nil && noKerberos != nil {
+		err = fmt.Errorf("%w (GSSAPI cannot be used either: %w)", err, noKerberos)
 	}
 	return login, err
 }

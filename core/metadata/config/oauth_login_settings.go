@@ -31,7 +31,7 @@ const (
 	loginRefreshBuffer  = "sasl.login.refresh.buffer.seconds"
 )
 
-// oauthLoginDefinitions has no checks: ParseOAuthLogin validates the settings if they are used.
+// oauthLoginDefinitions leaves the ranges to ParseOAuthLogin, so that unused settings are harmless.
 func oauthLoginDefinitions() []Definition {
 	all := append(assertionDefinitions(), []Definition{
 		{Name: oauthTokenURL, Type: String,
@@ -89,8 +89,9 @@ func assertionDefinitions() []Definition {
 		{Name: assertionIssuer, Type: String,
 			Doc: "The iss claim of assertions. If it is set, they replace the client secret."},
 		{Name: assertionSubject, Type: String, Doc: "The sub claim of assertions."},
-		{Name: assertionExpiry, Type: Int, Default: "300", Doc: "An assertion's lifetime in seconds."},
-		{Name: assertionNotBefore, Type: Int, Default: "60",
+		{Name: assertionExpiry, Type: Int, Default: "300", check: least(0),
+			Doc: "An assertion's lifetime in seconds."},
+		{Name: assertionNotBefore, Type: Int, Default: "60", check: least(0),
 			Doc: "An assertion is valid from this many seconds before it was created."},
 		{Name: assertionIncludeID, Type: Boolean, Default: "false",
 			Doc: "Adds a random jti claim to each assertion."},
