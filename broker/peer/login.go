@@ -48,8 +48,10 @@ type session struct {
 func (p *Peer) keepUsable(t *task.Task, c *connection, deadline kafka.Instant) {
 	now := t.Now()
 	if now >= c.usableUntil {
-		if now < c.renewableAt {
+		if now < c.renewableAt && len(c.pending) == 0 {
 			c.close()
+		} else if now < c.renewableAt {
+			t.SleepUntil(c.renewableAt)
 		}
 		return
 	}
@@ -61,7 +63,6 @@ func (p *Peer) keepUsable(t *task.Task, c *connection, deadline kafka.Instant) {
 		left := min(c.usableUntil, now.Plus(unverifiedLifetime)).Since(now)
 		retryAt = t.Now().Plus(max(left/4, renewalIntervalMin))
 	}
-	p.world.Trace.Event("postpones re-authentication", string(p.address), 0, 0)
 	c.renewAt, c.expiresAt = min(max(c.renewAt, retryAt), c.usableUntil), max(c.expiresAt, retryAt)
 }
 
