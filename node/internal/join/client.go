@@ -21,10 +21,16 @@ import (
 // timeout limits each request to the cluster, and the total time spent on retries.
 const timeout = 10 * time.Second
 
+// credentialsTimeout limits an attempt to obtain a ticket or token.
+const credentialsTimeout = 30 * time.Second
+
 const securityHint = "a node joins with the security protocol, certificates and credentials of " +
 	"its own controller listener: see " + config.ListenerProtocolMap
 
-var errUnreachable = errors.New("the cluster is unreachable")
+var (
+	errUnreachable   = errors.New("the cluster is unreachable")
+	errNoCredentials = errors.New("obtain this node's credentials")
+)
 
 // Security holds the TLS and SASL settings with which a client connects to a listener.
 type Security struct {
@@ -62,8 +68,26 @@ func (s Security) dial(ctx context.Context, network, address string) (net.Conn, 
 	return (&tls.Dialer{NetDialer: tcp, Config: s.tls.Client(host)}).DialContext(ctx, network, address)
 }
 
+// awaitCredentials obtains a ticket or token for one of the seeds, if the mechanism needs one.
+func (j *Joiner) awaitCredentials(ctx context.Context) (err error) {
+	if j.security.auth == nil {
+		return nil
+	}
+	for _, seed := range j.seeds {
+		attempt, cancel := context.WithTimeout(ctx, credentialsTimeout)
+		_, _, err = j.security.auth.Authenticate(attempt, seed)
+		if cancel(); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("%w: %w", errNoCredentials, err)
+}
+
 // connect returns a client that has received a response from the cluster.
 func (j *Joiner) connect(ctx context.Context) (*kgo.Client, error) {
+	if err := j.awaitCredentials(ctx); err != nil {
+		return nil, err
+	}
 	options := []kgo.Opt{kgo.SeedBrokers(j.seeds...), kgo.ClientID("odradek"),
 		kgo.SoftwareNameAndVersion("odradek", "1"), kgo.Dialer(j.security.dial),
 		kgo.RetryTimeout(timeout), kgo.DisableClientMetrics(), kgo.WithContext(ctx)}

@@ -23,27 +23,35 @@ import (
 // retryBackoff is the pause while the cluster to join is starting or electing a leader.
 const retryBackoff = 200 * time.Millisecond
 
+// credentialsBackoff is the pause after a KDC or identity provider has failed.
+const credentialsBackoff = time.Second
+
 var errNoQuorumLeader = errors.New("the quorum has no leader")
 
 // chooseNodeID returns the ID for a joining node with an empty directory.
 func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Node) (
 	string, error) {
 	j.Waiting("waiting for a node ID: no response from " + strings.Join(j.seeds, ", "))
-	for deadline, first := time.Now().Add(timeout), true; ; first = false {
+	var loggedAt time.Time
+	for deadline := time.Now().Add(timeout); ; {
 		id, err := j.requestNodeID(ctx, node)
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}
-		down := errors.Is(err, errUnreachable)
+		down, pause := errors.Is(err, errUnreachable), retryBackoff
+		if errors.Is(err, errNoCredentials) { // wait for the KDC or identity provider without limit
+			down, pause, deadline = true, credentialsBackoff, time.Now().Add(timeout)
+		}
 		if !down && !errors.Is(err, errNoQuorumLeader) || time.Now().After(deadline) {
 			return strconv.Itoa(int(id)), err
 		}
 		j.Waiting("waiting for a node ID: " + err.Error())
-		if first {
+		if time.Since(loggedAt) >= time.Minute {
+			loggedAt = time.Now()
 			log.Warn("cannot join the cluster yet; retrying", "address", strings.Join(j.seeds, ","),
 				"error", err)
 		}
-		if !wait.Sleep(ctx, retryBackoff) {
+		if !wait.Sleep(ctx, pause) {
 			return "", ctx.Err()
 		}
 	}
