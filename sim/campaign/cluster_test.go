@@ -67,6 +67,17 @@ func TestClusters(t *testing.T) {
 	}
 }
 
+// A cluster keeps its guarantees while the provider of its nodes' credentials is slow or down. Seed
+// 27 uses GSSAPI between brokers, and seed 161 bearer tokens.
+func TestUnreliableIdentityProvider(t *testing.T) {
+	suite.LongOnly(t)
+	runAll(t, []seedRun{{cluster(27), "short"}, {cluster(161), "short"}}, func(r *campaign.Result) {
+		if !strings.Contains(r.Shape, "identity provider") {
+			t.Errorf("seed %d has no identity provider: %s", r.Report.Seed, r.Shape)
+		}
+	})
+}
+
 // Every run of the Transactions workload has transactional clients. The seed selects the node
 // count.
 func TestTransactions(t *testing.T) {

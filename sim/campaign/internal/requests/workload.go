@@ -31,7 +31,7 @@ func Draw(s *shape.Shape) {
 	}
 	draw := chance.New(s.Seed, "requests")
 	s.FaultDuration, s.ThinkTime = faultTime, time.Millisecond
-	s.Traits.InterBrokerSASL, s.Traits.FakeController = false, false
+	s.Traits.InterBrokerSASL, s.Traits.NodeTokens, s.Traits.FakeController = false, false, false
 	set := func(name string, values ...any) {
 		s.Settings = append(s.Settings,
 			config.Entry{Name: name, Value: fmt.Sprint(values[draw.Below(uint64(len(values)))])})

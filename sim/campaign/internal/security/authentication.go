@@ -179,7 +179,7 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 		return
 	}
 	// wait a quarter longer, because the broker's clock may run more slowly
-	t.Sleep(kafka.Milliseconds(bearerSessionMs * 5 / 4))
+	t.Sleep(kafka.Milliseconds(bearerSessionMs(c.Run.Shape) * 5 / 4))
 	if op.OneIn(2) {
 		c.mustNotRespond(t, conn, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of an ended session")
 		return

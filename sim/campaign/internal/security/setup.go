@@ -23,9 +23,8 @@ import (
 const (
 	// nodeUser is the principal of nodes and of clients of the controller listener.
 	nodeUser = "node"
-	// plainSessionMs and bearerSessionMs are the session lifetimes.
-	plainSessionMs  = 4000
-	bearerSessionMs = 300
+	// plainSessionMs is the lifetime of the nodes' PLAIN sessions.
+	plainSessionMs = 4000
 	// tokenLifetimeMs is 100 years, which exceeds any clock error in a run.
 	tokenLifetimeMs = 100 * 365 * 24 * 3600 * 1000
 )
@@ -47,6 +46,9 @@ func Add(r *harness.Run) {
 	r.OnOptions(func(_ *harness.Actor, o *client.Options) {
 		o.LoginAt = func(to env.Address) *config.Login { return loginAt(r, to) }
 	})
+	if r.Shape.Traits.NodeTokens {
+		provideTokens(r)
+	}
 	r.AddActors(2, "login", newAuthClient)
 	r.AddActors(1, "acl-client", newACLClient)
 	if r.Shape.Traits.Kerberos {
@@ -81,7 +83,7 @@ func securedSettings(s *shape.Shape) (all []config.Entry) {
 	set(config.OAuthIssuer, "issuer")
 	set(config.OAuthAudience, "brokers")
 	set(config.MechanismSetting(server.SecureListener, config.MechanismOAuthBearer,
-		config.MaxReauthMs), bearerSessionMs)
+		config.MaxReauthMs), bearerSessionMs(s))
 	set(config.TokenSecret, "the secret of a run")
 	set(config.TokenExpiryMs, tokenLifetimeMs)
 	set(config.TokenLifetimeMs, tokenLifetimeMs)
@@ -93,7 +95,22 @@ func securedSettings(s *shape.Shape) (all []config.Entry) {
 	if s.Traits.Kerberos {
 		all = append(all, kerberosSettings()...)
 	}
+	if s.Traits.NodeTokens {
+		set(config.InterBrokerMechanism, interBrokerMechanism(s))
+		set(config.KerberosServiceName, "kafka")
+		set(config.ControllerMechanism, config.MechanismOAuthBearer)
+		set("sasl.oauthbearer.token.endpoint.url", "file:token")
+	}
 	return append(all, authorizerSettings()...)
+}
+
+// bearerSessionMs returns the lifetime of OAUTHBEARER sessions on the SASL listener. Nodes need
+// longer ones, because a connection can re-authenticate only once a second.
+func bearerSessionMs(s *shape.Shape) int64 {
+	if s.Traits.NodeTokens {
+		return 2000
+	}
+	return 300
 }
 
 func security(s *shape.Shape) server.Security {

@@ -33,6 +33,9 @@ func (s *Shape) String() string {
 	if s.Traits.Secured {
 		text += "; secured"
 	}
+	if s.Traits.NodeTokens {
+		text += "; nodes need an identity provider"
+	}
 	if s.HasFollower {
 		text += "; standalone follower log"
 	}

@@ -38,6 +38,8 @@ type Traits struct {
 	Secured, InterBrokerSASL bool
 	// Kerberos adds GSSAPI to the SASL listener; see security/kerberos.go.
 	Kerberos bool
+	// NodeTokens makes InterBrokerSASL use bearer tokens; see security/provider.go.
+	NodeTokens bool
 }
 
 // DrawTraits chooses the traits and the node roles. It must be called after SetNodes, because they
@@ -68,6 +70,7 @@ func (s *Shape) DrawTraits() {
 		has("secured", 6)
 	s.Traits.InterBrokerSASL = s.Traits.Secured && several && has("nodes log in", 2)
 	s.Traits.Kerberos = s.Traits.Secured && has("GSSAPI", 3)
+	s.Traits.NodeTokens = s.Traits.InterBrokerSASL && has("nodes log in with tokens", 2)
 	if s.Traits.DeletionDisabled {
 		s.Settings = append(s.Settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})
 	}
