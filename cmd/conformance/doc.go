@@ -14,7 +14,7 @@
 //
 // The clients are kcat (librdkafka), kafka-python, franz-go and the odradek CLI. kcat and
 // kafka-python are installed with apt-get if missing. Kafka's Java tools require java and
-// -kafka-classpath or $KAFKA_CLASSPATH, which should hold Kafka 4.4; Kafka 4.3 works too.
+// -kafka-classpath or $KAFKA_CLASSPATH, with the jars of Kafka 4.4 or 4.3.
 // Unavailable clients are skipped and listed at the end.
 //
 // The command must never report a case as passed without running it, or modify broker data outside
