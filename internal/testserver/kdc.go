@@ -134,7 +134,8 @@ func (s *KDCServer) run(name string, arguments ...string) (string, error) {
 	return string(output), nil
 }
 
-// Admin runs a kadmin command, such as "modprinc", "-maxlife", "5s", "alice", and returns its output.
+// Admin runs a kadmin command, such as "modprinc", "-maxlife", "5s", "alice", and returns its
+// output.
 func (s *KDCServer) Admin(command ...string) (string, error) {
 	output, err := s.run("kadmin.local", append([]string{"-p", "admin"}, command...)...)
 	if strings.Contains(output, "kadmin.local: ") { // ktadd exits with status 0 after an error

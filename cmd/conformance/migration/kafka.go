@@ -83,8 +83,11 @@ func (n *node) loaded(snapshot string) (bool, error) {
 // exception if EndTxn arrives just as it begins to fence the producer.
 func (r *run) isEndTxnRace(err error) bool {
 	logs, _ := filepath.Glob(r.path("node-*/broker.log")) // no match leaves the error unexplained
-	return errors.Is(err, kerr.UnknownServerError) && slices.ContainsFunc(logs, func(name string) bool {
-		log, _ := os.ReadFile(name)
+	if !errors.Is(err, kerr.UnknownServerError) {
+		return false
+	}
+	return slices.ContainsFunc(logs, func(path string) bool {
+		log, _ := os.ReadFile(path)
 		return strings.Contains(string(log), "already a pending state PREPARE_EPOCH_FENCE")
 	})
 }

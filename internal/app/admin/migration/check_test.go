@@ -102,8 +102,8 @@ func (f fixture) apply(change string) {
 	}
 }
 
-// kerberize puts GSSAPI on the controller listener. The keytab has one key, for the given principal and
-// encryption type; the node's principal is kafka/a.
+// kerberize puts GSSAPI on the controller listener. The keytab has one key, for the given
+// principal and encryption type; the node's principal is kafka/a.
 func (f fixture) kerberize(principal string, enctype int32) {
 	keys := keytab.New()
 	err := keys.AddEntry(principal, "A.TEST", "password", time.Unix(1, 0), 1, enctype)

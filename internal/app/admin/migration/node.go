@@ -69,8 +69,8 @@ func (c *checker) dropRejected(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// keepSoleVoterQuorum loads the settings again if the node is the only voter of a cluster with other
-// brokers. A starting node finds this in its metadata log, and then does not run standalone.
+// keepSoleVoterQuorum loads the settings again if the node is the only voter of a cluster with
+// other brokers. A starting node finds this in its metadata log, and then does not run standalone.
 func (c *checker) keepSoleVoterQuorum() {
 	h, id := c.cluster.health, int32(c.node.NodeID)
 	if c.node.Cluster != nil || config.StaticLayers(c.static).StaticVoterCount() != 1 ||

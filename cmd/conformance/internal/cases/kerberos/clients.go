@@ -164,7 +164,7 @@ func (j java) run(
 	return out, err
 }
 
-// output runs a client, and returns its stdout and the start of its stderr, which an error includes.
+// output runs a client, and returns its stdout and the start of its stderr, also in an error.
 func output(command *exec.Cmd, in io.Reader) ([]byte, string, error) {
 	var stderr bytes.Buffer
 	command.Stdin, command.Stderr, command.WaitDelay = in, &stderr, 5*time.Second
