@@ -67,15 +67,23 @@ func TestClusters(t *testing.T) {
 	}
 }
 
-// A cluster keeps its guarantees while the provider of its nodes' credentials is slow or down. Seed
-// 27 uses GSSAPI between brokers, and seed 161 bearer tokens.
+// A cluster keeps its guarantees while the provider of its nodes' credentials is slow or down. The
+// seeds have the NodeTokens trait.
 func TestUnreliableIdentityProvider(t *testing.T) {
 	suite.LongOnly(t)
-	runAll(t, []seedRun{{cluster(27), "short"}, {cluster(161), "short"}}, func(r *campaign.Result) {
-		if !strings.Contains(r.Shape, "identity provider") {
-			t.Errorf("seed %d has no identity provider: %s", r.Report.Seed, r.Shape)
+	var runs []seedRun
+	for _, seed := range []uint64{176, 341} {
+		runs = append(runs, seedRun{cluster(seed), "short"})
+	}
+	hits := map[string]uint64{}
+	runAll(t, runs, func(r *campaign.Result) {
+		for _, site := range r.Report.Sites {
+			hits[site.Name] += site.Hit
 		}
 	})
+	if hits["campaign: a node has no credentials"] == 0 {
+		t.Error("no node was ever without credentials")
+	}
 }
 
 // Every run of the Transactions workload has transactional clients. The seed selects the node

@@ -18,8 +18,9 @@ import (
 )
 
 // In runs with the NodeTokens trait, nodes authenticate to each other with bearer tokens that last
-// a few seconds. Until the faults end, their identity provider is often slow or down. With the
-// Kerberos trait it also stands in for a KDC, whose tickets the inter-broker listener requires.
+// a few seconds. Until the faults end, their identity provider is often slow or down, or
+// returns even shorter ones. With the Kerberos trait it also stands in for a KDC, whose tickets the
+// inter-broker listener requires.
 
 const (
 	// nodeTokenLifetimeMin leaves a token that is renewed in time valid for tokenLeftMin.
@@ -27,7 +28,7 @@ const (
 	// tokenLeftMin is the validity below which a token's sessions are too short to be renewed.
 	tokenLeftMin = 1500 * time.Millisecond
 	// providerPeriod is how long the provider keeps one behaviour towards a node.
-	providerPeriod = 2 * time.Second
+	providerPeriod = time.Second
 	// providerLatency is the response time of a healthy provider, and providerBackoff the pause after
 	// a failed request.
 	providerLatency, providerBackoff = 2 * time.Millisecond, 100 * time.Millisecond
@@ -51,6 +52,8 @@ type tokenCache struct {
 	// The current or next request to the provider lasts from sentAt to endsAt.
 	sentAt, endsAt kafka.Instant
 	fails          bool
+	// granted is the lifetime of the token that the request returns.
+	granted time.Duration
 }
 
 // provideTokens gives each process of a run a tokenCache.
@@ -71,7 +74,7 @@ func provideTokens(r *harness.Run) {
 // request decides the outcome of a request. An outage affects one node or all of them.
 func (c *tokenCache) request(at kafka.Instant) {
 	r := c.node.Run
-	c.sentAt, c.endsAt, c.fails = at, at.Plus(providerLatency), false
+	c.sentAt, c.endsAt, c.fails, c.granted = at, at.Plus(providerLatency), false, c.lifetime
 	if !r.InFaultPhase() {
 		return
 	}
@@ -85,6 +88,8 @@ func (c *tokenCache) request(at kafka.Instant) {
 		c.fails = true
 	case 1:
 		c.endsAt, c.fails = at.Plus(time.Duration(draw.Below(uint64(c.lifetime)))), draw.OneIn(2)
+	case 2:
+		c.granted = 2*providerBackoff + time.Duration(draw.Below(uint64(tokenLeftMin)))
 	}
 }
 
@@ -96,7 +101,7 @@ func (c *tokenCache) advance(now kafka.Instant) (failed bool) {
 	for c.endsAt <= now {
 		pause := providerBackoff
 		if failed = c.fails; !failed {
-			c.expires, pause = c.endsAt.Plus(c.lifetime), c.lifetime/2
+			c.expires, pause = c.endsAt.Plus(c.granted), c.granted/2
 		}
 		c.request(c.endsAt.Plus(pause))
 	}
@@ -125,6 +130,8 @@ func (c *tokenCache) Begin(t *task.Task, listener string, to env.Address,
 			t.Sleep(min(c.endsAt.Since(world.Now()), deadline.Since(t.Now()), providerBackoff))
 		}
 	}
+	c.node.Run.Sometimes("campaign: a node has no credentials", true)
+	c.node.Run.Sometimes("campaign: a node's credentials expire", c.expires != 0)
 	return a, err
 }
 
