@@ -75,6 +75,9 @@ func TestKerberosListener(t *testing.T) {
 		{only, `Krb5LoginModule required useTicketCache=true principal=a;`, "useKeyTab=true, because"},
 		{only + broken, module, "rule 1: expected DEFAULT"},
 		{both + broken, module, "[SCRAM-SHA-256] [GSSAPI in sasl.enabled.mechanisms has no effect"},
+		{KerberosRules + "=DEFAULT,", "", "local.rules has an invalid value"},
+		{only + "\n" + KerberosRules + "=DEFAULT,", module, "rule 2: expected DEFAULT"},
+		{"sasl.login.read.timeout.ms=", "", "sasl.login.read.timeout.ms has an invalid value"},
 		{both, "", "[SCRAM-SHA-256] [GSSAPI in sasl.enabled.mechanisms has no effect"},
 	} {
 		static, warnings, err := Load(Sources{File: "listeners=SASL_PLAINTEXT://:1\n" + c.settings,

@@ -142,7 +142,9 @@ func (s *Static) apply(g rawSetting) (warning string, err error) {
 		(isTLSSetting(g.name) || strings.HasPrefix(g.name, "remote.")) {
 		return g.name + " is empty and has no effect", nil
 	}
-	if err != nil {
+	if err != nil && checkedOnUse(g.name) {
+		canonical, warning = strings.TrimSpace(g.value), g.name+" has an invalid value"
+	} else if err != nil {
 		return "", err
 	}
 	s.set(g.name, canonical)
@@ -158,7 +160,14 @@ func (s *Static) apply(g rawSetting) (warning string, err error) {
 			return item + " in " + g.name + " has no effect. " + definition.Doc, nil
 		}
 	}
-	return "", nil
+	return warning, nil
+}
+
+// checkedOnUse reports whether an invalid value of a setting is an error only for a node that uses
+// it. Releases without Kerberos and token logins started with any value.
+func checkedOnUse(name string) bool {
+	return strings.Contains(name, "sasl.kerberos.") || strings.Contains(name, "sasl.login.") ||
+		strings.Contains(name, "sasl.oauthbearer.assertion.")
 }
 
 func (s *Static) set(name, value string) {
