@@ -12,15 +12,6 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 )
 
-// LoadConfig reads krb5.conf; see ReadProfile for path, and Profile.Config for the result.
-func LoadConfig(path string) (*krb5config.Config, error) {
-	profile, err := ReadProfile(path)
-	if err != nil {
-		return nil, err
-	}
-	return profile.Config()
-}
-
 // Config interprets the settings that clients and brokers use. Its lists of encryption type IDs
 // hold only supported types, and RC4 and triple DES only if the profile allows them.
 func (p *Profile) Config() (*krb5config.Config, error) {

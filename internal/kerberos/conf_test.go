@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	krb5config "github.com/jcmturner/gokrb5/v8/config"
 )
 
 // commonProfile has the constructs of Debian's and RHEL's stock files, and of FreeIPA's.
@@ -75,7 +77,7 @@ func TestCommonProfileLoads(t *testing.T) {
 		"last":               "[realms]\nOTHER.COM = {\nkdc = more:1\n}",
 	})
 	t.Setenv("KRB5_CONFIG", dir+"/absent:"+dir+"/krb5.conf")
-	c, err := LoadConfig("")
+	c, err := loadConfig("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +108,7 @@ func TestPermittedEnctypesAndProfileErrors(t *testing.T) {
 		"include DIR/absent":                                   "no such file",
 	} {
 		dir := writeProfiles(t, map[string]string{"krb5.conf": "[libdefaults]\n" + lines})
-		c, err := LoadConfig(dir + "/krb5.conf")
+		c, err := loadConfig(dir + "/krb5.conf")
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprint(c.LibDefaults.PermittedEnctypeIDs)
@@ -115,7 +117,7 @@ func TestPermittedEnctypesAndProfileErrors(t *testing.T) {
 			t.Errorf("%q: got %s, want %s", lines, got, want)
 		}
 	}
-	if _, err := LoadConfig(t.TempDir() + "/absent"); err == nil {
+	if _, err := loadConfig(t.TempDir() + "/absent"); err == nil {
 		t.Error("a missing file was accepted")
 	}
 }
@@ -131,4 +133,12 @@ func FuzzProfile(f *testing.F) {
 			t.Error("no encryption types")
 		}
 	})
+}
+
+func loadConfig(path string) (*krb5config.Config, error) {
+	profile, err := ReadProfile(path)
+	if err != nil {
+		return nil, err
+	}
+	return profile.Config()
 }
