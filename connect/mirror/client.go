@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/internal/clientconfig"
 	"odradek/internal/connectapi/redact"
+	"odradek/internal/kerberos/initiator"
 	"odradek/netio/certs"
 )
 
@@ -123,29 +123,27 @@ func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 	if len(seeds) == 0 {
 		return nil, errors.New("bootstrap.servers must list at least one HOST:PORT")
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.ClientID("odradek-mirror")}
-	if properties.Protocol.SASL() {
-		mechanism, err := mechanismOf(task, properties, task.Config.String(prefixes[0]+saslMechanism))
-		if err != nil {
-			return nil, err
-		}
-		options = append(options, kgo.SASL(mechanism))
-	}
+	dial := (&net.Dialer{Timeout: dialTimeout}).DialContext
 	if properties.Protocol.TLS() {
 		profile, err := certs.LoadWith(properties.TLS, readFile)
 		if err != nil {
 			return nil, err
 		}
-		options = append(options, tlsDialer(profile))
+		dial = tlsDialer(profile)
 	}
-	return options, nil
+	options := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.ClientID("odradek-mirror")}
+	if !properties.Protocol.SASL() {
+		return append(options, kgo.Dialer(dial)), nil
+	}
+	login, err := saslOptions(task, properties, task.Config.String(prefixes[0]+saslMechanism), dial)
+	return append(options, login...), err
 }
 
-// mechanismOf returns the SASL mechanism for one client. Kerberos credentials are files, so the
-// worker's own keytab and ticket cache serve only if the task may read them.
-func mechanismOf(
-	task *connect.Task, p clientconfig.Properties, otherwise string,
-) (sasl.Mechanism, error) {
+// saslOptions returns the SASL mechanism and the dialer for one client. Kerberos credentials are
+// files, so the worker's own keytab and ticket cache serve only if the task may read them.
+func saslOptions(
+	task *connect.Task, p clientconfig.Properties, otherwise string, dial initiator.Dialer,
+) ([]kgo.Opt, error) {
 	env := clientconfig.Environment{Getenv: os.Getenv,
 		Open: func(path string) (*os.File, error) { return task.Access.OpenFile(path, os.O_RDONLY, 0) }}
 	creds := p.Credentials
@@ -155,25 +153,27 @@ func mechanismOf(
 		if err != nil {
 			return nil, err
 		}
-		return tickets.RenewingMechanism(func(err error) {
+		mechanism := tickets.RenewingMechanism(func(err error) {
 			task.Logger.Warn("cannot renew the Kerberos tickets", "error", err)
-		}), nil
+		})
+		return []kgo.Opt{kgo.SASL(mechanism), kgo.Dialer(tickets.Dialer(dial))}, nil
 	}
 	if creds.Password == "" {
 		return nil, errors.New("SASL needs a password or a Krb5LoginModule in sasl.jaas.config, or a " +
 			"file: URL in sasl.oauthbearer.token.endpoint.url")
 	}
 	creds.Mechanism = cmp.Or(creds.Mechanism, otherwise)
-	return creds.SASL()
+	mechanism, err := creds.SASL()
+	return []kgo.Opt{kgo.SASL(mechanism), kgo.Dialer(dial)}, err
 }
 
-func tlsDialer(profile *certs.Profile) kgo.Opt {
-	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+func tlsDialer(profile *certs.Profile) initiator.Dialer {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {
 			return nil, err
 		}
 		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: profile.Client(host)}
 		return dialer.DialContext(ctx, network, address)
-	})
+	}
 }

@@ -55,6 +55,10 @@ type Client struct {
 	// name never changes once it is known, even if the ticket cache passes to another principal.
 	name     principal
 	services map[string]*service // by host
+	// accepted is set once a broker has accepted a ticket. rejectedSince holds the start of each
+	// current series of rejections, by address. Only the connections of Dialer update them.
+	accepted      bool
+	rejectedSince map[string]time.Time
 }
 
 // service is the ticket for one host. Client.mu guards its times.
@@ -84,7 +88,7 @@ func NewWith(login config.KerberosLogin, open func(string) (*os.File, error)) (*
 	c := &Client{login: login, profile: profile, open: open, resolver: net.DefaultResolver,
 		now: time.Now, changed: make(chan struct{}, 1), turn: make(chan struct{}, 1),
 		failures: map[string]failure{}, responsive: map[string]endpoint{},
-		services: map[string]*service{}}
+		services: map[string]*service{}, rejectedSince: map[string]time.Time{}}
 	if c.conf, err = profile.Config(); err != nil {
 		return nil, err
 	}

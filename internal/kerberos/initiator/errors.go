@@ -21,6 +21,9 @@ type Error struct{ cause error }
 func (e *Error) Error() string { return "Kerberos: " + e.cause.Error() }
 func (e *Error) Unwrap() error { return e.cause }
 
+// Temporary makes franz-go treat an unreachable KDC like an unreachable broker.
+func (e *Error) Temporary() bool { return errors.Is(e.cause, ErrUnreachable) }
+
 // contained turns the panics of gokrb5 on malformed input into errors.
 func contained[T any](operation func() (T, error)) (result T, err error) {
 	defer kerberos.Recover(&err)

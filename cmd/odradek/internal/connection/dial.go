@@ -39,6 +39,13 @@ func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, er
 
 // DialTransport opens a TCP connection and performs the TLS handshake if TLS is enabled.
 func (k *Connector) DialTransport(ctx context.Context, network, address string) (net.Conn, error) {
+	if k.Security.tickets != nil {
+		return k.Security.tickets.Dialer(k.dial)(ctx, network, address)
+	}
+	return k.dial(ctx, network, address)
+}
+
+func (k *Connector) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	tcp := &net.Dialer{Timeout: k.Timeout}
 	if k.Security.TLS == nil {
 		return tcp.DialContext(ctx, network, address)
