@@ -121,7 +121,7 @@ const testOrder = `
 	internal/simobjects < broker, internal/remote, internal/app/admin, node, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/objectstore/objecttest < sim, internal/objectstore;
-	internal/testserver < internal/objectstore;
+	internal/testserver < internal/objectstore, internal/kerberos;
 	diskio, netio/certs, internal/base/procfs < netio;
 	internal/base/loopback, internal/testserver < node;
 	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
@@ -149,10 +149,11 @@ const moduleOrder = `
 		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
 		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
 		tests;
-	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork < internal/kerberos, cmd/conformance, tests;
+	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
+		< internal/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console, internal/app/nodeopts,
-		internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
+		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console,
+		internal/app/nodeopts, internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
 		internal/base/rawconn, internal/oauth, internal/app/nodelogin, connect, node, cmd, tests;
 	github.com/go-jose/go-jose/v4 < core/sasl, internal/oauth, tests;
 	github.com/anishathalye/porcupine < jepsen/check;

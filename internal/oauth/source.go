@@ -143,7 +143,8 @@ func (s *Source) replace(ctx context.Context, old *token) (err error) {
 // refreshDelay returns the time after which to replace a token that is valid for left. random is in
 // [0, 1). Source: KIP-255.
 func refreshDelay(l *config.OAuthLogin, left time.Duration, random float64) time.Duration {
-	delay := time.Duration(float64(left) * min(l.RefreshFactor+l.RefreshJitter*random, 1))
+	fraction := (float64(l.RefreshFactor) + float64(l.RefreshJitter)*random) / 1000
+	delay := time.Duration(float64(left) * min(fraction, 1))
 	if l.RefreshPeriodMin+l.RefreshBuffer <= left {
 		delay = min(max(delay, l.RefreshPeriodMin), left-l.RefreshBuffer)
 	}

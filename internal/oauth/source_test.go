@@ -47,7 +47,7 @@ func write(t *testing.T, text string) string {
 
 func loginAt(url string) config.OAuthLogin {
 	return config.OAuthLogin{TokenURL: url, ClientID: "id", ClientSecret: "hunter2", Scope: "a b",
-		RefreshFactor: 0.8, ConnectTimeout: time.Minute, ReadTimeout: time.Minute}
+		RefreshFactor: 800, ConnectTimeout: time.Minute, ReadTimeout: time.Minute}
 }
 
 func serve(t *testing.T, handler http.HandlerFunc) config.OAuthLogin {
@@ -198,7 +198,7 @@ func TestAssertions(t *testing.T) {
 }
 
 func TestRefreshDelay(t *testing.T) {
-	login := &config.OAuthLogin{RefreshFactor: 0.5, RefreshJitter: 0.25,
+	login := &config.OAuthLogin{RefreshFactor: 500, RefreshJitter: 250,
 		RefreshPeriodMin: 200 * time.Second, RefreshBuffer: 100 * time.Second}
 	for _, c := range []struct{ left, random, want float64 }{
 		{1000, 0, 500}, {1000, 0.5, 625}, {320, 0, 200}, {320, 1, 220}, {100, 0, 50}, {0.1, 0, 1},

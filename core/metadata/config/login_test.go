@@ -36,7 +36,7 @@ func TestNodeLogins(t *testing.T) {
 		{grant, "an assertion requires"},
 		{grant + assertionKeyFile + "=key\n" + assertionAlgorithm + "=HS256", "RS256 or ES256"},
 		{secret + " extension_auth=a;", "invalid option extension_auth"},
-		{secret + ";\n" + loginRefreshFactor + "=0.1", "from 0.5 to 1"},
+		{secret + ";\n" + loginRefreshFactor + "=0.1", "from 0.50 to 1.00"},
 		{secret + ";\n" + oauthRetriever + "=com.example.Retriever", "names a Java class"},
 		{secret + ";\nsasl.login.callback.handler.class=com.example.Handler", "names a Java class"},
 		{jaas + password + "\n" + ControllerMechanism + "=PLAIN\n" + oauthRetriever + "=unused\n" +

@@ -29,9 +29,10 @@ type OAuthLogin struct {
 	ConnectTimeout, ReadTimeout time.Duration
 	// Backoff is the first delay between failed requests, and BackoffMax the longest.
 	Backoff, BackoffMax time.Duration
-	// A token is replaced after RefreshFactor plus up to RefreshJitter of its lifetime. If possible,
-	// that is at least RefreshPeriodMin after it was obtained and RefreshBuffer before it expires.
-	RefreshFactor, RefreshJitter    float64
+	// A token is replaced after RefreshFactor plus up to RefreshJitter thousandths of its lifetime. If
+	// possible, that is at least RefreshPeriodMin after it was obtained and RefreshBuffer before it
+	// expires.
+	RefreshFactor, RefreshJitter    int
 	RefreshPeriodMin, RefreshBuffer time.Duration
 }
 
@@ -62,8 +63,8 @@ func ParseOAuthLogin(module LoginModule, setting func(name string) string) (OAut
 		ReadTimeout:      cmp.Or(r.time(loginReadTimeout, time.Millisecond, msMax), timeoutDefault),
 		Backoff:          r.time(loginBackoff, time.Millisecond, msMax),
 		BackoffMax:       r.time(loginBackoffMax, time.Millisecond, msMax),
-		RefreshFactor:    r.number(loginRefreshFactor, 0.5, 1),
-		RefreshJitter:    r.number(loginRefreshJitter, 0, 0.25),
+		RefreshFactor:    r.thousandths(loginRefreshFactor, 500, 1000),
+		RefreshJitter:    r.thousandths(loginRefreshJitter, 0, 250),
 		RefreshPeriodMin: r.time(loginRefreshPeriod, time.Second, 900),
 		RefreshBuffer:    r.time(loginRefreshBuffer, time.Second, 3600)}
 	if l.TokenURL == "" {
@@ -149,15 +150,22 @@ func (r *loginReader) text(name string) string {
 	return value
 }
 
-func (r *loginReader) number(name string, low, high float64) float64 {
+func (r *loginReader) thousandths(name string, low, high int) int {
 	text := r.text(name)
-	value, err := strconv.ParseFloat(cmp.Or(text, "0"), 64)
-	if err != nil || !(low <= value && value <= high) {
-		r.err = cmp.Or(r.err, invalid(name, text, fmt.Sprintf("must be from %v to %.10g", low, high)))
+	fraction, err := strconv.ParseFloat(text, 64) //tidy:allow float only real nodes use the result
+	value := int(1000 * fraction)                 //tidy:allow float the same
+	if err != nil || value < low || value > high {
+		r.err = cmp.Or(r.err, invalid(name, text,
+			fmt.Sprintf("must be from %d.%02d to %d.%02d", low/1000, low%1000/10, high/1000, high%1000/10)))
 	}
 	return value
 }
 
-func (r *loginReader) time(name string, unit time.Duration, high float64) time.Duration {
-	return time.Duration(r.number(name, 0, high)) * unit
+func (r *loginReader) time(name string, unit time.Duration, high int) time.Duration {
+	text := r.text(name)
+	value, err := strconv.Atoi(cmp.Or(text, "0"))
+	if err != nil || value < 0 || value > high {
+		r.err = cmp.Or(r.err, invalid(name, text, fmt.Sprint("must be from 0 to ", high)))
+	}
+	return time.Duration(value) * unit
 }

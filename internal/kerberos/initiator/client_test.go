@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/kerberos"
 )
 
@@ -99,10 +100,11 @@ func TestRenewReplacesTicketsAndReportsFailures(t *testing.T) {
 	check(authenticate(t.Context(), m, "broker", k.keytab()))
 	first, _ := c.held("broker")
 	k.advance(31 * time.Minute)
-	for held := first; held == first; held, _ = c.held("broker") {
+	wait.Until(t.Context(), time.Millisecond, func() bool {
 		c.wake()
-		time.Sleep(time.Millisecond)
-	}
+		held, _ := c.held("broker")
+		return held != first
+	})
 	k.down.Store(true)
 	k.advance(50 * time.Minute) // The first ticket has expired.
 	check(authenticate(t.Context(), m, "broker", k.keytab()))

@@ -18,7 +18,10 @@ var ErrUnreachable = errors.New("no KDC responded")
 // Error is a failure to obtain a ticket or to authenticate a broker. Its text includes the remedy.
 type Error struct{ cause error }
 
+// Error implements error.
 func (e *Error) Error() string { return "Kerberos: " + e.cause.Error() }
+
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.cause }
 
 // Temporary makes franz-go treat an unreachable KDC like an unreachable broker.
