@@ -148,7 +148,7 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
 		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
-		tests;
+		internal/kerberos/initiator, tests;
 	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
 		< internal/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl

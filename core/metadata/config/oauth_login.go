@@ -153,7 +153,7 @@ func (r *loginReader) text(name string) string {
 func (r *loginReader) thousandths(name string, low, high int) int {
 	text := r.text(name)
 	fraction, err := strconv.ParseFloat(text, 64) //tidy:allow float only real nodes use the result
-	value := int(1000 * fraction)                 //tidy:allow float the same
+	value := int(1000 * fraction)                 //tidy:allow float only real nodes use the result
 	if err != nil || value < low || value > high {
 		r.err = cmp.Or(r.err, invalid(name, text,
 			fmt.Sprintf("must be from %d.%02d to %d.%02d", low/1000, low%1000/10, high/1000, high%1000/10)))
