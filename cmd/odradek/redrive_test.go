@@ -31,6 +31,8 @@ type redriveFixture struct {
 	// letters counts the dead letters written so far. Each new dead letter uses this count as the
 	// source offset in its headers.
 	letters int
+	// at is the timestamp of new dead letters. The zero value means the current time.
+	at time.Time
 }
 
 const createQueue = "odradek queues create q --topic jobs --dead-letters dlq.jobs"
@@ -78,7 +80,7 @@ func (f *redriveFixture) expect(line string, parts ...string) {
 func (f *redriveFixture) addDeadLetters(topic string, values ...string) {
 	var records []*kgo.Record
 	for _, value := range values {
-		record := &kgo.Record{Topic: "dlq.jobs"}
+		record := &kgo.Record{Topic: "dlq.jobs", Timestamp: f.at}
 		if value != "" {
 			record.Value = []byte(value)
 		}
@@ -154,6 +156,36 @@ func TestRedriveRestoresHeaders(t *testing.T) {
 			t.Errorf("%s occurs %d times in %s, want %d; %s", job, got, out, want, stderr)
 		}
 	}
+}
+
+// Offsets 0 and 1 have failed in a deleted topic, and again in its successor. Every dead letter was
+// written twice.
+func TestRedriveAfterTheTopicWasRecreated(t *testing.T) {
+	f := newRedriveFixture(t)
+	recreated := time.Now().Add(-time.Hour)
+	producer := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for _, value := range []string{"uncopied", "copied"} {
+		f.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "jobs", Value: []byte(value),
+			Timestamp: recreated, Headers: []kgo.RecordHeader{{Key: "tenant"}}}).FirstErr())
+	}
+	for _, minutes := range []time.Duration{-2, -1, 1, 2} {
+		f.letters, f.at = 0, recreated.Add(minutes*time.Minute)
+		f.addDeadLetters("jobs", "", "copied")
+	}
+	f.expect("odradek queues redrive q", "(dead letter 0:0): the dead letter has no copy of the job,",
+		"(dead letter 0:1): the dead letter has no copy of the job's headers,", "republished 2 jobs",
+		"--retry 0:0-1`", "exit status 1")
+	f.expectJobs(true, "uncopied", "copied", "uncopied", "copied")
+	f.expect("odradek queues redrive q --retry 0:1", "republished 1 job")
+}
+
+func TestRedriveOfDuplicatesFromADeletedTopic(t *testing.T) {
+	f := newRedriveFixture(t)
+	for range 2 {
+		f.letters = 0
+		f.addDeadLetters("deleted", "a")
+	}
+	f.expect("odradek queues redrive q", "the topic does not exist", "--retry 0:0`", "exit status 1")
 }
 
 func TestDeadLetterTopicThatBrokersCreate(t *testing.T) {

@@ -67,8 +67,12 @@ func parseDeadLetter(record *kgo.Record, group string) (letter DeadLetter, ok bo
 	return letter, true
 }
 
-// duplicateFilter remembers at least the last duplicateWindow dead letters.
-type duplicateFilter struct{ recent, older map[letterIdentity]bool }
+// duplicateFilter remembers the times of at least the last duplicateWindow dead letters.
+type duplicateFilter struct {
+	recent, older map[letterIdentity]int64
+	// replaced reports whether the record at a location was written in the interval (after, until].
+	replaced func(at Location, after, until time.Time) (bool, error)
+}
 
 // letterIdentity identifies a dead letter. It includes checksums of the content, because a
 // recreated topic reuses offsets.
@@ -77,20 +81,44 @@ type letterIdentity struct {
 	key, value uint32
 }
 
-// add records a dead letter and reports whether it is new.
-func (f *duplicateFilter) add(letter DeadLetter) bool {
+// add records a dead letter and reports whether it is new. One that equals an earlier one is new if
+// its job is newer than that dead letter, because the job is then from a recreated topic.
+func (f *duplicateFilter) add(letter DeadLetter) (bool, error) {
 	id := letterIdentity{source: letter.Source}
 	if letter.job != nil {
 		id.key, id.value = crc32.ChecksumIEEE(letter.job.Key), crc32.ChecksumIEEE(letter.job.Value)
 	}
-	if f.recent[id] || f.older[id] {
-		return false
+	earlier, found := f.recent[id]
+	if !found {
+		earlier, found = f.older[id]
+	}
+	if found {
+		if isNew, err := f.replaced(letter.Source, time.UnixMilli(earlier), letter.Time); !isNew {
+			return false, err
+		}
 	}
 	if len(f.recent)%duplicateWindow == 0 {
-		f.recent, f.older = map[letterIdentity]bool{}, f.recent
+		f.recent, f.older = map[letterIdentity]int64{}, f.recent
 	}
-	f.recent[id] = true
-	return true
+	f.recent[id] = letter.Time.UnixMilli()
+	return true, nil
+}
+
+// newLetters returns the group's dead letters among the records before end, without duplicates.
+func (f *duplicateFilter) newLetters(records []*kgo.Record, group string, end int64) (
+	letters []DeadLetter, err error) {
+	for _, record := range records {
+		letter, ok := parseDeadLetter(record, group)
+		if !ok || record.Offset >= end {
+			continue
+		}
+		if ok, err = f.add(letter); err != nil {
+			return nil, err
+		} else if ok {
+			letters = append(letters, letter)
+		}
+	}
+	return letters, nil
 }
 
 // scanSpans reads the spans in chunks and calls visit with the queue's dead letters in each chunk,
@@ -98,7 +126,10 @@ func (f *duplicateFilter) add(letter DeadLetter) bool {
 // scan continues with the other spans and returns the error at the end.
 func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
 	visit func(letters []DeadLetter, rest span) error) (unreadable error) {
-	var seen duplicateFilter
+	sources := originals{client: c}
+	seen := duplicateFilter{replaced: func(at Location, after, until time.Time) (bool, error) {
+		return sources.writtenBetween(ctx, at, after, until)
+	}}
 	for _, s := range spans {
 		for s.Offset < s.end {
 			got, err := c.fetchStored(ctx, s.Location, chunkBytes)
@@ -107,16 +138,13 @@ func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
 			} else if err == nil && got.Next <= s.Offset {
 				err = wrap("read "+s.String(), kerr.OffsetNotAvailable)
 			}
+			var letters []DeadLetter
+			if err == nil {
+				letters, err = seen.newLetters(got.Records, name, s.end)
+			}
 			if err != nil {
 				s.err = err
 				break
-			}
-			var letters []DeadLetter
-			for _, record := range got.Records {
-				letter, ok := parseDeadLetter(record, name)
-				if ok && record.Offset < s.end && seen.add(letter) {
-					letters = append(letters, letter)
-				}
 			}
 			s.Offset = min(got.Next, s.end)
 			if err := visit(letters, s); err != nil {

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -26,19 +27,22 @@ func FuzzParseDeadLetter(f *testing.F) {
 }
 
 func TestDuplicateFilter(t *testing.T) {
-	var seen duplicateFilter
-	letter := func(offset int64, value string) DeadLetter {
-		return DeadLetter{Source: Location{Offset: offset}, job: &kgo.Record{Value: []byte(value)}}
+	seen := duplicateFilter{
+		replaced: func(Location, time.Time, time.Time) (bool, error) { return false, nil }}
+	add := func(offset int64, value string) bool {
+		isNew, _ := seen.add(DeadLetter{Source: Location{Offset: offset},
+			job: &kgo.Record{Value: []byte(value)}})
+		return isNew
 	}
 	for offset := range int64(duplicateWindow + 1) {
-		if !seen.add(letter(offset, "a")) {
+		if !add(offset, "a") {
 			t.Fatalf("offset %d is not a duplicate", offset)
 		}
 	}
-	if seen.add(letter(1, "a")) {
+	if add(1, "a") {
 		t.Error("a duplicate within the window was missed")
 	}
-	if !seen.add(letter(1, "b")) {
+	if !add(1, "b") {
 		t.Error("a different job at a reused offset was dropped")
 	}
 }

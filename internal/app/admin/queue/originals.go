@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -90,18 +91,33 @@ func (p *sourcePartition) find(offset int64) *kgo.Record {
 	return p.records[i]
 }
 
-// restoreHeaders gives a copy without headers those of its original, because Apache Kafka copies
-// only the key and the value. It returns false if the original is unavailable.
-func (o *originals) restoreHeaders(ctx context.Context, letter *DeadLetter) (bool, error) {
-	original, err := o.find(ctx, letter.Source)
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+// writtenBetween reports whether the record at a location has a timestamp in (after, until]. It is
+// false if the record does not exist or ACLs deny it.
+func (o *originals) writtenBetween(ctx context.Context, at Location, after, until time.Time) (
+	bool, error) {
+	// find would wait for a missing partition to appear.
+	topic, err := o.client.topic(ctx, at.Topic)
+	var record *kgo.Record
+	if _, found := topic.Partitions[at.Partition]; found && err == nil {
+		record, err = o.find(ctx, at)
+	}
+	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.InvalidTopicException) ||
+		errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return false, nil
 	}
-	job := letter.job
-	if original == nil || !bytes.Equal(original.Key, job.Key) ||
-		!bytes.Equal(original.Value, job.Value) {
-		return false, err
+	return record != nil && record.Timestamp.After(after) && !record.Timestamp.After(until), err
+}
+
+// findCopied returns the record from which a dead letter was copied, or nil if the record at its
+// source is missing, has another key or value, or is denied by ACLs.
+func (o *originals) findCopied(ctx context.Context, letter DeadLetter) (*kgo.Record, error) {
+	original, err := o.find(ctx, letter.Source)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return nil, nil
 	}
-	letter.job = &kgo.Record{Key: job.Key, Value: job.Value, Headers: original.Headers}
-	return true, nil
+	if original == nil || !bytes.Equal(original.Key, letter.job.Key) ||
+		!bytes.Equal(original.Value, letter.job.Value) {
+		return nil, err
+	}
+	return original, nil
 }

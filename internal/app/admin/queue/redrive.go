@@ -194,12 +194,7 @@ func (r *redrive) resolve(ctx context.Context, letter *Redriven) (skipped string
 		return r.explainForeign(ctx, source.Topic)
 	}
 	if letter.job != nil {
-		known := len(letter.job.Headers) > 0
-		if !known {
-			known, err = r.originals.restoreHeaders(ctx, &letter.DeadLetter)
-		}
-		letter.HeadersUnknown = !known
-		return "", err
+		return r.restoreHeaders(ctx, letter)
 	}
 	original, err := r.originals.find(ctx, source)
 	if err != nil {
@@ -208,12 +203,40 @@ func (r *redrive) resolve(ctx context.Context, letter *Redriven) (skipped string
 	if original == nil {
 		return "the dead letter has no copy of the job, and the original was deleted", nil
 	}
-	if original.Timestamp.After(letter.Time) && len(r.Retry) == 0 {
-		return "the dead letter has no copy of the job, and the record at its offset is newer; " +
-			"retry it only if the topic was not recreated", nil
+	if skipped := r.checkAge(original, letter, "the job"); skipped != "" {
+		return skipped, nil
 	}
 	letter.job = &kgo.Record{Key: original.Key, Value: original.Value, Headers: original.Headers}
 	return "", nil
+}
+
+// restoreHeaders gives a copy without headers those of its original, because Apache Kafka copies
+// only the key and the value.
+func (r *redrive) restoreHeaders(ctx context.Context, letter *Redriven) (
+	skipped string, err error) {
+	job := letter.job
+	if len(job.Headers) > 0 {
+		return "", nil
+	}
+	original, err := r.originals.findCopied(ctx, letter.DeadLetter)
+	if letter.HeadersUnknown = original == nil; original == nil || len(original.Headers) == 0 {
+		return "", err
+	}
+	if skipped := r.checkAge(original, letter, "the job's headers"); skipped != "" {
+		return skipped, nil
+	}
+	letter.job = &kgo.Record{Key: job.Key, Value: job.Value, Headers: original.Headers}
+	return "", nil
+}
+
+// checkAge returns a reason not to take the missing part of a job from a record that may belong to
+// a recreated topic, or "".
+func (r *redrive) checkAge(original *kgo.Record, letter *Redriven, missing string) string {
+	if !original.Timestamp.After(letter.Time) || len(r.Retry) > 0 {
+		return ""
+	}
+	return "the dead letter has no copy of " + missing + ", and the record at its offset is newer; " +
+		"retry it only if the topic was not recreated"
 }
 
 // explainForeign returns the reason for skipping a job whose partition does not belong to the
