@@ -198,7 +198,7 @@ func TestQueuePages(t *testing.T) {
 	f.await("/queues", "mail No workers orders 0 10 10 d")
 	f.await("/topics/orders/consumers", "mail No workers Share 0 10")
 	f.await(mail+"/dead-letters", "No dead-letter topic")
-	f.post(mail+"/settings", queue.MaxDeliveries, "99").expect(http.StatusBadRequest, "which is 10")
+	f.post(mail+"/settings", queue.MaxDeliveries, "99").expect(http.StatusBadRequest, "2 to 10")
 	f.post(mail+"/settings", queue.Backoff, "2s", queue.DeadLetterTopic, "dlq.mail").
 		expect(http.StatusSeeOther)
 	f.await(mail+"/settings", queue.Backoff+" 2 s", "dlq.mail")
