@@ -123,6 +123,9 @@ func (m *Manager) metadataCommitted(b batch.Batch) {
 // version.
 func (l *metadataLoader) load(b batch.Batch) (image.Changes, error) {
 	l.next = b.NextOffset()
+	if err := l.manager.recovery.proposal.ApplyBefore(l.delta, b); err != nil {
+		return image.Changes{}, err
+	}
 	if err := snapshot.ApplyBatch(l.delta, b); err != nil || l.delta.InTransaction() {
 		return image.Changes{}, err
 	}

@@ -35,6 +35,8 @@ type metadataRecovery struct {
 	logErr error
 	// movedAside counts the files and logs that this process has set aside.
 	movedAside int64
+	// proposal is set if the newest snapshot is the one from kafka-storage.
+	proposal snapshot.Proposal
 }
 
 // recoveryWarnInterval is the interval between warnings about a recovery that does not finish.
@@ -146,10 +148,11 @@ func (m *Manager) openMetadataFiles(t *task.Task) (l *log.Log, newest *image.Ima
 // loadVerified loads the newest intact snapshot and verifies that the log continues from it. If
 // not, the error wraps log.ErrCorrupt.
 func (m *Manager) loadVerified(t *task.Task, l *log.Log) (*image.Image, error) {
-	newest, corrupt, err := snapshot.Load(t, m.World.Disk, l.Dir())
+	newest, proposal, corrupt, err := snapshot.Load(t, m.World.Disk, l.Dir())
 	if err != nil {
 		return nil, err
 	}
+	m.recovery.proposal = proposal
 	from := newest.Provenance().LastOffset + 1
 	switch {
 	case len(corrupt) > 0 && (from < l.LogStartOffset() || l.LogEndOffset() == 0):

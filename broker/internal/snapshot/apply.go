@@ -32,6 +32,34 @@ func ApplyBatch(delta *image.Delta, b batch.Batch) error {
 	return records.Err()
 }
 
+// Proposal holds the metadata records of the snapshot that kafka-storage writes at offset 0.
+type Proposal []batch.Batch
+
+// ApplyBefore applies the proposal if the log depends on it. next is the log's next batch. Odradek
+// 0.3 treated the proposal as metadata, and so began the log without bootstrap records.
+func (p Proposal) ApplyBefore(delta *image.Delta, next batch.Batch) error {
+	if len(p) == 0 || next.IsControl() || delta.InTransaction() {
+		return nil
+	}
+	for name := range delta.Features() {
+		if name == controller.MetadataVersionFeature {
+			return nil
+		}
+	}
+	if records := next.Records(batch.Limits{}); records.Next() {
+		switch first, _ := record.Parse(records.Record().Value); first.(type) { // nil if invalid
+		case *record.BeginTransactionRecord, *record.FeatureLevelRecord:
+			return nil
+		}
+	}
+	for _, b := range p {
+		if err := ApplyBatch(delta, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func applyRecord(delta *image.Delta, r batch.Record) error {
 	entry, err := record.Parse(r.Value)
 	if err != nil {

@@ -114,74 +114,81 @@ type Corruption struct {
 func (c Corruption) Error() string { return fmt.Sprintf("snapshot %s: %v", c.File, c.Cause) }
 
 // Load reads the newest intact snapshot, or returns the empty image if there is none. It also
-// returns any newer snapshots that are corrupt.
-func Load(t *task.Task, disk env.Disk, dir string) (_ *image.Image, corrupt []Corruption, _ error) {
+// returns the batches that the image omits, and any newer snapshots that are corrupt.
+func Load(t *task.Task, disk env.Disk, dir string) (
+	_ *image.Image, _ Proposal, corrupt []Corruption, _ error) {
 	found, err := List(disk, dir)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	for _, id := range found {
-		switch loaded, err := readSnapshot(t, disk, dir, id); {
+		switch loaded, proposal, err := readSnapshot(t, disk, dir, id); {
 		case err == nil:
-			return loaded, corrupt, nil
+			return loaded, proposal, corrupt, nil
 		case errors.Is(err, ErrTorn), errors.Is(err, batch.ErrCorrupt):
 			corrupt = append(corrupt, Corruption{dir + "/" + id.Name(), err})
 		default:
-			return nil, nil, fmt.Errorf("%w: snapshot %s: %w", ErrMetadataLog, id.Name(), err)
+			return nil, nil, nil, fmt.Errorf("%w: snapshot %s: %w", ErrMetadataLog, id.Name(), err)
 		}
 	}
-	return image.Empty(), corrupt, nil
+	return image.Empty(), nil, corrupt, nil
 }
 
 // ErrTorn means that a snapshot is incomplete, as after a crash.
 var ErrTorn = errors.New("the snapshot has no footer")
 
-func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (*image.Image, error) {
+func readSnapshot(t *task.Task, disk env.Disk, dir string, id ID) (
+	*image.Image, Proposal, error) {
 	file, err := disk.Open(dir + "/" + id.Name())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer file.Close()
 	contents := make([]byte, file.Size())
 	n, err := file.ReadAt(t, contents, 0)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return Parse(contents[:n], id)
+	return parse(contents[:n], id)
 }
 
 // Parse decodes a snapshot into an image. A snapshot that ends at offset 0 contributes only its
 // voters: its other records are what kafka-storage proposes for a new cluster (KIP-1170), and may
 // differ from what the first controller has written to the log.
-func Parse(contents []byte, id ID) (_ *image.Image, err error) {
+func Parse(contents []byte, id ID) (*image.Image, error) {
+	loaded, _, err := parse(contents, id)
+	return loaded, err
+}
+
+func parse(contents []byte, id ID) (_ *image.Image, proposal Proposal, err error) {
 	delta := image.Empty().Begin()
 	complete := false
 	timestamp := kafka.NoTimestamp
 	for rest := contents; len(rest) > 0; {
 		var b batch.Batch
 		if b, rest, err = batch.Next(rest); errors.Is(err, batch.ErrShort) {
-			return nil, ErrTorn
+			return nil, nil, ErrTorn
 		} else if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if err := b.Check(); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		if id.End > 0 || b.IsControl() {
-			if err := ApplyBatch(delta, b); err != nil {
-				return nil, err
-			}
+		if id.End == 0 && !b.IsControl() {
+			proposal = append(proposal, b)
+		} else if err := ApplyBatch(delta, b); err != nil {
+			return nil, nil, err
 		}
 		if complete = EndsWithFooter(b); b.BaseOffset() == 0 {
 			timestamp = lastTimestamp(b)
 		}
 	}
 	if !complete {
-		return nil, ErrTorn
+		return nil, nil, ErrTorn
 	}
 	loaded, _, err := delta.Finish(image.Provenance{LastOffset: id.End - 1,
 		LeaderEpoch: id.Epoch, Timestamp: timestamp})
-	return loaded, err
+	return loaded, proposal, err
 }
 
 // lastTimestamp returns the timestamp of the last log batch that a snapshot covers, if the header

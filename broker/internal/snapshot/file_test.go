@@ -1,11 +1,14 @@
 package snapshot
 
 import (
+	"errors"
+	"maps"
 	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -84,6 +87,46 @@ func TestFormattedSnapshotContributesOnlyVoters(t *testing.T) {
 		level, _ := loaded.Feature("metadata.version")
 		if level != want || len(loaded.Quorum().Voters) != 1 {
 			t.Errorf("end offset %d: level %d, quorum %+v", end, level, loaded.Quorum())
+		}
+	}
+}
+
+// Odradek 0.3 wrote no bootstrap records after a snapshot at offset 0 that has them.
+func TestProposalAppliesOnlyToALogWithoutBootstrapRecords(t *testing.T) {
+	level := func(n int16) record.Record {
+		return &record.FeatureLevelRecord{Name: "metadata.version", Level: n}
+	}
+	formatted, err := ApplyRecords(image.Empty(), 33, []record.Record{level(33)}, image.Provenance{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	begin, other := &record.BeginTransactionRecord{}, &record.NoOpRecord{}
+	end := &record.EndTransactionRecord{}
+	for name, test := range map[string]struct {
+		log  []record.Record
+		want int16
+	}{
+		"Odradek 0.3":    {[]record.Record{other, other}, 33},
+		"changed later":  {[]record.Record{other, level(31), other}, 31},
+		"bootstrap":      {[]record.Record{begin, level(30), end, other}, 30},
+		"no transaction": {[]record.Record{level(7), other}, 7},
+		"aborted":        {[]record.Record{begin, other, &record.AbortTransactionRecord{}}, 0},
+	} {
+		loaded, proposal, err := parse(slices.Concat(Batches(formatted, RecordsPerBatch)...), ID{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		delta := loaded.Begin()
+		for _, r := range test.log {
+			builder := batch.NewBuilder()
+			builder.Append(0, nil, record.AppendVersion(nil, r, r.Version()))
+			b := builder.Build()
+			if err := errors.Join(proposal.ApplyBefore(delta, b), ApplyBatch(delta, b)); err != nil {
+				t.Fatal(name, err)
+			}
+		}
+		if got := maps.Collect(delta.Features())["metadata.version"]; got != test.want {
+			t.Errorf("%s: level %d, want %d", name, got, test.want)
 		}
 	}
 }
