@@ -82,6 +82,7 @@ func (c *checker) evaluate() []Finding {
 		c.checkAvailability()
 		c.checkBrokerConfigs()
 		c.checkTopicConfigs()
+		c.checkACLs()
 	}
 	if c.node != nil && c.cluster != nil {
 		c.keepSoleVoterQuorum()

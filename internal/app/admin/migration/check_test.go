@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker"
+	"odradek/core/acl"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/script"
@@ -80,6 +81,8 @@ func (f fixture) apply(change string) {
 		for _, b := range f.cluster.brokers {
 			b.configs = append(b.configs, kadm.Config{Key: config.FlushPolicy, Value: new("durable")})
 		}
+	case "acl":
+		f.cluster.acls = append(f.cluster.acls, acl.Entry{Host: value})
 	case "denied":
 		f.cluster.topics[0].Err = kerr.TopicAuthorizationFailed
 	case "feature":

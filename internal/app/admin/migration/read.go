@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/acl"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/admin"
 )
@@ -24,6 +25,8 @@ type cluster struct {
 	// brokers are the running brokers, by ascending ID.
 	brokers []*runningBroker
 	topics  kadm.ResourceConfigs
+	// acls is nil if every broker applies CIDR ranges.
+	acls []acl.Entry
 }
 
 type runningBroker struct {
@@ -66,6 +69,7 @@ func (c *checker) readCluster(ctx context.Context) {
 	c.Progress("probing the brokers")
 	k.health.Probe(ctx, client, c.Timeout)
 	c.readBrokers(ctx, client)
+	c.readACLs(ctx, seed)
 	c.checkDeadLetters(ctx, client)
 	for names := range slices.Chunk(k.health.Metadata.Topics.Names(), topicsPerStep) {
 		step := fmt.Sprintf("reading topic %d of %d", len(k.topics)+1, len(k.health.Metadata.Topics))
