@@ -77,6 +77,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	if err != nil || s.startupAborted {
 		return err
 	}
+	s.warnOfStoredSettings()
 	s.store.RemoveLeftovers()
 	s.store.StartProbes()
 	report := s.recoveryReport()
@@ -100,6 +101,17 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		c.Ready(listeners, report)
 	}
 	return nil
+}
+
+// warnOfStoredSettings reports metadata whose effect may have changed since it was stored.
+func (s *Shard) warnOfStoredSettings() {
+	v := s.ctx.View(s.ctx.Image)
+	if err := v.CheckOwnCordons(); err != nil {
+		s.ctx.Notify(err)
+	}
+	if err := v.CheckNetworkACLs(); err != nil && s.ctx.Node.Authorization != nil {
+		s.ctx.Notify(err)
+	}
 }
 
 // serve starts serving clients and starts the shard's background tasks.

@@ -89,6 +89,13 @@ func TestNetworkACLs(t *testing.T) {
 			t.Errorf("%+v: %v, allowed %t", step, code, allowed())
 		}
 	}
+	for _, level := range []int16{32, 30} { // a range at level 30 is from an older version
+		n.apply(t, []record.Record{
+			&record.FeatureLevelRecord{Name: controller.MetadataVersionFeature, Level: level}})
+		if err := n.view.CheckNetworkACLs(); (err != nil) != (level == 30) || !allowed() {
+			t.Errorf("level %d: %v, allowed %t", level, err, allowed())
+		}
+	}
 	records, _ := controller.DeleteACLs(n.view, client(), &kmsg.DeleteACLsRequest{
 		Filters: []kmsg.DeleteACLsRequestFilter{
 			{ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1}}})

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,8 +42,7 @@ func (v View) CheckCordonRequest(broker, value string) (code int16, message *str
 		}
 		return 0, nil
 	}
-	current, _ := v.Image.Config(image.Resource{Type: record.BrokerResource, Name: broker}).
-		Get(config.CordonedLogDirs)
+	current := v.dynamicCordons(broker)
 	if added := withoutAll(cordonItems(value), cordonItems(current)); len(added) > 0 {
 		return faultf(kafka.ErrInvalidConfig, "When updating %s via controllers,  the new value must be"+
 			" a subset of the current configuration value.", config.CordonedLogDirs).fields()
@@ -75,5 +75,34 @@ func (a *alteration) checkCordon(change *record.ConfigRecord) *fault {
 		return faultf(kafka.ErrInvalidConfig, "The %s configuration value cannot be set because it"+
 			" requires metadata.version >= 4.3-IV0", change.Name)
 	}
+	id, _ := strconv.Atoi(a.resource.Name) // validated with the resource
+	if ignoresCordons(a.view.Image.Broker(kafka.BrokerID(id))) && cordonItems(*change.Value) != nil {
+		return faultf(kafka.ErrInvalidConfig, "Broker %d runs Odradek 0.3 or earlier, which ignores"+
+			" %s. Upgrade it first.", id, change.Name)
+	}
 	return nil
+}
+
+// ignoresCordons reports whether a broker is registered by Odradek 0.3 or earlier.
+func ignoresCordons(b *image.Broker) bool {
+	return b != nil && !registeredByKafka(b.Features) &&
+		rangeOf(b.Features, MetadataVersionFeature).Max == MetadataVersionMax
+}
+
+// CheckOwnCordons returns an error if this broker's dynamic cordoned.log.dirs names a directory
+// that has left log.dirs. If a mount point has changed, its disk is no longer cordoned.
+func (v View) CheckOwnCordons() error {
+	value := v.dynamicCordons(strconv.Itoa(int(v.NodeID)))
+	if !v.Layers().Roles().Broker || v.Layers().CheckCordonedDirs(value) == nil {
+		return nil
+	}
+	return fmt.Errorf("%s=%s names a directory that is not in %s, which has no effect; change or"+
+		" unset it with `odradek configs alter broker %d`", config.CordonedLogDirs, value,
+		config.LogDirs, v.NodeID)
+}
+
+func (v View) dynamicCordons(broker string) string {
+	value, _ := v.Image.Config(image.Resource{Type: record.BrokerResource, Name: broker}).
+		Get(config.CordonedLogDirs)
+	return value
 }

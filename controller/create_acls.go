@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -126,6 +127,18 @@ func (v View) checkACLHost(host string) *fault {
 			"Invalid CIDR notation '%s': Could not parse [%[1]s]", host)
 	}
 	return nil
+}
+
+// CheckNetworkACLs returns an error if ACLs with a CIDR range exist below the metadata.version that
+// can create them. They were stored by a version that never matched them, so an upgrade changes
+// who has access. Apache Kafka 4.4 also applies them at any level.
+func (v View) CheckNetworkACLs() error {
+	level, _ := v.Image.Feature(MetadataVersionFeature)
+	if level >= networkACLsFrom || !v.Image.ACLs().HasNetworks() {
+		return nil
+	}
+	return errors.New("ACLs with a CIDR range as their host apply on this node, but Odradek 0.3 " +
+		"and Apache Kafka before 4.4 ignore them; review them with `odradek acls list`")
 }
 
 func (v View) hasACL(e acl.Entry) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 )
 
@@ -121,6 +122,41 @@ func TestCordonedBrokerGetsNoReplicas(t *testing.T) {
 		problem := c.view.checkAssignment([]kafka.BrokerID{4}, 0)
 		if (problem == nil) != step.accepts {
 			t.Errorf("step %d: %v", i, problem)
+		}
+	}
+}
+
+func TestOnlyABrokerThatHonoursCordonsCanBeCordoned(t *testing.T) {
+	for _, test := range []struct {
+		level          int16
+		feature, value string
+		want           kafka.ErrorCode
+	}{{30, DurableFeature, "*", kafka.ErrInvalidConfig}, {30, DurableFeature, "", kafka.None},
+		{33, DurableFeature, "*", kafka.None}, {30, "kraft.version", "*", kafka.None}} {
+		c, r := withTwoDirs(t), registrationWith(1, 101)
+		r.Features = []record.Feature{{Name: MetadataVersionFeature, Min: 7, Max: test.level},
+			{Name: ShareVersionFeature, Max: 1}, {Name: test.feature, Max: 1}}
+		c.apply(r)
+		_, response := IncrementalAlterConfigs(c.view, &kafka.Caller{},
+			&kmsg.IncrementalAlterConfigsRequest{
+				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+					ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1",
+					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+						{Name: config.CordonedLogDirs, Value: &test.value}}}}})
+		if code := kafka.ErrorCode(response.Resources[0].ErrorCode); code != test.want {
+			t.Errorf("%+v: %v", test, code)
+		}
+	}
+}
+
+func TestACordonOutsideLogDirsIsReported(t *testing.T) {
+	c := withTwoDirs(t)
+	dir, _, _ := c.view.Layers().BrokerValue(config.LogDir)
+	for value, stale := range map[string]bool{"": false, "*": false, dir: false, dir + ",/a": true} {
+		c.apply(&record.ConfigRecord{ResourceType: record.BrokerResource, ResourceName: "1",
+			Name: config.CordonedLogDirs, Value: &value})
+		if err := c.view.CheckOwnCordons(); (err != nil) != stale {
+			t.Errorf("%q: %v", value, err)
 		}
 	}
 }
