@@ -44,7 +44,6 @@ func (d *Definition) Canonical(value string) (string, error) {
 	return canonical, nil
 }
 
-// isJavaSpace reports whether Java's String.trim removes r.
 // CheckDynamic validates a new dynamic value of a node setting. Unlike Canonical, it rejects
 // duplicate list items, because Kafka 4.4 ignores a stored value that has them.
 func (d *Definition) CheckDynamic(value string) error {
@@ -57,6 +56,7 @@ func (d *Definition) CheckDynamic(value string) error {
 	return err
 }
 
+// isJavaSpace reports whether Java's String.trim removes r.
 func isJavaSpace(r rune) bool { return r <= ' ' }
 
 // parse parses a value as the setting's type. problem is empty on success.
