@@ -37,7 +37,7 @@ func (s *Shard) AskForMetrics(to env.Address, payload []byte, done func(frame []
 	}
 	if versions, ok := body.(*kmsg.ApiVersionsRequest); ok {
 		// skip the cluster and node ID check: the request may be meant for another broker
-		versions.ClusterID = nil
+		versions.ClusterID, versions.NodeID = nil, -1
 	}
 	caller := &kafka.Caller{Principal: acl.Node()}
 	if s.ctx.Node.Cluster != nil {
