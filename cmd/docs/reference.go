@@ -121,5 +121,5 @@ func faultsPage() string {
 
 // cell escapes text for a Markdown table cell.
 func cell(text string) string {
-	return strings.NewReplacer("|", "\\|", "\n", " ").Replace(text)
+	return strings.NewReplacer("|", "\\|", "](", "]\\(", "\n", " ").Replace(text)
 }

@@ -72,8 +72,8 @@ const importOrder = `
 	core/metadata/config, core/sasl, internal/base/wait < internal/kerberos
 		< node, internal/clientconfig;
 	core/metadata/config < internal/clientconfig < connect;
-	internal/base/wait, netio/certs < internal/oauth;
-	internal/clientconfig, internal/oauth < internal/app/nodelogin < node;
+	internal/base/wait, netio/certs < internal/app/oauth;
+	internal/clientconfig, internal/app/oauth < internal/app/nodelogin < node;
 	core/metadata/config < internal/connectapi < connect;
 	core/batch, netio/certs, internal/app/admin, internal/clientconfig, internal/connectapi,
 		internal/base/loopback, internal/base/rawconn, internal/base/truncation
@@ -154,8 +154,8 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/sasl
 		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console,
 		internal/app/nodeopts, internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
-		internal/base/rawconn, internal/oauth, internal/app/nodelogin, connect, node, cmd, tests;
-	github.com/go-jose/go-jose/v4 < core/sasl, internal/oauth, tests;
+		internal/base/rawconn, internal/app/oauth, internal/app/nodelogin, connect, node, cmd, tests;
+	github.com/go-jose/go-jose/v4 < core/sasl, internal/app/oauth, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, internal/base/script, internal/base/suite, tests;
@@ -181,7 +181,7 @@ const moduleOrder = `
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3 < core/coordinator, internal/objectstore, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
-		github.com/youmark/pkcs8 < netio/certs, internal/oauth;
+		github.com/youmark/pkcs8 < netio/certs, internal/app/oauth;
 	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn,
 		internal/base/procfs, cmd;
 	github.com/tidwall/gjson < internal/app/console/records/filter, internal/registry/state;

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/app/oauth"
 	"odradek/internal/clientconfig"
 	"odradek/internal/kerberos/initiator"
-	"odradek/internal/oauth"
 )
 
 // source caches the credentials from one outside service.
