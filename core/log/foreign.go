@@ -6,7 +6,10 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/segment"
 )
 
 // A lost or misdirected write can leave blocks of another segment in a file. Nothing in a batch
@@ -23,8 +26,34 @@ import (
 // Verification of a replicated log therefore looks ahead from the start of a segment. If the chain
 // breaks in a way that a flipped bit does not explain, the batches before the break count as
 // corrupt too, unless the offset index confirms them.
+//
+// If the chain does not break, the scrub can still notice that the segment lacks the batch that it
+// has recorded as its newest. The whole segment then counts as corrupt.
 
-const errForeign defect = "the first blocks may belong to another file"
+const (
+	errForeign  defect = "the first blocks may belong to another file"
+	errReplaced defect = "the batch with the highest timestamp has been replaced by another"
+)
+
+// recordReplaced records all of a segment as corrupt.
+func (l *Log) recordReplaced(s *segment.Segment) {
+	l.record(s, &Corruption{File: s.Name, Offset: s.Base, Length: s.Size, End: s.Next,
+		Cause: errReplaced})
+}
+
+// confirmBatches is called if a peer has the same batches as a range with errReplaced. The recorded
+// timestamp was then wrong, and would cause the same repair after every scrub.
+func confirmBatches(s *segment.Segment, c *Corruption, batches []batch.Batch) {
+	if s.MaxTimestampOffset >= c.End {
+		return // a later append has replaced it
+	}
+	s.MaxTimestamp, s.MaxTimestampOffset = kafka.NoTimestamp, s.Base
+	for _, b := range batches {
+		if h := batchfile.ReadHeader(b); h.Timestamp > s.MaxTimestamp {
+			s.MaxTimestamp, s.MaxTimestampOffset = h.Timestamp, h.Next-1
+		}
+	}
+}
 
 // checkStart records the start of the segment as corrupt if it may be foreign. It examines only the
 // bytes of the verifier's first read.

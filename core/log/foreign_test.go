@@ -87,3 +87,38 @@ func TestDirectoryWithTheTopicIDOfAnotherLogIsCorrected(t *testing.T) {
 		}
 	})
 }
+
+// replaceSegment overwrites every batch with a valid one of the same size, offsets and epoch.
+func (r *corruptible) replaceSegment() (foreign []batch.Batch) {
+	for i := range r.batches {
+		b := records(3, 60, kafka.Timestamp(5000+i))
+		b.SetBaseOffset(kafka.Offset(3 * i))
+		b.SetLeaderEpoch(kafka.LeaderEpoch(1 + i/4))
+		foreign = append(foreign, b)
+	}
+	r.edit(firstSegment, func(b []byte) { copy(b, slices.Concat(foreign...)) })
+	return foreign
+}
+
+func TestAReplacedSegmentIsCorrupt(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		r.replaceSegment()
+		r.scrub()
+		r.expectOnly("a replaced segment", 0, len(r.batches)-1)
+		if rebuilt := r.scrub(); len(rebuilt) > 0 || len(r.log.Corruptions()) > 0 {
+			t.Fatalf("after the repair, the scrub rebuilds %q and finds %v", rebuilt, r.log.Corruptions())
+		}
+	})
+}
+
+func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		confirmed := r.replaceSegment()
+		r.scrub()
+		r.must(r.log.Repair(r.task, r.log.Corruptions()[0], confirmed))
+		r.scrub()
+		if rebuilt := r.scrub(); len(rebuilt) > 0 || len(r.log.Corruptions()) > 0 {
+			t.Fatalf("the scrub still rebuilds %q and finds %v", rebuilt, r.log.Corruptions())
+		}
+	})
+}

@@ -29,6 +29,10 @@ type indexAudit struct {
 	sinceEntry   int64
 	// indexed is the timestamp of the last entry of the new time index.
 	indexed kafka.Timestamp
+	// expected and expectedOffset identify the batch that the segment had recorded as its newest.
+	// expected becomes kafka.NoTimestamp when that batch is visited.
+	expected       kafka.Timestamp
+	expectedOffset kafka.Offset
 }
 
 func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error) {
@@ -36,7 +40,7 @@ func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error
 		indexed: kafka.NoTimestamp, rewrites: s.Rewrites}
 	s.Offsets.Suspect, s.Times.Suspect = false, false
 	err := errors.Join(a.offsets.Load(t, &s.Offsets.Index), a.times.Load(t, &s.Times.Index))
-	a.size = s.Size
+	a.size, a.expected, a.expectedOffset = s.Size, s.MaxTimestamp, s.MaxTimestampOffset
 	return a, err
 }
 
@@ -45,6 +49,9 @@ func (a *indexAudit) visit(position int64, h batchfile.Header) {
 	s := a.segment
 	entry := s.Offsets.Encode(h.Next-1, position)
 	a.offsets.Match(entry[:])
+	if h.Timestamp == a.expected && h.Next-1 == a.expectedOffset {
+		a.expected = kafka.NoTimestamp
+	}
 	if h.Timestamp > a.newest {
 		a.newest, a.newestOffset = h.Timestamp, h.Next-1
 		entry := s.Times.Encode(a.newest, a.newestOffset)
@@ -78,6 +85,10 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	defer l.maintenance.Release()
 	if s.Rewrites != a.rewrites {
 		return nil, ErrInterrupted // another task may have rebuilt the indexes
+	}
+	if a.times.IsWrong() && a.expected != kafka.NoTimestamp && l.config.Replicated {
+		l.recordReplaced(s) // the index is right, and the batches are not
+		return nil, nil
 	}
 	s.Rewrites++
 	l.writer.RequestCheckpoint()
