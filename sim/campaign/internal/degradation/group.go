@@ -176,6 +176,11 @@ func (g *group) received(one *call, response kmsg.Response) {
 		!slices.ContainsFunc(g.epochs, func(e epoch) bool { return e.number > number })
 	if current && one.sent > g.rebalancedAt && !overtaken && !m.regex {
 		m.behindSince = kafka.Never
+		if number < 0 && len(g.epochs) > 0 {
+			// In a consumer group, a classic member may have to rejoin within the same epoch: once a
+			// deferred assignment is computed, or another member releases its partitions.
+			m.behindSince = one.sent
+		}
 	}
 }
 
