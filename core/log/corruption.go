@@ -109,12 +109,10 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 		return err
 	}
 	l.integrity.epochsDiffer = l.integrity.epochsDiffer || same && errors.Is(c.Cause, errEpoch)
-	if same && errors.Is(c.Cause, errReplaced) {
-		confirmBatches(s, c, copies)
-	}
 	s.RemoveCorruption(c.stored())
 	l.compaction.generation++ // a running compaction or verification may have read the old bytes
 	l.compaction.uncleanable = nil
+	refreshNewest(t, s, c, copies)
 	return nil
 }
 

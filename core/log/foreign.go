@@ -3,6 +3,7 @@ package log
 import (
 	"bytes"
 	"hash/crc32"
+	"slices"
 
 	"odradek/core/batch"
 	"odradek/core/env"
@@ -10,6 +11,7 @@ import (
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
+	"odradek/core/task"
 )
 
 // A lost or misdirected write can leave blocks of another segment in a file. Nothing in a batch
@@ -41,18 +43,30 @@ func (l *Log) recordReplaced(s *segment.Segment) {
 		Cause: errReplaced})
 }
 
-// confirmBatches is called if a peer has the same batches as a range with errReplaced. The recorded
-// timestamp was then wrong, and would cause the same repair after every scrub.
-func confirmBatches(s *segment.Segment, c *Corruption, batches []batch.Batch) {
-	if s.MaxTimestampOffset >= c.End {
-		return // a later append has replaced it
+// refreshNewest scans a segment for its newest batch if a repair has shown that the recorded one
+// does not exist. Its timestamp then came from a corrupt header or a foreign batch, and would make
+// the scrub report the intact segment as replaced. The caller holds the maintenance lock.
+func refreshNewest(t *task.Task, s *segment.Segment, c *Corruption, good []batch.Batch) {
+	if s.MaxTimestampOffset < c.Offset || s.MaxTimestampOffset >= c.End ||
+		slices.ContainsFunc(good, func(b batch.Batch) bool {
+			return b.LastOffset() == s.MaxTimestampOffset && batchfile.MaxTimestamp(b) == s.MaxTimestamp
+		}) {
+		return
 	}
-	s.MaxTimestamp, s.MaxTimestampOffset = kafka.NoTimestamp, s.Base
-	for _, b := range batches {
-		if h := batchfile.ReadHeader(b); h.Timestamp > s.MaxTimestamp {
-			s.MaxTimestamp, s.MaxTimestampOffset = h.Timestamp, h.Next-1
+	newest, offset := kafka.NoTimestamp, s.Base
+	for end := int64(0); end < s.Size; { // batches may be appended during a scan
+		from := end
+		end = s.Size
+		if s.Scan(t, from, func(b segment.Scanned) error {
+			if timestamp := batchfile.MaxTimestamp(b.Batch); timestamp > newest {
+				newest, offset = timestamp, b.Batch.LastOffset()
+			}
+			return nil
+		}) != nil {
+			return // a read or the scrub reports the error
 		}
 	}
+	s.MaxTimestamp, s.MaxTimestampOffset = newest, offset
 }
 
 // checkStart records the start of the segment as corrupt if it may be foreign. It examines only the
