@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -80,14 +79,17 @@ func (n *node) loaded(snapshot string) (bool, error) {
 }
 
 // isEndTxnRace reports whether a Kafka node's log explains an error. Kafka's coordinator throws an
-// exception if EndTxn arrives just as it begins to fence the producer.
+// exception if EndTxn arrives just as it begins to fence the producer. Each logged exception
+// explains one error.
 func (r *run) isEndTxnRace(err error) bool {
-	logs, _ := filepath.Glob(r.path("node-*/broker.log")) // no match leaves the error unexplained
 	if !errors.Is(err, kerr.UnknownServerError) {
 		return false
 	}
-	return slices.ContainsFunc(logs, func(path string) bool {
+	logs, _ := filepath.Glob(r.path("node-*/broker.log")) // no match leaves the error unexplained
+	exceptions := 0
+	for _, path := range logs {
 		log, _ := os.ReadFile(path)
-		return strings.Contains(string(log), "already a pending state PREPARE_EPOCH_FENCE")
-	})
+		exceptions += strings.Count(string(log), "already a pending state PREPARE_EPOCH_FENCE")
+	}
+	return r.serverErrors.Add(1) <= int64(exceptions)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -76,6 +77,8 @@ type run struct {
 	topics int
 	// snapshots counts Odradek's snapshots that Kafka has loaded.
 	snapshots int
+	// serverErrors counts the UNKNOWN_SERVER_ERROR responses to transactional clients.
+	serverErrors atomic.Int64
 }
 
 func (r *run) inNewDirectory(ctx context.Context) (err error) {
