@@ -12,42 +12,53 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 )
 
-// Config interprets the settings that clients and brokers use. Its lists of encryption type IDs
-// hold only supported types, and RC4 and triple DES only if the profile allows them.
-func (p *Profile) Config() (*krb5config.Config, error) {
+var aesTypes = []int32{etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96,
+	etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128}
+
+// AcceptorConfig interprets only the settings that apply to incoming tickets. The permitted
+// encryption types are all supported, and include RC4 and triple DES only if the profile allows it.
+func (p *Profile) AcceptorConfig() (*krb5config.Config, error) {
 	c := krb5config.New()
 	d := &c.LibDefaults
 	d.DefaultRealm = p.Default("default_realm")
 	d.AllowWeakCrypto = p.enabled("allow_weak_crypto", false)
-	d.DNSLookupKDC = p.enabled("dns_lookup_kdc", p.enabled("dns_fallback", true))
-	d.DNSCanonicalizeHostname = p.enabled("dns_canonicalize_hostname", true)
-	if limit, err := strconv.Atoi(p.Default("udp_preference_limit")); err == nil {
-		d.UDPPreferenceLimit = limit
-	}
 	var err error
 	if d.Clockskew, err = p.duration("clockskew", d.Clockskew); err != nil {
 		return nil, err
 	}
-	if d.TicketLifetime, err = p.duration("ticket_lifetime", d.TicketLifetime); err != nil {
-		return nil, err
-	}
-	aes := []int32{etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA1_96,
-		etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128}
-	allowed := slices.Clone(aes)
+	allowed := slices.Clone(aesTypes)
 	if d.AllowWeakCrypto || p.enabled("allow_des3", false) {
 		allowed = append(allowed, etypeID.DES3_CBC_SHA1_KD)
 	}
 	if d.AllowWeakCrypto || p.enabled("allow_rc4", false) {
 		allowed = append(allowed, etypeID.RC4_HMAC)
 	}
-	if d.PermittedEnctypeIDs, err = p.enctypes("permitted_enctypes", aes, allowed); err != nil {
+	if d.PermittedEnctypeIDs, err = p.enctypes("permitted_enctypes", allowed); err != nil {
 		return nil, err
 	}
-	allowed = d.PermittedEnctypeIDs
-	if d.DefaultTktEnctypeIDs, err = p.enctypes("default_tkt_enctypes", aes, allowed); err != nil {
+	return c, nil
+}
+
+// Config is AcceptorConfig with the settings for requests to a KDC.
+func (p *Profile) Config() (*krb5config.Config, error) {
+	c, err := p.AcceptorConfig()
+	if err != nil {
 		return nil, err
 	}
-	if d.DefaultTGSEnctypeIDs, err = p.enctypes("default_tgs_enctypes", aes, allowed); err != nil {
+	d := &c.LibDefaults
+	d.DNSLookupKDC = p.enabled("dns_lookup_kdc", p.enabled("dns_fallback", true))
+	d.DNSCanonicalizeHostname = p.enabled("dns_canonicalize_hostname", true)
+	if limit, err := strconv.Atoi(p.Default("udp_preference_limit")); err == nil {
+		d.UDPPreferenceLimit = limit
+	}
+	if d.TicketLifetime, err = p.duration("ticket_lifetime", d.TicketLifetime); err != nil {
+		return nil, err
+	}
+	allowed := d.PermittedEnctypeIDs
+	if d.DefaultTktEnctypeIDs, err = p.enctypes("default_tkt_enctypes", allowed); err != nil {
+		return nil, err
+	}
+	if d.DefaultTGSEnctypeIDs, err = p.enctypes("default_tgs_enctypes", allowed); err != nil {
 		return nil, err
 	}
 	p.addRealms(c)
@@ -119,13 +130,13 @@ func (p *Profile) duration(name string, otherwise time.Duration) (time.Duration,
 
 // enctypes reads a list of encryption types and families, in which a leading minus removes one.
 // It returns those that are allowed, and all of them if the setting is absent.
-func (p *Profile) enctypes(name string, aes, allowed []int32) (ids []int32, err error) {
+func (p *Profile) enctypes(name string, allowed []int32) (ids []int32, err error) {
 	text := p.Default(name)
 	if text == "" {
 		return allowed, nil
 	}
 	des3 := []int32{etypeID.DES3_CBC_SHA1_KD}
-	families := map[string][]int32{"default": allowed, "aes": aes, "rc4": {etypeID.RC4_HMAC},
+	families := map[string][]int32{"default": allowed, "aes": aesTypes, "rc4": {etypeID.RC4_HMAC},
 		"des3": des3, "des3-cbc-sha1": des3, "des3-hmac-sha1": des3}
 	for word := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(text, ",", " "))) {
 		bare := strings.TrimLeft(word, "+-")

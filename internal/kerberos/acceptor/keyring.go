@@ -39,7 +39,7 @@ func readKeyring(settings *config.Kerberos) (*keyring, error) {
 	if err != nil {
 		return nil, err
 	}
-	conf, err := profile.Config()
+	conf, err := profile.AcceptorConfig()
 	if err != nil {
 		return nil, err
 	}

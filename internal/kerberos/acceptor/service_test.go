@@ -94,6 +94,8 @@ func TestCheck(t *testing.T) {
 		{"*", "", nil, "has no keys"},
 		{"*", "", []key{serviceKey("kafka/h", 1, rc4)}, "give the principal AES keys"},
 		{"*", "permitted_enctypes = aes128-cts", []key{broker}, "see permitted_enctypes"},
+		{"*", "default_tkt_enctypes = rc4-hmac\ndefault_tgs_enctypes = rc4-hmac\nticket_lifetime = ?",
+			[]key{broker}, ""},
 	} {
 		f := newFixture(t, c.principal, c.libdefaults, c.keys...)
 		expect(t, c.principal+" "+c.libdefaults, Check(f.settings), c.want)
