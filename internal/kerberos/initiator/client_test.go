@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -145,6 +146,18 @@ func TestKDCFromDNS(t *testing.T) {
 	k.advance(retryPause)
 	c.resolver = fakeDNS{"_kerberos._tcp.A.": k.address}
 	k.expect(t, c, "<nil>", login+" "+ticketRequest)
+}
+
+func TestTheDefaultKeytabIsThatOfAListener(t *testing.T) {
+	k := startFakeKDC(t)
+	settings := k.client("").login
+	settings.Keytab, settings.UseDefaultKeytab = "", true
+	t.Setenv("HOME", k.dir)
+	t.Setenv("KRB5_KTNAME", "")
+	check(os.Rename(k.keytab(), k.dir+"/krb5.keytab"))
+	if _, err := New(settings); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestSkewIsNamed(t *testing.T) {

@@ -44,7 +44,7 @@ func (c *Client) checkLogin() error {
 	login := &c.login
 	if login.Keytab == "" && login.UseDefaultKeytab {
 		login.Keytab = cmp.Or(os.Getenv("KRB5_KTNAME"), c.profile.Default("default_keytab_name"),
-			"/etc/krb5.keytab")
+			fallbackKeytab())
 	}
 	switch {
 	case login.ServiceName == "":
@@ -71,6 +71,17 @@ func (c *Client) checkLogin() error {
 		return err
 	}
 	return nil
+}
+
+// fallbackKeytab returns Java's default keytab, which a listener also uses, if it exists, and
+// otherwise MIT's.
+func fallbackKeytab() string {
+	home, _ := os.UserHomeDir()
+	path := home + "/krb5.keytab"
+	if _, err := os.Stat(path); err != nil {
+		return "/etc/krb5.keytab"
+	}
+	return path
 }
 
 // refreshTGT replaces the TGT if it is due. After an error, the old one may still be valid.
