@@ -19,6 +19,8 @@ type OAuthLogin struct {
 	// TokenURL is the token endpoint, or the file: URL of a token.
 	TokenURL                      string
 	ClientID, ClientSecret, Scope string
+	// URLEncode is true if the endpoint expects ClientID and ClientSecret to be URL-encoded.
+	URLEncode bool
 	// Assertion, if set, replaces ClientSecret.
 	Assertion *OAuthAssertion
 	// Extensions are sent to the broker with the token (KIP-342).
@@ -59,6 +61,7 @@ func ParseOAuthLogin(module LoginModule, setting func(name string) string) (OAut
 	const timeoutDefault, msMax = 10 * time.Second, 1<<31 - 1
 	l := OAuthLogin{TokenURL: r.text(oauthTokenURL), ClientID: either(oauthClientID, "clientId"),
 		ClientSecret: either(oauthClientSecret, "clientSecret"), Scope: either(oauthScope, "scope"),
+		URLEncode:        strings.EqualFold(r.text(oauthURLEncode), "true"),
 		ConnectTimeout:   cmp.Or(r.time(loginConnectTimeout, time.Millisecond, msMax), timeoutDefault),
 		ReadTimeout:      cmp.Or(r.time(loginReadTimeout, time.Millisecond, msMax), timeoutDefault),
 		Backoff:          r.time(loginBackoff, time.Millisecond, msMax),

@@ -8,6 +8,7 @@ const (
 	oauthClientID     = "sasl.oauthbearer.client.credentials.client.id"
 	oauthClientSecret = "sasl.oauthbearer.client.credentials.client.secret"
 	oauthScope        = "sasl.oauthbearer.scope"
+	oauthURLEncode    = "sasl.oauthbearer.header.urlencode"
 
 	assertionFile       = "sasl.oauthbearer.assertion.file"
 	assertionAlgorithm  = "sasl.oauthbearer.assertion.algorithm"
@@ -46,6 +47,8 @@ func oauthLoginDefinitions() []Definition {
 			Doc: "This node's client secret. Overrides the JAAS option clientSecret."},
 		{Name: oauthScope, Type: String,
 			Doc: "The scope to request from the token endpoint. Overrides the JAAS option scope."},
+		{Name: oauthURLEncode, Type: Boolean, Default: "false",
+			Doc: "URL-encodes the client ID and secret in the Authorization header, as RFC 6749 requires."},
 		{Name: loginConnectTimeout, Type: Int,
 			Doc: "The timeout in milliseconds for connecting to the token endpoint; 10 seconds if unset."},
 		{Name: loginReadTimeout, Type: Int,

@@ -90,7 +90,11 @@ func (e *endpoint) post(ctx context.Context) (string, error) {
 	q.Header.Set("Cache-Control", "no-cache")
 	q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	if e.login.Assertion == nil {
-		q.SetBasicAuth(e.login.ClientID, e.login.ClientSecret)
+		id, secret := e.login.ClientID, e.login.ClientSecret
+		if e.login.URLEncode {
+			id, secret = url.QueryEscape(id), url.QueryEscape(secret)
+		}
+		q.SetBasicAuth(id, secret)
 	}
 	transport, err := e.transport()
 	if err != nil {

@@ -90,6 +90,25 @@ func TestResponses(t *testing.T) {
 	}
 }
 
+func TestCredentialsAreURLEncodedOnRequest(t *testing.T) {
+	for encode, want := range map[string]string{"": "a b:c+/", "true": "a+b:c%2B%2F"} {
+		endpoint := serve(t, func(w http.ResponseWriter, q *http.Request) {
+			if id, secret, _ := q.BasicAuth(); id+":"+secret != want {
+				t.Errorf("got %s:%s, want %s", id, secret, want)
+			}
+			fmt.Fprintf(w, `{"access_token":%q}`, unsigned(1, time.Hour))
+		}).TokenURL
+		module := config.LoginModule{Options: []config.Entry{{Name: "clientId", Value: "a b"},
+			{Name: "clientSecret", Value: "c+/"}}}
+		settings := map[string]string{"sasl.oauthbearer.token.endpoint.url": endpoint,
+			"sasl.oauthbearer.header.urlencode": encode}
+		login := must(config.ParseOAuthLogin(module, func(name string) string { return settings[name] }))
+		if _, _, err := must(New(login)).Mechanism().Authenticate(t.Context(), ""); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestUnsafeURLsAreRejected(t *testing.T) {
 	for _, url := range []string{"http://idp.invalid/token", "ftp://localhost", "https:", "%", "a"} {
 		if _, err := New(loginAt(url)); err == nil {
