@@ -64,6 +64,8 @@ type member struct {
 	// behindSince is when the member may have fallen behind the group, which starts its rebalance
 	// timeout. It is kafka.Never while the member is known to be at the group's epoch.
 	behindSince kafka.Instant
+	// unanswered counts the classic heartbeats that have no response and may still arrive.
+	unanswered int
 }
 
 // message is the part of a membership request that matters here.
@@ -144,6 +146,14 @@ func (g *group) sent(one *call) {
 		g.changes = append(g.changes, one)
 		m.subscription, m.behindSince = "", min(m.behindSince, one.sent)
 	}
+	if _, classic := one.request.(*kmsg.HeartbeatRequest); classic {
+		// In a consumer group, a classic member may have to rejoin within the same epoch: once a
+		// deferred assignment is computed, or another member releases its partitions. Its rebalance
+		// timeout then starts with the first heartbeat that fails.
+		if m.unanswered++; len(g.epochs) > 0 {
+			m.behindSince = min(m.behindSince, one.sent)
+		}
+	}
 }
 
 // received records a response.
@@ -152,6 +162,9 @@ func (g *group) received(one *call, response kmsg.Response) {
 	q := messageOf(one.request)
 	if sync, ok := response.(*kmsg.SyncGroupResponse); ok && sync.ErrorCode == 0 {
 		g.synced(one.node, one.request.(*kmsg.SyncGroupRequest).Generation, q.member)
+	}
+	if _, classic := response.(*kmsg.HeartbeatResponse); classic {
+		g.member(q.member).unanswered--
 	}
 	ok, number := confirmation(response)
 	if !ok {
@@ -176,10 +189,8 @@ func (g *group) received(one *call, response kmsg.Response) {
 		!slices.ContainsFunc(g.epochs, func(e epoch) bool { return e.number > number })
 	if current && one.sent > g.rebalancedAt && !overtaken && !m.regex {
 		m.behindSince = kafka.Never
-		if number < 0 && len(g.epochs) > 0 {
-			// In a consumer group, a classic member may have to rejoin within the same epoch: once a
-			// deferred assignment is computed, or another member releases its partitions.
-			m.behindSince = one.sent
+		if m.unanswered > 0 && len(g.epochs) > 0 {
+			m.behindSince = one.sent // a delayed heartbeat may yet start the rebalance timeout
 		}
 	}
 }

@@ -71,3 +71,32 @@ func TestExpiryCause(t *testing.T) {
 		}
 	}
 }
+
+// In a consumer group, only a heartbeat that does not succeed can start a classic member's
+// rebalance timeout.
+func TestExpiryCauseOfAClassicMember(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		lostAt, ms int
+		want       bool
+	}{
+		{"every heartbeat succeeded", 0, 900, false},
+		{"within the timeout of a later heartbeat", 400, 600, false},
+		{"after the timeout of a later heartbeat", 400, 700, true},
+		{"an earlier heartbeat may have been delayed", 150, 500, true},
+	} {
+		g := stableGroup()
+		for _, ms := range []int{150, 200, 400} {
+			one := &call{node: coordinator, sent: at(ms), request: &kmsg.HeartbeatRequest{MemberID: "c"}}
+			if ms == 200 || ms == c.lostAt {
+				g.sent(one)
+			}
+			if ms == 200 {
+				g.received(one, &kmsg.HeartbeatResponse{})
+			}
+		}
+		if got := g.mayExpire("c", coordinator, at(c.ms)); got != c.want {
+			t.Errorf("%s: mayExpire is %v, want %v", c.name, got, c.want)
+		}
+	}
+}
