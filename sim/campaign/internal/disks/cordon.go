@@ -96,9 +96,10 @@ func (s *scenario) awaitCordons(dirs ...sim.LogDir) {
 			response = callNode(t, s.owner.Actor, s.node, &kmsg.DescribeLogDirsRequest{Version: 5})
 		})
 		reply, ok := response.(*kmsg.DescribeLogDirsResponse)
-		if !ok || slices.ContainsFunc(reply.Dirs, func(d kmsg.DescribeLogDirsResponseDir) bool {
+		wrong := func(d kmsg.DescribeLogDirsResponseDir) bool {
 			return d.IsCordoned != (len(without(dirs, d.Dir)) < len(dirs))
-		}) {
+		}
+		if !ok || len(reply.Dirs) != len(s.node.LogDirs) || slices.ContainsFunc(reply.Dirs, wrong) {
 			return harness.Blockerf(ruleCordon, "%s does not report [%s]", s.node.Name(), pathsOf(dirs))
 		}
 		return harness.Blocker{}

@@ -108,6 +108,8 @@ func (m *thread) heartbeat(t *task.Task) {
 		kafka.ErrFencedInstanceID:
 		if m.epoch == 0 {
 			m.violates(rejoins, "the join of %s fails with %v", m.id, code)
+		} else if code == kafka.ErrFencedInstanceID && !m.shared.static {
+			m.Fail("a heartbeat of %s, which has no instance ID, fails with %v", m.id, code)
 		}
 		m.membership = membership{}
 	default:
