@@ -63,6 +63,8 @@
 //
 // Review the diff, and note unexpected behavior in surprises.md. `go run ./cmd/oracle compare`
 // reports where another broker differs. The tests of sim/oracle compare Odradek in the simulator.
+// A new Odradek cluster has a lower metadata.version than Kafka, and some scripts raise it. Compare
+// "apiversions" before them, and "cluster-controllers" after "cluster-admin", as a full run does.
 //
 // # Invariants
 //
