@@ -53,11 +53,10 @@ func kerberosDefinitions() []Definition {
 // krb5Module returns the first Krb5LoginModule that applies to a listener.
 func (l Layers) krb5Module(listener string) (module LoginModule, found bool, err error) {
 	context, err := l.jaasContext(listener, MechanismGSSAPI)
-	modules := context.ofClass(krb5LoginModule)
-	if err != nil || len(modules) == 0 {
-		return module, false, err
+	if err == nil {
+		module, found = context.first(krb5LoginModule)
 	}
-	return LoginModule{simpleName(krb5LoginModule), modules[0].options}, true, nil
+	return module, found, err
 }
 
 // krb5ConfigFile returns the path of krb5.conf from the Java options, or "".

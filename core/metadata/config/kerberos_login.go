@@ -30,16 +30,15 @@ type KerberosLogin struct {
 func ParseKerberosLogin(
 	module LoginModule, setting func(name string) string,
 ) (login KerberosLogin, err error) {
-	const serviceSetting = "sasl.kerberos.service.name"
 	enabled := func(option string) bool { return strings.EqualFold(module.Option(option), "true") }
 	login = KerberosLogin{Principal: module.Option("principal"),
 		UseTicketCache: enabled("useTicketCache"), TicketCache: module.Option("ticketCache"),
-		ServiceName: cmp.Or(module.Option("serviceName"), setting(serviceSetting))}
+		ServiceName: cmp.Or(module.Option("serviceName"), setting(KerberosServiceName))}
 	if enabled("useKeyTab") {
 		login.Keytab = module.Option("keyTab")
 		login.UseDefaultKeytab = login.Keytab == ""
 	}
-	switch service := setting(serviceSetting); {
+	switch service := setting(KerberosServiceName); {
 	case module.Class != "Krb5LoginModule":
 		err = fmt.Errorf("GSSAPI requires a Krb5LoginModule, not %s", module.Class)
 	case !enabled("useKeyTab") && !login.UseTicketCache:
@@ -51,10 +50,10 @@ func ParseKerberosLogin(
 		err = errors.New(`the Krb5LoginModule must name a principal of its keytab: set principal="NAME"`)
 	case login.ServiceName == "":
 		err = errors.New("GSSAPI requires the first part of the brokers' principals: set " +
-			serviceSetting + ", usually to kafka")
+			KerberosServiceName + ", usually to kafka")
 	case service != "" && service != login.ServiceName:
 		err = fmt.Errorf("the Krb5LoginModule has serviceName=%q, but %s is %q: remove one",
-			login.ServiceName, serviceSetting, service)
+			login.ServiceName, KerberosServiceName, service)
 	}
 	return login, err
 }

@@ -90,12 +90,13 @@ func oauthDefinitions() []Definition {
 				" issuer that signs with the key set."},
 		{Name: OAuthAudience, Type: List, Unset: true, Importance: Medium, Scope: PerMechanism,
 			Doc: "The accepted audiences: a bearer token's aud claim must contain one of them. Required" +
-				" for OAUTHBEARER."},
+				" for OAUTHBEARER, unless " + OAuthAnyAudience + " is set."},
 		{Name: OAuthClockSkew, Type: Int, Default: "30", Importance: Low, Scope: PerMechanism,
 			check: least(0),
 			Doc:   "The allowed clock skew in seconds between the node and the issuer of bearer tokens."},
 		{Name: OAuthIssuer, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
-			Doc: "The expected issuer (iss claim) of bearer tokens. Required for OAUTHBEARER."},
+			Doc: "The expected issuer (iss claim) of bearer tokens. Required for OAUTHBEARER, unless " +
+				OAuthAnyIssuer + " is set."},
 		{Name: OAuthKeysRefreshMs, Type: Long, Default: "3600000", Importance: Low,
 			Scope: PerMechanism, check: least(1000),
 			Doc: "The interval in milliseconds between reloads of the issuer's JSON Web Key Set. A token" +
