@@ -67,6 +67,7 @@ func refreshNewest(t *task.Task, s *segment.Segment, c *Corruption, good []batch
 		}
 	}
 	s.MaxTimestamp, s.MaxTimestampOffset = newest, offset
+	s.Rewrites++ // an audit that began during the scan has the old values
 }
 
 // checkStart records the start of the segment as corrupt if it may be foreign. It examines only the

@@ -122,3 +122,33 @@ func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		confirmed := r.replaceSegment()
+		for range 700 { // the repair's scan must take more reads than loading the indexes
+			b := records(3, 12<<10, 500)
+			r.must(r.log.AwaitReady(r.task, len(b), kafka.Never))
+			mustAppend(t, r.log, b, 3)
+			confirmed = append(confirmed, b)
+		}
+		r.must(r.log.Checkpoint(r.task))
+		r.scrub()
+		task.Each(r.task, "repair and scrub", 2, 2, func(tt *task.Task, i int) {
+			if i == 0 {
+				r.must(r.log.Repair(tt, r.log.Corruptions()[0], confirmed))
+				return
+			}
+			for len(r.log.Corruptions()) > 0 {
+				tt.Yield()
+			}
+			for scrub := r.log.NewScrub(0); !scrub.Done(); {
+				_, err := scrub.Step(tt, 500)
+				r.must(err)
+			}
+		})
+		if found := r.log.Corruptions(); len(found) > 0 {
+			t.Fatalf("the scrub finds %v", found)
+		}
+	})
+}
