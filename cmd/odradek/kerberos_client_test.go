@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/cmd/odradek/internal/console"
+	"odradek/internal/base/loopback"
 	"odradek/internal/testserver"
 	"odradek/node/nodetest"
 )
@@ -77,4 +79,25 @@ func TestCommandsLogInWithKerberos(t *testing.T) {
 	expect(list+"--command-config DIR/bare", "orders")
 	kdc.Kill()
 	expect(list+"--command-config DIR/bare", "no KDC responded")
+}
+
+func TestEmbeddedRegistryLogsInWithKerberos(t *testing.T) {
+	kdc := testserver.KDC(t)
+	keytab, err := kdc.NewKeytab("kafka/localhost")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("KRB5_CONFIG", kdc.Config)
+	t.Setenv("ODRADEK_TEST_SERVERS", "") // restores the variable after the test
+	os.Unsetenv("ODRADEK_TEST_SERVERS")  // serve would reject it as an unknown setting
+	b := startCommand(t, "serve", "--log.dirs", t.TempDir(), "--shards", "1", "--registry", "0",
+		"--registry-allow-unauthenticated",
+		"--listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://"+loopback.MustFreeAddress(t),
+		"--listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+		"--controller.listener.names", "CONTROLLER",
+		"--inter.broker.listener.name", "SASL_PLAINTEXT", "--sasl.enabled.mechanisms", "GSSAPI",
+		"--sasl.jaas.config", `Krb5LoginModule required useKeyTab=true serviceName=kafka `+
+			`principal="kafka/localhost" keyTab="`+keytab+`";`)
+	clitest.ExpectText(t, registerAt(t, b.awaitLog(t, registryAnnounced)), registered)
+	b.stop(t)
 }

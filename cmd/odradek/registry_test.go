@@ -108,6 +108,7 @@ func TestRegistryInAClusterHasTheInterBrokerIdentity(t *testing.T) {
 	b := startCommand(t, "serve", "--log.dirs", t.TempDir(), "--shards", "1", "--registry", "0",
 		"--listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://"+loopback.MustFreeAddress(t),
 		"--listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+		"--controller.listener.names", "CONTROLLER",
 		"--inter.broker.listener.name", "SASL_PLAINTEXT", "--sasl.enabled.mechanisms", "PLAIN",
 		"--sasl.jaas.config", `PlainLoginModule required username="n" password="pw" user_n="pw" `+
 			`user_ann="pw";`,

@@ -75,9 +75,27 @@ func (s *Starting) AsNode(
 	l = at(slices.IndexFunc(node.Listeners,
 		func(l config.Listener) bool { return l.Name == node.Cluster.Brokers }))
 	if login := node.Cluster.BrokerLogin; login != nil {
-		identity, err = nodelogin.Mechanism(login)
+		if identity, err = nodelogin.Mechanism(login); err == nil {
+			identity = addressed{identity, s, l.index}
+		}
 	}
 	return l, identity, err
+}
+
+// addressed replaces the placeholder with the node's advertised address, because a Kerberos ticket
+// is for one host name.
+type addressed struct {
+	sasl.Mechanism
+	node     *Starting
+	listener int
+}
+
+// Authenticate follows a successful dial, so the node is ready.
+func (a addressed) Authenticate(ctx context.Context, address string) (sasl.Session, []byte, error) {
+	if address == placeholder {
+		address = a.node.addrs[a.listener]
+	}
+	return a.Mechanism.Authenticate(ctx, address)
 }
 
 // local is PLAIN under the name of the mechanism that accepts the secret.
