@@ -29,8 +29,12 @@ func ParseACLHost(text string) (host string, ok bool) {
 }
 
 // PortableACLHost writes an IPv6 address with all eight groups, because Apache Kafka compares the
-// host of an ACL with Java's text form of the client's address.
+// host of an ACL with Java's text form of the client's address. It writes a CIDR range in its
+// canonical form.
 func PortableACLHost(host string) string {
+	if network, err := netip.ParsePrefix(host); err == nil {
+		return network.String()
+	}
 	address, err := netip.ParseAddr(host)
 	if err != nil {
 		return host

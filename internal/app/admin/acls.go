@@ -125,6 +125,12 @@ func AuthorizerSettings(ctx context.Context, client kmsg.Requestor, id int32) (
 // networkACLsFrom is the first metadata.version with CIDR ranges as hosts, 4.4-IV1.
 const networkACLsFrom = 32
 
+// IgnoresNetworks reports whether a broker with these features stores ACLs with CIDR ranges but
+// never matches them, as Odradek 0.3 and Apache Kafka before 4.4 do.
+func IgnoresNetworks(features map[string]Feature) bool {
+	return features[MetadataVersion].Max < networkACLsFrom
+}
+
 // checkNetworks rejects CIDR ranges in a cluster that may not enforce them. Brokers before Apache
 // Kafka 4.4 would store such an ACL without an error.
 func checkNetworks(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) error {

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/cmdline"
@@ -103,7 +105,11 @@ func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 	if err != nil || len(cluster.Brokers) == 0 {
 		return nil, clierr.Wrap("list brokers", cmp.Or(err, clierr.ErrMissingResult))
 	}
-	settings, reported, err := admin.AuthorizerSettings(ctx, client, cluster.Brokers.NodeIDs()[0])
+	id := cluster.Brokers.NodeIDs()[0]
+	settings, reported, err := admin.AuthorizerSettings(ctx, client, id)
+	if err == nil {
+		err = disableIgnoredRanges(ctx, c, client.Broker(int(id)), id, entries)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -113,4 +119,25 @@ func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 			config.SuperUsers, config.AllowIfNoACL)
 	}
 	return &acl.Authorizer{Entries: acl.List(entries), Settings: settings}, nil
+}
+
+// disableIgnoredRanges makes the entries with CIDR ranges match no host, if that is how the broker
+// treats them. They are kept, because their resources still count as having an ACL.
+func disableIgnoredRanges(ctx context.Context, c *console.Console, broker kmsg.Requestor, id int32,
+	entries []acl.Entry) error {
+	if !slices.ContainsFunc(entries, func(e acl.Entry) bool { return acl.IsNetwork(e.Host) }) {
+		return nil
+	}
+	features, err := admin.DescribeFeatures(ctx, broker)
+	if err != nil || !admin.IgnoresNetworks(features) {
+		return err
+	}
+	fmt.Fprintf(c.Err, "odradek: note: broker %d ignores the ACLs with CIDR ranges, and so does this "+
+		"check; newer brokers apply them\n", id)
+	for i := range entries {
+		if acl.IsNetwork(entries[i].Host) {
+			entries[i].Host = "ignored"
+		}
+	}
+	return nil
 }

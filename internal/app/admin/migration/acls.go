@@ -12,13 +12,10 @@ import (
 	"odradek/internal/app/admin"
 )
 
-// kafka43Level is the highest metadata.version of the last Kafka that ignores CIDR ranges in ACLs.
-const kafka43Level = 30
-
 // readACLs reads the ACLs if some broker would ignore their CIDR ranges.
 func (c *checker) readACLs(ctx context.Context, seed kmsg.Requestor) {
 	if !slices.ContainsFunc(c.cluster.brokers, func(b *runningBroker) bool {
-		return b.features[admin.MetadataVersion].Max <= kafka43Level
+		return admin.IgnoresNetworks(b.features)
 	}) {
 		return
 	}
