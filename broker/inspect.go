@@ -31,6 +31,10 @@ func (s *Shard) DecidesFrom() (kafka.Offset, bool) {
 	return s.cluster.Offsets().Loaded, true
 }
 
+// ProposedMetadata returns the basis of the active controller's next decision. It returns nil
+// during a decision, and if the shard does not run the active controller.
+func (s *Shard) ProposedMetadata() *image.Image { return s.cluster.ProposedImage() }
+
 // Replica returns the shard's replica of a partition, or nil.
 func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 	if hosted := s.partitions.Get(id); hosted != nil && !hosted.Retired {

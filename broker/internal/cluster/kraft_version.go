@@ -58,7 +58,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 	if q.ValidateOnly || update.MaxVersionLevel == now {
 		return response
 	}
-	if err := c.log.proposeVoters(t, &record.KRaftVersion{Level: membership.KRaftVersion},
+	if err := c.proposeVoters(t, &record.KRaftVersion{Level: membership.KRaftVersion},
 		&record.Voters{Voters: voters}); err != nil {
 		return nil // the outcome is unknown: the records may be in the log despite the error
 	}

@@ -26,6 +26,15 @@ func (m *Manager) ControllerImage() *image.Image {
 	return m.metadataLoader.image
 }
 
+// ProposedImage returns the basis of the active controller's next decision. It returns nil during a
+// decision, and if this shard does not run the active controller.
+func (m *Manager) ProposedImage() *image.Image {
+	if c := m.leadingController(); c != nil && !c.deciding {
+		return c.image
+	}
+	return nil
+}
+
 // IsActiveController reports whether this shard runs the active controller.
 func (m *Manager) IsActiveController() bool { return m.controller != nil }
 

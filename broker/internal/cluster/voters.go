@@ -11,6 +11,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
@@ -47,10 +48,10 @@ func (c *activeController) initializeVoters(t *task.Task) error {
 	replicated := len(q.Sets) > 0 || c.manager.metadataSnapshots.newest.End > 0
 	switch {
 	case !known || !replicated:
-		return c.log.proposeVoters(t, &record.KRaftVersion{Level: membership.KRaftVersion},
+		return c.proposeVoters(t, &record.KRaftVersion{Level: membership.KRaftVersion},
 			&record.Voters{Voters: voters})
 	case moved >= 0 || c.manager.member.ExcludesVoters(c.loader.image.Quorum().Voters):
-		return c.log.proposeVoters(t, &record.Voters{Voters: voters})
+		return c.proposeVoters(t, &record.Voters{Voters: voters})
 	}
 	return nil
 }
@@ -68,7 +69,7 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 		// change until this one is written. If this node stops leading, the quorum itself fails the
 		// request.
 		for c := manager.controller; c != nil && !manager.Stopping && c.lock(t); t.Sleep(retryBackoff) {
-			err := c.log.proposeVoters(t, &record.Voters{Voters: nodes})
+			err := c.proposeVoters(t, &record.Voters{Voters: nodes})
 			if c.unlock(); err != nil {
 				manager.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
 			}
@@ -79,21 +80,26 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 	})
 }
 
-// proposeVoters appends control records. The last one must be the voter set.
-func (l *metadataLog) proposeVoters(t *task.Task, records ...record.Control) error {
-	b := batch.NewBuilder().Control()
+// proposeVoters appends control records, and applies them to the image for later decisions. The
+// last one must be the voter set. The caller holds the controller's lock.
+func (c *activeController) proposeVoters(t *task.Task, records ...record.Control) error {
+	l, now := c.log, c.manager.World.Clock.Wall()
+	b, delta := batch.NewBuilder().Control(), c.image.Begin()
 	for _, control := range records {
-		b.Append(l.manager.World.Clock.Wall(), record.AppendControlKey(nil, control),
-			record.AppendControl(nil, control))
+		b.Append(now, record.AppendControlKey(nil, control), record.AppendControl(nil, control))
+		delta.ApplyControl(control)
 	}
-	built := b.Build()
-	if err := l.append(t, built); err != nil {
+	if err := l.append(t, b.Build()); err != nil {
 		return err
 	}
+	next, _, err := delta.Finish(image.Provenance{LastOffset: l.end() - 1, LeaderEpoch: l.epoch(),
+		Timestamp: now})
+	assert.That(err == nil, "control records keep the metadata consistent")
+	c.image = next
 	voters, ok := records[len(records)-1].(*record.Voters)
 	assert.That(ok, "the last record is the voter set")
-	l.manager.quorum.VotersAppended(l.end()-kafka.Offset(len(records)), voters.Voters)
-	l.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(l.end()))
+	c.manager.quorum.VotersAppended(l.end()-kafka.Offset(len(records)), voters.Voters)
+	c.manager.World.Trace.Event(VotersChangeEvent, "", int64(len(voters.Voters)), int64(l.end()))
 	return nil
 }
 

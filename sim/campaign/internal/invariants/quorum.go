@@ -71,12 +71,17 @@ func (c *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 }
 
 // checkController checks that a controller becomes active only after applying all records of
-// earlier epochs.
+// earlier epochs, and that its metadata includes all records that it has committed since.
 func (c *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 	if len(n.Shards()) == 0 {
 		return
 	}
 	next, decides := n.Shards()[0].DecidesFrom()
+	if own := n.Shards()[0].ProposedMetadata(); own != nil && own.Provenance().LastOffset < next-1 {
+		c.violation("R-DecidesOnLatest", "The active controller's metadata includes every committed "+
+			"record, and so the current voter set.", n,
+			"it ends at offset %d, but offset %d is committed", own.Provenance().LastOffset, next-1)
+	}
 	if !decides || next >= q.Log.LogEndOffset() {
 		return
 	}
