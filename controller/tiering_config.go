@@ -41,8 +41,9 @@ func (v View) checkTieredTopic(name string, overrides *image.Config,
 			return invalidConfig(err)
 		}
 	}
-	for _, limit := range limits {
-		if err := limit.checkLag(""); err != nil {
+	before := retentionLimits(v.Layers(), v.Image.Config(image.TopicResource(name)))
+	for i, limit := range limits { // a broker default may have caused a conflict earlier
+		if err := limit.checkLag(""); err != nil && (!wasTiered || limit != before[i]) {
 			return invalidConfig(err)
 		}
 	}

@@ -55,7 +55,8 @@ type TopicRemote struct {
 	// resolved to the total retention.
 	LocalRetentionMs, LocalRetentionBytes int64
 	// CopyLagMs and CopyLagBytes delay the upload of a segment until either is reached. They are -1
-	// for never. The setting's value -1 is resolved to the local retention.
+	// for never. The setting's value -1 is resolved to the local retention. So is a higher value,
+	// which a broker default can cause.
 	CopyLagMs, CopyLagBytes int64
 }
 
@@ -190,10 +191,11 @@ func (l Layers) topicRemote(topic Overrides) TopicRemote {
 		return max(number(l.TopicValue(topic, total)), -1)
 	}
 	lag := func(name string, localRetention int64) int64 {
-		if value := number(l.TopicValue(topic, name)); value != -1 {
-			return value
+		value := number(l.TopicValue(topic, name))
+		if value == -1 || localRetention >= 0 && value > localRetention {
+			return localRetention
 		}
-		return localRetention
+		return value
 	}
 	ms, bytes := local(LocalRetentionMs, RetentionMs), local(LocalRetentionBytes, RetentionBytes)
 	return TopicRemote{
