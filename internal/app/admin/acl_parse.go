@@ -20,7 +20,7 @@ func ParsePrincipal(user string) kafka.Principal {
 // other text, and for a range with host bits, which covers more than it appears to.
 func ParseACLHost(text string) (host string, ok bool) {
 	if address, err := netip.ParseAddr(text); err == nil {
-		return address.String(), true
+		return address.String(), !strings.Contains(address.Zone(), "/") // fe80::%eth0/64 is a range
 	}
 	if network, err := netip.ParsePrefix(text); err == nil && !network.Addr().Is4In6() {
 		return network.String(), network == network.Masked()

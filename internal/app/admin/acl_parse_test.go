@@ -10,3 +10,12 @@ func TestPortableACLHost(t *testing.T) {
 		}
 	}
 }
+
+func TestParseACLHost(t *testing.T) {
+	for host, want := range map[string]bool{"*": true, "10.0.0.0/8": true, "fe80::1%eth0": true,
+		"10.0.0.1/8": false, "fe80::%eth0/64": false, "example.com": false} {
+		if _, ok := ParseACLHost(host); ok != want {
+			t.Errorf("%s: accepted is %v, want %v", host, ok, want)
+		}
+	}
+}
