@@ -36,6 +36,36 @@ func CheckFeatures(levels iter.Seq2[string, int16]) error {
 	return errors.Join(errs...)
 }
 
+// unsupportedLevel returns, as NAME=LEVEL, a finalized level that keeps a node with the given
+// features out of the cluster, or "" if there is none.
+func (v View) unsupportedLevel(features []record.Feature) string {
+	// Check only the features that Odradek knows. Metadata from Apache Kafka may have others.
+	for _, feature := range ClusterFeatures() {
+		level, finalized := v.Image.Feature(feature.Name)
+		supported := rangeOf(features, feature.Name)
+		known := supported.Min <= level && level <= supported.Max
+		// Admit a node that lacks level 1 of share.version or streams.version, since it still preserves
+		// the records of share and streams groups. This allows a downgrade. It also lets such a node
+		// restart during a rolling upgrade if Apache Kafka had already enabled those features.
+		if finalized && !known && (level > 1 || !isGroupFeature(feature.Name)) {
+			return fmt.Sprintf("%s=%d", feature.Name, level)
+		}
+	}
+	return ""
+}
+
+// CheckNewVoter returns an error if a node's registration shows that it cannot serve as a voter.
+// Unlike a broker, a controller can register without support for the cluster's feature levels.
+func (v View) CheckNewVoter(id kafka.BrokerID) error {
+	if c := v.Image.Controller(id); c != nil && v.Image.Broker(id) == nil {
+		if level := v.unsupportedLevel(c.Features); level != "" {
+			return fmt.Errorf("the cluster has %s, which node %d does not support; upgrade the node first",
+				level, id)
+		}
+	}
+	return v.checkTieringVoter(id)
+}
+
 // unsupportedReason returns a message that names a registered node without support for a feature
 // level, or "" if all nodes support it. Controllers that are not voters are ignored, because the
 // registration of a removed controller stays until UnregisterController deletes it.

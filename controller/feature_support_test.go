@@ -1,10 +1,12 @@
 package controller_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"odradek/controller"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 
@@ -72,6 +74,35 @@ func TestFeatureUpgradeNeedsEveryBroker(t *testing.T) {
 	n.wantUpgrade(t, "Broker 4 only supports versions 0-1")
 	n.apply(t, []record.Record{&record.UnregisterBrokerRecord{BrokerID: 4, BrokerEpoch: 70}})
 	n.wantUpgrade(t, "")
+}
+
+// A controller of Odradek 0.3 keeps running at metadata.version 33, until it reads a new record.
+func TestAControllerWithoutTheClustersLevels(t *testing.T) {
+	n := newOlderCluster(t)
+	register := func(id kafka.BrokerID, upTo int16) {
+		features := controller.ClusterFeatures()
+		for i := range features {
+			features[i].Max = min(features[i].Max, upTo)
+		}
+		n.apply(t, []record.Record{
+			&record.RegisterControllerRecord{ControllerID: id, Features: features}})
+	}
+	n.apply(t, []record.Record{
+		&record.FeatureLevelRecord{Name: controller.MetadataVersionFeature, Level: 33}})
+	q, all := &kmsg.UnregisterControllerRequest{ControllerID: 9}, controller.Decisions()
+	i := slices.IndexFunc(all, func(d controller.Decision) bool { return d.Key == q.Key() })
+	for upTo, want := range map[int16]kafka.ErrorCode{30: kafka.ErrUnsupportedVersion, 33: 0} {
+		register(2, upTo) // a voter
+		register(9, upTo)
+		if err := n.view.CheckNewVoter(9); (err == nil) != (want == kafka.None) {
+			t.Errorf("adding a voter with levels up to %d: %v", upTo, err)
+		}
+		records, response := all[i].Decide(n.view, client(), q)
+		got := kafka.ErrorCode(response.(*kmsg.UnregisterControllerResponse).ErrorCode)
+		if got != want || (records == nil) != (want != kafka.None) {
+			t.Errorf("with a voter up to %d: %v and %d records, want %v", upTo, got, len(records), want)
+		}
+	}
 }
 
 func TestRetriedControllerRegistrationIsIdempotent(t *testing.T) {

@@ -83,20 +83,8 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			}
 		}
 	}
-	// Check only the features that Odradek knows. Metadata from Apache Kafka may have others.
-	for _, feature := range ClusterFeatures() {
-		level, finalized := v.Image.Feature(feature.Name)
-		known := slices.ContainsFunc(request.Features,
-			func(f kmsg.BrokerRegistrationRequestFeature) bool {
-				return f.Name == feature.Name && f.MinSupportedVersion <= level &&
-					level <= f.MaxSupportedVersion
-			})
-		// Admit a broker that lacks level 1 of share.version or streams.version, since it still preserves
-		// the records of share and streams groups. This allows a downgrade. It also lets such a broker
-		// restart during a rolling upgrade if Apache Kafka had already enabled those features.
-		if finalized && !known && (level > 1 || !isGroupFeature(feature.Name)) {
-			return kafka.ErrUnsupportedVersion
-		}
+	if v.unsupportedLevel(featuresOf(request)) != "" {
+		return kafka.ErrUnsupportedVersion
 	}
 	return v.admitToTiered(featuresOf(request))
 }

@@ -63,8 +63,8 @@ func (v View) TieringRejection(code kafka.ErrorCode) error {
 		` directory plus "-remote"`)
 }
 
-// CheckTieringVoter returns an error if the tiered topics prevent a node from becoming a voter.
-func (v View) CheckTieringVoter(id kafka.BrokerID) error {
+// checkTieringVoter returns an error if the tiered topics prevent a node from becoming a voter.
+func (v View) checkTieringVoter(id kafka.BrokerID) error {
 	if !v.HasTieredTopics() || v.hasKafkaNode() || v.supportsTiering(id) {
 		return nil
 	}

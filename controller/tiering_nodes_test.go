@@ -90,7 +90,7 @@ func TestTieringNodes(t *testing.T) {
 					c.Printf("! %v", kafka.ErrorCode(code))
 				}
 			case "add-voter":
-				err = n.view.CheckTieringVoter(kafka.BrokerID(c.Int(0)))
+				err = n.view.CheckNewVoter(kafka.BrokerID(c.Int(0)))
 			case "start":
 				err = n.view.CheckTiering()
 			default:
@@ -101,6 +101,32 @@ func TestTieringNodes(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestADefaultCopyLagYieldsToTheLocalRetention(t *testing.T) {
+	n := newNode(t)
+	n.apply(t, []record.Record{&record.TopicRecord{Name: "t", TopicID: kafka.TopicID{7}}})
+	set := func(name, value string) *string {
+		records, response := controller.IncrementalAlterConfigs(n.view, client(),
+			&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t",
+				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}})
+		n.apply(t, records)
+		return response.Resources[0].ErrorMessage
+	}
+	set(config.RemoteStorageEnable, "true")
+	set(config.LocalRetentionMs, "1000")
+	n.apply(t, []record.Record{&record.ConfigRecord{ResourceType: record.BrokerResource,
+		Name: "log.remote.copy.lag.ms", Value: new("5000")}})
+	if remote := n.view.TopicConfig("t").Remote; !remote.Enabled || remote.CopyLagMs != 1000 {
+		t.Errorf("%+v", remote)
+	}
+	if message := set("max.message.bytes", "2000"); message != nil {
+		t.Error("an unrelated change is rejected:", *message)
+	}
+	if set(config.RemoteCopyLagMs, "1001") == nil {
+		t.Error("the topic's own lag exceeds its local retention")
+	}
 }
 
 func TestReplacingAllBrokerConfigsKeepsTheStoreInUse(t *testing.T) {

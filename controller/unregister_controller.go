@@ -14,7 +14,7 @@ const unregisterControllerFrom = 33
 // registration of a controller. It does not change the voter set, and a controller that is still
 // running registers again. The errors are, in this order:
 //   - INVALID_REQUEST for the active controller;
-//   - UNSUPPORTED_VERSION below metadata.version 4.4-IV2, where some node may not read the record;
+//   - UNSUPPORTED_VERSION below metadata.version 4.4-IV2, or if a voter cannot read the record;
 //   - CONTROLLER_ID_NOT_REGISTERED, also for an Odradek node that registered only as a broker.
 //
 // Source: Kafka, QuorumController and ClusterControlManager.
@@ -23,6 +23,7 @@ func unregisterController(v View, _ *kafka.Caller, request *kmsg.UnregisterContr
 	response := request.ResponseKind().(*kmsg.UnregisterControllerResponse)
 	id := kafka.BrokerID(request.ControllerID)
 	var problem *fault
+	older := v.unsupportedReason(MetadataVersionFeature, unregisterControllerFrom)
 	switch level, _ := v.Image.Feature(MetadataVersionFeature); {
 	case id == v.NodeID:
 		problem = faultf(kafka.ErrInvalidRequest,
@@ -30,6 +31,9 @@ func unregisterController(v View, _ *kafka.Caller, request *kmsg.UnregisterContr
 	case level < unregisterControllerFrom:
 		problem = faultf(kafka.ErrUnsupportedVersion,
 			"The current MetadataVersion is too old to support controller unregistration.")
+	case older != "":
+		problem = faultf(kafka.ErrUnsupportedVersion, "%s of %s. Upgrade or remove it first.", older,
+			MetadataVersionFeature)
 	case v.Image.Controller(id) == nil:
 		problem = faultf(kafka.ErrControllerIDNotRegistered,
 			"Controller ID %d is not currently registered.", id)

@@ -43,7 +43,7 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 				m.Node.Cluster.Controllers.Name)
 		return response
 	}
-	if err := m.View(m.metadataLoader.image).CheckTieringVoter(node.ID); err != nil {
+	if err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID); err != nil {
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		response.ErrorMessage = kmsg.StringPtr(err.Error())
 		return response

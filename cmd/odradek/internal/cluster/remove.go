@@ -33,7 +33,8 @@ a lost node held the only replica of a partition, delete that topic with "odrade
 With two voters, stopping one loses the quorum. Run the command with --voter-only while the node is
 still running, then stop the node and run it again without the flag.
 
-From metadata.version 4.4-IV2, the command also deletes the node's registration as a controller.`,
+From metadata.version 4.4-IV2, the command also deletes the node's registration as a controller. A
+controller that is still running registers again.`,
 		Example: cmdline.Examples(
 			"odradek cluster remove 3",
 			"odradek cluster remove 2 --voter-only   # before stopping one of two voters",
