@@ -135,7 +135,7 @@ func (c *Checker) await(at stage) {
 	for pause := pollMin; r.World.Failure() == nil; pause = min(2*pause, pollMax) {
 		left := slices.DeleteFunc(c.takeSurvey(at), func(l leftover) bool { return l.scheduled })
 		waited := r.World.Now().Since(began)
-		if len(left) == 0 {
+		if len(left) == 0 && (at != abandoned || c.seesAllCoordinators()) {
 			return
 		}
 		if waited > cleanupTimeout {

@@ -1,6 +1,7 @@
 package cleanup
 
 import (
+	"odradek/controller"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/sharestate"
@@ -28,6 +29,31 @@ func (s *survey) surveyCoordinators() {
 			}
 		}
 	}
+}
+
+// seesAllCoordinators reports whether each partition of the internal topics has a coordinator. A
+// survey misses the state of the others, as during an election.
+func (c *Checker) seesAllCoordinators() bool {
+	type partition struct {
+		topic string
+		index kafka.Partition
+	}
+	seen, want := map[partition]bool{}, 0
+	for _, n := range c.run.Cluster.All {
+		for _, shard := range n.Shards() {
+			for _, coordinator := range shard.Coordinators() {
+				seen[partition{coordinator.Topic, coordinator.Partition}] = true
+			}
+			partitions := 0
+			for topic := range shard.Metadata().Topics() {
+				if controller.IsInternal(topic.Name) {
+					partitions += topic.PartitionCount()
+				}
+			}
+			want = max(want, partitions)
+		}
+	}
+	return len(seen) >= want
 }
 
 func (s *survey) surveyTransactions(c *txn.Coordinator) {
