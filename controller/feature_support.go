@@ -66,6 +66,13 @@ func (v View) CheckNewVoter(id kafka.BrokerID) error {
 	return v.checkTieringVoter(id)
 }
 
+// AwaitsRegistration reports whether a node must register before CheckNewVoter can accept it. A
+// controller of Odradek 0.3 may ask to join the voter set first, even if it lacks the levels.
+func (v View) AwaitsRegistration(id kafka.BrokerID) bool {
+	level, _ := v.Image.Feature(MetadataVersionFeature)
+	return level > MetadataVersionMax && v.Image.Broker(id) == nil && v.Image.Controller(id) == nil
+}
+
 // unsupportedReason returns a message that names a registered node without support for a feature
 // level, or "" if all nodes support it. Controllers that are not voters are ignored, because the
 // registration of a removed controller stays until UnregisterController deletes it.

@@ -103,6 +103,9 @@ func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 			t.Errorf("with a voter up to %d: %v and %d records, want %v", upTo, got, len(records), want)
 		}
 	}
+	if n.view.AwaitsRegistration(9) || !n.view.AwaitsRegistration(8) {
+		t.Error("only a registered node can become a voter at this level")
+	}
 }
 
 func TestRetriedControllerRegistrationIsIdempotent(t *testing.T) {

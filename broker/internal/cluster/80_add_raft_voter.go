@@ -43,13 +43,14 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 				m.Node.Cluster.Controllers.Name)
 		return response
 	}
-	if err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID); err != nil {
+	view := m.View(m.metadataLoader.image)
+	if err := view.CheckNewVoter(node.ID); err != nil {
 		response.ErrorCode = int16(kafka.ErrInvalidRequest)
 		response.ErrorMessage = kmsg.StringPtr(err.Error())
 		return response
 	}
 	code := kafka.ErrRequestTimedOut
-	if m.dialer.Reachable(t, at) {
+	if !view.AwaitsRegistration(node.ID) && m.dialer.Reachable(t, at) {
 		code = m.quorum.Add(t, node)
 	}
 	response.ErrorCode, response.ErrorMessage = voterChangeError(code, node.Voter)
