@@ -6,8 +6,8 @@ let pointing = false;
 /** The parameters that determine which records a cursor refers to. */
 const positional = ["partition", "from", "offset", "time", "tz", "q", "in", "filter", "isolation"];
 
-function query() {
-  const data = new FormData(form);
+function query(source = form) {
+  const data = new FormData(source);
   for (const name of ["offset", "time"]) {
     if (data.get("from") !== name) data.delete(name);
   }
@@ -17,7 +17,10 @@ function query() {
   );
 }
 
-const initial = query();
+// The user may have changed the form before this module ran.
+const rendered = /** @type {HTMLFormElement} */ (form.cloneNode(true));
+rendered.reset();
+const initial = query(rendered);
 
 form.addEventListener("submit", (event) => {
   event.preventDefault();
