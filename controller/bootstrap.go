@@ -17,9 +17,11 @@ const (
 	// MetadataVersionMin and MetadataVersionLatest are the supported levels, 3.3-IV3 to 4.4-IV2.
 	MetadataVersionMin    = 7
 	MetadataVersionLatest = 33
-	// MetadataVersionMax is the level of a new cluster, 4.3-IV0, and the highest that Odradek 0.3
-	// supports. Only an operator raises the level above it, because that rules out a downgrade.
-	MetadataVersionMax = 30
+	// MetadataVersionMax is the level of a new cluster. Only an operator raises the level above it,
+	// because that rules out a downgrade.
+	MetadataVersionMax = metadataVersion03
+	// metadataVersion03 is the highest level that Odradek 0.3 supports, 4.3-IV0.
+	metadataVersion03 = 30
 	// GroupVersionFeature enables the consumer group protocol (KIP-848) at GroupVersionMax. At level 0
 	// Apache Kafka rejects members of such groups, even if its log directory already has the groups.
 	GroupVersionFeature = "group.version"

@@ -86,7 +86,7 @@ func (a *alteration) checkCordon(change *record.ConfigRecord) *fault {
 // ignoresCordons reports whether a broker is registered by Odradek 0.3 or earlier.
 func ignoresCordons(b *image.Broker) bool {
 	return b != nil && !registeredByKafka(b.Features) &&
-		rangeOf(b.Features, MetadataVersionFeature).Max == MetadataVersionMax
+		rangeOf(b.Features, MetadataVersionFeature).Max == metadataVersion03
 }
 
 // CheckOwnCordons returns an error if this broker's dynamic cordoned.log.dirs names a directory

@@ -54,23 +54,26 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 	return ""
 }
 
-// CheckNewVoter returns an error if a node's registration shows that it cannot serve as a voter.
-// Unlike a broker, a controller can register without support for the cluster's feature levels.
-func (v View) CheckNewVoter(id kafka.BrokerID) error {
-	if c := v.Image.Controller(id); c != nil && v.Image.Broker(id) == nil {
-		if level := v.unsupportedLevel(c.Features); level != "" {
-			return fmt.Errorf("the cluster has %s, which node %d does not support; upgrade the node first",
-				level, id)
-		}
+// CheckNewVoter returns an error, with its code for AddRaftVoter, unless a node's registration
+// shows that it can serve as a voter. Unlike a broker, a controller can register without support for
+// the cluster's feature levels, and one of Odradek 0.3 may ask to join before it has registered.
+func (v View) CheckNewVoter(id kafka.BrokerID) (kafka.ErrorCode, error) {
+	if err := v.checkTieringVoter(id); err != nil {
+		return kafka.ErrInvalidRequest, err
 	}
-	return v.checkTieringVoter(id)
-}
-
-// AwaitsRegistration reports whether a node must register before CheckNewVoter can accept it. A
-// controller of Odradek 0.3 may ask to join the voter set first, even if it lacks the levels.
-func (v View) AwaitsRegistration(id kafka.BrokerID) bool {
-	level, _ := v.Image.Feature(MetadataVersionFeature)
-	return level > MetadataVersionMax && v.Image.Broker(id) == nil && v.Image.Controller(id) == nil
+	current, _ := v.Image.Feature(MetadataVersionFeature)
+	switch c := v.Image.Controller(id); {
+	case v.Image.Broker(id) != nil: // its registration was checked
+	case c != nil:
+		if level := v.unsupportedLevel(c.Features); level != "" {
+			return kafka.ErrInvalidRequest, fmt.Errorf(
+				"the cluster has %s, which node %d does not support; upgrade the node first", level, id)
+		}
+	case current > metadataVersion03:
+		return kafka.ErrRequestTimedOut, fmt.Errorf(
+			"node %d has not registered with the cluster yet; start it and retry", id)
+	}
+	return kafka.None, nil
 }
 
 // unsupportedReason returns a message that names a registered node without support for a feature

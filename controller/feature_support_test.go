@@ -94,7 +94,7 @@ func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 	for upTo, want := range map[int16]kafka.ErrorCode{30: kafka.ErrUnsupportedVersion, 33: 0} {
 		register(2, upTo) // a voter
 		register(9, upTo)
-		if err := n.view.CheckNewVoter(9); (err == nil) != (want == kafka.None) {
+		if _, err := n.view.CheckNewVoter(9); (err == nil) != (want == kafka.None) {
 			t.Errorf("adding a voter with levels up to %d: %v", upTo, err)
 		}
 		records, response := all[i].Decide(n.view, client(), q)
@@ -103,8 +103,8 @@ func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 			t.Errorf("with a voter up to %d: %v and %d records, want %v", upTo, got, len(records), want)
 		}
 	}
-	if n.view.AwaitsRegistration(9) || !n.view.AwaitsRegistration(8) {
-		t.Error("only a registered node can become a voter at this level")
+	if code, err := n.view.CheckNewVoter(8); code != kafka.ErrRequestTimedOut || err == nil {
+		t.Errorf("adding a voter that has not registered: %v, %v; want a retriable error", code, err)
 	}
 }
 

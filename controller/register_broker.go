@@ -83,10 +83,11 @@ func (v View) checkRegistration(request *kmsg.BrokerRegistrationRequest, before 
 			}
 		}
 	}
-	if v.unsupportedLevel(featuresOf(request)) != "" {
+	features := featuresOf(request)
+	if v.unsupportedLevel(features) != "" {
 		return kafka.ErrUnsupportedVersion
 	}
-	return v.admitToTiered(featuresOf(request))
+	return v.admitToTiered(features)
 }
 
 // moveDirectories returns the changes for a broker that registers with a new log directory because

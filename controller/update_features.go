@@ -104,7 +104,7 @@ func (v View) checkFeature(name string, level int16, kind int8) *fault {
 		return nil // safe to disable: the groups keep their state
 	case name == EligibleFeature:
 		return nil // safe to disable: SettleEligible then clears the ELRs
-	case name == MetadataVersionFeature && level >= MetadataVersionMax && current < networkACLsFrom:
+	case name == MetadataVersionFeature && level >= metadataVersion03 && current < networkACLsFrom:
 		return nil // safe to lower: both levels have the same records
 	case name == GroupVersionFeature:
 		return invalid("To disable the consumer protocol, remove it from" +

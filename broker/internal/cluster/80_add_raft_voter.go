@@ -43,14 +43,12 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 				m.Node.Cluster.Controllers.Name)
 		return response
 	}
-	view := m.View(m.metadataLoader.image)
-	if err := view.CheckNewVoter(node.ID); err != nil {
-		response.ErrorCode = int16(kafka.ErrInvalidRequest)
-		response.ErrorMessage = kmsg.StringPtr(err.Error())
+	if code, err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID); err != nil {
+		response.ErrorCode, response.ErrorMessage = int16(code), kmsg.StringPtr(err.Error())
 		return response
 	}
 	code := kafka.ErrRequestTimedOut
-	if !view.AwaitsRegistration(node.ID) && m.dialer.Reachable(t, at) {
+	if m.dialer.Reachable(t, at) {
 		code = m.quorum.Add(t, node)
 	}
 	response.ErrorCode, response.ErrorMessage = voterChangeError(code, node.Voter)
