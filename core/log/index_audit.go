@@ -13,7 +13,8 @@ import (
 // indexAudit compares a segment's offset and time indexes with its batches, and builds replacements
 // as it goes, for use if an index turns out to be wrong. An index is right if its entries describe
 // batches, in order. The spacing of the entries is not checked, because it depends on the
-// configuration when they were written.
+// configuration when they were written. If a replicated segment also lacks the batch that was its
+// newest, the batches have been replaced: it is reported as corrupt, and keeps its indexes.
 type indexAudit struct {
 	cursor
 	log            *Log
