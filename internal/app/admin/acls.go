@@ -125,6 +125,11 @@ func AuthorizerSettings(ctx context.Context, client kmsg.Requestor, id int32) (
 // networkACLsFrom is the first metadata.version with CIDR ranges as hosts, 4.4-IV1.
 const networkACLsFrom = 32
 
+// HasNetworks reports whether the host of any entry is a CIDR range.
+func HasNetworks(entries []acl.Entry) bool {
+	return slices.ContainsFunc(entries, func(e acl.Entry) bool { return acl.IsNetwork(e.Host) })
+}
+
 // IgnoresNetworks reports whether a broker with these features stores ACLs with CIDR ranges but
 // never matches them, as Odradek 0.3 and Apache Kafka before 4.4 do.
 func IgnoresNetworks(features map[string]Feature) bool {
@@ -134,7 +139,7 @@ func IgnoresNetworks(features map[string]Feature) bool {
 // checkNetworks rejects CIDR ranges in a cluster that may not enforce them. Brokers before Apache
 // Kafka 4.4 would store such an ACL without an error.
 func checkNetworks(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) error {
-	if !slices.ContainsFunc(entries, func(e acl.Entry) bool { return acl.IsNetwork(e.Host) }) {
+	if !HasNetworks(entries) {
 		return nil
 	}
 	features, err := DescribeFeatures(ctx, broker)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -36,6 +35,7 @@ Piped output is tab-separated: operation, resource, name, allowed, reason.`,
 		),
 	}
 	flags, asJSON := addACLFlags(command), console.JSONFlag(command)
+	command.Flag("host").Usage = "check a connection from this IP `ADDRESS`"
 	command.RunE = func(command *cobra.Command, args []string) error {
 		requested, err := flags.entries(args, acl.Allow)
 		if err != nil {
@@ -125,7 +125,7 @@ func copyAuthorizer(ctx context.Context, c *console.Console, client *kgo.Client,
 // treats them. They are kept, because their resources still count as having an ACL.
 func disableIgnoredRanges(ctx context.Context, c *console.Console, broker kmsg.Requestor, id int32,
 	entries []acl.Entry) error {
-	if !slices.ContainsFunc(entries, func(e acl.Entry) bool { return acl.IsNetwork(e.Host) }) {
+	if !admin.HasNetworks(entries) {
 		return nil
 	}
 	features, err := admin.DescribeFeatures(ctx, broker)
