@@ -38,9 +38,9 @@ test("applies what the user did before the modules loaded", async ({ page, clust
     await expect(page.getByLabel("Show internal")).toBeChecked();
   });
 
-  await test.step("a click", async () => {
+  await test.step("a repeated click", async () => {
     await beforeModule(page, `/topics/${topic}`, "list.js", () =>
-      page.locator(".expand").first().click(),
+      page.locator(".expand").first().dblclick(),
     );
     await expect(page.locator(".expanded")).toContainText("value-119");
   });
@@ -56,23 +56,44 @@ test("applies what the user did before the modules loaded", async ({ page, clust
     await expect(page.locator("td.value")).toHaveText(["value-119"]);
   });
 
-  await test.step("a submission follows the input, and happens once", async () => {
-    await beforeModule(page, `/topics/${other}/produce`, "produce.js", async () => {
-      await page.getByLabel("Value encoding").selectOption("null");
-      await page.locator("textarea").fill("typed");
-      await page.getByRole("button", { name: "Produce", exact: true }).dblclick();
+  await test.step("a filter works after the user stops loading the page", async () => {
+    await beforeModule(page, "/topics", "chart.js", async () => {
+      await expect(page.getByLabel("Time zone")).toContainText("local"); // page.js has run
+      await page.evaluate(() => window.stop());
+      await page.getByRole("searchbox").fill(topic);
+      await expect(page.getByRole("row")).toHaveText([/Name/, new RegExp(topic)]);
     });
-    await expect(page.locator("h1")).toHaveText("Partition 0, offset 0");
-    await page.goto(`/topics/${other}`);
-    await expect(page.locator("td.value")).toHaveText(["typed"]);
   });
 
-  await test.step("forms work after the user stops loading the page", async () => {
-    await beforeModule(page, `/topics/${other}/produce`, "produce.js", async () => {
-      await page.locator("textarea").fill("stopped");
-      await page.evaluate(() => window.stop());
-      await page.getByRole("button", { name: "Produce", exact: true }).click();
-      await expect(page.locator("h1")).toHaveText("Partition 0, offset 1");
+  const form = `/topics/${other}/produce`;
+  const produce = page.getByRole("button", { name: "Produce", exact: true });
+
+  await test.step("the last choice wins, and a new header is blank", async () => {
+    await beforeModule(page, form, "produce.js", async () => {
+      await page.getByLabel("Key encoding").selectOption("null");
+      await page.locator("[name=key]").fill("typed");
+      await page.locator("textarea").fill("typed");
+      await page.getByLabel("Value encoding").selectOption("null");
+      await page.getByLabel("Header name").fill("typed");
+      await page.getByRole("button", { name: "Add header" }).click();
+    });
+    await expect(page.getByLabel("Header name").nth(1)).toHaveValue("");
+    await expect(page.getByLabel("Key encoding")).toHaveValue("");
+    await expect(page.getByLabel("Value encoding")).toHaveValue("null");
+  });
+
+  await test.step("a submission does not wait, and happens once", async () => {
+    await beforeModule(page, form, "page.js", async () => {
+      const blocked = await produce.evaluate((/** @type {HTMLButtonElement} */ button) => {
+        /** @type {boolean[]} */
+        const prevented = [];
+        addEventListener("submit", (event) => prevented.push(event.defaultPrevented));
+        button.click();
+        button.click();
+        return prevented;
+      });
+      expect(blocked).toEqual([false, true]);
+      await expect(page.locator("h1")).toHaveText("Partition 0, offset 0");
     });
   });
 });

@@ -3,10 +3,12 @@
 import { element } from "./table.js";
 
 const add = element("add-header");
-const blank = add.previousElementSibling?.cloneNode(true); // the server renders a blank last row
+// The server renders a blank last row, but the user may already have typed in it.
+const blank = /** @type {Element} */ (add.previousElementSibling?.cloneNode(true));
+for (const input of blank.querySelectorAll("input")) input.value = "";
 
 add.addEventListener("click", () => {
-  add.before(blank?.cloneNode(true) ?? "");
+  add.before(blank.cloneNode(true));
   add.previousElementSibling?.querySelector("input")?.focus();
 });
 

@@ -22,7 +22,7 @@
 // A template receives a *View and writes the page from its <h1> on. It can use the functions in
 // format.go, the templates in parts.html and the classes in components.css. live.js refreshes
 // marked elements, chart.js plots their values over time, and time.js applies the user's zone.
-// early.js replays the events that precede a page's modules.
+// early.js replays the events that precede a page's modules, and blocks a double POST.
 //
 // Write URLs from the root, such as href="/topics"; package proxy adds a sub-path. A script takes
 // its URLs from a link or a data-url attribute. A route other than GET needs a row in the console's

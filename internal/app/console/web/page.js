@@ -1,4 +1,4 @@
-// Behaviour that every page has: live updates, filters, progress and keyboard access.
+// Behaviour that every page has: live updates, filters and keyboard access.
 
 import { refresh, start } from "./live.js";
 import { startTimes } from "./time.js";
@@ -39,11 +39,6 @@ function reportLostQuery() {
   document.querySelector("main")?.prepend(notice);
 }
 
-/** @param {boolean} busy */
-function setBusy(busy) {
-  document.body.classList.toggle("busy", busy);
-}
-
 document.addEventListener("input", ({ target }) => {
   const form = target instanceof Element && target.closest("form[data-filter]");
   if (!(form instanceof HTMLFormElement)) return;
@@ -53,14 +48,9 @@ document.addEventListener("input", ({ target }) => {
 
 document.addEventListener("submit", (event) => {
   const form = event.target;
-  if (event.defaultPrevented || !(form instanceof HTMLFormElement)) return;
-  if (form.matches("[data-filter]")) {
-    event.preventDefault(); // a submission would drop the order from the URL
-    filter(form);
-  }
-  if (form.method !== "post") return;
-  if (document.body.classList.contains("busy")) event.preventDefault(); // a double click
-  setBusy(true);
+  if (!(form instanceof HTMLFormElement) || !form.matches("[data-filter]")) return;
+  event.preventDefault(); // a submission would drop the order from the URL
+  filter(form);
 });
 
 document.addEventListener("click", ({ target }) => {
@@ -76,9 +66,6 @@ document.addEventListener("keydown", (event) => {
   search.select();
 });
 
-// The bar's animation also ends if the user has stopped the navigation.
-document.body.addEventListener("animationend", () => setBusy(false));
-window.addEventListener("pageshow", () => setBusy(false));
 window.addEventListener("resize", markScrollingTables);
 document.addEventListener("live", markScrollingTables);
 reportLostQuery();
