@@ -77,7 +77,7 @@ func (s *Shard) servedKeys(peers bool) []kmsg.ApiVersionsResponseApiKey {
 func (s *Shard) addFeatures(response *kmsg.ApiVersionsResponse, version int16) {
 	response.FinalizedFeaturesEpoch = int64(s.ctx.Image.Provenance().LastOffset)
 	var supported []record.Feature
-	if broker := s.ctx.Image.Broker(s.ctx.Node.NodeID); broker != nil {
+	if broker := s.ctx.Image.Broker(s.ctx.Node.NodeID); broker != nil && s.ctx.IsBroker() {
 		supported = broker.Features
 	} else if s.ctx.Node.Cluster != nil {
 		supported = cluster.Features()

@@ -54,26 +54,51 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 	return ""
 }
 
-// CheckNewVoter returns an error, with its code for AddRaftVoter, unless a node's registration
-// shows that it can serve as a voter. Unlike a broker, a controller can register without support for
-// the cluster's feature levels, and one of Odradek 0.3 may ask to join before it has registered.
-func (v View) CheckNewVoter(id kafka.BrokerID) (kafka.ErrorCode, error) {
+// HasOptInLevels reports whether an operator has raised a feature to a level that Odradek 0.3 lacks.
+// A controller of that version does not check the levels itself.
+func (v View) HasOptInLevels() bool {
+	metadata, _ := v.Image.Feature(MetadataVersionFeature)
+	share, _ := v.Image.Feature(ShareVersionFeature)
+	return metadata > metadataVersion03 || share > 1
+}
+
+// CheckNewVoter returns an error, with its code for AddRaftVoter, if a node cannot serve as a voter.
+// Unlike a broker, a controller can register without support for the cluster's feature levels.
+//
+// With HasOptInLevels, reported must be the features in the node's ApiVersions response. Neither
+// source is sufficient: a registration may be that of an earlier process, and Odradek 0.3 reports
+// the features of its ID's last broker registration.
+func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka.ErrorCode, error) {
 	if err := v.checkTieringVoter(id); err != nil {
 		return kafka.ErrInvalidRequest, err
 	}
-	current, _ := v.Image.Feature(MetadataVersionFeature)
-	switch c := v.Image.Controller(id); {
-	case v.Image.Broker(id) != nil: // its registration was checked
-	case c != nil:
-		if level := v.unsupportedLevel(c.Features); level != "" {
-			return kafka.ErrInvalidRequest, fmt.Errorf(
-				"the cluster has %s, which node %d does not support; upgrade the node first", level, id)
+	level, c, b := "", v.controllerOnly(id), v.Image.Broker(id)
+	if c != nil {
+		level = v.unsupportedLevel(c.Features)
+	}
+	if level == "" && v.HasOptInLevels() {
+		if c == nil && (b == nil || b.Fenced) {
+			return kafka.ErrRequestTimedOut, fmt.Errorf(
+				"node %d has not registered yet, or is a fenced broker; retry when it has started", id)
 		}
-	case current > metadataVersion03:
-		return kafka.ErrRequestTimedOut, fmt.Errorf(
-			"node %d has not registered with the cluster yet; start it and retry", id)
+		level = v.unsupportedLevel(reported)
+	}
+	if level != "" {
+		return kafka.ErrInvalidRequest, fmt.Errorf(
+			"the cluster has %s, which node %d does not support; upgrade the node first", level, id)
 	}
 	return kafka.None, nil
+}
+
+// controllerOnly returns a node's controller registration, unless its broker registration takes
+// precedence. That of a fenced broker may be left from before the node lost the broker role. Apache
+// Kafka registers a node with both roles twice.
+func (v View) controllerOnly(id kafka.BrokerID) *record.RegisterControllerRecord {
+	c, b := v.Image.Controller(id), v.Image.Broker(id)
+	if c != nil && b != nil && (!b.Fenced || registeredByKafka(c.Features)) {
+		return nil
+	}
+	return c
 }
 
 // unsupportedReason returns a message that names a registered node without support for a feature
@@ -89,7 +114,7 @@ func (v View) unsupportedReason(feature string, level int16) string {
 		}
 	}
 	for c := range v.Image.Controllers() {
-		if v.Image.Broker(c.ControllerID) != nil || !v.isVoter(c.ControllerID) {
+		if v.controllerOnly(c.ControllerID) == nil || !v.isVoter(c.ControllerID) {
 			continue
 		}
 		if supported := rangeOf(c.Features, feature); level < supported.Min || level > supported.Max {

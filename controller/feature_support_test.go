@@ -79,33 +79,78 @@ func TestFeatureUpgradeNeedsEveryBroker(t *testing.T) {
 // A controller of Odradek 0.3 keeps running at metadata.version 33, until it reads a new record.
 func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 	n := newOlderCluster(t)
-	register := func(id kafka.BrokerID, upTo int16) {
-		features := controller.ClusterFeatures()
-		for i := range features {
-			features[i].Max = min(features[i].Max, upTo)
-		}
-		n.apply(t, []record.Record{
-			&record.RegisterControllerRecord{ControllerID: id, Features: features}})
-	}
 	n.apply(t, []record.Record{
 		&record.FeatureLevelRecord{Name: controller.MetadataVersionFeature, Level: 33}})
 	q, all := &kmsg.UnregisterControllerRequest{ControllerID: 9}, controller.Decisions()
 	i := slices.IndexFunc(all, func(d controller.Decision) bool { return d.Key == q.Key() })
 	for upTo, want := range map[int16]kafka.ErrorCode{30: kafka.ErrUnsupportedVersion, 33: 0} {
-		register(2, upTo) // a voter
-		register(9, upTo)
-		if _, err := n.view.CheckNewVoter(9); (err == nil) != (want == kafka.None) {
-			t.Errorf("adding a voter with levels up to %d: %v", upTo, err)
-		}
+		n.apply(t, []record.Record{controllerUpTo(2, upTo), controllerUpTo(9, upTo)}) // 2 is a voter
 		records, response := all[i].Decide(n.view, client(), q)
 		got := kafka.ErrorCode(response.(*kmsg.UnregisterControllerResponse).ErrorCode)
 		if got != want || (records == nil) != (want != kafka.None) {
 			t.Errorf("with a voter up to %d: %v and %d records, want %v", upTo, got, len(records), want)
 		}
 	}
-	if code, err := n.view.CheckNewVoter(8); code != kafka.ErrRequestTimedOut || err == nil {
-		t.Errorf("adding a voter that has not registered: %v, %v; want a retriable error", code, err)
+}
+
+// featuresUpTo returns the features of Odradek 0.3 for 30, and those of this version for 33.
+func featuresUpTo(metadataVersion int16) []record.Feature {
+	features := append(controller.ClusterFeatures(),
+		record.Feature{Name: controller.ControllerFeature, Max: 1})
+	for i, f := range features {
+		if f.Name == controller.ShareVersionFeature && metadataVersion == 30 {
+			f.Max = 1
+		}
+		features[i].Max = min(f.Max, metadataVersion)
 	}
+	return features
+}
+
+func controllerUpTo(id kafka.BrokerID, metadataVersion int16) record.Record {
+	return &record.RegisterControllerRecord{ControllerID: id, Features: featuresUpTo(metadataVersion)}
+}
+
+func brokerUpTo(id kafka.BrokerID, metadataVersion int16, fenced bool) record.Record {
+	return &record.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: 70, Fenced: fenced,
+		Features: featuresUpTo(metadataVersion)}
+}
+
+func TestNewVoterAtOptInLevels(t *testing.T) {
+	const retry, reject = kafka.ErrRequestTimedOut, kafka.ErrInvalidRequest
+	running, fenced := brokerUpTo(9, 33, false), brokerUpTo(9, 33, true)
+	old, current := controllerUpTo(9, 30), controllerUpTo(9, 33)
+	for name, c := range map[string]struct {
+		registrations []record.Record
+		reports       int16
+		want          kafka.ErrorCode
+	}{
+		"a controller":                        {[]record.Record{current}, 33, kafka.None},
+		"a broker":                            {[]record.Record{running}, 33, kafka.None},
+		"a broker that was a 0.3 controller":  {[]record.Record{old, running}, 33, kafka.None},
+		"a controller that was a broker":      {[]record.Record{fenced, current}, 33, kafka.None},
+		"an unregistered node":                {nil, 33, retry},
+		"a fenced broker":                     {[]record.Record{fenced}, 33, retry},
+		"0.3":                                 {[]record.Record{old}, 30, reject},
+		"0.3 with the ID of a stopped broker": {[]record.Record{fenced, old}, 33, reject},
+		"0.3 with the ID of a controller":     {[]record.Record{current}, 30, reject},
+	} {
+		for feature, level := range map[string]int16{controller.MetadataVersionFeature: 33,
+			controller.ShareVersionFeature: 2} {
+			n := newOlderCluster(t)
+			n.apply(t, append(c.registrations, &record.FeatureLevelRecord{Name: feature, Level: level}))
+			code, err := n.view.CheckNewVoter(9, featuresUpTo(c.reports))
+			if code != c.want || (err == nil) != (code == kafka.None) {
+				t.Errorf("%s at %s=%d: %v (%v), want %v", name, feature, level, code, err, c.want)
+			}
+		}
+	}
+}
+
+func TestFeatureUpgradeNeedsAVoterThatWasABroker(t *testing.T) {
+	n := newOlderCluster(t)
+	n.apply(t, []record.Record{brokerUpTo(2, 33, true)})
+	n.registerController(t, 2, 1, 1)
+	n.wantUpgrade(t, "Controller 2 only supports versions 0-1")
 }
 
 func TestRetriedControllerRegistrationIsIdempotent(t *testing.T) {

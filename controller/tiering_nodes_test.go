@@ -90,7 +90,7 @@ func TestTieringNodes(t *testing.T) {
 					c.Printf("! %v", kafka.ErrorCode(code))
 				}
 			case "add-voter":
-				_, err = n.view.CheckNewVoter(kafka.BrokerID(c.Int(0)))
+				_, err = n.view.CheckNewVoter(kafka.BrokerID(c.Int(0)), nil)
 			case "start":
 				err = n.view.CheckTiering()
 			default:

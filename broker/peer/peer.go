@@ -64,8 +64,9 @@ type Peer struct {
 	clusterID string
 	id        kafka.BrokerID
 	lazy      bool
-	// apis and software are from the latest ApiVersions response.
+	// apis, features and software are from the latest ApiVersions response.
 	apis     []kmsg.ApiVersionsResponseApiKey
+	features []kmsg.ApiVersionsResponseSupportedFeature
 	software Software
 	// dialAt is the earliest time for the next connection.
 	dialAt        kafka.Instant

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/core/wire"
 )
@@ -50,6 +51,14 @@ func (p *Peer) MaxVersion(key int16) int16 {
 		}
 	}
 	return -1
+}
+
+// Features returns the feature levels that the peer supported when it was last connected.
+func (p *Peer) Features() (features []record.Feature) {
+	for _, f := range p.features {
+		features = append(features, record.Feature{Name: f.Name, Min: f.MinVersion, Max: f.MaxVersion})
+	}
+	return features
 }
 
 // VersionFor returns the highest version, up to q's own, in which the peer accepts q.
@@ -109,7 +118,7 @@ func (p *Peer) negotiate(t *task.Task, c *connection, identify bool, timeout tim
 		r := response.(*kmsg.ApiVersionsResponse)
 		switch code := kafka.ErrorCode(r.ErrorCode); {
 		case code == kafka.None:
-			p.apis = r.ApiKeys
+			p.apis, p.features = r.ApiKeys, r.SupportedFeatures
 			if p.software, done = p.softwareOf(r), true; p.software == Kafka {
 				// Kafka ignores the expected identity on SASL and controller listeners.
 				c.expiresAt = t.Now().Plus(unverifiedLifetime)

@@ -7,6 +7,7 @@ import (
 
 	"odradek/broker/internal/membership"
 	"odradek/broker/internal/session"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -43,16 +44,27 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 				m.Node.Cluster.Controllers.Name)
 		return response
 	}
-	if code, err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID); err != nil {
-		response.ErrorCode, response.ErrorMessage = int16(code), kmsg.StringPtr(err.Error())
-		return response
-	}
-	code := kafka.ErrRequestTimedOut
-	if m.dialer.Reachable(t, at) {
-		code = m.quorum.Add(t, node)
-	}
-	response.ErrorCode, response.ErrorMessage = voterChangeError(code, node.Voter)
+	response.ErrorCode, response.ErrorMessage = m.addVoterAt(t, node, at)
 	return response
+}
+
+// addVoterAt adds a voter if it is reachable and supports the cluster's features.
+func (m *Manager) addVoterAt(t *task.Task, node record.VoterNode, at env.Address) (int16, *string) {
+	var reported []record.Feature
+	if m.View(m.metadataLoader.image).HasOptInLevels() {
+		var err error
+		if reported, err = m.dialer.ControllerFeatures(t, at, node.ID); err != nil {
+			return int16(kafka.ErrRequestTimedOut), kmsg.StringPtr(
+				fmt.Sprintf("node %d is unreachable at %s: %v", node.ID, at, err))
+		}
+	}
+	if code, err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID, reported); err != nil {
+		return int16(code), kmsg.StringPtr(err.Error())
+	}
+	if !m.dialer.Reachable(t, at) {
+		return voterChangeError(kafka.ErrRequestTimedOut, node.Voter)
+	}
+	return voterChangeError(m.quorum.Add(t, node), node.Voter)
 }
 
 // voterChangeError returns the error code and message for the result of a voter change.

@@ -1,3 +1,3 @@
 // Package dial creates the connections from this node to other brokers and controllers, batches
-// requests to brokers, and probes whether an address accepts connections.
+// requests to brokers, and probes a node before it becomes a voter.
 package dial

@@ -4,10 +4,12 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
-// probeTimeout is the connect timeout of Reachable.
+// probeTimeout is the connect timeout of a probe.
 const probeTimeout = time.Second
 
 // Reachable reports whether an address accepts connections. It is checked before a voter is added,
@@ -19,6 +21,15 @@ func (d *Dialer) Reachable(t *task.Task, at env.Address) bool {
 		conn.Close()
 	}
 	return err == nil
+}
+
+// ControllerFeatures returns the feature levels that the controller at an address supports.
+func (d *Dialer) ControllerFeatures(t *task.Task, at env.Address, id kafka.BrokerID) (
+	[]record.Feature, error) {
+	p := d.NewControllerPeer(at, "feature-check").Expect(d.ClusterID, id)
+	defer p.Close()
+	err := p.Connect(t, t.Now().Plus(probeTimeout))
+	return p.Features(), err
 }
 
 // SilentDoor is an env.Door that discards all frames.
