@@ -54,7 +54,7 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 	return ""
 }
 
-// HasOptInLevels reports whether an operator has raised a feature to a level that Odradek 0.3 lacks.
+// HasOptInLevels reports whether the cluster has a feature level that Odradek 0.3 lacks.
 // A controller of that version does not check the levels itself.
 func (v View) HasOptInLevels() bool {
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
@@ -62,7 +62,7 @@ func (v View) HasOptInLevels() bool {
 	return metadata > metadataVersion03 || share > 1
 }
 
-// CheckNewVoter returns an error, with its code for AddRaftVoter, if a node cannot serve as a voter.
+// CheckNewVoter returns an error, with its code for AddRaftVoter, if a node cannot be a voter.
 // Unlike a broker, a controller can register without support for the cluster's feature levels.
 //
 // With HasOptInLevels, reported must be the features in the node's ApiVersions response. Neither

@@ -37,9 +37,7 @@ func TestUnregisterController(t *testing.T) {
 	active := broker.Quorum().Leader()
 	stopped, running := active%3+1, (active+1)%3+1
 	unregister(stopped, kafka.ErrUnsupportedVersion)
-	s.call(broker, &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: 5000,
-		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
-			Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionLatest}}})
+	m.upgradeToLatest(broker)
 	m.stop(stopped)
 	unregister(active, kafka.ErrInvalidRequest)
 	unregister(4, kafka.ErrControllerIDNotRegistered)
@@ -58,5 +56,38 @@ func TestUnregisterController(t *testing.T) {
 	m.start(stopped)
 	if m.agree(3, 1, 2, 3, 4); broker.ShardMetadata(0).Controller(stopped) == nil {
 		t.Error("the restarted controller is not registered")
+	}
+}
+
+// At levels that Odradek 0.3 lacks, the leader asks a new voter for its features.
+func TestVotersRejoinAtTheLatestLevel(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	m.upgradeToLatest(m.node[1])
+	m.stop(3)
+	for _, onlyController := range []bool{false, true} {
+		m.wipe(3)
+		if _, err := m.node[3].Reconfigure(
+			func(c *server.Config) { c.OnlyController = onlyController }); err != nil {
+			t.Fatal(err)
+		}
+		m.start(3)
+		m.world.RunFor(10 * time.Second)
+		if m.agree(3, 1, 2, 3); !m.node[3].Quorum().Votes() {
+			t.Fatalf("node 3 with a new disk is not a voter (only a controller: %v)", onlyController)
+		}
+		m.stop(3)
+	}
+}
+
+func (m *members) upgradeToLatest(through *server.Node) {
+	m.Helper()
+	s := &adminScript{t: m.T, world: m.world}
+	r := s.call(through, &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: 5000,
+		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
+			Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionLatest}}})
+	if code := r.(*kmsg.UpdateFeaturesResponse).ErrorCode; code != 0 {
+		m.Fatalf("upgrade metadata.version: %v", kafka.ErrorCode(code))
 	}
 }
