@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 )
 
 // The benchmark reports a read rate for both kinds of consumer and deletes its topics. With --bytes

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 )
 
 // The benchmark writes and reads the requested volume and deletes its topic.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/internal/base/suite"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/internal/base/script"
 	"odradek/internal/base/suite"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 // However the pipeline ends, the group resumes at the first record that was not wholly read.

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/suite"
 )

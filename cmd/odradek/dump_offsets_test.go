@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/batch"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"

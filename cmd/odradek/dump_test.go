@@ -10,8 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	_ "odradek/internal/base/suite/fixedseed"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/suite"
 )

@@ -7,12 +7,12 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/kafkatool"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/kafkatool"
+	"odradek/cmd/odradek/internal/cli/spellings"
 	"odradek/cmd/odradek/internal/serve"
-	"odradek/cmd/odradek/internal/spellings"
 )
 
 func main() {

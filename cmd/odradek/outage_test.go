@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 func TestConsumeReportsBrokerOutage(t *testing.T) {

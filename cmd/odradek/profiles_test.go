@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/diskio/providers"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/internal/base/wait"
 )
 

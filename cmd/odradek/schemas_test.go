@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/base/script"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/script"
 )
 

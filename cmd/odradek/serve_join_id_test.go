@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 func TestJoinErrorsFollowTheLogFormat(t *testing.T) {

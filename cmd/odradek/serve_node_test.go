@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 )
 
 // If a partition directory has no partition.metadata, the broker does not serve its records, and

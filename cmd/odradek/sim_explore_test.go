@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/clitest"
 )
 
 func TestExploreContinuesItsCorpus(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/spellings"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/spellings"
 )
 
 func TestAcceptedSpellings(t *testing.T) {

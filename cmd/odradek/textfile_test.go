@@ -8,9 +8,9 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
 )
 

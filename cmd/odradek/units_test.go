@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 func TestEveryFlagAcceptsUnits(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/script"
 )

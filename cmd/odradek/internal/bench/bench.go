@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clusterbench"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/gctune"
+	"odradek/cmd/odradek/internal/bench/clusterbench"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/gctune"
 )
 
 // Command returns `odradek bench`.

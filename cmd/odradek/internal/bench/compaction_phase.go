@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawload"
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawload"
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/base/units"
 )
 

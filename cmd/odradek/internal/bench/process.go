@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/base/procfs"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/rawload"
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/rawconn"

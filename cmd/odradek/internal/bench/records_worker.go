@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/rawload"
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/internal/base/rawconn"
 )
 

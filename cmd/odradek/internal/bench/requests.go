@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/base/rawconn"
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/rawload"
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/wait"
 )
 

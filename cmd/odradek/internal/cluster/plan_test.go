@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/cmd/odradek/internal/clitest"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
 	"odradek/internal/app/admin"

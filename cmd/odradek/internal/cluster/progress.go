@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/controller/balance"
 	"odradek/internal/base/dirstate"
 	"odradek/internal/base/units"

@@ -20,11 +20,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/registry"
-	"odradek/cmd/odradek/internal/webconsole"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/serve/registry"
+	"odradek/cmd/odradek/internal/serve/webconsole"
 	"odradek/core/metadata/config"
 	"odradek/internal/logging"
 	"odradek/jepsen/live"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/internal/connectapi"
 	"odradek/internal/connectapi/redact"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect/worker"
 	"odradek/internal/base/units"
 )

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/internal/connectapi"
 )
 

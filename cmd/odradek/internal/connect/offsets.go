@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/internal/connectapi"
 )
 

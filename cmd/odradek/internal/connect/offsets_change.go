@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"slices"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/safety"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/internal/app/admin"
 	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect/file"
 )
 

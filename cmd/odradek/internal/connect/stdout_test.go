@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect/worker"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/controller"
 	"odradek/internal/base/units"
 )

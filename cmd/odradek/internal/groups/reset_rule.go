@@ -3,8 +3,8 @@ package groups
 import (
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/position"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/position"
 	"odradek/internal/app/admin"
 	"odradek/internal/base/units"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/cmd/odradek/internal/cluster"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/settings"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )

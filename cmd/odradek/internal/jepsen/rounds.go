@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/units"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/schemafile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/schemas/schemafile"
 	"odradek/internal/schema"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/diff"

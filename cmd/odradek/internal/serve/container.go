@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
 )
 

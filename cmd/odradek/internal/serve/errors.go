@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"odradek/broker"
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/units"

@@ -3,7 +3,7 @@ package serve
 import (
 	"strings"
 
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
 	"odradek/internal/clientconfig"
 )

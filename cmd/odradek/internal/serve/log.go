@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/internal/logging"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/env"
 )
 

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/textfile"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/textfile"
 )
 
 // containerSecrets is where Apache Kafka's image looks for key stores and their passwords.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"odradek/broker"
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/core/metadata/config"
 	"odradek/internal/app/logdir"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/sim/coverage"
 )
 

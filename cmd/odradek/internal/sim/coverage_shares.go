@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/sim/reach"
 	"odradek/sim/campaign"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/sim/campaign"
 	"odradek/sim/disk"
 )

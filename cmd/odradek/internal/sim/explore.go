@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
-	"odradek/cmd/odradek/internal/gctune"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
 	"odradek/sim/campaign"

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/app/explore"
 )
 

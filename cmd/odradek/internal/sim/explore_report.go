@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/app/explore"
 	"odradek/internal/base/textplot"
 	"odradek/internal/base/units"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/app/explore"
 )
 

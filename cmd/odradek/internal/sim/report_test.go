@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 func TestReport(t *testing.T) {

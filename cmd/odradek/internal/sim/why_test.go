@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/app/simwhy"
 	"odradek/sim"
 	"odradek/sim/fault"

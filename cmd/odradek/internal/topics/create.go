@@ -10,11 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/clierr"
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/safety"
-	"odradek/cmd/odradek/internal/settings"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/app/admin/impact"
 	"odradek/internal/base/units"
 )

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/safety"
-	"odradek/cmd/odradek/internal/selection"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/app/admin/impact"
 )
 

@@ -3,9 +3,9 @@ package topics
 import (
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cmdline"
-	"odradek/cmd/odradek/internal/connection"
-	"odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
 )
 
 // Command returns `odradek topics`.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"odradek/cmd/odradek/internal/gctune"
+	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/cmd/odradek/internal/sim/reach"
 	"odradek/internal/app/explore"
 	"odradek/internal/base/branchcount"

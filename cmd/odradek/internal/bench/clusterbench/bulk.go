@@ -1,0 +1,124 @@
+package clusterbench
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/internal/measure"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+)
+
+// bulkBench holds the flags of bench bulk.
+type bulkBench struct {
+	comparison[throughput]
+	producers, connections int
+	length                 time.Duration
+}
+
+func bulkCommand(c *console.Console) *cobra.Command {
+	b := &bulkBench{}
+	command := &cobra.Command{
+		Use:   "bulk [flags]",
+		Short: "Measure replicated produce throughput",
+		Long: `Start three nodes and produce 1 KiB records as fast as possible to 12 partitions with three
+replicas (franz-go, acks=all). Each round also measures how fast the disk writes and flushes three
+copies, through the page cache and with direct I/O. Results are medians, and each ratio is the first
+row's throughput divided by that row's.
+
+--connections replaces franz-go by the load of odradek bench records: each connection sends prebuilt
+1 MiB batches to its own partition, with two requests in flight.
+
+` + againstHelp,
+		Example: cmdline.Examples("odradek bench bulk --dir /mnt/data",
+			"odradek bench bulk --against jepsen/live/apache-kafka.sh",
+			"odradek bench bulk --connections 6 --nodes 1"),
+	}
+	b.addFlags(command)
+	b.addNodesFlag(command)
+	flags := command.Flags()
+	flags.IntVar(&b.producers, "producers", 1, "run `N` producers")
+	flags.IntVar(&b.connections, "connections", 0,
+		"send prebuilt batches on `N` connections instead of running producers")
+	flags.DurationVar(&b.length, "time", 5*time.Second, "measure for this `TIME` in each round")
+	return newCommand(c, command, b)
+}
+
+func (b *bulkBench) check() error {
+	switch {
+	case b.producers < 1 || b.length <= 0 || b.connections < 0:
+		return clierr.Usagef("--producers and --time must be positive, and --connections must not " +
+			"be negative")
+	case b.connections > 0 && b.producers > 1:
+		return clierr.Usagef("--connections and --producers cannot be combined")
+	}
+	return b.comparison.check()
+}
+
+func (b *bulkBench) measure(ctx context.Context, r *run) (*console.Table, error) {
+	b.loadPerTurn = rampUp(b.length) + b.length
+	contenders, err := b.start(ctx, r, b.saturate)
+	if err != nil {
+		return nil, err
+	}
+	contenders = slices.Insert(contenders, 1, b.disk(r, "disk", bufferedWrites))
+	if supportsDirectIO(r.dir) {
+		contenders = append(contenders, b.disk(r, "disk direct", directWrites))
+	}
+	if err := b.alternate(ctx, r, contenders); err != nil {
+		return nil, err
+	}
+	return b.table(contenders)
+}
+
+func (b *bulkBench) saturate(ctx context.Context, c *cluster, turn int) (throughput, error) {
+	load := saturation{topic: topic{fmt.Sprint("bulk-", turn), activePartitions},
+		producers: b.producers, length: b.length}
+	if b.connections > 0 {
+		load.prebuilt, load.topic.partitions = true, b.connections
+	}
+	return load.measure(ctx, c)
+}
+
+func (b *bulkBench) disk(r *run, name string, mode writeMode) *measure.Contender[throughput] {
+	turn := func(ctx context.Context) (throughput, error) {
+		rate, err := flushRate(ctx, r.dir, r.nodes, mode, b.length/2)
+		return throughput{mibPerSecond: rate}, err
+	}
+	return &measure.Contender[throughput]{Name: name, Turn: turn}
+}
+
+// table compares each contender with the first.
+func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console.Table, error) {
+	rows := &console.Table{Columns: []string{"measured", "mib per second", "slowest", "fastest",
+		"ratio", "cores", "peak memory", "full isr", "cpu seconds per gib"}}
+	var baseline float64
+	for i, c := range contenders {
+		var rates, cores []float64
+		fullISR := true
+		for _, result := range c.Results {
+			rates, cores = append(rates, result.mibPerSecond), append(cores, result.cores)
+			fullISR = fullISR && result.fullISR
+		}
+		if i == 0 {
+			baseline = median(rates)
+		}
+		clusterCells := make([]any, 4)
+		if b.clusters[c] != nil {
+			_, peak, err := b.clusters[c].memory()
+			if err != nil {
+				return rows, err
+			}
+			clusterCells = []any{rounded(median(cores), 2), peak, fullISR,
+				rounded(medianOf(c.Results, throughput.cpuSecondsPerGiB), 2)}
+		}
+		rows.Add(append([]any{c.Name, rounded(median(rates), 1), rounded(slices.Min(rates), 1),
+			rounded(slices.Max(rates), 1), rounded(baseline/median(rates), 2)}, clusterCells...)...)
+	}
+	return rows, nil
+}

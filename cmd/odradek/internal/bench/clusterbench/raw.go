@@ -1,0 +1,45 @@
+package clusterbench
+
+import (
+	"context"
+	"net"
+
+	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/internal/base/rawconn"
+)
+
+const (
+	// prebuiltBytes and prebuiltInFlight are the defaults of odradek bench records for the batch size
+	// and for the requests in flight per connection.
+	prebuiltBytes    = 1 << 20
+	prebuiltInFlight = 2
+)
+
+// partitions returns the partitions of a topic once their leaders serve requests.
+func (c *cluster) partitions(ctx context.Context, t topic) ([]rawload.Partition, error) {
+	var leaders []string
+	err := c.await(ctx, "find the leaders of "+t.name, func(ctx context.Context) (err error) {
+		leaders, err = rawload.Leaders(ctx, c.admin, t.name)
+		return err
+	})
+	return rawload.Partitions(t.name, leaders), err
+}
+
+// sendBatches sends a batch count times on a new connection, and waits for the acknowledgements.
+func sendBatches(ctx context.Context, to rawload.Partition, batch []byte, count int64,
+	inFlight int) error {
+	conn, err := dial(ctx, to.Leader)
+	if err != nil {
+		return err
+	}
+	return rawload.Repeat(rawconn.NewPipeline(conn, inFlight), to, batch, count, nil)
+}
+
+// dial opens a connection that is closed when ctx is done.
+func dial(ctx context.Context, address string) (*rawconn.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return rawconn.New(ctx, conn), nil
+}

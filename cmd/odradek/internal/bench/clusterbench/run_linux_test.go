@@ -1,0 +1,111 @@
+package clusterbench
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/serve"
+	"odradek/internal/base/suite"
+)
+
+// TestMain lets the benchmarks run the test binary as their nodes.
+func TestMain(m *testing.M) {
+	if len(os.Args) < 2 || os.Args[1] != "serve" {
+		os.Exit(m.Run())
+	}
+	command := serve.Command(console.New())
+	command.SetArgs(os.Args[2:])
+	command.SilenceUsage = true
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	if command.ExecuteContext(ctx) != nil {
+		os.Exit(1)
+	}
+}
+
+// runLine runs a benchmark, checks that it has cleaned up, and returns its first row.
+func runLine(t *testing.T, line string) (row map[string]any, err error) {
+	var out strings.Builder
+	root, dir := &cobra.Command{SilenceUsage: true, SilenceErrors: true}, t.TempDir()
+	root.AddCommand(Commands(&console.Console{Out: &out, Err: t.Output()})...)
+	root.SetArgs(append(strings.Fields(line), "--json", "--dir", dir, "--set", "shards=1"))
+	if err = root.ExecuteContext(t.Context()); err == nil {
+		err = json.NewDecoder(strings.NewReader(out.String())).Decode(&row)
+	}
+	if left, _ := os.ReadDir(dir); len(left) > 0 {
+		t.Errorf("%s left %v", line, left)
+	}
+	return row, err
+}
+
+func TestBenchmarksReportAndProfile(t *testing.T) {
+	suite.LongOnly(t)
+	for _, c := range []struct{ line, positive, profile string }{
+		{"idle --partitions 2 --time 10ms --settle 0s", "p50Us", "loaded-2-node1.cpu"},
+		{"partitions --partitions 3 --write --settle 0s", "fullIsrMs", "restart-node2.heap"},
+		{"bulk --rounds 1 --time 10ms", "peakMemory", "bulk-1-node3.cpu"},
+		{"distance --round-trip 2ms --acks 1 --time 10ms", "peakMemory", "distance-1-node1.cpu"},
+		{"bulk --nodes 1 --connections 1 --rounds 1 --time 10ms --warm-up 0s --against " + os.Args[0],
+			"peakMemory", "bulk-1-node1.cpu"},
+		{"replay --rounds 1 --bytes 3MiB", "cpuSecondsPerGib", "disk-1-node1.cpu"},
+		{"latency --nodes 1 --rounds 1 --time 200ms --bulk-time 10ms", "p99Us",
+			"after-bulk-1-node1.cpu"},
+	} {
+		t.Run(strings.Fields(c.line)[0], func(t *testing.T) {
+			t.Parallel()
+			profiles := t.TempDir()
+			row, err := runLine(t, c.line+" --profile "+profiles)
+			if errors.Is(err, errNotEvicted) {
+				t.Skip(err)
+			}
+			if value, _ := row[c.positive].(float64); err != nil || value <= 0 {
+				t.Errorf("got %v, %v", row, err)
+			}
+			if data, err := os.ReadFile(filepath.Join(profiles, c.profile+".pprof")); len(data) == 0 {
+				t.Errorf("no profile: %v", err)
+			}
+		})
+	}
+}
+
+func TestErrorsNameTheirCause(t *testing.T) {
+	for line, want := range map[string]string{
+		"idle --partitions 5,4":                      "ascending",
+		"idle --rate 0":                              "--rate",
+		"partitions --partitions 0":                  "--partitions",
+		"distance --acks 0":                          "--acks",
+		"bulk --against /missing":                    "--against: cannot run /missing",
+		"bulk --set num.partitions=x":                "num.partitions",
+		"bulk --set log.dirs=x":                      "use --dir",
+		"bulk --nodes 2":                             "--nodes must be 1 or 3",
+		"bulk --connections -1":                      "--connections",
+		"bulk --connections 2 --producers 2":         "cannot be combined",
+		"replay --batch 2MiB":                        "--batch",
+		"replay --bytes 1KiB":                        "--bytes",
+		"replay --rounds 0":                          "--rounds",
+		"latency --rate 0":                           "--rate",
+		"latency --bulk-time 0s":                     "--bulk-time",
+		"mixed --time 0s":                            "--time",
+		"mixed --samples 1":                          "--samples",
+		"mixed --backlog 1MiB":                       "--backlog",
+		"mixed --warm-up -1s":                        "--warm-up",
+		"tiered --bucket b":                          "require each other",
+		"tiered --bucket b --endpoint x":             "--endpoint must be",
+		"tiered --bytes 1KiB":                        "--bytes",
+		"tiered --set remote.storage.url=s3://other": "--set cannot change the store",
+	} {
+		if _, err := runLine(t, line); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package settings
+
+import (
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/internal/base/units"
+)
+
+// Flags holds the configs to set, as NAME=VALUE, and the names of those to reset to their defaults.
+type Flags struct {
+	Set   []string
+	Unset []string
+}
+
+// ParsePairs splits key=value; the value may be empty and may contain =.
+func ParsePairs(list []string) ([][2]string, error) {
+	var out [][2]string
+	for _, text := range list {
+		key, value, ok := strings.Cut(text, "=")
+		key = strings.TrimSpace(key)
+		if !ok || key == "" {
+			return nil, clierr.Usagef("invalid setting %q: expected NAME=VALUE, such as "+
+				"retention.ms=3600000", text)
+		}
+		out = append(out, [2]string{key, value})
+	}
+	return out, nil
+}
+
+// Changes returns the operations for an IncrementalAlterConfigs request.
+func (s Flags) Changes() ([]kadm.AlterConfig, error) {
+	given, err := s.parse()
+	if err != nil {
+		return nil, err
+	}
+	var out []kadm.AlterConfig
+	for _, pair := range given {
+		out = append(out, kadm.AlterConfig{Op: kadm.SetConfig, Name: pair[0], Value: &pair[1]})
+	}
+	for _, key := range s.Unset {
+		if strings.Contains(key, "=") {
+			return nil, clierr.Usagef("--unset takes names without values, not %q", key)
+		}
+		out = append(out, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: key})
+	}
+	return out, nil
+}
+
+// Values returns the configs for a CreateTopics request.
+func (s Flags) Values() (map[string]*string, error) {
+	given, err := s.parse()
+	if err != nil {
+		return nil, err
+	}
+	out := map[string]*string{}
+	for _, pair := range given {
+		out[pair[0]] = &pair[1]
+	}
+	return out, nil
+}
+
+// parse splits the configs to set, and converts values such as 7d or 1GiB to numbers.
+func (s Flags) parse() ([][2]string, error) {
+	pairs, err := ParsePairs(s.Set)
+	for i, pair := range pairs {
+		if pairs[i][1], err = units.ConfigValue(pair[0], pair[1]); err != nil {
+			return nil, clierr.Usagef("%v", err)
+		}
+	}
+	return pairs, err
+}
+
+// ServeArguments converts the values of --set to arguments for odradek serve.
+func ServeArguments(overrides []string) (arguments []string, err error) {
+	pairs, err := ParsePairs(overrides)
+	if err != nil {
+		return nil, clierr.Usagef("--set: expected NAME=VALUE, for example num.partitions=4")
+	}
+	for _, pair := range pairs {
+		arguments = append(arguments, "--"+pair[0], pair[1])
+	}
+	return arguments, nil
+}

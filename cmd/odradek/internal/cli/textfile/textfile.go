@@ -1,0 +1,66 @@
+package textfile
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/core/metadata/config"
+	"odradek/internal/base/units"
+)
+
+// Read returns the contents of a text file of at most bytesMax bytes, with its encoding and line
+// endings normalized, and a name for use in messages. The path "-" selects in, unless in is nil.
+func Read(in io.Reader, path string, bytesMax int64) (text, name string, err error) {
+	name = "standard input"
+	if path != "-" || in == nil {
+		file, err := os.Open(path)
+		if err != nil {
+			return "", path, clierr.File(err)
+		}
+		defer file.Close()
+		in, name = file, path
+	}
+	raw, err := io.ReadAll(io.LimitReader(in, bytesMax+1))
+	if err != nil {
+		return "", name, clierr.File(err)
+	}
+	if int64(len(raw)) > bytesMax {
+		return "", name, &clierr.Error{Message: fmt.Sprintf("%s exceeds the size limit of %s",
+			name, units.ByteSize(bytesMax))}
+	}
+	text, err = config.DecodeText(raw)
+	if err != nil {
+		return "", name, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+			Hint: "save the file as UTF-8 text"}
+	}
+	return text, name, nil
+}
+
+// secretBytesMax limits the size of a password, token or PEM file.
+const secretBytesMax = 512 << 10
+
+// ReadSecret reads a password or token and strips the trailing newline.
+func ReadSecret(path string) (string, error) {
+	text, _, err := Read(nil, path, secretBytesMax)
+	return strings.TrimRight(text, "\r\n"), err
+}
+
+// ReadKeyPair reads a certificate and its key from PEM files. keyPath is empty if one file has
+// both.
+func ReadKeyPair(certificatePath, keyPath string) (tls.Certificate, error) {
+	certificate, _, certificateErr := Read(nil, certificatePath, secretBytesMax)
+	key, _, keyErr := Read(nil, cmp.Or(keyPath, certificatePath), secretBytesMax)
+	if err := cmp.Or(certificateErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair([]byte(certificate), []byte(key))
+}
+
+// ConfigBytesMax limits the size of a properties file. It is four times the limit of
+// config.ParseProperties, to allow for multi-byte encodings.
+const ConfigBytesMax = 4 << 20

@@ -1,0 +1,122 @@
+package reassignments
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
+)
+
+// Command returns `odradek reassignments`.
+func Command(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "reassignments",
+		Short: "Start, monitor, throttle and cancel partition reassignments",
+		Long: `Move partitions to the brokers that you choose. To have a plan computed instead, use
+"odradek cluster balance" or "odradek cluster drain".`,
+		Example: cmdline.Examples(
+			"odradek reassignments start --topic orders:0 --replicas 4,5,6",
+			"odradek reassignments start --file plan.json --limit 50MiB",
+			"odradek reassignments wait",
+		),
+	}
+	k := connection.Register(c, command)
+	return cmdline.Group(command, listCommand(k), startCommand(k), waitCommand(k), cancelCommand(k),
+		throttleCommand(k))
+}
+
+const listOutputHelp = "\n\nPiped output is tab-separated: topic, partition, replicas, adding, " +
+	"removing."
+
+func listCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:     "list [flags]",
+		Short:   "List the reassignments in progress",
+		Long:    "List the reassignments in progress." + listOutputHelp,
+		Example: cmdline.Examples("odradek reassignments list"),
+		Args:    cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		return k.WithClients(command, func(ctx context.Context, c *kgo.Client, _ *kadm.Client) error {
+			ongoing, err := admin.ListReassignments(ctx, c)
+			if err != nil {
+				return err
+			}
+			return k.Console.Print(table(ongoing), *asJSON)
+		})
+	}
+	return command
+}
+
+func table(ongoing []admin.Reassignment) *console.Table {
+	rows := &console.Table{Columns: []string{"topic", "partition", "replicas", "adding", "removing"},
+		Empty: "no reassignments in progress"}
+	for _, r := range ongoing {
+		rows.Add(r.Topic, r.Partition, r.Replicas, r.Adding, r.Removing)
+	}
+	return rows
+}
+
+func cancelCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "cancel (--topic TOPIC[:PARTITIONS] | --all) [flags]",
+		Short: "Cancel reassignments and restore the original replicas",
+		Long: `Cancel reassignments, after confirmation. The partitions keep their original replicas,
+possibly in a different order. If no reassignment remains, the replication throttle is removed.` +
+			listOutputHelp,
+		Example: cmdline.Examples(
+			"odradek reassignments cancel --topic orders",
+			"odradek reassignments cancel --all --yes",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON, guard := console.JSONFlag(command), safety.New(command, k.Console)
+	parseSelection, keep := selection.TopicsOrAll(command), keepThrottleFlag(command)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		selected, err := parseSelection()
+		if err != nil {
+			return err
+		}
+		return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
+			c connection.Change, err error) {
+			if _, err := selection.Expand(ctx, kadm.NewClient(client), selected); err != nil {
+				return c, err
+			}
+			ongoing, err := admin.ListReassignments(ctx, client)
+			if err != nil {
+				return c, err
+			}
+			ongoing = slices.DeleteFunc(ongoing, func(r admin.Reassignment) bool {
+				return selected != nil && !selected.Contains(r.Topic, r.Partition)
+			})
+			if len(ongoing) == 0 {
+				fmt.Fprintln(k.Console.Err, "no reassignments to cancel")
+				return c, nil
+			}
+			c.Risks = []string{"cancelling deletes the new replicas of " + admin.Abbreviate(ongoing)}
+			c.Apply = func(ctx context.Context) error {
+				n, err := admin.CancelReassignments(ctx, client, ongoing)
+				fmt.Fprintf(k.Console.Err, "cancelled %s\n", units.Plural(int64(n), "reassignment"))
+				if err != nil || *keep {
+					return err
+				}
+				return removeIdleThrottle(ctx, k.Console, client)
+			}
+			c.Basis, c.Show = ongoing, func() error { return k.Console.Print(table(ongoing), *asJSON) }
+			return c, nil
+		})
+	}
+	return command
+}

@@ -1,0 +1,121 @@
+package reassignments
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/internal/app/admin"
+	"odradek/internal/base/units"
+)
+
+func throttleCommand(k *connection.Connector) *cobra.Command {
+	var limit units.ByteSize
+	command := &cobra.Command{
+		Use:   "throttle [--limit RATE] [flags]",
+		Short: "Show, change or remove the replication throttle",
+		Long: `Show the replication throttle. --limit sets it for the topics that are being reassigned,
+and --limit 0 removes it from all topics and running brokers. Replicas in the ISR are not throttled.
+A reassignment completes only if the limit exceeds the rate at which producers write.
+
+Piped output is tab-separated: bytes per second (empty if the broker hides it), brokers, topics.`,
+		Example: cmdline.Examples(
+			"odradek reassignments throttle",
+			"odradek reassignments throttle --limit 200MiB",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.Flags().Var(&limit, "limit", "maximum replication `RATE` per node, such as 50MiB/s")
+	command.Flags().Lookup("limit").DefValue = "0" // hide the default: omitting it differs from 0
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		return k.WithClients(command, func(ctx context.Context, c *kgo.Client, _ *kadm.Client) error {
+			if limit > 0 {
+				return setThrottle(ctx, k.Console, c, limit)
+			}
+			throttle, err := admin.ReadThrottle(ctx, c)
+			if err != nil {
+				return err
+			}
+			if command.Flags().Changed("limit") && throttle.IsSet() {
+				return removeThrottle(ctx, k.Console, c, throttle)
+			}
+			return k.Console.Print(throttleTable(throttle), *asJSON)
+		})
+	}
+	return command
+}
+
+func throttleTable(t admin.Throttle) *console.Table {
+	rows := &console.Table{Columns: []string{"limit", "brokers", "topics"},
+		Empty: "replication is not throttled"}
+	var rate any
+	if t.Rate > 0 {
+		rate = t.Rate
+	}
+	brokers := []string{}
+	for _, id := range t.Brokers {
+		brokers = append(brokers, cmp.Or(id, "all"))
+	}
+	if t.IsSet() {
+		rows.Add(rate, brokers, append([]string{}, t.Topics...))
+	}
+	return rows
+}
+
+func setThrottle(ctx context.Context, c *console.Console, client *kgo.Client,
+	limit units.ByteSize) error {
+	ongoing, err := admin.ListReassignments(ctx, client)
+	if err != nil {
+		return err
+	}
+	if len(ongoing) == 0 {
+		return &clierr.Error{Message: "no reassignments in progress",
+			Hint: "pass --limit to `odradek reassignments start`"}
+	}
+	plan := admin.PlanOf(ongoing)
+	if err := admin.SetThrottle(ctx, client, limit, plan.Topics()); err != nil {
+		return err
+	}
+	fmt.Fprintf(c.Err, "throttled %s to %s/s\n", admin.Abbreviate(plan.Topics()), limit)
+	return nil
+}
+
+func keepThrottleFlag(command *cobra.Command) *bool {
+	return command.Flags().Bool("keep-throttle", false, "do not remove the replication throttle")
+}
+
+// removeIdleThrottle removes the throttle unless a reassignment is in progress.
+func removeIdleThrottle(ctx context.Context, c *console.Console, client *kgo.Client) error {
+	if ongoing, err := admin.ListReassignments(ctx, client); err != nil || len(ongoing) > 0 {
+		return err
+	}
+	throttle, err := admin.ReadThrottle(ctx, client)
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		fmt.Fprintln(c.Err, "odradek: note: checking for a throttle needs DescribeConfigs on the cluster")
+		return nil
+	}
+	if err != nil || !throttle.IsSet() {
+		return err
+	}
+	return removeThrottle(ctx, c, client, throttle)
+}
+
+func removeThrottle(ctx context.Context, c *console.Console, client *kgo.Client,
+	throttle admin.Throttle) error {
+	if err := throttle.Remove(ctx, client); err != nil {
+		return err
+	}
+	fmt.Fprintln(c.Err, "removed the replication throttle")
+	return nil
+}

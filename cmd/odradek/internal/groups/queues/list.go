@@ -1,0 +1,53 @@
+package queues
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/internal/app/admin/queue"
+)
+
+func listCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "list [SUBSTRING] [flags]",
+		Short: "List queues, with their workers and backlog",
+		Long: `List queues, including share groups that other clients created.
+
+Piped output is tab-separated: queue, topics, workers, backlog.`,
+		Example: cmdline.Examples("odradek queues list", "odradek queues list mail --json"),
+		Args:    cmdline.Args(0, 1, "part of a name"),
+	}
+	asJSON := console.JSONFlag(command)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		ctx := command.Context()
+		return connect(ctx, k, func(c clients) error {
+			rows := &console.Table{Columns: []string{"queue", "topics", "workers", "backlog"},
+				Empty: "no queues; create one with `odradek queues create NAME --topic TOPIC`"}
+			names, failed := c.Names(ctx)
+			for _, name := range names {
+				if !strings.Contains(name, strings.Join(args, "")) {
+					continue
+				}
+				if q, err := c.Summarize(ctx, name); err == nil {
+					rows.Add(name, q.Topics, len(q.Workers), console.NonNegative(q.Total().Backlog))
+					for _, warning := range q.Warnings {
+						fmt.Fprintf(k.Console.Err, "warning: queue %s: %s\n", name, clierr.Message(warning))
+					}
+				} else if !errors.Is(err, queue.ErrNotFound) {
+					rows.Add(name, nil, nil, nil)
+					failed = errors.Join(failed, err)
+				}
+			}
+			return cmp.Or(k.Console.Print(rows, *asJSON), failed)
+		})
+	}
+	return command
+}

@@ -1,0 +1,146 @@
+package streams
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/internal/app/admin/impact"
+	"odradek/internal/app/admin/streamsapp"
+	"odradek/internal/base/units"
+)
+
+type resetOptions struct {
+	*connection.Connector
+	scope  streamsapp.Scope
+	guard  *safety.Guard
+	asJSON *bool
+}
+
+func resetCommand(k *connection.Connector) *cobra.Command {
+	o := &resetOptions{Connector: k}
+	command := &cobra.Command{
+		Use:   "reset APPLICATION [flags]",
+		Short: "Delete an application's state and offsets, so that it reprocesses its input",
+		Long: `Delete an application's changelogs, repartition topics, offsets and recorded topology. It
+then starts like a new application, and discards its local state by itself. Input and output topics
+are kept. To start elsewhere than at the application's start position, use
+` + "`odradek groups reset-offsets`" + ` afterwards.
+
+--input and --store reset only those parts, and keep all other state and offsets.
+
+Without --execute this is a dry run. Stop all instances first. If a reset is interrupted, run it
+again.
+
+Piped output is tab-separated: action, object, effect.`,
+		Example: cmdline.Examples(
+			"odradek streams reset wordcount                            # a dry run",
+			"odradek streams reset wordcount --execute",
+			"odradek streams reset wordcount --input lines --execute    # after recreating the topic",
+			"odradek streams reset wordcount --store counts --execute",
+		),
+		Args: cmdline.Args(1, 1, "the application ID"),
+		RunE: func(command *cobra.Command, args []string) error {
+			if err := o.guard.CheckExclusive(); err != nil {
+				return err
+			}
+			return k.WithChange(command, o.guard,
+				func(ctx context.Context, client *kgo.Client) (connection.Change, error) {
+					return o.plan(ctx, client, args[0])
+				})
+		},
+	}
+	flags := command.Flags()
+	flags.StringSliceVar(&o.scope.Inputs, "input", nil,
+		"only read `TOPIC` again from its beginning; may be repeated")
+	flags.StringSliceVar(&o.scope.Stores, "store", nil, "only empty store `NAME`; may be repeated")
+	o.guard = safety.New(command, o.Console, safety.Execute)
+	o.asJSON = console.JSONFlag(command)
+	command.PreRunE = func(*cobra.Command, []string) error {
+		// An empty value, such as an unset shell variable, must not widen the reset to everything.
+		for name, values := range map[string][]string{"input": o.scope.Inputs, "store": o.scope.Stores} {
+			if flags.Changed(name) && len(values) == 0 {
+				return clierr.Usagef("--%s is empty", name)
+			}
+		}
+		return nil
+	}
+	return command
+}
+
+func (o *resetOptions) plan(ctx context.Context, client *kgo.Client, id string) (
+	change connection.Change, err error) {
+	app, err := openApp(ctx, client, id)
+	if err != nil {
+		return change, err
+	}
+	defer app.Close()
+	steps, err := app.PlanReset(o.scope)
+	switch {
+	case err != nil:
+		return change, err
+	case app.Members > 0 && !o.guard.DryRun():
+		return change, runningError(app)
+	case app.Members > 0:
+		fmt.Fprintf(o.Console.Err, "%v; stop it first\n", runningError(app))
+	}
+	found, snapshot, err := app.Impact(ctx, client, steps)
+	if err != nil {
+		return change, err
+	}
+	change.Impact = safety.From(found)
+	change.Apply = snapshot.Then(
+		func(ctx context.Context) error { return o.reset(ctx, client, id, steps) })
+	rows := &console.Table{Columns: []string{"action", "object", "effect"}}
+	for _, step := range steps {
+		rows.Add(step.Action, step.Object, step.Effect)
+	}
+	return change, o.Console.Print(rows, *o.asJSON)
+}
+
+// reset reads the application again, and resets it if that takes the steps that were shown.
+func (o *resetOptions) reset(
+	ctx context.Context, client *kgo.Client, id string, shown []streamsapp.Step,
+) error {
+	app, err := openApp(ctx, client, id)
+	if err != nil {
+		return err
+	}
+	defer app.Close()
+	steps, err := app.PlanReset(o.scope)
+	if err != nil {
+		return err
+	} else if !slices.EqualFunc(steps, shown, streamsapp.Step.Equal) {
+		return fmt.Errorf("application %s has changed: %w", id, impact.ErrOutdated)
+	}
+	if err := app.CheckPermission(ctx, client, steps); err != nil {
+		return clierr.Wrap("reset application "+app.ID, err)
+	}
+	status := console.NewStatus(o.Console)
+	err = app.Reset(ctx, steps, func(s streamsapp.Step) { status.Set(s.Action + " " + s.Object) })
+	if status.Clear(); errors.Is(err, streamsapp.ErrRunning) {
+		return runningError(app)
+	} else if err != nil {
+		return clierr.Wrap("reset application "+app.ID, err)
+	}
+	fmt.Fprintf(o.Console.Err, "reset application %s\n", app.ID)
+	return nil
+}
+
+func runningError(app *streamsapp.App) error {
+	return &clierr.Error{
+		Message: fmt.Sprintf("application %s is running with %s", app.ID,
+			units.Plural(int64(max(app.Members, 1)), "member")),
+		Hint: "stop all instances, and run the reset again. A crashed instance is removed after its " +
+			"session timeout",
+	}
+}

@@ -1,0 +1,114 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/gctune"
+	"odradek/core/env"
+	"odradek/internal/app/saslcheck"
+	"odradek/internal/logging"
+)
+
+const (
+	// diagnoseTimeout limits the check of the connection flags against a broker.
+	diagnoseTimeout = 2 * time.Second
+	// logCloseTimeout is how long an exiting process waits for a blocked stderr.
+	logCloseTimeout = 5 * time.Second
+)
+
+// Command returns `odradek registry`.
+func Command(c *console.Console) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "registry [flags]",
+		Short: "Run a schema registry for any Kafka cluster",
+		Long: `Run a schema registry with Confluent's REST API, and print its URL. It is a Kafka client
+that keeps the schemas in a topic, so any number of instances can run at once. It starts even if
+the cluster is down, and runs until Ctrl-C or SIGTERM.
+
+If the registry connects with SASL, its clients must send their own Kafka credentials, and the
+cluster's ACLs apply to them. On an address other than loopback, the registry requires that and
+HTTPS, unless you pass --allow-unauthenticated or --allow-plain-http.`,
+		Example: cmdline.Examples(
+			"odradek registry",
+			"odradek registry --bootstrap kafka:9092 --listen 127.0.0.1:8082",
+			"odradek registry -b kafka:9093 --tls --user registry --listen :8081 --https-cert sr.pem",
+			"odradek registry --listen :8081 --allow-unauthenticated --allow-host registry",
+		),
+		Args: cmdline.Args(0, 0, "nothing"),
+	}
+	flags := command.Flags()
+	o := newOptions(flags, "listen", "")
+	flags.StringVar(&o.Address, o.AddressFlag, addressDefault,
+		"listen on `HOST:PORT`; port 0 selects a free port")
+	var level slog.Level
+	flags.TextVar(&level, "log-level", slog.LevelInfo, "log `LEVEL`: DEBUG, INFO, WARN or ERROR")
+	asJSON := flags.Bool("json", false, "log one JSON object per line")
+	connector := connection.Register(c, command)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		var log *logging.Handler
+		queue := logging.NewQueue(c.Err, func(lines int) {
+			log.Always(env.LevelWarn, "log lines dropped because stderr was blocked", "count", lines)
+		})
+		defer queue.Close(logCloseTimeout)
+		log = logging.New(queue, logging.Options{JSON: *asJSON, Now: c.Now})
+		defer log.Flush()
+		log.SetLevel(env.Level(level))
+		return run(command.Context(), o, connector, log)
+	}
+	return command
+}
+
+func run(ctx context.Context, o *options, k *connection.Connector, log *logging.Handler) error {
+	if k.Timeout <= 0 {
+		return clierr.Usagef("--timeout must be positive")
+	}
+	seeds, err := k.Load(ctx)
+	if err != nil {
+		return err
+	}
+	server, err := o.listen()
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	go gctune.TuneRegistry(ctx.Done())
+	var brokers *saslcheck.Verifier
+	if k.Security.SASL != nil {
+		brokers = &saslcheck.Verifier{Seeds: seeds, Dial: k.DialTransport, Timeout: k.Timeout}
+	}
+	logger := slog.New(log)
+	k.LogTo(logger)
+	if err := server.Start(o.storeAt(seeds, k.DialTransport, k.Security.SASL, logger),
+		brokers); err != nil {
+		return o.explain(err)
+	}
+	if o.allowUnauthenticated || brokers == nil && k.Security.TLS != nil {
+		logger.Warn(openWarning)
+	}
+	fmt.Fprintln(k.Console.Out, "Schema registry:", server.URL())
+	// A mismatch is not fatal, because a broker that is starting can cause the same errors.
+	diagnosis, cancel := context.WithTimeout(ctx, diagnoseTimeout)
+	defer cancel()
+	if err := k.Diagnose(diagnosis, seeds[0]); err != nil {
+		logger.Warn("the connection flags do not match the broker", "error", clierr.Format(err))
+	}
+	for tick := time.Tick(time.Second); ; {
+		select {
+		case <-tick:
+			log.Tick()
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+const openWarning = "the schema registry has no authentication: any client can change any schema"

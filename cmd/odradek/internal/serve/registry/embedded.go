@@ -1,0 +1,155 @@
+package registry
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net/http"
+	"sync"
+
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/serve/ownnode"
+	"odradek/core/metadata/config"
+	server "odradek/internal/app/registry"
+	"odradek/internal/app/saslcheck"
+	"odradek/internal/registry"
+)
+
+// Embedded is the registry of a command that runs brokers. Without --registry, its methods do
+// nothing.
+type Embedded struct {
+	options *options
+	flags   *pflag.FlagSet
+	server  *server.Server
+	node    *ownnode.Starting
+	closing sync.Once
+}
+
+// Embed adds --registry and the hidden --registry-* flags, and returns the registry that they
+// configure.
+func Embed(flags *pflag.FlagSet) *Embedded {
+	o := newOptions(flags, "registry", "registry-")
+	o.Hide(flags)
+	flags.StringVar(&o.Address, o.AddressFlag, "",
+		"serve the schema registry on `HOST:PORT`; the options of odradek registry take the prefix "+
+			"--registry-, as in --registry-https-cert")
+	return &Embedded{options: o, flags: flags}
+}
+
+// Listen binds the registry's address. Call it before starting a node, and Close afterwards.
+func (e *Embedded) Listen() (err error) {
+	if e.options.Address == "" {
+		return e.options.CheckUnused(e.flags)
+	}
+	e.server, err = e.options.listen()
+	e.node = ownnode.NewStarting()
+	return err
+}
+
+// URL returns the registry's URL after Listen, or "" without --registry.
+func (e *Embedded) URL() string {
+	if e.server == nil {
+		return ""
+	}
+	return e.server.URL()
+}
+
+// Transport returns a transport for URL. It trusts exactly the registry's certificate, which need
+// not cover the host name in URL.
+func (e *Embedded) Transport() http.RoundTripper {
+	return &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true,
+		VerifyConnection: func(peer tls.ConnectionState) error {
+			if !bytes.Equal(peer.PeerCertificates[0].Raw, e.options.TLS.Certificates[0].Certificate[0]) {
+				return errors.New("the server's certificate is not that of the embedded registry")
+			}
+			return nil
+		}}}
+}
+
+// Secret returns the value for nodeopts.Options.LocalSecret, after Listen.
+func (e *Embedded) Secret() string {
+	if e.server == nil {
+		return ""
+	}
+	return e.node.Secret
+}
+
+// StartForNode serves the registry for the node in this process, or returns an error if that would
+// be unsafe. Call it from nodeopts.Options.Check. Requests wait until NodeReady has been called.
+func (e *Embedded) StartForNode(node config.Node, layers config.Layers, logger *slog.Logger) error {
+	if e.server == nil {
+		return nil
+	}
+	if len(node.Listeners) == 0 {
+		return &clierr.Error{Message: "--registry: a controller-only node has no client listener",
+			Hint: "pass --registry to a broker, or run `odradek registry`"}
+	}
+	var brokers *saslcheck.Verifier
+	switch visitors := ownnode.ForVisitors(&node, layers.TLS); {
+	case e.options.allowUnauthenticated:
+		logger.Warn(openWarning)
+	case visitors != nil && visitors.Protocol.SASL():
+		brokers = &saslcheck.Verifier{Timeout: ownnode.Timeout}
+		brokers.Seeds, brokers.Dial = e.node.Connect(visitors)
+	case visitors == nil || node.Authorization != nil:
+		return &clierr.Error{
+			Message: "--registry: this node restricts its clients, but has no listener that can " +
+				"verify the passwords of the registry's clients",
+			Hint: "add a SASL listener that requires no client certificate, or pass " +
+				"--registry-allow-unauthenticated"}
+	}
+	own, identity, err := e.node.AsNode(&node, layers.TLS)
+	if err != nil {
+		return clierr.Wrap("--registry: use the node's credentials", err)
+	}
+	seeds, dial := e.node.Connect(own)
+	store := e.options.storeAt(seeds, dial, identity, logger)
+	if node.Cluster != nil && node.Cluster.Roles.Controller {
+		expectBrokers(&store, layers.StaticVoterCount())
+	}
+	return e.options.explain(e.server.Start(store, brokers))
+}
+
+// NodeReady connects the registry to its node. addrs is the result of the node's Addrs method.
+func (e *Embedded) NodeReady(addrs []string) {
+	if e.server != nil {
+		e.node.Ready(addrs)
+	}
+}
+
+// CheckPlaintext returns an error if the registry's address requires authentication. Call it before
+// StartPlaintext, which serves the registry without.
+func (e *Embedded) CheckPlaintext() error {
+	if e.server == nil {
+		return nil
+	}
+	return e.options.explain(e.server.Check(false))
+}
+
+// StartPlaintext serves the registry for brokers without TLS or SASL. seeds lists all of them.
+func (e *Embedded) StartPlaintext(seeds []string, logger *slog.Logger) error {
+	if e.server == nil {
+		return nil
+	}
+	store := e.options.storeAt(seeds, nil, nil, logger)
+	expectBrokers(&store, len(seeds))
+	return e.options.explain(e.server.Start(store, nil))
+}
+
+// expectBrokers sets the default replication factor for a cluster that is still starting, in which
+// the registry would count too few brokers.
+func expectBrokers(store *registry.Config, count int) {
+	if store.ReplicationFactor == 0 && count > 1 {
+		store.ReplicationFactor = int16(min(count, 3))
+	}
+}
+
+// Close stops the registry. It may be called repeatedly and concurrently.
+func (e *Embedded) Close() {
+	if e.server != nil {
+		e.closing.Do(e.server.Close)
+	}
+}

@@ -1,0 +1,109 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/serve/httpflags"
+	"odradek/cmd/odradek/internal/serve/ownnode"
+	server "odradek/internal/app/registry"
+	"odradek/internal/app/registry/auth"
+	"odradek/internal/gateway"
+	"odradek/internal/gateway/franz"
+	"odradek/internal/registry"
+	"odradek/internal/registry/instance"
+	"odradek/internal/registry/state"
+)
+
+const addressDefault = "127.0.0.1:8081"
+
+// options holds the flags that all commands with a registry share.
+type options struct {
+	httpflags.Listener
+	allowUnauthenticated, allowPlainHTTP bool
+	level                                string
+	store                                registry.Config
+}
+
+func newOptions(flags *pflag.FlagSet, addressFlag, p string) *options {
+	o := &options{Listener: httpflags.Listener{Server: "registry", Example: addressDefault,
+		AddressFlag: addressFlag, Prefix: p}}
+	o.Register(flags)
+	flags.BoolVar(&o.allowUnauthenticated, p+"allow-unauthenticated", false,
+		"let every client do everything, on any address")
+	flags.BoolVar(&o.allowPlainHTTP, p+"allow-plain-http", false,
+		"accept passwords beyond loopback without HTTPS")
+	flags.StringVar(&o.level, p+"compatibility", "BACKWARD",
+		"compatibility `LEVEL` unless the API has set one")
+	flags.StringVar(&o.store.Topic, p+"topic", registry.DefaultTopic, "store the schemas in `TOPIC`")
+	flags.Int16Var(&o.store.ReplicationFactor, p+"replication-factor", 0,
+		"create the topic with `N` replicas\n(default 3, or the number of brokers)")
+	flags.StringVar(&o.store.Group, p+"previous-group", instance.DefaultGroup,
+		"reject changes while `GROUP`, that of a Confluent\nor Karapace registry, has members")
+	return o
+}
+
+// listen validates the flags, reads the files that they name, and binds the address.
+func (o *options) listen() (_ *server.Server, err error) {
+	if o.store.Compatibility, err = state.ParseLevel(o.level); err != nil {
+		return nil, clierr.Usagef("--%scompatibility: %v", o.Prefix, err)
+	}
+	if o.store.Topic == "" || !auth.IsTopicName(o.store.Topic+"_ids") {
+		return nil, clierr.Usagef("--%stopic: invalid name %q: use up to 245 letters, digits, "+
+			"'.', '_' and '-'", o.Prefix, o.store.Topic)
+	}
+	if o.store.Group == "" {
+		return nil, clierr.Usagef("--%sprevious-group is empty; to skip the check, name a group that "+
+			"does not exist", o.Prefix)
+	}
+	if o.store.ReplicationFactor < 0 {
+		return nil, clierr.Usagef("--%sreplication-factor must be positive", o.Prefix)
+	}
+	if err := o.Load(); err != nil {
+		return nil, err
+	}
+	s, err := server.Listen(server.Config{Address: o.Address, TLS: o.TLS,
+		AllowedHosts: o.AllowedHosts, FlagPrefix: o.Prefix,
+		AllowUnauthenticated: o.allowUnauthenticated, AllowPlainHTTP: o.allowPlainHTTP})
+	return s, o.explain(err)
+}
+
+// storeAt returns the registry's config for a cluster. dial and identity can be nil.
+func (o *options) storeAt(
+	seeds []string, dial ownnode.Dial, identity sasl.Mechanism, logger *slog.Logger,
+) registry.Config {
+	client := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.ClientID("odradek-registry"),
+		kgo.SoftwareNameAndVersion("odradek", "1")}
+	if dial != nil {
+		client = append(client, kgo.Dialer(dial))
+	}
+	if identity != nil {
+		client = append(client, kgo.SASL(identity))
+	}
+	store := o.store
+	store.Logger = logger
+	store.Connect = func(ctx context.Context) (gateway.Gateway, error) {
+		return franz.New(ctx, logger, client...)
+	}
+	return store
+}
+
+// explain adds the remedy to a startup error, which may be nil.
+func (o *options) explain(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, server.ErrUnauthenticated):
+		return o.Explain(err, "listen on 127.0.0.1, use a SASL listener of the cluster so that it can "+
+			"verify clients, or pass --"+o.Prefix+"allow-unauthenticated")
+	case errors.Is(err, server.ErrPlainHTTP):
+		return o.Explain(err, o.HTTPSHint())
+	}
+	return o.Explain(err, "")
+}
