@@ -31,7 +31,7 @@ ODRADEK := $(GO) run ./cmd/odradek
 # .ci/servers installs Node.js here if the system has none that is recent enough.
 NPM := PATH="$(CURDIR)/bin/_node/bin:$$PATH" npm -s
 
-# Tests run at full size in every target but `test`. See internal/base/suite.
+# Tests run at full size in every target but `test`. See internal/testing/suite.
 export LONG_TESTS := 1
 
 # For commands that only compile or analyze: less garbage collection, for more memory.
@@ -51,7 +51,7 @@ CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
 
 # Packages whose tests have golden files and the flag -rewrite.
-GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/base/script"' --include=*_test.go .)))
+GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: avro-java kerberos
@@ -146,7 +146,7 @@ seeds: binary
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
-	ODRADEK_SEED=1-150 $(GO) test ./internal/app/registry/simulation -run Campaign
+	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/serve/registry/simulation -run Campaign
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
@@ -223,7 +223,7 @@ conformance: binary
 # .ci/servers installs. Also runs a short `make tiered-kill`.
 connectors: binary
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		$(RACE) ./internal/testserver ./connect/postgres/... ./connect/s3/... ./internal/objectstore \
+		$(RACE) ./internal/testing/testserver ./connect/postgres/... ./connect/s3/... ./internal/tiered/objectstore \
 		-count 1
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
@@ -233,12 +233,12 @@ connectors: binary
 	bin/odradek jepsen connect --time 1s --scale 2
 	$(MAKE) --no-print-directory tiered-kill TIME=10s
 
-# Runs the tests that start MIT's KDC, which .ci/servers installs. Outside internal/kerberos, their
+# Runs the tests that start MIT's KDC, which .ci/servers installs. Outside internal/security/kerberos, their
 # names must contain Kerberos, GSSAPI or KDC.
 kerberos:
-	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 ./internal/kerberos/...
-	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' ./internal/testserver \
-		$(filter-out ./internal/kerberos/%, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
+	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 ./internal/security/kerberos/...
+	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' ./internal/testing/testserver \
+		$(filter-out ./internal/security/kerberos/%, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
 
 # Runs three nodes with tiered topics through kill -9 and store outages for TIME, deletes their disks
 # and restores the cluster. Needs SeaweedFS. The nodes' logs stay in bin/_artifacts.

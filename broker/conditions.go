@@ -6,7 +6,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // conditions collects the node's faults for DescribeLogDirs. It skips shards that have stopped

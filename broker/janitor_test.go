@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 // In both cases the bucket has a live topic that the metadata does not have as tiered, and the

@@ -16,7 +16,7 @@ import (
 	"odradek/core/task"
 	"odradek/core/telemetry"
 	"odradek/core/wire"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // testNode is a single-shard node in a minimal environment. Tests pass request frames directly to

@@ -12,7 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // setForGroups returns a request that sets one setting on each group.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // A broker reports its full and stalled log directories in its heartbeats. A replica in such a

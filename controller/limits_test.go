@@ -9,7 +9,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // A request with too many records is rejected as a whole and writes none.

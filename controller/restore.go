@@ -7,7 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // A restore from an object store needs three things that Kafka's API lacks, and requests them in

@@ -10,7 +10,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 func TestRestoredCredentialKeepsItsKeys(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/script"
-	"odradek/internal/remote"
+	"odradek/internal/testing/script"
+	"odradek/internal/tiered/remote"
 )
 
 // resourceName returns the first argument, or "" if there is none. long:N stands for N letters.

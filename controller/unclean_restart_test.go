@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

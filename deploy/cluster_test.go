@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
+	"odradek/internal/testing/testserver"
 )
 
 // cluster stands in for a container engine.

@@ -12,8 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
 )
 
 func TestAlertRules(t *testing.T) {

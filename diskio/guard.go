@@ -6,7 +6,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/diskguard"
+	"odradek/internal/storage/diskguard"
 )
 
 // guardedDisk wraps a diskguard.Disk and adds the optional methods of the underlying Disk.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"odradek/core/task"
-	"odradek/internal/diskguard"
-	"odradek/internal/diskguard/guardtest"
+	"odradek/internal/storage/diskguard"
+	"odradek/internal/storage/diskguard/guardtest"
 )
 
 // gate makes the next call of a runner hang until the open channel is closed.

@@ -12,7 +12,7 @@ import (
 	"odradek/core/env/envtest"
 	"odradek/core/task"
 	"odradek/diskio"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/netio"
 )
 

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/base/procfs"
+	"odradek/internal/testing/procfs"
 	"odradek/netio"
 )
 

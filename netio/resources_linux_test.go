@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // The test opens as many connections as it can, sends one request on each, and measures the memory

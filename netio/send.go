@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/diskguard"
+	"odradek/internal/storage/diskguard"
 )
 
 // Limits of the send path.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/netio/certs"
 	"odradek/node"
 	"odradek/node/nodetest"

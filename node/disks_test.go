@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/app/logdir"
+	"odradek/internal/storage/logdir"
 )
 
 func TestRecordsSurviveChangesOfLogDirs(t *testing.T) {

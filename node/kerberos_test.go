@@ -16,9 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
-	"odradek/internal/kerberos/initiator"
-	"odradek/internal/testserver"
+	"odradek/internal/security/kerberos/initiator"
+	"odradek/internal/testing/suite"
+	"odradek/internal/testing/testserver"
 )
 
 func TestKerberosClients(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/app/logdir"
 	"odradek/internal/base/units"
-	"odradek/internal/logging"
+	"odradek/internal/telemetry/logging"
 	"odradek/netio"
+	"odradek/node/internal/dirset"
 )
 
 func (r *runner) openLog() {
@@ -103,7 +103,7 @@ func stoppedMessage(ready, clean bool) string {
 func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	switch {
 	case space.OutOfInodes:
-		r.events().Error(space.String(), "directory", path, "remedy", logdir.InodesRemedy)
+		r.events().Error(space.String(), "directory", path, "remedy", dirset.InodesRemedy)
 	case space.Full:
 		r.events().Error(space.String(), "directory", path)
 	default:
@@ -127,7 +127,7 @@ func (r *runner) outOfDescriptors() bool {
 func (r *runner) noteNoDescriptors(cause error) {
 	r.lackedDescriptors.Store(new(time.Now()))
 	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,
-		"remedy", logdir.DescriptorsRemedy)
+		"remedy", dirset.DescriptorsRemedy)
 }
 
 func (r *runner) logRejectedConnection(cause error) {

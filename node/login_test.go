@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/suite"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
+	"odradek/internal/testing/testserver"
 )
 
 func TestNodesAuthenticateWithBearerTokens(t *testing.T) {

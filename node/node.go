@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/app/logdir"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
+	"odradek/internal/storage/logdir"
 )
 
 // Errors of Start, for use with errors.Is.

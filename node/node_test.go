@@ -19,9 +19,9 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/app/nodeopts"
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/suite"
+	"odradek/internal/nodeopts"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
 	"odradek/netio"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
 )
 
 // defaultStoreTimeout limits the check of the default store, which may be a hung network mount.

@@ -14,7 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
 )
 
 func TestDefaultStoreStaysOnAVolume(t *testing.T) {

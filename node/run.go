@@ -16,16 +16,17 @@ import (
 	"odradek/core/journal"
 	"odradek/core/metadata/config"
 	"odradek/diskio"
-	"odradek/internal/app/logdir"
-	"odradek/internal/app/nodelogin"
-	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/memlimit"
 	"odradek/internal/base/version"
-	"odradek/internal/kerberos/acceptor"
-	"odradek/internal/logging"
-	"odradek/internal/objectstore"
+	"odradek/internal/nodeopts"
+	"odradek/internal/security/kerberos/acceptor"
+	"odradek/internal/security/nodelogin"
+	"odradek/internal/storage/logdir"
+	"odradek/internal/telemetry/logging"
+	"odradek/internal/tiered/objectstore"
 	"odradek/netio"
 	"odradek/netio/certs"
+	"odradek/node/internal/dirset"
 	"odradek/node/internal/health"
 	"odradek/node/internal/jwks"
 	"odradek/node/internal/metrics"
@@ -51,7 +52,7 @@ type runner struct {
 	memory       memlimit.Limit
 	metrics      *metrics.Server
 	certificates *certs.Store
-	directories  *logdir.Set
+	directories  *dirset.Set
 	objects      *objectstore.Store // nil without tiered storage
 	logins       *nodelogin.Logins
 	broker       broker.Config
@@ -104,7 +105,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 			return nodeopts.Configf("%w", err)
 		}
 	}
-	r.directories, err = logdir.OpenAll(ctx, &r.node, func(path string) diskio.Options {
+	r.directories, err = dirset.OpenAll(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
 			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
 			NoDescriptors: r.noteNoDescriptors}
@@ -131,7 +132,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 
 		OutOfDescriptors: r.outOfDescriptors,
 	}
-	if r.broker.FirstUsers, err = logdir.InitialUsers(r.node.LogDir); err != nil {
+	r.broker.FirstUsers, err = logdir.InitialUsers(r.node.LogDir, broker.ParseFirstUsers)
+	if err != nil {
 		return err
 	}
 	if r.broker.SigningKeys, err = jwks.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
@@ -161,7 +163,7 @@ func (r *runner) release(err error) {
 
 // runWithSpace calls runShards, and retries while startup fails on a full disk.
 func (r *runner) runWithSpace(ctx context.Context) error {
-	wait := &logdir.SpaceWait{Directories: r.directories.Opened, Shards: r.node.Shards,
+	wait := &dirset.SpaceWait{Directories: r.directories.Opened, Shards: r.node.Shards,
 		Log: r.events()}
 	for {
 		before := wait.Available()
@@ -195,7 +197,7 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directories.Disks(s) },
 		Boot: func(w *env.World) {
 			w.Log = r.events()
-			w.Disk.(*logdir.Disks).Install(w)
+			w.Disk.(*dirset.Disks).Install(w)
 			w.Credentials = r.logins.Bind(w.Network.(*netio.Shard).Post)
 			if r.objects != nil {
 				w.Objects = r.objects.Bind(w.Network.(*netio.Shard).Post)

@@ -12,9 +12,9 @@ import (
 	"odradek/broker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/app/logdir"
-	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/memlimit"
+	"odradek/internal/nodeopts"
+	"odradek/internal/storage/logdir"
 	"odradek/netio"
 	"odradek/node/internal/join"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/node"
 	"odradek/node/nodetest"
 )

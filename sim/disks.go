@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
-	"odradek/internal/diskguard"
+	"odradek/internal/storage/diskguard"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/schedule"

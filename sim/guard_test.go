@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/diskguard"
-	"odradek/internal/diskguard/guardtest"
+	"odradek/internal/storage/diskguard"
+	"odradek/internal/storage/diskguard/guardtest"
 	"odradek/sim/disk"
 )
 

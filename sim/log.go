@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/logging"
+	"odradek/internal/telemetry/logging"
 	"odradek/sim/trace"
 )
 

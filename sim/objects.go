@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/schedule"

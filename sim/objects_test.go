@@ -9,8 +9,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/objectstore/objecttest"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/objectstore/objecttest"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim/fault"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
 	"odradek/streams/internal/engine"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/replica"
 )

@@ -20,8 +20,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )

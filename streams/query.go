@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"

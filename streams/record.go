@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/flow"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 	"odradek/node/nodetest"
 )
 

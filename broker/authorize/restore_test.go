@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 func TestRestoreRequiresCreateAndAlter(t *testing.T) {

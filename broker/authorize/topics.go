@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

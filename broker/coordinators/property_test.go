@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // TestRandomOperations interleaves requests, flushes, failures and leader changes at random. The

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 // schema creates pgbench's tables and a procedure that runs a variant of pgbench's transaction. The

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/measure"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 const (

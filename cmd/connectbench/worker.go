@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/internal/measure"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 // javaProperties configures a Kafka Connect worker in distributed mode, the only mode that supports

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func TestFirstInstallationStartsNothing(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/museum/internal/compare"
-	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
 )
 

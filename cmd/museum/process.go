@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/app/explore"
+	"odradek/cmd/internal/explore"
 )
 
 // runResult is the output of cmd/museum/seeds for one run.

@@ -20,7 +20,7 @@ import (
 // testTimeout bounds the tests of one package.
 const testTimeout = "5m"
 
-// longTests makes tests run at full size; see internal/base/suite.
+// longTests makes tests run at full size; see internal/testing/suite.
 const longTests = "LONG_TESTS=1"
 
 // unitTests evaluates a mutation with the Go tests of its package and of the packages that import

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/cmd/museum/mutate"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // TestUnitTests checks that the tests of core/order detect a negated condition, and pass when the

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 func TestACLCommandsMatchBothIPv6Forms(t *testing.T) {

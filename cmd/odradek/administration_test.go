@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 )
 
 // eventually repeats a command until its output matches a pattern.

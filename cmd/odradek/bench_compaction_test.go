@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // The benchmark finishes with one record per key and deletes its topics.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // The benchmark measures each of its three phases, and then deletes its topics and its quota.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // Every transaction that the benchmark counts is committed with all its records.

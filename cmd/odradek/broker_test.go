@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/script"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/script"
 )
 
 // TestAgainstBroker runs the scripts in testdata/broker against a real broker. The format is that

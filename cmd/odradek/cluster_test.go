@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func TestLeftoverThrottleIsReportedAndRemoved(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 func TestConnectSnapshotReachesARun(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/internal/base/script"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/script"
+	"odradek/internal/testing/suite"
 )
 
 // startConnect starts an `odradek connect` command against b.

@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // confirmAfter runs a command on a terminal, and the lines in meanwhile at its prompt. The

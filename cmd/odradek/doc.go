@@ -16,7 +16,7 @@
 //	textfile    size-limited text files
 //	gctune      garbage collector settings
 //
-// Operations that other front ends need belong in odradek/internal/app/admin.
+// Operations that other front ends need belong in odradek/internal/admin.
 //
 // Commands write only data to stdout, prompt only on a terminal, and report what they changed. The
 // exit status is 0 on success, 1 on failure, 2 for a usage error and 130 after an interrupt.

@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 const sampleDir = "testdata/kafka/sample-0"

@@ -11,8 +11,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 )
 
 // groupConsumer runs `odradek consume --group` in the test process.

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/wait"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/loopback"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func TestMoveBetweenLogDirs(t *testing.T) {

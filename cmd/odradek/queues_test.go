@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // A worker runs two jobs at a time, and one job blocks until the test writes to a FIFO. The worker

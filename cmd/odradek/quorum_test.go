@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // The quorum is dynamic, so no setting lists its voters.

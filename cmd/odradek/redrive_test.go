@@ -19,8 +19,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/admin/queue"
-	"odradek/internal/base/suite"
+	"odradek/internal/admin/queue"
+	"odradek/internal/testing/suite"
 )
 
 // redriveFixture is a broker with the queue q, whose topic jobs has two partitions.

@@ -22,7 +22,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/core/metadata/config"
 	serversasl "odradek/core/sasl"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 const registryAnnounced = `Schema registry: (\S+)`

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
 )
 
 // A node with a data directory from release 0.1 can grow into a cluster, and the joining nodes

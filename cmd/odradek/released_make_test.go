@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 )
 
 var releasedProgram = flag.String("released", "", "regenerate testdata/released with this "+

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 var nodeChanges = []guardedChange{

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/internal/app/registry/registrytest"
-	"odradek/internal/base/script"
+	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/script"
 )
 
 // TestSchemaScripts is like TestAgainstBroker, with a registry. API stands for the flag that

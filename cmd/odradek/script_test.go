@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/script"
+	"odradek/internal/testing/script"
 )
 
 // TestScripts runs the commands in testdata/*.txt and compares their output. "$ odradek ARGS" runs

@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // startDegradedCluster starts a two-node cluster and stops the second node. It returns the first

@@ -20,7 +20,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/script"
+	"odradek/internal/testing/script"
 )
 
 const bothListeners = "--listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0"

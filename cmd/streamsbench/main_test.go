@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/internal/measure"
 	"odradek/cmd/streamsbench/internal/workload"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // TestMain runs the benchmark application instead of the tests if the test binary is invoked as

@@ -15,159 +15,151 @@ import (
 // This is the architecture. Do not change it to make a build pass: a change here needs a row in
 // docs/design.md.
 const importOrder = `
-	core/assert, core/kafka
+	# The broker.
+	core/assert, core/kafka, internal/base
 		< core/order, core/batch, core/pattern, core/task, core/acl
 		< core/env, core/compact
 		< core/wire, core/journal
 		< core/log, core/coordinator, core/sharepartition
 		< replica, core/metadata/record, core/metadata/config;
-
 	core/metadata/record, core/metadata/config
 		< core/metadata/image, core/quota, core/telemetry, core/sasl, controller/raft
 		< controller;
-
 	replica, controller < broker;
-	internal/base/opaque < core/coordinator;
-	internal/base/textsum < core/journal;
-	core/batch, core/env, internal/base/textsum < internal/remote < controller, internal/app/admin;
-	internal/base/logholes < core/log;
 
-	# Real I/O implements core/env. Neither package imports the other or the broker.
-	core/env, core/wire < netio;
-	internal/base/admission < netio, sim;
-	core/env < internal/simobjects < sim;
-	core/env < internal/diskguard < netio, diskio, sim;
-	internal/base/dirstate < controller, internal/app/admin;
+	# Formats that the broker shares with its tools.
+	internal/storage/textsum < core/journal;
+	internal/storage/logholes < core/log;
+	internal/protocol/wiretag < internal/storage/dirstate, internal/tiered/remote
+		< controller, internal/admin;
+	core/env, internal/storage/textsum < internal/tiered/remote;
+
+	# Real I/O implements core/env. Neither netio nor diskio imports the other or the broker.
+	core/wire < netio;
+	internal/protocol/admission < netio, sim;
+	core/env < internal/storage/diskguard < netio, diskio, sim;
 	core/metadata/config < netio/certs, diskio/providers;
+	core/metadata/config, internal/security/awsauth < internal/tiered/objectstore;
+	core/env < internal/telemetry/logging;
 
-	# The simulator, and the checkers of simulated and real runs.
-	core/kafka, core/order < jepsen/check;
-	core/wire < jepsen/oracle;
-	broker, jepsen/check, jepsen/oracle < sim;
-	jepsen/check < jepsen/live;
-	sim < internal/app/explore, internal/app/simwhy < cmd;
-	internal/app/admin/restore < sim;
-	internal/base/branchcount < cmd;
-	internal/base/readable, internal/base/units < sim;
-	internal/base/textplot < internal/app/simwhy;
-
-	sim, netio, diskio, netio/certs, diskio/providers, jepsen/live < cmd;
-
-	# A real node, which links neither the simulator nor the command line.
-	internal/logging, netio/certs < internal/app/nodeopts;
-	broker, diskio, internal/app/nodeopts, internal/base/units < internal/app/logdir;
-	core/telemetry < internal/clientmetrics;
-	internal/base/memlimit, internal/base/version < node;
-	netio, diskio/providers, internal/app/admin, internal/clientmetrics, internal/app/logdir
-		< node < cmd;
-
-	# Libraries that are Kafka clients. Only their test packages link the broker.
-	core/batch, core/order < internal/gateway < sim, streams;
-	internal/gateway < internal/manifest < streams, internal/app/admin/streamsapp;
-	internal/app/admin < internal/app/admin/streamsapp, internal/app/admin/restore < cmd;
-	internal/base/editdistance, internal/base/units < streams < jepsen/live;
-	sim, streams < streams/streamstest < examples, cmd;
-	diskio/providers, netio/certs, internal/gateway, internal/base/units
-		< connect < examples, jepsen/live;
-	core/metadata/config, core/sasl, internal/base/wait < internal/kerberos
-		< node, internal/clientconfig;
-	core/metadata/config < internal/clientconfig < connect;
-	internal/base/wait, netio/certs < internal/app/oauth;
-	internal/clientconfig, internal/app/oauth < internal/app/nodelogin < node;
-	core/metadata/config < internal/connectapi < connect;
-	core/batch, netio/certs, internal/app/admin, internal/clientconfig, internal/connectapi,
-		internal/base/loopback, internal/base/rawconn, internal/base/truncation
-		< internal/app/console < cmd;
-	internal/base/rawconn, internal/clientconfig < internal/app/saslcheck;
-	internal/app/httpguard, internal/app/saslcheck < internal/app/console, internal/app/registry;
-	internal/testserver, netio/certs < deploy;
+	# What Kafka clients share. These packages may use the system clock.
+	internal/base/wait < internal/client/gateway, internal/security/kerberos, internal/admin;
+	core/batch, core/order < internal/client/gateway < internal/client/manifest;
+	core/sasl < internal/security/kerberos < internal/client/clientconfig;
+	core/metadata/config < internal/client/connectapi;
+	internal/client/rawconn, internal/client/clientconfig < internal/security/saslcheck;
+	core/quota, core/sasl < internal/admin;
+	internal/admin, internal/client/manifest < internal/admin/streamsapp;
+	core/metadata/config, internal/tiered/remote < internal/tiered < internal/tiered/restore;
 
 	# Schemas. The registry is a Kafka client too.
-	internal/schema < connect, streams/schemas, internal/app/console;
-	core/order, internal/gateway, internal/schema
-		< internal/registry < internal/app/registry < cmd;
-	internal/app/admin, internal/clientconfig, netio/certs < internal/app/registry;
-	internal/registry, sim < internal/app/registry/simulation;
-	internal/registry, streams < streams/schemas < examples, cmd;
-	internal/schema < jepsen/live;
+	internal/client/gateway, internal/schema < internal/schema/registry;
+	internal/schema/registry, internal/security/httpguard, internal/security/saslcheck
+		< internal/schema/registry/auth
+		< internal/schema/registry/api
+		< internal/schema/registry/registrytest;
 
+	# The simulator, and the checkers of simulated and real runs.
+	core/order < jepsen/check;
+	core/wire < jepsen/oracle;
+	core/env < internal/tiered/simobjects;
+	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
+		internal/tiered/restore, internal/tiered/simobjects < sim;
+
+	# A real node, which links neither the simulator nor the command line.
+	internal/telemetry/logging, netio/certs < internal/nodeopts;
+	core/metadata/record, diskio, internal/base/wait, internal/nodeopts < internal/storage/logdir;
+	internal/base/wait, netio/certs < internal/security/oauth;
+	internal/client/clientconfig, internal/security/oauth < internal/security/nodelogin;
+	core/telemetry < internal/telemetry/clientmetrics;
+	broker, netio, diskio/providers, internal/admin, internal/base/memlimit,
+		internal/security/nodelogin, internal/storage/logdir, internal/telemetry/clientmetrics,
+		internal/tiered/objectstore < node;
+
+	# Streams and connectors are Kafka clients. Only their test packages link the broker.
+	internal/client/manifest < streams;
+	internal/schema/registry, streams < streams/schemas;
+	sim, streams < streams/streamstest;
+	diskio/providers, netio/certs, internal/client/clientconfig, internal/client/connectapi,
+		internal/client/gateway, internal/client/truncation, internal/schema,
+		internal/security/awsauth < connect;
 	connect, sim < connect/internal/simulation;
-	internal/base/loopback, internal/base/process, internal/base/procfs, internal/base/wait
-		< internal/testserver < jepsen/live;
-	internal/base/wait < internal/gateway, internal/app/admin, internal/app/logdir;
+	connect, streams/schemas, streams/streamstest < examples;
 
-	core/env < internal/logging < sim, internal/app/console;
-	core/metadata/config, internal/base/units < internal/app/admin < cmd;
-	diskio/providers, internal/app/admin, internal/app/logdir, internal/app/nodelogin
-		< internal/app/admin/migration < cmd;
-	internal/base/editdistance < core/metadata/config;
-	core/quota, core/sasl < internal/app/admin;
-	internal/base/loopback < jepsen/live;
-	internal/base/truncation < connect, jepsen/live;
-	core/env, internal/base/suite < core/env/envtest;
-	core/env < internal/objectstore/objecttest;
-	internal/awsauth < connect;
-	core/env, core/metadata/config, internal/awsauth < internal/objectstore < node;
-	core/assert, internal/base/script < core/assert/golden;
+	# Test support.
+	core/env, internal/testing/suite < core/env/envtest;
+	core/env < internal/tiered/objectstore/objecttest;
+	core/assert, internal/testing/script < core/assert/golden;
+	internal/testing/loopback, internal/testing/process, internal/testing/procfs, internal/base/wait
+		< internal/testing/testserver;
+	connect, streams, jepsen/check, internal/testing/testserver < jepsen/live;
+	internal/testing/testserver, netio/certs < deploy;
+
+	# Programs. The web console is a Kafka client.
+	netio/certs, internal/admin, internal/client/connectapi, internal/client/truncation,
+		internal/schema, internal/security/httpguard, internal/security/saslcheck,
+		internal/telemetry/logging, internal/testing/loopback < cmd/odradek/internal/console;
+	node, jepsen/live, streams/schemas, streams/streamstest, cmd/odradek/internal/console,
+		internal/admin/streamsapp, internal/schema/registry/api, internal/testing/branchcount < cmd;
 `
 
 // testOrder lists the additional imports that tests may use.
 const testOrder = `
-	core/assert/golden < core/journal, core/log, internal/remote, jepsen, cmd;
-	internal/base/script < core/compact, core/coordinator, core/sharepartition,
-		core/metadata/record, replica, controller, controller/raft, broker,
-		internal/app/admin/migration, cmd;
-	internal/objectstore < internal/app/admin/restore;
-	internal/simobjects < broker, internal/remote, internal/app/admin, node, cmd;
+	core/assert/golden < core/journal, core/log, internal/tiered/remote, jepsen, cmd;
+	internal/testing/script < core/compact, core/coordinator, core/sharepartition,
+		core/metadata/record, replica, controller, controller/raft, broker, cmd;
+	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
+	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	core/env/envtest < sim, netio, diskio, cmd;
-	internal/objectstore/objecttest < sim, internal/objectstore;
-	internal/testserver < internal/objectstore, internal/kerberos;
-	diskio, netio/certs, internal/base/procfs < netio;
-	internal/base/loopback, internal/testserver < node;
-	core/assert/golden, netio/certs, node < internal/gateway, streams/streamstest < streams;
-	internal/base/process, jepsen/live < streams;
-	node < internal/app/registry, internal/registry;
+	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
+	internal/testing/testserver < internal/tiered/objectstore, internal/security/kerberos;
+	diskio, netio/certs, internal/testing/procfs < netio;
+	internal/testing/loopback, internal/testing/testserver < node;
+	core/assert/golden, netio/certs, node < internal/client/gateway, streams/streamstest < streams;
+	internal/testing/process, jepsen/live < streams;
 	node, streams/streamstest < streams/schemas;
-	internal/registry < internal/app/console;
-	internal/app/registry < connect, internal/app/console, internal/schema, streams/schemas;
-	node < internal/base/truncation, internal/app/console, internal/app/admin/restore;
-	core/assert/golden, internal/base/process, internal/testserver, node < connect, examples;
+	node < internal/schema/registry < connect, internal/schema, streams/schemas, cmd;
+	node < internal/client/truncation, internal/tiered/restore;
+	core/assert/golden, internal/testing/process, node < connect, examples;
 `
 
 // moduleOrder lists the packages that may import each third-party module, as "modules < packages".
 // "^p" stands for package p and every package that importOrder allows to import p. "tests" matches
 // every test file. The relation is not transitive.
 const moduleOrder = `
-	github.com/twmb/franz-go/pkg/kmsg < ^core/wire, jepsen, internal/gateway,
-		streams/internal/assign, connect, internal/app/console, internal/base/rawconn,
-		internal/base/dirstate, internal/remote, internal/app/saslcheck, internal/app/registry, tests;
+	github.com/twmb/franz-go/pkg/kmsg
+		< ^core/wire, jepsen, internal/client/gateway, streams/internal/assign, connect,
+		internal/client/rawconn, internal/storage/dirstate, internal/tiered/remote,
+		internal/security/saslcheck, internal/schema/registry/auth, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, internal/app/admin, internal/gateway, streams, connect, node, cmd,
-		internal/app/console, internal/base/truncation, examples/connector, tests;
+		< jepsen/live, internal/admin, internal/client/gateway, streams, connect, node, cmd,
+		internal/client/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
-		< jepsen/live, internal/app/admin, internal/gateway, sim/gateway, connect, node, cmd,
-		internal/app/console, internal/app/saslcheck, internal/app/registry, internal/base/rawconn,
-		internal/kerberos/initiator, tests;
+		< jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
+		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/auth,
+		internal/client/rawconn, internal/security/kerberos/initiator, tests;
 	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
-		< internal/kerberos, cmd/conformance, tests;
+		< internal/security/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< internal/kerberos, core/sasl, internal/clientconfig, internal/app/console,
-		internal/app/nodeopts, internal/gateway/franz, internal/app/saslcheck, internal/app/registry,
-		internal/base/rawconn, internal/app/oauth, internal/app/nodelogin, connect, node, cmd, tests;
-	github.com/go-jose/go-jose/v4 < core/sasl, internal/app/oauth, tests;
+		< internal/security/kerberos, core/sasl, internal/client/clientconfig, internal/nodeopts,
+		internal/client/gateway/franz, internal/security/saslcheck, internal/schema/registry/auth,
+		internal/client/rawconn, internal/security/oauth, internal/security/nodelogin, connect, node,
+		cmd, tests;
+	github.com/go-jose/go-jose/v4 < core/sasl, internal/security/oauth, tests;
 	github.com/anishathalye/porcupine < jepsen/check;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
-		< sim, core/env/envtest, internal/base/script, internal/base/suite, tests;
+		< sim, core/env/envtest, internal/testing/script, internal/testing/suite, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4 < core/batch, connect/s3, connect/file;
 	github.com/gofrs/flock < streams;
-	github.com/tidwall/btree < streams, internal/registry/state;
+	github.com/tidwall/btree < streams, internal/schema/registry/state;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
 	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
-		< connect/postgres, internal/testserver, jepsen/live, cmd, tests;
+		< connect/postgres, internal/testing/testserver, jepsen/live, cmd, tests;
 	github.com/minio/minio-go/v7
-		< connect/s3, internal/awsauth, internal/objectstore, internal/testserver;
-	github.com/parquet-go/parquet-go < connect/s3, internal/testserver;
+		< connect/s3, internal/security/awsauth, internal/tiered/objectstore,
+		internal/testing/testserver;
+	github.com/parquet-go/parquet-go < connect/s3, internal/testing/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;
@@ -175,19 +167,22 @@ const moduleOrder = `
 	github.com/twmb/avro < streams/schemas, tests;
 	google.golang.org/protobuf < internal/schema, connect/internal/convert, streams/schemas, tests;
 	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
-	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2 < internal/schema/jsonschema;
+	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2
+		< internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
 	github.com/rogpeppe/go-internal/diff < internal/schema/diff;
 	github.com/dchest/siphash < core/compact;
-	github.com/zeebo/xxh3 < core/coordinator, internal/objectstore, streams/internal/foreignkey;
+	github.com/zeebo/xxh3
+		< core/coordinator, internal/tiered/objectstore, streams/internal/foreignkey;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
-		github.com/youmark/pkcs8 < netio/certs, internal/app/oauth;
-	golang.org/x/sys < netio, diskio, internal/app/console/simulator, internal/base/rawconn,
-		internal/base/procfs, cmd;
-	github.com/tidwall/gjson < internal/app/console/records/filter, internal/registry/state;
+		github.com/youmark/pkcs8
+		< netio/certs, internal/security/oauth;
+	golang.org/x/sys < netio, diskio, internal/client/rawconn, internal/testing/procfs, cmd;
+	github.com/tidwall/gjson
+		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
-	github.com/VictoriaMetrics/easyproto < internal/clientmetrics;
+	github.com/VictoriaMetrics/easyproto < internal/telemetry/clientmetrics;
 `
 
 // order is the transitive closure of a parsed importOrder.

@@ -4,7 +4,7 @@ import "go/ast"
 
 const (
 	// suiteDir holds the packages that any test may import.
-	suiteDir     = "internal/base/suite"
+	suiteDir     = "internal/testing/suite"
 	fixedSeedDir = suiteDir + "/fixedseed"
 )
 

@@ -210,33 +210,24 @@ func TestImportOrderHasNoCycle(t *testing.T) {
 	}
 }
 
-// TestInternalLayers checks that importOrder itself keeps these rules:
-//   - internal/base imports no other layer.
-//   - The libraries (the packages in internal, except internal/base and internal/app) import only
-//     each other, core and internal/base.
-//   - Nothing at or below the broker imports internal/app.
+// TestInternalLayers checks that importOrder itself keeps the top-level internal directory below
+// the broker and the simulator, and internal/base free of domain logic.
 func TestInternalLayers(t *testing.T) {
 	under := func(name string, dirs ...string) bool {
 		return slices.ContainsFunc(dirs, func(dir string) bool {
 			return strings.HasPrefix(name+"/", dir+"/")
 		})
 	}
-	library := func(name string) bool {
-		return under(name, "internal") && !under(name, "internal/base", "internal/app")
-	}
 	o := parseOrder(importOrder)
 	for _, from := range o.names {
-		for _, to := range o.names {
+		for to := range o.below[from] {
 			switch {
-			case !o.below[from][to]:
 			case under(from, "internal/base") && !under(to, "internal/base"):
 				t.Errorf("%s may import %s: internal/base imports no other layer", from, to)
-			case library(from) && !library(to) && !under(to, "core", "internal/base"):
-				t.Errorf("%s may import %s: a library imports nothing above core", from, to)
-			case library(to) && under(from, "core"):
-				t.Errorf("%s may import %s: of internal, core imports only internal/base", from, to)
-			case under(to, "internal/app") && (inBroker(from) || under(from, "netio", "diskio")):
-				t.Errorf("%s may import %s: internal/app is above the broker", from, to)
+			case under(from, "internal") && !under(to, "internal", "core", "diskio", "netio/certs"):
+				t.Errorf("%s may import %s: move the package under its owner", from, to)
+			case inBroker(from) && under(to, "internal/admin", "internal/client", "diskio", "netio"):
+				t.Errorf("%s may import %s: the broker uses neither a client nor real I/O", from, to)
 			}
 		}
 	}

@@ -47,8 +47,8 @@ func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statedir" && name != "statetest"
 	}
-	return inBroker(dir) || dir == "internal/remote" || dir == "internal/app/admin/restore" ||
-		dir == "internal/registry/state" || dir == "internal/registry/instance"
+	return inBroker(dir) || dir == "internal/tiered/remote" || dir == "internal/tiered/restore" ||
+		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance"
 }
 
 func inBroker(dir string) bool {

@@ -15,9 +15,9 @@ import (
 
 	"odradek/connect"
 	"odradek/core/metadata/config"
-	"odradek/internal/clientconfig"
-	"odradek/internal/connectapi/redact"
-	"odradek/internal/kerberos/initiator"
+	"odradek/internal/client/clientconfig"
+	"odradek/internal/client/connectapi/redact"
+	"odradek/internal/security/kerberos/initiator"
 	"odradek/netio/certs"
 )
 

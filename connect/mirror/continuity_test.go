@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
 

@@ -22,8 +22,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror"
 	"odradek/connect/worker"
-	"odradek/internal/base/process"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/process"
 	"odradek/node/nodetest"
 )
 

@@ -15,7 +15,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/mirror/internal/cluster"
 	"odradek/connect/mirror/internal/route"
-	"odradek/internal/base/truncation"
+	"odradek/internal/client/truncation"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
 	"odradek/core/metadata/config"
-	"odradek/internal/awsauth"
+	"odradek/internal/security/awsauth"
 )
 
 // responseTimeout bounds the wait for a response once its request has been sent.

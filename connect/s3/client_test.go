@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/awsauth"
+	"odradek/internal/security/awsauth"
 )
 
 func TestInvalidSettings(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"odradek/connect"
-	"odradek/internal/awsauth"
+	"odradek/internal/security/awsauth"
 )
 
 const (

@@ -30,7 +30,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 // seaweed is a real S3 server (SeaweedFS). If it is nil, each test uses a fake.

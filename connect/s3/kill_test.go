@@ -15,7 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 	"odradek/node/nodetest"
 )
 

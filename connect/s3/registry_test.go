@@ -22,10 +22,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres"
 	"odradek/connect/worker"
-	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/base/wait"
 	"odradek/internal/schema/client"
-	"odradek/internal/testserver"
+	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func TestRotation(t *testing.T) {

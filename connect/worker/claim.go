@@ -12,8 +12,8 @@ import (
 	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
 )
 
 // searchTimeout bounds the search for other groups, which delays the first start of a source.

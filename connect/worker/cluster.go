@@ -17,8 +17,8 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
 )
 
 const (

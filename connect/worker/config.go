@@ -18,7 +18,7 @@ import (
 	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // Config configures a worker. Plugins and ClientOptions are required.

@@ -19,7 +19,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway/franz"
 	"odradek/node/nodetest"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 func TestOnlyMovedTasksRestart(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/base/suite"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 )
 
 func (f *fixture) runOffsets(name string) RunOffsets {

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 func TestLifecycle(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway/franz"
 )
 
 // checkBootstrapOverrides halts a connector whose clients are directed to another cluster. It only

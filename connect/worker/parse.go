@@ -15,7 +15,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi/redact"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
+	"odradek/internal/schema/registry/registrytest"
 )
 
 // registryFixture is a worker whose schema registry a test can replace.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect/internal/rest"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway/franz"
 )
 
 // API configures the REST API. The zero value serves plain HTTP to every local user.

@@ -13,8 +13,8 @@ import (
 	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/secrets"
 	"odradek/connect/internal/task"
-	"odradek/internal/connectapi"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/client/gateway/franz"
 )
 
 // Worker is a member of a group that shares connectors and their tasks.

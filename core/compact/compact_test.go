@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -10,7 +10,7 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // sparseDisk stores only the head and tail of a large base file. The rest must be zeros.

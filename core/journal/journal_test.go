@@ -14,8 +14,8 @@ import (
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

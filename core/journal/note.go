@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // The note file records that a run's journals are needed, because they may hold the only copy of

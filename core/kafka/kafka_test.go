@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -16,8 +16,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

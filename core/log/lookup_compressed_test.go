@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // Concurrent lookups by timestamp find records in highly compressed batches, also after a recovery.

@@ -8,7 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 
 	"pgregory.net/rapid"
 )

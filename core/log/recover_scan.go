@@ -16,7 +16,7 @@ import (
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
-	"odradek/internal/base/logholes"
+	"odradek/internal/storage/logholes"
 )
 
 // readDirectories matches the entries of the log directory to logs.

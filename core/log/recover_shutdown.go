@@ -14,7 +14,7 @@ import (
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/textfile"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // ErrForeign means that another program, such as Apache Kafka, has appended to a log since the node

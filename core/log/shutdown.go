@@ -14,7 +14,7 @@ import (
 	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // Left is the information about a log that a shutdown saves outside the log's directory.

@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // record is the model of one offset.

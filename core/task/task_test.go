@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
 )

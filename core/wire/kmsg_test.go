@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // forShaped runs body for every API that kmsg decodes, and every version of it.

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // produceAsKmsg converts a parsed request to kmsg's type.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // Flipping any bit of a long value changes its hash.

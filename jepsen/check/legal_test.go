@@ -6,8 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // Histories of a correct partition pass every check.

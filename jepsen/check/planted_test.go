@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // planted maps each check's name to a mutation that makes a legal history violate that check. A

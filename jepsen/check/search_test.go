@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 
 	"pgregory.net/rapid"
 )

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // modelInput and modelOutput describe an operation to Porcupine.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 // cluster holds the broker processes of a run.

@@ -18,8 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/loopback"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/loopback"
 	"odradek/jepsen/check"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // brokerBinary builds the broker on its first call and returns the path.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"odradek/internal/base/procfs"
+	"odradek/internal/testing/procfs"
 )
 
 // ownerOf returns the process among pids that holds the other end of a loopback connection, or 0.

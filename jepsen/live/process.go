@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
 )
 
 const (

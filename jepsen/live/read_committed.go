@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/truncation"
+	"odradek/internal/client/truncation"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
 )

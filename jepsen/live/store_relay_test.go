@@ -5,7 +5,7 @@ import (
 	"net"
 	"sync"
 
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 // outage is a way in which a storeRelay fails.

@@ -20,9 +20,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/internal/base/loopback"
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/testserver"
 	"odradek/jepsen/check"
 )
 

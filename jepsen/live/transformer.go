@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/truncation"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/truncation"
 	"odradek/jepsen/check"
 )
 

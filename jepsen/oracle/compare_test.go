@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func TestTranscriptsMatchThemselves(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"odradek/core/env"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
 	"odradek/netio"
 	"odradek/node"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/fault"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/fault"

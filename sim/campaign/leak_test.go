@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/campaign"
 )
 

@@ -3,7 +3,7 @@ package campaign_test
 import (
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/fault"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/crashpoints"

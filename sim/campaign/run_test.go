@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/sim/chance"
 
 	"pgregory.net/rapid"

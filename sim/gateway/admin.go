@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // The protocol's isolation levels, and ListOffsets' special timestamps.

@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 var errClosed = errors.New("producer is closed")

@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/gatewaytest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/gatewaytest"
 	simgateway "odradek/sim/gateway"
 	"odradek/sim/testbed"
 )

@@ -1,4 +1,4 @@
-// Package gateway implements internal/gateway in the simulator, on the connections of sim/client.
+// Package gateway implements internal/client/gateway in the simulator, on the connections of sim/client.
 // It passes the same contract test as the production implementation.
 //
 // It uses the classic group protocol and transaction version 2 (KIP-890). Heartbeats, fetches and

@@ -15,7 +15,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // fetchWait is the maximum wait time of a Fetch. The first fetch of a newly assigned partition may

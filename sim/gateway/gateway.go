@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/client"
 )
 

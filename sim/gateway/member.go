@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // member implements gateway.Member.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/jepsen/check/groups"
 	"pgregory.net/rapid"
 )

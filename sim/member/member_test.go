@@ -14,7 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/groups"
 	"odradek/sim"

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/diskguard"
+	"odradek/internal/storage/diskguard"
 )
 
 // source is the interface that simulated files implement in addition to env.File.

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/base/admission"
+	"odradek/internal/protocol/admission"
 	"odradek/sim/internal/disturbance"
 )
 

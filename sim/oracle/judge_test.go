@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/oracle"
 )
 

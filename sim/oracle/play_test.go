@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim/oracle"
 )

@@ -4,7 +4,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/simobjects"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
 	"odradek/sim/server"

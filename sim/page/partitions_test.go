@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/story"

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/sim/schedule"
 
 	"pgregory.net/rapid"

@@ -17,7 +17,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"

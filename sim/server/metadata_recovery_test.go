@@ -13,7 +13,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )

@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"

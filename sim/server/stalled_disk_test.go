@@ -10,7 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"

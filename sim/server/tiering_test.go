@@ -11,7 +11,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/server"
 )

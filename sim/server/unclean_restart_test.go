@@ -15,7 +15,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"

@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/fault"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/server"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	simgateway "odradek/sim/gateway"
 )
 

@@ -1,5 +1,5 @@
 // Package testbed runs several instances of a client program against simulated brokers, under
-// faults that a seed chooses. The program is any function of internal/gateway.
+// faults that a seed chooses. The program is any function of internal/client/gateway.
 //
 //	bed := testbed.New(testbed.Config{Seed: 7, Brokers: 3, Instances: 2, Main: run})
 //	bed.CreateTopics(topics)

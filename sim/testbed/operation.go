@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Operation is what an operator does to the program or its topics in the middle of the faults.

@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim"
 	simgateway "odradek/sim/gateway"
 )

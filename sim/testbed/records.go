@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Records are sequences of records by partition.

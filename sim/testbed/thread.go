@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	simgateway "odradek/sim/gateway"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/live/streamkill"
 	"odradek/node/nodetest"
 	"odradek/streams"

@@ -7,7 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 	"odradek/internal/schema/serde"
 	"odradek/streams"
 	"odradek/streams/internal/flow"

@@ -14,9 +14,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/app/registry/registrytest"
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/schemas"

@@ -8,7 +8,7 @@ import (
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // A broker is impaired if one of its log directories is full or stalled. The active controller

@@ -14,7 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // The loss file is written before a corrupt metadata log or quorum-state is moved aside, and

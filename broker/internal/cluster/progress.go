@@ -12,7 +12,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // A broker reports its impaired directories in its heartbeats, and the controller moves leadership

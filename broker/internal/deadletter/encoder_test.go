@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // Every requested offset gets one dead letter, in order and within the size limit. It has a copy

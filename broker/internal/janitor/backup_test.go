@@ -16,8 +16,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 func (s *site) backup(generation int64) (b remote.Backup) {

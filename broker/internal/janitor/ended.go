@@ -8,7 +8,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // endedTopics returns the topics that were deleted or lost their tiering, and that may not be

@@ -8,7 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // The pause before a retry doubles from retryPauseMin to retryPauseMax.

@@ -19,8 +19,8 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // A mistyped URL or an unmounted volume looks like a new store. The metadata therefore records that

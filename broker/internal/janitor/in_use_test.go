@@ -7,8 +7,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 const wrongStoreMessage = "not the store that this cluster uses"

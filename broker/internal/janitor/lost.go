@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // corruptBytesMax bounds the size of a corrupt object that is read again.

@@ -10,8 +10,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 func TestUnusedStoreIsReadOnce(t *testing.T) {

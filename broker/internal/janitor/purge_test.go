@@ -10,9 +10,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/base/suite"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/testing/suite"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 )
 
 func (n *node) runUntilPurging(id kafka.TopicID) {

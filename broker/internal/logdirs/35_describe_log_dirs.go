@@ -10,7 +10,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // describedLog is a current or future replica. dir is the Index of its directory.

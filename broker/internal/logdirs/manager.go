@@ -14,8 +14,8 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/order"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
 	"odradek/internal/base/opaque"
+	"odradek/internal/storage/dirstate"
 )
 
 // Cluster sends requests to the active controller.

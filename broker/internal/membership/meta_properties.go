@@ -13,7 +13,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // metaPropertiesName is the file that identifies a log directory. It has Kafka's name and format,

@@ -11,7 +11,7 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/wire"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // fakeConn is a connection that records the data sent to it.

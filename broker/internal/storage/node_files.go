@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // Names that package journal gives to its files.

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 func TestPlacementFollowsFreeSpace(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/dirstate"
+	"odradek/internal/storage/dirstate"
 )
 
 // A directory is impaired while it is full or stalled. Shard 0 checks the journals of all shards

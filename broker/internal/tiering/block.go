@@ -10,8 +10,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
-	"odradek/internal/remote"
+	"odradek/internal/storage/textsum"
+	"odradek/internal/tiered/remote"
 )
 
 const (

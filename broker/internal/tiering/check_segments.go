@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // checksMax is how many remote segments a round checks, unless one local segment needs more.

@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // Records leave the bucket in three steps, each of which is durable before the next:

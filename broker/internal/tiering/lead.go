@@ -8,7 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // term is a leader's state for as long as no other broker leads.

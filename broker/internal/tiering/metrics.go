@@ -8,8 +8,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/order"
-	"odradek/internal/base/dirstate"
 	"odradek/internal/base/opaque"
+	"odradek/internal/storage/dirstate"
 )
 
 // metrics are the counters of a shard.

@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // The active controller decides whether this cluster owns the bucket, and only then registers its

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // Prefix returns the remote records after which a follower can restart its log. They reach at least

@@ -7,7 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 var (

@@ -13,7 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // ErrPending means that remote records are not in the cache yet, or that the store is down. The

@@ -8,8 +8,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
-	"odradek/internal/remote"
+	_ "odradek/internal/testing/suite/fixedseed"
+	"odradek/internal/tiered/remote"
 )
 
 // A block returns what a scan of all its batches would, whatever their sizes and the gaps between

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 const (

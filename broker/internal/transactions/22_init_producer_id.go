@@ -7,7 +7,7 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 )
 
 // InitProducerId (key 22) assigns an idempotent producer a new ID with epoch 0. For a transactional

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/cmd/conformance/internal/realm"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 	"odradek/jepsen/live"
 )
 

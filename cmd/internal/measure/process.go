@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/process"
-	"odradek/internal/base/procfs"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/process"
+	"odradek/internal/testing/procfs"
 )
 
 const (

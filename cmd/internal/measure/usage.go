@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"odradek/internal/base/procfs"
+	"odradek/internal/testing/procfs"
 )
 
 // Usage is the resource usage of a process in one round.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"odradek/internal/app/explore"
+	"odradek/cmd/internal/explore"
 	"odradek/sim/campaign"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/telemetry"
-	"odradek/internal/clientmetrics"
+	"odradek/internal/telemetry/clientmetrics"
 )
 
 // Store has the latest push of each client. It is safe for concurrent use; the zero value is empty.

@@ -19,7 +19,7 @@ import (
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/internal/task"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway/franz"
 )
 
 // Run runs a task until it fails, or returns nil once ctx has ended or the task has been replaced.

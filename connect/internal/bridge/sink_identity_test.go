@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 

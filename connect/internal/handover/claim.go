@@ -10,7 +10,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // RunSuffix turns the name of a worker group into that of the corresponding group of runs.

@@ -9,7 +9,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // RecordDestination stores a source's destination beside its offsets, where it outlives a deleted

@@ -11,7 +11,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // move moves the offsets from a peer in which the connector has no tasks.

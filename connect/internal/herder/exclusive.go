@@ -2,7 +2,7 @@ package herder
 
 import (
 	"odradek/connect/internal/control"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Used reports whether the config topic had any record when it was last read.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect/internal/control"
 	"odradek/core/order"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // ErrReplaced means that the connector named by Config.Only no longer has Config.OnlySpec.

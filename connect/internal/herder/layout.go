@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // ErrForeign means that a group or topic belongs to other software or to another group.

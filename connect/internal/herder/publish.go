@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/core/order"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // statusInterval limits how often record counts are published and obsolete statuses deleted.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/core/order"
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"odradek/connect/internal/control"
 	"odradek/core/order"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

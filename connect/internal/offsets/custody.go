@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Place names the group and the topics of other workers or runs.

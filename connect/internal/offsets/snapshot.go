@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/jsontext"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Snapshot is the immutable set of one connector's offsets.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 func snapshotOf(key, value string) *Snapshot {

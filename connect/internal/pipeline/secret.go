@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/convert/confluent"
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi/redact"
 )
 
 // Secret reports whether the value of a setting must be hidden. That is the case if its type is

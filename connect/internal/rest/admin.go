@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // rootLogger is the worker's only logger.

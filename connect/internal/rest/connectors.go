@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // The limits of requests.

@@ -7,8 +7,8 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/connectapi"
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/client/connectapi/redact"
 )
 
 const hidden = redact.Hidden

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 type offsetList struct {

@@ -10,7 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // settingGroup is the group of all effective settings. Web consoles build their forms by group.

@@ -16,7 +16,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/core/metadata/config"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // version is the Kafka release whose API is served. Clients use it to decide which features to

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // carelessPlugin returns a plugin that quotes its secrets in errors. A task whose step setting is

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"odradek/connect/internal/control"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 const unknownConnector = "Unknown connector: %s"

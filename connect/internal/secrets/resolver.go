@@ -13,7 +13,7 @@ import (
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi/redact"
 )
 
 // resolvedBytesMax bounds what the references of one config expand to.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi/redact"
 )
 
 func TestResolveStaysWithinTheAllowLists(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/testbed"
 )
 

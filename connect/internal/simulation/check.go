@@ -10,7 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // The rules, as docs/simulation-rules.md lists them.

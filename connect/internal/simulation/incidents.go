@@ -9,7 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -8,7 +8,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 	"odradek/sim/trace"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"odradek/connect/internal/herder"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"

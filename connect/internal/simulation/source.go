@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

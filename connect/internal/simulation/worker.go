@@ -10,7 +10,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 )
 

@@ -8,7 +8,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Config describes a task.

@@ -7,7 +7,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // headerCharactersMax bounds the error message in a dead letter's headers, since the message may

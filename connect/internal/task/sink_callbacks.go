@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 var errInterrupted = errors.New("the task is stopping or rebalancing")

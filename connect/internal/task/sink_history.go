@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // A sink cannot be used after an error. A failed topic is therefore retried in a trial: a session

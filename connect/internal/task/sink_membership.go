@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/pattern"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const heartbeatsPerSession = 10

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // changed returns those of the durable offsets that a flush commits.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const resetSetting = "consumer.override.auto.offset.reset"

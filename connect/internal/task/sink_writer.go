@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // writeBytesMax limits the records passed to one Write. The last record may exceed it.

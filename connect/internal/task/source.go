@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // A source that returns emptyPollsMax empty batches within idleDelay is slowed down by idleDelay.

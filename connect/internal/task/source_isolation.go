@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // sourceRunner is the state of a source task that outlives its sessions.

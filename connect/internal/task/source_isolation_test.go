@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // clock is a gateway of which only Now works.

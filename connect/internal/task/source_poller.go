@@ -10,7 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/internal/schema"
 )
 

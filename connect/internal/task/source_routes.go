@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // These bound a transaction's memory use. The last batch may exceed the record limit.

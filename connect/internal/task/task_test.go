@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 func TestAssignBalancesThePartitionsThatMembersKnow(t *testing.T) {

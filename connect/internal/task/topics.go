@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/kafka"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 var errFewPartitions = errors.New("add partitions")

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
 )
 
 const (

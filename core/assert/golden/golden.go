@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/script"
+	"odradek/internal/testing/script"
 )
 
 // Rewriting reports whether the -rewrite flag is set.

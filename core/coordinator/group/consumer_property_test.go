@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // fakeConsumer is the client-side state of a member that uses the consumer protocol.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/script"
+	"odradek/internal/testing/script"
 )
 
 // parse parses a request:

@@ -12,7 +12,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // TestReplayMatchesLiveState runs random operations. After each one it replays three forms of the

@@ -11,7 +11,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // world is a coordinator with its encoded log. Partitions 0 to 99 of every topic exist.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/coordinator/txn"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"

@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // stepsMax is the maximum length of a random operation sequence.

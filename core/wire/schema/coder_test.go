@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/wire/schema"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // message has a field of each type.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/avro"
 
-	"odradek/internal/base/suite"
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
 )
 
 func mustParse(t testing.TB, text string, imports ...string) *Schema {

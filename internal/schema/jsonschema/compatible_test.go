@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // expand abbreviates test schemas: single quotes, and CLOSED, INT and STR.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
 )
 
 // parse takes a schema, and the name and text of each import.

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // generator draws from few names and values, so that schemas and documents often interact.

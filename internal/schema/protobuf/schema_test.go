@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/types/known/typepb"
 	"pgregory.net/rapid"
 
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 const (

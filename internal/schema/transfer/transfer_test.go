@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/schema/client"
+	"odradek/internal/schema/registry/registrytest"
 )
 
 // fixture has a reference to a higher ID, a soft-deleted reference and referrer, a schema that

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 )
 

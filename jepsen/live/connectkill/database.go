@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 const (

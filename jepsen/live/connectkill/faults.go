@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 	"odradek/jepsen/live"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/process"
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/process"
+	"odradek/internal/testing/testserver"
 	"odradek/jepsen/live"
 )
 

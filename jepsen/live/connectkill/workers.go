@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 )
 
 // instance is a process of the application. It keeps its state directory and log across restarts.

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/app/nodelogin"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
+	"odradek/internal/security/nodelogin"
 	"odradek/netio/certs"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/logdir"
-	"odradek/internal/app/nodeopts"
+	"odradek/internal/nodeopts"
+	"odradek/internal/storage/logdir"
 	"odradek/netio/certs"
 )
 

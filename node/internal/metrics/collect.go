@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/diskio"
 	"odradek/internal/base/version"
-	"odradek/internal/clientmetrics"
+	"odradek/internal/telemetry/clientmetrics"
 	"odradek/node/internal/health"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // addOffsets adds the partitions that the node leads and the groups that it coordinates.

@@ -20,9 +20,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/telemetry"
 	"odradek/diskio"
-	"odradek/internal/app/nodeopts"
-	"odradek/internal/clientmetrics"
-	"odradek/internal/logging"
+	"odradek/internal/nodeopts"
+	"odradek/internal/telemetry/clientmetrics"
+	"odradek/internal/telemetry/logging"
 	"odradek/netio/certs"
 	"odradek/node/internal/health"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 const large = 100 * LagMax

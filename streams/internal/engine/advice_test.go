@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 

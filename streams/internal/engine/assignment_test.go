@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 

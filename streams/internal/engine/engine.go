@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
 	"odradek/streams/state"

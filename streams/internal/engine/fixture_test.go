@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 )

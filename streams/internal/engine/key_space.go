@@ -3,7 +3,7 @@ package engine
 import (
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // checkKeySpace runs before each commit. It fails if partitions were added to an input whose

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/task"
 )
 

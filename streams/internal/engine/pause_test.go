@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 

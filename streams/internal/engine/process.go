@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/task"
 )

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/engine"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/internal/base/wait"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 const (

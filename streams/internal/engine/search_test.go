@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/task"
 )
 

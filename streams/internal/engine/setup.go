@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"time"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/topics"
 )
 

@@ -3,7 +3,7 @@ package flow
 import (
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Prefixed is a codec whose data begins with a schema ID, which producers can move to a header.

@@ -3,8 +3,8 @@ package flow
 import (
 	"fmt"
 
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 )
 
 // Builder is a topology under construction.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 )
 
 // patternOrigin stands for every pattern among a state's origins, so that a pattern can be edited.

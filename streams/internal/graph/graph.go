@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 )
 
 // Graph is a valid topology. It is read-only, and its slices are in order of creation.

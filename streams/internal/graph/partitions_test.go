@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 )
 
 func read(b *Builder, topic *Topic) *Node {

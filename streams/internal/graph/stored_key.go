@@ -3,7 +3,7 @@ package graph
 import (
 	"fmt"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // InlineIDs returns a record of the store's changelog with any schema IDs of its headers in front

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

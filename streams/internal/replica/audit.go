@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/store"
 )
 

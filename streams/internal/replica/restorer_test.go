@@ -11,8 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"

@@ -3,7 +3,7 @@ package replica
 import (
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // A store keeps a deleted key forever if compaction removes the tombstone before the store reads

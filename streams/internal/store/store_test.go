@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/streams/state"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/task"
 )

@@ -1,8 +1,8 @@
 package table
 
 import (
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/graph"

@@ -3,7 +3,7 @@ package table
 import (
 	"bytes"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/task"

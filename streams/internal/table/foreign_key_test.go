@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams"
 	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/store"

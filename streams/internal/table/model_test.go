@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/core/assert"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Failure mirrors streams.RecordError, which documents the fields.

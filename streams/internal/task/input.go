@@ -3,7 +3,7 @@ package task
 import (
 	"math"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // recordOverheadBytes is the size of a gateway.Record, and headerOverheadBytes of a header.

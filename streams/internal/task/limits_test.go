@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // sizeLimit rejects records above a size.

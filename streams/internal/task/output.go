@@ -3,7 +3,7 @@ package task
 import (
 	"fmt"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // These limits bound the output buffers that a task keeps for reuse between steps.

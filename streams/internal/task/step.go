@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 )
 
 // Step describes one unit of processing. Together with the task's state, it determines the result.

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
+	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/streams/internal/graph"
 )
 

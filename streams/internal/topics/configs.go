@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

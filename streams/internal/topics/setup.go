@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

@@ -1,7 +1,7 @@
 package topics
 
 import (
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
 )
 

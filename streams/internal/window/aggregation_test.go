@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 type cell struct {

@@ -1,7 +1,7 @@
 package window
 
 import (
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 	"odradek/streams/internal/flow"
 )
 

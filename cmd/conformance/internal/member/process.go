@@ -16,7 +16,7 @@ import (
 
 	"odradek/cmd/conformance/history"
 	"odradek/cmd/conformance/internal/command"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/kerberos"
 
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 const (

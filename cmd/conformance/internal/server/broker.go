@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/conformance/internal/command"
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
-	"odradek/internal/base/procfs"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
+	"odradek/internal/testing/procfs"
 )
 
 // Broker is a broker that runs in a child process.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"odradek/cmd/conformance/internal/java"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 // kafkaProperties configures one Apache Kafka node as broker and controller, with a log directory

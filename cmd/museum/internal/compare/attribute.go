@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/app/explore"
+	"odradek/cmd/internal/explore"
 	"odradek/sim"
 )
 

@@ -1,6 +1,6 @@
 package compare
 
-import "odradek/internal/app/explore"
+import "odradek/cmd/internal/explore"
 
 // Method is a way to choose runs. A Method serves one search.
 type Method struct {

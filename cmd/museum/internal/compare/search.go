@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/app/explore"
+	"odradek/cmd/internal/explore"
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/app/explore"
+	"odradek/cmd/internal/explore"
 )
 
 // runCPU is the CPU time of every fake run. The method's own time is negligible beside it.

@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 	"odradek/netio"
 )
 

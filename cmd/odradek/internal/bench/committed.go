@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/batch"
-	"odradek/internal/base/rawconn"
 	"odradek/internal/base/units"
+	"odradek/internal/client/rawconn"
 )
 
 const (

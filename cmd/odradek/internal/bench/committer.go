@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/env"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 // committer commits offsets sequentially on one connection. To keep the client's cost low, it

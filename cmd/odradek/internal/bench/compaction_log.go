@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/procfs"
+	"odradek/internal/testing/procfs"
 )
 
 // usage is the resource usage of a local process.

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 )
 

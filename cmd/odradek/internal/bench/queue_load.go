@@ -18,8 +18,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/rawconn"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/rawconn"
 )
 
 const (

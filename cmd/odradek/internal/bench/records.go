@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/rawconn"
 	"odradek/internal/base/units"
+	"odradek/internal/client/rawconn"
 )
 
 // recordsTopic is the topic of `odradek bench records`.

@@ -10,7 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/bench/rawload"
 	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 // recordsWorker writes and reads one partition, in which every batch is identical.

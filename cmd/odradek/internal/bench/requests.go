@@ -5,7 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/rawconn"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/rawconn"
 )
 
 // transactionalProducer is one producer of `odradek bench transactions`.

@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 func TestHealth(t *testing.T) {

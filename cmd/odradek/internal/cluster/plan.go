@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

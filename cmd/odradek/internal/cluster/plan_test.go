@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/controller/balance"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // Brokers 1 and 2 are up, 3 and 4 are dead.

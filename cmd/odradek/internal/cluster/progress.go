@@ -7,8 +7,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/controller/balance"
-	"odradek/internal/base/dirstate"
 	"odradek/internal/base/units"
+	"odradek/internal/storage/dirstate"
 )
 
 // sizesInterval is both the interval between requests for replica sizes and their timeout.

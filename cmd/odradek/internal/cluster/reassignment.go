@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/controller/balance"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )

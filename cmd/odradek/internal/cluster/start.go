@@ -26,7 +26,7 @@ import (
 	"odradek/cmd/odradek/internal/serve/registry"
 	"odradek/cmd/odradek/internal/serve/webconsole"
 	"odradek/core/metadata/config"
-	"odradek/internal/logging"
+	"odradek/internal/telemetry/logging"
 	"odradek/jepsen/live"
 )
 

@@ -12,9 +12,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func configCommand(c *console.Console) *cobra.Command {

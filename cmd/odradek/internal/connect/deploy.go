@@ -11,8 +11,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/connectapi"
-	"odradek/internal/connectapi/redact"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/client/connectapi/redact"
 )
 
 const updateHint = "pass --update to replace its settings"

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // definition is a connector's configuration and the file that it was read from.

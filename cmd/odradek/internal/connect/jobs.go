@@ -14,8 +14,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
-	"odradek/internal/connectapi"
-	"odradek/internal/connectapi/mm2"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/client/connectapi/mm2"
 )
 
 // job is a connector for `connect run`.

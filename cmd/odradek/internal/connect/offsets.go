@@ -8,7 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func offsetsCommand(c *console.Console) *cobra.Command {

@@ -11,10 +11,10 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func alterOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard, path string) error {

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 const runHelp = `

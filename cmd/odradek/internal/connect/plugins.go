@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect/worker"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func pluginsCommand(c *console.Console) *cobra.Command {

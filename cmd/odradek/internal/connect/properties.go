@@ -14,9 +14,9 @@ import (
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/clientconfig"
-	"odradek/internal/connectapi"
-	"odradek/internal/connectapi/mm2"
+	"odradek/internal/client/clientconfig"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/client/connectapi/mm2"
 )
 
 // configuresWorker reports whether properties without a connector.class are those of a worker.

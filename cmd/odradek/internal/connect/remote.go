@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // remote holds the flags and the client of a command that calls a worker's REST API.

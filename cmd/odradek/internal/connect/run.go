@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/connect"
 	"odradek/connect/worker"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func runCommand(c *console.Console) *cobra.Command {

@@ -17,8 +17,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/env"
-	"odradek/internal/connectapi"
-	"odradek/internal/logging"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/telemetry/logging"
 )
 
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.

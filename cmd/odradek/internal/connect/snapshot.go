@@ -19,7 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/base/wait"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // requestInterval separates the repetitions of a request, and the requests of --wait.

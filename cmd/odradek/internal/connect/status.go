@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 func listCommand(c *console.Console) *cobra.Command {

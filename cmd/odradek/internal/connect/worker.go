@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/connect/worker"
 	"odradek/core/env"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 const listenDefault = connection.WorkerDefault

@@ -16,9 +16,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 func TestResetRule(t *testing.T) {

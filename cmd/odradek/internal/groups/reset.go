@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
 

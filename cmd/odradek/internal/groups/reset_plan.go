@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // resets resolves the selected partitions and computes their new offsets.

@@ -5,7 +5,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/position"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // printTopologies prints one row for each node of the groups' topologies.

@@ -19,7 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/serve/webconsole"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/units"
-	"odradek/internal/clientconfig"
+	"odradek/internal/client/clientconfig"
 )
 
 // shownSettings appear in the help. --settings lists all settings.

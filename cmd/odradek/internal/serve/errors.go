@@ -9,8 +9,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/nodeopts"
 	"odradek/internal/base/units"
+	"odradek/internal/nodeopts"
 	"odradek/node"
 )
 

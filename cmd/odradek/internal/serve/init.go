@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/logdir"
+	"odradek/internal/storage/logdir"
 )
 
 // InitCommand returns `odradek init`.

@@ -5,7 +5,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
-	"odradek/internal/clientconfig"
+	"odradek/internal/client/clientconfig"
 )
 
 // readJAASFile reads the JAAS file named by the Java options in the environment, if any.

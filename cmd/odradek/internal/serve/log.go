@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/env"
 	"odradek/core/metadata/config"
-	"odradek/internal/logging"
+	"odradek/internal/telemetry/logging"
 )
 
 // logCloseTimeout is how long an exiting process waits for a blocked stderr.

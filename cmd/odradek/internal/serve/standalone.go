@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/logdir"
+	"odradek/internal/storage/logdir"
 )
 
 // explainStandalone adds a remedy to err if the directory of a standalone node has rejected cluster

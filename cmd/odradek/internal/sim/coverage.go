@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/sim/reach"
-	"odradek/internal/app/explore"
 	"odradek/sim/campaign"
 	"odradek/sim/coverage"
 )

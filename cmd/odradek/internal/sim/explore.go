@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
 	"odradek/sim/campaign"
 )

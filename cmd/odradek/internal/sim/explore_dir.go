@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/explore"
 )
 
 // exploreDir is the directory of `sim explore`, locked against other searches.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/explore"
-	"odradek/internal/base/textplot"
+	"odradek/cmd/odradek/internal/sim/textplot"
 	"odradek/internal/base/units"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/explore"
 )
 
 func openTestDir(t *testing.T, name string) *exploreDir {

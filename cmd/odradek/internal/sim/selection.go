@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/internal/app/explore"
 	"odradek/internal/base/units"
 	"odradek/sim"
 	"odradek/sim/campaign"

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/internal/app/simwhy"
+	"odradek/cmd/odradek/internal/sim/simwhy"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"
 	"odradek/sim"

@@ -1,8 +1,8 @@
 package sim
 
 import (
+	"odradek/cmd/odradek/internal/sim/simwhy"
 	"odradek/core/kafka"
-	"odradek/internal/app/simwhy"
 )
 
 // jsonAnalysis is the --json form of `sim why`.

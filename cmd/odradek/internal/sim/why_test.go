@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/simwhy"
+	"odradek/cmd/odradek/internal/sim/simwhy"
 	"odradek/sim"
 	"odradek/sim/fault"
 )

@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/settings"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
 

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin/impact"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {

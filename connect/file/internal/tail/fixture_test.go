@@ -18,7 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // fixture is a source in the working directory, with a manual clock and the committed results.

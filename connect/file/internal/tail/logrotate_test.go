@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 // TestLogrotate scans continuously while the real program rotates, so that its steps also fall

@@ -13,8 +13,8 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/schema"
+	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/schema/serde"
 )
 

@@ -11,10 +11,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/internal/app/registry/registrytest"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/formats"
+	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/schema/serde"
 )
 

@@ -10,9 +10,9 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/convert"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/registry/registrytest"
+	"odradek/internal/schema/registry/registrytest"
 	"odradek/netio/certs"
 )
 

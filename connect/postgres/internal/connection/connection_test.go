@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 func must(t *testing.T, errs ...error) {

@@ -11,7 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 var (

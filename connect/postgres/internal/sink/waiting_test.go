@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 func on(table string, m message) message {

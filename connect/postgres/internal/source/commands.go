@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/postgres/internal/source/signal"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 // responsesMax bounds the responses that are kept to recognize repeated requests.

@@ -19,9 +19,9 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/base/suite"
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/suite"
+	"odradek/internal/testing/testserver"
 )
 
 // hangTimeout ends a test that waits for something that never happens.

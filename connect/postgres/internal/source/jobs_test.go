@@ -10,7 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/internal/base/wait"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 )
 
 func (h *harness) halts(err error, cause string) {

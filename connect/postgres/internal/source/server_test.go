@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
 	"odradek/netio/certs"
 )
 

@@ -14,7 +14,7 @@ import (
 	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/connect/postgres/internal/source/signal"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // client simulates a consumer that adopts each assignment it receives. Responses may be lost.

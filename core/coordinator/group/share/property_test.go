@@ -10,7 +10,7 @@ import (
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // Under random commands and failed writes, a compacted log replays to the live state, no state is

@@ -12,8 +12,8 @@ import (
 
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/kafka"
-	"odradek/internal/base/suite"
-	_ "odradek/internal/base/suite/fixedseed"
+	"odradek/internal/testing/suite"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // TestInvariants checks the group from its clients' side, under lost responses, failed writes,

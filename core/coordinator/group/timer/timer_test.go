@@ -8,7 +8,7 @@ import (
 
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // TestQueueMatchesModel compares the queue with a plain slice of deadlines.

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/segment"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"

@@ -9,7 +9,7 @@ import (
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
-	"odradek/internal/base/textsum"
+	"odradek/internal/storage/textsum"
 )
 
 // Kafka's checkpoint format has no field for a checksum, so the clean shutdown marker holds the

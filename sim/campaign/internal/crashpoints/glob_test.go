@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // A glob matches the same names as path.Match.

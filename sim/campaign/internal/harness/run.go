@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/simobjects"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/history"

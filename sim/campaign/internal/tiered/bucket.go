@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/remote"
-	"odradek/internal/simobjects"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim/campaign/internal/shape"
 )
 

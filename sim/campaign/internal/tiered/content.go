@@ -9,7 +9,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 )

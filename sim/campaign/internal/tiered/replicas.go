@@ -14,7 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"

@@ -10,8 +10,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/admin/restore"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/clients"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/history"

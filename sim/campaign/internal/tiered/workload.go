@@ -3,7 +3,7 @@ package tiered
 import (
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/remote"
+	"odradek/internal/tiered/remote"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/chance"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 	"odradek/sim/testbed"
 	"odradek/streams/streamstest"
 )

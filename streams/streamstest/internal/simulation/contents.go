@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/store"
 )

@@ -1,8 +1,8 @@
 package simulation
 
 import (
-	"odradek/internal/gateway"
-	"odradek/internal/manifest"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/topics"

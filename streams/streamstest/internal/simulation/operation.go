@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/manifest"
+	"odradek/internal/client/manifest"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 )

@@ -3,7 +3,7 @@ package simulation
 import (
 	"fmt"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"

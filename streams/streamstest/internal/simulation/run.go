@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/gateway"
+	"odradek/internal/client/gateway"
 	"odradek/sim/chance"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/graph"

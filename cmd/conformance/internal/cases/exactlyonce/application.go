@@ -19,7 +19,7 @@ import (
 
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/java"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 )
 
 //go:embed WordCount.java

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/conformance/internal/server"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 	"odradek/jepsen/live"
 )
 

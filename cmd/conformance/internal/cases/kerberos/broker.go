@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/conformance/internal/realm"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 	"odradek/netio/certs"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
-	"odradek/internal/base/loopback"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/process"
 )
 
 // instance is an `odradek registry` process. It keeps its address across restarts.

@@ -18,7 +18,7 @@ import (
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
-	"odradek/internal/base/loopback"
+	"odradek/internal/testing/loopback"
 )
 
 // securedBroker is a broker configured by `odradek security try`, with a listener for each security

@@ -19,8 +19,8 @@ import (
 	"odradek/cmd/conformance/internal/command"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/wait"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/procfs"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/procfs"
 	"odradek/jepsen/live"
 )
 

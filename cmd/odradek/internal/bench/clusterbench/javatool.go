@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/process"
+	"odradek/internal/testing/process"
 )
 
 // The classes behind kafka-producer-perf-test, kafka-consumer-perf-test and kafka-e2e-latency.

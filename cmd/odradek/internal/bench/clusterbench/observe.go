@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/procfs"
 	"odradek/internal/base/units"
+	"odradek/internal/testing/procfs"
 	"odradek/jepsen/live"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net"
 
 	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 const (

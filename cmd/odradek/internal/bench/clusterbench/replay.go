@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/procfs"
 	"odradek/internal/base/units"
+	"odradek/internal/testing/procfs"
 )
 
 // The sources from which bench replay reads, in the order of measurement.

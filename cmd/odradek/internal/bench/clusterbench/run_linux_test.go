@@ -15,7 +15,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/serve"
-	"odradek/internal/base/suite"
+	"odradek/internal/testing/suite"
 )
 
 // TestMain lets the benchmarks run the test binary as their nodes.

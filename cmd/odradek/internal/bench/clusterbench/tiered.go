@@ -22,10 +22,10 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/awsauth"
-	"odradek/internal/base/rawconn"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/rawconn"
+	"odradek/internal/security/awsauth"
 )
 
 const (

@@ -22,9 +22,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/base/wait"
-	"odradek/internal/objectstore"
-	"odradek/internal/remote"
-	"odradek/internal/testserver"
+	"odradek/internal/testing/testserver"
+	"odradek/internal/tiered/objectstore"
+	"odradek/internal/tiered/remote"
 )
 
 const (

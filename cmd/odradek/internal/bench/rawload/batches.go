@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 // BatchBytesMax is the default max.message.bytes.

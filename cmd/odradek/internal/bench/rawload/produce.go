@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 // produceVersion is the first flexible Produce version. It identifies topics by name.

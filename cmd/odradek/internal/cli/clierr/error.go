@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // ErrInterrupted means that a signal stopped the command before it finished.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // Format returns the message of an error, followed by a hint line if there is a known remedy.

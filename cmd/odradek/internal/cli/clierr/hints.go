@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/env"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // hints maps error codes to remedies.

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin/impact"
 )
 
 // Change is an operation that may need confirmation.

@@ -16,7 +16,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/rawconn"
+	"odradek/internal/client/rawconn"
 )
 
 // ErrSASLRequired is the cause of the error that Diagnose returns if the listener requires SASL and

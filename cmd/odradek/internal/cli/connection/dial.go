@@ -11,8 +11,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/config"
-	"odradek/internal/base/rawconn"
-	"odradek/internal/kerberos/initiator"
+	"odradek/internal/client/rawconn"
+	"odradek/internal/security/kerberos/initiator"
 )
 
 // Dialer is the type of Connector.Dial.

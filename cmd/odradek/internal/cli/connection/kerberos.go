@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
-	"odradek/internal/clientconfig"
-	"odradek/internal/kerberos/initiator"
+	"odradek/internal/client/clientconfig"
+	"odradek/internal/security/kerberos/initiator"
 )
 
 // renewDelay is how long a command runs before it starts to renew its tickets in the background.

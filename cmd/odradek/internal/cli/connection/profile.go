@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/profiles/store"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/clientconfig"
+	"odradek/internal/client/clientconfig"
 )
 
 // The properties for settings that Kafka's clients lack.

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/metadata/config"
-	"odradek/internal/clientconfig"
+	"odradek/internal/client/clientconfig"
 )
 
 // Draft holds the flags that describe a new profile.

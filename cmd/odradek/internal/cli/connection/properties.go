@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/clientconfig"
+	"odradek/internal/client/clientconfig"
 )
 
 // librdkafkaNames maps librdkafka's property names to those of the Java client.

@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin/outage"
+	"odradek/internal/admin/outage"
 )
 
 const (

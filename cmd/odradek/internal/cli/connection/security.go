@@ -12,8 +12,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
-	"odradek/internal/clientconfig"
-	"odradek/internal/kerberos/initiator"
+	"odradek/internal/client/clientconfig"
+	"odradek/internal/security/kerberos/initiator"
 	"odradek/netio/certs"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/core/metadata/config"
-	"odradek/internal/connectapi"
+	"odradek/internal/client/connectapi"
 	"odradek/netio/certs"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin/impact"
 )
 
 // annotation marks a command that has a Guard.

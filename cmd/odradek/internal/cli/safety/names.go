@@ -2,7 +2,7 @@ package safety
 
 import (
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin/authz"
 )
 
 // ForceNames adds --force to a command that calls CheckNames.

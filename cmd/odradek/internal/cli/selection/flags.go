@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // TopicFlag adds the repeatable --topic flag, whose values ParseTopicFlags parses.

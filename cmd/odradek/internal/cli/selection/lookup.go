@@ -12,7 +12,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // firstAttemptTimeout is the time after which a metadata request is sent to another broker.

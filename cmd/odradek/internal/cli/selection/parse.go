@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

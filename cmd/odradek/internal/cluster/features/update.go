@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 const updateOutputHelp = "\n\nPiped output is tab-separated: feature, previous level, new level."

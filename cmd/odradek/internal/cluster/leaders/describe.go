@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 func describeCommand(k *connection.Connector) *cobra.Command {

@@ -18,7 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

@@ -16,7 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 const changeOutputHelp = "\n\nPiped output is tab-separated: the resulting voters, the failures " +

@@ -19,8 +19,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/settings"
-	"odradek/internal/app/admin/impact"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin/impact"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 )
 

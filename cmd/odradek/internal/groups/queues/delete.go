@@ -11,9 +11,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin/impact"
-	"odradek/internal/app/admin/lag"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin/impact"
+	"odradek/internal/admin/lag"
+	"odradek/internal/admin/queue"
 )
 
 func deleteCommand(k *connection.Connector) *cobra.Command {

@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 )
 

@@ -1,3 +1,3 @@
-// Package queues implements `odradek queues`, on top of internal/app/admin/queue and
-// internal/app/admin/worker.
+// Package queues implements `odradek queues`, on top of internal/admin/queue and
+// cmd/odradek/internal/groups/queues/worker.
 package queues

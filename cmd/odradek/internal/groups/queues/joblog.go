@@ -12,8 +12,8 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin/queue"
-	"odradek/internal/app/admin/worker"
+	"odradek/cmd/odradek/internal/groups/queues/worker"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 )
 

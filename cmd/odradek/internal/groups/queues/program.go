@@ -22,7 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin/worker"
+	"odradek/cmd/odradek/internal/groups/queues/worker"
 )
 
 const (

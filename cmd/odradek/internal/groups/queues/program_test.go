@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/app/admin/worker"
+	"odradek/cmd/odradek/internal/groups/queues/worker"
 )
 
 func TestEnvironment(t *testing.T) {

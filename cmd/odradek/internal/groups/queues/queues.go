@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/position"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin"
+	"odradek/internal/admin/queue"
 )
 
 // Command returns `odradek queues`.

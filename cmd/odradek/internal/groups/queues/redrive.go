@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )

@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
 

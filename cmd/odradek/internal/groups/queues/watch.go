@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/internal/app/admin/queue"
+	"odradek/internal/admin/queue"
 	"odradek/internal/base/wait"
 )
 

@@ -21,8 +21,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/groups/queues/worker"
 	"odradek/cmd/odradek/internal/records/decode"
-	"odradek/internal/app/admin/worker"
 	"odradek/internal/base/wait"
 )
 

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/admin/streamsapp"
+	"odradek/internal/admin/streamsapp"
 	"odradek/internal/base/units"
 )
 

@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin/impact"
-	"odradek/internal/app/admin/streamsapp"
+	"odradek/internal/admin/impact"
+	"odradek/internal/admin/streamsapp"
 	"odradek/internal/base/units"
 )
 

@@ -13,8 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/truncation"
 	"odradek/internal/base/units"
+	"odradek/internal/client/truncation"
 )
 
 // idleWait is the poll timeout, after which skipGaps checks the unfinished partitions.

@@ -13,7 +13,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/base/units"
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"

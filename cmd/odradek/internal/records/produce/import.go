@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/admin/recordjson"
 )
 
 // importer implements --json.

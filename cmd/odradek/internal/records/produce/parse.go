@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/settings"
-	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/admin/recordjson"
 )
 
 // lineParser converts input lines to records.

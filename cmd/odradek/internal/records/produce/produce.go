@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/cmd/odradek/internal/records/toolflags"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/schemas/schemafile"
-	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/schema"
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"

@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/coordinator/txn/record"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 func listCommand(k *connection.Connector) *cobra.Command {

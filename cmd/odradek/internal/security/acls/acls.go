@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek acls`.

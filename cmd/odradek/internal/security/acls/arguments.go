@@ -9,7 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/acl"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // aclUse is the argument synopsis shared by allow, deny, remove and check.

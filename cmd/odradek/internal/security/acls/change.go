@@ -17,8 +17,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 )
 
 const unlisted = "The effect is unknown, because you lack DESCRIBE on the cluster."

@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 	"odradek/internal/base/units"
 )
 

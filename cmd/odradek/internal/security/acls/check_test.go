@@ -10,7 +10,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/acl"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // brokerUpTo is a broker that supports metadata.version up to this level.

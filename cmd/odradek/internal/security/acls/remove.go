@@ -16,8 +16,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/acl"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 )
 
 type removal struct {

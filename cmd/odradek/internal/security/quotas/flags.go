@@ -7,7 +7,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/quota"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // defaultEntity is the command-line name of the default user, client ID or IP address.

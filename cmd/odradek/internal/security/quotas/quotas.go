@@ -19,8 +19,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/quota"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 )
 
 // Command returns `odradek quotas`.

@@ -17,8 +17,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 )
 
 type addition struct {

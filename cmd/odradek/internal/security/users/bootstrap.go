@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/record"
 	"odradek/core/sasl"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/logdir"
+	"odradek/internal/admin"
+	"odradek/internal/storage/logdir"
 )
 
 // firstUsers returns the bootstrap credentials in a log directory that no node has used yet.
@@ -23,7 +23,7 @@ func firstUsers(directory string) ([]*record.UserScramCredentialRecord, error) {
 			Hint: "start the node and omit --data; if no user can authenticate, add a temporary PLAINTEXT " +
 				"listener on 127.0.0.1"}
 	}
-	return logdir.InitialUsers(directory)
+	return logdir.InitialUsers(directory, broker.ParseFirstUsers)
 }
 
 // AddFirstUser adds a user to the bootstrap credentials in a log directory.

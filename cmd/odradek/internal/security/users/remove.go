@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 )
 
 func removeCommand(k *connection.Connector) *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/serve"
-	"odradek/internal/app/admin/migration"
+	"odradek/cmd/odradek/internal/serve/migrate/migration"
 	"odradek/internal/base/units"
 )
 

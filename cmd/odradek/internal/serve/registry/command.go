@@ -14,8 +14,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/core/env"
-	"odradek/internal/app/saslcheck"
-	"odradek/internal/logging"
+	"odradek/internal/security/saslcheck"
+	"odradek/internal/telemetry/logging"
 )
 
 const (

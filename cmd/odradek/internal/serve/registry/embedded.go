@@ -13,9 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/serve/ownnode"
 	"odradek/core/metadata/config"
-	server "odradek/internal/app/registry"
-	"odradek/internal/app/saslcheck"
-	"odradek/internal/registry"
+	"odradek/internal/schema/registry"
+	"odradek/internal/security/saslcheck"
 )
 
 // Embedded is the registry of a command that runs brokers. Without --registry, its methods do
@@ -23,7 +22,7 @@ import (
 type Embedded struct {
 	options *options
 	flags   *pflag.FlagSet
-	server  *server.Server
+	server  *server
 	node    *ownnode.Starting
 	closing sync.Once
 }

@@ -12,13 +12,12 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/serve/httpflags"
 	"odradek/cmd/odradek/internal/serve/ownnode"
-	server "odradek/internal/app/registry"
-	"odradek/internal/app/registry/auth"
-	"odradek/internal/gateway"
-	"odradek/internal/gateway/franz"
-	"odradek/internal/registry"
-	"odradek/internal/registry/instance"
-	"odradek/internal/registry/state"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
+	"odradek/internal/schema/registry"
+	"odradek/internal/schema/registry/auth"
+	"odradek/internal/schema/registry/instance"
+	"odradek/internal/schema/registry/state"
 )
 
 const addressDefault = "127.0.0.1:8081"
@@ -50,7 +49,7 @@ func newOptions(flags *pflag.FlagSet, addressFlag, p string) *options {
 }
 
 // listen validates the flags, reads the files that they name, and binds the address.
-func (o *options) listen() (_ *server.Server, err error) {
+func (o *options) listen() (_ *server, err error) {
 	if o.store.Compatibility, err = state.ParseLevel(o.level); err != nil {
 		return nil, clierr.Usagef("--%scompatibility: %v", o.Prefix, err)
 	}
@@ -68,7 +67,7 @@ func (o *options) listen() (_ *server.Server, err error) {
 	if err := o.Load(); err != nil {
 		return nil, err
 	}
-	s, err := server.Listen(server.Config{Address: o.Address, TLS: o.TLS,
+	s, err := newServer(serverConfig{Address: o.Address, TLS: o.TLS,
 		AllowedHosts: o.AllowedHosts, FlagPrefix: o.Prefix,
 		AllowUnauthenticated: o.allowUnauthenticated, AllowPlainHTTP: o.allowPlainHTTP})
 	return s, o.explain(err)
@@ -99,10 +98,10 @@ func (o *options) explain(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, server.ErrUnauthenticated):
+	case errors.Is(err, errUnauthenticated):
 		return o.Explain(err, "listen on 127.0.0.1, use a SASL listener of the cluster so that it can "+
 			"verify clients, or pass --"+o.Prefix+"allow-unauthenticated")
-	case errors.Is(err, server.ErrPlainHTTP):
+	case errors.Is(err, errPlainHTTP):
 		return o.Explain(err, o.HTTPSHint())
 	}
 	return o.Explain(err, "")

@@ -13,9 +13,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/console/access"
 	"odradek/cmd/odradek/internal/serve/httpflags"
-	"odradek/internal/app/console/access"
-	"odradek/internal/logging"
+	"odradek/internal/telemetry/logging"
 )
 
 // diagnoseTimeout limits the check of the connection flags against a broker.

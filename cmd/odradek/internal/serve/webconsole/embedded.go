@@ -10,12 +10,12 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	webserver "odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/console/access"
+	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/serve/httpflags"
 	"odradek/cmd/odradek/internal/serve/ownnode"
 	"odradek/core/metadata/config"
-	webserver "odradek/internal/app/console"
-	"odradek/internal/app/console/access"
-	"odradek/internal/app/console/registry"
 	"odradek/internal/schema/client"
 )
 

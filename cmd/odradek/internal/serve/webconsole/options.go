@@ -10,11 +10,11 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	webserver "odradek/cmd/odradek/internal/console"
+	"odradek/cmd/odradek/internal/console/access"
+	"odradek/cmd/odradek/internal/console/proxy"
+	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/serve/httpflags"
-	webserver "odradek/internal/app/console"
-	"odradek/internal/app/console/access"
-	"odradek/internal/app/console/proxy"
-	"odradek/internal/app/console/registry"
 )
 
 // options holds the flags that all commands with a console share.

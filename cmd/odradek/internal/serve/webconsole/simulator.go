@@ -3,7 +3,7 @@ package webconsole
 import (
 	"os"
 
-	"odradek/internal/app/console/simulator"
+	"odradek/cmd/odradek/internal/console/simulator"
 	"odradek/sim/campaign"
 )
 

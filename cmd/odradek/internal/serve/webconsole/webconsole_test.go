@@ -13,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/app/console/registry"
+	"odradek/cmd/odradek/internal/console/registry"
 )
 
 func TestInvalidFlags(t *testing.T) {

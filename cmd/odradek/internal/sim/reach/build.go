@@ -13,13 +13,13 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/base/branchcount"
+	"odradek/internal/testing/branchcount"
 )
 
 const (
 	module          = "odradek"
 	runnerPackage   = module + "/cmd/odradek/internal/sim/reach/runner"
-	countersPackage = module + "/internal/base/branchcount"
+	countersPackage = module + "/internal/testing/branchcount"
 )
 
 // Source is the code to measure.

@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/internaltopic"
+	"odradek/internal/admin"
+	"odradek/internal/admin/internaltopic"
 )
 
 // coordinatorRecord decodes a record of a coordinator's topic. It returns nil for any other record

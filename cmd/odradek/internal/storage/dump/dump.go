@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/kafka"
-	"odradek/internal/base/logholes"
 	"odradek/internal/base/units"
+	"odradek/internal/storage/logholes"
 )
 
 // Command returns `odradek dump-log`.

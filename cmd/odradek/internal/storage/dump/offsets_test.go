@@ -9,7 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin/internaltopic"
+	"odradek/internal/admin/internaltopic"
 )
 
 // recordCase is a record with its expected text form and, optionally, its JSON value.

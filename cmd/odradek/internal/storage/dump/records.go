@@ -10,8 +10,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/app/admin/internaltopic"
-	"odradek/internal/app/admin/recordjson"
+	"odradek/internal/admin/internaltopic"
+	"odradek/internal/admin/recordjson"
 	"odradek/internal/base/units"
 )
 

@@ -13,8 +13,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/base/logholes"
 	"odradek/internal/base/units"
+	"odradek/internal/storage/logholes"
 )
 
 // batchBytesMax limits the allocation for one batch. It is well above the default request size

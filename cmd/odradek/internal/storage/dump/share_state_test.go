@@ -7,7 +7,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin/internaltopic"
+	"odradek/internal/admin/internaltopic"
 )
 
 func TestDecodeShareState(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

@@ -16,7 +16,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/app/admin/restore"
+	"odradek/internal/tiered/restore"
 )
 
 func claimCommand(o *opener) *cobra.Command {

@@ -14,9 +14,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/tiered"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/tiered"
 )
 
 func describeCommand(o *opener) *cobra.Command {

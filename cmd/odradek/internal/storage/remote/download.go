@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/admin/tiered"
 	"odradek/internal/base/units"
+	"odradek/internal/tiered"
 )
 
 func downloadCommand(o *opener) *cobra.Command {

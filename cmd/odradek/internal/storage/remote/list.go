@@ -11,9 +11,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/task"
-	"odradek/internal/app/admin/tiered"
 	"odradek/internal/base/units"
-	"odradek/internal/remote"
+	"odradek/internal/tiered"
+	"odradek/internal/tiered/remote"
 )
 
 func listCommand(o *opener) *cobra.Command {

@@ -18,9 +18,9 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/app/admin"
-	"odradek/internal/objectstore"
-	"odradek/internal/remote"
+	"odradek/internal/admin"
+	"odradek/internal/tiered/objectstore"
+	"odradek/internal/tiered/remote"
 )
 
 // opener holds the flags that select a cluster and a store.

@@ -16,10 +16,10 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/tiered"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
-	"odradek/internal/remote"
+	"odradek/internal/tiered"
+	"odradek/internal/tiered/remote"
 )
 
 // purge is one run of `odradek remote purge`.

@@ -18,10 +18,10 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/authz"
-	"odradek/internal/app/admin/restore"
+	"odradek/internal/admin"
+	"odradek/internal/admin/authz"
 	"odradek/internal/base/units"
+	"odradek/internal/tiered/restore"
 )
 
 // keyVariable also sets the broker's encryption key.

@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/admin/tiered"
-	"odradek/internal/remote"
+	"odradek/internal/tiered"
+	"odradek/internal/tiered/remote"
 )
 
 // addIDFlag adds --id to a command whose argument is a topic.

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/core/metadata/config"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 const (

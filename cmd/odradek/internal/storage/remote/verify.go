@@ -14,10 +14,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/tiered"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
-	"odradek/internal/remote"
+	"odradek/internal/tiered"
+	"odradek/internal/tiered/remote"
 )
 
 func verifyCommand(o *opener) *cobra.Command {

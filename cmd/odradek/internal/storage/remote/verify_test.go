@@ -7,8 +7,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin/tiered"
-	"odradek/internal/remote"
+	"odradek/internal/tiered"
+	"odradek/internal/tiered/remote"
 )
 
 func TestRemedyKeepsLocalRecords(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/settings"
-	"odradek/internal/app/admin"
-	"odradek/internal/app/admin/impact"
+	"odradek/internal/admin"
+	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
 

@@ -14,7 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 // Command returns `odradek configs`.

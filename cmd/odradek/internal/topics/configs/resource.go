@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 )
 
 const resourceHelp = `RESOURCE is one of:

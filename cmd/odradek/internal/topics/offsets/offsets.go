@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/core/kafka"
-	"odradek/internal/app/admin"
+	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "odradek/internal/base/suite/fixedseed"
+	_ "odradek/internal/testing/suite/fixedseed"
 )
 
 // Every version of a tree stays balanced and equal to a Go map with the same updates.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"os"
 
+	"odradek/cmd/internal/explore"
 	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/cmd/odradek/internal/sim/reach"
-	"odradek/internal/app/explore"
-	"odradek/internal/base/branchcount"
+	"odradek/internal/testing/branchcount"
 	"odradek/sim/campaign"
 )
 

@@ -1,0 +1,43 @@
+package console
+
+import (
+	"crypto/tls"
+	"net/netip"
+
+	"odradek/cmd/odradek/internal/console/proxy"
+	"odradek/cmd/odradek/internal/console/registry"
+	"odradek/cmd/odradek/internal/console/simulator"
+	"odradek/internal/client/connectapi"
+)
+
+// Config configures a Server. Only Address is required.
+type Config struct {
+	// Address is the host:port to listen on. Port 0 selects a free port.
+	Address string
+	// TLS enables HTTPS.
+	TLS *tls.Config
+	// AllowedHosts are the host names to serve, in addition to IP addresses, localhost and the host
+	// of Address.
+	AllowedHosts []string
+	// PublicURL is the address at which a reverse proxy serves the console.
+	PublicURL proxy.PublicURL
+	// TrustedProxies may report the client's address in X-Forwarded-For.
+	TrustedProxies []netip.Prefix
+	// FlagPrefix is prepended to the names of flags in messages.
+	FlagPrefix string
+	// AllowUnauthenticated permits a non-loopback address although users do not sign in.
+	AllowUnauthenticated bool
+	// AllowPlainHTTP permits sign-in without TLS on a non-loopback address.
+	AllowPlainHTTP bool
+	// ReadOnly rejects all changes, whatever the ACLs allow.
+	ReadOnly bool
+	// Connect is a Kafka Connect worker, or nil.
+	Connect *connectapi.Client
+	// Registry is a schema registry, or nil.
+	Registry *registry.Config
+	// Simulator configures the simulator section. Its Enabled field is ignored; see EnableSimulator.
+	Simulator simulator.Options
+	// EnableSimulator overrides the default, which enables the simulator only for an unsecured
+	// cluster.
+	EnableSimulator *bool
+}

@@ -1,0 +1,102 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strconv"
+	"sync"
+
+	"odradek/cmd/odradek/internal/console/registry"
+	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
+)
+
+// schemaEncoding is the encoding of an input that is JSON to be encoded with a schema.
+const schemaEncoding = "schema"
+
+// schemaChoice selects the schema of a key or value. Empty fields select the topic's subject, its
+// latest version and the first message.
+type schemaChoice struct{ Subject, Version, Message string }
+
+// suggestSchemas selects the schema encoding for each part that has a subject, because consumers of
+// such a topic fail on plain text. It adds a warning if that is unknown.
+func (b *browser) suggestSchemas(r *web.Request, d *draft) {
+	connection, err := registry.Connect(r, b.registry)
+	if d.Warning = err; connection == nil || err != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), r.Timeout()/4)
+	defer cancel()
+	var lookups sync.WaitGroup
+	var failures [2]error
+	for i, in := range []*input{&d.Key, &d.Value} {
+		lookups.Go(func() {
+			_, err := connection.ByVersion(ctx, serde.Subject(r.Name("topic"), in == &d.Key),
+				schema.Latest)
+			if err == nil {
+				in.Encoding = schemaEncoding
+			} else if !errors.Is(err, schema.ErrNotFound) {
+				failures[i] = err
+			}
+		})
+	}
+	lookups.Wait()
+	d.Warning = registry.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
+}
+
+// encodeSchemas returns d with each input that has the schema encoding replaced by its bytes.
+func (b *browser) encodeSchemas(r *web.Request, d draft) (draft, error) {
+	for _, part := range []struct {
+		name, header string
+		in           *input
+	}{{"key", serde.KeyHeader, &d.Key}, {"value", serde.ValueHeader, &d.Value}} {
+		switch {
+		case part.in.Encoding != schemaEncoding:
+		case part.name == "key" && part.in.Text == "":
+			*part.in = input{Encoding: "null"}
+		case slices.ContainsFunc(d.Headers, func(h input) bool { return h.Name == part.header }):
+			return d, web.Invalid("Remove the header %s: consumers would use it instead of the "+
+				"selected schema.", part.header)
+		default:
+			data, err := b.encodeSchema(r, part.name, *part.in)
+			if err != nil {
+				return d, err
+			}
+			*part.in = input{Text: hex.EncodeToString(data), Encoding: "hex"}
+		}
+	}
+	return d, nil
+}
+
+func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, error) {
+	connection, err := registry.Connect(r, b.registry)
+	if err != nil {
+		return nil, err
+	} else if connection == nil {
+		return nil, web.Invalid("Cannot encode the %s: %v.", part, errNoRegistry)
+	}
+	version := schema.Latest
+	if text := in.Schema.Version; text != "" && text != "latest" {
+		if version, err = strconv.Atoi(text); err != nil || version < 1 {
+			return nil, web.Invalid("Invalid version %.40q: expected a number from 1, or latest.", text)
+		}
+	}
+	subject := cmp.Or(in.Schema.Subject, serde.Subject(r.Name("topic"), part == "key"))
+	op := "encode the " + part + " with subject " + strconv.Quote(subject)
+	// The session's cache could have an earlier latest version, or the ID of a replaced registry.
+	entry, err := serde.New(connection, serde.Options{}).ByVersion(r.Context(), subject, version)
+	if err != nil {
+		return nil, registry.Wrap(op, err)
+	}
+	connection.ClearCache() // so that the new record is shown with the same schema
+	message, err := entry.Schema.Message(in.Schema.Message)
+	if err != nil {
+		return nil, registry.Wrap(op, err)
+	}
+	data, err := entry.Encode(nil, message, []byte(web.CleanJSON(in.Text)))
+	return data, registry.Wrap(op, err)
+}

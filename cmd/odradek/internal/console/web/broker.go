@@ -1,0 +1,13 @@
+package web
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/admin"
+)
+
+// AnyBroker returns a responding broker for requests that any broker can serve, such as Metadata.
+// Request.Client might send them to a hung broker.
+func (r *Request) AnyBroker() (kmsg.Requestor, error) {
+	return State[admin.BrokerPicker](r.Session).Pick(r.Context(), r.Client())
+}

@@ -1,0 +1,77 @@
+package admin
+
+import (
+	"fmt"
+
+	"odradek/internal/storage/dirstate"
+)
+
+// condition maps a flag that a broker reports (dirstate.Conditions) to a Problem. The problem's
+// summary is "broker N" followed by text.
+type condition struct {
+	flag dirstate.Conditions
+	kind ProblemKind
+	text string
+}
+
+var (
+	failingConditions = []condition{
+		{dirstate.OutOfDescriptors, OutOfDescriptors, "is out of file descriptors"},
+		{dirstate.HistoryConflict, HistoryConflict, "rejects a node with another metadata history; " +
+			"look for unmounted disks"},
+		{dirstate.RecoveringMetadata, RecoveringMetadata, "is recovering corrupt metadata"},
+	}
+	warningConditions = []condition{
+		{dirstate.CorruptReplicas, CorruptReplicas, "has corrupt replicas that are not repaired yet"},
+		{dirstate.UnverifiedReplacements, CorruptReplicas, "keeps replicas until it can verify the " +
+			"leader's logs"},
+		{dirstate.StrayLogs, StrayLogs, "has set logs aside in *-stray directories"},
+		// This is no problem, so that an outage of the store does not stop a rolling restart.
+		{dirstate.RemoteStorageFailing, RemoteStorageFailing, "cannot upload or read some records " +
+			"in remote storage; its log has the cause and the remedy"},
+	}
+)
+
+// Warnings returns the conditions that need attention, but leave the cluster healthy.
+func (h *Health) Warnings() (all []Problem) {
+	for _, id := range h.BrokerIDs() {
+		all = append(all, h.Brokers[id].matching(id, warningConditions)...)
+	}
+	return all
+}
+
+func (b *BrokerHealth) matching(id int32, conditions []condition) (all []Problem) {
+	for _, c := range conditions {
+		if b.conditions&c.flag != 0 {
+			all = append(all, brokerProblem(c.kind, id, c.text))
+		}
+	}
+	return all
+}
+
+// reportedProblems returns the faults that an Odradek broker reports in DescribeLogDirs, except
+// failed log directories.
+func (b *BrokerHealth) reportedProblems(id int32) (all []Problem) {
+	for _, e := range b.impaired {
+		switch {
+		case e.Name == dirstate.Node:
+			all = append(all, brokerProblem(DiskStalled, id, "cannot apply metadata"))
+		case e.State&dirstate.Full != 0 && b.conditions&dirstate.OutOfInodes != 0:
+			all = append(all, brokerProblem(OutOfInodes, id, "has no free inodes for "+e.Name))
+		case e.State&dirstate.Full != 0:
+			all = append(all, fullDisk(id, ": "+e.Name))
+		default:
+			all = append(all, brokerProblem(DiskStalled, id, "has a stalled disk: "+e.Name))
+		}
+	}
+	return append(all, b.matching(id, failingConditions)...)
+}
+
+func brokerProblem(kind ProblemKind, id int32, text string) Problem {
+	return Problem{Summary: fmt.Sprintf("broker %d %s", id, text), Kind: kind, Node: id}
+}
+
+func fullDisk(id int32, detail string) Problem {
+	return Problem{Summary: fmt.Sprintf("the disk of broker %d is full%s", id, detail), Kind: DiskFull,
+		Node: id}
+}

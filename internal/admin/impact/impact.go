@@ -1,0 +1,69 @@
+package impact
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"odradek/internal/admin"
+)
+
+// measureTimeout limits each measurement of a preview.
+const measureTimeout = 5 * time.Second
+
+// linesMax is the number of groups or partitions that a preview lists.
+const linesMax = 20
+
+// Impact describes a change. It is empty if the change is harmless.
+type Impact struct {
+	// Effects say what is destroyed. Each completes "this will".
+	Effects []string
+	// Objections say why the change is almost certainly a mistake.
+	Objections []string
+}
+
+// Add appends the impact of another part of the change.
+func (i *Impact) Add(other Impact) {
+	i.Effects = append(i.Effects, other.Effects...)
+	for _, objection := range other.Objections {
+		i.object(objection)
+	}
+}
+
+func (i *Impact) effect(format string, args ...any) {
+	i.Effects = append(i.Effects, fmt.Sprintf(format, args...))
+}
+
+// object adds an objection, unless it is empty or repeated.
+func (i *Impact) object(objection string) {
+	if objection != "" && !slices.Contains(i.Objections, objection) {
+		i.Objections = append(i.Objections, objection)
+	}
+}
+
+// Internal objects to those of the topics that are internal.
+func Internal(topics ...string) (i Impact) {
+	for _, topic := range topics {
+		i.object(admin.InternalTopic(topic))
+	}
+	return i
+}
+
+type unattendedKey struct{}
+
+// Unattended returns the context for a change that is applied without a prompt. Since no decision
+// depends on its preview, a Snapshot checks nothing, and groups are read only if there are few.
+func Unattended(ctx context.Context) context.Context {
+	return context.WithValue(ctx, unattendedKey{}, true)
+}
+
+func isUnattended(ctx context.Context) bool { return ctx.Value(unattendedKey{}) != nil }
+
+// limit returns the context of a measurement, which leaves most of the caller's time unused.
+func limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, min(measureTimeout, time.Until(deadline)/3))
+	}
+	return context.WithTimeout(ctx, measureTimeout)
+}

@@ -1,0 +1,190 @@
+package streamsapp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
+	"odradek/internal/client/manifest"
+)
+
+// ErrUnknown means that the cluster has no trace of a streams application with the given ID.
+var ErrUnknown = errors.New("unknown streams application")
+
+// App is a snapshot of an application.
+type App struct {
+	ID      string
+	Members int
+	// Manifest is the latest revision. If Recorded is false, it is inferred from the offsets.
+	Manifest *manifest.Manifest
+	Recorded bool
+
+	admin   *kadm.Client
+	gateway *franz.Gateway
+	log     manifest.Log
+	topics  []gateway.Topic  // all topics of the cluster, sorted
+	offsets []gateway.Offset // all committed offsets of the group, sorted
+	// unrecorded lists the topics that are named like internal ones, but that Manifest lacks. foreign
+	// holds those among them that are also named like another group's.
+	unrecorded []string
+	foreign    map[string]bool
+}
+
+// List returns the IDs of the applications that have a manifest.
+func List(ctx context.Context, client *kgo.Client) (ids []string, err error) {
+	topics, err := kadm.NewClient(client).ListTopics(ctx)
+	for _, name := range topics.Names() {
+		if id, ok := strings.CutSuffix(name, manifest.LogTopic("")); ok && id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids, err
+}
+
+// Open reads an application. It connects with the options of client. The caller closes the App.
+func Open(ctx context.Context, client *kgo.Client, id string) (*App, error) {
+	g, err := franz.New(ctx, slog.New(slog.DiscardHandler), client.Opts()...)
+	if err != nil {
+		return nil, err
+	}
+	a := &App{ID: id, admin: kadm.NewClient(client), gateway: g, foreign: map[string]bool{},
+		log: manifest.Log{Gateway: g, Application: id, Writer: "admin"}}
+	if err := a.load(ctx); err != nil {
+		g.Close()
+		return nil, err
+	}
+	return a, nil
+}
+
+// Close closes the App's connections.
+func (a *App) Close() { a.gateway.Close() }
+
+func (a *App) load(ctx context.Context) (err error) {
+	if a.topics, err = a.gateway.ListTopics(); err != nil {
+		return err
+	}
+	if t := a.topic(manifest.LogTopic(a.ID)); t.Partitions > 0 {
+		if err := a.log.Refresh(t.ID); err != nil {
+			return err
+		}
+	}
+	if a.Members, err = a.gateway.CountMembers(a.ID); err != nil {
+		return err
+	}
+	committed, err := a.admin.FetchOffsets(ctx, a.ID)
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return fmt.Errorf("fetch the offsets of group %s: %w", a.ID, err)
+	}
+	for _, o := range committed.Sorted() {
+		if o.Err != nil {
+			return fmt.Errorf("fetch the offset of %s-%d: %w", o.Topic, o.Partition, o.Err)
+		}
+		p := gateway.TopicPartition{Topic: o.Topic, Partition: o.Partition}
+		a.offsets = append(a.offsets,
+			gateway.Offset{TopicPartition: p, Offset: o.At, Metadata: o.Metadata})
+	}
+	if a.Manifest, a.Recorded = a.log.Latest, a.log.Latest != nil; !a.Recorded {
+		a.inferManifest()
+		if slices.ContainsFunc(a.offsets, isSkipped) && !slices.ContainsFunc(a.offsets, isOurs) {
+			return nil // a reset has completed, so the topics that it kept are not internal
+		}
+	}
+	if err := a.findUnrecorded(ctx); err != nil {
+		return err
+	}
+	return a.checkKnown()
+}
+
+func (a *App) inferManifest() {
+	a.Manifest = manifest.Adopt(a.ID, a.topics, a.offsets)
+	t := &a.Manifest.Topology
+	for _, o := range a.offsets {
+		if !a.isState(o.Topic) {
+			t.Inputs = slices.Compact(append(t.Inputs, o.Topic))
+		}
+		if isSkipped(o) {
+			t.Outputs = slices.Compact(append(t.Outputs, o.Topic))
+		}
+	}
+}
+
+func isOurs(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
+
+// findUnrecorded looks for internal topics that an application without a manifest has left behind.
+func (a *App) findUnrecorded(ctx context.Context) error {
+	for _, t := range a.topics {
+		if manifest.IsInternal(a.ID, t.Name) && !a.isState(t.Name) && !a.isUsers(t.Name) &&
+			!a.Manifest.IsDiscarded(t.ID) && !strings.HasSuffix(t.Name, manifest.LogTopic("")) {
+			a.unrecorded = append(a.unrecorded, t.Name)
+		}
+	}
+	if len(a.unrecorded) == 0 {
+		return nil
+	}
+	groups, err := a.admin.ListGroups(ctx)
+	if err != nil {
+		return fmt.Errorf("list groups: %w", err)
+	}
+	others := groups.Groups()
+	for _, t := range a.topics {
+		if id, ok := strings.CutSuffix(t.Name, manifest.LogTopic("")); ok {
+			others = append(others, id)
+		}
+	}
+	for _, topic := range a.unrecorded {
+		a.foreign[topic] = slices.ContainsFunc(others,
+			func(id string) bool { return id != a.ID && manifest.IsInternal(id, topic) })
+	}
+	return nil
+}
+
+func (a *App) isState(topic string) bool {
+	_, ok := a.Manifest.Topology.State(topic)
+	return ok
+}
+
+// isUsers reports whether a topic is or was an input, or is an output or a global table. Such a
+// topic may well be named like an internal one.
+func (a *App) isUsers(topic string) bool {
+	t := &a.Manifest.Topology
+	_, bound := a.Manifest.Binding(topic)
+	return bound && !a.isState(topic) ||
+		slices.Contains(slices.Concat(t.Inputs, t.Outputs, t.Globals), topic)
+}
+
+// checkKnown rejects a misspelled ID, and the group of any other kind of client.
+func (a *App) checkKnown() error {
+	owned := func(topic string) bool { return !a.foreign[topic] }
+	switch {
+	case a.log.ID != manifest.ID{}, slices.ContainsFunc(a.offsets, isOurs):
+		return nil
+	case len(a.offsets) > 0:
+		return fmt.Errorf("%w %q: it has no manifest, and another client has committed the offsets of "+
+			"its group", ErrUnknown, a.ID)
+	case slices.ContainsFunc(a.unrecorded, owned):
+		return nil
+	}
+	return fmt.Errorf("%w %q", ErrUnknown, a.ID)
+}
+
+// topic describes a topic, which has 0 partitions if it does not exist.
+func (a *App) topic(name string) gateway.Topic {
+	if i := slices.IndexFunc(a.topics, func(t gateway.Topic) bool { return t.Name == name }); i >= 0 {
+		return a.topics[i]
+	}
+	return gateway.Topic{Name: name}
+}
+
+func (a *App) offsetsOf(topic string) []gateway.Offset {
+	return slices.DeleteFunc(slices.Clone(a.offsets),
+		func(o gateway.Offset) bool { return o.Topic != topic })
+}

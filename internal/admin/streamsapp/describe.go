@@ -1,0 +1,113 @@
+package streamsapp
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
+)
+
+// Part is a topic or a pattern of an application.
+type Part struct {
+	Role       string
+	Name       string // in the application's code, for a store or a repartition topic
+	Topic      string
+	Partitions int32  // 0 for a pattern or a missing topic
+	Lag        int64  // in offsets, or -1 if no task reads the topic
+	Format     string // of a store or a repartition topic
+	// Problem is a difference between the topic and the manifest.
+	Problem string
+}
+
+// Parts describes the application's topics.
+func (a *App) Parts() (parts []Part, err error) {
+	t := &a.Manifest.Topology
+	add := func(role string, topics ...string) {
+		for _, topic := range topics {
+			parts = append(parts, Part{Role: role, Topic: topic})
+		}
+	}
+	add("input", t.Inputs...)
+	add("pattern", t.Patterns...)
+	add("match", a.matches()...)
+	add("global table", t.Globals...)
+	for _, s := range t.States {
+		p := Part{Role: "repartition", Name: s.Name, Topic: s.Topic, Format: s.Format.String()}
+		if s.IsStore() {
+			p.Role = "store"
+		}
+		parts = append(parts, p)
+	}
+	add("output", t.Outputs...)
+	for _, topic := range a.unrecorded {
+		if !a.foreign[topic] {
+			add("unused", topic)
+		}
+	}
+	for i := range parts {
+		if err := a.inspect(&parts[i]); err != nil {
+			return nil, err
+		}
+	}
+	return parts, nil
+}
+
+// matches returns the topics that the application has read through its patterns.
+func (a *App) matches() (topics []string) {
+	t := &a.Manifest.Topology
+	for _, o := range a.offsets {
+		matches := func(pattern string) bool {
+			match, err := manifest.CompilePattern(a.ID, pattern)
+			return err == nil && match(o.Topic)
+		}
+		if !slices.Contains(topics, o.Topic) && slices.ContainsFunc(t.Patterns, matches) {
+			topics = append(topics, o.Topic)
+		}
+	}
+	return topics
+}
+
+func (a *App) inspect(p *Part) (err error) {
+	if p.Lag = -1; p.Role == "pattern" {
+		return nil
+	}
+	t := a.topic(p.Topic)
+	b, _ := a.Manifest.Binding(p.Topic)
+	p.Partitions = t.Partitions
+	bound := b.ID != manifest.ID{} && (p.Role == "input" || p.Name != "")
+	switch {
+	case t.Partitions == 0:
+		p.Problem = "the topic does not exist"
+	case bound && b.ID != t.ID:
+		p.Problem = "the topic was deleted and created again"
+	case bound && p.Role != "store" && b.Partitions != t.Partitions:
+		p.Problem = fmt.Sprintf("the topic had %d partitions", b.Partitions)
+	}
+	if p.Role == "input" || p.Role == "match" || p.Role == "repartition" {
+		err = a.measureLag(p, t)
+	}
+	return err
+}
+
+func (a *App) measureLag(p *Part, t gateway.Topic) error {
+	positions, err := a.gateway.ListOffsets(gateway.LogStartOffset, t.All())
+	if err != nil {
+		return err
+	}
+	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, t.All())
+	if err != nil {
+		return err
+	}
+	p.Lag = 0
+	for i, partition := range t.All() {
+		position, known := a.Manifest.Start(partition, t.ID)
+		if j, found := slices.BinarySearchFunc(a.offsets, partition, gateway.Offset.Compare); found {
+			position = a.offsets[j].Offset
+		} else if !known && p.Problem == "" {
+			p.Problem = "committed offsets have expired or were deleted"
+		}
+		p.Lag += max(ends[i]-max(positions[i], position), 0)
+	}
+	return nil
+}

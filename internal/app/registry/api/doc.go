@@ -1,8 +1,0 @@
-// Package api serves Confluent's REST API over package internal/registry.
-//
-// Invariants:
-//   - Every failure is a JSON object with an error code and a message.
-//   - With authentication, no response contains or describes a schema that its user may not read.
-//
-// Read routes.go first, then handler.go. See docs/schemas.md.
-package api

@@ -1,0 +1,44 @@
+package franz
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/client/gateway"
+	"odradek/node/nodetest"
+)
+
+func TestPinnedTopicSurvivesStaleMetadataOnly(t *testing.T) {
+	t.Parallel()
+	cluster := nodetest.Start(t, nodetest.Topic("events", 1))
+	g := open(t.Context(), t, cluster.Addrs(), kgo.ConsiderMissingTopicDeletedAfter(time.Hour))
+	topics, err := g.DescribeTopics([]string{events.Topic})
+	check(t, err)
+	r, err := g.NewReader(gateway.ReaderConfig{TopicID: func(string) [16]byte { return topics[0].ID }})
+	check(t, err)
+	t.Cleanup(r.Close)
+	check(t, writeOne(newProducer(t, g, "")))
+
+	for _, stale := range []kmsg.MetadataResponseTopic{
+		{ErrorCode: kerr.UnknownTopicOrPartition.Code},
+		{TopicID: [16]byte{1}, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 1}}},
+	} {
+		r.Assign(events, 0)
+		c := r.(*reader).cursors[events]
+		if c.applyMetadata(&stale, g.deletedAfter); c.fetchable() || !c.deniedBy(&stale) {
+			t.Errorf("the cursor accepted %+v", stale)
+		}
+		r.(*reader).confirmDeleted([]kmsg.MetadataResponseBroker{{NodeID: 1}},
+			[]string{events.Topic}, map[string][]*cursor{events.Topic: {c}})
+		_, err = next(r)
+		check(t, err)
+	}
+
+	check(t, g.DeleteTopics([][16]byte{topics[0].ID}))
+	_, err = next(r)
+	wantError(t, "read the deleted topic", err, gateway.ErrUnknownTopic)
+}

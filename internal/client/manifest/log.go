@@ -1,0 +1,108 @@
+package manifest
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/internal/client/gateway"
+)
+
+const (
+	// tailRecords is how many records Refresh reads first. The latest revision is nearly always among
+	// them.
+	tailRecords = 16
+	// writeTimeout bounds Append.
+	writeTimeout = 10 * time.Second
+)
+
+// ErrFormat means that the manifest cannot be read.
+const ErrFormat gateway.PermanentError = "unreadable manifest"
+
+// Log reads and appends the revisions in partition 0 of an application's LogTopic.
+//
+// Appending is a compare-and-swap without a lock. A writer reads up to the end of the log, and
+// writes that offset into its manifest as the revision. If another writer was faster, the record
+// lands at a later offset, and all readers ignore it. Each record has a unique key, so that
+// compaction keeps them all.
+type Log struct {
+	Gateway     gateway.Gateway
+	Application string
+	Writer      string // distinguishes concurrent writers
+
+	// ID is the log's topic, and Latest the last revision that was read from it, or nil.
+	ID     ID
+	Latest *Manifest
+	end    int64 // the offset up to which the log has been read
+}
+
+func (l *Log) partition() gateway.TopicPartition {
+	return gateway.TopicPartition{Topic: LogTopic(l.Application)}
+}
+
+// Refresh reads the revisions that were appended since the last call. The argument id is the
+// topic's current ID. The result may be stale if a deposed leader responds, but never goes back.
+func (l *Log) Refresh(id ID) error {
+	if id != l.ID {
+		l.ID, l.Latest, l.end = id, nil, 0
+	}
+	ends, err := l.Gateway.ListOffsets(gateway.HighWatermark, []gateway.TopicPartition{l.partition()})
+	if err != nil || ends[0] <= l.end {
+		return err
+	}
+	starts, err := l.Gateway.ListOffsets(gateway.LogStartOffset,
+		[]gateway.TopicPartition{l.partition()})
+	if err != nil {
+		return err
+	}
+	from, end := max(starts[0], l.end), ends[0]
+	tail := max(from, end-tailRecords)
+	latest, err := l.read(tail, end)
+	if latest == nil && err == nil {
+		latest, err = l.read(from, tail)
+	}
+	if err != nil {
+		return err
+	} else if latest != nil && latest.FormatVersion > formatVersion {
+		return fmt.Errorf("%w: topic %q has format %d, and this version reads up to %d; upgrade it",
+			ErrFormat, l.partition().Topic, latest.FormatVersion, formatVersion)
+	} else if latest != nil {
+		l.Latest = latest
+	}
+	l.end = end
+	return nil
+}
+
+// read returns the last revision in the range [from, end), or nil.
+func (l *Log) read(from, end int64) (latest *Manifest, err error) {
+	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: from, End: end}}
+	err = Scan(l.Gateway, ranges, func(r gateway.Record) bool {
+		if m := decode(r.Value); m != nil && m.Revision == r.Offset {
+			latest = m
+		}
+		return true
+	})
+	return latest, err
+}
+
+// Append tries to make m the successor of Latest, and reports whether it has succeeded. If it has
+// not, it refreshes the log. After an error, the manifest may have been appended.
+func (l *Log) Append(m *Manifest) (won bool, err error) {
+	producer, err := l.Gateway.NewProducer(gateway.ProducerConfig{Timeout: writeTimeout})
+	if err != nil {
+		return false, err
+	}
+	defer producer.Close()
+	now, next := l.Gateway.Now(), *m
+	next.Revision, next.Time = l.end, now.UnixMilli()
+	producer.Send(l.partition(), gateway.Record{Timestamp: next.Time, Value: next.encode(),
+		Key: fmt.Appendf(nil, "%d %s %d", next.Revision, l.Writer, now.UnixNano())})
+	result := producer.Commit(gateway.Generation{}, nil)
+	if result.Err != nil {
+		return false, fmt.Errorf("write to topic %q: %w", l.partition().Topic, result.Err)
+	}
+	if won = result.Ends[0].Offset == next.Revision+1; won {
+		l.Latest, l.end = &next, next.Revision+1
+		return true, nil
+	}
+	return false, l.Refresh(l.ID)
+}

@@ -1,0 +1,105 @@
+package instance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/internal/base/wait"
+	"odradek/internal/client/gateway"
+)
+
+const (
+	replicationFactorDefault = 3
+	// batchBytesMax is the most that Kafka's clients write and read by default.
+	batchBytesMax = 1_000_000
+)
+
+// describeTopics returns the two topics. It creates those that are missing.
+func describeTopics(g gateway.Gateway, c Config) ([]gateway.Topic, error) {
+	deadline := g.Now().Add(c.Timeout)
+	for attempt := 0; ; attempt++ {
+		topics, err := g.DescribeTopics(c.topics())
+		if err != nil {
+			return nil, err
+		}
+		var missing []string
+		for _, t := range topics {
+			if t.Partitions > 1 {
+				return nil, fmt.Errorf("topic %q is %w: it has %d partitions; copy its records to a "+
+					"compacted topic with 1 partition, or delete it if it is empty",
+					t.Name, gateway.ErrInvalid, t.Partitions)
+			} else if t.Partitions == 0 {
+				missing = append(missing, t.Name)
+			}
+		}
+		switch {
+		case missing == nil:
+			return topics, nil
+		case attempt == 0:
+			err = createTopics(g, c, missing)
+		case g.Now().After(deadline):
+			err = errors.New("the brokers do not list topic " + missing[0] + " yet")
+		default:
+			err = g.Sleep(wait.Backoff(attempt, c.pollWait()/10, c.pollWait()))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+func createTopics(admin gateway.Admin, c Config, names []string) error {
+	brokers, err := admin.CountBrokers()
+	if err != nil {
+		return err
+	} else if c.ReplicationFactor == 0 && brokers > 1 {
+		c.ReplicationFactor = int16(min(brokers, replicationFactorDefault))
+	}
+	var specs []gateway.TopicSpec
+	for _, name := range names {
+		specs = append(specs, gateway.TopicSpec{Name: name, Partitions: 1,
+			ReplicationFactor: c.ReplicationFactor,
+			Configs:           []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}})
+	}
+	return admin.CreateTopics(specs)
+}
+
+// checkWritable verifies that the topics keep their records and that no other registry writes them.
+// It returns the size limit of a record batch.
+func checkWritable(admin gateway.Admin, c Config) (bytesMax int, err error) {
+	if members, err := admin.CountMembers(c.Group); err != nil {
+		return 0, fmt.Errorf("check that no other registry is running: %w", err)
+	} else if members > 0 {
+		return 0, fmt.Errorf("writing is %w: another schema registry is running, because group %q "+
+			"has members; stop all its instances, or if it uses another topic, give this registry "+
+			"another previous-group", gateway.ErrInvalid, c.Group)
+	}
+	all, err := admin.DescribeConfigs(c.topics())
+	if err != nil {
+		return 0, err
+	}
+	bytesMax = batchBytesMax
+	for i, configs := range all {
+		policy := configValue(configs, "cleanup.policy")
+		if strings.Contains(cmp.Or(policy, "delete"), "delete") {
+			return 0, fmt.Errorf("topic %q is %w: with cleanup.policy=%s, retention deletes schemas; "+
+				"set cleanup.policy=compact", c.topics()[i], gateway.ErrInvalid, policy)
+		}
+		if limit, err := strconv.Atoi(configValue(configs, "max.message.bytes")); err == nil {
+			bytesMax = min(bytesMax, limit)
+		}
+	}
+	return bytesMax, nil
+}
+
+func configValue(configs []gateway.TopicConfig, name string) string {
+	i := slices.IndexFunc(configs, func(c gateway.TopicConfig) bool { return c.Name == name })
+	if i < 0 {
+		return ""
+	}
+	return configs[i].Value
+}

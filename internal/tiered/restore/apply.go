@@ -1,0 +1,159 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/tiered/remote"
+)
+
+// Apply carries out the plan once. A topic's failure sets its Err and does not stop the others. The
+// result includes those errors.
+func (p *Plan) Apply(t *task.Task) error {
+	if !p.HasWork() {
+		return p.Err()
+	}
+	var ids []remote.ID
+	for _, topic := range p.pending() {
+		ids = append(ids, topic.journal.ID)
+	}
+	p.client.progressf("claiming the store")
+	err := p.Claim(t, ids...)
+	if err == nil && p.backup != nil {
+		err = p.prepareCluster(t)
+	}
+	if err != nil {
+		return err
+	}
+	p.eachTopic(t, "creating", p.create)
+	p.commitOffsets(t)
+	if p.backup != nil {
+		err = p.admitClients(t)
+	}
+	p.await(t)
+	return errors.Join(p.Err(), err)
+}
+
+// create claims a topic's directory and creates the topic, unless an earlier attempt has.
+func (p *Plan) create(t *task.Task, topic *Topic) error {
+	if topic.created {
+		return nil
+	}
+	if err := p.writeJournal(t, topic); err != nil {
+		return err
+	}
+	if err := p.claimTopic(t, topic); err != nil {
+		return err
+	}
+	j, producer := &topic.journal, kafka.ProducerID(0)
+	j.LeaderEpoch = 1
+	if p.backup != nil {
+		producer = p.backup.nextProducerID
+	}
+	err := each(t, len(topic.Partitions), func(t *task.Task, i int) error {
+		m, err := p.claimPartition(t, topic, kafka.Partition(i))
+		if err == nil {
+			j.LeaderEpoch, producer = max(j.LeaderEpoch, m.Writer.Epoch+1), max(producer, m.MaxProducerID)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	j.Partitions, j.Offsets = topic.Partitions, clamp(j.Offsets, topic.Partitions)
+	if err := p.writeJournal(t, topic); err != nil {
+		return err
+	}
+	// The margin is for producers that started after the last upload.
+	floor := min(producer, math.MaxInt64/2) + remote.StaleProducerIDs
+	_, err = p.client.createTopic(t, topic.creation(j.LeaderEpoch, floor), false)
+	if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) { // a response may have been lost
+		return wrap(err, "create it")
+	}
+	return p.checkCreated(t, topic)
+}
+
+// claimTopic gives the topic object the new ID, which prevents its purge.
+func (p *Plan) claimTopic(t *task.Task, topic *Topic) error {
+	b, old := p.client.Bucket, topic.directory.Topic
+	for attempt := 1; ; attempt++ {
+		err := b.SwapTopic(t, &remote.Topic{ID: topic.journal.ID, Name: topic.Name,
+			State: remote.Restoring, Generation: p.Generation, Partitions: int32(len(topic.Partitions)),
+			ReplicationFactor: max(topic.replicas, 0), Configs: topic.configs, Retention: old.Retention,
+			Version: old.Version})
+		if !errors.Is(err, env.ErrConflict) || attempt == conflictsMax {
+			return err
+		}
+		switch old, err = b.Topic(t, topic.directory.Prefix); {
+		case errors.Is(err, env.ErrNotExist) || err == nil && old.State == remote.Purging:
+			return errPurging
+		case err != nil:
+			return err
+		case old.ID != topic.directory.Topic.ID || old.Generation > p.Generation ||
+			int(old.Partitions) > len(topic.Partitions):
+			return errors.New("it has changed in the store since it was checked; run the command again")
+		}
+	}
+}
+
+func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partition) (
+	*remote.Manifest, error) {
+	b, id := p.client.Bucket, kafka.TopicPartition{Topic: topic.ID(), Partition: partition}
+	m, err := b.Claim(t, id, p.Generation, p.client.Now())
+	if err == nil && m.Mirror && p.options.AcceptLoss { // its leader needs every segment
+		err = p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
+	} else if err == nil && p.options.AcceptLoss {
+		err = b.Walk(t, m, m.Start, func(remote.Entry) remote.Step { return remote.Enter })
+	}
+	rebuilt := isLost(err) && p.options.AcceptLoss
+	if rebuilt {
+		p.client.progressf("rebuilding the manifest of partition %d of topic %s", partition, topic.Name)
+		from := kafka.TopicPartition{Topic: kafka.TopicID(topic.journal.From), Partition: partition}
+		if err = b.Rebuild(t, from, topic.compacted, p.client.Now()); err == nil {
+			m, err = b.Claim(t, id, p.Generation, p.client.Now())
+		}
+		if err != nil {
+			return nil, wrap(err, "rebuild the manifest of partition %d", partition)
+		}
+	} else if err != nil {
+		return nil, errDamaged(partition, err)
+	}
+	topic.Partitions[partition] = partitionOf(m)
+	topic.Partitions[partition].Rebuilt = rebuilt
+	return m, nil
+}
+
+// checkCreated waits until the metadata shows the topic, and checks its ID.
+func (p *Plan) checkCreated(t *task.Task, topic *Topic) error {
+	return retry(t, func() error {
+		m, err := p.client.metadata(t, topic.Name)
+		if err != nil {
+			return err
+		}
+		found := &m.Topics[0]
+		if found.TopicID == (kafka.TopicID{}) {
+			return wrap(kafka.ErrorCode(found.ErrorCode), "find the created topic")
+		} else if found.TopicID != topic.ID() {
+			return fmt.Errorf("it has the ID %v instead of %v: %w", kafka.TopicID(found.TopicID),
+				topic.ID(), errExists)
+		}
+		topic.created = true
+		return nil
+	})
+}
+
+// clamp limits offsets to the restored end, so that a group does not skip new records.
+func clamp(offsets []offset, partitions []Partition) []offset {
+	offsets = slices.DeleteFunc(offsets, func(o offset) bool {
+		return o.Partition < 0 || int(o.Partition) >= len(partitions)
+	})
+	for i := range offsets {
+		offsets[i].Offset = min(offsets[i].Offset, partitions[offsets[i].Partition].End)
+	}
+	return offsets
+}

@@ -1,0 +1,259 @@
+package restore_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/restore"
+)
+
+// remove deletes the files and directories of the store that match a pattern.
+func (s *site) remove(pattern string) {
+	s.Helper()
+	paths, _ := filepath.Glob(s.path(pattern))
+	if len(paths) == 0 {
+		s.Fatalf("nothing matches %s", pattern)
+	}
+	for _, path := range paths {
+		s.must(os.RemoveAll(path))
+	}
+}
+
+func TestLostTopicObjectOfTheOffsets(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("events", 1)
+	old.createTiered("table", 1, "cleanup.policy=compact")
+	old.produce(old.client, "events", 0, "a", "b")
+	old.produce(old.client, "table", 0, "a=1")
+	old.commit("g", "events", 0, 1)
+	old.awaitUploads("events", "table", offsetsTopic)
+	mirror := remote.TopicPrefix(old.topicID(offsetsTopic))
+	table := remote.TopicPrefix(old.topicID("table"))
+	old.Kill()
+	old.remove(remote.TopicKey(mirror))
+	old.remove(remote.TopicKey(table))
+
+	s := start(t, copyStore(t, old.store))
+	_, err := s.try(t.Context(), restore.Options{})
+	if s.expectText(err, table); strings.Contains(err.Error(), mirror) {
+		t.Errorf("the mirror counts as a topic: %v", err)
+	}
+	s.expectOffsets("g", "events-0:1")
+
+	old.remove(mirror + "*/*.segment")
+	s = start(t, old.store)
+	s.expectRejected(named("events"), "may be in "+mirror, "--accept-loss")
+	plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+	s.expectText(plan.Warnings, "lost or outdated")
+}
+
+func TestLostPartitionDirectory(t *testing.T) {
+	t.Parallel()
+	store, id := lostCluster(t)
+	directory := remote.PartitionPrefix(kafka.TopicPartition{Topic: id})
+	s := start(t, store)
+	s.remove(directory)
+	plan := s.restore(named("events"))
+	s.expectText(plan.Risks, "no records of partition 0", "group g had read it up to offset 2")
+	s.awaitUploads("events")
+	s.deleteTopic("events")
+	plan, err := s.plan(named("events"))
+	s.must(err)
+	s.expectText(plan.Warnings, "no records of partition 0", "EMPTY")
+
+	s.remove(directory) // which the first restore is known to have created
+	s.expectRejected(named("events"), "all objects in "+directory, "--accept-loss")
+	plan = s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+	s.expectText(plan.Risks, "LOSES all its records")
+}
+
+func TestLostBackupOfTheLatestGeneration(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	second := start(t, store)
+	second.restore(restore.Options{})
+	second.awaitUploads("events")
+	second.eventually(func() error { return second.read(remote.BackupKey(2), new(remote.Backup)) })
+	second.Kill()
+
+	s := start(t, store)
+	objections := func(options restore.Options) []string {
+		plan, err := s.plan(options)
+		s.must(err)
+		return plan.Objections
+	}
+	intact := objections(restore.Options{})
+	s.remove(remote.BackupKey(2))
+	s.expectText(objections(restore.Options{}), "backups/2 is missing", "--backup-generation 1")
+	if got := append(intact, objections(restore.Options{BackupGeneration: 1})...); len(got) > 0 {
+		t.Errorf("got %q", got)
+	}
+	s.remove(remote.BackupKey(1))
+	s.expectText(objections(restore.Options{}), "backups/2 is missing", "unprotected")
+}
+
+func TestAdviceForADisabledTopic(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("other", 1)
+	old.createTiered("events", 1, "remote.log.delete.on.disable=true")
+	old.produce(old.client, "events", 0, "a")
+	old.awaitUploads("events")
+	id := old.topicID("events")
+	old.setConfig("events", config.RemoteStorageEnable, "false")
+	old.eventually(func() error {
+		var backup remote.Backup
+		if _ = old.read(remote.BackupKey(1), &backup); len(backup.Topics) == 0 {
+			return os.ErrNotExist
+		}
+		return old.checkState(id, remote.Deleted)
+	})
+	old.Kill()
+
+	s := start(t, old.store)
+	s.expectText(s.restore(restore.Options{}).Warnings, "delete the EMPTY untiered topic",
+		"restore events --id "+id.String())
+	_, err := s.admin.DeleteTopic(t.Context(), "events")
+	s.must(err)
+	s.restore(restore.Options{Topics: []string{"events"}, ID: id})
+	s.expect("events", 0, "0:a")
+}
+
+// awaitBackup waits until a generation's backup lists the mirror and a number of tiered topics.
+func (s *site) awaitBackup(generation int64, topics int) {
+	s.Helper()
+	s.eventually(func() error {
+		var b remote.Backup
+		err := s.read(remote.BackupKey(generation), &b)
+		if err == nil && (len(b.Tiered) != topics || b.Mirror == remote.ID{}) {
+			err = fmt.Errorf("the backup lists %v and the mirror %v", b.Tiered, b.Mirror)
+		}
+		return err
+	})
+}
+
+func TestLostTopicDirectory(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	for _, name := range []string{"a", "b", "purged"} {
+		old.createTiered(name, 1)
+		old.produce(old.client, name, 0, "x")
+	}
+	old.commit("g", "b", 0, 1)
+	old.awaitUploads("a", "b", "purged", offsetsTopic)
+	old.awaitBackup(1, 3)
+	a, purged := remote.TopicPrefix(old.topicID("a")), remote.TopicPrefix(old.deleteTopic("purged"))
+	old.awaitBackup(1, 2)
+	old.Kill()
+	old.remove(a)
+	old.remove(purged)
+
+	s := start(t, old.store)
+	for range 2 { // it fails until the loss is accepted
+		plan, err := s.try(t.Context(), restore.Options{})
+		if s.expectText(err, "restore topic a", a, "--accept-loss"); len(plan.Topics) != 2 {
+			t.Fatalf("%d topics: %v", len(plan.Topics), err)
+		}
+	}
+	s.expect("b", 0, "0:x")
+	s.expectText(s.restore(restore.Options{AcceptLoss: true}).Risks, "topic a is NOT restored")
+	s.remove(remote.TopicPrefix(s.deleteTopic("b")))
+	if plan := s.restore(restore.Options{}); plan.HasWork() {
+		t.Errorf("a finished restore has work: %q", plan.Effects())
+	}
+	s.expectText(s.restore(restore.Options{BackupGeneration: 1}).Warnings, "topic b is not restored")
+}
+
+func TestLostDirectoryOfTheOffsets(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	second := start(t, store)
+	second.restore(restore.Options{})
+	second.commit("g", "events", 0, 3)
+	second.awaitUploads("events", offsetsTopic)
+	second.awaitBackup(2, 1)
+	mirror := remote.TopicPrefix(second.topicID(offsetsTopic))
+	second.Kill()
+	second.remove(mirror)
+
+	s := start(t, store)
+	s.expectRejected(named("events"), mirror, "--accept-loss")
+	s.expectText(s.restore(restore.Options{AcceptLoss: true}).Warnings, "lost or outdated")
+	s.expectOffsets("g", "events-0:2")
+}
+
+func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	second := start(t, store)
+	second.remove(remote.BackupKey(1))
+	plan, err := second.plan(named("events"))
+	second.must(err)
+	second.expectText(plan.Risks, "may be unprotected", "backups/1")
+	second.claim()
+	second.createTiered("other", 1)
+	second.eventually(func() error { return second.read(remote.BackupKey(2), new(remote.Backup)) })
+	_, err = second.plan(restore.Options{BackupGeneration: 1})
+	if second.expectText(err, "backups/1"); strings.Contains(err.Error(), "--backup-generation") {
+		t.Errorf("the cluster's own backup is advised: %v", err)
+	}
+	second.expectRejected(restore.Options{BackupGeneration: 2}, "this cluster's own")
+	second.Kill()
+
+	s := start(t, store)
+	for _, generation := range []int64{0, 2} {
+		plan, err = s.plan(restore.Options{BackupGeneration: generation})
+		s.must(err)
+		s.expectText(plan.Objections, "backups/1 is missing", "unprotected")
+	}
+}
+
+func TestLostPageOrInnerSegment(t *testing.T) {
+	t.Parallel()
+	old := start(t, t.TempDir())
+	old.createTiered("events", 1)
+	for _, value := range []string{"a", "b", "c", "d"} {
+		old.produce(old.client, "events", 0, value)
+		old.awaitUploads("events")
+	}
+	id := kafka.TopicPartition{Topic: old.topicID("events")}
+	old.Kill()
+	var entries []remote.Entry
+	old.must(old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+		m, err := c.Bucket.Manifest(t, id)
+		if err != nil {
+			return err
+		}
+		next := m.Next(m.Writer)
+		entries, next.Entries, next.End, c.Bucket.PageEntries = m.Entries, nil, 0, 2
+		for _, e := range entries {
+			err = errors.Join(err, c.Bucket.Append(t, next, &remote.Upload{Entry: e}))
+		}
+		return errors.Join(err, c.Bucket.Commit(t, next))
+	}))
+	directory := remote.PartitionPrefix(id)
+
+	s := start(t, copyStore(t, old.store))
+	s.remove(directory + entries[1].Name.String())
+	plan, err := s.plan(named("events"))
+	s.must(err)
+	s.expectText(plan.Risks, "LACKS at least the offsets 1 to 1")
+
+	s = start(t, old.store)
+	s.remove(directory + "*.page")
+	s.expectRejected(named("events"), ".page", "--accept-loss")
+	plan = s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+	if s.expectText(plan.Risks, "is rebuilt"); !plan.Topics[0].Partitions[0].Rebuilt {
+		t.Error("the partition is not reported as rebuilt")
+	}
+	s.expect("events", 0, "0:a", "1:b", "2:c", "3:d")
+}

@@ -1,0 +1,115 @@
+package restore
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/internal/base/units"
+	"odradek/internal/tiered/remote"
+)
+
+// The defaults of the lost cluster may have differed from this one's. The code here keeps such a
+// difference from deleting what was just restored.
+
+const (
+	cleanupPolicy, retentionMs, retentionBytes = "cleanup.policy", "retention.ms", "retention.bytes"
+	// expiryDelayMs is more than a running cluster takes to delete an expired segment.
+	expiryDelayMs = 60 * 60 * 1000
+)
+
+// effectiveConfigs returns a topic's settings once the backup's defaults have been restored.
+func (p *Plan) effectiveConfigs(topic *Topic,
+	described []kmsg.CreateTopicsResponseTopicConfig) map[string]string {
+	values := withoutThrottles(topic.configs)
+	for _, c := range described {
+		if c.Value != nil {
+			values[c.Name] = *c.Value
+		}
+	}
+	if p.backup == nil {
+		return values
+	}
+	for _, c := range p.backup.configs {
+		name, _ := strings.CutPrefix(c.Name, "log.")
+		if _, own := topic.configs[name]; !own && c.ResourceType == int8(kmsg.ConfigResourceTypeBroker) {
+			values[name] = c.Value
+		}
+	}
+	return values
+}
+
+// keepRetention overrides the defaults in effective that are below what the topic had, or unknown.
+func (p *Plan) keepRetention(topic *Topic, effective map[string]string) {
+	for _, name := range []string{retentionMs, retentionBytes} {
+		had, stored := topic.directory.Topic.Retention[name]
+		limit, err := strconv.ParseInt(effective[name], 10, 64)
+		if _, own := topic.configs[name]; own || !stored ||
+			err == nil && (limit < 0 || had >= 0 && had <= limit) {
+			continue
+		}
+		value := strconv.FormatInt(had, 10)
+		topic.configs[name], effective[name] = value, value
+		p.warnf("topic %s gets %s=%s, which was the default of its cluster", topic.Name, name, value)
+	}
+}
+
+// checkCleanup keeps the cleanup policy with which the records were uploaded, and reports the
+// records that retention would delete at once.
+func (p *Plan) checkCleanup(topic *Topic, effective map[string]string,
+	manifests []*remote.Manifest) {
+	manifests = slices.DeleteFunc(slices.Clone(manifests),
+		func(m *remote.Manifest) bool { return len(m.Entries) == 0 })
+	policy := effective[cleanupPolicy]
+	if topic.compacted = strings.Contains(policy, "compact"); len(manifests) == 0 {
+		return
+	}
+	compacted := slices.ContainsFunc(manifests, func(m *remote.Manifest) bool { return m.Mirror })
+	if _, own := topic.configs[cleanupPolicy]; !own && compacted != topic.compacted {
+		if policy = "delete"; compacted {
+			policy = "compact"
+		}
+		topic.configs[cleanupPolicy], topic.compacted = policy, compacted
+		p.warnf("topic %s gets %s=%s, which was the default of its cluster", topic.Name, cleanupPolicy,
+			policy)
+	}
+	if policy != "" && !strings.Contains(policy, "delete") {
+		return
+	}
+	if limit, err := strconv.ParseInt(effective[retentionMs], 10, 64); err == nil && limit >= 0 {
+		p.checkAge(topic, manifests, limit)
+	}
+	limit, err := strconv.ParseInt(effective[retentionBytes], 10, 64)
+	if err == nil && limit >= 0 && slices.ContainsFunc(manifests, func(m *remote.Manifest) bool {
+		return m.Total().Bytes-m.Entries[0].Bytes >= limit
+	}) {
+		p.warnf("topic %s exceeds its %s of %v, so its oldest records will be deleted from the store; "+
+			"to keep them, pass -c %[2]s=-1", topic.Name, retentionBytes, units.ByteSize(limit))
+	}
+}
+
+func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int64) {
+	now := p.client.Now()
+	oldest, longerBefore := now, false
+	for _, m := range manifests {
+		first := m.Entries[0].Newest()
+		oldest = min(oldest, first)
+		longerBefore = longerBefore || int64(partitionOf(m).Uploaded-first)-expiryDelayMs > limitMs
+	}
+	if int64(now-oldest) <= limitMs {
+		return
+	}
+	text := fmt.Sprintf("topic %s has records from %v, but its %s is %d, so those before %v will be "+
+		"deleted from the store", topic.Name, units.Timestamp(oldest), retentionMs, limitMs,
+		units.Timestamp(now-kafka.Timestamp(limitMs)))
+	if _, own := topic.configs[retentionMs]; !own && longerBefore {
+		p.Objections = append(p.Objections, text+". That is this cluster's default, and the topic's "+
+			"cluster kept them longer; choose a retention with -c "+retentionMs+"=VALUE")
+	} else {
+		p.Warnings = append(p.Warnings, text+"; to keep them, pass -c "+retentionMs+"=-1")
+	}
+}
