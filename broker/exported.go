@@ -12,6 +12,7 @@ import (
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/transactions"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/wiretag"
 )
 
 // Names of trace events. Simulations use them to time faults.
@@ -31,7 +32,7 @@ const (
 )
 
 // NodeIDTag is the tagged field of DescribeQuorum with which a joining node reserves a node ID.
-const NodeIDTag = cluster.NodeIDTag
+const NodeIDTag = wiretag.NodeID
 
 // OriginProperty is the key in meta.properties that records how the node entered its cluster.
 const OriginProperty = membership.OriginProperty

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/wiretag"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -17,12 +18,8 @@ import (
 // unchanged, because an impaired replica may still serve reads and deletions. A broker that cannot
 // apply metadata at all asks to be fenced, by setting WantFence in its heartbeats.
 
-// diskFullTag is an empty tagged field of BrokerHeartbeat that reports a full disk. Odradek 0.3
-// sends this tag because that release predates dirstate.Report.
-const diskFullTag = 10_000
-
 // ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
-func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(diskFullTag, nil) }
+func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(wiretag.DiskFull, nil) }
 
 // recordDirStates stores the directory states in a heartbeat.
 func (s *Sessions) recordDirStates(q *kmsg.BrokerHeartbeatRequest) {
@@ -32,7 +29,7 @@ func (s *Sessions) recordDirStates(q *kmsg.BrokerHeartbeatRequest) {
 func reportIn(q *kmsg.BrokerHeartbeatRequest) dirstate.Report {
 	report := dirstate.Read(&q.UnknownTags)
 	q.UnknownTags.Each(func(tag uint32, _ []byte) {
-		if tag == diskFullTag && report == nil {
+		if tag == wiretag.DiskFull && report == nil {
 			report.Add(dirstate.AllDirs, dirstate.Full)
 			report.Add(dirstate.MetadataDir, dirstate.Full)
 		}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/wiretag"
 )
 
 // When the last member of the ISR and the ELR restarts uncleanly, no replica is known to have all
@@ -28,11 +29,8 @@ import (
 // last candidate. It is long enough for machines that boot together after a power outage.
 const RecoveryTimeout = time.Minute
 
-// logReportTag is the tagged field of an AlterPartition partition that holds a LogReport.
-const (
-	logReportTag   = 10_000
-	logReportBytes = 4 + 3*8
-)
+// logReportBytes is the size of an encoded LogReport.
+const logReportBytes = 4 + 3*8
 
 // LogReport describes a replica's log for unclean recovery.
 type LogReport struct {
@@ -50,12 +48,12 @@ func (r LogReport) AttachTo(p *kmsg.AlterPartitionRequestTopicPartition) {
 	for _, offset := range []kafka.Offset{r.EpochStart, r.Start, r.End} {
 		value = binary.BigEndian.AppendUint64(value, uint64(offset))
 	}
-	p.UnknownTags.Set(logReportTag, value)
+	p.UnknownTags.Set(wiretag.LogReport, value)
 }
 
 func logReportOf(p *kmsg.AlterPartitionRequestTopicPartition) (r LogReport, found bool) {
 	p.UnknownTags.Each(func(tag uint32, value []byte) {
-		if tag != logReportTag || len(value) < logReportBytes {
+		if tag != wiretag.LogReport || len(value) < logReportBytes {
 			return
 		}
 		offset := func(at int) kafka.Offset { return kafka.Offset(binary.BigEndian.Uint64(value[at:])) }

@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/wiretag"
 )
 
 const (
@@ -18,7 +19,7 @@ const (
 	SoftwareName = "odradek"
 	// SoftwareTag is an empty tagged field that an Odradek node adds to its ApiVersions response if
 	// the request has SoftwareName. It identifies the responder as Odradek.
-	SoftwareTag = 10_000
+	SoftwareTag = wiretag.Software
 )
 
 // Software is the implementation that a peer runs.

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/protocol/wiretag"
 )
 
 // A probe checks that a peer has this node's metadata history. It is a Fetch, without a replica ID,
@@ -21,9 +22,6 @@ import (
 //
 // Only a leader serves records. So that other peers can be checked too, an Odradek node in any role
 // adds its lineage, a summary of its history, to the response.
-
-// lineageTag is the tagged field of a Fetch response that has the lineage.
-const lineageTag = 10_001
 
 // probe compares a peer's history with this node's.
 type probe struct {
@@ -109,7 +107,7 @@ func (p *probe) fetch(t *task.Task, epoch kafka.LeaderEpoch, want image.Provenan
 		Leader: kafka.NoBroker}
 	p.theirs, p.reported = lineage.Of(image.Empty()), false
 	r.UnknownTags.Each(func(tag uint32, value []byte) {
-		if theirs, err := lineage.Decode(value); tag == lineageTag && err == nil {
+		if theirs, err := lineage.Decode(value); tag == wiretag.Lineage && err == nil {
 			p.theirs, p.reported = theirs, true
 		}
 	})
@@ -211,7 +209,7 @@ func (p *probe) compareLineages() error {
 // the fetch timeout.
 func (q *Quorum) completeProbe(response *kmsg.FetchResponse) {
 	if h, ok := q.Machine.(lineageMachine); ok {
-		response.UnknownTags.Set(lineageTag, h.Lineage().Encode())
+		response.UnknownTags.Set(wiretag.Lineage, h.Lineage().Encode())
 	}
 	p := &response.Topics[0].Partitions[0]
 	p.RecordBatches = p.RecordBatches[:min(len(p.RecordBatches), batch.HeaderSize)]

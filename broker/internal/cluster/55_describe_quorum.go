@@ -7,11 +7,8 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/wiretag"
 )
-
-// localViewTag is the tagged field with which a client prevents the forwarding of DescribeQuorum,
-// to learn the voters while there is no leader.
-const localViewTag = 10_002
 
 // DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.
 // Other nodes forward it to the quorum leader. A standalone node reports itself as a caught-up
@@ -23,7 +20,7 @@ const localViewTag = 10_002
 func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 	body *kmsg.DescribeQuorumRequest) kmsg.Response {
 	local := q.Session.ControllerListener
-	body.UnknownTags.Each(func(tag uint32, _ []byte) { local = local || tag == localViewTag })
+	body.UnknownTags.Each(func(tag uint32, _ []byte) { local = local || tag == wiretag.LocalView })
 	if m.Node.Cluster != nil && !local {
 		return m.forwardToQuorumLeader(t, q,
 			func(t *task.Task, first *Manager, q *session.Request) kmsg.Response {

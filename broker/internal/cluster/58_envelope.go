@@ -10,11 +10,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/wiretag"
 )
-
-// metadataTag is a tagged field of the Envelope response, which Apache Kafka ignores. It holds the
-// metadata offset that the forwarding broker must apply before it responds to the client.
-const metadataTag = 10_000
 
 // Envelope (key 58) carries a client's request from a broker to the active controller, which
 // authorizes it with the client's principal. The check is needed because an Apache Kafka broker
@@ -61,7 +58,7 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	}
 	response.ResponseData = frame[4:]
 	if c != nil {
-		response.UnknownTags.Set(metadataTag,
+		response.UnknownTags.Set(wiretag.MetadataOffset,
 			binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
 	}
 	return response

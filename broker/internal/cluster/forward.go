@@ -14,6 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/wiretag"
 )
 
 // A client's request for the active controller is forwarded by shard 0 and executed at most once:
@@ -94,11 +95,11 @@ func (m *Manager) forwardingFailed(caller *kafka.Caller, q kmsg.Request,
 	return controller.ErrorResponse(caller, q, code, &message)
 }
 
-// metadataOffsetIn returns the value of metadataTag, or NoOffset.
+// metadataOffsetIn returns the value of wiretag.MetadataOffset, or NoOffset.
 func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 	upTo := kafka.NoOffset
 	tags.Each(func(tag uint32, value []byte) {
-		if tag == metadataTag && len(value) == 8 {
+		if tag == wiretag.MetadataOffset && len(value) == 8 {
 			upTo = kafka.Offset(binary.BigEndian.Uint64(value))
 		}
 	})
@@ -106,7 +107,7 @@ func metadataOffsetIn(tags *kmsg.Tags) kafka.Offset {
 }
 
 // lastCommittedOffset requests the quorum leader's last committed offset, or returns NoOffset on
-// failure. It is needed because a Kafka controller sends no metadataTag.
+// failure. It is needed because a Kafka controller sends no wiretag.MetadataOffset.
 func (m *Manager) lastCommittedOffset(t *task.Task) kafka.Offset {
 	end, ok := m.committedEnd(t, access.Self())
 	m.World.Trace.Sometimes("a broker catches up after forwarding as to Kafka", ok)

@@ -9,12 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/wiretag"
 )
-
-// NodeIDTag is a tagged field of DescribeQuorum, which Apache Kafka ignores. The request carries
-// the lowest node ID that a joining node found unused, in 4 bytes. The response carries the ID that
-// the leader has reserved, so that concurrently joining nodes get distinct IDs.
-const NodeIDTag = 10_001
 
 const (
 	// reservationTimeout is how long a joining node has to register.
@@ -30,10 +26,10 @@ type reservedID struct {
 	until kafka.Instant
 }
 
-// reserveNodeID serves NodeIDTag, on shard 0.
+// reserveNodeID serves wiretag.NodeID, on shard 0.
 func (m *Manager) reserveNodeID(request, response *kmsg.Tags) {
 	request.Each(func(tag uint32, value []byte) {
-		if tag != NodeIDTag || len(value) != 4 || m.quorum == nil || !m.quorum.Leads() {
+		if tag != wiretag.NodeID || len(value) != 4 || m.quorum == nil || !m.quorum.Leads() {
 			return
 		}
 		now, id := m.World.Loop.Now(), binary.BigEndian.Uint32(value)
@@ -43,7 +39,7 @@ func (m *Manager) reserveNodeID(request, response *kmsg.Tags) {
 		}
 		if id <= math.MaxInt32 && len(m.reservedIDs) < reservationsMax {
 			m.reservedIDs = append(m.reservedIDs, reservedID{id, now.Plus(reservationTimeout)})
-			response.Set(NodeIDTag, binary.BigEndian.AppendUint32(nil, id))
+			response.Set(wiretag.NodeID, binary.BigEndian.AppendUint32(nil, id))
 		}
 	})
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/replication"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/wiretag"
 )
 
 // OffsetForLeaderEpoch (key 23) returns the largest leader epoch at or below the requested one, and
@@ -68,10 +68,10 @@ func epochEnd(p *partitions.Hosted, q kmsg.OffsetForLeaderEpochRequestTopicParti
 	reportExpiredEnd(p, &q.UnknownTags, &result.UnknownTags)
 }
 
-// reportExpiredEnd sets replication.ExpiredEndTag in the response if the request has it.
+// reportExpiredEnd sets wiretag.ExpiredEnd in the response if the request has it.
 func reportExpiredEnd(p *partitions.Hosted, request, response *kmsg.Tags) {
 	request.Each(func(tag uint32, _ []byte) {
-		if tag == replication.ExpiredEndTag {
+		if tag == wiretag.ExpiredEnd {
 			response.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(p.Log.ExpiredEndOffset())))
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/wiretag"
 )
 
 // Compaction can remove tombstones and transaction markers before a follower has fetched them. A
@@ -25,10 +26,6 @@ import (
 // The second rule covers the cases that the first misses: an old disk, a replica that was
 // unassigned for a while, a leader change during catch-up, and a cleaner with stale metadata. Only
 // committed records are compacted, so the rule never discards a log that has all committed records.
-
-// ExpiredEndTag is a private tagged field of a partition in OffsetForLeaderEpoch. It is empty in
-// the request. In the response it is the leader's log.Log.ExpiredEndOffset, an int64.
-const ExpiredEndTag = 10_000
 
 // admit reports whether the next fetched batch may be appended under rule 2 above. If the follower
 // may have missed a tombstone or marker, it starts re-replicating the log.
@@ -57,14 +54,14 @@ func (f *fetched) isAdmitted(b batch.Batch) bool {
 	return !l.LeavesGap(b) || l.IsVerified(epoch)
 }
 
-// leaderExpiredEnd requests the leader's ExpiredEndOffset. If the leader ignores ExpiredEndTag, any
+// leaderExpiredEnd requests the leader's ExpiredEndOffset. If the leader ignores the tag, any
 // of its tombstones or markers may have expired, so the result is math.MaxInt64.
 func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	p.Partition = int32(f.hosted.Partition.Partition)
 	p.CurrentLeaderEpoch, p.LeaderEpoch = int32(f.requested.leaderEpoch),
 		int32(f.requested.leaderEpoch)
-	p.UnknownTags.Set(ExpiredEndTag, nil)
+	p.UnknownTags.Set(wiretag.ExpiredEnd, nil)
 	q := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	q.Version, q.ReplicaID = 4, int32(f.fetcher.manager.Node.NodeID)
 	q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: f.hosted.Topic,
@@ -77,7 +74,7 @@ func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	}
 	end = math.MaxInt64
 	result.Topics[0].Partitions[0].UnknownTags.Each(func(tag uint32, value []byte) {
-		if tag == ExpiredEndTag && len(value) == 8 {
+		if tag == wiretag.ExpiredEnd && len(value) == 8 {
 			end = kafka.Offset(binary.BigEndian.Uint64(value))
 		}
 	})

@@ -11,21 +11,16 @@ import (
 	"odradek/core/sharepartition"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/wiretag"
 )
 
-// liveCountsTag is a private tagged field of DescribeShareGroupOffsets. A request that has it is
-// served from the memory of the partition leader. Each listed partition returns the tag with three
-// big-endian int64s: the records that are acquired, delayed, and waiting for a dead letter. They
-// are 0, and the start offset is -1, if the share partition is not loaded.
-const liveCountsTag = 10002
-
-// AddRoutes intercepts the requests with liveCountsTag. It wraps the route of package groups.
+// AddRoutes intercepts the requests with wiretag.LiveCounts. It wraps the route of package groups.
 func (h *Handler) AddRoutes(routes session.Routes) {
 	stored := routes[wire.KeyDescribeShareGroupOffsets]
 	session.Route(routes, func(t *task.Task, q *session.Request,
 		body *kmsg.DescribeShareGroupOffsetsRequest) kmsg.Response {
 		live := false
-		body.UnknownTags.Each(func(tag uint32, _ []byte) { live = live || tag == liveCountsTag })
+		body.UnknownTags.Each(func(tag uint32, _ []byte) { live = live || tag == wiretag.LiveCounts })
 		if !live || !h.View(h.Image).ShareGroupsEnabled() {
 			return stored(t, q)
 		}
@@ -81,5 +76,5 @@ func (h *Handler) describe(key persister.Key, result *describedPartition) {
 	for _, count := range [...]int64{c.Acquired, c.Delayed, c.Archiving} {
 		value = binary.BigEndian.AppendUint64(value, uint64(count))
 	}
-	result.UnknownTags.Set(liveCountsTag, value)
+	result.UnknownTags.Set(wiretag.LiveCounts, value)
 }

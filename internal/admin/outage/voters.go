@@ -11,16 +11,15 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-)
 
-// localViewTag makes an Odradek broker serve DescribeQuorum itself instead of forwarding it.
-const localViewTag = 10_002
+	"odradek/internal/protocol/wiretag"
+)
 
 // voters returns the voters' controller addresses by node ID, or nothing if they are unknown.
 func (s *survey) voters(ctx context.Context, broker kmsg.Requestor) map[int32]string {
 	configured := s.staticVoters(ctx, broker) // first, because Apache Kafka blocks on the next one
 	request := describeQuorumRequest()
-	request.UnknownTags.Set(localViewTag, []byte{})
+	request.UnknownTags.Set(wiretag.LocalView, []byte{})
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil || len(response.Nodes) == 0 {
 		return configured

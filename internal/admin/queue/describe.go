@@ -13,13 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
+	"odradek/internal/protocol/wiretag"
 )
-
-// liveCountsTag is Odradek's private tagged field in DescribeShareGroupOffsets. A request with this
-// tag queries the partition leader. In the response, each partition's tag holds three big-endian
-// int64s: the numbers of records that are acquired, delayed and waiting for their dead letter to be
-// written.
-const liveCountsTag = 10002
 
 // detailTimeout limits each optional part of a description, so that one unreachable broker does
 // not prevent the rest.
@@ -192,7 +187,7 @@ func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {
 		}
 		for leader, numbers := range byLeader {
 			request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
-			request.UnknownTags.Set(liveCountsTag, []byte{1})
+			request.UnknownTags.Set(wiretag.LiveCounts, []byte{1})
 			request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: q.Name,
 				Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{
 					{Topic: topic, Partitions: numbers}}}}
@@ -213,7 +208,7 @@ func (c *Client) AddLiveCounts(ctx context.Context, q *Queue) (failed error) {
 
 func (c *Counts) decodeTag(tag uint32, value []byte) {
 	counts := []*int64{&c.InFlight, &c.Delayed, &c.Archiving}
-	if tag == liveCountsTag && len(value) >= 8*len(counts) {
+	if tag == wiretag.LiveCounts && len(value) >= 8*len(counts) {
 		for i, count := range counts {
 			*count = int64(binary.BigEndian.Uint64(value[8*i:]))
 		}

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/wiretag"
 )
 
 // Conditions is a set of storage faults of a whole node. It is sent only in DescribeLogDirs
@@ -34,9 +36,6 @@ const (
 	RemoteStorageFailing
 )
 
-// conditionsTag is the tag of the field, whose value is a uvarint.
-const conditionsTag = 10_002
-
 // AddIf adds a condition if it holds.
 func (c *Conditions) AddIf(condition Conditions, holds bool) {
 	if holds {
@@ -47,14 +46,14 @@ func (c *Conditions) AddIf(condition Conditions, holds bool) {
 // Write adds the conditions to the tagged fields of a message, unless there are none.
 func (c Conditions) Write(tags *kmsg.Tags) {
 	if c != 0 {
-		tags.Set(conditionsTag, binary.AppendUvarint(nil, uint64(c)))
+		tags.Set(wiretag.Conditions, binary.AppendUvarint(nil, uint64(c)))
 	}
 }
 
 // ReadConditions returns the conditions in the tagged fields of a message.
 func ReadConditions(tags *kmsg.Tags) (c Conditions) {
 	tags.Each(func(number uint32, field []byte) {
-		if value, _ := binary.Uvarint(field); number == conditionsTag { // 0 if it is malformed
+		if value, _ := binary.Uvarint(field); number == wiretag.Conditions { // 0 if it is malformed
 			c = Conditions(value)
 		}
 	})

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/wiretag"
 )
 
 // State is the set of reasons why a directory is impaired. It is zero for a healthy directory.
@@ -60,12 +62,8 @@ func (r Report) Of(name string) State {
 	return 0
 }
 
-const (
-	// tag is the number of the field. Each entry in it is a state byte, a uvarint length and a name.
-	tag = 10_001
-	// entriesMax bounds a decoded report. It exceeds the number of directories that a node may have.
-	entriesMax = 256
-)
+// entriesMax bounds a decoded report. It exceeds the number of directories that a node may have.
+const entriesMax = 256
 
 // Write adds a report to the tagged fields of a message, unless it is empty.
 func (r Report) Write(tags *kmsg.Tags) {
@@ -75,14 +73,14 @@ func (r Report) Write(tags *kmsg.Tags) {
 		field = append(field, e.Name...)
 	}
 	if field != nil {
-		tags.Set(tag, field)
+		tags.Set(wiretag.DirStates, field)
 	}
 }
 
 // Read returns the report in the tagged fields of a message. It ignores a malformed remainder.
 func Read(tags *kmsg.Tags) (r Report) {
 	tags.Each(func(number uint32, field []byte) {
-		for number == tag && len(field) > 0 && len(r) < entriesMax {
+		for number == wiretag.DirStates && len(field) > 0 && len(r) < entriesMax {
 			length, n := binary.Uvarint(field[1:])
 			if n <= 0 || length > uint64(len(field)-1-n) {
 				return

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/wiretag"
 )
 
 func TestEveryPrefixOfAFieldYieldsAPrefixOfTheReport(t *testing.T) {
@@ -17,7 +19,7 @@ func TestEveryPrefixOfAFieldYieldsAPrefixOfTheReport(t *testing.T) {
 	tags.Each(func(_ uint32, field []byte) {
 		for length := range field {
 			var short kmsg.Tags
-			short.Set(tag, field[:length])
+			short.Set(wiretag.DirStates, field[:length])
 			if got := Read(&short); len(got) == len(want) || !slices.Equal(got, want[:len(got)]) {
 				t.Errorf("%d bytes yield %v", length, got)
 			}

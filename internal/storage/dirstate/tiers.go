@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/wiretag"
 )
 
 // Tiers holds the sizes of a tiered partition in bytes. Its leader adds them to the partition's
@@ -16,23 +18,20 @@ type Tiers struct {
 	Copied int64
 }
 
-// tiersTag is the tag of the field, whose value is a varint for each size.
-const tiersTag = 10_003
-
 // Write adds the sizes to the tagged fields of a partition.
 func (s Tiers) Write(tags *kmsg.Tags) {
 	var field []byte
 	for _, size := range []int64{s.Remote, s.Total, s.Copied} {
 		field = binary.AppendVarint(field, size)
 	}
-	tags.Set(tiersTag, field)
+	tags.Set(wiretag.Tiers, field)
 }
 
 // ReadTiers returns the sizes in the tagged fields of a partition, or nil if they are absent or
 // malformed.
 func ReadTiers(tags *kmsg.Tags) (s *Tiers) {
 	tags.Each(func(number uint32, field []byte) {
-		if number != tiersTag {
+		if number != wiretag.Tiers {
 			return
 		}
 		var read Tiers

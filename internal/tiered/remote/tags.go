@@ -7,15 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/wiretag"
 )
 
-// restoreTag is the private tagged field with which a restore extends three of Kafka's messages.
-// Apache Kafka and earlier releases ignore it.
-const restoreTag = 10_000
-
-func readTag(tags *kmsg.Tags) (value []byte, present bool) {
+func readTag(tags *kmsg.Tags, number uint32) (value []byte, present bool) {
 	tags.Each(func(tag uint32, field []byte) {
-		if tag == restoreTag {
+		if tag == number {
 			value, present = field, true
 		}
 	})
@@ -39,12 +36,13 @@ const StaleProducerIDs = 1 << 24
 // Write adds the field to a topic.
 func (a Adoption) Write(topic *kmsg.CreateTopicsRequestTopic) {
 	value := binary.BigEndian.AppendUint32(a.ID[:], uint32(a.LeaderEpoch))
-	topic.UnknownTags.Set(restoreTag, binary.BigEndian.AppendUint64(value, uint64(a.ProducerIDFloor)))
+	value = binary.BigEndian.AppendUint64(value, uint64(a.ProducerIDFloor))
+	topic.UnknownTags.Set(wiretag.Adoption, value)
 }
 
 // ReadAdoption returns a topic's field. A malformed one is present, and has the zero value.
 func ReadAdoption(topic *kmsg.CreateTopicsRequestTopic) (a Adoption, present bool) {
-	value, present := readTag(&topic.UnknownTags)
+	value, present := readTag(&topic.UnknownTags, wiretag.Adoption)
 	if len(value) != 28 {
 		return a, present
 	}
@@ -55,13 +53,13 @@ func ReadAdoption(topic *kmsg.CreateTopicsRequestTopic) (a Adoption, present boo
 // WriteStoredKeys adds SCRAM's StoredKey and ServerKey to an upsertion, in place of those that its
 // salted password yields. That password must be random, in case the field is ignored.
 func WriteStoredKeys(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion, stored, server []byte) {
-	u.UnknownTags.Set(restoreTag, slices.Concat(stored, server))
+	u.UnknownTags.Set(wiretag.StoredKeys, slices.Concat(stored, server))
 }
 
 // ReadStoredKeys returns the keys of WriteStoredKeys. The caller must check their lengths.
 func ReadStoredKeys(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 	stored, server []byte, present bool) {
-	value, present := readTag(&u.UnknownTags)
+	value, present := readTag(&u.UnknownTags, wiretag.StoredKeys)
 	return slices.Clone(value[:len(value)/2]), slices.Clone(value[len(value)/2:]), present
 }
 
@@ -73,12 +71,12 @@ func WriteWitnesses(tags *kmsg.Tags, ids []ID) {
 	for _, id := range ids {
 		value = append(value, id[:]...)
 	}
-	tags.Set(restoreTag, value)
+	tags.Set(wiretag.Witnesses, value)
 }
 
 // ReadWitnesses returns the IDs of WriteWitnesses.
 func ReadWitnesses(tags *kmsg.Tags) (ids []ID, present bool) {
-	value, present := readTag(tags)
+	value, present := readTag(tags, wiretag.Witnesses)
 	for ; len(value) >= len(ID{}); value = value[len(ID{}):] {
 		ids = append(ids, ID(value))
 	}

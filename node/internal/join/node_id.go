@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/wait"
+	"odradek/internal/protocol/wiretag"
 )
 
 // retryBackoff is the pause while the cluster to join is starting or electing a leader.
@@ -101,7 +101,7 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 	quorum, err = requestQuorum(ctx, client, binary.BigEndian.AppendUint32(nil, uint32(id)))
 	if quorum != nil {
 		quorum.UnknownTags.Each(func(tag uint32, value []byte) {
-			if tag == broker.NodeIDTag && len(value) == 4 {
+			if tag == wiretag.NodeID && len(value) == 4 {
 				id = int32(binary.BigEndian.Uint32(value))
 			}
 		})
@@ -110,14 +110,14 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 }
 
 // requestQuorum sends DescribeQuorum. If reserve is not nil, it is sent in the tagged field
-// broker.NodeIDTag to reserve a node ID. The response is nil if this node is not authorized.
+// wiretag.NodeID to reserve a node ID. The response is nil if this node is not authorized.
 func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
 	*kmsg.DescribeQuorumResponse, error) {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	if reserve != nil {
-		q.UnknownTags.Set(broker.NodeIDTag, reserve)
+		q.UnknownTags.Set(wiretag.NodeID, reserve)
 	}
 	r, err := q.RequestWith(ctx, client)
 	if err == nil && kafka.ErrorCode(r.ErrorCode) == kafka.ErrClusterAuthorizationFailed {

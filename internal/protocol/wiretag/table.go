@@ -1,0 +1,59 @@
+package wiretag
+
+// The tags, in the order of their API keys. Fixed-size integers are big-endian.
+const (
+	// Lineage is in a Fetch response for the metadata log. It summarizes the responder's history.
+	Lineage = 10_001
+
+	// Software is empty, in an ApiVersions response to another node. It identifies the responder as
+	// Odradek.
+	Software = 10_000
+
+	// Adoption is in a topic of a CreateTopics request, and holds a remote.Adoption.
+	Adoption = 10_000
+
+	// ExpiredEnd is in a partition of OffsetForLeaderEpoch. It is empty in the request. In the
+	// response it is the leader's log.Log.ExpiredEndOffset, an int64.
+	ExpiredEnd = 10_000
+
+	// DirStates is in a DescribeLogDirs response and a BrokerHeartbeat request, and holds a
+	// dirstate.Report. Each entry is a state byte, a uvarint length and a name.
+	DirStates = 10_001
+	// Conditions is in a DescribeLogDirs response, and holds dirstate.Conditions as a uvarint.
+	Conditions = 10_002
+	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
+	// dirstate.Tiers.
+	Tiers = 10_003
+
+	// StoredKeys is in an upsertion of an AlterUserScramCredentials request. It holds the StoredKey
+	// and the ServerKey of a restored user.
+	StoredKeys = 10_000
+
+	// NodeID is an int32 in DescribeQuorum. The request has the lowest node ID that a joining node
+	// found unused. The response has the ID that the leader has reserved, so that concurrently
+	// joining nodes get distinct IDs.
+	NodeID = 10_001
+	// LocalView is empty, in a DescribeQuorum request. It prevents forwarding, so that a client can
+	// learn the voters while there is no leader.
+	LocalView = 10_002
+
+	// LogReport is in a partition of an AlterPartition request, and holds a controller.LogReport.
+	LogReport = 10_000
+
+	// MetadataOffset is an int64 in an Envelope response: the offset that the forwarding broker must
+	// apply before it responds to the client.
+	MetadataOffset = 10_000
+
+	// Witnesses is a list of 16-byte IDs in DescribeCluster; see remote.WriteWitnesses.
+	Witnesses = 10_000
+
+	// DiskFull is empty, in a BrokerHeartbeat request. It reports a full disk to and from Odradek
+	// 0.3, which does not know DirStates.
+	DiskFull = 10_000
+
+	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of
+	// the partition leader. Each listed partition returns it with three int64s: the records that are
+	// acquired, delayed, and waiting for a dead letter. They are 0, and the start offset is -1, if
+	// the share partition is not loaded.
+	LiveCounts = 10_002
+)
