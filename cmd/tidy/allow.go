@@ -111,7 +111,7 @@ func (f *file) exempts(x finding) bool {
 	return exempt
 }
 
-// allowed returns the contents of testdata/allowed.golden: the number of exemptions per rule,
+// allowed returns the contents of exemptionsFile: the number of exemptions per rule,
 // followed by each exemption and its reason. It omits line numbers, so that unrelated edits do not
 // change it.
 func (t *tree) allowed() string {

@@ -1,17 +1,18 @@
 // Command tidy is the project's linter. It enforces determinism in the broker logic, the package
 // import order and size limits. It uses only the standard library.
 //
-//	go test ./cmd/tidy            check the repository and all fixtures
 //	go run ./cmd/tidy             print findings as file:line: rule: problem -> fix
 //	go run ./cmd/tidy -rules      list the rules
-//	go test ./cmd/tidy -rewrite   regenerate testdata/*.golden and the fixtures
+//	go run ./cmd/tidy -advice     also list long functions, which are not findings
+//	go run ./cmd/tidy -rewrite    regenerate exemptions.txt
+//	go test ./cmd/tidy -rewrite   regenerate the findings of the fixtures
 //
 // To exempt code from a rule, add this comment on the same line, on the line above, or in the
 // declaration's doc comment:
 //
 //	//tidy:allow <rule> <reason>
 //
-// All exemptions are listed in testdata/allowed.golden, so new ones appear in review. An unused
+// All exemptions are listed in exemptions.txt, so new ones appear in review. An unused
 // exemption is itself a finding.
 //
 // tidy must never modify code, inspect files outside the repository, or pass code that does not

@@ -11,8 +11,10 @@ import (
 
 func main() {
 	list := flag.Bool("rules", false, "list the rules")
+	advice := flag.Bool("advice", false, "also list the functions of more than 70 lines")
+	rewrite := flag.Bool("rewrite", false, "regenerate "+exemptionsFile)
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: go run ./cmd/tidy [-rules]   (anywhere in the repository)")
+		fmt.Fprintln(os.Stderr, "usage: go run ./cmd/tidy [flags]   (anywhere in the repository)")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -32,6 +34,11 @@ func main() {
 		fmt.Fprintln(os.Stderr, "tidy:", err)
 		os.Exit(2)
 	}
+	if *advice {
+		for _, line := range t.longFunctions() {
+			fmt.Println(line)
+		}
+	}
 	found := t.run()
 	for _, f := range found {
 		fmt.Println(f)
@@ -40,6 +47,29 @@ func main() {
 		fmt.Fprintf(os.Stderr, "tidy: %d findings\n", len(found))
 		os.Exit(1)
 	}
+	if err := checkExemptions(filepath.Join(t.root, exemptionsFile), t, *rewrite); err != nil {
+		fmt.Fprintln(os.Stderr, "tidy:", err)
+		os.Exit(1)
+	}
+}
+
+// exemptionsFile lists the repository's exemptions, so that a new one appears in review.
+const exemptionsFile = "cmd/tidy/exemptions.txt"
+
+// checkExemptions compares the exemptions of a tree that has been run with the list at path.
+func checkExemptions(path string, t *tree, rewrite bool) error {
+	if rewrite {
+		return os.WriteFile(path, []byte(t.allowed()), 0o644)
+	}
+	reviewed, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if string(reviewed) != t.allowed() {
+		return fmt.Errorf("the exemptions differ from %s: run `go run ./cmd/tidy -rewrite` "+
+			"and review the diff", path)
+	}
+	return nil
 }
 
 // load reads the repository that contains the working directory.

@@ -10,10 +10,10 @@ import (
 
 // Hard size limits. Split code that exceeds them by role, by API or by type.
 const (
-	functionLinesMax = 70  // a function should fit on one screen
-	fileLinesMax     = 600 // a file should cover one concept
-	testLinesMax     = 1000
-	columnsMax       = 100 // in runes; a tab counts as one
+	screenLines  = 70  // a function should fit on one screen
+	fileLinesMax = 600 // a file should cover one concept
+	testLinesMax = 1000
+	columnsMax   = 100 // in runes; a tab counts as one
 )
 
 func checkSizes(t *tree) {
@@ -39,22 +39,25 @@ func checkSizes(t *tree) {
 					"wrap or shorten the line")
 			}
 		}
-		t.checkFunctions(f)
 	})
 }
 
-func (t *tree) checkFunctions(f *file) {
-	for _, declaration := range f.syntax.Decls {
-		fn, ok := declaration.(*ast.FuncDecl)
-		if !ok {
-			continue
+// longFunctions lists the functions that do not fit on a screen. They are not findings, because a
+// hard limit encourages packing several steps into one line.
+func (t *tree) longFunctions() (advice []string) {
+	t.eachFile(func(_ *pkg, f *file) {
+		for _, declaration := range f.syntax.Decls {
+			fn, ok := declaration.(*ast.FuncDecl)
+			if !ok || f.generated {
+				continue
+			}
+			first := t.line(fn.Pos())
+			if n := t.line(fn.End()) - first + 1; n > screenLines {
+				advice = append(advice, fmt.Sprintf("%s:%d: %s has %d lines", f.name, first, fn.Name.Name, n))
+			}
 		}
-		if n := t.line(fn.End()) - t.line(fn.Pos()) + 1; n > functionLinesMax {
-			t.reportAt(f, fn.Pos(), "function-length",
-				fmt.Sprintf("%s has %d lines, at most %d", fn.Name.Name, n, functionLinesMax),
-				"extract helper functions and keep the control flow in the caller")
-		}
-	}
+	})
+	return advice
 }
 
 // checkDocs requires a doc.go in every package with non-test code, and doc comments on exported

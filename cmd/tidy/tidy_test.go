@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/importer"
 	"go/types"
@@ -14,20 +15,32 @@ import (
 	"odradek/core/assert/golden"
 )
 
-// TestRepository checks that the repository has no findings, and no exemptions beyond the reviewed
-// golden file.
-func TestRepository(t *testing.T) {
-	repo, err := load()
-	if err != nil {
+func TestNewExemptionMustBeListed(t *testing.T) {
+	list := filepath.Join(t.TempDir(), "exemptions.txt")
+	check := func(code string, rewrite bool) error {
+		fixture := newFixture([]source{{"cmd/a/doc.go", "// Package a.\npackage a\n" + code}})
+		fixture.run()
+		return checkExemptions(list, fixture, rewrite)
+	}
+	if err := errors.Join(check("", true), check("", false)); err != nil {
 		t.Fatal(err)
 	}
-	if len(repo.packages) < 5 {
-		t.Fatalf("only %d packages found: the walk is broken", len(repo.packages))
+	if check("//tidy:"+"allow short-name it means hardware\nvar hw int\n", false) == nil {
+		t.Error("an exemption that is not in the list was accepted")
 	}
-	for _, f := range repo.run() {
-		t.Errorf("%s", f)
+}
+
+func TestFunctionLengthIsAdvice(t *testing.T) {
+	fixture := newFixture([]source{{"cmd/a/doc.go", "// Package a.\npackage a\n" +
+		"func long() {" + strings.Repeat("\n", 70) + "}\n" +
+		"func short() {" + strings.Repeat("\n", 69) + "}\n"}})
+	if found := fixture.run(); len(found) > 0 {
+		t.Errorf("got findings: %v", found)
 	}
-	golden.Check(t, filepath.Join("testdata", "allowed.golden"), repo.allowed())
+	want := []string{"cmd/a/doc.go:3: long has 71 lines"}
+	if got := fixture.longFunctions(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 // TestFixtures runs the rules on small trees that violate them. In a fixture, each file follows a

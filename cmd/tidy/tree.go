@@ -15,6 +15,7 @@ import (
 
 // tree holds the parsed Go files of the repository.
 type tree struct {
+	root     string // empty for a fixture
 	fset     *token.FileSet
 	module   string
 	packages []*pkg // in directory order
@@ -66,6 +67,7 @@ var generatedLine = regexp.MustCompile(`(?m)^// Code generated .* DO NOT EDIT\.$
 // ignores (testdata, vendor, node_modules, names that begin with . or _) are ignored here too.
 func readTree(root, module string) (*tree, error) {
 	t := newTree(module)
+	t.root = root
 	return t, t.readDir(root, ".")
 }
 
