@@ -324,7 +324,7 @@ size:
 dist:
 	$(GO) run ./cmd/dist
 
-# Builds and tests the modules of docs/embedding.md and docs/streams.md outside the checkout.
+# Builds and tests the modules of docs/guides/embedding.md and docs/guides/streams.md outside the checkout.
 embedding:
 	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
 

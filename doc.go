@@ -28,6 +28,6 @@
 // # Other packages
 //
 // The other importable packages implement the broker, the simulator and their tests. Their APIs
-// stay compatible between releases, but are not designed for other programs. docs/architecture.md
-// describes them.
+// stay compatible between releases, but are not designed for other programs.
+// docs/internals/architecture.md describes them.
 package odradek

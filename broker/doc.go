@@ -17,5 +17,5 @@
 // message sent there. Shards share read-only data such as metadata images. A shard exposes an image
 // only after opening the partitions that the image assigns to it.
 //
-// Read shard.go, boot.go, dispatch.go and apply_image.go, and see docs/architecture.md.
+// Read shard.go, boot.go, dispatch.go and apply_image.go, and see docs/internals/architecture.md.
 package broker

@@ -12,5 +12,5 @@
 // An error is transient unless it is a [HaltError]. A sink passes a bad record to Task.Reject.
 // [TopicError], Batch.Part and [Task.FailPart] limit a failure to one part of a task.
 //
-// Read plugin.go first, then source.go or sink.go. See docs/connect.md.
+// Read plugin.go first, then source.go or sink.go. See docs/guides/connect.md.
 package connect

@@ -21,6 +21,6 @@
 //
 // The package performs no I/O and reads no clock. The caller supplies random numbers.
 //
-// Read view.go, decisions.go and create_topics.go first. See docs/architecture.md. Sources:
-// KIP-500, KIP-631.
+// Read view.go, decisions.go and create_topics.go first. See docs/internals/architecture.md.
+// Sources: KIP-500, KIP-631.
 package controller

@@ -12,7 +12,7 @@ import (
 
 // A restore from an object store needs three things that Kafka's API lacks, and requests them in
 // tagged fields: a topic with a given ID, SCRAM credentials with given keys, and the IDs that show
-// whether this cluster owns the store. See docs/tiered-storage.md.
+// whether this cluster owns the store. See docs/operate/tiered-storage.md.
 
 const (
 	// restoredEpochMax leaves a restored partition half of all leader epochs.

@@ -6,5 +6,5 @@
 //
 // The tests must never contact a container engine or a Kubernetes cluster.
 //
-// Read cluster_test.go first. See also docs/deployment.md and docs/kubernetes.md.
+// Read cluster_test.go first. See also docs/operate/deployment.md and docs/operate/kubernetes.md.
 package deploy

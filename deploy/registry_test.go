@@ -58,7 +58,7 @@ func TestSecureRegistryAppliesEachUsersACLs(t *testing.T) {
 	registry.awaitPage(client, registry.ready, "503")
 
 	// The manual's commands must be sufficient.
-	_, manual, _ := strings.Cut(readFile(t, "../docs/kubernetes.md"), "## Schema registry")
+	_, manual, _ := strings.Cut(readFile(t, "../docs/operate/kubernetes.md"), "## Schema registry")
 	for line := range strings.Lines(manual) {
 		if _, command, ok := strings.Cut(line, "odradek-0 -- "); ok {
 			c.nodes[0].shell("echo battery-staple | " + strings.TrimSuffix(command, " <password\n"))

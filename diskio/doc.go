@@ -30,7 +30,7 @@
 //
 // On macOS, and with the build tag portable, the files *_portable.go replace these optimizations
 // with POSIX calls. Durability is the same (durability_darwin.go), but a read that misses the page
-// cache blocks its shard. See docs/platforms.md.
+// cache blocks its shard. See docs/start/platforms.md.
 //
 // # Invariants
 //
@@ -41,5 +41,6 @@
 //   - Background zeroing never overwrites a position that was passed to WriteThrough.
 //   - The buffer of an in-flight write is not reused, even if its task is cancelled.
 //
-// Read directory.go first, then disk.go, file.go and through.go. See also docs/storage.md.
+// Read directory.go first, then disk.go, file.go and through.go. See also
+// docs/internals/storage.md.
 package diskio

@@ -14,7 +14,7 @@
 // The Linux backend (*_linux.go) uses epoll and sendfile, with one OS thread per shard. The
 // portable backend (*_portable.go) uses package net. It is selected on macOS and by the build tag
 // portable. A backend provides the types poller, socket, listenSocket and connector; all other code
-// is shared. See docs/platforms.md.
+// is shared. See docs/start/platforms.md.
 //
 // # Memory
 //
@@ -56,5 +56,6 @@
 //   - UnsentBytesMax and BufferedBytesMax are exceeded by at most one read.
 //   - A buffer belongs to exactly one frame, send queue entry or connection.
 //
-// Read shard.go first, then conn.go, receive.go and send.go. See also docs/architecture.md.
+// Read shard.go first, then conn.go, receive.go and send.go. See also
+// docs/internals/architecture.md.
 package netio

@@ -9,5 +9,5 @@
 // from the environment, or change GOMAXPROCS, resource limits, the garbage collector or the default
 // logger.
 //
-// Read node.go first, then run.go. See also docs/embedding.md.
+// Read node.go first, then run.go. See also docs/guides/embedding.md.
 package node

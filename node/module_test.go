@@ -13,14 +13,14 @@ import (
 var externalModule = flag.Bool("external-module", false,
 	"build and test the modules in the manual, which may download dependencies")
 
-// The module in docs/embedding.md has the same go and godebug directives as go.mod. With
+// The module in docs/guides/embedding.md has the same go and godebug directives as go.mod. With
 // -external-module, which `make embedding` passes, it is also built and tested.
 func TestDocumentedModule(t *testing.T) {
-	page := string(must(os.ReadFile("../docs/embedding.md")))
+	page := string(must(os.ReadFile("../docs/guides/embedding.md")))
 	directives := regexp.MustCompile(`(?m)^(go|godebug) .*\n`)
 	for _, line := range directives.FindAllString(string(must(os.ReadFile("../go.mod"))), -1) {
 		if !strings.Contains(page, line) {
-			t.Errorf("docs/embedding.md lacks %q from go.mod", line)
+			t.Errorf("docs/guides/embedding.md lacks %q from go.mod", line)
 		}
 	}
 	if *externalModule {
@@ -33,7 +33,7 @@ func TestDocumentedStreamsModule(t *testing.T) {
 	files := documentedFiles("streams.md")
 	for _, name := range []string{"main.go", "main_test.go"} {
 		if files[name] != string(must(os.ReadFile("../examples/wordcount/"+name))) {
-			t.Errorf("docs/streams.md differs from examples/wordcount/%s", name)
+			t.Errorf("docs/guides/streams.md differs from examples/wordcount/%s", name)
 		}
 	}
 	if *externalModule {
@@ -47,7 +47,7 @@ func TestDocumentedStreamsModule(t *testing.T) {
 func documentedFiles(page string) map[string]string {
 	blocks := regexp.MustCompile("(?s)```\\w*\n// (\\w+\\.\\w+)\n(.*?)```")
 	files := map[string]string{}
-	for _, block := range blocks.FindAllSubmatch(must(os.ReadFile("../docs/"+page)), -1) {
+	for _, block := range blocks.FindAllSubmatch(must(os.ReadFile("../docs/guides/"+page)), -1) {
 		files[string(block[1])] = string(block[2])
 	}
 	return files

@@ -22,5 +22,5 @@
 // A run must depend only on its seed or on a replayed decision list, never on the system clock,
 // goroutine scheduling, map order or floating point.
 //
-// Start with world.go, then node.go and nemesis.go. See docs/simulation.md.
+// Start with world.go, then node.go and nemesis.go. See docs/internals/simulation.md.
 package sim

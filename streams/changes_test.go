@@ -78,8 +78,8 @@ type (
 	}
 )
 
-// TestClassesOfChange covers the table of changes in docs/streams.md. The result is "rolling",
-// "exclusive: ..." or "conflict: ...".
+// TestClassesOfChange covers the table of changes in docs/guides/streams.md. The result is
+// "rolling", "exclusive: ..." or "conflict: ...".
 func TestClassesOfChange(t *testing.T) {
 	const minute = time.Minute
 	text, tumbling := streams.String, streams.TumblingWindows(minute)

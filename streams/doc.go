@@ -10,7 +10,7 @@
 //	err := streams.Run(ctx, t, streams.Config{})
 //
 // Start more processes to scale out. Package streamstest runs a topology in unit tests and in the
-// simulator, and docs/streams.md has a tutorial.
+// simulator, and docs/guides/streams.md has a tutorial.
 //
 // # Steps
 //

@@ -9,5 +9,5 @@
 //
 // A Peer never retries a request, because only the caller knows whether that is safe.
 //
-// Read peer.go, and see docs/architecture.md.
+// Read peer.go, and see docs/internals/architecture.md.
 package peer

@@ -16,5 +16,5 @@
 // committed offset never decreases. A follower applies a leader's responses only once it knows that
 // the leader has the follower's committed records; see conflict.go.
 //
-// Read quorum.go, then effects.go, and see docs/replication.md. Source: KIP-595, KIP-630.
+// Read quorum.go, then effects.go, and see docs/internals/replication.md. Source: KIP-595, KIP-630.
 package quorum

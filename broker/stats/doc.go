@@ -4,5 +4,5 @@
 // Counting never waits, and allocates only on the first use of an API or error code. The package
 // reads no clock and defines no output format.
 //
-// Read requests.go first. docs/metrics.md lists the metrics.
+// Read requests.go first. docs/operate/metrics.md lists the metrics.
 package stats

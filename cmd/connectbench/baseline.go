@@ -17,7 +17,7 @@ type regression struct {
 
 type regressions []regression
 
-// Markdown formats the table of docs/measurements.md.
+// Markdown formats the table of docs/reference/measurements.md.
 func (r regressions) Markdown() string {
 	table := "| Workload | Records per CPU second, relative to the baseline | " +
 		"Records per second, relative |\n|---|---|---|\n"

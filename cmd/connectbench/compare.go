@@ -59,7 +59,7 @@ type comparison struct {
 
 type report []comparison
 
-// Markdown formats the table of docs/measurements.md.
+// Markdown formats the table of docs/reference/measurements.md.
 func (r report) Markdown() string {
 	table := measure.TableHeader("Workload", "Records")
 	for _, c := range r {

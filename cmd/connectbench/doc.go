@@ -7,5 +7,5 @@
 // With --baseline, it compares two versions of odradek instead, and needs SeaweedFS but no Java.
 // It never reports a round whose output differs from the expected output.
 //
-// Read compare.go first. The methodology is described in docs/measurements.md.
+// Read compare.go first. The methodology is described in docs/reference/measurements.md.
 package main

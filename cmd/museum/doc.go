@@ -44,5 +44,5 @@
 //
 // museum must never modify the source tree, except for seeds.txt with --write.
 //
-// Start with planted.go, or with sample.go and evaluate.go. See also docs/simulation.md.
+// Start with planted.go, or with sample.go and evaluate.go. See also docs/internals/simulation.md.
 package main

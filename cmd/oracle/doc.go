@@ -9,6 +9,6 @@
 //
 // The command must never start, stop or configure a broker, or depend on where one is installed.
 //
-// Read main.go first, then package jepsen/oracle; tcp.go is the transport. docs/architecture.md
-// describes the wire protocol.
+// Read main.go first, then package jepsen/oracle; tcp.go is the transport.
+// docs/internals/architecture.md describes the wire protocol.
 package main

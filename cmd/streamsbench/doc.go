@@ -9,5 +9,5 @@
 //
 // It never reports a comparison whose two outputs differ.
 //
-// Read compare.go first. The methodology is described in docs/measurements.md.
+// Read compare.go first. The methodology is described in docs/reference/measurements.md.
 package main

@@ -19,5 +19,5 @@
 // compile. Every rule has a fixture in testdata/rules that violates it. The output depends only on
 // the source tree and is sorted by file and line.
 //
-// Read rules.go first, then order.go. docs/simulation.md explains the determinism rules.
+// Read rules.go first, then order.go. docs/internals/simulation.md explains the determinism rules.
 package main

@@ -13,7 +13,7 @@ import (
 // name also covers its subpackages, unless they are listed separately.
 //
 // This is the architecture. Do not change it to make a build pass: a change here needs a row in
-// docs/design.md.
+// docs/internals/design.md.
 const importOrder = `
 	# The broker.
 	core/assert, core/kafka, internal/base
@@ -330,7 +330,7 @@ func checkModuleImports(t *tree) {
 			switch {
 			case places == nil:
 				t.reportAt(f, spec.Pos(), "module-import", path+" is not a module we depend on",
-					"the standard library, or a row in docs/design.md and a line in moduleOrder")
+					"the standard library, or a row in docs/internals/design.md and a line in moduleOrder")
 			case !slices.ContainsFunc(places, func(place string) bool {
 				return placeMatches(repo, place, p.dir, f.test)
 			}):

@@ -1,3 +1,3 @@
 // Package file has a source that follows log files and a sink that appends lines to a file.
-// See docs/connectors/file.md.
+// See docs/guides/connectors/file.md.
 package file

@@ -5,5 +5,5 @@
 // group has not read. If either log of a partition loses records, that partition stops until an
 // operator changes its offset.
 //
-// Read source.go first, then start.go and checkpoint.go. See docs/connectors/mirror.md.
+// Read source.go first, then start.go and checkpoint.go. See docs/guides/connectors/mirror.md.
 package mirror

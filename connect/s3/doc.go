@@ -13,5 +13,5 @@
 // compares the records with the objects, and either skips them or halts the topic.
 //
 // Read sink.go first, then publish.go, intent.go, survey.go and replay.go. See
-// docs/connectors/s3.md.
+// docs/guides/connectors/s3.md.
 package s3

@@ -2,5 +2,5 @@
 // RunConnector runs a single connector in the foreground. Both keep all their state in topics, on
 // any Kafka-compatible cluster that supports transactions.
 //
-// Read config.go and worker.go first. See docs/connect.md.
+// Read config.go and worker.go first. See docs/guides/connect.md.
 package worker

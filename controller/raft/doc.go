@@ -34,5 +34,5 @@
 // The package never blocks or interprets records, and takes random numbers only from the Random
 // it is given.
 //
-// Read message.go, then node.go, follower.go and leader.go. See docs/replication.md.
+// Read message.go, then node.go, follower.go and leader.go. See docs/internals/replication.md.
 package raft

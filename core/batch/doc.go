@@ -31,7 +31,7 @@
 // and its length field matches its size. Any function that modifies a byte covered by the CRC
 // updates the CRC.
 //
-// Read batch.go first, then record.go and validate.go. See docs/storage.md. Sources: the Kafka
-// protocol guide, KIP-98 (format), KIP-110 (zstd), KIP-467 (per-record errors), KIP-534 (delete
-// horizon).
+// Read batch.go first, then record.go and validate.go. See docs/internals/storage.md. Sources: the
+// Kafka protocol guide, KIP-98 (format), KIP-110 (zstd), KIP-467 (per-record errors), KIP-534
+// (delete horizon).
 package batch

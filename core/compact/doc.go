@@ -31,6 +31,6 @@
 // transaction marker is retained while any batch of its transaction remains. Once none remains, the
 // marker gets a delete horizon, like a tombstone, and is removed when the horizon passes.
 //
-// Read keymap.go first, then thin.go. See docs/storage.md. Sources: Kafka's Cleaner,
+// Read keymap.go first, then thin.go. See docs/internals/storage.md. Sources: Kafka's Cleaner,
 // SkimpyOffsetMap and CleanedTransactionMetadata; KIP-534, KIP-58, KIP-354.
 package compact

@@ -20,5 +20,5 @@
 //   - Written data survives kill -9. After a power loss, any subset of the unsynced writes may
 //     survive, in any order and torn at any point.
 //
-// Read world.go first, then disk.go and network.go. See docs/simulation.md.
+// Read world.go first, then disk.go and network.go. See docs/internals/simulation.md.
 package env

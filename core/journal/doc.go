@@ -111,5 +111,6 @@
 //   - Space is always reserved for those States: Ready rejects data first.
 //   - Releasing files always frees space, whatever the size of the States; see space.go.
 //
-// Read journal.go first, then commit.go, files.go, space.go and replay.go. See docs/storage.md.
+// Read journal.go first, then commit.go, files.go, space.go and replay.go. See
+// docs/internals/storage.md.
 package journal

@@ -24,8 +24,8 @@ import (
 //     journal between a truncation and the next checkpoint. If a batch bypassed the journal before
 //     a truncation, the truncation first syncs the files.
 
-// bypassedBytesMin is the smallest batch that bypasses the journal. docs/measurements.md has the
-// break-even point.
+// bypassedBytesMin is the smallest batch that bypasses the journal. docs/reference/measurements.md
+// has the break-even point.
 const bypassedBytesMin = 256 << 10
 
 // bypass tracks whether a log's large batches may bypass the journal.

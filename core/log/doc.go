@@ -72,5 +72,5 @@
 //	tasklock     mutual exclusion among tasks
 //
 // Read log.go first, then append.go, read.go, checkpoint.go and recover.go. See
-// docs/storage.md.
+// docs/internals/storage.md.
 package log

@@ -1,6 +1,6 @@
 // Package sharepartition tracks the delivery of one partition's records to one share group
 // (KIP-932). It is a pure state machine: the caller supplies the time and the batch headers, and
-// performs the state writes. Read partition.go first; docs/queues.md describes the feature.
+// performs the state writes. Read partition.go first; docs/guides/queues.md describes the feature.
 //
 //	             acquire               accept
 //	Available -------------> Acquired --------> Acknowledged

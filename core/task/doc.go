@@ -14,5 +14,5 @@
 // cancelled task runs only its deferred functions. Tasks run in the order in which they became
 // ready, except that urgent tasks run before ordinary ones.
 //
-// Read loop.go first. See docs/simulation.md.
+// Read loop.go first. See docs/internals/simulation.md.
 package task

@@ -28,5 +28,6 @@
 // response header never has them, because a client sends ApiVersions before it knows which
 // versions the broker supports (KIP-511).
 //
-// Read versions.go first, then header.go and produce_request.go. See docs/architecture.md.
+// Read versions.go first, then header.go and produce_request.go. See
+// docs/internals/architecture.md.
 package wire

@@ -1,4 +1,4 @@
-# Three nodes on one machine, for development. See docs/deployment.md.
+# Three nodes on one machine, for development. See docs/operate/deployment.md.
 #
 #   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092; console on :8080,
 #                                                   # schema registry on :8081

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/operate/kubernetes.md.
 
 # Build the image with `make dist`, and push it to your registry.
 image:

@@ -9,5 +9,5 @@
 // It must never include a resolved value or file contents in an error, read outside an allow list,
 // or resolve references recursively.
 //
-// Read providers.go first. See also docs/security.md.
+// Read providers.go first. See also docs/operate/security.md.
 package providers

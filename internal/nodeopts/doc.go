@@ -4,5 +4,5 @@
 // What it must never do: contain an option that a program outside this module needs. Such an option
 // belongs in node.Config.
 //
-// Read options.go first. See docs/embedding.md.
+// Read options.go first. See docs/guides/embedding.md.
 package nodeopts

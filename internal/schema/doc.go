@@ -9,5 +9,5 @@
 //
 // No schema ever causes a file or URL to be read: imports come only from references.
 //
-// Read schema.go first. See docs/schemas.md.
+// Read schema.go first. See docs/guides/schemas.md.
 package schema

@@ -4,5 +4,5 @@
 // Everything in the bucket is untrusted: a name becomes a path only after validation. Only Purge
 // writes to the bucket.
 //
-// Read catalog.go first. Package remote defines the formats. See docs/tiered-storage.md.
+// Read catalog.go first. Package remote defines the formats. See docs/operate/tiered-storage.md.
 package tiered

@@ -27,5 +27,5 @@
 // no operation is in flight (search.go, window.go). A disagreement is a bug in one of the two, and
 // fails the run.
 //
-// Read history.go first, then view.go and sweep.go. See docs/simulation.md.
+// Read history.go first, then view.go and sweep.go. See docs/internals/simulation.md.
 package check

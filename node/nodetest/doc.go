@@ -10,5 +10,5 @@
 //
 // The package must never replace any part of the broker with a fake.
 //
-// Read cluster.go first. See also docs/embedding.md.
+// Read cluster.go first. See also docs/guides/embedding.md.
 package nodetest

@@ -37,5 +37,6 @@
 //	cleanup                       everything that should expire or be deleted eventually is
 //
 // To add a workload, implement harness.Workload in a new package and add it in Run.addClients;
-// internal/txn/workload.go is an example. Read run.go and phases.go first. See docs/simulation.md.
+// internal/txn/workload.go is an example. Read run.go and phases.go first. See
+// docs/internals/simulation.md.
 package campaign

@@ -7,5 +7,5 @@
 //
 // Streams must not share state or read any input other than their key.
 //
-// Start with chance.go. See docs/simulation.md.
+// Start with chance.go. See docs/internals/simulation.md.
 package chance

@@ -8,5 +8,5 @@
 // The client must not retry requests, and interprets errors only to update its routing. Retries
 // are left to the caller, which records the history.
 //
-// Start with client.go, then conn.go and record.go. See docs/simulation.md.
+// Start with client.go, then conn.go and record.go. See docs/internals/simulation.md.
 package client

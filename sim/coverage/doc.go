@@ -14,5 +14,5 @@
 //
 // The package neither runs programs nor sets coverage targets.
 //
-// Start with report.go. See docs/simulation.md.
+// Start with report.go. See docs/internals/simulation.md.
 package coverage

@@ -17,5 +17,5 @@
 // Unsynced data must reach the platter only through a power loss or a writeback that the fault
 // plan can fail.
 //
-// Start with page.go, then inode.go, sync.go and crash.go. See docs/storage.md.
+// Start with page.go, then inode.go, sync.go and crash.go. See docs/internals/storage.md.
 package disk

@@ -14,5 +14,5 @@
 // Decisions must depend only on the plan and the order of calls. Other packages implement the
 // faults' effects.
 //
-// Start with kind.go, then plan.go. See docs/simulation.md.
+// Start with kind.go, then plan.go. See docs/internals/simulation.md.
 package fault

@@ -1,5 +1,5 @@
-// Package gateway implements internal/client/gateway in the simulator, on the connections of sim/client.
-// It passes the same contract test as the production implementation.
+// Package gateway implements internal/client/gateway in the simulator, on the connections of
+// sim/client. It passes the same contract test as the production implementation.
 //
 // It uses the classic group protocol and transaction version 2 (KIP-890). Heartbeats, fetches and
 // produce requests run in background tasks. A harness can inject a fault at each [Point] of a
@@ -8,5 +8,5 @@
 // The package must not give a program stronger guarantees than a real client does: its metadata
 // can be stale, and its requests can take effect after it has abandoned them.
 //
-// Read gateway.go first, then router.go. See docs/simulation.md.
+// Read gateway.go first, then router.go. See docs/internals/simulation.md.
 package gateway

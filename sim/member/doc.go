@@ -10,5 +10,5 @@
 // A Member must not hold or record ownership longer than a real client would: ownership ends
 // before the request that acknowledges the revocation is sent.
 //
-// Start with member.go, then classic.go and consumer.go. See docs/simulation.md.
+// Start with member.go, then classic.go and consumer.go. See docs/internals/simulation.md.
 package member

@@ -21,5 +21,5 @@
 // jepsen/oracle scripts.
 //
 // Read kafka.go first, then topics.go and judge.go. sim/model/ask generates the requests. See also
-// docs/simulation.md.
+// docs/internals/simulation.md.
 package model

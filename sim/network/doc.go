@@ -15,5 +15,6 @@
 // closes; a Door (the program's connection callbacks, env.Door) is called only during a turn of its
 // lane (the simulated thread, schedule.Lane).
 //
-// Start with endpoint.go, then stream.go, frame.go, dial.go and host.go. See docs/simulation.md.
+// Start with endpoint.go, then stream.go, frame.go, dial.go and host.go. See
+// docs/internals/simulation.md.
 package network

@@ -8,5 +8,5 @@
 // Invariants: the same seed produces the same transcripts, and for any seed they match Kafka's
 // except for the listed differences.
 //
-// Start with play.go, then transport.go. See docs/simulation.md.
+// Start with play.go, then transport.go. See docs/internals/simulation.md.
 package oracle

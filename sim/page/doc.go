@@ -20,5 +20,5 @@
 //
 // The page must not load external resources, and the package must not depend on the broker.
 //
-// Start with data.go, then model.js. See docs/simulation.md.
+// Start with data.go, then model.js. See docs/internals/simulation.md.
 package page

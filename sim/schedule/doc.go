@@ -10,5 +10,5 @@
 // time; a dead lane receives no posts; events do not allocate in the steady state. The scheduler
 // must not interpret an event's contents.
 //
-// Start with scheduler.go, then lane.go. See docs/simulation.md.
+// Start with scheduler.go, then lane.go. See docs/internals/simulation.md.
 package schedule

@@ -4,5 +4,5 @@
 // It does not check the broker's behaviour. Callers can inspect each process and wrap its
 // env.World with their own checks.
 //
-// Start with node.go. See docs/simulation.md.
+// Start with node.go. See docs/internals/simulation.md.
 package server

@@ -8,5 +8,5 @@
 //
 // The package is used only after a run has ended and must not affect its verdict.
 //
-// Start with event.go, then message.go and pick.go. See docs/simulation.md.
+// Start with event.go, then message.go and pick.go. See docs/internals/simulation.md.
 package story

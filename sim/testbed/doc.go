@@ -19,5 +19,5 @@
 // The testbed does not rely on the outcomes that the program observes. It adds a receipt record to
 // each transaction, so the brokers' log shows which transactions committed, and in which order.
 //
-// Read bed.go first, then faults.go. See docs/simulation.md.
+// Read bed.go first, then faults.go. See docs/internals/simulation.md.
 package testbed

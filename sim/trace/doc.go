@@ -7,5 +7,5 @@
 //
 // Tracing must not influence the run.
 //
-// Start with hash.go, then story.go. See docs/simulation.md.
+// Start with hash.go, then story.go. See docs/internals/simulation.md.
 package trace

@@ -16,5 +16,5 @@
 // not be the record's fault stops the application: the registry rejects the codec's schema, a key
 // has another schema ID, or a schema is unknown or unfit (see [TolerateSchemaErrors]).
 //
-// Use [InMemory] in tests. See docs/streams-schemas.md.
+// Use [InMemory] in tests. See docs/guides/streams-schemas.md.
 package schemas

@@ -7,5 +7,5 @@
 //	counts := streamstest.Output(d, "counts", streams.String, streams.Decimal).Read()
 //
 // [Simulate] runs a topology on several instances against a simulated cluster, with faults
-// determined by a seed. See docs/streams.md.
+// determined by a seed. See docs/guides/streams.md.
 package streamstest

@@ -2,5 +2,5 @@
 // changes, reassignments, topics, configs and features.
 //
 // It never logs a value that DescribeConfigs hides, and never visits an unchanged topic. See
-// docs/logging.md.
+// docs/operate/logging.md.
 package changelog

@@ -3,5 +3,5 @@
 //
 // A Lineage is derived from committed records alone. Nothing is added to the log, so it can also be
 // computed for a log written by Apache Kafka or by any Odradek release. Package quorum compares a
-// node's Lineage with those of its peers. See docs/membership.md.
+// node's Lineage with those of its peers. See docs/operate/membership.md.
 package lineage

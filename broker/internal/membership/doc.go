@@ -2,5 +2,6 @@
 // or bootstraps a cluster for an empty directory, and applies --lost-voters.
 //
 // It rejects settings that would let a quorum member commit metadata without the other voters, or
-// with a voter set other than the one recorded in its log directory. See docs/membership.md.
+// with a voter set other than the one recorded in its log directory. See
+// docs/operate/membership.md.
 package membership

@@ -2,5 +2,5 @@
 // crash does. It limits its rate and checkpoints its position, so that a pass survives restarts.
 //
 // It reports corrupt batches, which packages replication and cluster repair. Logs and journals
-// rebuild their other files themselves. See docs/corruption.md.
+// rebuild their other files themselves. See docs/operate/corruption.md.
 package scrub

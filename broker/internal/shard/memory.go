@@ -1,6 +1,6 @@
 package shard
 
-// Divisors for MemoryShare. docs/memory.md has the whole budget.
+// Divisors for MemoryShare. docs/operate/memory.md has the whole budget.
 const (
 	RequestMemoryDivisor = 16
 	JournalMemoryDivisor = 16

@@ -7,5 +7,6 @@
 // Discard is called for it. A log stays offline if an absent directory may have a newer copy and
 // the controller could elect this replica as leader (unconfirmed.go).
 //
-// Read dir.go, store.go, locate.go and strays.go. See docs/storage.md and docs/disks.md.
+// Read dir.go, store.go, locate.go and strays.go. See docs/internals/storage.md and
+// docs/operate/disks.md.
 package storage

@@ -1,5 +1,5 @@
 // Package migration tests clusters that mix Apache Kafka and Odradek nodes, by following
-// docs/migration.md under load.
+// docs/operate/migration.md under load.
 //
 //	static      replace three nodes with static voters one by one, and put Kafka back
 //	secured     the same with dynamic voters, three dedicated controllers, SASL_SSL, ACLs

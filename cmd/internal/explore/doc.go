@@ -9,5 +9,5 @@
 // The explorer only chooses recipes and learns from outcomes; the caller executes them. Its choices
 // must depend only on its seed, the corpus and the order of those calls.
 //
-// Start with explorer.go. See docs/simulation-search.md.
+// Start with explorer.go. See docs/guides/simulation-search.md.
 package explore

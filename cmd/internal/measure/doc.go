@@ -5,5 +5,6 @@
 // with Java, Bench provides the common flags, a broker, a warm-up phase and the report. A Process
 // is a measured program, which is paused while another program is measured.
 //
-// Read round.go first, then process.go. The methodology is described in docs/measurements.md.
+// Read round.go first, then process.go. The methodology is described in
+// docs/reference/measurements.md.
 package measure

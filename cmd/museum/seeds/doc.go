@@ -8,5 +8,5 @@
 //
 // It must run each seed exactly as `odradek sim run --seed` does.
 //
-// Read main.go first. See also docs/simulation.md.
+// Read main.go first. See also docs/internals/simulation.md.
 package main

@@ -6,5 +6,5 @@
 // value that was masked, replaced or removed. Transforms therefore move and drop notes with their
 // fields, and a checksum invalidates a note whose field another program has changed.
 //
-// See docs/connectors/postgres-events.md.
+// See docs/guides/connectors/postgres-events.md.
 package exact

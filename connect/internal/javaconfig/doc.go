@@ -2,5 +2,6 @@
 // implemented, ignored or unsupported. It does no I/O.
 //
 // Read worker.go for worker properties files, and connector.go for what connector configs contain
-// besides the settings of their plugin. See docs/connect.md and docs/connect-workers.md.
+// besides the settings of their plugin. See docs/guides/connect.md and
+// docs/guides/connect-workers.md.
 package javaconfig

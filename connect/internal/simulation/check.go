@@ -13,7 +13,7 @@ import (
 	"odradek/internal/client/gateway"
 )
 
-// The rules, as docs/simulation-rules.md lists them.
+// The rules, as docs/reference/simulation-rules.md lists them.
 const (
 	ruleExactlyOnce  = "C-ExactlyOnce"
 	ruleFencing      = "C-Fencing"

@@ -7,5 +7,5 @@
 // topic_changes.go recreates and expands a third topic, and incidents.go adds halts, failed parts
 // and restored targets.
 //
-// Read run.go first, then check.go. See docs/simulation.md.
+// Read run.go first, then check.go. See docs/internals/simulation.md.
 package simulation

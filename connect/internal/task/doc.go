@@ -6,7 +6,7 @@
 // the next one starts from what has been committed.
 //
 // A failure of one topic or source part suspends only that part (suspension.go), and the sessions
-// that follow omit it until it is retried. docs/connect-errors.md has the rules.
+// that follow omit it until it is retried. docs/guides/connect-errors.md has the rules.
 //
 // Read run.go first, then source.go or sink.go.
 package task

@@ -16,6 +16,6 @@
 // persistent state as the live one (property_test.go). Every request gets exactly one response.
 // Committed offsets always belong to an existing group.
 //
-// Read coordinator.go first, then group.go. See docs/groups.md. Sources: Kafka's
+// Read coordinator.go first, then group.go. See docs/internals/groups.md. Sources: Kafka's
 // GroupCoordinatorService, GroupMetadataManager and OffsetMetadataManager; KIP-848.
 package group

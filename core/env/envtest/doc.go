@@ -9,5 +9,5 @@
 // Invariants: a case starts with an empty directory and closes everything it opens. A test body
 // accesses only its own shard's state, because real shards are separate threads.
 //
-// Read harness.go first. See docs/simulation.md.
+// Read harness.go first. See docs/internals/simulation.md.
 package envtest

@@ -8,5 +8,5 @@
 // torn at sector boundaries; an unsynced file has its old or its new length; and a prefix of
 // the directory changes since the last SyncDir survives.
 //
-// Read disk.go first, then crash.go. See docs/storage.md.
+// Read disk.go first, then crash.go. See docs/internals/storage.md.
 package disktest

@@ -23,5 +23,5 @@
 // controller converts errors into responses.
 //
 // Read definition.go first, then topic.go, node.go and layers.go. groups.go has the group
-// settings as plain data. See docs/architecture.md.
+// settings as plain data. See docs/internals/architecture.md.
 package config

@@ -25,5 +25,5 @@
 // before it creates records.
 //
 // Read image.go first, then delta.go; internal/tree is the underlying container. See
-// docs/architecture.md. Sources: KIP-500, KIP-631.
+// docs/internals/architecture.md. Sources: KIP-500, KIP-631.
 package image

@@ -18,6 +18,6 @@
 // The package performs no I/O, never panics on malformed input, and allocates at most a small
 // multiple of the input size.
 //
-// Read record.go first, then topics.go. See docs/architecture.md. Sources: KIP-500, KIP-631,
-// KIP-746, KIP-858, KIP-866, KIP-868, KIP-966.
+// Read record.go first, then topics.go. See docs/internals/architecture.md. Sources: KIP-500,
+// KIP-631, KIP-746, KIP-858, KIP-866, KIP-868, KIP-966.
 package record

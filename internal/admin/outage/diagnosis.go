@@ -47,7 +47,7 @@ func (d Diagnosis) Remedy() string {
 		majority = fmt.Sprintf("%d of the %d voters", d.voters/2+1, d.voters)
 	}
 	return majority + " must be running and connected to each other: start them, or check their " +
-		`logs; if they are permanently lost, see "Recover from a lost quorum" in docs/recovery.md`
+		`logs; if they are permanently lost, see "Recover from a lost quorum" in docs/operate/recovery.md`
 }
 
 // IsSymptom reports whether a lost quorum could have caused an error.

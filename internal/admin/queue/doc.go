@@ -2,5 +2,5 @@
 // configs, its topics and its dead-letter topic.
 //
 // All state is on the brokers, so a share group that another tool created is a queue too. Like
-// package admin, it never prints. Read configure.go first. See docs/queues.md.
+// package admin, it never prints. Read configure.go first. See docs/guides/queues.md.
 package queue

@@ -2,5 +2,5 @@
 //
 // Every flag and console form uses these parsers. They never guess: the error for an ambiguous
 // value lists its unambiguous spellings, so callers show that error instead of their own. The
-// syntax is documented in docs/cli.md.
+// syntax is documented in docs/start/cli.md.
 package units

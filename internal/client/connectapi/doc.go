@@ -3,5 +3,5 @@
 //
 // It must never follow a redirect, or include a password in an error.
 //
-// Read bodies.go first. The page is docs/connect.md.
+// Read bodies.go first. The page is docs/guides/connect.md.
 package connectapi

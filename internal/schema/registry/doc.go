@@ -6,8 +6,8 @@
 //   - state is the state machine.
 //   - instance reads and writes the topic through a gateway, without goroutines.
 //
-// This package makes them safe for concurrent use, and cmd/odradek/internal/serve/registry/simulation runs them
-// on a simulated cluster.
+// This package makes them safe for concurrent use, and
+// cmd/odradek/internal/serve/registry/simulation runs them on a simulated cluster.
 //
-// Read registry.go first. See docs/schemas.md.
+// Read registry.go first. See docs/guides/schemas.md.
 package registry

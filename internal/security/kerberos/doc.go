@@ -5,5 +5,5 @@
 // All cryptography comes from gokrb5, which only these packages import. Malformed input yields an
 // error, never a panic, and errors never include key material.
 //
-// See docs/kerberos.md.
+// See docs/operate/kerberos.md.
 package kerberos

@@ -4,5 +4,5 @@
 // Requests to a KDC or a token endpoint run on goroutines, at most one for each listener and peer
 // address, and never on a shard. They outlast the task that waits for them.
 //
-// Read logins.go first. See "Inter-node authentication" in docs/security.md.
+// Read logins.go first. See "Inter-node authentication" in docs/operate/security.md.
 package nodelogin

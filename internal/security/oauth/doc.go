@@ -4,5 +4,5 @@
 // It follows Kafka's OAuthBearerLoginCallbackHandler: the client credentials grant with a secret or
 // a signed assertion, and the jwt-bearer grant. Its errors never contain a secret or a token.
 //
-// Read source.go first. See docs/security.md.
+// Read source.go first. See docs/operate/security.md.
 package oauth

@@ -3,5 +3,5 @@
 // to administrators in DescribeLogDirs responses. Apache Kafka ignores the field, as do Odradek 0.3
 // and earlier.
 //
-// The package is deterministic. See docs/disks.md.
+// The package is deterministic. See docs/operate/disks.md.
 package dirstate

@@ -6,5 +6,5 @@
 // point after the log end is not enough either, because it can predate a truncation or belong to a
 // deleted topic of the same name.
 //
-// See "Missing records" in docs/corruption.md.
+// See "Missing records" in docs/operate/corruption.md.
 package logholes

@@ -4,5 +4,5 @@
 // CRC-32C of the file. Verify corrects a single flipped bit anywhere in the file, and distinguishes
 // that from a larger change, which may be an operator's edit.
 //
-// The package performs no I/O. See docs/corruption.md.
+// The package performs no I/O. See docs/operate/corruption.md.
 package textsum

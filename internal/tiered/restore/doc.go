@@ -17,5 +17,5 @@
 //   - The manifests of a topic that exists in the cluster are never claimed.
 //   - No offset, config, quota or credential that the cluster already has is replaced.
 //
-// Read plan.go first, then apply.go. See docs/tiered-storage.md.
+// Read plan.go first, then apply.go. See docs/operate/tiered-storage.md.
 package restore

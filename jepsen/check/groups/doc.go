@@ -29,5 +29,5 @@
 // search (register.go). Unless its error rules out an effect, a commit may apply at any later
 // time, even after the client has timed out. RunSearched cross-checks the result with Porcupine.
 //
-// Read history.go first, then view.go and invariants.go. See docs/simulation.md.
+// Read history.go first, then view.go and invariants.go. See docs/internals/simulation.md.
 package groups

@@ -12,5 +12,5 @@
 //   - Acquisitions are not stored. A leader that does not know that it has been replaced can
 //     therefore deliver a record that a member has already accepted at the new leader.
 //
-// Read history.go first, then rules.go. See docs/simulation.md.
+// Read history.go first, then rules.go. See docs/internals/simulation.md.
 package queues

@@ -23,5 +23,5 @@
 //   - Transactions are listed in the order in which they began, and a client runs one at a time.
 //   - Every partition is read to its end (Scan) after all clients have stopped.
 //
-// Read history.go first, then view.go and checks.go. See docs/transactions.md.
+// Read history.go first, then view.go and checks.go. See docs/internals/transactions.md.
 package transactions

@@ -5,5 +5,5 @@
 // Upserts would hide a repeated change, so there are two more checks: a consumer verifies that no
 // streamed change is in a topic twice, and a second sink appends to a table that has no key.
 //
-// Read run.go first, then database.go. See docs/connect.md.
+// Read run.go first, then database.go. See docs/guides/connect.md.
 package connectkill

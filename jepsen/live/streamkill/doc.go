@@ -5,5 +5,5 @@
 // partitions interleave. model.go computes those sequences from the input, and must never use
 // package streams. A lost, repeated or reordered update therefore fails the run.
 //
-// Read run.go first, then application.go. See docs/streams.md.
+// Read run.go first, then application.go. See docs/guides/streams.md.
 package streamkill

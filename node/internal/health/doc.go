@@ -3,5 +3,5 @@
 //
 // The package must never touch a broker.Shard outside that shard's thread.
 //
-// Read shards.go first. See also docs/logging.md.
+// Read shards.go first. See also docs/operate/logging.md.
 package health

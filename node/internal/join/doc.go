@@ -3,5 +3,5 @@
 //
 // The package must never override a setting that the user has given.
 //
-// Read join.go first, then node_id.go. See also docs/cluster.md.
+// Read join.go first, then node_id.go. See also docs/operate/cluster.md.
 package join

@@ -3,5 +3,5 @@
 //
 // It must use kmsg, as the clients do, and never the broker's codecs.
 //
-// Start with serve.go. See docs/simulation.md.
+// Start with serve.go. See docs/internals/simulation.md.
 package clienttest

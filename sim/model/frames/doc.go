@@ -4,5 +4,5 @@
 // When cmd/oracle runs it against Apache Kafka, it tests the model: a mismatch means that the model
 // is wrong. When it runs against Odradek, it tests the broker.
 //
-// Read transport.go, then drawn.go. See also docs/simulation.md.
+// Read transport.go, then drawn.go. See also docs/internals/simulation.md.
 package frames

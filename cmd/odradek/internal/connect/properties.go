@@ -60,7 +60,7 @@ func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err
 	ignored, err := worker.ValidateProperties(f.Properties)
 	if err = errors.Join(err, f.checkMechanism()); err != nil {
 		return &clierr.Error{Message: perLine(file, err),
-			Hint: "docs/connect-workers.md lists the settings of a worker"}
+			Hint: "docs/guides/connect-workers.md lists the settings of a worker"}
 	}
 	for _, key := range listenerKeys {
 		if f.Properties[key] != "" && !f.servesAPI {

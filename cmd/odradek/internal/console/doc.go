@@ -2,5 +2,5 @@
 //
 // It must never import the broker, or load anything into a page from another origin.
 //
-// Start with routes.go, then the package web. See docs/console.md.
+// Start with routes.go, then the package web. See docs/guides/console.md.
 package console

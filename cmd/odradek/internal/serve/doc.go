@@ -5,5 +5,5 @@
 // The package must never assemble a broker itself. Behaviour that an embedded node also needs
 // belongs in package node.
 //
-// Read command.go first, then run.go. See also docs/operations.md.
+// Read command.go first, then run.go. See also docs/operate/operations.md.
 package serve

@@ -24,6 +24,6 @@
 // a member and is completed if that member is removed. The group leader is a member. All
 // members support the selected protocol.
 //
-// Read group.go first, then join.go and rebalance.go. See docs/groups.md. Sources: Kafka's
-// ClassicGroup; KIP-62, KIP-134, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
+// Read group.go first, then join.go and rebalance.go. See docs/internals/groups.md. Sources:
+// Kafka's ClassicGroup; KIP-62, KIP-134, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
 package classic

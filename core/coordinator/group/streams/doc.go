@@ -12,6 +12,6 @@
 // form of the log loads to the same group. The in-memory state stays valid if a decision's records
 // are not written. The topology description and the reported task offsets exist only in memory.
 //
-// Read group.go first, then heartbeat.go. See docs/groups.md. Sources: KIP-1071; KIP-1331;
-// Kafka 4.4's GroupMetadataManager and StreamsGroup.
+// Read group.go first, then heartbeat.go. See docs/internals/groups.md. Sources: KIP-1071;
+// KIP-1331; Kafka 4.4's GroupMetadataManager and StreamsGroup.
 package streams

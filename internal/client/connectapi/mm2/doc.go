@@ -2,5 +2,5 @@
 // configurations, with the precedence of Kafka's MirrorMakerConfig. It does no I/O and leaves
 // references such as ${env:NAME} unresolved.
 //
-// Read translate.go first. See docs/connectors/mirror.md.
+// Read translate.go first. See docs/guides/connectors/mirror.md.
 package mm2

@@ -7,5 +7,5 @@
 //   - An outage is never reported as a rejection or a denial.
 //   - Only a salted hash identifies cached credentials. No password or token is logged.
 //
-// Read authenticator.go first, then permissions.go. See docs/schemas.md.
+// Read authenticator.go first, then permissions.go. See docs/guides/schemas.md.
 package auth

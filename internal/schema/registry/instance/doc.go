@@ -8,5 +8,5 @@
 // A second topic repeats each context's highest ID, so that no ID is assigned twice even if the
 // first topic is lost.
 //
-// Read follower.go first, then transaction.go. See docs/schemas.md.
+// Read follower.go first, then transaction.go. See docs/guides/schemas.md.
 package instance

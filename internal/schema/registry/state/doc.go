@@ -8,5 +8,5 @@
 // Subjects are qualified: ":.context:name", or a plain name in the default context. In settings,
 // ":.context:" is a context and "" is the whole registry. Errors of requests are of type [*Error].
 //
-// Read state.go first, then apply.go and register.go. See docs/schemas.md.
+// Read state.go first, then apply.go and register.go. See docs/guides/schemas.md.
 package state

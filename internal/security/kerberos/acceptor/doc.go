@@ -7,5 +7,5 @@
 // Invariants: an authenticator is accepted at most once, whatever the listener or shard. A keytab
 // that cannot be read never removes a key. Memory is bounded.
 //
-// Read verify.go first. See docs/kerberos.md.
+// Read verify.go first. See docs/operate/kerberos.md.
 package acceptor

@@ -8,5 +8,5 @@
 //	abandoned  in some runs, after a restart and a clock jump past every transaction timeout
 //	expired    after another jump, past every retention time
 //
-// Start with check.go. See docs/simulation-rules.md.
+// Start with check.go. See docs/reference/simulation-rules.md.
 package cleanup

@@ -24,7 +24,7 @@ const (
 	expired
 )
 
-// The rules; see docs/simulation-rules.md.
+// The rules; see docs/reference/simulation-rules.md.
 const (
 	ruleFiles        = "CL-Files"
 	ruleRecords      = "CL-Records"

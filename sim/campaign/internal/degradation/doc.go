@@ -7,5 +7,5 @@
 // It only observes, and never changes a run.
 //
 // Start with connection.go. scope.go lists what each request involves, and delay.go how much delay
-// a fault explains. group.go attributes rebalances. See docs/simulation-rules.md.
+// a fault explains. group.go attributes rebalances. See docs/reference/simulation-rules.md.
 package degradation

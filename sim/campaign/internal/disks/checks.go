@@ -17,7 +17,7 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// The names of the rules that this workload checks; see docs/simulation-rules.md.
+// The names of the rules that this workload checks; see docs/reference/simulation-rules.md.
 const (
 	ruleOneCopy    = "D-OneCopy"
 	ruleAssignment = "D-Assignment"

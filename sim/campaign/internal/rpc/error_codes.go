@@ -10,7 +10,7 @@ import (
 
 // RejectsProduce reports whether an error proves that the batch was not and will not be appended.
 // Other errors leave the outcome unknown. Every history check depends on this table; see
-// docs/simulation.md.
+// docs/internals/simulation.md.
 func RejectsProduce(code kafka.ErrorCode) bool {
 	switch code {
 	case kafka.ErrCorruptMessage, kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID,

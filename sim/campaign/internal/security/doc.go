@@ -2,5 +2,5 @@
 // S-*) and ACL enforcement (A-*) while credentials and ACLs change.
 //
 // Its ACL model must share no code with the broker's authorizer. Read setup.go first. See
-// docs/security.md.
+// docs/operate/security.md.
 package security

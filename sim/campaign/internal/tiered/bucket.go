@@ -12,7 +12,7 @@ import (
 	"odradek/sim/campaign/internal/shape"
 )
 
-// rule is an invariant; see docs/simulation-rules.md.
+// rule is an invariant; see docs/reference/simulation-rules.md.
 type rule struct{ name, expected string }
 
 var (

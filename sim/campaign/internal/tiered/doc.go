@@ -8,5 +8,5 @@
 //	restore*.go            a client that deletes topics and restores them
 //
 // It reads the bucket directly, which takes no simulated time. The scripted failures are in
-// package scenarios. See docs/simulation-rules.md.
+// package scenarios. See docs/reference/simulation-rules.md.
 package tiered

@@ -20,7 +20,7 @@ type Failure struct {
 	Cause string // the likely cause and its remedy
 }
 
-// The rules. docs/simulation-rules.md describes them.
+// The rules. docs/reference/simulation-rules.md describes them.
 const (
 	ruleExactlyOnce = "S-ExactlyOnce"
 	ruleOutput      = "S-Output"

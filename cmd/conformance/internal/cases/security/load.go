@@ -27,7 +27,8 @@ import (
 const rejectionsMin = 5
 
 // underLoad rotates a broker's certificate and revokes credentials while producers write.
-// docs/security.md, docs/tls.md and docs/authorization.md specify the effect on open connections.
+// docs/operate/security.md, docs/operate/tls.md and docs/operate/authorization.md specify the
+// effect on open connections.
 type underLoad struct {
 	*securedBroker
 	// authority is a CA that stays trusted. partner is a client CA that the case removes from the

@@ -5,5 +5,5 @@
 // their data, also when it fails or is interrupted.
 //
 // Read run.go first, then idle.go, and comparison.go for the commands that have --against. The
-// methodology is described in docs/benchmarks.md.
+// methodology is described in docs/operate/benchmarks.md.
 package clusterbench

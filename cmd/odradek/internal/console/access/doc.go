@@ -11,5 +11,5 @@
 //
 // What it must never do: write a credential to a log, a page, a cookie or a file.
 //
-// Read gate.go first. See docs/console.md.
+// Read gate.go first. See docs/guides/console.md.
 package access

@@ -7,9 +7,9 @@ import { fileURLToPath } from "node:url";
 const root = fileURLToPath(new URL("../../../../../", import.meta.url));
 const PATH = [process.env.PATH, "/usr/sbin", join(root, "bin/_nginx/usr/sbin")].join(delimiter);
 
-/** The directives in docs/console.md, for the sub-path /kafka. */
+/** The directives in docs/guides/console.md, for the sub-path /kafka. */
 export const documented =
-  /```nginx\n(.*?)```/s.exec(readFileSync(join(root, "docs/console.md"), "utf8"))?.[1] ?? "";
+  /```nginx\n(.*?)```/s.exec(readFileSync(join(root, "docs/guides/console.md"), "utf8"))?.[1] ?? "";
 
 /**
  * Starts nginx as a single process, with all its files in the sandbox.

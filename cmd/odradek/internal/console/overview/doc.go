@@ -4,5 +4,5 @@
 // the same checks as `odradek cluster health`. The monitor sends no requests while no page is open.
 // A check that failed or was denied must never appear as healthy or as zero.
 //
-// Start with overview.go. See docs/console.md.
+// Start with overview.go. See docs/guides/console.md.
 package overview

@@ -8,5 +8,5 @@
 // What it must never do: change a user's text, or believe an address that an untrusted peer
 // reports.
 //
-// Read site.go first. See docs/console.md.
+// Read site.go first. See docs/guides/console.md.
 package proxy

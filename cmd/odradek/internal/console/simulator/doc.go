@@ -8,5 +8,5 @@
 // The package must never import the simulator, write a file, or pass the console's environment to
 // the child.
 //
-// Start with simulator.go. See docs/console.md.
+// Start with simulator.go. See docs/guides/console.md.
 package simulator

@@ -4,5 +4,5 @@
 // A list needs one Metadata request; offsets and sizes are read only for the visible rows. A change
 // that can delete records needs a confirmation, which is bound to the topic's ID.
 //
-// Start with topics.go. See docs/console.md.
+// Start with topics.go. See docs/guides/console.md.
 package topics

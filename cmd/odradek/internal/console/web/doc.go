@@ -30,5 +30,5 @@
 //
 // The package must never use a Kafka client other than the session's, or treat data as markup.
 //
-// Start with router.go. See docs/console.md.
+// Start with router.go. See docs/guides/console.md.
 package web

@@ -4,5 +4,5 @@
 //
 // A command must never succeed without printing a value, and never change an object.
 //
-// Read command.go first. See also docs/kubernetes.md.
+// Read command.go first. See also docs/operate/kubernetes.md.
 package kubernetes

@@ -5,5 +5,5 @@
 // without authentication on a node that restricts its clients, unless the operator asks for that.
 //
 // Read command.go first, then server.go and embedded.go. The state and the REST API are in
-// internal/schema/registry. See also docs/schemas.md.
+// internal/schema/registry. See also docs/guides/schemas.md.
 package registry

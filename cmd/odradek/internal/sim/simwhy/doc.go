@@ -9,5 +9,5 @@
 // therefore depends only on how many runs it used: not on their parallelism, nor on what ended it.
 // The package must not read a clock or use floating point.
 //
-// Start with analyze.go, then curve.go and reduce.go. See docs/simulation-search.md.
+// Start with analyze.go, then curve.go and reduce.go. See docs/guides/simulation-search.md.
 package simwhy

@@ -5,5 +5,5 @@
 // when the cluster is lost. They never take credentials, or the choice of their source, from a
 // broker. Names and configs in the bucket are untrusted text.
 //
-// Read open.go first. The logic is in internal/tiered. See docs/tiered-storage.md.
+// Read open.go first. The logic is in internal/tiered. See docs/operate/tiered-storage.md.
 package remote

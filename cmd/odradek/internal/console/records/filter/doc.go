@@ -9,5 +9,5 @@
 // gjson reads the JSON. Its query syntax is not exposed, because it has no syntax errors. The
 // package must never convert a number to floating point, which would make different IDs equal.
 //
-// Start with parse.go. See docs/console.md.
+// Start with parse.go. See docs/guides/console.md.
 package filter

@@ -8,5 +8,5 @@
 // acknowledgement has a result. A record is accepted only if its handler returns kgo.AckAccept.
 // Each broker has one share session, with one request in flight.
 //
-// Read worker.go first, then session.go. See docs/queues.md.
+// Read worker.go first, then session.go. See docs/guides/queues.md.
 package worker

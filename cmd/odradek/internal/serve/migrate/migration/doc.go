@@ -4,5 +4,5 @@
 // What it must never do: change the cluster, write or lock a file, open a listener, print, or put a
 // secret in a finding.
 //
-// Read check.go first. The page is docs/migration.md.
+// Read check.go first. The page is docs/operate/migration.md.
 package migration
