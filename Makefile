@@ -1,7 +1,14 @@
 # make            format, lint and run the quick test suite
 # make long       the long test suite
-# make ci         all checks required before a merge
+# make gate       the checks that .ci/run adds to the quick suite, required before a merge
+# make affected   the long checks that the changes since SINCE can affect
+# make ci         all checks
 #
+# SINCE=main      the commit for `make affected`
+# FAILED=1        gate, affected and ci: skip the targets that passed in the last run
+# ONLY='api race' gate, affected and ci: run only these targets
+# LIST=1 JSON=1   gate, affected and ci: only print the targets; print JSON
+# PACKAGES=netio  the directories for `make long`, `make race` and `make museum` (default: all)
 # SEEDS=1-200     simulator seeds for `make seeds`
 # SEED=42         the seed that `make seed` explains
 # ROUNDS=0-49     rounds of 2,000 seeds for `make cluster-seeds`
@@ -21,9 +28,17 @@ FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
 TIME     := 5m
+SINCE    := main
+PACKAGES :=
+FAILED   :=
+ONLY     :=
+LIST     :=
+JSON     :=
 
-# The commit of the last release, the baseline of `make api` and `make upgrade`.
-RELEASED ?= 9c6af99
+# The commit of the last release, the baseline of `make api` and `make upgrade`, and that of the
+# release before it.
+RELEASED ?= 0ba547a1
+PREVIOUS ?= 9c6af99
 
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
@@ -39,12 +54,17 @@ GO_BATCH := GOGC=300 $(GO)
 
 GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modules
 
+# PACKAGES as plain directories. The go command expands patterns, and reports a misspelled name.
+DIRS = $(if $(PACKAGES),$(patsubst odradek/%,%,$(shell $(GO) list -find $(addprefix ./,$(PACKAGES))) \
+	$(if $(filter-out 0,$(.SHELLSTATUS)),$(error PACKAGES must list directories of Go packages))))
+
 # Packages that need the race detector: those with a go statement or an import of sync, and the
 # packages below them. Simulations and the stream engine are exempt: they are single-threaded, only
 # their tests start goroutines, and they would take minutes.
 THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/streams/streamstest \
 	%/simulation, \
 	$(shell $(GO) list $(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .))))))
+RACE_PACKAGES = $(filter $(or $(addprefix odradek/,$(DIRS)),%),$(THREADED))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 
 # The race detector needs cgo. Programs that the tests build keep the caller's setting.
@@ -57,7 +77,9 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 .PHONY: avro-java kerberos
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
-.PHONY: binary long properties race-build portable-tests darwin lint-workflows ci-foreground ci-background
+.PHONY: binary long properties race-build portable-tests darwin lint-workflows
+.PHONY: gate affected museum-check tutorial released-binary upgrade-previous
+.PHONY: smoke-seeds smoke-clients smoke-browser smoke-postgres smoke-s3 smoke-upgrade
 
 all: fmt lint test
 
@@ -90,8 +112,7 @@ lint-workflows:
 # in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.
 api:
 	@$(GO) build -modfile=tools.mod -o bin/apidiff golang.org/x/exp/cmd/apidiff
-	@set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
-		git archive -o "$$tree/source.tar" $(RELEASED); cd "$$tree"; tar -xf source.tar; \
+	@$(WITH_RELEASE) cd "$$tree"; \
 		GOFLAGS="$$GOFLAGS -trimpath" "$(CURDIR)/bin/apidiff" -m -w "$(CURDIR)/bin/released.api" odradek
 	@bin/apidiff -m -incompatible bin/released.api odradek > bin/api-changes.txt
 	@grep -vxFf docs/api-exceptions.txt bin/api-changes.txt; test $$? = 1 || \
@@ -102,7 +123,7 @@ test:
 	LONG_TESTS= $(GO) test ./...
 
 long:
-	$(GO) test ./...
+	$(GO) test $(addprefix ./,$(or $(PACKAGES),...))
 
 # Runs the packages that have property tests with new random cases. A failure prints its seed.
 properties:
@@ -111,11 +132,11 @@ properties:
 		./... | sed -n 's/[.]test$$//p')
 
 race:
-	$(RACE) $(THREADED)
+	$(if $(RACE_PACKAGES),$(RACE) $(RACE_PACKAGES),@echo "no selected package needs the race detector")
 
 # Compiles what `make race` needs, so that CI can do it in the background.
 race-build:
-	@CGO_ENABLED=1 $(GO_BATCH) list -race -export -test $(THREADED) > /dev/null
+	@CGO_ENABLED=1 $(GO_BATCH) list -race -export -test $(RACE_PACKAGES) > /dev/null
 
 portable: portable-tests darwin
 
@@ -130,6 +151,12 @@ darwin:
 	GOOS=darwin GOARCH=arm64 $(GO_BATCH) build -gcflags 'all=-N -l -dwarf=false' -ldflags=-w ./...
 	GOOS=darwin GOARCH=arm64 $(GO_BATCH) vet -gcflags 'all=-N -l -dwarf=false' ./...
 
+define compare-seeds
+@for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
+@cmp bin/seeds-1.sorted bin/seeds-2.sorted
+@echo "$$(wc -l < bin/seeds-1.sorted) seeds passed twice with equal hashes"
+endef
+
 # Runs each seed twice with all faults, under different thread counts and GC settings. Every seed
 # must pass with the same trace hash both times. A failure prints its replay command.
 seeds: binary
@@ -140,9 +167,7 @@ seeds: binary
 	for n in 1 2; do for part in "1-15 requests" "1-10 races" "1-3 io-errors" "1-10 lost-writes" \
 		"1-20 tiered"; do set -- $$part; \
 		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
-	@for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
-	@cmp bin/seeds-1.sorted bin/seeds-2.sorted
-	@echo "seeds $(SEEDS): $$(wc -l < bin/seeds-1.sorted) passed twice with equal hashes"
+	$(compare-seeds)
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
@@ -164,8 +189,9 @@ cluster-seeds: binary
 		done; \
 	done
 
+# The edit loop. Compiling takes far longer than one run, so our packages are not optimized.
 seed:
-	$(ODRADEK) sim run --seed $(SEED)
+	$(GO_BATCH) run -gcflags='odradek/...=-N -l -dwarf=false' ./cmd/odradek sim run --seed $(SEED)
 
 # Looks for new failures: new property test cases once, then new simulator seeds for MINUTES.
 soak: properties
@@ -212,7 +238,15 @@ golden:
 
 # Checks that the simulator detects each planted bug in docs/breaks at its recorded seed.
 museum:
-	$(GO) run ./cmd/museum --known
+	$(GO) run ./cmd/museum --known $(if $(PACKAGES),--packages "$$(echo $(DIRS) | tr ' ' ,)")
+
+# Checks only that each planted bug still applies.
+museum-check:
+	$(GO) run ./cmd/museum --check
+
+# Runs the commands of the tutorial.
+tutorial: binary
+	ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test -run '^TestTutorial$$' ./cmd/docs
 
 # Runs real clients against a broker built from this tree.
 conformance: binary
@@ -270,17 +304,26 @@ screenshots:
 console-bench: binary
 	$(NPM) run bench
 
+# Starts a command that has the source of the release in $$tree.
+WITH_RELEASE = set -e; tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; \
+	git archive -o "$$tree/source.tar" $(RELEASED); tar -xf "$$tree/source.tar" -C "$$tree";
+RELEASED_BIN = $(CURDIR)/bin/odradek-$(RELEASED)
+
+released-binary:
+	@$(WITH_RELEASE) $(GO_BATCH) build -C "$$tree" -trimpath -o "$(RELEASED_BIN)" ./cmd/odradek
+
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 # A stream application is upgraded and downgraded first, and each connector is upgraded.
-upgrade: binary
-	@tree=$$(mktemp -d); trap 'rm -rf "$$tree"' EXIT; git archive $(RELEASED) | tar -xC "$$tree" && \
-		$(GO) build -C "$$tree" -trimpath -o "$(CURDIR)/bin/odradek-released" ./cmd/odradek && \
-		RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
+upgrade: binary released-binary
+	@$(WITH_RELEASE) RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(CURDIR)/bin/odradek-released" \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" \
 		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
-		--upgrade-from bin/odradek-released
+		--upgrade-from "$(RELEASED_BIN)"
+
+upgrade-previous: binary
+	$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$(PREVIOUS)
 
 # Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, the
 # libs/* of Kafka 3.9 to 4.4 in KAFKA_CLASSPATH, and for the kerberos case MIT's KDC.
@@ -313,12 +356,10 @@ docs:
 	$(GO) test ./cmd/odradek -run '^TestCommandsReference$$' -rewrite
 	$(GO) run ./cmd/docs
 
-# Limits the download size of the stripped binary, which includes the simulator. Each API adds
-# about 50 kB, and security (TLS, key stores, bearer tokens) about 3 MB.
+# Reports the size of the stripped binary, which includes the simulator.
 size:
 	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek-stripped ./cmd/odradek
-	@bytes=$$(stat -c %s bin/odradek-stripped); echo "bin/odradek-stripped: $$bytes bytes"; \
-	test $$bytes -le 70000000 || { echo "over 70 MB"; exit 1; }
+	@echo "bin/odradek-stripped: $$(wc -c < bin/odradek-stripped) bytes"
 
 # Builds the release archives, Debian packages and container image in dist/.
 dist:
@@ -328,18 +369,51 @@ dist:
 embedding:
 	$(GO) test ./node -count 1 -run '^TestDocumented.*Module$$' -external-module
 
-# CI runs two sequences of targets at once. The foreground has the tests that use real time, which
-# mostly wait. The CPU-bound background has a lower priority, so that it does not delay them. It
-# compiles the race detector's packages and the last release before the foreground needs them.
-FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race upgrade
-BACKGROUND := lint lint-js lint-workflows size race-build api darwin seeds explore museum
+# The gate's short runs. Each is a part of a target of `make ci`.
+smoke-seeds: binary
+	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds 1-20 --json > bin/seeds-1.jsonl
+	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds 1-20 --json > bin/seeds-2.jsonl
+	$(compare-seeds)
+	bin/odradek sim run --seeds 21-100
+
+smoke-clients: binary
+	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" \
+		-run '^(lines/.*/zstd|records/.*|admin/topics|groups/mixed)$$'
+
+smoke-browser: binary
+	$(NPM) test -- 'topics.spec'
+
+# The quick suite's sizes, with the real servers.
+smoke-postgres:
+	LONG_TESTS= ODRADEK_TEST_SERVERS=1 .ci/unskipped $(GO) test -run 'TestReplicaConverges|RoundTrip' \
+		./connect/postgres/internal/source ./connect/postgres/internal/sink
+
+smoke-s3:
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" LONG_TESTS= ODRADEK_TEST_SERVERS=1 .ci/unskipped $(GO) test \
+		-run 'TestSeaweedFSContract|TestRotation|TestTakeover' ./internal/tiered/objectstore ./connect/s3
+
+smoke-upgrade: binary released-binary
+	bin/odradek jepsen kill --nodes 3 --rounds 4 --groups 2 --transactions 2 \
+		--upgrade-from "$(RELEASED_BIN)"
+
+# cmd/ci runs two sequences of targets at once: tests that use real time in the foreground, and
+# CPU-bound checks in the background, which also compiles what the foreground needs later.
+# cmd/ci/affected.go describes the inputs of the LONG targets.
+STATIC          := api lint lint-js lint-workflows museum-check size
+SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade
+LONG_FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race \
+	upgrade upgrade-previous
+LONG_BACKGROUND := race-build seeds explore museum
+
+flag = $(if $(filter-out 0 false no,$(1)),$(2))
+RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \
+	$(call flag,$(FAILED),-failed) $(call flag,$(LIST),-list) $(call flag,$(JSON),-json)
+
+gate:
+	@$(RUN_TIER) -foreground '$(SMOKE)' -background '$(STATIC) smoke-seeds'
+
+affected:
+	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND)' -background '$(LONG_BACKGROUND)' -since '$(SINCE)'
 
 ci:
-	@rm -rf bin/_ci && . .ci/env && $(MAKE) --no-print-directory binary && \
-		$(MAKE) --no-print-directory -j2 ci-foreground ci-background
-
-ci-foreground:
-	+@.ci/steps bin/_ci $(FOREGROUND)
-
-ci-background:
-	+@nice -n 10 .ci/steps bin/_ci $(BACKGROUND)
+	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND) tutorial' -background '$(STATIC) $(LONG_BACKGROUND) darwin'

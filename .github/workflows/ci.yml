@@ -4,18 +4,48 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  # A push or a pull request runs the gate. The nightly run has a job for each target of `make ci`.
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 10
+    outputs:
+      targets: ${{ steps.nightly.outputs.targets || '["gate"]' }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+          cache: false
+      - id: nightly
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        shell: bash
+        run: |
+          targets=$(make ci LIST=1 JSON=1 | jq -c 'map(.name) - ["race-build"]')
+          echo "targets=$targets" >> "$GITHUB_OUTPUT"
+
+  ci:
+    needs: plan
+    name: ${{ matrix.target }}
+    strategy:
+      fail-fast: false
+      matrix:
+        target: ${{ fromJSON(needs.plan.outputs.targets) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
     # .ci/servers and the conformance tests install Debian packages as root.
     container:
       image: buildpack-deps:bookworm
@@ -37,12 +67,17 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
+      - if: matrix.target == 'gate'
+        run: .ci/run
+      - if: matrix.target != 'gate'
+        run: .ci/servers && make ci ONLY="$TARGET"
+        env:
+          TARGET: ${{ matrix.target }}
       - name: Keep the logs and screenshots of a failure
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
+          name: logs-${{ matrix.target }}
           path: |
             bin/_ci
             bin/_browser
