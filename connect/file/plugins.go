@@ -10,7 +10,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/appender"
-	"odradek/connect/file/internal/console"
 	"odradek/connect/file/internal/lines"
 	"odradek/connect/file/internal/tail"
 )
@@ -18,7 +17,7 @@ import (
 const standardInputPath = "/dev/stdin"
 
 // standardInput outlives the tasks, so that a restarted task gets the uncommitted lines again.
-var standardInput = console.NewInput(os.Stdin)
+var standardInput = newConsoleInput(os.Stdin)
 
 // Source returns the plugin that sends each line of the matching files as a record.
 func Source() connect.Plugin {
@@ -64,7 +63,7 @@ func openSink(_ context.Context, task *connect.Task) (connect.Sink, error) {
 	if stream := map[string]io.Writer{
 		"": os.Stdout, "/dev/stdout": os.Stdout, "/dev/stderr": os.Stderr, os.DevNull: io.Discard,
 	}[path]; stream != nil {
-		return console.NewSink(task, stream), nil
+		return newConsoleSink(task, stream), nil
 	}
 	return appender.Open(task, path)
 }
@@ -78,7 +77,7 @@ func openSource(_ context.Context, task *connect.Task) (connect.Source, error) {
 			return nil, errors.New("standard input can be read only by `odradek connect run` without " +
 				"--allow flags; set file to a path")
 		}
-		return standardInput.Open(task, console.Options{Topic: topic, Encoding: encoding,
+		return standardInput.open(task, consoleOptions{Topic: topic, Encoding: encoding,
 			BatchSize: config.Int("batch.size"), MaxLineBytes: config.Int("max.line.bytes")})
 	}
 	grouping, err := groupingOf(config)

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/offsetmap"
 )
 
 const (
@@ -38,7 +37,7 @@ func (id mapID) opposite() mapID { return mapID{id.Target, id.Source, id.Partiti
 
 // offsetMap is a map with the identity of the two logs that it describes.
 type offsetMap struct {
-	offsetmap.Map
+	segmentMap
 	witnesses
 }
 
@@ -49,13 +48,13 @@ type witnesses struct {
 
 // checkTarget verifies that a log with the given end offset still has the mapped copies.
 func (m *offsetMap) checkTarget(ctx context.Context, log *cluster.Log, end int64) error {
-	if last, _ := m.Last(); last.TargetEnd > end {
+	if last, _ := m.last(); last.TargetEnd > end {
 		return targetLoss(last.TargetEnd)
 	}
 	return m.Target.check(ctx, log)
 }
 
-// segmentKey is the key of a record in mapTopic. Its value is an offsetmap.Segment, followed by the
+// segmentKey is the key of a record in mapTopic. Its value is a mapSegment, followed by the
 // map's witnesses unless version 0.3 wrote it. All are big-endian.
 // Readers ignore versions other than 0.
 type segmentKey struct {
@@ -64,7 +63,7 @@ type segmentKey struct {
 	Start   int64
 }
 
-func segmentRecord(id mapID, start int64, segment *offsetmap.Segment, w witnesses) *kgo.Record {
+func segmentRecord(id mapID, start int64, segment *mapSegment, w witnesses) *kgo.Record {
 	r := &kgo.Record{Topic: mapTopic}
 	// cannot fail: the type has a fixed size
 	r.Key, _ = binary.Append(nil, binary.BigEndian, segmentKey{Map: id, Start: start})
@@ -115,9 +114,9 @@ func (m *mapReader) apply(r *kgo.Record) {
 		return
 	}
 	offsets := cmp.Or(m.maps[key.Map], new(offsetMap))
-	var segment *offsetmap.Segment
+	var segment *mapSegment
 	if r.Value != nil {
-		segment = new(offsetmap.Segment)
+		segment = new(mapSegment)
 		size, err := binary.Decode(r.Value, binary.BigEndian, segment)
 		if err != nil || segment.Start != key.Start {
 			return
@@ -126,7 +125,7 @@ func (m *mapReader) apply(r *kgo.Record) {
 			offsets.witnesses = witnesses{}
 		}
 	}
-	offsets.Apply(key.Start, segment)
+	offsets.apply(key.Start, segment)
 	m.maps[key.Map] = offsets
 	m.targets[mapID{Target: key.Map.Target, Partition: key.Map.Partition}] = true
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/offsetmap"
 )
 
 // flushTimeout is how long a closing task waits for its last segments to be written.
@@ -104,8 +103,8 @@ func (g *progress) addRecords(s span, targets []int64) {
 		for end < s.count && targets[end] == targets[end-1]+1 {
 			end++
 		}
-		run := offsetmap.Run(s.start+int64(first), targets[first], int64(end-first))
-		if offsets.Append(run, g.repeatsMax); end == s.count {
+		run := runSegment(s.start+int64(first), targets[first], int64(end-first))
+		if offsets.append(run, g.repeatsMax); end == s.count {
 			offsets.Target = targetWitness{run.TargetEnd, s.millis}
 		}
 	}
@@ -117,12 +116,12 @@ func (g *progress) addRecords(s span, targets []int64) {
 func (g *progress) addPosition(s span) {
 	offsets := s.partition.offsets
 	offsets.Source = s.witness
-	last, _ := offsets.Last()
-	position := offsetmap.Run(s.start, max(s.targetMin, last.TargetEnd), 0)
+	last, _ := offsets.last()
+	position := runSegment(s.start, max(s.targetMin, last.TargetEnd), 0)
 	if s.targetMin != connect.NoOffset {
-		offsets.Append(position, 0)
+		offsets.append(position, 0)
 	} else if g.identity { // let reverse translation move past records that were skipped as cycles
-		offsets.Append(position, g.repeatsMax)
+		offsets.append(position, g.repeatsMax)
 	}
 	g.changed[s.partition] = true
 }
@@ -130,7 +129,7 @@ func (g *progress) addPosition(s span) {
 // write starts writing the changed segments, and returns the error of any earlier write.
 func (g *progress) write() error {
 	for p := range g.changed {
-		p.offsets.TakeChanges(func(start int64, segment *offsetmap.Segment) {
+		p.offsets.takeChanges(func(start int64, segment *mapSegment) {
 			record := segmentRecord(p.mapID, start, segment, p.offsets.witnesses)
 			g.client.TryProduce(context.Background(), record, g.written)
 		})

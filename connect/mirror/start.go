@@ -135,7 +135,7 @@ func (t *starter) checkTarget(ctx context.Context) error {
 	offsets := t.p.offsets
 	err := offsets.checkTarget(ctx, t.targetLog, t.targetEnd)
 	if _, diverged := errors.AsType[divergence](err); diverged && !t.own {
-		offsets.Clear() // an operator has accepted the loss, and it is unknown which segments are valid
+		offsets.clear() // an operator has accepted the loss, and it is unknown which segments are valid
 		offsets.Target, err = targetWitness{}, nil
 	}
 	return err
@@ -148,7 +148,7 @@ func (t *starter) prepareFilter() {
 	f := &t.filter
 	f.From, f.To = route.TagOf(t.link.source.ID, t.sourceLog), route.TagOf(t.target.ID, t.targetLog)
 	f.TargetCluster, f.Rerouted = t.target.ID, t.task.Reroutes
-	if last, _ := t.p.offsets.Last(); f.ID == 0 || last.End > t.next {
+	if last, _ := t.p.offsets.last(); f.ID == 0 || last.End > t.next {
 		f.ID = rand.Uint32() | 1
 	}
 	if !t.own && !f.Rerouted && t.targetStart == t.targetEnd {

@@ -89,7 +89,7 @@ func (t *translator) check(ctx context.Context, m *mirrored) error {
 	if m.targetStart = start; err != nil {
 		return readError("target", err)
 	}
-	last, _ := offsets.Last()
+	last, _ := offsets.last()
 	connections := t.source.Connections() + t.target.Connections()
 	if m.err == nil && m.checkedConnections == connections && last.TargetEnd <= end {
 		return nil
@@ -113,12 +113,12 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 	if m == nil || m.err != nil || o.At < 0 {
 		return checkpoint{}, false
 	}
-	offset := t.forward.maps[m.id].Downstream(o.At)
+	offset := t.forward.maps[m.id].downstream(o.At)
 	if reverse := t.reverse.maps[m.id.opposite()]; reverse != nil {
 		// The target also has records that were produced there and mirrored to the source. The two logs
 		// interleave the records differently, so use the earlier of the two translations to skip no
 		// unread record.
-		offset = min(offset, reverse.Upstream(o.At))
+		offset = min(offset, reverse.upstream(o.At))
 	}
 	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
 	// default to the end of the log.

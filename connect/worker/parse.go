@@ -43,7 +43,7 @@ func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
 		return p, invalidConfig(problems(err, &redact.Scrubber{}))
 	}
 	var resolved map[string]string
-	resolved, p.scrubber, err = w.resolver.Resolve(settings,
+	resolved, p.scrubber, err = w.resolver.resolve(settings,
 		func(name string) bool { return pipeline.Secret(plugin, name) })
 	if err == nil {
 		err = recovered(func() (err error) {

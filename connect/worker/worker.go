@@ -11,7 +11,6 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
-	"odradek/connect/internal/secrets"
 	"odradek/connect/internal/task"
 	"odradek/internal/client/connectapi"
 	"odradek/internal/client/gateway/franz"
@@ -20,7 +19,7 @@ import (
 // Worker is a member of a group that shares connectors and their tasks.
 type Worker struct {
 	config     Config
-	resolver   *secrets.Resolver
+	resolver   *secretResolver
 	operations control.Operations
 
 	// deployment is Task.Deployment. It is set before any task or operation runs.
@@ -52,12 +51,12 @@ func New(config Config) (*Worker, error) {
 
 // newOffline returns a worker that can validate connectors, even if config is incomplete.
 func newOffline(config Config) (*Worker, error) {
-	resolver, err := secrets.NewResolver(config.SecretDirs, config.SecretVariables)
+	resolver, err := newSecretResolver(config.SecretDirs, config.SecretVariables)
 	if err != nil {
 		return nil, err
 	}
 	config.properties, err = javaconfig.ParseWorker(config.Properties)
-	if err = errors.Join(err, resolver.Declare(config.Properties)); err != nil {
+	if err = errors.Join(err, resolver.declare(config.Properties)); err != nil {
 		return nil, err
 	}
 	w := &Worker{config: config, resolver: resolver, stopped: make(chan struct{}),

@@ -30,7 +30,7 @@ var Overrides = perClient(override, clientTuning, misplaced, clientBehavior,
 // declares.
 var Leftovers = slices.Concat(
 	[]connect.Setting{
-		{Name: "config.providers", Prefix: true}, // implemented by package secrets
+		{Name: "config.providers", Prefix: true}, // implemented by package worker
 		only("csfle.enabled", "field-level encryption is not supported; keep this connector on its "+
 			"current platform", "false"),
 		{Name: "offsets.storage.topic", Unsupported: "a connector cannot have an offset topic of " +

@@ -11,7 +11,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/sink/jdbcurl"
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
@@ -81,7 +80,7 @@ func parseOptions(c connect.Config) (_ *options, err error) {
 	user := cmp.Or(c.String("connection.user"), c.String("connection.username"))
 	p.require(cmp.Or(c.String("connection.username"), user) == user, "connection.user",
 		"contradicts connection.username")
-	o.hosts, err = jdbcurl.Parse(strings.TrimSpace(c.String("connection.url")),
+	o.hosts, err = parseURL(strings.TrimSpace(c.String("connection.url")),
 		user, c.String("connection.password"))
 	p.require(err == nil, "connection.url", err)
 	p.require(o.mode == insertRow || o.keyMode != "none", "insert.mode",

@@ -8,7 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/connect/postgres/internal/source/signal"
 	"odradek/internal/client/connectapi"
 )
 
@@ -26,14 +25,14 @@ func (s *source) readCommands(ctx context.Context) error {
 	if s.signals.commands == nil {
 		return nil
 	}
-	records, _ := s.signals.commands.Poll() // ACLs may deny the topic, which the command reports
+	records, _ := s.signals.commands.poll() // ACLs may deny the topic, which the command reports
 	for _, r := range records {
 		var request connectapi.SnapshotRequest
 		if json.Unmarshal(r.Value, &request) != nil || slices.ContainsFunc(s.signals.responses,
 			func(r response) bool { return r.ID == request.ID }) {
 			continue
 		}
-		if request.Type == signal.Execute {
+		if request.Type == signalExecute {
 			if err := s.survey(ctx); err != nil { // a table may have just been created
 				return err
 			}
@@ -47,9 +46,9 @@ func (s *source) readCommands(ctx context.Context) error {
 
 // serve executes a request, but only if each of its patterns matches a table.
 func (s *source) serve(request connectapi.SnapshotRequest) connectapi.SnapshotResponse {
-	parsed := signal.Signal{Type: request.Type}
+	parsed := signal{Type: request.Type}
 	for _, text := range request.Tables {
-		parsed.Tables = append(parsed.Tables, signal.NewPattern(text))
+		parsed.Tables = append(parsed.Tables, newTablePattern(text))
 	}
 	tables, err := s.matchTables(parsed)
 	if err == nil && request.Type != "" {

@@ -13,7 +13,6 @@ import (
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/connect/postgres/internal/source/signal"
 	"odradek/internal/client/connectapi"
 )
 
@@ -26,8 +25,8 @@ const (
 
 // signals holds the channels on which a running connector receives requests.
 type signals struct {
-	topic, commands *signal.Topic // either may be nil
-	cursor          signal.Cursor
+	topic, commands *signalTopic // either may be nil
+	cursor          signalCursor
 	responses       []response
 	// requested has the tables for which skipRejected is due.
 	requested []*table
@@ -46,7 +45,7 @@ func (s *source) openSignals(offset map[string]any) (err error) {
 	if len(options) == 0 {
 		return nil
 	}
-	s.signals.commands, err = signal.OpenTopic(
+	s.signals.commands, err = openSignalTopic(
 		options, connectapi.SnapshotTopic, s.task.Connector, kgo.NewOffset().AtEnd())
 	if err != nil || s.signalTopic == "" {
 		return err
@@ -54,15 +53,15 @@ func (s *source) openSignals(offset map[string]any) (err error) {
 	stored, _ := offset[cursorField].(string)
 	if json.Unmarshal([]byte(stored), &s.signals.cursor) != nil && offset != nil {
 		// Debezium, whose offsets these may be, has processed the older signals.
-		s.signals.cursor, s.urgent = signal.Cursor{Since: time.Now().UnixMilli()}, true
+		s.signals.cursor, s.urgent = signalCursor{Since: time.Now().UnixMilli()}, true
 	}
-	s.signals.topic, err = signal.OpenTopic(
+	s.signals.topic, err = openSignalTopic(
 		options, s.signalTopic, s.events.Prefix, kgo.NewOffset().AtStart())
 	return err
 }
 
 func (s *signals) close() {
-	for _, topic := range []*signal.Topic{s.topic, s.commands} {
+	for _, topic := range []*signalTopic{s.topic, s.commands} {
 		if topic != nil {
 			topic.Close()
 		}
@@ -71,13 +70,13 @@ func (s *signals) close() {
 
 func (s *source) readSignals(ctx context.Context) error {
 	if s.signals.topic != nil {
-		records, err := s.signals.topic.Poll()
+		records, err := s.signals.topic.poll()
 		if err != nil {
 			s.warnOnce("cannot read the signal topic", "topic", s.signalTopic, "error", err.Error())
 		}
 		for _, r := range records {
-			if s.signals.cursor.Advance(r) {
-				parsed, invalid := signal.ParseRecord(r.Value)
+			if s.signals.cursor.advance(r) {
+				parsed, invalid := parseSignalRecord(r.Value)
 				if err := s.obey(ctx, fmt.Sprint("offset ", r.Offset), parsed, invalid); err != nil {
 					return err
 				}
@@ -104,12 +103,12 @@ func (s *source) obeyRow(ctx context.Context, row []replication.Cell) error {
 	} else if strings.HasPrefix(row[1].Text, "snapshot-window-") { // a watermark of Debezium
 		return nil
 	}
-	parsed, invalid := signal.Parse(row[1].Text, row[2].Text)
+	parsed, invalid := parseSignal(row[1].Text, row[2].Text)
 	return s.obey(ctx, row[0].Text, parsed, invalid)
 }
 
 // obey executes a signal, or logs why it is invalid.
-func (s *source) obey(ctx context.Context, id string, parsed signal.Signal, invalid error) error {
+func (s *source) obey(ctx context.Context, id string, parsed signal, invalid error) error {
 	if s.urgent = true; invalid == nil {
 		if err := s.survey(ctx); err != nil { // a table may have just been created
 			return err
@@ -124,15 +123,15 @@ func (s *source) obey(ctx context.Context, id string, parsed signal.Signal, inva
 }
 
 // matchTables returns the tables that a signal names or, if it names none, those that have jobs.
-func (s *source) matchTables(parsed signal.Signal) (tables []*table, unmatched error) {
+func (s *source) matchTables(parsed signal) (tables []*table, unmatched error) {
 	used := map[string]bool{}
 	for _, t := range s.sortedTables() {
 		if t.current == nil || !t.current.Published || !s.captures(t.Name, t.Root) {
 			continue
 		}
-		matches := len(parsed.Tables) == 0 && len(t.Jobs) > 0 && parsed.Type != signal.Execute
+		matches := len(parsed.Tables) == 0 && len(t.Jobs) > 0 && parsed.Type != signalExecute
 		for _, pattern := range parsed.Tables {
-			if pattern.Matches(t.Name, t.Root) {
+			if pattern.matches(t.Name, t.Root) {
 				matches, used[pattern.Text] = true, true
 			}
 		}
@@ -149,35 +148,35 @@ func (s *source) matchTables(parsed signal.Signal) (tables []*table, unmatched e
 	return tables, unmatched
 }
 
-func (s *source) execute(parsed signal.Signal, tables []*table) (err error) {
+func (s *source) execute(parsed signal, tables []*table) (err error) {
 	switch parsed.Type {
-	case signal.Log:
+	case signalLog:
 		s.logger.Info("received a log signal", "message", parsed.Message)
 		return nil
-	case signal.Execute:
+	case signalExecute:
 		if len(parsed.Tables) == 0 {
 			return errors.New("data-collections is empty")
 		}
-	case signal.Stop, signal.Pause, signal.Resume:
+	case signalStop, signalPause, signalResume:
 	default:
 		return fmt.Errorf("the type %q is unknown", parsed.Type)
 	}
 	for _, t := range tables {
 		switch {
-		case parsed.Type == signal.Execute && len(t.Jobs) >= jobsMax:
+		case parsed.Type == signalExecute && len(t.Jobs) >= jobsMax:
 			err = fmt.Errorf("table %s already has %d unfinished snapshots", t.Name, jobsMax)
-		case parsed.Type == signal.Execute:
-			s.enqueue(t, incremental.Job{Reason: "requested", Requested: true, Blocking: parsed.Blocking(),
-				Condition: parsed.ConditionFor(t.Name, t.Root), Surrogate: parsed.Surrogate})
+		case parsed.Type == signalExecute:
+			s.enqueue(t, incremental.Job{Reason: "requested", Requested: true, Blocking: parsed.blocking(),
+				Condition: parsed.conditionFor(t.Name, t.Root), Surrogate: parsed.Surrogate})
 			s.report(t.snapshotPart(), nil)
 			s.signals.requested = append(s.signals.requested, t)
 		case t.blocking != nil:
 			err = fmt.Errorf("table %s is in a blocking snapshot, which cannot be interrupted", t.Name)
-		case parsed.Type == signal.Stop:
+		case parsed.Type == signalStop:
 			s.cancelJobs(t)
 		default:
 			for _, job := range t.Jobs {
-				job.Paused, s.touched[t.Name] = parsed.Type == signal.Pause, true
+				job.Paused, s.touched[t.Name] = parsed.Type == signalPause, true
 			}
 		}
 	}

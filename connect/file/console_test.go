@@ -1,4 +1,4 @@
-package console
+package file
 
 import (
 	"context"
@@ -13,19 +13,21 @@ import (
 )
 
 func TestUncommittedInputIsReadAgain(t *testing.T) {
-	input := NewInput(iotest.HalfReader(strings.NewReader("1\n2\r\n3")))
+	input := newConsoleInput(iotest.HalfReader(strings.NewReader("1\n2\r\n3")))
 	task := &connect.Task{Connector: "a", Logger: slog.New(slog.DiscardHandler),
 		Offsets: []connect.SourceOffset{
-			{Partition: partition, Offset: map[string]any{"position": int64(2), "stream": "earlier"}}}}
+			{Partition: consolePartition,
+				Offset: map[string]any{"position": int64(2), "stream": "earlier"}}}}
 	var output strings.Builder
 	for _, commits := range []bool{false, true, false, true, true} {
-		source, err := input.Open(task, Options{BatchSize: 1, MaxLineBytes: 16})
+		source, err := input.open(task, consoleOptions{BatchSize: 1, MaxLineBytes: 16})
 		if err != nil {
 			t.Fatal(err)
 		}
 		batch, err := source.Poll(t.Context())
 		if err == nil {
-			err = NewSink(task, &output).Write(t.Context(), []connect.SinkRecord{{Record: batch.Records[0]}})
+			sink := newConsoleSink(task, &output)
+			err = sink.Write(t.Context(), []connect.SinkRecord{{Record: batch.Records[0]}})
 		}
 		if err != nil || source.Close() != nil {
 			t.Fatal(err)
@@ -37,7 +39,7 @@ func TestUncommittedInputIsReadAgain(t *testing.T) {
 	if got := output.String(); got != "1\n1\n2\n2\n3\n" {
 		t.Errorf("got %q", got)
 	}
-	if _, err := input.Open(&connect.Task{Connector: "b"}, Options{}); err == nil {
+	if _, err := input.open(&connect.Task{Connector: "b"}, consoleOptions{}); err == nil {
 		t.Error("a second connector shares the input")
 	}
 }
@@ -46,7 +48,8 @@ func TestEmptyInputIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		task := &connect.Task{Logger: slog.New(slog.NewTextHandler(&log, nil))}
-		source, err := NewInput(strings.NewReader("")).Open(task, Options{BatchSize: 1, MaxLineBytes: 16})
+		input := newConsoleInput(strings.NewReader(""))
+		source, err := input.open(task, consoleOptions{BatchSize: 1, MaxLineBytes: 16})
 		if err != nil {
 			t.Fatal(err)
 		}

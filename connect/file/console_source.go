@@ -1,4 +1,4 @@
-package console
+package file
 
 import (
 	"context"
@@ -13,19 +13,23 @@ import (
 	"odradek/connect/file/internal/lines"
 )
 
-const readBytes = 256 << 10
+// The console source and sink copy lines from standard input and to standard output, as Kafka's
+// file connectors do without a file. A stream cannot be read twice or taken back, so a crash of the
+// process can lose input and repeat output.
 
-var partition = map[string]any{"filename": "/dev/stdin"}
+const consoleReadBytes = 256 << 10
 
-// Options are the settings of a source.
-type Options struct {
+var consolePartition = map[string]any{"filename": "/dev/stdin"}
+
+// consoleOptions are the settings of a source.
+type consoleOptions struct {
 	Topic                   string
 	BatchSize, MaxLineBytes int
 	Encoding                lines.Encoding
 }
 
-// Input keeps the uncommitted part of a stream for the successive sources of one connector.
-type Input struct {
+// consoleInput keeps the uncommitted part of a stream for the successive sources of one connector.
+type consoleInput struct {
 	stream io.Reader
 
 	inUse     sync.Mutex // held by the open source; guards the fields below
@@ -43,18 +47,18 @@ type chunk struct {
 	err  error
 }
 
-// NewInput returns an Input that does not touch stream until it is polled.
-func NewInput(stream io.Reader) *Input { return &Input{stream: stream} }
+// newConsoleInput returns an input that does not touch stream until it is polled.
+func newConsoleInput(stream io.Reader) *consoleInput { return &consoleInput{stream: stream} }
 
-type source struct {
-	*Input
-	Options
+type consoleSource struct {
+	*consoleInput
+	consoleOptions
 	logger   *slog.Logger
 	position int64
 }
 
-// Open returns a source that continues after the committed lines.
-func (in *Input) Open(task *connect.Task, options Options) (connect.Source, error) {
+// open returns a source that continues after the committed lines.
+func (in *consoleInput) open(task *connect.Task, options consoleOptions) (connect.Source, error) {
 	taken := errors.New("another task reads standard input; set file to a path")
 	if !in.inUse.TryLock() {
 		return nil, taken
@@ -66,11 +70,11 @@ func (in *Input) Open(task *connect.Task, options Options) (connect.Source, erro
 		in.inUse.Unlock()
 		return nil, taken
 	}
-	in.discardBefore(task.Offset(partition))
-	return &source{in, options, task.Logger, in.start}, nil
+	in.discardBefore(task.Offset(consolePartition))
+	return &consoleSource{in, options, task.Logger, in.start}, nil
 }
 
-func (in *Input) discardBefore(offset map[string]any) {
+func (in *consoleInput) discardBefore(offset map[string]any) {
 	position, _ := offset["position"].(int64)
 	if n := position - in.start; offset["stream"] == in.id && n > 0 && n <= int64(len(in.text)) {
 		in.text, in.start = in.text[n:], position
@@ -78,8 +82,8 @@ func (in *Input) discardBefore(offset map[string]any) {
 }
 
 // Poll implements connect.Source.
-func (s *source) Poll(ctx context.Context) (batch connect.Batch, err error) {
-	for first := s.position; len(batch.Records) < s.BatchSize && s.position-first < readBytes; {
+func (s *consoleSource) Poll(ctx context.Context) (batch connect.Batch, err error) {
+	for first := s.position; len(batch.Records) < s.BatchSize && s.position-first < consoleReadBytes; {
 		if s.position == 0 {
 			s.encoding = lines.Detect(s.text, s.Encoding)
 		}
@@ -97,19 +101,19 @@ func (s *source) Poll(ctx context.Context) (batch connect.Batch, err error) {
 		}
 	}
 	batch.Offsets = []connect.SourceOffset{
-		{Partition: partition, Offset: map[string]any{"position": s.position, "stream": s.id}}}
+		{Partition: consolePartition, Offset: map[string]any{"position": s.position, "stream": s.id}}}
 	return batch, nil
 }
 
 // fill waits for more text. After the end of the stream, it waits for ctx.
-func (in *Input) fill(ctx context.Context) error {
+func (in *consoleInput) fill(ctx context.Context) error {
 	if in.err != nil && in.err != io.EOF {
 		return fmt.Errorf("read standard input: %w", in.err)
 	}
 	if in.reading == nil && in.err == nil {
 		in.reading = make(chan chunk, 1)
 		go func(result chan<- chunk) {
-			buffer := make([]byte, readBytes)
+			buffer := make([]byte, consoleReadBytes)
 			n, err := in.stream.Read(buffer)
 			result <- chunk{buffer[:n], err}
 		}(in.reading)
@@ -124,7 +128,7 @@ func (in *Input) fill(ctx context.Context) error {
 }
 
 // Committed implements connect.CommitObserver.
-func (s *source) Committed(_ context.Context, commit connect.Commit) error {
+func (s *consoleSource) Committed(_ context.Context, commit connect.Commit) error {
 	for _, o := range commit.Offsets {
 		s.discardBefore(o.Offset)
 	}
@@ -132,7 +136,7 @@ func (s *source) Committed(_ context.Context, commit connect.Commit) error {
 }
 
 // Close implements connect.Source.
-func (s *source) Close() error {
+func (s *consoleSource) Close() error {
 	s.inUse.Unlock()
 	return nil
 }

@@ -1,4 +1,4 @@
-package jdbcurl
+package sink
 
 import (
 	"fmt"
@@ -10,9 +10,10 @@ import (
 
 const nonValidating = "org.postgresql.ssl.NonValidatingFactory"
 
-// ignored lists the parameters that tune pgJDBC's internals, and then those of MySQL's driver that
-// remain in copied URLs, which pgJDBC ignores too.
-const ignored = `adaptiveFetch adaptiveFetchMaximum adaptiveFetchMinimum allowEncodingChanges
+// ignoredParameters lists the parameters that tune pgJDBC's internals, and then those of MySQL's
+// driver that remain in copied URLs, which pgJDBC ignores too.
+const ignoredParameters = `
+	adaptiveFetch adaptiveFetchMaximum adaptiveFetchMinimum allowEncodingChanges
 	assumeMinServerVersion autosave binaryTransfer binaryTransferDisable binaryTransferEnable
 	cancelSignalTimeout charSet classLoaderStrategy cleanupSavepoints compatible connectExecutor
 	connectExecutorArg convertBooleanToNumeric databaseMetadataCacheFields
@@ -37,8 +38,8 @@ const (
 	usePlainKey = "give sslkey an unencrypted key instead"
 )
 
-// restricted lists the parameters of which only some values can be honoured.
-var restricted = map[string]struct{ values, remedy string }{
+// restrictedParameters lists the parameters of which only some values can be honoured.
+var restrictedParameters = map[string]struct{ values, remedy string }{
 	"authenticationPluginClassName": {"", "set connection.password instead"},
 	"channelBinding":                {"prefer disable", useTLS},
 	"gssEncMode":                    {"allow prefer disable", useTLS},
@@ -55,13 +56,14 @@ var restricted = map[string]struct{ values, remedy string }{
 	"target_session_attrs":          {"any primary read-write", usePrimary},
 }
 
-// checkRemaining checks that the parameters in query can be ignored. raw is the whole query string.
-func checkRemaining(query url.Values, raw string) error {
+// checkParameters checks that the parameters in query can be ignored. raw is the whole query
+// string.
+func checkParameters(query url.Values, raw string) error {
 	beforePassword, _, _ := strings.Cut("&"+raw, "password=")
 	for _, name := range slices.Sorted(maps.Keys(query)) {
-		rule, known := restricted[name]
+		rule, known := restrictedParameters[name]
 		switch value := query.Get(name); {
-		case hasWord(ignored, name), known && (value == "" || hasWord(rule.values, value)):
+		case hasWord(ignoredParameters, name), known && (value == "" || hasWord(rule.values, value)):
 		case known:
 			return fmt.Errorf("unsupported value of the parameter %s; %s", name, rule.remedy)
 		case strings.Contains(beforePassword, "&"+name+"="):

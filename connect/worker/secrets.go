@@ -1,4 +1,4 @@
-package secrets
+package worker
 
 import (
 	"cmp"
@@ -16,12 +16,15 @@ import (
 	"odradek/internal/client/connectapi/redact"
 )
 
+// This file resolves config providers within allow lists, and collects the resolved values
+// and passwords that errors and logs must not contain.
+
 // resolvedBytesMax bounds what the references of one config expand to.
 const resolvedBytesMax = 4 << 20
 
-// Resolver resolves references to the config providers "file", "directory" and "env". It is safe
-// for concurrent use.
-type Resolver struct {
+// secretResolver resolves references to the config providers "file", "directory" and "env". It is
+// safe for concurrent use.
+type secretResolver struct {
 	providers config.Resolver
 	hasDirs   bool
 	variables *regexp.Regexp
@@ -30,8 +33,9 @@ type Resolver struct {
 	declared   config.Resolver
 }
 
-// NewResolver allows only the given directories and variables. A * in a variable is a wildcard.
-func NewResolver(dirs, variables []string) (*Resolver, error) {
+// newSecretResolver allows only the given directories and variables. A * in a variable is a
+// wildcard.
+func newSecretResolver(dirs, variables []string) (*secretResolver, error) {
 	var paths, patterns []string
 	for _, dir := range dirs {
 		path, err := filepath.Abs(dir)
@@ -58,20 +62,20 @@ func NewResolver(dirs, variables []string) (*Resolver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("secret directories: %w", err)
 	}
-	return &Resolver{providers: all, hasDirs: len(paths) > 0, variables: allowed}, nil
+	return &secretResolver{providers: all, hasDirs: len(paths) > 0, variables: allowed}, nil
 }
 
-// Declare adds the config.providers of a worker's properties, before the first use. A provider that
+// declare adds the config.providers of a worker's properties, before the first use. A provider that
 // has an allow list reads what that list allows. Any other is an alias of a built-in provider.
-func (r *Resolver) Declare(properties map[string]string) (err error) {
+func (r *secretResolver) declare(properties map[string]string) (err error) {
 	r.properties = properties
 	r.declared, err = providers.New(properties)
 	return err
 }
 
-// Resolve returns the resolved settings, and a scrubber that redacts the substituted values and any
+// resolve returns the resolved settings, and a scrubber that redacts the substituted values and any
 // passwords. The error joins a *connect.SettingError for each reference that failed.
-func (r *Resolver) Resolve(
+func (r *secretResolver) resolve(
 	settings map[string]string, isPassword func(name string) bool,
 ) (map[string]string, *redact.Scrubber, error) {
 	resolved, size := map[string]string{}, 0
@@ -101,12 +105,12 @@ func (r *Resolver) Resolve(
 	return resolved, redact.NewScrubber(hidden), errors.Join(problems...)
 }
 
-// builtinNames maps provider classes to the built-in providers.
-var builtinNames = map[string]string{providers.FileClass: "file", providers.EnvClass: "env",
+// builtinProviders maps provider classes to the built-in providers.
+var builtinProviders = map[string]string{providers.FileClass: "file", providers.EnvClass: "env",
 	providers.DirectoryClass: "directory"}
 
 // lookUp resolves a reference. The connector's settings can declare aliases, but allow nothing.
-func (r *Resolver) lookUp(ref config.Reference, settings map[string]string) (string, error) {
+func (r *secretResolver) lookUp(ref config.Reference, settings map[string]string) (string, error) {
 	prefix := config.Providers + "." + ref.Provider
 	allowList := r.properties[prefix+".param.allowed.paths"] +
 		r.properties[prefix+".param.allowlist.pattern"]
@@ -117,7 +121,7 @@ func (r *Resolver) lookUp(ref config.Reference, settings map[string]string) (str
 	}
 	text := ref.Text
 	if class := cmp.Or(r.properties[prefix+".class"], settings[prefix+".class"]); class != "" {
-		builtin, known := builtinNames[strings.TrimSpace(class)]
+		builtin, known := builtinProviders[strings.TrimSpace(class)]
 		if !known {
 			return "", fmt.Errorf("%s.class is not one of Kafka's providers; use ${file:PATH:KEY}, "+
 				"${directory:PATH:FILE} or ${env:NAME}, which need no declaration", prefix)

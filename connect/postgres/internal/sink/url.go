@@ -1,4 +1,4 @@
-package jdbcurl
+package sink
 
 import (
 	"cmp"
@@ -12,15 +12,18 @@ import (
 	"odradek/connect/postgres/internal/connection"
 )
 
+// This file parses the connection URLs of pgJDBC and libpq. Its errors never quote a part of
+// the URL that may belong to a password.
+
 var errURL = errors.New("expected jdbc:postgresql://HOST:PORT/DATABASE?NAME=VALUE, " +
 	"with special characters percent-encoded")
 
 // hostList splits a URL around its hosts, because net/url accepts only one.
 var hostList = regexp.MustCompile(`^(?:jdbc:)?((?i:postgres(?:ql)?)://(?:[^/?]*@)?)([^/?]*)(.*)$`)
 
-// Parse returns the options for each host of a URL. A user and password in the URL override the
+// parseURL returns the options for each host of a URL. A user and password in the URL override the
 // arguments.
-func Parse(text, user, password string) (hosts []connection.Options, _ error) {
+func parseURL(text, user, password string) (hosts []connection.Options, _ error) {
 	parts := hostList.FindStringSubmatch(text)
 	if parts == nil {
 		return nil, errURL
@@ -87,5 +90,5 @@ func parseHost(text, user, password string) (o connection.Options, err error) {
 	if options := take("options"); options != "" {
 		o.Parameters["options"] = options
 	}
-	return o, cmp.Or(checkRemaining(query, u.RawQuery), o.Validate())
+	return o, cmp.Or(checkParameters(query, u.RawQuery), o.Validate())
 }

@@ -1,4 +1,4 @@
-package signal
+package source
 
 import (
 	"encoding/json"
@@ -15,18 +15,18 @@ const (
 	discoveryInterval = 3 * time.Second
 	// deniedInterval separates the attempts to read a topic without an ACL. Brokers log each one.
 	deniedInterval = time.Minute
-	recordsPerPoll = 100
+	signalsPerPoll = 100
 )
 
-// Topic reads the records with one key from a topic, which need not exist.
-type Topic struct {
+// signalTopic reads the records with one key from a topic, which need not exist.
+type signalTopic struct {
 	*kgo.Client
 	name, key string
 	retryAt   time.Time // set while the topic is not read for lack of an ACL
 }
 
-// OpenTopic starts reading at an offset of each partition.
-func OpenTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*Topic, error) {
+// openSignalTopic starts reading at an offset of each partition.
+func openSignalTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*signalTopic, error) {
 	client, err := kgo.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
 		kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepRetryableFetchErrors(), kgo.DefaultProduceTopic(name),
@@ -34,17 +34,17 @@ func OpenTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*Topic, er
 	if err != nil {
 		return nil, err
 	}
-	return &Topic{Client: client, name: name, key: key}, nil
+	return &signalTopic{Client: client, name: name, key: key}, nil
 }
 
-// Poll returns the records that have arrived, and any permanent error, without waiting.
-func (t *Topic) Poll() (records []*kgo.Record, failure error) {
+// poll returns the records that have arrived, and any permanent error, without waiting.
+func (t *signalTopic) poll() (records []*kgo.Record, failure error) {
 	if !t.retryAt.IsZero() && time.Now().After(t.retryAt) {
 		t.retryAt = time.Time{}
 		t.AddConsumeTopics(t.name)
 	}
 	//lint:ignore SA1012 a nil context makes the call return immediately
-	fetches := t.PollRecords(nil, recordsPerPoll)
+	fetches := t.PollRecords(nil, signalsPerPoll)
 	fetches.EachError(func(_ string, _ int32, err error) {
 		if errors.Is(err, kerr.UnknownTopicID) { // it has been deleted, and may be created again
 			t.PurgeTopicsFromClient(t.name)
@@ -64,17 +64,17 @@ func (t *Topic) Poll() (records []*kgo.Record, failure error) {
 	return records, failure
 }
 
-// Cursor identifies the records of a signal topic that have been processed. A topic is read from
-// its beginning, and timestamps reveal the records of a recreated one.
-type Cursor struct {
+// signalCursor identifies the records of a signal topic that have been processed. A topic is read
+// from its beginning, and timestamps reveal the records of a recreated one.
+type signalCursor struct {
 	// Since excludes the records before a time, in milliseconds.
 	Since int64 `json:"since,omitempty"`
 	// Partitions has the last offset and the highest timestamp of each partition.
 	Partitions map[int32][2]int64 `json:"partitions,omitempty"`
 }
 
-// Advance moves the cursor past a record, and returns false if it was already.
-func (c *Cursor) Advance(r *kgo.Record) bool {
+// advance moves the cursor past a record, and returns false if it was already.
+func (c *signalCursor) advance(r *kgo.Record) bool {
 	last, known := c.Partitions[r.Partition]
 	millis := r.Timestamp.UnixMilli()
 	if millis < c.Since || known && r.Offset <= last[0] && millis <= last[1] {
@@ -88,7 +88,7 @@ func (c *Cursor) Advance(r *kgo.Record) bool {
 }
 
 // String returns the cursor as JSON.
-func (c *Cursor) String() string {
+func (c *signalCursor) String() string {
 	text, _ := json.Marshal(c) // cannot fail for these types
 	return string(text)
 }

@@ -1,4 +1,4 @@
-package secrets
+package worker
 
 import (
 	"errors"
@@ -18,13 +18,13 @@ func TestResolveStaysWithinTheAllowLists(t *testing.T) {
 	setup := errors.Join(os.Mkdir("in", 0o700), os.WriteFile("in/db", []byte("k=from-file"), 0o600),
 		os.WriteFile("out", []byte("k=private"), 0o600), os.Symlink("../out", "in/link"),
 		os.WriteFile("in/large", []byte(strings.Repeat("x", 1<<20)), 0o600))
-	some, err1 := NewResolver([]string{"in"}, []string{"SHOP_*"})
-	none, err2 := NewResolver(nil, nil)
+	some, err1 := newSecretResolver([]string{"in"}, []string{"SHOP_*"})
+	none, err2 := newSecretResolver(nil, nil)
 	if err := errors.Join(setup, err1, err2); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		resolver    *Resolver
+		resolver    *secretResolver
 		value, want string
 	}{
 		{some, "${topic} ${env:SHOP_KEY} ${file:in/db:k}", "${topic} from-env from-file"},
@@ -37,7 +37,7 @@ func TestResolveStaysWithinTheAllowLists(t *testing.T) {
 		{none, "${file:in/db:k}", "not allowed"},
 		{none, "${directory:in:db}", "not allowed"},
 	} {
-		resolved, _, err := c.resolver.Resolve(map[string]string{"x": c.value}, isPassword)
+		resolved, _, err := c.resolver.resolve(map[string]string{"x": c.value}, isPassword)
 		got := fmt.Sprint(err, resolved)
 		if !strings.Contains(got, c.want) || strings.Contains(got, "private") {
 			t.Errorf("%.50s: got %.200s, want %s", c.value, got, c.want)
@@ -48,7 +48,7 @@ func TestResolveStaysWithinTheAllowLists(t *testing.T) {
 func isPassword(name string) bool { return name == "password" }
 
 func TestScrubber(t *testing.T) {
-	r, _ := NewResolver(nil, nil)
+	r, _ := newSecretResolver(nil, nil)
 	for _, c := range []struct{ name, value, text, want string }{
 		{"password", "", "text", "text"},
 		{"password", `a "b"`, `a "b", a \"b\", a+%22b%22`, "*, *, *"},
@@ -60,7 +60,7 @@ func TestScrubber(t *testing.T) {
 		{"url", "jdbc:postgresql://db/x?password=open&ssl=1", "open ssl", "* ssl"},
 		{"headers", "Authorization: Bearer abcd", "bad abcd", "bad *"},
 	} {
-		_, s, _ := r.Resolve(map[string]string{c.name: c.value}, isPassword)
+		_, s, _ := r.resolve(map[string]string{c.name: c.value}, isPassword)
 		if got := strings.ReplaceAll(s.Text(c.text), redact.Hidden, "*"); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
@@ -81,9 +81,9 @@ func TestDeclaredProviders(t *testing.T) {
 	const class = "org.apache.kafka.common.config.provider.EnvVarConfigProvider"
 	t.Setenv("BY_FLAG", "flag")
 	t.Setenv("BY_LIST", "list")
-	r, err := NewResolver(nil, []string{"BY_FLAG"})
+	r, err := newSecretResolver(nil, []string{"BY_FLAG"})
 	if err == nil {
-		err = r.Declare(map[string]string{"config.providers": "alias,listed,vault",
+		err = r.declare(map[string]string{"config.providers": "alias,listed,vault",
 			"config.providers.alias.class": class, "config.providers.vault.class": "Vault",
 			"config.providers.listed.class":                   class,
 			"config.providers.listed.param.allowlist.pattern": "BY_L.*"})
@@ -94,7 +94,7 @@ func TestDeclaredProviders(t *testing.T) {
 	for reference, want := range map[string]string{"${alias:BY_FLAG}": "flag", "${alias:BY_LIST}": "",
 		"${listed:BY_LIST}": "list", "${listed:BY_FLAG}": "", "${vault:x}": "",
 		"${own:BY_FLAG}": "flag", "${own:BY_LIST}": ""} {
-		got, _, err := r.Resolve(map[string]string{"x": reference, "config.providers.own.class": class,
+		got, _, err := r.resolve(map[string]string{"x": reference, "config.providers.own.class": class,
 			"config.providers.own.param.allowlist.pattern": ".*"}, func(string) bool { return false })
 		if got["x"] != want || (err != nil) != (want == "") {
 			t.Errorf("%s: got %q, %v", reference, got["x"], err)

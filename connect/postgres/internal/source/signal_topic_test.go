@@ -1,4 +1,4 @@
-package signal
+package source
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func TestDeniedTopicIsRetriedOnlyAfterADelay(t *testing.T) {
 	cluster := nodetest.Start(t, nodetest.Topic("signals", 1),
 		nodetest.Setting("allow.everyone.if.no.acl.found", "true"), nodetest.Setting(
 			"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
-	topic, err := OpenTopic(
+	topic, err := openSignalTopic(
 		[]kgo.Opt{kgo.SeedBrokers(cluster.Addrs()...)}, "signals", "db", kgo.NewOffset())
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +35,7 @@ func TestDeniedTopicIsRetriedOnlyAfterADelay(t *testing.T) {
 	}
 	for attempt := range 2 {
 		denied := wait.Until(ctx, 10*time.Millisecond, func() bool {
-			_, err := topic.Poll()
+			_, err := topic.poll()
 			return errors.Is(err, kerr.TopicAuthorizationFailed)
 		})
 		if read := topic.GetConsumeTopics(); !denied || len(read) > 0 {

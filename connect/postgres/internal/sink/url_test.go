@@ -1,4 +1,4 @@
-package jdbcurl
+package sink
 
 import (
 	"fmt"
@@ -12,20 +12,20 @@ func TestUnescapedPasswordsAreNotQuoted(t *testing.T) {
 		"jdbc:postgresql://db.test/shop?password=a&s3cret",
 		"jdbc:postgresql://db.test/shop?password=a&s3cret=c",
 	} {
-		if _, err := Parse(text, "me", ""); err == nil || strings.Contains(err.Error(), "s3cret") {
+		if _, err := parseURL(text, "me", ""); err == nil || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 }
 
 func TestParameterBeforeThePasswordIsNamed(t *testing.T) {
-	_, err := Parse("jdbc:postgresql://db.test/shop?passfile=x&password=a", "me", "")
+	_, err := parseURL("jdbc:postgresql://db.test/shop?passfile=x&password=a", "me", "")
 	if err == nil || !strings.Contains(err.Error(), `unsupported parameter "passfile"`) {
 		t.Error(err)
 	}
 }
 
-func TestParameters(t *testing.T) {
+func TestURLParameters(t *testing.T) {
 	for text, want := range map[string]string{
 		"a.test:1,[::1]/d?targetServerType=primary":      "a.test 1 d  ;::1 5432 d  ;",
 		"a.test/?useSSL=false&socketTimeout=5":           "a.test 5432 me  ;",
@@ -35,7 +35,7 @@ func TestParameters(t *testing.T) {
 		"a.test/d?channelBinding=require":                useTLS,
 		"a.test/d?password=a&targetServerType=secondary": usePrimary,
 	} {
-		hosts, err := Parse("jdbc:postgresql://"+text, "me", "")
+		hosts, err := parseURL("jdbc:postgresql://"+text, "me", "")
 		got := fmt.Sprint(err)
 		for _, o := range hosts {
 			got += fmt.Sprintf("%s %d %s %s %s;",
@@ -47,10 +47,10 @@ func TestParameters(t *testing.T) {
 	}
 }
 
-func FuzzParse(f *testing.F) {
+func FuzzParseURL(f *testing.F) {
 	f.Add("jdbc:postgresql://u:p@a.test:1,b.test/d?ssl&options=x")
 	f.Fuzz(func(t *testing.T, text string) {
-		if hosts, err := Parse(text, "me", ""); err == nil && hosts[0].Validate() != nil {
+		if hosts, err := parseURL(text, "me", ""); err == nil && hosts[0].Validate() != nil {
 			t.Errorf("accepted %+v", hosts)
 		}
 	})
