@@ -28,7 +28,6 @@ import (
 	"odradek/netio/certs"
 	"odradek/node/internal/dirset"
 	"odradek/node/internal/health"
-	"odradek/node/internal/jwks"
 	"odradek/node/internal/metrics"
 )
 
@@ -136,7 +135,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if err != nil {
 		return err
 	}
-	if r.broker.SigningKeys, err = jwks.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
+	if r.broker.SigningKeys, err = watchKeySets(ctx, watchers, &r.node, r.log.Notice); err != nil {
 		return err
 	}
 	if r.broker.Kerberos, err = acceptor.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {

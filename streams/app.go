@@ -18,7 +18,6 @@ import (
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
-	"odradek/streams/internal/statedir"
 	"odradek/streams/internal/task"
 )
 
@@ -90,9 +89,9 @@ func (a *App) Run(ctx context.Context) error {
 	defer cancel()
 	logger := a.config.Logger.With("application", a.graph.Application)
 	defer a.monitor.start(ctx, logger, a.config.OnStateChange)()
-	var dirs []*statedir.Dir
+	var dirs []*stateDir
 	for range a.threads {
-		dir, err := statedir.Lock(a.config.StateDir, a.graph.Application)
+		dir, err := lockStateDir(a.config.StateDir, a.graph.Application)
 		if err != nil {
 			return a.explainDisk(fmt.Errorf("lock a state directory: %w", err))
 		}
@@ -144,7 +143,7 @@ func (a *App) explainDisk(err error) error {
 	return err
 }
 
-func (a *App) runThread(ctx context.Context, index int, dir *statedir.Dir, process string) error {
+func (a *App) runThread(ctx context.Context, index int, dir *stateDir, process string) error {
 	c, t := &a.config, &a.threads[index]
 	logger := c.Logger.With("application", a.graph.Application, "instance", dir.InstanceID)
 	options := []kgo.Opt{kgo.SeedBrokers(c.Bootstrap...), kgo.ClientID(a.graph.Application)}
@@ -159,7 +158,7 @@ func (a *App) runThread(ctx context.Context, index int, dir *statedir.Dir, proce
 	}
 	defer probe.Close()
 	var inventory []engine.LocalStore
-	if !dir.Load(inventoryFile, &inventory) {
+	if !dir.load(inventoryFile, &inventory) {
 		inventory = nil
 	}
 	e, err := engine.New(engine.Config{
@@ -167,7 +166,7 @@ func (a *App) runThread(ctx context.Context, index int, dir *statedir.Dir, proce
 		InstanceID: dir.InstanceID, Process: process, Address: c.Address,
 		Backend: c.Backend, Dir: dir.Path, Inventory: inventory,
 		SaveInventory: func(stores []engine.LocalStore) {
-			if err := dir.Save(inventoryFile, stores); err != nil {
+			if err := dir.save(inventoryFile, stores); err != nil {
 				logger.Warn("cannot write to the state directory", "error", a.explainDisk(err))
 			}
 		},

@@ -13,7 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/streams/internal/statedir"
 	"odradek/streams/state"
 )
 
@@ -89,7 +88,7 @@ func (c Config) resolve() (Config, error) {
 	err := errors.Join(
 		checkRange("Standbys", c.Standbys, 1, math.MaxInt16),
 		checkRange("ReplicationFactor", c.ReplicationFactor, 1, math.MaxInt16),
-		checkRange("Threads", c.Threads, 1, statedir.InstancesMax),
+		checkRange("Threads", c.Threads, 1, instancesMax),
 		checkRange("CommitInterval", c.CommitInterval, time.Millisecond, time.Minute),
 		checkRange("SessionTimeout", c.SessionTimeout, 100*time.Millisecond, 24*time.Hour),
 		checkRange("ProcessingTimeout", c.ProcessingTimeout, time.Second, 24*time.Hour),

@@ -46,7 +46,7 @@ type file struct {
 // and the stream engine.
 func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
-		return name != "statedir" && name != "statetest"
+		return name != "statetest"
 	}
 	return inBroker(dir) || dir == "internal/tiered/remote" || dir == "internal/tiered/restore" ||
 		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance"

@@ -1,4 +1,4 @@
-package jwks
+package node
 
 import (
 	"net/url"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestRemoteKeySetRequiresTLS(t *testing.T) {
-	if checkURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
+	if checkKeySetURL(&url.URL{Scheme: "http", Host: "issuer.example"}) == nil {
 		t.Error("keys would be read from another machine without TLS")
 	}
 }

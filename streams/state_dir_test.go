@@ -1,4 +1,4 @@
-package statedir
+package streams
 
 import (
 	"os"
@@ -14,8 +14,8 @@ func TestSuccessorInheritsTheIdentity(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	lock := func() *Dir {
-		d, err := Lock(root, "app")
+	lock := func() *stateDir {
+		d, err := lockStateDir(root, "app")
 		check(err)
 		t.Cleanup(func() { check(d.Unlock()) })
 		return d
@@ -30,10 +30,10 @@ func TestSuccessorInheritsTheIdentity(t *testing.T) {
 	}
 	check(second.Unlock())
 	check(os.Truncate(filepath.Join(second.Path, "instance-id"), 4))
-	if id := lock().InstanceID; len(id) != 2*idBytes {
+	if id := lock().InstanceID; len(id) != 2*instanceIDBytes {
 		t.Errorf("a truncated ID became %q", id)
 	}
-	if _, err := Lock(root, ".."); err == nil {
+	if _, err := lockStateDir(root, ".."); err == nil {
 		t.Error("locked a directory outside the root")
 	}
 }

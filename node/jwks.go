@@ -1,4 +1,4 @@
-package jwks
+package node
 
 import (
 	"cmp"
@@ -16,12 +16,19 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// reloadBackoff is the minimum time between reloads of a key set. An unknown key ID triggers a
-// reload, and any client can send one.
-const reloadBackoff = 5 * time.Second
+// This file loads and refreshes the JSON Web Key Sets that verify OAUTHBEARER tokens.
+//
+// It must never block a shard, fetch keys from another machine without TLS, or log the
+// credentials in a URL.
+//
+// See also docs/operate/security.md.
 
-// startupTimeout is how long startup waits for an identity provider to return its keys.
-const startupTimeout = 3 * time.Second
+// keySetReloadBackoff is the minimum time between reloads of a key set. An unknown key ID triggers
+// a reload, and any client can send one.
+const keySetReloadBackoff = 5 * time.Second
+
+// keySetStartupTimeout is how long startup waits for an identity provider to return its keys.
+const keySetStartupTimeout = 3 * time.Second
 
 // keySet has the current public keys of one token issuer.
 type keySet struct {
@@ -31,18 +38,18 @@ type keySet struct {
 	missed chan struct{}
 }
 
-// Watch loads the keys of all OAUTHBEARER listeners, and adds goroutines to running that refresh
-// them until ctx is done. A failed refresh calls warn and keeps the previous keys. A provider that
-// fails at startup is retried, but an invalid URL or file is an error.
-func Watch(ctx context.Context, running *sync.WaitGroup, node *config.Node, warn func(error)) (
-	sasl.KeySource, error) {
+// watchKeySets loads the keys of all OAUTHBEARER listeners, and adds goroutines to running that
+// refresh them until ctx is done. A failed refresh calls warn and keeps the previous keys. A
+// provider that fails at startup is retried, but an invalid URL or file is an error.
+func watchKeySets(ctx context.Context, running *sync.WaitGroup, node *config.Node,
+	warn func(error)) (sasl.KeySource, error) {
 	byURL := map[string]*keySet{}
 	for _, l := range node.AllListeners() {
 		if l.SASL == nil || l.SASL.OAuth == nil || byURL[l.SASL.OAuth.KeysURL] != nil {
 			continue
 		}
 		keys := &keySet{url: l.SASL.OAuth.KeysURL, missed: make(chan struct{}, 1)}
-		first, cancel := context.WithTimeout(ctx, startupTimeout)
+		first, cancel := context.WithTimeout(ctx, keySetStartupTimeout)
 		err := keys.load(first)
 		cancel()
 		if err != nil {
@@ -71,12 +78,12 @@ func (k *keySet) lookUp(keyID string) *sasl.Keys {
 func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(error)) {
 	for next := interval; ; {
 		if k.current.Load() == nil {
-			next = reloadBackoff
+			next = keySetReloadBackoff
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(next - reloadBackoff):
+		case <-time.After(next - keySetReloadBackoff):
 		case <-k.missed:
 		}
 		next = interval
@@ -84,7 +91,7 @@ func (k *keySet) refresh(ctx context.Context, interval time.Duration, warn func(
 			warn(k.withConsequence(err))
 			next = min(interval, time.Minute)
 		}
-		if !wait.Sleep(ctx, min(interval, reloadBackoff)) {
+		if !wait.Sleep(ctx, min(interval, keySetReloadBackoff)) {
 			return
 		}
 	}
@@ -101,7 +108,7 @@ func (k *keySet) withConsequence(err error) error {
 
 func (k *keySet) load(ctx context.Context) error {
 	var keys *sasl.Keys
-	text, err := fetch(ctx, k.url)
+	text, err := fetchKeySet(ctx, k.url)
 	if err == nil {
 		keys, err = sasl.ParseKeys(text)
 	}
@@ -109,14 +116,14 @@ func (k *keySet) load(ctx context.Context) error {
 		err = withURL.Err
 	}
 	if err != nil {
-		return fmt.Errorf("%s=%s: %w", config.OAuthKeysURL, redact(k.url), err)
+		return fmt.Errorf("%s=%s: %w", config.OAuthKeysURL, redactURL(k.url), err)
 	}
 	k.current.Store(keys)
 	return nil
 }
 
-// redact removes the user, password and query from a URL.
-func redact(address string) string {
+// redactURL removes the user, password and query from a URL.
+func redactURL(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return "(malformed)"

@@ -1,4 +1,4 @@
-package jwks
+package node
 
 import (
 	"fmt"
@@ -13,12 +13,12 @@ import (
 	"odradek/core/sasl"
 )
 
-func watch(t *testing.T, url string, warn func(error)) (sasl.KeySource, error) {
+func watchKeySetAt(t *testing.T, url string, warn func(error)) (sasl.KeySource, error) {
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	settings := &config.SASL{OAuth: &config.OAuth{KeysURL: url, KeysRefreshMs: 10}}
 	node := &config.Node{Listeners: []config.Listener{{SASL: settings}}}
-	return Watch(t.Context(), &running, node, warn)
+	return watchKeySets(t.Context(), &running, node, warn)
 }
 
 func TestProviderThatIsDownAtStartupIsRetried(t *testing.T) {
@@ -35,7 +35,7 @@ func TestProviderThatIsDownAtStartupIsRetried(t *testing.T) {
 		fmt.Fprintf(w, `{"keys":[{"kty":"RSA","kid":"a","e":"AQAB","n":%q}]}`, strings.Repeat("x", 344))
 	}))
 	t.Cleanup(provider.Close)
-	keys, err := watch(t, provider.URL, func(err error) {
+	keys, err := watchKeySetAt(t, provider.URL, func(err error) {
 		warned.Store(strings.Contains(err.Error(), "tokens are rejected"))
 	})
 	if err != nil {
@@ -50,9 +50,9 @@ func TestProviderThatIsDownAtStartupIsRetried(t *testing.T) {
 	}
 }
 
-func TestInvalidSourceFailsStartup(t *testing.T) {
+func TestInvalidKeySetSourceFailsStartup(t *testing.T) {
 	for _, url := range []string{"file:" + t.TempDir() + "/missing", "htps:keys", "https:keys"} {
-		if _, err := watch(t, url, func(error) {}); err == nil {
+		if _, err := watchKeySetAt(t, url, func(error) {}); err == nil {
 			t.Errorf("%s is accepted", url)
 		}
 	}

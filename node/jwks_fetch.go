@@ -1,4 +1,4 @@
-package jwks
+package node
 
 import (
 	"cmp"
@@ -17,31 +17,31 @@ import (
 
 // Limits on fetching a key set, which has a few keys of a few kilobytes each.
 const (
-	bytesMax     = 1 << 20
-	fetchTimeout = 10 * time.Second
-	redirectsMax = 5
+	keySetBytesMax     = 1 << 20
+	keySetFetchTimeout = 10 * time.Second
+	keySetRedirectsMax = 5
 )
 
-func fetch(ctx context.Context, address string) ([]byte, error) {
+func fetchKeySet(ctx context.Context, address string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
 	}
 	if u := request.URL; u.Scheme == "file" || u.Scheme == "" {
-		return readFile(cmp.Or(u.Opaque, u.Host+u.Path))
+		return readKeySetFile(cmp.Or(u.Opaque, u.Host+u.Path))
 	}
-	if err := checkURL(request.URL); err != nil {
+	if err := checkKeySetURL(request.URL); err != nil {
 		return nil, err
 	}
 	// Use a private transport: a connection pooled by http.DefaultTransport would outlive the node.
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	defer transport.CloseIdleConnections() // also cancels an abandoned dial
-	client := http.Client{Transport: transport, Timeout: fetchTimeout,
+	client := http.Client{Transport: transport, Timeout: keySetFetchTimeout,
 		CheckRedirect: func(next *http.Request, previous []*http.Request) error {
-			if len(previous) > redirectsMax {
+			if len(previous) > keySetRedirectsMax {
 				return errors.New("too many redirects")
 			}
-			return checkURL(next.URL)
+			return checkKeySetURL(next.URL)
 		}}
 	response, err := client.Do(request)
 	if err != nil {
@@ -51,16 +51,16 @@ func fetch(ctx context.Context, address string) ([]byte, error) {
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the server returned %s", response.Status)
 	}
-	return readBounded(response.Body)
+	return readKeySet(response.Body)
 }
 
-func readFile(path string) ([]byte, error) {
+func readKeySetFile(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	raw, err := readBounded(file)
+	raw, err := readKeySet(file)
 	if err != nil {
 		return nil, err
 	}
@@ -68,10 +68,10 @@ func readFile(path string) ([]byte, error) {
 	return []byte(text), err
 }
 
-func readBounded(r io.Reader) ([]byte, error) {
-	raw, err := io.ReadAll(io.LimitReader(r, bytesMax+1))
-	if len(raw) > bytesMax {
-		return nil, fmt.Errorf("the key set exceeds %d bytes", bytesMax)
+func readKeySet(r io.Reader) ([]byte, error) {
+	raw, err := io.ReadAll(io.LimitReader(r, keySetBytesMax+1))
+	if len(raw) > keySetBytesMax {
+		return nil, fmt.Errorf("the key set exceeds %d bytes", keySetBytesMax)
 	}
 	return raw, err
 }
@@ -80,11 +80,11 @@ func readBounded(r io.Reader) ([]byte, error) {
 // invalid URL.
 func isProvider(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Host != "" && checkURL(u) == nil
+	return err == nil && u.Host != "" && checkKeySetURL(u) == nil
 }
 
-// checkURL rejects a URL whose response an attacker on the network could replace.
-func checkURL(u *url.URL) error {
+// checkKeySetURL rejects a URL whose response an attacker on the network could replace.
+func checkKeySetURL(u *url.URL) error {
 	local := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 	if u.Scheme == "https" || u.Scheme == "http" && local {
 		return nil
