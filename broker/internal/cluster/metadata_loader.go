@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/internal/changelog"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
 	"odradek/controller"
@@ -231,7 +230,7 @@ func (m *Manager) AwaitReceivedMetadata(t *task.Task) {
 func (l *metadataLoader) logChanges(before *image.Image, changes image.Changes) {
 	m := l.manager
 	if active := m.controller != nil; m.Serving || m.quorum != nil && (l.publishing || active) {
-		changelog.Writer{Log: m.World.Log, Node: m.Node.NodeID, Active: active}.
-			Write(before, l.image, changes)
+		changeLogger{Log: m.World.Log, Node: m.Node.NodeID, Active: active}.
+			write(before, l.image, changes)
 	}
 }

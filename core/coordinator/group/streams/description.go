@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/coordinator/group/streams/internal/graph"
 	"odradek/core/kafka"
 )
 
@@ -31,7 +30,7 @@ const (
 // has replaced it.
 type description struct {
 	// graph is nil if there is none. bytes is its approximate size in memory.
-	graph  *graph.Graph
+	graph  *processorGraph
 	bytes  int
 	author string
 	// asked is the member from which the description was last requested. It has until retryAt to send
@@ -79,7 +78,7 @@ func (g *Group) UpdateDescription(c *Call, q *kmsg.StreamsGroupTopologyDescripti
 		return reject(kafka.ErrInvalidRequest, "Topology epoch %d does not match the group's current "+
 			"topology epoch %d.", q.TopologyEpoch, g.topology.Epoch)
 	}
-	sent, bytes, problem := graph.Copy(&q.TopologyDescription)
+	sent, bytes, problem := copyGraph(&q.TopologyDescription)
 	if problem != "" {
 		return invalid(problem)
 	}

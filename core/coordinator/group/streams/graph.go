@@ -1,4 +1,4 @@
-package graph
+package streams
 
 import (
 	"cmp"
@@ -7,14 +7,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Graph is an immutable topology description.
-type Graph = kmsg.StreamsGroupDescribeResponseGroupTopologyDescription
+// This file validates and copies the processor graph that a Kafka Streams application sends as
+// its topology description. Source: KIP-1331.
+
+// processorGraph is an immutable topology description.
+type processorGraph = kmsg.StreamsGroupDescribeResponseGroupTopologyDescription
 
 // The node types.
 const (
-	source    = 1
-	processor = 2
-	sink      = 3
+	sourceNode    = 1
+	processorNode = 2
+	sinkNode      = 3
 )
 
 // The approximate memory of a string and of a node or subtopology, apart from their contents.
@@ -23,16 +26,16 @@ const (
 	structBytes = 112
 )
 
-type copier struct {
+type graphCopier struct {
 	bytes   int
 	problem string
 }
 
-// Copy returns a description without duplicate names in a list, fields that do not apply to a
+// copyGraph returns a description without duplicate names in a list, fields that do not apply to a
 // node's type, and unknown tags, which point into the request's buffer. bytes is its approximate
 // size in memory. problem is an error message, or "" if the description is valid.
-func Copy(sent *kmsg.TopologyDescription) (g *Graph, bytes int, problem string) {
-	g, c := &Graph{}, &copier{}
+func copyGraph(sent *kmsg.TopologyDescription) (g *processorGraph, bytes int, problem string) {
+	g, c := &processorGraph{}, &graphCopier{}
 	for _, s := range sent.Subtopologies {
 		c.bytes += structBytes + len(s.SubtopologyID)
 		copied := kmsg.TopologyDescriptionSubtopology{SubtopologyID: s.SubtopologyID,
@@ -45,7 +48,7 @@ func Copy(sent *kmsg.TopologyDescription) (g *Graph, bytes int, problem string) 
 	for _, s := range sent.GlobalStores {
 		g.GlobalStores = append(g.GlobalStores, kmsg.TopologyDescriptionGlobalStore{
 			Source: c.node(s.Source), Processor: c.node(s.Processor)})
-		if s.Source.NodeType != source || s.Processor.NodeType != processor {
+		if s.Source.NodeType != sourceNode || s.Processor.NodeType != processorNode {
 			c.problem = cmp.Or(c.problem,
 				"Global store must be composed of a source and a processor node.")
 		}
@@ -53,16 +56,16 @@ func Copy(sent *kmsg.TopologyDescription) (g *Graph, bytes int, problem string) 
 	return g, c.bytes, c.problem
 }
 
-func (c *copier) node(sent kmsg.TopologyDescriptionNode) kmsg.TopologyDescriptionNode {
+func (c *graphCopier) node(sent kmsg.TopologyDescriptionNode) kmsg.TopologyDescriptionNode {
 	c.bytes += structBytes + len(sent.Name)
 	n := kmsg.TopologyDescriptionNode{Name: sent.Name, NodeType: sent.NodeType,
 		Successors: c.names(sent.Successors)}
 	switch sent.NodeType {
-	case source:
+	case sourceNode:
 		n.SourceTopics = c.names(sent.SourceTopics)
-	case processor:
+	case processorNode:
 		n.Stores = c.names(sent.Stores)
-	case sink:
+	case sinkNode:
 		if n.SinkTopic = sent.SinkTopic; n.SinkTopic != nil {
 			c.bytes += textBytes + len(*n.SinkTopic)
 		}
@@ -72,7 +75,7 @@ func (c *copier) node(sent kmsg.TopologyDescriptionNode) kmsg.TopologyDescriptio
 	return n
 }
 
-func (c *copier) names(sent []string) (names []string) {
+func (c *graphCopier) names(sent []string) (names []string) {
 	seen := map[string]bool{}
 	for _, name := range sent {
 		if !seen[name] {

@@ -1,4 +1,4 @@
-package changelog
+package cluster
 
 import (
 	"cmp"
@@ -13,19 +13,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Writer logs on behalf of one node.
-type Writer struct {
+// This file logs committed metadata changes for operators: broker fencing, leader and ISR
+// changes, reassignments, topics, configs and features.
+//
+// It never logs a value that DescribeConfigs hides, and never visits an unchanged topic. See
+// docs/operate/logging.md.
+
+// changeLogger logs on behalf of one node.
+type changeLogger struct {
 	Log  env.Log
 	Node kafka.BrokerID
 	// Active is set on the active controller, which logs all partitions. Other nodes log only the
 	// partitions that they replicate.
 	Active bool
-	// after is the image that Write is logging.
+	// after is the image that write is logging.
 	after *image.Image
 }
 
-// Write logs the changes between two images.
-func (w Writer) Write(before, after *image.Image, changes image.Changes) {
+// write logs the changes between two images.
+func (w changeLogger) write(before, after *image.Image, changes image.Changes) {
 	w.after = after
 	for _, id := range changes.Brokers {
 		w.broker(before.Broker(id), after.Broker(id))
@@ -52,14 +58,14 @@ func (w Writer) Write(before, after *image.Image, changes image.Changes) {
 		w.quotas("quota set", after, before, true)
 		w.quotas("quota removed", before, after, false)
 	}
-	if from, to := voters(before), voters(after); !slices.Equal(from, to) {
+	if from, to := imageVoters(before), imageVoters(after); !slices.Equal(from, to) {
 		w.Log.Info("voter set changed", "from", from, "to", to)
 	}
 }
 
 // quotas logs the quotas in img that are missing from other. If changed is set, it also logs quotas
 // that are in both images with different values.
-func (w Writer) quotas(message string, img, other *image.Image, changed bool) {
+func (w changeLogger) quotas(message string, img, other *image.Image, changed bool) {
 	for q := range img.Quotas() {
 		if o := other.Quota(q); o == nil || changed && o.Value != q.Value {
 			attrs := []any{"name", q.Name}
@@ -71,7 +77,7 @@ func (w Writer) quotas(message string, img, other *image.Image, changed bool) {
 	}
 }
 
-func voters(img *image.Image) []kafka.BrokerID {
+func imageVoters(img *image.Image) []kafka.BrokerID {
 	ids := []kafka.BrokerID{}
 	for _, v := range img.Quorum().Voters {
 		ids = append(ids, v.ID)
@@ -79,7 +85,7 @@ func voters(img *image.Image) []kafka.BrokerID {
 	return ids
 }
 
-func (w Writer) broker(old, b *image.Broker) {
+func (w changeLogger) broker(old, b *image.Broker) {
 	switch {
 	case b == nil && old == nil:
 	case b == nil:
@@ -97,7 +103,7 @@ func (w Writer) broker(old, b *image.Broker) {
 	}
 }
 
-func (w Writer) topic(old, t *image.Topic) {
+func (w changeLogger) topic(old, t *image.Topic) {
 	if old != nil && (t == nil || t.ID != old.ID) {
 		w.Log.Info("topic deleted", "topic", old.Name, "topic_id", old.ID)
 		old = nil
@@ -122,7 +128,7 @@ func (w Writer) topic(old, t *image.Topic) {
 	}
 }
 
-func (w Writer) leadership(topic string, index int, old, p *image.Partition) {
+func (w changeLogger) leadership(topic string, index int, old, p *image.Partition) {
 	if p.Leader != old.Leader {
 		log, message := w.Log.Info, "partition leader changed"
 		if p.Leader == kafka.NoBroker {
@@ -148,7 +154,7 @@ func (w Writer) leadership(topic string, index int, old, p *image.Partition) {
 
 // plannedShrink reports whether each replica that left the ISR was reassigned or is in controlled
 // shutdown.
-func (w Writer) plannedShrink(old, p *image.Partition) bool {
+func (w changeLogger) plannedShrink(old, p *image.Partition) bool {
 	for _, id := range old.ISR {
 		if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) {
 			continue
@@ -160,7 +166,7 @@ func (w Writer) plannedShrink(old, p *image.Partition) bool {
 	return true
 }
 
-func (w Writer) reassignment(topic string, index int, old, p *image.Partition) {
+func (w changeLogger) reassignment(topic string, index int, old, p *image.Partition) {
 	switch {
 	case slices.Equal(old.Replicas, p.Replicas) &&
 		slices.Equal(old.AddingReplicas, p.AddingReplicas) &&
@@ -184,7 +190,7 @@ func containsAll(set, ids []kafka.BrokerID) bool {
 	return !slices.ContainsFunc(ids, func(id kafka.BrokerID) bool { return !slices.Contains(set, id) })
 }
 
-func (w Writer) configs(r image.Resource, before, after *image.Config) {
+func (w changeLogger) configs(r image.Resource, before, after *image.Config) {
 	kind := kmsg.ConfigResourceType(r.Type)
 	for _, e := range after.Entries() {
 		if previous, ok := before.Get(e.Name); ok && previous == e.Value {

@@ -1,4 +1,4 @@
-package changelog
+package cluster
 
 import (
 	"fmt"
@@ -10,8 +10,8 @@ import (
 	"odradek/core/metadata/image"
 )
 
-func writerTo(out *strings.Builder) Writer {
-	return Writer{Log: func(_ env.Level, message string, attrs ...any) {
+func changeLoggerTo(out *strings.Builder) changeLogger {
+	return changeLogger{Log: func(_ env.Level, message string, attrs ...any) {
 		fmt.Fprintln(out, message, attrs)
 	}}
 }
@@ -22,7 +22,7 @@ func TestSecretsAreHidden(t *testing.T) {
 		"listener.name.a.plain.sasl.jaas.config": false} {
 		var out strings.Builder
 		none := &image.Config{}
-		writerTo(&out).configs(image.ClusterResource(), none, none.With(name, new("4711")))
+		changeLoggerTo(&out).configs(image.ClusterResource(), none, none.With(name, new("4711")))
 		if got := out.String(); !strings.Contains(got, name) || strings.Contains(got, "4711") != shown {
 			t.Errorf("%s: %s", name, got)
 		}
@@ -46,8 +46,8 @@ func TestPartitionEvents(t *testing.T) {
 		"records may be lost":      {offline, on(2)},
 	} {
 		var out strings.Builder
-		writerTo(&out).leadership("a", 0, change[0], change[1])
-		writerTo(&out).reassignment("a", 0, change[0], change[1])
+		changeLoggerTo(&out).leadership("a", 0, change[0], change[1])
+		changeLoggerTo(&out).reassignment("a", 0, change[0], change[1])
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("want %s, got %s", want, &out)
 		}
