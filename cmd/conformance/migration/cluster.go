@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/server"
 	"odradek/internal/testing/loopback"
 	"odradek/jepsen/live"
 )
@@ -66,7 +66,7 @@ func (r *run) addNode(broker, controller bool) (n *node, err error) {
 			return nil, err
 		}
 		if r.kerberos {
-			*address = realm.Address(*address)
+			*address = server.KerberosAddress(*address)
 		}
 	}
 	r.nodes = append(r.nodes, n)

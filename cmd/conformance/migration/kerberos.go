@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/server"
 )
 
 // principalPrefix turns a user into a Kerberos principal. The brokers' rules remove it, so the ACLs
@@ -16,7 +16,7 @@ const operatorFile = "operator.properties"
 
 // startRealm starts the KDC, and configures the commands and the traffic's clients.
 func (r *run) startRealm() (err error) {
-	r.realm, err = realm.Start(principalPrefix+operator, principalPrefix+application,
+	r.realm, err = server.StartRealm(principalPrefix+operator, principalPrefix+application,
 		principalPrefix+outsider)
 	if err != nil {
 		return err
@@ -29,14 +29,15 @@ func (r *run) startRealm() (err error) {
 // kerberosProperties selects GSSAPI on all listeners. Every connection re-authenticates several
 // times during a run.
 func (r *run) kerberosProperties() string {
-	lines := []string{authorizer, "super.users=User:" + operator + ";User:" + realm.Service,
-		"sasl.enabled.mechanisms=GSSAPI", "sasl.kerberos.service.name=" + realm.Service,
+	lines := []string{authorizer, "super.users=User:" + operator + ";User:" + server.KerberosService,
+		"sasl.enabled.mechanisms=GSSAPI", "sasl.kerberos.service.name=" + server.KerberosService,
 		"sasl.mechanism.inter.broker.protocol=GSSAPI", "sasl.mechanism.controller.protocol=GSSAPI",
 		"sasl.kerberos.principal.to.local.rules=RULE:[1:$1](" + principalPrefix + ".*)s/" +
 			principalPrefix + "//,DEFAULT",
 		"connections.max.reauth.ms=20000"}
 	for _, listener := range []string{"client", "internal", "controller"} {
-		lines = append(lines, "listener.name."+listener+".gssapi."+r.realm.JAASSetting(realm.Broker))
+		lines = append(lines,
+			"listener.name."+listener+".gssapi."+r.realm.JAASSetting(server.BrokerPrincipal))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/server"
 	"odradek/internal/base/wait"
 	"odradek/jepsen/live"
 )
@@ -63,7 +63,7 @@ type run struct {
 	dir     string
 	nodes   []*node
 	traffic live.Traffic
-	realm   *realm.Realm // nil without Kerberos
+	realm   *server.Realm // nil without Kerberos
 	// client authenticates as the same user as the clients that generate the traffic.
 	client *kgo.Client
 	// features holds the levels that Kafka finalized when it created the cluster.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/position"
+	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -76,6 +76,6 @@ func parseResetTo(text string, now time.Time) (admin.ResetRule, error) {
 	if text == "current" {
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
 	}
-	from, err := position.Parse("--to", text, now, "current")
+	from, err := selection.ParsePosition("--to", text, now, "current")
 	return from.ResetRule(), err
 }

@@ -12,7 +12,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
@@ -90,7 +89,7 @@ func (o *failoverOptions) prepare() (faults []live.Harm, err error) {
 	if faults == nil {
 		faults = live.Harms()
 	}
-	if o.Settings, err = settings.ServeArguments(o.settings); err == nil && o.Binary == "" {
+	if o.Settings, err = cmdline.ServeArguments(o.settings); err == nil && o.Binary == "" {
 		o.Binary, err = os.Executable()
 	}
 	return faults, err

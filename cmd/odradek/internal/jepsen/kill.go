@@ -11,7 +11,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"
@@ -65,7 +64,7 @@ A failed run keeps its directory, which holds each broker's data and broker.log.
 	}
 	overrides := o.addFlags(command)
 	command.PreRunE = func(*cobra.Command, []string) (err error) {
-		if o.Settings, err = settings.ServeArguments(*overrides); err != nil {
+		if o.Settings, err = cmdline.ServeArguments(*overrides); err != nil {
 			return err
 		}
 		if err := o.validate(); err != nil {

@@ -12,7 +12,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
@@ -59,7 +58,7 @@ func (o *queueOptions) run(ctx context.Context) (err error) {
 		return clierr.Usagef("--time, --interval, --rate and --workers must be positive, and --nodes "+
 			"between 1 and %d", cluster.NodesMax)
 	}
-	if o.Settings, err = settings.ServeArguments(o.settings); err != nil {
+	if o.Settings, err = cmdline.ServeArguments(o.settings); err != nil {
 		return err
 	}
 	if o.Binary, err = os.Executable(); err != nil {

@@ -13,7 +13,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/jepsen/live/streamkill"
 	"odradek/streams"
@@ -88,7 +87,7 @@ func (o *streamsOptions) prepare() (err error) {
 	if o.Faults, err = selectFaults(o.Faults, streamkill.Faults()); err != nil {
 		return err
 	}
-	if o.Settings, err = settings.ServeArguments(o.settings); err != nil {
+	if o.Settings, err = cmdline.ServeArguments(o.settings); err != nil {
 		return err
 	}
 	self, err := os.Executable()

@@ -16,7 +16,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -25,7 +24,7 @@ import (
 type topicsAlter struct {
 	*connection.Connector
 	partitions int
-	settings   settings.Flags
+	settings   cmdline.Settings
 	guard      *safety.Guard
 }
 

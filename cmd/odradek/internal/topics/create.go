@@ -14,7 +14,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
@@ -23,7 +22,7 @@ type topicsCreate struct {
 	*connection.Connector
 	partitions  int32
 	replicas    int16
-	settings    settings.Flags
+	settings    cmdline.Settings
 	ifNotExists bool
 	guard       *safety.Guard
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"odradek/cmd/conformance/internal/clients"
-	"odradek/cmd/conformance/internal/realm"
 	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
 	"odradek/internal/testing/loopback"
@@ -30,7 +29,7 @@ super.users=User:ANONYMOUS
 ssl.keystore.type=PEM
 ssl.keystore.location=%[2]s/broker.pem
 sasl.enabled.mechanisms=GSSAPI
-sasl.kerberos.service.name=` + realm.Service + `
+sasl.kerberos.service.name=` + server.KerberosService + `
 sasl.kerberos.principal.to.local.rules=` + rules + `
 connections.max.reauth.ms=2000
 group.initial.rebalance.delay.ms=0
@@ -40,12 +39,12 @@ group.initial.rebalance.delay.ms=0
 type kerberized struct {
 	*server.Broker
 	suite *suite.Suite
-	realm *realm.Realm
+	realm *server.Realm
 	// plaintext, tls and metrics are addresses.
 	plaintext, tls, metrics string
 }
 
-func startBroker(ctx context.Context, s *suite.Suite, r *realm.Realm) (*kerberized, error) {
+func startBroker(ctx context.Context, s *suite.Suite, r *server.Realm) (*kerberized, error) {
 	b := &kerberized{suite: s, realm: r}
 	dir, err := os.MkdirTemp(s.Dir, "kerberos-")
 	if err != nil {
@@ -56,7 +55,7 @@ func startBroker(ctx context.Context, s *suite.Suite, r *realm.Realm) (*kerberiz
 			return nil, err
 		}
 	}
-	b.plaintext, b.tls = realm.Address(b.plaintext), realm.Address(b.tls)
+	b.plaintext, b.tls = server.KerberosAddress(b.plaintext), server.KerberosAddress(b.tls)
 	b.Broker, err = server.New([]string{"env", "KAFKA_OPTS=" + r.JavaOption(), s.Binary, "serve",
 		"--config", "{dir}/server.properties", "--metrics.listener", b.metrics}, dir)
 	if err != nil {
@@ -80,7 +79,8 @@ func (b *kerberized) writeFiles() error {
 	properties := fmt.Sprintf(brokerProperties,
 		"PLAINTEXT://"+b.Address+",SASL_PLAINTEXT://"+b.plaintext+",SASL_SSL://"+b.tls, b.Dir)
 	for _, listener := range []string{"sasl_plaintext", "sasl_ssl"} {
-		properties += "listener.name." + listener + ".gssapi." + b.realm.JAASSetting(realm.Broker) + "\n"
+		properties += "listener.name." + listener + ".gssapi." +
+			b.realm.JAASSetting(server.BrokerPrincipal) + "\n"
 	}
 	return errors.Join(b.write("server.properties", properties),
 		b.write(authorityFile, authority.Certificate),

@@ -11,7 +11,7 @@ import (
 	"regexp"
 	"strings"
 
-	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
 	"odradek/internal/base/wait"
 )
@@ -50,7 +50,7 @@ func Cases() []suite.Case {
 
 func newCase(name string, newClient func(context.Context, *kerberized) (client, error)) suite.Case {
 	return suite.Case{Name: "kerberos/" + name, Run: func(ctx context.Context, s *suite.Suite) error {
-		r, err := realm.Start(allowed, denied, unmapped)
+		r, err := server.StartRealm(allowed, denied, unmapped)
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%w: %w", suite.ErrSkip, err)
 		} else if err != nil {

@@ -19,7 +19,7 @@ import (
 
 	"odradek/cmd/conformance/internal/clients"
 	"odradek/cmd/conformance/internal/install"
-	"odradek/cmd/conformance/internal/realm"
+	"odradek/cmd/conformance/internal/server"
 	"odradek/cmd/conformance/internal/suite"
 )
 
@@ -119,7 +119,7 @@ func (k kcat) run(
 		return nil, err
 	}
 	command := exec.CommandContext(ctx, "kcat", append(args, "-X", "sasl.mechanism=GSSAPI",
-		"-X", "sasl.kerberos.service.name="+realm.Service,
+		"-X", "sasl.kerberos.service.name="+server.KerberosService,
 		"-X", "sasl.kerberos.min.time.before.relogin=0")...) // do not run kinit
 	command.Env = append(k.realm.Env(), "KRB5CCNAME=FILE:"+cache)
 	out, _, err := output(command, in)

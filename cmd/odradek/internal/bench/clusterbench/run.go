@@ -21,7 +21,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/cmd/odradek/internal/cli/settings"
 )
 
 // Commands returns the subcommands of `odradek bench` that start a cluster.
@@ -88,7 +87,7 @@ func (r *run) prepare() (err error) {
 	if r.timeout <= 0 {
 		return clierr.Usagef("--timeout must be positive")
 	}
-	if r.arguments, err = settings.ServeArguments(r.overrides); err != nil {
+	if r.arguments, err = cmdline.ServeArguments(r.overrides); err != nil {
 		return err
 	}
 	if slices.Contains(r.arguments, "--log.dirs") || slices.Contains(r.arguments, "--log.dir") {

@@ -18,7 +18,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/admin/impact"
 	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
@@ -34,7 +33,7 @@ type configureOptions struct {
 	from, backoff, deadLetters string
 	maxDeliveries              int
 	lock                       time.Duration
-	settings                   settings.Flags
+	settings                   cmdline.Settings
 	guard                      *safety.Guard
 	asJSON                     *bool
 }

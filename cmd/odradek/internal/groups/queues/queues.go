@@ -15,7 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/position"
+	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
 )
@@ -119,6 +119,6 @@ func (c clients) notFound(ctx context.Context, name, remedy string) error {
 
 // parsePosition parses the value of a flag that selects start offsets.
 func parsePosition(flag, text string, now time.Time) (admin.ResetRule, error) {
-	at, err := position.Parse(flag, text, now)
+	at, err := selection.ParsePosition(flag, text, now)
 	return at.ResetRule(), err
 }

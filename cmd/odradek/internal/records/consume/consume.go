@@ -12,7 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/position"
+	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/cmd/odradek/internal/records/decode"
 )
 
@@ -131,7 +131,7 @@ func (o *consume) run(command *cobra.Command) error {
 	if o.follow && o.untilEnd {
 		return clierr.Usagef("--follow and --until-end are mutually exclusive")
 	}
-	from, err := position.Parse("--offset", o.offset, o.Console.Now())
+	from, err := selection.ParsePosition("--offset", o.offset, o.Console.Now())
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/records/pipe"
 )
 
 // Records that are still in the pipe after these waits are not committed, so the group delivers
@@ -30,13 +29,13 @@ type checkpoint struct {
 	records   int64 // printed so far, from all partitions
 }
 
-type receipt = pipe.Receipt[checkpoint]
+type receipt = pipeReceipt[checkpoint]
 
 // delivery decides when printed records may be committed: when the program has read them if stdout
 // is a pipe that can tell, and otherwise when they have been written.
 type delivery struct {
 	sink  *sink
-	queue *pipe.Queue[checkpoint] // nil without such a pipe
+	queue *pipeQueue[checkpoint] // nil without such a pipe
 	// mark marks offsets for the next commit.
 	mark    func(map[*partitionRange]kgo.EpochOffset)
 	printed []receipt    // since the last flush
@@ -45,7 +44,7 @@ type delivery struct {
 
 func newDelivery(s *sink, mark func(map[*partitionRange]kgo.EpochOffset)) *delivery {
 	d := &delivery{sink: s, mark: mark}
-	if d.queue = pipe.NewQueue(s.flushed.out, d.delivered); d.queue != nil {
+	if d.queue = newPipeQueue(s.flushed.out, d.delivered); d.queue != nil {
 		s.flushed.out = d.queue
 	}
 	return d
@@ -64,7 +63,7 @@ func (d *delivery) flush() error {
 		return err
 	}
 	if d.queue != nil {
-		d.queue.Track(d.printed)
+		d.queue.track(d.printed)
 	} else {
 		d.delivered(d.printed)
 	}
@@ -92,7 +91,7 @@ func (d *delivery) reserve(ctx context.Context) (int, error) {
 	}
 	wait, cancel := context.WithTimeout(ctx, idleWait)
 	defer cancel()
-	records, err := d.queue.Reserve(wait)
+	records, err := d.queue.reserve(wait)
 	if ctx.Err() != nil {
 		return 0, clierr.ErrInterrupted
 	}
@@ -104,7 +103,7 @@ func (d *delivery) drain(ctx context.Context, timeout time.Duration) {
 	if d.queue != nil {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		_ = d.queue.Drain(ctx) // after a failure, the unread records stay uncommitted
+		_ = d.queue.drain(ctx) // after a failure, the unread records stay uncommitted
 	}
 }
 
@@ -115,11 +114,11 @@ func (d *delivery) finish(ctx context.Context) (err error) {
 		return nil
 	}
 	if ctx.Err() == nil {
-		err = d.queue.Drain(ctx)
+		err = d.queue.drain(ctx)
 	}
 	var interrupted error
 	if ctx.Err() != nil {
-		err, interrupted = d.queue.Stop(), clierr.ErrInterrupted
+		err, interrupted = d.queue.stop(), clierr.ErrInterrupted
 		d.drain(context.Background(), interruptDrainTimeout)
 	}
 	if errors.Is(err, syscall.EPIPE) {

@@ -20,7 +20,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/position"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
@@ -54,7 +53,7 @@ type groupReader struct {
 }
 
 // runInGroup reads as a member of a group.
-func (o *consume) runInGroup(command *cobra.Command, from position.Position, sink *sink) error {
+func (o *consume) runInGroup(command *cobra.Command, from selection.Position, sink *sink) error {
 	ctx := command.Context()
 	if err := o.checkGroup(from); err != nil {
 		return err
@@ -131,14 +130,14 @@ func (o *consume) explainQueue(ctx context.Context, client *kgo.Client, err erro
 }
 
 // checkGroup rejects flags that are invalid with --group.
-func (o *consume) checkGroup(from position.Position) error {
+func (o *consume) checkGroup(from selection.Position) error {
 	switch {
 	case o.protocol != protocolClassic && o.protocol != protocolConsumer:
 		return clierr.Usagef("--protocol must be classic or consumer, not %q", o.protocol)
 	case len(o.partitions) > 0:
 		return clierr.Usagef("--partition and --group are mutually exclusive: the group assigns " +
 			"partitions")
-	case from.Kind == position.Offset:
+	case from.Kind == selection.Offset:
 		return clierr.Usagef("--offset cannot be an absolute offset with --group; change the committed "+
 			"offset with `odradek groups reset-offsets %s --topic %s --to %d`",
 			o.group, o.topic, from.Value)
@@ -182,7 +181,7 @@ func (o *consume) protocolOptions() []kgo.Opt {
 // resolveRanges returns the ranges of newly assigned partitions. Each starts at its committed
 // offset, or at --offset if it has none.
 func (o *consume) resolveRanges(
-	ctx context.Context, client *kgo.Client, from position.Position, committed map[int32]kgo.Offset,
+	ctx context.Context, client *kgo.Client, from selection.Position, committed map[int32]kgo.Offset,
 ) ([]*partitionRange, error) {
 	ranges, err := o.ranges(ctx, client, from, slices.Sorted(maps.Keys(committed)))
 	for _, p := range ranges {

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/position"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
@@ -24,7 +23,7 @@ import (
 // ranges returns the offset range to read from each wanted partition, or from every partition if
 // wanted is empty. An unavailable partition is not an error: see partitionRange.incomplete.
 func (o *consume) ranges(
-	ctx context.Context, client *kgo.Client, from position.Position, wanted []int32,
+	ctx context.Context, client *kgo.Client, from selection.Position, wanted []int32,
 ) ([]*partitionRange, error) {
 	metadata, details, err := selection.Topics(ctx, kadm.NewClient(client), o.topic)
 	if err != nil {
@@ -39,7 +38,7 @@ func (o *consume) ranges(
 		Timeout: o.Timeout}
 	logs := query.Readable(ctx, o.topic, numbers)
 	var byTime kadm.ListedOffsets
-	if from.Kind == position.Time {
+	if from.Kind == selection.Time {
 		complete := slices.DeleteFunc(slices.Clone(numbers),
 			func(p int32) bool { return logs[p].Err != nil })
 		byTime = query.List(ctx, admin.Assignment{{Topic: o.topic, Partitions: complete}},
@@ -64,7 +63,7 @@ func (o *consume) ranges(
 
 // locate sets the range to the readable part of a log, starting at the given position.
 func (p *partitionRange) locate(
-	from position.Position, log admin.Readable, byTime kadm.ListedOffset,
+	from selection.Position, log admin.Readable, byTime kadm.ListedOffset,
 ) (err error) {
 	p.end = log.End
 	switch {
@@ -72,9 +71,9 @@ func (p *partitionRange) locate(
 		p.next, p.unresolved = -1, from.ClientOffset()
 		p.incomplete = clierr.Wrap("is unavailable", log.Err)
 		return nil
-	case from.Kind == position.Time && cmp.Or(log.Err, byTime.Err) != nil:
+	case from.Kind == selection.Time && cmp.Or(log.Err, byTime.Err) != nil:
 		p.next, p.notBefore = log.Start, time.UnixMilli(from.Value)
-	case from.Kind == position.Offset && log.Err != nil && from.Value > log.End:
+	case from.Kind == selection.Offset && log.Err != nil && from.Value > log.End:
 		p.next = from.Value
 	default:
 		p.next, err = from.Resolve(log.Start, log.End, byTime.Offset)

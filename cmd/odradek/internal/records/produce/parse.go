@@ -10,7 +10,6 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/admin/recordjson"
 )
 
@@ -52,7 +51,7 @@ func (o *produce) newParser() (*lineParser, error) {
 	if o.null != "" {
 		p.null = []byte(o.null)
 	}
-	headers, err := settings.ParsePairs(o.headers)
+	headers, err := cmdline.ParsePairs(o.headers)
 	if err != nil {
 		return nil, clierr.Usagef("--header must have the form NAME=VALUE")
 	}

@@ -14,7 +14,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	configflags "odradek/cmd/odradek/internal/cli/settings"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -46,7 +45,7 @@ upload, bytes, topic ID, status, error. The status is planned, restored, rebuilt
 type restoration struct {
 	*session
 	options     restore.Options
-	configs     configflags.Flags
+	configs     cmdline.Settings
 	keyFile     string
 	all, asJSON bool
 	guard       *safety.Guard

@@ -14,7 +14,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/settings"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -59,7 +58,7 @@ records, such as a lower retention limit for a topic or for the brokers.
 }
 
 func (o *configsAlter) changes(set []string) ([]kadm.AlterConfig, error) {
-	changes, err := settings.Flags{Set: set, Unset: o.unset}.Changes()
+	changes, err := cmdline.Settings{Set: set, Unset: o.unset}.Changes()
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +66,7 @@ func (o *configsAlter) changes(set []string) ([]kadm.AlterConfig, error) {
 		op    kadm.IncrementalOp
 		given []string
 	}{{kadm.AppendConfig, o.append}, {kadm.SubtractConfig, o.subtract}} {
-		given, err := settings.ParsePairs(list.given)
+		given, err := cmdline.ParsePairs(list.given)
 		if err != nil {
 			return nil, err
 		}

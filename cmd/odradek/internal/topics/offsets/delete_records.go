@@ -14,7 +14,6 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/position"
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/admin"
@@ -53,11 +52,11 @@ offset, nothing is deleted.`,
 		if before == "" {
 			return clierr.Usagef("specify --before OFFSET, --before latest or --before @TIME")
 		}
-		from, err := position.Parse("--before", before, c.Now())
+		from, err := selection.ParsePosition("--before", before, c.Now())
 		if err != nil {
 			return err
 		}
-		if from.Kind == position.Tail || from.Kind == position.Earliest {
+		if from.Kind == selection.Tail || from.Kind == selection.Earliest {
 			return clierr.Usagef("--before must be an offset, latest or @TIME, not %q", before)
 		}
 		return k.WithChange(command, guard,

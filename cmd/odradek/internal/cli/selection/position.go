@@ -1,4 +1,4 @@
-package position
+package selection
 
 import (
 	"fmt"
@@ -16,16 +16,16 @@ import (
 
 // Position is a place in a partition, absolute or relative to its contents.
 type Position struct {
-	Kind  Kind
+	Kind  PositionKind
 	Value int64 // an offset, a number of records, or a time in milliseconds
 }
 
-// Kind determines the meaning of Position.Value.
-type Kind int
+// PositionKind determines the meaning of Position.Value.
+type PositionKind int
 
 // The kinds of position.
 const (
-	Earliest Kind = iota
+	Earliest PositionKind = iota
 	Latest
 	Offset
 	Tail // the last Position.Value records of the partition
@@ -36,9 +36,9 @@ const (
 // offset.
 var timeStart = regexp.MustCompile(`^(@|now$|\d{4}-\d\d-|-?[\d.]+ ?\pL)`)
 
-// Parse parses the value of the named flag. Its error also lists the keywords in extra, which the
-// caller handles.
-func Parse(flag, text string, now time.Time, extra ...string) (Position, error) {
+// ParsePosition parses the value of the named flag. Its error also lists the keywords in extra,
+// which the caller handles.
+func ParsePosition(flag, text string, now time.Time, extra ...string) (Position, error) {
 	switch text {
 	case "earliest", "beginning", "start", "first", "oldest":
 		return Position{Kind: Earliest}, nil
@@ -107,7 +107,8 @@ func (p Position) ClientOffset() kgo.Offset {
 
 // ResetRule returns the rule that resets an offset to the position.
 func (p Position) ResetRule() admin.ResetRule {
-	kinds := map[Kind]admin.ResetKind{Earliest: admin.ResetToEarliest, Latest: admin.ResetToLatest,
+	kinds := map[PositionKind]admin.ResetKind{
+		Earliest: admin.ResetToEarliest, Latest: admin.ResetToLatest,
 		Offset: admin.ResetToOffset, Tail: admin.ResetToTail, Time: admin.ResetToTime}
 	return admin.ResetRule{Kind: kinds[p.Kind], Value: p.Value}
 }

@@ -1,4 +1,4 @@
-package settings
+package cmdline
 
 import (
 	"strings"
@@ -9,8 +9,9 @@ import (
 	"odradek/internal/base/units"
 )
 
-// Flags holds the configs to set, as NAME=VALUE, and the names of those to reset to their defaults.
-type Flags struct {
+// Settings holds the configs to set, as NAME=VALUE, and the names of those to reset to their
+// defaults.
+type Settings struct {
 	Set   []string
 	Unset []string
 }
@@ -31,7 +32,7 @@ func ParsePairs(list []string) ([][2]string, error) {
 }
 
 // Changes returns the operations for an IncrementalAlterConfigs request.
-func (s Flags) Changes() ([]kadm.AlterConfig, error) {
+func (s Settings) Changes() ([]kadm.AlterConfig, error) {
 	given, err := s.parse()
 	if err != nil {
 		return nil, err
@@ -50,7 +51,7 @@ func (s Flags) Changes() ([]kadm.AlterConfig, error) {
 }
 
 // Values returns the configs for a CreateTopics request.
-func (s Flags) Values() (map[string]*string, error) {
+func (s Settings) Values() (map[string]*string, error) {
 	given, err := s.parse()
 	if err != nil {
 		return nil, err
@@ -63,7 +64,7 @@ func (s Flags) Values() (map[string]*string, error) {
 }
 
 // parse splits the configs to set, and converts values such as 7d or 1GiB to numbers.
-func (s Flags) parse() ([][2]string, error) {
+func (s Settings) parse() ([][2]string, error) {
 	pairs, err := ParsePairs(s.Set)
 	for i, pair := range pairs {
 		if pairs[i][1], err = units.ConfigValue(pair[0], pair[1]); err != nil {

@@ -1,4 +1,4 @@
-package pipe
+package consume
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// fixture is a queue on a real pipe, with a clock that the test advances.
-type fixture struct {
-	*Queue[int]
+// pipeFixture is a queue on a real pipe, with a clock that the test advances.
+type pipeFixture struct {
+	*pipeQueue[int]
 	t              *testing.T
 	reader, writer *os.File
 	clock          time.Time
@@ -20,38 +20,38 @@ type fixture struct {
 	read           int
 }
 
-func newFixture(t *testing.T) *fixture {
+func newPipeFixture(t *testing.T) *pipeFixture {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { reader.Close(); writer.Close() })
-	f := &fixture{t: t, reader: reader, writer: writer}
-	f.Queue = NewQueue(writer, func(receipts []Receipt[int]) { f.read += len(receipts) })
+	f := &pipeFixture{t: t, reader: reader, writer: writer}
+	f.pipeQueue = newPipeQueue(writer, func(receipts []pipeReceipt[int]) { f.read += len(receipts) })
 	f.now = func() time.Time { return f.clock }
 	return f
 }
 
-func (f *fixture) send(sizes ...int) {
+func (f *pipeFixture) send(sizes ...int) {
 	for _, size := range sizes {
 		n, _ := f.Write(make([]byte, size))
 		f.total += int64(n)
-		f.Track([]Receipt[int]{{End: f.total}})
+		f.track([]pipeReceipt[int]{{End: f.total}})
 	}
 	f.reserveNow()
 }
 
-func (f *fixture) reserveNow() int {
+func (f *pipeFixture) reserveNow() int {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	cancel()
-	records, err := f.Reserve(ctx)
+	records, err := f.reserve(ctx)
 	if err != nil {
 		f.t.Fatal(err)
 	}
 	return records
 }
 
-func (f *fixture) take(bytes int) {
+func (f *pipeFixture) take(bytes int) {
 	if _, err := io.ReadFull(f.reader, make([]byte, bytes)); err != nil {
 		f.t.Fatal(err)
 	}
@@ -59,18 +59,18 @@ func (f *fixture) take(bytes int) {
 
 func TestOnlyWholeRecordsCount(t *testing.T) {
 	for bytes, want := range map[int]int{0: 0, 9: 0, 10: 1, 19: 1, 20: 2, 5000: 2} {
-		f := newFixture(t)
+		f := newPipeFixture(t)
 		f.send(10, 10, 4<<20)
 		f.take(bytes)
 		f.reader.Close()
-		if err := f.Drain(t.Context()); !errors.Is(err, syscall.EPIPE) || f.read != want {
+		if err := f.drain(t.Context()); !errors.Is(err, syscall.EPIPE) || f.read != want {
 			t.Errorf("after %d bytes: %d records, %v; want %d", bytes, f.read, err, want)
 		}
 	}
 }
 
 func TestOtherWritersDoNotAdvanceReceipts(t *testing.T) {
-	f := newFixture(t)
+	f := newPipeFixture(t)
 	f.writer.WriteString("a warning\n")
 	f.send(10)
 	for want := range 2 {
@@ -82,7 +82,7 @@ func TestOtherWritersDoNotAdvanceReceipts(t *testing.T) {
 }
 
 func TestReserveFollowsTheReader(t *testing.T) {
-	f := newFixture(t)
+	f := newPipeFixture(t)
 	for i, want := range []int{1, 1, 2, 4, 8, 1, 1} {
 		if got := f.reserveNow(); got != want {
 			t.Fatalf("round %d: got %d, want %d", i, got, want)
@@ -102,14 +102,14 @@ func TestReserveFollowsTheReader(t *testing.T) {
 
 func TestStopCompletesTheCurrentRecord(t *testing.T) {
 	const size = 4 << 20
-	f := newFixture(t)
+	f := newPipeFixture(t)
 	f.send(10, size, 10)
 	received := make(chan int64)
 	go func() {
 		n, _ := io.Copy(io.Discard, f.reader)
 		received <- n
 	}()
-	err := errors.Join(f.Stop(), f.Drain(t.Context()), f.writer.Close())
+	err := errors.Join(f.stop(), f.drain(t.Context()), f.writer.Close())
 	if n := <-received; err != nil || n != 10+size || f.read != 2 {
 		t.Errorf("got %d bytes, %d records, %v", n, f.read, err)
 	}

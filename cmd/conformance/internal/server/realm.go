@@ -1,4 +1,4 @@
-package realm
+package server
 
 import (
 	"errors"
@@ -14,11 +14,14 @@ import (
 	"odradek/internal/testing/testserver"
 )
 
+// This file runs a Kerberos realm on MIT's KDC, and configures brokers and clients for it.
+// franz-go authenticates with its own GSSAPI mechanism, which shares no code with Odradek's.
+
 const (
-	// Service is the brokers' sasl.kerberos.service.name.
-	Service = "kafka"
-	// Broker is the principal of all brokers and controllers.
-	Broker = Service + "/localhost"
+	// KerberosService is the brokers' sasl.kerberos.service.name.
+	KerberosService = "kafka"
+	// BrokerPrincipal is the principal of all brokers and controllers.
+	BrokerPrincipal = KerberosService + "/localhost"
 )
 
 // Realm is a running KDC with a keytab for each of its principals.
@@ -28,15 +31,15 @@ type Realm struct {
 	clients map[string]*client.Client
 }
 
-// Start creates a realm with Broker and the given principals. If MIT Kerberos is not installed, the
-// error wraps fs.ErrNotExist.
-func Start(principals ...string) (*Realm, error) {
+// StartRealm creates a realm with BrokerPrincipal and the given principals. If MIT Kerberos is not
+// installed, the error wraps fs.ErrNotExist.
+func StartRealm(principals ...string) (*Realm, error) {
 	kdc, err := testserver.StartKDC()
 	if err != nil {
 		return nil, err
 	}
 	r := &Realm{KDCServer: kdc, keytabs: map[string]string{}, clients: map[string]*client.Client{}}
-	for _, principal := range append(principals, Broker) {
+	for _, principal := range append(principals, BrokerPrincipal) {
 		if err := r.add(principal); err != nil {
 			return nil, errors.Join(err, r.Close())
 		}
@@ -61,8 +64,8 @@ func (r *Realm) add(principal string) (err error) {
 	return nil
 }
 
-// Address returns a loopback address with the host name in Broker.
-func Address(loopback string) string {
+// KerberosAddress returns a loopback address with the host name in BrokerPrincipal.
+func KerberosAddress(loopback string) string {
 	return strings.Replace(loopback, "127.0.0.1", "localhost", 1)
 }
 
@@ -82,13 +85,14 @@ func (r *Realm) JAASSetting(principal string) string {
 // ClientProperties returns the settings of a Java client or the odradek CLI, except for
 // security.protocol.
 func (r *Realm) ClientProperties(principal string) string {
-	return "sasl.mechanism=GSSAPI\nsasl.kerberos.service.name=" + Service + "\n" +
+	return "sasl.mechanism=GSSAPI\nsasl.kerberos.service.name=" + KerberosService + "\n" +
 		r.JAASSetting(principal) + "\n"
 }
 
 // Franz returns the option with which franz-go authenticates as a principal.
 func (r *Realm) Franz(principal string) kgo.Opt {
-	return kgo.SASL(kerberos.Auth{Client: r.clients[principal], Service: Service}.AsMechanism())
+	auth := kerberos.Auth{Client: r.clients[principal], Service: KerberosService}
+	return kgo.SASL(auth.AsMechanism())
 }
 
 // Close stops the KDC and the renewal of franz-go's tickets.

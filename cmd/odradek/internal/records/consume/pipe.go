@@ -1,4 +1,4 @@
-package pipe
+package consume
 
 import (
 	"bytes"
@@ -11,17 +11,22 @@ import (
 	"time"
 )
 
+// This file writes records to a pipe and reports which of them the reading program has taken.
+//
+// A record is never reported before its last byte has left the pipe. What the reader does with it
+// afterwards cannot be known. Only Linux shows a writer how many bytes are unread.
+
 const (
 	// paceInterval is the period over which the reader's speed is measured.
 	paceInterval = 100 * time.Millisecond
 	// A read from a pipe that is not full wakes no writer, so the queue polls, with a backoff
 	// between these bounds.
-	backoffMin = 50 * time.Microsecond
-	backoffMax = 20 * time.Millisecond
+	pipeBackoffMin = 50 * time.Microsecond
+	pipeBackoffMax = 20 * time.Millisecond
 )
 
-// writeEnd is the write end of a pipe.
-type writeEnd interface {
+// pipeEnd is the write end of a pipe.
+type pipeEnd interface {
 	// unread returns the number of bytes in the pipe, even after the reader has closed it.
 	unread() (int, error)
 	// write writes as much as fits without blocking.
@@ -33,65 +38,66 @@ type writeEnd interface {
 	grow(bytes int)
 }
 
-// Receipt identifies a record in the output.
-type Receipt[T any] struct {
+// pipeReceipt identifies a record in the output.
+type pipeReceipt[T any] struct {
 	// End is the number of bytes of output up to and including the record.
 	End int64
 	ID  T
 }
 
-// Queue holds records until the reader has taken them. It writes to the pipe only during Reserve,
-// Drain and Stop, which fail with EPIPE if they find it closed. It is safe for concurrent use.
+// pipeQueue holds records until the reader has taken them. It writes to the pipe only during
+// reserve, drain and stop, which fail with EPIPE if they find it closed. It is safe for concurrent
+// use.
 //
 //	     read         in the pipe      unsent
 //	|-------------|---------------|--------------|
 //	0        sent-unread         sent
-type Queue[T any] struct {
-	end    writeEnd
-	onRead func([]Receipt[T])
+type pipeQueue[T any] struct {
+	end    pipeEnd
+	onRead func([]pipeReceipt[T])
 	now    func() time.Time
 
 	mutex    sync.Mutex
 	unsent   bytes.Buffer
 	sent     int64
-	receipts []Receipt[T] // of unread records, in output order
-	readEnd  int64        // End of the last record read
+	receipts []pipeReceipt[T] // of unread records, in output order
+	readEnd  int64            // End of the last record read
 	// recent counts the records read in the current and the previous paceInterval.
 	recent        [2]int
 	intervalStart time.Time
 }
 
-// NewQueue returns a queue for out, or nil unless out is a pipe whose unread bytes can be counted.
-// onRead receives the receipts of read records, in order. It must not call the queue.
-func NewQueue[T any](out io.Writer, onRead func([]Receipt[T])) *Queue[T] {
+// newPipeQueue returns a queue for out, or nil unless out is a pipe whose unread bytes can be
+// counted. onRead receives the receipts of read records, in order. It must not call the queue.
+func newPipeQueue[T any](out io.Writer, onRead func([]pipeReceipt[T])) *pipeQueue[T] {
 	if file, ok := out.(*os.File); ok {
-		if end := openEnd(file); end != nil {
-			return &Queue[T]{end: end, onRead: onRead, now: time.Now}
+		if end := openPipeEnd(file); end != nil {
+			return &pipeQueue[T]{end: end, onRead: onRead, now: time.Now}
 		}
 	}
 	return nil
 }
 
 // Write adds output to the queue. It never blocks on the pipe.
-func (q *Queue[T]) Write(data []byte) (int, error) {
+func (q *pipeQueue[T]) Write(data []byte) (int, error) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	return q.unsent.Write(data)
 }
 
-// Track adds the receipts of records that were passed to Write.
-func (q *Queue[T]) Track(receipts []Receipt[T]) {
+// track adds the receipts of records that were passed to Write.
+func (q *pipeQueue[T]) track(receipts []pipeReceipt[T]) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	q.receipts = append(q.receipts, receipts...)
 }
 
-// Reserve waits until the reader is ready for more records and returns how many, or 0 if ctx ends.
+// reserve waits until the reader is ready for more records and returns how many, or 0 if ctx ends.
 //
 // The pipe holds only as many records as the reader has taken recently. A fast reader soon has a
-// full pipe. A slow one gets single records, so that Drain is quick and the reader cannot move
+// full pipe. A slow one gets single records, so that drain is quick and the reader cannot move
 // hours of work into its own buffer.
-func (q *Queue[T]) Reserve(ctx context.Context) (records int, err error) {
+func (q *pipeQueue[T]) reserve(ctx context.Context) (records int, err error) {
 	err = q.await(ctx, func() bool {
 		if q.unsent.Len() == 0 {
 			records = max(0, max(1, q.recent[0]+q.recent[1])-len(q.receipts))
@@ -101,14 +107,14 @@ func (q *Queue[T]) Reserve(ctx context.Context) (records int, err error) {
 	return records, err
 }
 
-// Drain waits until the reader has taken every record or ctx ends.
-func (q *Queue[T]) Drain(ctx context.Context) error {
+// drain waits until the reader has taken every record or ctx ends.
+func (q *pipeQueue[T]) drain(ctx context.Context) error {
 	return q.await(ctx, func() bool { return len(q.receipts) == 0 })
 }
 
-// Stop discards the unsent records. It completes a partly sent one, which the reader would mistake
+// stop discards the unsent records. It completes a partly sent one, which the reader would mistake
 // for a shorter record, and waits for the reader if the pipe cannot be enlarged to hold it.
-func (q *Queue[T]) Stop() error {
+func (q *pipeQueue[T]) stop() error {
 	q.mutex.Lock()
 	kept, end := 0, q.readEnd
 	for ; end < q.sent && kept < len(q.receipts); kept++ {
@@ -124,9 +130,9 @@ func (q *Queue[T]) Stop() error {
 }
 
 // await sends output and reports reads until ctx ends or done, which runs under the mutex, is true.
-func (q *Queue[T]) await(ctx context.Context, done func() bool) error {
+func (q *pipeQueue[T]) await(ctx context.Context, done func() bool) error {
 	full := false
-	for backoff := time.Duration(0); ; backoff = min(max(2*backoff, backoffMin), backoffMax) {
+	for backoff := time.Duration(0); ; backoff = min(max(2*backoff, pipeBackoffMin), pipeBackoffMax) {
 		_, err := q.end.poll(full, backoff)
 		q.mutex.Lock()
 		n, writeErr := q.end.write(q.unsent.Bytes())
@@ -147,7 +153,7 @@ func (q *Queue[T]) await(ctx context.Context, done func() bool) error {
 
 // reportReads passes on the receipts of records that have left the pipe. Bytes from other writers,
 // as with 2>&1, count as unread output, which can only delay a receipt.
-func (q *Queue[T]) reportReads() error {
+func (q *pipeQueue[T]) reportReads() error {
 	unread, err := q.end.unread()
 	if err != nil {
 		return err

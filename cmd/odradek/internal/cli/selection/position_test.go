@@ -1,4 +1,4 @@
-package position
+package selection
 
 import (
 	"testing"
@@ -31,7 +31,7 @@ func TestResolve(t *testing.T) {
 		{text: "@-1s", first: 5, end: 9, byTime: 8, want: 8},
 		{text: "@-1s", first: 5, end: 9, byTime: -1, want: 9},
 	} {
-		from, err := Parse("--offset", c.text, now)
+		from, err := ParsePosition("--offset", c.text, now)
 		if err != nil {
 			t.Errorf("%s: %v", c.text, err)
 			continue

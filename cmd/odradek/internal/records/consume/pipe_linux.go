@@ -1,4 +1,4 @@
-package pipe
+package consume
 
 import (
 	"errors"
@@ -8,27 +8,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// linuxEnd implements writeEnd. It does not set O_NONBLOCK, which would affect every process that
-// shares the pipe, but writes no more than is certain to fit.
-type linuxEnd struct {
+// linuxPipeEnd implements pipeEnd. It does not set O_NONBLOCK, which would affect every process
+// that shares the pipe, but writes no more than is certain to fit.
+type linuxPipeEnd struct {
 	file *os.File
 	fd   uintptr
 }
 
-// openEnd returns nil unless file is a pipe or FIFO.
-func openEnd(file *os.File) writeEnd {
+// openPipeEnd returns nil unless file is a pipe or FIFO.
+func openPipeEnd(file *os.File) pipeEnd {
 	if info, err := file.Stat(); err != nil || info.Mode()&os.ModeNamedPipe == 0 {
 		return nil
 	}
-	return linuxEnd{file, file.Fd()}
+	return linuxPipeEnd{file, file.Fd()}
 }
 
-func (e linuxEnd) unread() (int, error) {
+func (e linuxPipeEnd) unread() (int, error) {
 	n, err := unix.IoctlGetUint32(int(e.fd), unix.TIOCINQ)
 	return int(n), os.NewSyscallError("ioctl FIONREAD", err)
 }
 
-func (e linuxEnd) write(data []byte) (written int, err error) {
+func (e linuxPipeEnd) write(data []byte) (written int, err error) {
 	for written < len(data) {
 		// A pipe is a ring of pages, which may be partly filled. POLLOUT guarantees one free page.
 		free := os.Getpagesize()
@@ -45,7 +45,7 @@ func (e linuxEnd) write(data []byte) (written int, err error) {
 	return written, nil
 }
 
-func (e linuxEnd) poll(forSpace bool, timeout time.Duration) (bool, error) {
+func (e linuxPipeEnd) poll(forSpace bool, timeout time.Duration) (bool, error) {
 	fds := []unix.PollFd{{Fd: int32(e.fd)}}
 	if forSpace {
 		fds[0].Events = unix.POLLOUT
@@ -60,13 +60,13 @@ func (e linuxEnd) poll(forSpace bool, timeout time.Duration) (bool, error) {
 	return fds[0].Revents&unix.POLLOUT != 0, nil
 }
 
-func (e linuxEnd) grow(bytes int) {
+func (e linuxPipeEnd) grow(bytes int) {
 	// This fails above fs.pipe-max-size, and the caller then waits for the reader instead.
 	_, _ = unix.FcntlInt(e.fd, unix.F_SETPIPE_SZ, e.capacity()+bytes)
 }
 
 // capacity returns the size of the pipe in bytes, or -1. The reader can change it.
-func (e linuxEnd) capacity() int {
+func (e linuxPipeEnd) capacity() int {
 	bytes, _ := unix.FcntlInt(e.fd, unix.F_GETPIPE_SZ, 0)
 	return bytes
 }

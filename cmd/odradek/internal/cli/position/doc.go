@@ -1,2 +1,0 @@
-// Package position parses a position in a partition: earliest, latest, an offset, -N or @TIME.
-package position

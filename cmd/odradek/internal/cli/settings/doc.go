@@ -1,2 +1,0 @@
-// Package settings parses configs given as NAME=VALUE on the command line.
-package settings

@@ -1,7 +1,0 @@
-//go:build !linux
-
-package pipe
-
-import "os"
-
-func openEnd(*os.File) writeEnd { return nil }
