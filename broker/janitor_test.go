@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
 )
@@ -21,7 +22,7 @@ func TestOnlyTheSameMetadataHistoryDeletesRemoteRecords(t *testing.T) {
 			restart := func() {
 				n.boot("m", "a", "b")
 				n.advance(time.Second)
-				n.must(n.halted)
+				suite.NoError(n.t, n.halted)
 			}
 			n.stop()
 			backup := n.disks["m"]

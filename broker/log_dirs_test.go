@@ -17,6 +17,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // diskNode is a standalone node with eight partitions, whose disks a test rearranges between runs.
@@ -107,23 +108,16 @@ func (n *diskNode) expect(want map[string]int64) {
 	}
 }
 
-func (n *diskNode) must(err error) {
-	n.t.Helper()
-	if err != nil {
-		n.t.Fatal(err)
-	}
-}
-
 func (n *diskNode) write(disk, name string, data []byte) {
 	_ = n.disks[disk].Remove(name) // the file may not exist
 	file, err := n.disks[disk].Create(name)
-	n.must(err)
-	n.must(file.WriteAt(data, 0))
+	suite.NoError(n.t, err)
+	suite.NoError(n.t, file.WriteAt(data, 0))
 }
 
 func (n *diskNode) editProperties(disk, old, replacement string) {
 	text, err := n.disks[disk].Bytes("meta.properties")
-	n.must(err)
+	suite.NoError(n.t, err)
 	n.write(disk, "meta.properties", []byte(strings.Replace(string(text), old, replacement, 1)))
 }
 
@@ -136,10 +130,10 @@ func (n *diskNode) copyToA(from *disktest.Disk, suffix string) (dirs []string) {
 		}
 		dir := fmt.Sprint(testTopic, "-", p)
 		entries, err := from.List(dir)
-		n.must(errors.Join(err, n.disks["a"].MakeDir(dir)))
+		suite.NoError(n.t, err, n.disks["a"].MakeDir(dir))
 		for _, e := range entries {
 			data, err := from.Bytes(dir + "/" + e.Name)
-			if n.must(err); strings.HasSuffix(e.Name, suffix) {
+			if suite.NoError(n.t, err); strings.HasSuffix(e.Name, suffix) {
 				n.write("a", dir+"/"+e.Name, data)
 			}
 		}
@@ -150,14 +144,14 @@ func (n *diskNode) copyToA(from *disktest.Disk, suffix string) (dirs []string) {
 
 func (n *diskNode) moveToA() {
 	for _, dir := range n.copyToA(n.disks["b"], "") {
-		n.must(n.disks["b"].Rename(dir, dir+".moved"))
+		suite.NoError(n.t, n.disks["b"].Rename(dir, dir+".moved"))
 	}
 }
 
 func (n *diskNode) listing(disks ...string) (text string) {
 	for _, name := range disks {
 		entries, err := n.disks[name].List("")
-		n.must(err)
+		suite.NoError(n.t, err)
 		text += fmt.Sprintln(entries)
 	}
 	return text
@@ -279,7 +273,7 @@ func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },
 		"the loss is accepted": func(n *diskNode) {
 			properties, err := n.disks["a"].Bytes("meta.properties")
-			n.must(err)
+			suite.NoError(n.t, err)
 			_, rest, _ := strings.Cut(string(properties), "directory.id=")
 			id, _, _ := strings.Cut(rest, "\n")
 			for p := range n.home {
@@ -318,7 +312,7 @@ func TestRestoredSourceOfAMoveStaysOffline(t *testing.T) {
 	const inventory = "odradek.log-dirs"
 	for name, damage := range map[string]func(n *diskNode){
 		"intact inventory":  func(*diskNode) {},
-		"missing inventory": func(n *diskNode) { n.must(n.disks["m"].Remove(inventory)) },
+		"missing inventory": func(n *diskNode) { suite.NoError(n.t, n.disks["m"].Remove(inventory)) },
 		"empty inventory":   func(n *diskNode) { n.write("m", inventory, nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -382,8 +376,10 @@ func TestWrongDisksAreRejectedUnchanged(t *testing.T) {
 			n.disks["m"], n.disks["a"] = n.disks["a"], n.disks["m"]
 		},
 		"mount the disk": func(n *diskNode) { n.disks["m"] = disktest.New() },
-		"has partitions": func(n *diskNode) { n.must(n.disks["b"].Remove("meta.properties")) },
-		"move it back":   (*diskNode).moveToA,
+		"has partitions": func(n *diskNode) {
+			suite.NoError(n.t, n.disks["b"].Remove("meta.properties"))
+		},
+		"move it back": (*diskNode).moveToA,
 	} {
 		t.Run(want, func(t *testing.T) {
 			n := newDiskNode(t)

@@ -19,6 +19,7 @@ import (
 	"odradek/internal/base/wait"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -135,13 +136,13 @@ func (n *container) shell(script string) (out string) {
 func (n *container) start() { n.process = start(n.t, n.exec(n.command...)) }
 
 // stop shuts the node down, and fails the test unless it exits cleanly.
-func (n *container) stop() { check(n.t, n.process.Stop(syscall.SIGTERM, 2*time.Minute)) }
+func (n *container) stop() { suite.NoError(n.t, n.process.Stop(syscall.SIGTERM, 2*time.Minute)) }
 
 // awaitProbe waits for a response whose status code and body begin with want.
 func (n *container) awaitProbe(url, want string) {
 	n.t.Helper()
 	eventually(n.t, func() error {
-		check(n.t, n.process.Err())
+		suite.NoError(n.t, n.process.Err())
 		status, body, err := get(n.localize(url))
 		if got := fmt.Sprintf("%d %s", status, body); !strings.HasPrefix(got, want) {
 			return fmt.Errorf("%s of %s: got %q (%v), want %q", url, n.host, got, err, want)
@@ -153,7 +154,7 @@ func (n *container) awaitProbe(url, want string) {
 // start runs a server until the test ends, and prints its log if the test fails.
 func start(t *testing.T, command *exec.Cmd) *process.Process {
 	server, err := process.Start(command, process.Options{})
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(func() {
 		if server.Kill(); t.Failed() {
 			t.Logf("%s: %v; its log ends with: %s", command.Path, server.State(), server.Log())
@@ -172,7 +173,7 @@ func needTools(t *testing.T) {
 func run(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	out, err := output(exec.Command(name, args...))
-	check(t, err)
+	suite.NoError(t, err)
 	return out
 }
 
@@ -203,26 +204,19 @@ func eventually(t *testing.T, condition func() error) {
 	if deadline, limited := t.Deadline(); limited {
 		timeout = time.Until(deadline) - 20*time.Second
 	}
-	check(t, wait.For(t.Context(), 100*time.Millisecond, timeout, condition))
+	suite.NoError(t, wait.For(t.Context(), 100*time.Millisecond, timeout, condition))
 }
 
 func readFile(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
-	check(t, err)
+	suite.NoError(t, err)
 	return string(text)
 }
 
 func writeFile(t *testing.T, dir, name, text string) string {
 	path := filepath.Join(dir, name)
-	check(t, os.WriteFile(path, []byte(text), 0o600))
+	suite.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func expectText(t *testing.T, got string, wants ...string) {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestComposeClusterSurvivesACrashAndAlerts(t *testing.T) {
@@ -61,12 +63,12 @@ func composeCluster(t *testing.T) (c *cluster, registry, console *container) {
 			}
 		}
 	}
-	check(t, json.Unmarshal([]byte(run(t, "docker-compose", "-f", "compose/compose.yaml",
+	suite.NoError(t, json.Unmarshal([]byte(run(t, "docker-compose", "-f", "compose/compose.yaml",
 		"--profile", "monitoring", "config", "--format", "json")), &project))
 	for _, service := range project.Services {
 		for _, v := range service.Volumes {
 			if _, err := os.Stat(v.Source); v.Type == "bind" {
-				check(t, err)
+				suite.NoError(t, err)
 			}
 		}
 	}

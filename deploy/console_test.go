@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestOnlyBrokersMatchTheirSelector(t *testing.T) {
@@ -51,7 +53,7 @@ func TestSharedConsoleRequiresSignIn(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(r["Secret/console"].Data["ca.crt"]))
 	jar, err := cookiejar.New(nil)
-	check(t, err)
+	suite.NoError(t, err)
 	browser := &http.Client{Jar: jar,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
 	console.awaitPage(browser, "https://:8080/kafka/topics", "401 Unauthorized")
@@ -77,7 +79,7 @@ func startConsole(t *testing.T, host, values string) (release, *container) {
 func (n *container) awaitPage(browser *http.Client, url, want string) {
 	n.t.Helper()
 	eventually(n.t, func() error {
-		check(n.t, n.process.Err())
+		suite.NoError(n.t, n.process.Err())
 		if got := page(browser.Get(n.localize(url))); !strings.Contains(got, want) {
 			return fmt.Errorf("%q is missing from %s: %s", want, url, got)
 		}

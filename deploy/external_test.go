@@ -9,6 +9,8 @@ import (
 	"path"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestExternalAddressesAndRacks(t *testing.T) {
@@ -20,7 +22,7 @@ func TestExternalAddressesAndRacks(t *testing.T) {
 			"external.enabled=true,external.type="+kind+","+authentication)
 		r.addCertificates(t)
 		c := r.cluster(t)
-		check(t, r.initialize(c, "a", "a", "a", "b"))
+		suite.NoError(t, r.initialize(c, "a", "a", "a", "b"))
 		c.startAll()
 		n := c.nodes[0]
 		n.shell("echo correct-horse | odradek users add alice --password-stdin")

@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
+
+	"odradek/internal/testing/suite"
 )
 
 // features turns on the parts of the chart that testdata/secure.yaml does not.
@@ -149,7 +151,7 @@ func TestSecureClusterAnswersEveryQuery(t *testing.T) {
 	}
 	job := r["PodMonitor/odradek"].Spec.PodMetricsEndpoints[0].Relabelings[0].Replacement
 	rules, err := yaml.Marshal(map[string]any{"groups": r["PrometheusRule/odradek"].Spec.Groups})
-	check(t, err)
+	suite.NoError(t, err)
 	p := startPrometheus(t, fmt.Sprintf(scrapeConfig, job, targets), string(rules))
 	c.awaitReady()
 

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"odradek/internal/testing/suite"
 	"odradek/netio/certs"
 )
 
@@ -96,12 +97,12 @@ func renderChart(t *testing.T, chart string, args ...string) release {
 		if err == io.EOF {
 			return r
 		}
-		check(t, err)
+		suite.NoError(t, err)
 		// via JSON, which matches camelCase keys without struct tags
 		encoded, err := json.Marshal(document)
-		check(t, err)
+		suite.NoError(t, err)
 		m := manifest{All: document}
-		check(t, json.Unmarshal(encoded, &m))
+		suite.NoError(t, json.Unmarshal(encoded, &m))
 		name := m.Metadata.Name
 		if m.Kind == "Job" {
 			name = name[:strings.LastIndex(name, "-")] // without its hash
@@ -195,11 +196,11 @@ func (r release) files(pod podSpec) map[string]map[string]string {
 // addCertificates adds the Secrets certificates (for the subject node), console and registry.
 func (r release) addCertificates(t *testing.T) {
 	authority, err := certs.NewAuthority("test", time.Now().Add(24*time.Hour))
-	check(t, err)
+	suite.NoError(t, err)
 	for secret, subject := range map[string]string{
 		"certificates": "node", "console": "console", "registry": "registry"} {
 		issued, err := authority.Issue(subject, "127.0.0.1")
-		check(t, err)
+		suite.NoError(t, err)
 		r["Secret/"+secret] = manifest{Data: map[string]string{
 			"ca.crt": authority.Certificate, "tls.crt": issued.Certificate, "tls.key": issued.Key}}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 )
 
 func TestAlertRules(t *testing.T) {
@@ -32,7 +33,7 @@ type rule struct{ Alert, Expr string }
 
 func parseRules(t *testing.T, text string) (rules []rule) {
 	var file struct{ Groups []struct{ Rules []rule } }
-	check(t, yaml.Unmarshal([]byte(text), &file))
+	suite.NoError(t, yaml.Unmarshal([]byte(text), &file))
 	for _, group := range file.Groups {
 		rules = append(rules, group.Rules...)
 	}
@@ -66,7 +67,7 @@ func startPrometheus(t *testing.T, config, rules string) *prometheus {
 func (p *prometheus) await(query string) {
 	p.t.Helper()
 	eventually(p.t, func() error {
-		check(p.t, p.process.Err())
+		suite.NoError(p.t, p.process.Err())
 		status, body, err := get("http://" + p.address + "/api/v1/query?query=" + url.QueryEscape(query))
 		if status == http.StatusBadRequest {
 			p.t.Fatalf("%s: %s", query, body)
@@ -108,7 +109,7 @@ func (p *prometheus) checkDashboard(text, job string) {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
 	text = strings.NewReplacer("$job", job, "$instance", ".*", "$__rate_interval", "1m").Replace(text)
-	check(p.t, json.Unmarshal([]byte(text), &dashboard))
+	suite.NoError(p.t, json.Unmarshal([]byte(text), &dashboard))
 	labelValues := regexp.MustCompile(`label_values\((.*), (\w+)\)`)
 	for _, variable := range dashboard.Templating.List {
 		if variable.Type == "query" {

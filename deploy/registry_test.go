@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 const (
@@ -51,7 +53,7 @@ func TestSecureRegistryAppliesEachUsersACLs(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(r["Secret/registry"].Data["ca.crt"]))
 	jar, err := cookiejar.New(nil)
-	check(t, err)
+	suite.NoError(t, err)
 	client := &http.Client{Jar: jar,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
 	registry.awaitPage(client, registry.live, "200 OK")
@@ -125,10 +127,10 @@ func (r release) startRegistryAndConsole(c *cluster) (registry, console *contain
 func (n *container) register(client *http.Client, url, host, subject, want string) {
 	n.t.Helper()
 	eventually(n.t, func() error {
-		check(n.t, n.process.Err())
+		suite.NoError(n.t, n.process.Err())
 		request, err := http.NewRequest(http.MethodPost,
 			n.localize(url)+"/subjects/"+subject+"/versions", strings.NewReader(orderSchema))
-		check(n.t, err)
+		suite.NoError(n.t, err)
 		request.Host = host
 		request.Header.Set("Content-Type", "application/json")
 		if got := page(client.Do(request)); !strings.HasPrefix(got, want) {

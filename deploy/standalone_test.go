@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 // Packages up to 0.3 ran a standalone node on each machine before it could be configured.
@@ -30,7 +32,7 @@ func TestRemedyForStandaloneDirectoriesWorks(t *testing.T) {
 		if steps == nil {
 			t.Fatalf("%s has no remedy: %v", n.host, err)
 		}
-		check(t, exec.Command("sh", "-c", steps[1]+" && "+steps[2]).Run())
+		suite.NoError(t, exec.Command("sh", "-c", steps[1]+" && "+steps[2]).Run())
 		expectText(t, readFile(t, n.localize(dir+".standalone/meta.properties")), "node.id=1")
 	}
 	c.startAll()

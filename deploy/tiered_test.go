@@ -9,12 +9,14 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestChartConnectsToTheBucket(t *testing.T) {
 	needTools(t)
 	backend := s3mem.New()
-	check(t, backend.CreateBucket("bucket"))
+	suite.NoError(t, backend.CreateBucket("bucket"))
 	s3, authorization := gofakes3.New(backend).Server(), atomic.Value{}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		authorization.Store(r.Header.Get("Authorization"))

@@ -14,6 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // wakeWatchers unblocks the goroutine of reactor.Watch.
@@ -38,10 +39,10 @@ func TestResidentDetectsColdPages(t *testing.T) {
 func coldAndResident(t *testing.T, o Options) {
 	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
 		created, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := created.(*File)
 		const size = 1 << 20
-		must(t, f.WriteAt(letters(size), 0))
+		suite.NoError(t, f.WriteAt(letters(size), 0))
 		if !f.Resident(0, size) || !f.probe(0, size) || !f.Resident(size, 10) || !f.Resident(0, 0) {
 			t.Error("what was just written is said to be cold")
 		}
@@ -52,7 +53,7 @@ func coldAndResident(t *testing.T, o Options) {
 		if f.Resident(0, size) || f.probe(0, size) {
 			t.Error("what was thrown out is said to be in memory")
 		}
-		must(t, f.Prefetch(tk, 0, size))
+		suite.NoError(t, f.Prefetch(tk, 0, size))
 		if !f.Resident(0, size) || !f.probe(0, size) {
 			t.Error("what was brought in is said to be cold")
 		}
@@ -64,15 +65,15 @@ func coldAndResident(t *testing.T, o Options) {
 func TestPrefetchWaitsForPendingReadahead(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		created, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := created.(*File)
 		const size, length = 1 << 20, 4096
-		must(t, f.WriteAt(letters(size), 0))
+		suite.NoError(t, f.WriteAt(letters(size), 0))
 		for range 5 {
 			evict(f)
-			must(t, unix.Fadvise(f.fd, 0, size, unix.FADV_WILLNEED))
+			suite.NoError(t, unix.Fadvise(f.fd, 0, size, unix.FADV_WILLNEED))
 			for at := kafka.Position(size - length); at > 0; at -= 256 << 10 {
-				must(t, f.Prefetch(tk, at, length))
+				suite.NoError(t, f.Prefetch(tk, at, length))
 				if _, err := f.ReadNow(make([]byte, length), at); err != nil {
 					t.Fatalf("prefetched, and yet at %d: %v", at, err)
 				}
@@ -86,17 +87,17 @@ func TestPrefetchWaitsForPendingReadahead(t *testing.T) {
 func TestLoadMethods(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
 		created, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := created.(*File)
-		must(t, f.WriteAt(letters(3<<20), 0))
+		suite.NoError(t, f.WriteAt(letters(3<<20), 0))
 		for name, load := range loadMethods() {
 			evict(f)
-			must(t, load(f.fd, 4097, 1<<20))
+			suite.NoError(t, load(f.fd, 4097, 1<<20))
 			for !f.Resident(4097, 1<<20) { // memory pressure may evict the pages again
-				must(t, load(f.fd, 4097, 1<<20))
+				suite.NoError(t, load(f.fd, 4097, 1<<20))
 			}
-			must(t, load(f.fd, 2<<20, 9<<20))
-			must(t, load(f.fd, 4<<20, 1))
+			suite.NoError(t, load(f.fd, 2<<20, 9<<20))
+			suite.NoError(t, load(f.fd, 4<<20, 1))
 			if load(-1, 0, 1) == nil {
 				t.Errorf("%s: no error for a descriptor that is none", name)
 			}
@@ -114,9 +115,9 @@ func BenchmarkLoad(b *testing.B) {
 	const size = 8 << 20
 	onDisk(b, b.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
 		created, err := d.Create("a")
-		must(b, err)
+		suite.NoError(b, err)
 		f := created.(*File)
-		must(b, f.WriteAt(letters(size), 0))
+		suite.NoError(b, f.WriteAt(letters(size), 0))
 		ways := loadMethods()
 		ways["look"] = func(_ int, position, length int64) error {
 			if !f.Resident(kafka.Position(position), length) {
@@ -128,7 +129,7 @@ func BenchmarkLoad(b *testing.B) {
 			b.Run(name, func(b *testing.B) {
 				b.SetBytes(size)
 				for range b.N {
-					must(b, load(f.fd, 0, size))
+					suite.NoError(b, load(f.fd, 0, size))
 				}
 			})
 		}
@@ -140,7 +141,7 @@ func TestRingResubmitsShortWrite(t *testing.T) {
 	onDisk(t, t.TempDir(), WayRing, func(tk *task.Task, d *Disk) {
 		f := create(t, d, "a", 4*env.BlockSize)
 		p := d.Buffer(4 * env.BlockSize)
-		must(t, f.WriteThrough(tk, p, 0))
+		suite.NoError(t, f.WriteThrough(tk, p, 0))
 		if skipWithout(t, f, WayRing) {
 			return
 		}
@@ -179,7 +180,7 @@ func TestMoreWritesThanSlots(t *testing.T) {
 			handles = append(handles, tk.Loop().Spawn("writer", func(tk *task.Task) {
 				p := d.Buffer(env.BlockSize)
 				p[0] = byte(i)
-				must(t, f.WriteThrough(tk, p, kafka.Position(i*env.BlockSize)))
+				suite.NoError(t, f.WriteThrough(tk, p, kafka.Position(i*env.BlockSize)))
 				done++
 			}))
 		}
@@ -207,17 +208,18 @@ func TestSyncDirWithoutFreeDescriptor(t *testing.T) {
 	// Disable the disk space reserve, whose monitor would open and close descriptors in the
 	// background.
 	onDiskWith(t, t.TempDir(), Options{Way: WayBest, NoReserve: true}, func(tk *task.Task, d *Disk) {
-		must(t, d.MakeDir("topic-0"))
+		suite.NoError(t, d.MakeDir("topic-0"))
 		create(t, d, "topic-0/file", 0)
 		lowest, err := unix.Dup(0)
-		must(t, err)
-		must(t, unix.Close(lowest))
+		suite.NoError(t, err)
+		suite.NoError(t, unix.Close(lowest))
 		var limit unix.Rlimit
-		must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
-		must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: uint64(lowest), Max: limit.Max}))
+		suite.NoError(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+		lowered := unix.Rlimit{Cur: uint64(lowest), Max: limit.Max}
+		suite.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &lowered))
 		_, openErr := d.Open("topic-0/file")
 		err = d.SyncDir(tk, "topic-0")
-		must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
+		suite.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
 		if openErr == nil || err != nil {
 			t.Errorf("open: %v, which was to fail; sync: %v", openErr, err)
 		}
@@ -230,7 +232,7 @@ func TestRaiseDescriptorLimit(t *testing.T) {
 		t.Fatalf("%d, %v", limit, err)
 	}
 	var now unix.Rlimit
-	must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &now))
+	suite.NoError(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &now))
 	if now.Cur != limit {
 		t.Fatalf("the limit is %d, said to be %d", now.Cur, limit)
 	}

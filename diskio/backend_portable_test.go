@@ -3,12 +3,12 @@
 package diskio
 
 import (
-	"errors"
 	"testing"
 
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // The portable backend watches no descriptor and does not distinguish cold pages.
@@ -19,14 +19,14 @@ func evict(*File) {}
 
 func TestSyncDirWaitsForADescriptor(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
-		must(t, d.MakeDir("topic-0"))
+		suite.NoError(t, d.MakeDir("topic-0"))
 		var limit unix.Rlimit
-		must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
-		must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: limit.Max}))
+		suite.NoError(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+		suite.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: limit.Max}))
 		restored := false
 		tk.Loop().Spawn("restore the limit", func(tk *task.Task) {
 			tk.Sleep(3 * descriptorBackoff)
-			must(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
+			suite.NoError(t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
 			restored = true
 		})
 		if err := d.SyncDir(tk, "topic-0"); err != nil || !restored {
@@ -37,9 +37,9 @@ func TestSyncDirWaitsForADescriptor(t *testing.T) {
 
 func TestDescriptorLimitIsNotChanged(t *testing.T) {
 	var before, after unix.Rlimit
-	must(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &before))
+	suite.NoError(t, unix.Getrlimit(unix.RLIMIT_NOFILE, &before))
 	limit, err := RaiseDescriptorLimit()
-	must(t, errors.Join(err, unix.Getrlimit(unix.RLIMIT_NOFILE, &after)))
+	suite.NoError(t, err, unix.Getrlimit(unix.RLIMIT_NOFILE, &after))
 	if after != before || limit == 0 || limit > after.Cur {
 		t.Errorf("limit %+v became %+v, reported as %d", before, after, limit)
 	}

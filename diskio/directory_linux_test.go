@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // The test fills a 2 MiB tmpfs. It is skipped without permission to mount one.
@@ -16,10 +17,10 @@ func TestFullDisk(t *testing.T) {
 	if err := unix.Mount("none", dir, "tmpfs", 0, "size=2m"); err != nil {
 		t.Skipf("may not mount a small file system: %v", err)
 	}
-	defer func() { must(t, unix.Unmount(dir, 0)) }()
+	defer func() { suite.NoError(t, unix.Unmount(dir, 0)) }()
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		file, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		large := make([]byte, 3<<20)
 		for operation, err := range map[string]error{
 			"WriteAt":     file.WriteAt(large, 0),
@@ -33,9 +34,9 @@ func TestFullDisk(t *testing.T) {
 		if free, _ := d.Space(); free > 1<<20 {
 			t.Errorf("%d bytes free on a full disk", free)
 		}
-		must(t, file.Truncate(0))
-		must(t, file.WriteAt(large[:4096], 0))
-		must(t, file.Sync(tk))
-		must(t, file.Close())
+		suite.NoError(t, file.Truncate(0))
+		suite.NoError(t, file.WriteAt(large[:4096], 0))
+		suite.NoError(t, file.Sync(tk))
+		suite.NoError(t, file.Close())
 	})
 }

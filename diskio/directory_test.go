@@ -17,6 +17,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // holdVariable is an environment variable that makes the test binary lock a directory instead of
@@ -62,10 +63,10 @@ func TestOpenRejectsLockedDirectory(t *testing.T) {
 			child := exec.Command(os.Args[0])
 			child.Env = append(os.Environ(), holdVariable+"="+how+":"+dir)
 			stdin, err := child.StdinPipe()
-			must(t, err)
+			suite.NoError(t, err)
 			stdout, err := child.StdoutPipe()
-			must(t, err)
-			must(t, child.Start())
+			suite.NoError(t, err)
+			suite.NoError(t, child.Start())
 			line, err := bufio.NewReader(stdout).ReadString('\n')
 			if err != nil || line != "held\n" {
 				t.Fatalf("the child said %q, %v", line, err)
@@ -78,11 +79,11 @@ func TestOpenRejectsLockedDirectory(t *testing.T) {
 			if how == "odradek" && inUse.PID != child.Process.Pid {
 				t.Fatalf("the holder is said to be %d, not %d", inUse.PID, child.Process.Pid)
 			}
-			must(t, stdin.Close())
-			must(t, child.Wait())
+			suite.NoError(t, stdin.Close())
+			suite.NoError(t, child.Wait())
 			d, err := Open(dir, Options{})
-			must(t, err)
-			must(t, d.Close())
+			suite.NoError(t, err)
+			suite.NoError(t, d.Close())
 		})
 	}
 }
@@ -90,21 +91,21 @@ func TestOpenRejectsLockedDirectory(t *testing.T) {
 func TestOpenTwiceInOneProcessFails(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "made", "on", "the", "way")
 	first, err := Open(dir, Options{})
-	must(t, err)
+	suite.NoError(t, err)
 	_, err = Open(dir, Options{})
 	want := fmt.Sprintf("log directory %s is in use by process %d", dir, os.Getpid())
 	if err == nil || err.Error() != want {
 		t.Fatalf("Open returned %v, want %q", err, want)
 	}
-	must(t, first.Close())
+	suite.NoError(t, first.Close())
 	second, err := Open(dir, Options{})
-	must(t, err)
-	must(t, second.Close())
+	suite.NoError(t, err)
+	suite.NoError(t, second.Close())
 }
 
 func TestOpenErrorNamesInvalidPath(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
-	must(t, os.WriteFile(file, nil, 0o600))
+	suite.NoError(t, os.WriteFile(file, nil, 0o600))
 	for _, path := range []string{file, filepath.Join(file, "below")} {
 		if _, err := Open(path, Options{}); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("Open(%s) returned %v", path, err)
@@ -115,10 +116,10 @@ func TestOpenErrorNamesInvalidPath(t *testing.T) {
 func TestNamesStayInTheDirectory(t *testing.T) {
 	dir := t.TempDir()
 	outside := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(outside, "secret"), []byte("s"), 0o600))
-	must(t, os.Mkdir(filepath.Join(dir, "own"), 0o700))
-	must(t, os.Symlink(outside, filepath.Join(dir, "own", "link")))
-	must(t, os.Symlink(filepath.Join(outside, "secret"), filepath.Join(dir, "direct")))
+	suite.NoError(t, os.WriteFile(filepath.Join(outside, "secret"), []byte("s"), 0o600))
+	suite.NoError(t, os.Mkdir(filepath.Join(dir, "own"), 0o700))
+	suite.NoError(t, os.Symlink(outside, filepath.Join(dir, "own", "link")))
+	suite.NoError(t, os.Symlink(filepath.Join(outside, "secret"), filepath.Join(dir, "direct")))
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		for _, name := range []string{
 			"..", "../x", "a/../../x", "/etc/passwd", ".", "./a", "a//b", "a/", lockName, "a\x00b",
@@ -147,25 +148,25 @@ func TestNamesStayInTheDirectory(t *testing.T) {
 // is listed, but listing its contents fails.
 func TestSymlinkedDirectory(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
-	must(t, os.WriteFile(filepath.Join(outside, "old"), []byte("text"), 0o600))
-	must(t, os.Symlink(outside, filepath.Join(dir, "linked")))
-	must(t, os.Symlink(filepath.Join(outside, "unplugged"), filepath.Join(dir, "lost")))
+	suite.NoError(t, os.WriteFile(filepath.Join(outside, "old"), []byte("text"), 0o600))
+	suite.NoError(t, os.Symlink(outside, filepath.Join(dir, "linked")))
+	suite.NoError(t, os.Symlink(filepath.Join(outside, "unplugged"), filepath.Join(dir, "lost")))
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		entries, err := d.List("")
-		must(t, err)
+		suite.NoError(t, err)
 		if want := []env.Entry{{Name: "linked", Dir: true}, {Name: "lost", Dir: true}}; !slices.Equal(
 			entries, want) {
 			t.Errorf("the directory has %v, want %v", entries, want)
 		}
 		old, err := d.Open("linked/old")
-		must(t, err)
+		suite.NoError(t, err)
 		created, err := d.Create("linked/new")
-		must(t, err)
-		must(t, errors.Join(created.WriteAt([]byte("more"), 0), old.Close(), created.Close()))
-		must(t, errors.Join(d.Rename("linked/new", "linked/newer"), d.SyncDir(tk, "linked"),
+		suite.NoError(t, err)
+		suite.NoError(t, created.WriteAt([]byte("more"), 0), old.Close(), created.Close())
+		suite.NoError(t, errors.Join(d.Rename("linked/new", "linked/newer"), d.SyncDir(tk, "linked"),
 			d.Remove("linked/old"), d.Rename("linked", "doomed")))
 		inside, err := d.List("doomed")
-		must(t, err)
+		suite.NoError(t, err)
 		if len(inside) != 1 || inside[0].Name != "newer" || inside[0].Size != 4 {
 			t.Errorf("the link leads to %v", inside)
 		}
@@ -181,15 +182,15 @@ func TestOpenReadOnlyFile(t *testing.T) {
 		t.Skip("root may write everything")
 	}
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "snapshot"), []byte("text"), 0o400))
+	suite.NoError(t, os.WriteFile(filepath.Join(dir, "snapshot"), []byte("text"), 0o400))
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		f, err := d.Open("snapshot")
-		must(t, err)
+		suite.NoError(t, err)
 		p := make([]byte, 10)
 		if n, err := f.ReadAt(tk, p, 0); err != nil || string(p[:n]) != "text" {
 			t.Errorf("%q, %v", p[:n], err)
 		}
-		must(t, f.Close())
+		suite.NoError(t, f.Close())
 	})
 }
 
@@ -249,7 +250,7 @@ func TestFilesMax(t *testing.T) {
 func TestCaseConflictIsNotErrExist(t *testing.T) {
 	dir := t.TempDir()
 	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {
-		must(t, d.MakeDir("orders-0"))
+		suite.NoError(t, d.MakeDir("orders-0"))
 		if err := d.MakeDir("orders-0"); !errors.Is(err, env.ErrExist) {
 			t.Errorf("same name: %v", err)
 		}

@@ -18,6 +18,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/env/envtest"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // smallFileSystem reruns the test in a child process with its own mounts and limits. In the child,
@@ -30,7 +31,7 @@ func smallFileSystem(t *testing.T) string {
 		if err := unix.Mount("none", dir, "tmpfs", 0, "size=16m,nr_inodes=320"); err != nil {
 			t.Skipf("cannot mount a tmpfs: %v", err)
 		}
-		t.Cleanup(func() { must(t, unix.Unmount(dir, unix.MNT_DETACH)) })
+		t.Cleanup(func() { suite.NoError(t, unix.Unmount(dir, unix.MNT_DETACH)) })
 		return dir
 	}
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
@@ -56,21 +57,21 @@ type otherProgram struct {
 
 func (o otherProgram) TakeDescriptors(left int) (restore func()) {
 	var limit unix.Rlimit
-	must(o.t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
-	must(o.t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 100, Max: limit.Max}))
+	suite.NoError(o.t, unix.Getrlimit(unix.RLIMIT_NOFILE, &limit))
+	suite.NoError(o.t, unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 100, Max: limit.Max}))
 	var taken []int
 	for fd, err := unix.Dup(0); err == nil; fd, err = unix.Dup(0) {
 		taken = append(taken, fd)
 	}
 	release := func(fds []int) {
 		for _, fd := range fds {
-			must(o.t, unix.Close(fd))
+			suite.NoError(o.t, unix.Close(fd))
 		}
 	}
 	release(taken[:left])
 	return func() {
 		release(taken[left:])
-		must(o.t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
+		suite.NoError(o.t, unix.Setrlimit(unix.RLIMIT_NOFILE, &limit))
 	}
 }
 
@@ -79,11 +80,11 @@ func (o otherProgram) TakeInodes() (restore func()) {
 		runtime.Gosched()
 	}
 	dir := filepath.Join(o.mount, "other")
-	must(o.t, os.Mkdir(dir, 0o700))
+	suite.NoError(o.t, os.Mkdir(dir, 0o700))
 	for i := 0; os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600) == nil; i++ {
 	}
 	return func() {
-		must(o.t, os.RemoveAll(dir))
+		suite.NoError(o.t, os.RemoveAll(dir))
 		o.directory.reserve.check()
 	}
 }
@@ -130,8 +131,8 @@ func TestInodeReserveSurvivesRestart(t *testing.T) {
 		if d.directory.reserve.check(); !d.Full() || !d.OutOfInodes() {
 			t.Error("the shortage was not noticed")
 		}
-		must(t, d.MakeDir("journal"))
+		suite.NoError(t, d.MakeDir("journal"))
 		_, err := d.Create("journal/0-1")
-		must(t, err)
+		suite.NoError(t, err)
 	})
 }

@@ -6,14 +6,15 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 func TestInspectOmitsUnreadableDirectories(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		for _, dir := range []string{"good", "good/sub", "large", "empty"} {
-			must(t, d.MakeDir(dir))
+			suite.NoError(t, d.MakeDir(dir))
 		}
-		must(t, create(t, d, "good/id", 3).WriteAt([]byte("abc"), 0))
+		suite.NoError(t, create(t, d, "good/id", 3).WriteAt([]byte("abc"), 0))
 		create(t, d, "large/id", inspectedBytesMax+1)
 		dirs := []string{"good", "large", "empty", "missing"}
 		entries, contents := d.Inspect(tk, dirs, "id")

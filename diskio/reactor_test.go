@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // reactor is a Reactor for one test: the test's goroutine drives the loop.
@@ -120,19 +121,12 @@ func onDiskWith(t testing.TB, dir string, o Options, body func(tk *task.Task, d 
 	r.end(disk)
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // create creates a file and preallocates size bytes.
 func create(t testing.TB, d *Disk, name string, size int64) *File {
 	t.Helper()
 	file, err := d.Create(name)
-	must(t, err)
-	must(t, file.Preallocate(size))
+	suite.NoError(t, err)
+	suite.NoError(t, file.Preallocate(size))
 	return file.(*File)
 }
 
@@ -141,6 +135,6 @@ func content(t testing.TB, tk *task.Task, f env.File) []byte {
 	t.Helper()
 	p := make([]byte, f.Size())
 	n, err := f.ReadAt(tk, p, 0)
-	must(t, err)
+	suite.NoError(t, err)
 	return p[:n]
 }

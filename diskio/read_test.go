@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // letters returns test data that varies with the position.
@@ -33,15 +34,15 @@ func checkReadMethods(t *testing.T, o Options) {
 	onDiskWith(t, t.TempDir(), o, func(tk *task.Task, d *Disk) {
 		want := letters(300_000)
 		file, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := file.(*File)
-		must(t, f.WriteAt(want, 0))
+		suite.NoError(t, f.WriteAt(want, 0))
 		for name, read := range map[string]func(p []byte, at kafka.Position) (int, error){
 			"ReadAt":   func(p []byte, at kafka.Position) (int, error) { return f.ReadAt(tk, p, at) },
 			"readCopy": func(p []byte, at kafka.Position) (int, error) { return f.readCopy(tk, p, at) },
 			"ReadNow after Prefetch": func(p []byte, at kafka.Position) (int, error) {
 				for {
-					must(t, f.Prefetch(tk, at, int64(len(p))))
+					suite.NoError(t, f.Prefetch(tk, at, int64(len(p))))
 					if n, err := f.ReadNow(p, at); !errors.Is(err, env.ErrCold) {
 						return n, err
 					}
@@ -57,7 +58,7 @@ func checkReadMethods(t *testing.T, o Options) {
 				evict(f)
 				p := make([]byte, 100_000)
 				n, err := read(p, kafka.Position(at))
-				must(t, err)
+				suite.NoError(t, err)
 				from := min(at, len(want))
 				if !bytes.Equal(p[:n], want[from:min(len(want), from+len(p))]) {
 					t.Errorf("%+v: %s at %d: %d bytes, or others", o, name, at, n)
@@ -71,13 +72,13 @@ func checkReadMethods(t *testing.T, o Options) {
 func TestOldKernels(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		fd, err := openPlain(d.directory.root, "a", unix.O_RDWR|unix.O_CREAT|unix.O_CLOEXEC, fileMode)
-		must(t, err)
-		must(t, unix.Close(fd))
+		suite.NoError(t, err)
+		suite.NoError(t, unix.Close(fd))
 		opened, err := d.Open("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := opened.(*File)
-		must(t, f.WriteAt([]byte("head"), 0))
-		must(t, f.fillWithZeros(4, 3<<20))
+		suite.NoError(t, f.WriteAt([]byte("head"), 0))
+		suite.NoError(t, f.fillWithZeros(4, 3<<20))
 		f.size.Store(3 << 20)
 		if got := content(t, tk, f); !bytes.Equal(got, append([]byte("head"), make([]byte, 3<<20-4)...)) {
 			t.Error("the file is not filled with zeros")
@@ -88,17 +89,17 @@ func TestOldKernels(t *testing.T) {
 func TestStartWritebackIsOnlyAHint(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		file, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		want := letters(1 << 20)
-		must(t, file.WriteAt(want, 0))
+		suite.NoError(t, file.WriteAt(want, 0))
 		for i := range 10 * droppableMax { // overloads the workers
 			file.StartWriteback(kafka.Position(i*4096), 4096)
 		}
-		must(t, file.Sync(tk))
+		suite.NoError(t, file.Sync(tk))
 		if !bytes.Equal(content(t, tk, file), want) {
 			t.Error("other bytes")
 		}
-		must(t, file.Close())
+		suite.NoError(t, file.Close())
 		file.StartWriteback(0, 10) // a no-op on a closed file
 	})
 }
@@ -123,14 +124,14 @@ func TestCloseWaitsForSubmittedJobs(t *testing.T) {
 func TestTruncatingPinnedRangePanics(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(_ *task.Task, d *Disk) {
 		file, err := d.Create("a")
-		must(t, err)
+		suite.NoError(t, err)
 		f := file.(*File)
-		must(t, f.WriteAt(letters(100), 0))
+		suite.NoError(t, f.WriteAt(letters(100), 0))
 		f.PinRange(10, 20)
 		f.PinRange(0, 5)
 		f.PinRange(10, 20)
 		f.UnpinRange(10, 20)
-		must(t, f.Truncate(30))
+		suite.NoError(t, f.Truncate(30))
 		func() {
 			defer func() {
 				if recover() == nil {
@@ -140,9 +141,9 @@ func TestTruncatingPinnedRangePanics(t *testing.T) {
 			_ = f.Truncate(29)
 		}()
 		f.UnpinRange(10, 20)
-		must(t, f.Truncate(5))
+		suite.NoError(t, f.Truncate(5))
 		f.UnpinRange(0, 5)
-		must(t, f.Truncate(0))
+		suite.NoError(t, f.Truncate(0))
 		defer func() {
 			if recover() == nil {
 				t.Error("a range was unpinned twice")

@@ -9,14 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // allocatedReserve returns an allocated reserve without a monitor goroutine.
 func allocatedReserve(t *testing.T, dir string, onChange func(Room)) *spaceReserve {
 	t.Helper()
 	root, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	must(t, err)
-	t.Cleanup(func() { must(t, unix.Close(root)) })
+	suite.NoError(t, err)
+	t.Cleanup(func() { suite.NoError(t, unix.Close(root)) })
 	a := findReserve(root, onChange)
 	if r, ok := a.usage(); !ok || r.Free < 8*r.reserveBytes() {
 		t.Skip("the disk of the temporary directory is nearly full, or does not say")
@@ -36,7 +37,7 @@ func TestReserveIsReleasedAndReallocated(t *testing.T) {
 	a := allocatedReserve(t, dir, func(r Room) { reports = append(reports, r) })
 	file := filepath.Join(dir, reserveName)
 	var stat unix.Stat_t
-	must(t, unix.Stat(file, &stat))
+	suite.NoError(t, unix.Stat(file, &stat))
 	if stat.Blocks*512 < a.held {
 		t.Errorf("%d bytes are kept aside in %d blocks", a.held, stat.Blocks)
 	}
@@ -99,22 +100,22 @@ func TestOnlyFullDiskReleasesReserve(t *testing.T) {
 // fillWithNoise is the fallback for file systems on which preallocation uses no space.
 func TestNoiseOccupiesBlocks(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "a"))
-	must(t, err)
+	suite.NoError(t, err)
 	const size = 2*noiseWriteBytes + 4096
-	must(t, fillWithNoise(int(file.Fd()), size))
-	must(t, file.Sync())
+	suite.NoError(t, fillWithNoise(int(file.Fd()), size))
+	suite.NoError(t, file.Sync())
 	var stat unix.Stat_t
-	must(t, unix.Fstat(int(file.Fd()), &stat))
+	suite.NoError(t, unix.Fstat(int(file.Fd()), &stat))
 	if stat.Size != size || stat.Blocks*512 < size {
 		t.Errorf("%d bytes in %d blocks", stat.Size, stat.Blocks)
 	}
-	must(t, file.Close())
+	suite.NoError(t, file.Close())
 }
 
 // The lock and reserve files can be neither listed nor opened.
 func TestOwnFilesAreHidden(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, reserveName), make([]byte, 4096), 0o600))
+	suite.NoError(t, os.WriteFile(filepath.Join(dir, reserveName), make([]byte, 4096), 0o600))
 	onDisk(t, dir, WayBest, func(_ *task.Task, d *Disk) {
 		if entries, err := d.List(""); err != nil || len(entries) > 0 {
 			t.Errorf("listed %v, %v", entries, err)

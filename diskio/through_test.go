@@ -13,6 +13,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -46,17 +47,17 @@ func TestZeroingNeverOvertakesWrites(t *testing.T) {
 			model := make([]byte, blocks*env.BlockSize)
 			for i, w := range writes {
 				if i == growAt {
-					must(t, f.Preallocate(2*blocks*env.BlockSize))
+					suite.NoError(t, f.Preallocate(2*blocks*env.BlockSize))
 					model = append(model, make([]byte, len(model))...)
 				}
 				p := d.Buffer(w.count * env.BlockSize)
 				for j := range p {
 					p[j] = byte(w.seed)
 				}
-				must(t, f.WriteThrough(tk, p, kafka.Position(w.block*env.BlockSize)))
+				suite.NoError(t, f.WriteThrough(tk, p, kafka.Position(w.block*env.BlockSize)))
 				copy(model[w.block*env.BlockSize:], p)
 				if w.seed%3 == 0 {
-					must(t, f.Sync(tk)) // lets zeroing advance
+					suite.NoError(t, f.Sync(tk)) // lets zeroing advance
 				}
 			}
 			if got := content(t, tk, f); !bytes.Equal(got, model) {
@@ -70,7 +71,7 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		const size = 40 * zeroStepBytes
 		f := create(t, d, "a", size)
-		must(t, f.WriteThrough(tk, d.Buffer(env.BlockSize), 0))
+		suite.NoError(t, f.WriteThrough(tk, d.Buffer(env.BlockSize), 0))
 		if f.way == WayCached {
 			t.Skip("this file system takes no O_DIRECT")
 		}
@@ -78,7 +79,7 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 			{zeroLeadBytes + zeroStepBytes, env.BlockSize + zeroStepBytes + 2*zeroLeadBytes},
 			{size - 2*env.BlockSize, size},
 		} {
-			must(t, f.WriteThrough(tk, d.Buffer(env.BlockSize), kafka.Position(step.at)))
+			suite.NoError(t, f.WriteThrough(tk, d.Buffer(env.BlockSize), kafka.Position(step.at)))
 			for f.stepEnd > 0 {
 				_ = f.stepDone.Wait(tk, kafka.Never, "zeroing")
 			}
@@ -86,9 +87,9 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 				t.Errorf("zeroed to %d after a write at %d, want %d", f.frontier, step.at, step.want)
 			}
 		}
-		must(t, f.WriteAt([]byte("x"), 0))
-		must(t, f.Preallocate(2*size))
-		must(t, f.Truncate(0))
+		suite.NoError(t, f.WriteAt([]byte("x"), 0))
+		suite.NoError(t, f.Preallocate(2*size))
+		suite.NoError(t, f.Truncate(0))
 		if f.end != 0 {
 			t.Error("a file that is written otherwise is still to be zeroed")
 		}
@@ -98,7 +99,7 @@ func TestBlocksAheadAreZeroed(t *testing.T) {
 func TestLargeWriteDoesNotStartZeroing(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		f := create(t, d, "a", 4*zeroStepBytes)
-		must(t, f.WriteThrough(tk, d.Buffer(smallWriteBytesMax+env.BlockSize), 0))
+		suite.NoError(t, f.WriteThrough(tk, d.Buffer(smallWriteBytesMax+env.BlockSize), 0))
 		if f.stepEnd > 0 || f.frontier != smallWriteBytesMax+env.BlockSize {
 			t.Errorf("zeroed to %d", f.frontier)
 		}
@@ -108,10 +109,10 @@ func TestLargeWriteDoesNotStartZeroing(t *testing.T) {
 func TestCloseWaitsForInFlightWrites(t *testing.T) {
 	dir := t.TempDir()
 	directory, err := Open(dir, Options{})
-	must(t, err)
+	suite.NoError(t, err)
 	r := newReactor()
 	d, err := directory.Disk(r)
-	must(t, err)
+	suite.NoError(t, err)
 	f := create(t, d, "a", env.BlockSize)
 	r.loop.Spawn("writer", func(tk *task.Task) {
 		p := d.Buffer(env.BlockSize)
@@ -121,10 +122,10 @@ func TestCloseWaitsForInFlightWrites(t *testing.T) {
 	})
 	r.loop.Turn(2)
 	r.end(d)
-	must(t, directory.Close())
+	suite.NoError(t, directory.Close())
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		f, err := d.Open("a")
-		must(t, err)
+		suite.NoError(t, err)
 		if got := content(t, tk, f); got[0] != 'x' {
 			t.Error("the write was lost though the disk was closed in order")
 		}
@@ -134,8 +135,8 @@ func TestCloseWaitsForInFlightWrites(t *testing.T) {
 func TestPinFromAnyThread(t *testing.T) {
 	onDisk(t, t.TempDir(), WayBest, func(tk *task.Task, d *Disk) {
 		f, err := d.Create("a")
-		must(t, err)
-		must(t, f.WriteAt([]byte("pinned"), 0))
+		suite.NoError(t, err)
+		suite.NoError(t, f.WriteAt([]byte("pinned"), 0))
 		f.Pin()
 		ended := make(chan error)
 		go func() { // exits after the loop
@@ -151,9 +152,9 @@ func TestPinFromAnyThread(t *testing.T) {
 			f.Unpin()
 			ended <- nil
 		}()
-		must(t, f.Close())
-		must(t, d.Remove("a"))
-		must(t, <-ended)
+		suite.NoError(t, f.Close())
+		suite.NoError(t, d.Remove("a"))
+		suite.NoError(t, <-ended)
 		if _, err := f.ReadNow(make([]byte, 1), 0); !errors.Is(err, env.ErrClosed) {
 			t.Errorf("a closed file reads: %v", err)
 		}
@@ -167,7 +168,7 @@ func TestWriteThroughHardlyAllocates(t *testing.T) {
 		onDiskWith(t, t.TempDir(), options, func(tk *task.Task, d *Disk) {
 			f := create(t, d, "a", 16*env.BlockSize)
 			p := d.Buffer(env.BlockSize)
-			must(t, f.WriteThrough(tk, p, 0))
+			suite.NoError(t, f.WriteThrough(tk, p, 0))
 			if skipWithout(t, f, way) {
 				return
 			}
@@ -177,7 +178,7 @@ func TestWriteThroughHardlyAllocates(t *testing.T) {
 					err = e
 				}
 			})
-			must(t, err)
+			suite.NoError(t, err)
 			if allocated > reactorAllocs+allocsMax {
 				t.Errorf("%v allocations by %v", allocated, way)
 			}
@@ -196,7 +197,7 @@ func BenchmarkWriteThrough(b *testing.B) {
 					f := create(b, d, "a", file)
 					p := d.Buffer(size)
 					for at := 0; at < file; at += zeroStepBytes {
-						must(b, f.WriteThrough(tk, d.Buffer(zeroStepBytes), kafka.Position(at)))
+						suite.NoError(b, f.WriteThrough(tk, d.Buffer(zeroStepBytes), kafka.Position(at)))
 					}
 					if skipWithout(b, f, way) {
 						return
@@ -205,7 +206,7 @@ func BenchmarkWriteThrough(b *testing.B) {
 					b.ResetTimer()
 					for i := range b.N {
 						begun := time.Now()
-						must(b, f.WriteThrough(tk, p, kafka.Position(i*size%file)))
+						suite.NoError(b, f.WriteThrough(tk, p, kafka.Position(i*size%file)))
 						latencies[i] = time.Since(begun)
 					}
 					b.StopTimer()

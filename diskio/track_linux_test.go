@@ -11,6 +11,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 const trackedBytes = 16*pageBytes + 100
@@ -20,8 +21,8 @@ func withTrackedFile(t *testing.T, body func(tk *task.Task, f *File, path string
 	dir, supported := t.TempDir(), false
 	onDisk(t, dir, WayBest, func(tk *task.Task, d *Disk) {
 		f := create(t, d, "a", 0)
-		must(t, f.WriteAt(make([]byte, trackedBytes), 0))
-		must(t, f.Sync(tk))
+		suite.NoError(t, f.WriteAt(make([]byte, trackedBytes), 0))
+		suite.NoError(t, f.Sync(tk))
 		if f.Track(); f.Tracked() && canEvict(t, tk, d) {
 			supported = true
 			body(tk, f, filepath.Join(dir, "a"))
@@ -34,11 +35,11 @@ func withTrackedFile(t *testing.T, body func(tk *task.Task, f *File, path string
 
 func canEvict(t *testing.T, tk *task.Task, d *Disk) bool {
 	f := create(t, d, "probe", 0)
-	must(t, f.WriteAt(make([]byte, trackedBytes), 0))
-	must(t, f.Sync(tk))
+	suite.NoError(t, f.WriteAt(make([]byte, trackedBytes), 0))
+	suite.NoError(t, f.Sync(tk))
 	for range 10 {
 		f.Evict(0, trackedBytes)
-		must(t, f.Sync(tk)) // lets the worker run
+		suite.NoError(t, f.Sync(tk)) // lets the worker run
 		if !f.Resident(0, trackedBytes) {
 			return true
 		}
@@ -66,15 +67,15 @@ func TestAccessToEvictedPagesEndsTracking(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withTrackedFile(t, func(tk *task.Task, f *File, _ string) {
 				resident := f.Resident(0, trackedBytes)
-				must(t, access(tk, f))
+				suite.NoError(t, access(tk, f))
 				if resident && !f.Tracked() {
 					t.Error("an access to cached pages ended the tracking")
 				}
 				for range 10 {
-					must(t, f.Sync(tk))
-					must(t, unix.Fadvise(f.fd, 0, 0, unix.FADV_DONTNEED))
+					suite.NoError(t, f.Sync(tk))
+					suite.NoError(t, unix.Fadvise(f.fd, 0, 0, unix.FADV_DONTNEED))
 					if cached, _ := cachePages(f.fd, 0, f.Size()); cached == 0 {
-						if must(t, access(tk, f)); f.Tracked() {
+						if suite.NoError(t, access(tk, f)); f.Tracked() {
 							t.Error("the file is still tracked")
 						}
 						return
@@ -88,7 +89,7 @@ func TestAccessToEvictedPagesEndsTracking(t *testing.T) {
 func TestAnotherReaderEndsTracking(t *testing.T) {
 	withTrackedFile(t, func(_ *task.Task, f *File, path string) {
 		_, err := os.ReadFile(path)
-		if must(t, err); f.Tracked() {
+		if suite.NoError(t, err); f.Tracked() {
 			t.Error("the file is still tracked")
 		}
 	})
@@ -100,7 +101,7 @@ func TestChangesOtherThanAppendsEndTracking(t *testing.T) {
 		func(f *File) error { return f.Truncate(f.Size() - 1) },
 	} {
 		withTrackedFile(t, func(_ *task.Task, f *File, _ string) {
-			if must(t, change(f)); f.Tracked() {
+			if suite.NoError(t, change(f)); f.Tracked() {
 				t.Error("the file is still tracked")
 			}
 		})
@@ -109,7 +110,7 @@ func TestChangesOtherThanAppendsEndTracking(t *testing.T) {
 
 func TestClosingAFileReleasesItsWatch(t *testing.T) {
 	withTrackedFile(t, func(_ *task.Task, f *File, _ string) {
-		if must(t, f.Close()); f.Tracked() || len(f.disk.directory.tracker.files) > 0 {
+		if suite.NoError(t, f.Close()); f.Tracked() || len(f.disk.directory.tracker.files) > 0 {
 			t.Error("the file is still watched")
 		}
 	})

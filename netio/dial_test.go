@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // runOnNode runs body on a single-shard node and waits for it.
@@ -114,11 +115,11 @@ func sockets(t *testing.T) (count int) {
 
 // descriptors returns the file type of each open descriptor.
 func descriptors(t *testing.T) (types []int) {
-	dir := sure(os.Open("/dev/fd"))
+	dir := suite.Must(os.Open("/dev/fd"))
 	defer dir.Close()
-	for _, name := range sure(dir.Readdirnames(-1)) {
+	for _, name := range suite.Must(dir.Readdirnames(-1)) {
 		var stat unix.Stat_t
-		if unix.Fstat(sure(strconv.Atoi(name)), &stat) == nil {
+		if unix.Fstat(suite.Must(strconv.Atoi(name)), &stat) == nil {
 			types = append(types, int(stat.Mode&unix.S_IFMT))
 		}
 	}

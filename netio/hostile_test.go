@@ -17,6 +17,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/internal/testing/procfs"
+	"odradek/internal/testing/suite"
 	"odradek/netio"
 )
 
@@ -71,7 +72,7 @@ func residentBytes(t testing.TB) int {
 	if errors.Is(err, os.ErrNotExist) {
 		t.Skipf("no /proc: %v", err)
 	}
-	return int(sure(memory, err).Resident)
+	return int(suite.Must(memory, err).Resident)
 }
 
 func TestLengthPrefixDoesNotPreallocate(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/diskio"
+	"odradek/internal/testing/suite"
 	"odradek/netio"
 	"odradek/netio/certs"
 )
@@ -46,18 +47,11 @@ func (m mutual) Client(_, host string) (*tls.Config, error) {
 	return c, nil
 }
 
-func sure[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 func newMutual() mutual {
-	authority := sure(certs.NewAuthority("ca", time.Now().Add(time.Hour)))
-	own, pool := sure(authority.Issue("node", "127.0.0.1")), x509.NewCertPool()
+	authority := suite.Must(certs.NewAuthority("ca", time.Now().Add(time.Hour)))
+	own, pool := suite.Must(authority.Issue("node", "127.0.0.1")), x509.NewCertPool()
 	pool.AppendCertsFromPEM([]byte(authority.Certificate))
-	pair := sure(tls.X509KeyPair([]byte(own.Certificate), []byte(own.Key)))
+	pair := suite.Must(tls.X509KeyPair([]byte(own.Certificate), []byte(own.Key)))
 	return mutual{&tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool,
 		ClientAuth: tls.RequireAndVerifyClientCert, ServerName: "127.0.0.1",
 		CurvePreferences: []tls.CurveID{tls.X25519}}}
@@ -69,7 +63,7 @@ func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failur
 	startNodeWith(t, netio.Config{Shards: 1, TLS: m,
 		HandshakeFailed: func(err error) { failures <- err },
 		Boot: func(w *env.World) {
-			addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), door)).Address()
+			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), door)).Address()
 		}})
 	return string(<-addresses), failures
 }
@@ -116,7 +110,7 @@ func TestFragmentedTLSRecords(t *testing.T) {
 		}})
 		for _, piece := range []int{1, 7, 1 << 20} {
 			c := tls.Client(&corked{Conn: dial(t, address), piece: piece}, m.Config)
-			sure(c.Write(framed([]byte("?"))))
+			suite.Must(c.Write(framed([]byte("?"))))
 			_ = c.CloseWrite()
 			if got, err := io.ReadAll(c); err != nil || !bytes.Equal(got, framed([]byte("CN=node?"))) {
 				t.Errorf("version %x in pieces of %d: %q, %v", version, piece, got, err)
@@ -131,7 +125,7 @@ func TestTamperedRecordClosesConnection(t *testing.T) {
 	raw := &corked{Conn: dial(t, address), piece: 1 << 20}
 	c := tls.Client(raw, m.Config)
 	expectEcho(t, c, "intact")
-	sure(c.Write(framed([]byte("tampered"))))
+	suite.Must(c.Write(framed([]byte("tampered"))))
 	raw.held.Bytes()[10] ^= 1
 	if got, err := io.ReadAll(c); len(got) > 0 || err == nil || !strings.Contains(err.Error(), "MAC") {
 		t.Fatalf("read %q, %v", got, err)
@@ -165,7 +159,7 @@ func TestFailedHandshakesAreReportedOnce(t *testing.T) {
 
 func TestDialWithTLSFails(t *testing.T) {
 	untrusted, _ := listeningTLS(t, newMutual(), new(echo))
-	silent := sure(net.Listen("tcp", "127.0.0.1:0"))
+	silent := suite.Must(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
 	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
@@ -185,7 +179,7 @@ func TestStalledHandshakesAreAborted(t *testing.T) {
 	m := newMutual()
 	address, failures := listeningTLS(t, m, new(echo))
 	for range handshakesMax + more {
-		sure(dial(t, address).Write([]byte{22, 3, 1, 0, 1, 1}))
+		suite.Must(dial(t, address).Write([]byte{22, 3, 1, 0, 1, 1}))
 	}
 	if got := <-failures; !strings.Contains(got.Error(), "stalled") {
 		t.Errorf("reported %q", got)
@@ -220,7 +214,7 @@ func TestFullNodeEvictsUnauthenticatedConnections(t *testing.T) {
 				}
 				new(echo).Received(c, f)
 			}}
-			addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", options, door)).Address()
+			addresses <- suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", options, door)).Address()
 		}})
 	address := string(<-addresses)
 	connect := func() *tls.Conn { return tls.Client(dial(t, address), m.Config) }
@@ -244,7 +238,8 @@ func TestEvictionReachesEveryShard(t *testing.T) {
 		m, addresses := newMutual(), make(chan env.Address, shards)
 		node := startNodeWith(t, netio.Config{Shards: shards, TLS: m, ConnectionsMax: shards,
 			Boot: func(w *env.World) {
-				addresses <- sure(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), new(echo))).Address()
+				listener := suite.Must(encrypted{w.Network}.Listen("127.0.0.1:0", highLimits(), new(echo)))
+				addresses <- listener.Address()
 			}})
 		var address string
 		for range shards {
@@ -280,18 +275,18 @@ func TestColdFileIsSentOverTLS(t *testing.T) {
 	content := framed(bytes.Repeat([]byte("0123456"), 1<<19))
 	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
-		cold := &uncached{coldFile{File: sure(w.Disk.Create("cold")).(*diskio.File)}}
+		cold := &uncached{coldFile{File: suite.Must(w.Disk.Create("cold")).(*diskio.File)}}
 		defer cold.Close()
-		sure(0, cold.WriteAt(content, 0))
+		suite.MustSucceed(cold.WriteAt(content, 0))
 		var equal task.Future[bool]
-		l := sure(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
 			received: func(_ env.Conn, f *env.Frame) {
 				equal.Resolve(bytes.Equal(f.Payload, content[4:]), nil)
 				f.Release()
 			}}))
-		c := sure(w.Network.Dial(tk, l.Address(), highLimits(), new(echo), kafka.Never))
+		c := suite.Must(w.Network.Dial(tk, l.Address(), highLimits(), new(echo), kafka.Never))
 		c.Send([]env.Chunk{{File: cold, Length: int64(len(content))}})
-		if !sure(equal.Await(tk, kafka.Never, "the file")) {
+		if !suite.Must(equal.Await(tk, kafka.Never, "the file")) {
 			t.Error("other bytes arrived")
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
+	"odradek/internal/testing/suite"
 )
 
 // socketPair is a group's listening socket and one connection to it.
@@ -23,41 +24,34 @@ func newSocketPair(t testing.TB, options env.Options) *socketPair {
 	t.Helper()
 	p := &socketPair{group: &group{}}
 	_, err := p.group.listen(netip.MustParseAddrPort("127.0.0.1:0"), &options)
-	must(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(p.group.close)
 	fd := p.group.fd
 	at, err := unix.Getsockname(fd)
-	must(t, err)
+	suite.NoError(t, err)
 	p.dialling, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	must(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(func() { _ = unix.Close(p.dialling) })
-	must(t, unix.Connect(p.dialling, at))
+	suite.NoError(t, unix.Connect(p.dialling, at))
 	var peer unix.Sockaddr
 	p.accepted, peer, err = unix.Accept4(fd, unix.SOCK_CLOEXEC)
-	must(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(func() { _ = unix.Close(p.accepted) })
 	p.peer = addressOf(peer)
 	return p
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func option(t testing.TB, fd, level, name int) int {
 	t.Helper()
 	value, err := unix.GetsockoptInt(fd, level, name)
-	must(t, err)
+	suite.NoError(t, err)
 	return value
 }
 
 func algorithmOf(t testing.TB, fd int) string {
 	t.Helper()
 	name, err := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)
-	must(t, err)
+	suite.NoError(t, err)
 	return name
 }
 
@@ -78,7 +72,7 @@ func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 		p := newSocketPair(t, env.Options{SendBufferBytes: size})
 		// The kernel limits a segment to half of the largest receive window so far, and the first window
 		// is small. Transfer data first, so that the segment size reaches its maximum.
-		must(t, unix.SetsockoptInt(p.dialling, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20))
+		suite.NoError(t, unix.SetsockoptInt(p.dialling, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20))
 		piece := make([]byte, 16<<10)
 		for range 100 {
 			n, err := unix.SendmsgN(p.accepted, piece, nil, nil, unix.MSG_DONTWAIT)
@@ -86,7 +80,7 @@ func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 				_, _, err = unix.Recvfrom(p.dialling, piece[:n], unix.MSG_WAITALL)
 			}
 			if err != unix.EAGAIN {
-				must(t, err)
+				suite.NoError(t, err)
 			}
 		}
 		buffer := option(t, p.accepted, unix.SOL_SOCKET, unix.SO_SNDBUF)
@@ -101,7 +95,7 @@ func TestSendBufferHoldsSeveralSegments(t *testing.T) {
 // the administrator chose.
 func TestLocalConnectionsAreNotPaced(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	must(t, err)
+	suite.NoError(t, err)
 	defer func() { _ = unix.Close(fd) }()
 	if unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, "bbr") != nil {
 		t.Skip("this kernel has no algorithm that paces")
@@ -113,7 +107,7 @@ func TestLocalConnectionsAreNotPaced(t *testing.T) {
 		t.Errorf("%q was replaced", before)
 	}
 	p := newSocketPair(t, env.Options{})
-	must(t, unix.SetsockoptString(p.accepted, unix.IPPROTO_TCP, unix.TCP_CONGESTION,
+	suite.NoError(t, unix.SetsockoptString(p.accepted, unix.IPPROTO_TCP, unix.TCP_CONGESTION,
 		unpacedAlgorithm))
 	pace(p.accepted, p.peer, "bbr")
 	if name := algorithmOf(t, p.accepted); name != unpacedAlgorithm {

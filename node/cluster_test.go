@@ -24,15 +24,10 @@ func TestKillUnderLoadAtGOMAXPROCS1(t *testing.T) {
 	previous := runtime.GOMAXPROCS(1)
 	t.Cleanup(func() { runtime.GOMAXPROCS(previous) })
 	node.CheckLeaks(t)
-	check := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	authority, err := certs.NewAuthority("test", time.Now().Add(time.Hour))
-	check(err)
+	suite.NoError(t, err)
 	server, err := authority.Issue("node", "127.0.0.1")
-	check(err)
+	suite.NoError(t, err)
 	cluster := nodetest.StartCluster(t, nodetest.Setting("shards", "2"), nodetest.Topic("orders", 6),
 		nodetest.SecurityProtocol("SSL"), nodetest.Setting("ssl.keystore.type", "PEM"),
 		nodetest.Setting("ssl.keystore.certificate.chain", server.Certificate),
@@ -42,10 +37,10 @@ func TestKillUnderLoadAtGOMAXPROCS1(t *testing.T) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...), kgo.ConsumeTopics("orders"),
 		kgo.DialTLSConfig(&tls.Config{RootCAs: roots}), kgo.MaxBufferedRecords(100),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableClientMetrics())
-	check(err)
+	suite.NoError(t, err)
 	defer client.Close()
 	idle, err := net.Dial("tcp", cluster.Addr(1))
-	check(err)
+	suite.NoError(t, err)
 	defer idle.Close()
 	var producer sync.WaitGroup
 	defer producer.Wait()
@@ -58,7 +53,7 @@ func TestKillUnderLoadAtGOMAXPROCS1(t *testing.T) {
 	})
 	for consumed := 0; consumed < 300; {
 		fetches := client.PollFetches(ctx)
-		check(fetches.Err())
+		suite.NoError(t, fetches.Err())
 		consumed += fetches.NumRecords()
 	}
 	cluster.Kill()

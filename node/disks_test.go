@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"odradek/internal/storage/logdir"
+	"odradek/internal/testing/suite"
 )
 
 func TestRecordsSurviveChangesOfLogDirs(t *testing.T) {
 	checkLeaks(t)
 	t.Chdir(t.TempDir())
-	must(os.Create("unopenable")).Close()
+	suite.Must(os.Create("unopenable")).Close()
 	for want, dirs := range []string{"a,b", "b,c,a", "unopenable,a,b"} {
 		n := start(t, testConfig(t, "shards=1", "metadata.log.dir=meta", "log.dirs="+dirs))
 		if offset := produce(t, n); offset != int64(want) {
@@ -21,7 +22,7 @@ func TestRecordsSurviveChangesOfLogDirs(t *testing.T) {
 		closeNode(t, n)
 	}
 	for _, pattern := range []string{"[ab]/orders-0", "*/orders-0", "*/__cluster_metadata-0"} {
-		if found := must(filepath.Glob(pattern)); len(found) != 1 {
+		if found := suite.Must(filepath.Glob(pattern)); len(found) != 1 {
 			t.Errorf("%s matches %v, want one directory", pattern, found)
 		}
 	}
@@ -35,7 +36,7 @@ func TestUninitializedDirectoriesAreNotUsed(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "odradek init a") {
 		t.Fatalf("Start without a metadata directory: got %v, want the remedy", err)
 	}
-	if found := must(filepath.Glob("*")); len(found) > 0 {
+	if found := suite.Must(filepath.Glob("*")); len(found) > 0 {
 		t.Errorf("the refused startup created %v", found)
 	}
 	for want, dir := range []string{"a", "b"} {

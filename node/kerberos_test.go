@@ -25,9 +25,9 @@ func TestKerberosClients(t *testing.T) {
 	const service = "kafka/127.0.0.1"
 	kdc, log := testserver.KDC(t), &suite.Log{}
 	t.Setenv("KRB5_CONFIG", kdc.Config)
-	keytab, alice := must(kdc.NewKeytab(service)), must(kdc.NewKeytab("alice/admin"))
+	keytab, alice := suite.Must(kdc.NewKeytab(service)), suite.Must(kdc.NewKeytab("alice/admin"))
 	login := func() sasl.Mechanism {
-		return must(initiator.New(config.KerberosLogin{Principal: "alice/admin", Keytab: alice,
+		return suite.Must(initiator.New(config.KerberosLogin{Principal: "alice/admin", Keytab: alice,
 			ServiceName: "kafka"})).Mechanism()
 	}
 	c := testConfig(t, "listeners=A://127.0.0.1:0,B://127.0.0.1:0", "delegation.token.secret.key=s",
@@ -42,12 +42,13 @@ func TestKerberosClients(t *testing.T) {
 	session, first, err := early.Authenticate(t.Context(), n.Addrs()[0])
 	message := first
 	for done := false; !done && err == nil; {
-		done, message, err = session.Challenge(must(exchangeFrames(conn, message)))
+		done, message, err = session.Challenge(suite.Must(exchangeFrames(conn, message)))
 	}
-	must(0, err)
-	must(conn.Write(withLength(message)))
+	suite.MustSucceed(err)
+	suite.Must(conn.Write(withLength(message)))
 	request := new(kmsg.RequestFormatter).AppendRequest(nil, &kmsg.MetadataRequest{}, 7)
-	if response := must(exchangeFrames(conn, request[4:])); len(response) < 4 || response[3] != 7 {
+	response := suite.Must(exchangeFrames(conn, request[4:]))
+	if len(response) < 4 || response[3] != 7 {
 		t.Errorf("the response to Metadata is %x", response)
 	}
 
@@ -56,9 +57,9 @@ func TestKerberosClients(t *testing.T) {
 		t.Errorf("a replay at another listener: %v", err)
 	}
 
-	must(0, kdc.RotateKeytab(keytab, service))
+	suite.MustSucceed(kdc.RotateKeytab(keytab, service))
 	for _, mechanism := range []sasl.Mechanism{login(), early} {
-		client := must(kgo.NewClient(kgo.SeedBrokers(n.Addrs()[0]), kgo.SASL(mechanism)))
+		client := suite.Must(kgo.NewClient(kgo.SeedBrokers(n.Addrs()[0]), kgo.SASL(mechanism)))
 		token, err := kadm.NewClient(client).CreateDelegationToken(t.Context(),
 			kadm.CreateDelegationToken{})
 		if client.Close(); err != nil || token.Owner.Name != "alice" {
@@ -73,11 +74,11 @@ func TestKerberosClients(t *testing.T) {
 
 // dialGSSAPI returns a connection after a SaslHandshake of version 0.
 func dialGSSAPI(t *testing.T, address string) net.Conn {
-	conn := must(net.Dial("tcp", address))
+	conn := suite.Must(net.Dial("tcp", address))
 	t.Cleanup(func() { conn.Close() })
-	must(0, conn.SetDeadline(time.Now().Add(time.Minute)))
+	suite.MustSucceed(conn.SetDeadline(time.Now().Add(time.Minute)))
 	handshake := &kmsg.SASLHandshakeRequest{Mechanism: config.MechanismGSSAPI}
-	must(exchangeFrames(conn, new(kmsg.RequestFormatter).AppendRequest(nil, handshake, 1)[4:]))
+	suite.Must(exchangeFrames(conn, new(kmsg.RequestFormatter).AppendRequest(nil, handshake, 1)[4:]))
 	return conn
 }
 
@@ -86,7 +87,7 @@ func withLength(payload []byte) []byte {
 }
 
 func exchangeFrames(conn net.Conn, payload []byte) ([]byte, error) {
-	must(conn.Write(withLength(payload)))
+	suite.Must(conn.Write(withLength(payload)))
 	var size uint32
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return nil, err

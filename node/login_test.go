@@ -47,7 +47,7 @@ func TestNodesAuthenticateWithBearerTokens(t *testing.T) {
 func TestNodesAuthenticateWithKerberos(t *testing.T) {
 	kdc := testserver.KDC(t)
 	t.Setenv("KRB5_CONFIG", kdc.Config)
-	keytab := must(kdc.NewKeytab("kafka/localhost"))
+	keytab := suite.Must(kdc.NewKeytab("kafka/localhost"))
 	kdc.Kill()
 	joinAfterOutage(t, func() {
 		if err := kdc.Restart(); err != nil {
@@ -61,7 +61,9 @@ func TestNodesAuthenticateWithKerberos(t *testing.T) {
 // once restore has been called, and replicates a record. Only the principal kafka may replicate.
 func joinAfterOutage(t *testing.T, restore func(), settings ...string) {
 	newConfig := func() (c Config, internal string) {
-		address := func() string { return "localhost" + must(loopback.FreeAddress())[len("127.0.0.1"):] }
+		address := func() string {
+			return "localhost" + suite.Must(loopback.FreeAddress())[len("127.0.0.1"):]
+		}
 		internal = address()
 		return testConfig(t, append(settings, "inter.broker.listener.name=INTERNAL",
 			"controller.listener.names=CONTROLLER",
@@ -78,11 +80,11 @@ func joinAfterOutage(t *testing.T, restore func(), settings ...string) {
 	c.Join = []string{seed}
 	c.Logger = onLog("cannot join the cluster yet", sync.OnceFunc(func() { restoring.Go(restore) }))
 	start(t, c)
-	client := must(kgo.NewClient(kgo.SeedBrokers(first.Addrs()[0])))
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(first.Addrs()[0])))
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	must(kadm.NewClient(client).CreateTopic(ctx, 1, 2,
+	suite.Must(kadm.NewClient(client).CreateTopic(ctx, 1, 2,
 		map[string]*string{"min.insync.replicas": new("2")}, "orders"))
 	if err := client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 		t.Error(err)

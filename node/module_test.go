@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 var externalModule = flag.Bool("external-module", false,
@@ -16,9 +18,9 @@ var externalModule = flag.Bool("external-module", false,
 // The module in docs/guides/embedding.md has the same go and godebug directives as go.mod. With
 // -external-module, which `make embedding` passes, it is also built and tested.
 func TestDocumentedModule(t *testing.T) {
-	page := string(must(os.ReadFile("../docs/guides/embedding.md")))
+	page := string(suite.Must(os.ReadFile("../docs/guides/embedding.md")))
 	directives := regexp.MustCompile(`(?m)^(go|godebug) .*\n`)
-	for _, line := range directives.FindAllString(string(must(os.ReadFile("../go.mod"))), -1) {
+	for _, line := range directives.FindAllString(string(suite.Must(os.ReadFile("../go.mod"))), -1) {
 		if !strings.Contains(page, line) {
 			t.Errorf("docs/guides/embedding.md lacks %q from go.mod", line)
 		}
@@ -32,7 +34,7 @@ func TestDocumentedModule(t *testing.T) {
 func TestDocumentedStreamsModule(t *testing.T) {
 	files := documentedFiles("streams.md")
 	for _, name := range []string{"main.go", "main_test.go"} {
-		if files[name] != string(must(os.ReadFile("../examples/wordcount/"+name))) {
+		if files[name] != string(suite.Must(os.ReadFile("../examples/wordcount/"+name))) {
 			t.Errorf("docs/guides/streams.md differs from examples/wordcount/%s", name)
 		}
 	}
@@ -47,7 +49,7 @@ func TestDocumentedStreamsModule(t *testing.T) {
 func documentedFiles(page string) map[string]string {
 	blocks := regexp.MustCompile("(?s)```\\w*\n// (\\w+\\.\\w+)\n(.*?)```")
 	files := map[string]string{}
-	for _, block := range blocks.FindAllSubmatch(must(os.ReadFile("../docs/guides/"+page)), -1) {
+	for _, block := range blocks.FindAllSubmatch(suite.Must(os.ReadFile("../docs/guides/"+page)), -1) {
 		files[string(block[1])] = string(block[2])
 	}
 	return files
@@ -57,7 +59,7 @@ func documentedFiles(page string) map[string]string {
 func testModule(t *testing.T, files map[string]string, test string) (dir string) {
 	dir = t.TempDir()
 	for name, text := range files {
-		text = strings.Replace(text, "../odradek", `"`+must(filepath.Abs(".."))+`"`, 1)
+		text = strings.Replace(text, "../odradek", `"`+suite.Must(filepath.Abs(".."))+`"`, 1)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

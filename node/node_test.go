@@ -36,13 +36,6 @@ func testConfig(t testing.TB, settings ...string) Config {
 	return c
 }
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 func start(t testing.TB, c Config) *Node {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -64,14 +57,14 @@ func closeNode(t testing.TB, n *Node) {
 
 // produce writes one record and returns its offset.
 func produce(t *testing.T, n *Node) int64 {
-	client := must(kgo.NewClient(kgo.SeedBrokers(n.Addrs()[0]), kgo.AllowAutoTopicCreation(),
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(n.Addrs()[0]), kgo.AllowAutoTopicCreation(),
 		kgo.MetadataMinAge(10*time.Millisecond)))
 	defer client.Close()
-	return must(client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).First()).Offset
+	return suite.Must(client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).First()).Offset
 }
 
 func listen(t *testing.T) net.Listener {
-	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	l := suite.Must(net.Listen("tcp", "127.0.0.1:0"))
 	t.Cleanup(func() { l.Close() })
 	return l
 }
@@ -86,8 +79,8 @@ func TestRestartKeepsRecordsAndCloseIsIdempotent(t *testing.T) {
 		if offset := produce(t, n); offset != want {
 			t.Errorf("offset %d, want %d", offset, want)
 		}
-		response := must(http.Get("http://" + n.MetricsAddr() + "/metrics"))
-		page := string(must(io.ReadAll(response.Body)))
+		response := suite.Must(http.Get("http://" + n.MetricsAddr() + "/metrics"))
+		page := string(suite.Must(io.ReadAll(response.Body)))
 		response.Body.Close()
 		if !strings.Contains(page, "odradek_offsets_scrape_success 1") {
 			t.Errorf("metrics:\n%s", page)
@@ -151,7 +144,7 @@ func TestDirectoryOfAnotherNode(t *testing.T) {
 // When Start times out while joining, its error names the cause. The test doubles the timeout until
 // the first attempt to join has had time to fail.
 func TestJoinTimeoutReportsTheCause(t *testing.T) {
-	standalone, closed := start(t, testConfig(t)).Addrs()[0], must(loopback.FreeAddress())
+	standalone, closed := start(t, testConfig(t)).Addrs()[0], suite.Must(loopback.FreeAddress())
 	for target, want := range map[string]string{standalone: "is standalone",
 		closed: "connection refused"} {
 		var log suite.Log
@@ -255,7 +248,7 @@ func TestWaitReturnsFailures(t *testing.T) {
 	} {
 		worlds := make(chan *env.World, 2)
 		ctx := nodeopts.With(t.Context(), nodeopts.Options{Boot: func(w *env.World) { worlds <- w }})
-		n, w := must(Start(ctx, testConfig(t))), <-worlds
+		n, w := suite.Must(Start(ctx, testConfig(t))), <-worlds
 		w.Network.(*netio.Shard).Post(func() { inject(w) })
 		if err := n.Wait(); !strings.Contains(fmt.Sprint(err), "injected") || n.Close() != err {
 			t.Errorf("%s: Wait returned %v, Close %v", name, err, n.Close())
@@ -267,7 +260,7 @@ func TestWaitReturnsFailures(t *testing.T) {
 // registered ID. The cluster starts as one node that is the only entry of controller.quorum.voters.
 func TestJoin(t *testing.T) {
 	checkLeaks(t)
-	controller := must(loopback.FreeAddress())
+	controller := suite.Must(loopback.FreeAddress())
 	first := start(t, testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://"+controller,
 		"controller.quorum.voters=1@"+controller))
 	for _, c := range [][2]string{{"127.0.0.1:0", "2"}, {"127.0.0.1:0", "3"},
@@ -281,7 +274,7 @@ func TestJoin(t *testing.T) {
 	c := testConfig(t, "process.roles=broker")
 	c.Join = first.Addrs()
 	start(t, c)
-	client := must(kgo.NewClient(kgo.SeedBrokers(first.Addrs()...)))
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(first.Addrs()...)))
 	defer client.Close()
 	if _, err := kadm.NewClient(client).CreateTopic(t.Context(), 1, 2, nil, "orders"); err != nil {
 		t.Errorf("create a topic with two replicas: %v", err)
@@ -296,7 +289,7 @@ func TestUncleanShutdownIsNotLoggedAsClean(t *testing.T) {
 
 func BenchmarkStart(b *testing.B) {
 	for b.Loop() {
-		n := must(Start(b.Context(), testConfig(b)))
+		n := suite.Must(Start(b.Context(), testConfig(b)))
 		b.StopTimer()
 		closeNode(b, n)
 		b.StartTimer()

@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/nodeopts"
+	"odradek/internal/testing/suite"
 )
 
 func TestDefaultStoreStaysOnAVolume(t *testing.T) {
@@ -35,10 +36,10 @@ func TestDefaultStoreStaysOnAVolume(t *testing.T) {
 		parent := t.TempDir()
 		logs, store := filepath.Join(parent, "data"), filepath.Join(parent, "data-remote")
 		if c.store != 0 {
-			must(0, os.Mkdir(store, 0o700))
+			suite.MustSucceed(os.Mkdir(store, 0o700))
 		}
 		if c.inUse {
-			must(0, os.WriteFile(filepath.Join(store, "cluster"), nil, 0o600))
+			suite.MustSucceed(os.WriteFile(filepath.Join(store, "cluster"), nil, 0o600))
 		}
 		devices := map[string]uint64{parent: c.parent, logs: c.logs, store: c.store}
 		err := checkDefaultStore(store, logs, func(path string) uint64 { return devices[path] })
@@ -63,13 +64,13 @@ func startWithTask(
 
 func TestStandaloneNodeHasADirectoryStore(t *testing.T) {
 	dir, done := filepath.Join(t.TempDir(), "data"), make(chan error, 1)
-	n := must(startWithTask(t, map[string]string{"log.dirs": dir},
+	n := suite.Must(startWithTask(t, map[string]string{"log.dirs": dir},
 		func(t *task.Task, objects env.ObjectStore) {
 			_, err := objects.Put(t, env.PutRequest{Key: "a/b", Data: []byte("x"), Deadline: kafka.Never})
 			done <- err
 		}))
-	must(0, errors.Join(<-done, n.Close()))
-	if got := string(must(os.ReadFile(dir + "-remote/a/b"))); got != "x" {
+	suite.MustSucceed(errors.Join(<-done, n.Close()))
+	if got := string(suite.Must(os.ReadFile(dir + "-remote/a/b"))); got != "x" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -84,7 +85,7 @@ func TestHungStoreDelaysNeitherStartupNorShutdown(t *testing.T) {
 		<-r.Context().Done()
 	}))
 	defer server.Close() // waits until the node has cancelled its request
-	n := must(startWithTask(t, map[string]string{"log.dirs": t.TempDir(),
+	n := suite.Must(startWithTask(t, map[string]string{"log.dirs": t.TempDir(),
 		"remote.storage.url": "s3://bucket", "remote.storage.s3.endpoint": server.URL,
 		"remote.storage.s3.credentials.source": "none"},
 		func(task *task.Task, objects env.ObjectStore) {
@@ -92,7 +93,7 @@ func TestHungStoreDelaysNeitherStartupNorShutdown(t *testing.T) {
 			t.Errorf("the request returned %v", err)
 		}))
 	<-received
-	must(0, n.Close())
+	suite.MustSucceed(n.Close())
 }
 
 func TestInvalidStoreSettingsFailStartup(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
+	"odradek/internal/testing/suite"
 	"odradek/node"
 	"odradek/node/nodetest"
 )
@@ -29,14 +30,15 @@ func TestShareGroupAdministration(t *testing.T) {
 	g := &shareGroup{t: t, ctx: ctx}
 	g.connect(cluster.Addrs()...)
 	for i := range int32(9) {
-		g.check(g.client.ProduceSync(ctx, &kgo.Record{Topic: "jobs", Partition: i % 3}).FirstErr())
+		record := &kgo.Record{Topic: "jobs", Partition: i % 3}
+		suite.NoError(g.t, g.client.ProduceSync(ctx, record).FirstErr())
 	}
 
-	g.check(g.reset(0, 0, 0))
-	g.check(g.reset(1, 2))
+	suite.NoError(g.t, g.reset(0, 0, 0))
+	suite.NoError(g.t, g.reset(1, 2))
 	g.await(false, "Share Empty 1+2 2+1 0+3")
 	_, err := kadm.NewClient(g.client).CreatePartitions(ctx, 1, "jobs")
-	g.check(err)
+	suite.NoError(g.t, err)
 	coordinator := g.await(true, "Share Stable 1+2 2+1 0+3 0+0 holds 4")
 	cluster.Stop(coordinator)
 	g.connect(cluster.Addr(coordinator%3 + 1)) // the old client would keep sending to the stopped node
@@ -48,15 +50,15 @@ func TestShareGroupAdministration(t *testing.T) {
 	g.heartbeat(-1)
 	deleted, err := (&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g",
 		Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: "jobs"}}}).RequestWith(ctx, g.client)
-	g.check(err)
-	g.check(kerr.ErrorForCode(deleted.ErrorCode))
+	suite.NoError(g.t, err)
+	suite.NoError(g.t, kerr.ErrorForCode(deleted.ErrorCode))
 	g.await(false, "Share Empty")
-	g.check(g.reset(3))
+	suite.NoError(g.t, g.reset(3))
 	g.await(true, "Share Stable 3+0 - - - holds 4")
 
 	g.heartbeat(-1)
 	_, err = kadm.NewClient(g.client).DeleteGroup(ctx, "g")
-	g.check(err)
+	suite.NoError(g.t, err)
 	g.await(true, "Share Stable - - - - holds 4")
 }
 
@@ -66,27 +68,27 @@ func TestMetricsCoverShareAndStreamsGroups(t *testing.T) {
 		"listeners": "PLAINTEXT://127.0.0.1:0", "metrics.listener": "127.0.0.1:0",
 		"log.dirs": t.TempDir(), "shards": "1", "offsets.topic.num.partitions": "1",
 		"share.coordinator.state.topic.num.partitions": "1"}})
-	g.check(err)
-	t.Cleanup(func() { g.check(n.Close()) })
+	suite.NoError(g.t, err)
+	t.Cleanup(func() { suite.NoError(g.t, n.Close()) })
 	g.connect(n.Addrs()...)
 	_, err = kadm.NewClient(g.client).CreateTopic(g.ctx, 1, 1, nil, "jobs")
-	g.check(err)
-	g.check(g.client.ProduceSync(g.ctx, &kgo.Record{Topic: "jobs"}).FirstErr())
-	g.check(g.reset(0))
+	suite.NoError(g.t, err)
+	suite.NoError(g.t, g.client.ProduceSync(g.ctx, &kgo.Record{Topic: "jobs"}).FirstErr())
+	suite.NoError(g.t, g.reset(0))
 	none := []kmsg.TaskIDs{}
 	joined, err := (&kmsg.StreamsGroupHeartbeatRequest{Group: "app", MemberID: "m",
 		RebalanceTimeoutMillis: 30_000, ActiveTasks: none, StandbyTasks: none, WarmupTasks: none,
 		ProcessID: new("p"), Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{},
 	}).RequestWith(g.ctx, g.client.Broker(1))
-	g.check(err)
-	g.check(kerr.ErrorForCode(joined.ErrorCode))
+	suite.NoError(g.t, err)
+	suite.NoError(g.t, kerr.ErrorForCode(joined.ErrorCode))
 
 	response, err := http.Get("http://" + n.MetricsAddr() + "/metrics")
-	g.check(err)
+	suite.NoError(g.t, err)
 	defer http.DefaultClient.CloseIdleConnections()
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	g.check(err)
+	suite.NoError(g.t, err)
 	for _, want := range []string{
 		`kafka_consumergroup_lag{consumergroup="g",topic="jobs",partition="0"} 1`,
 		`kafka_consumergroup_members{consumergroup="app"} 1`,
@@ -104,16 +106,10 @@ type shareGroup struct {
 	client *kgo.Client
 }
 
-func (g *shareGroup) check(err error) {
-	if g.t.Helper(); err != nil {
-		g.t.Fatal(err)
-	}
-}
-
 func (g *shareGroup) connect(addrs ...string) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(addrs...), kgo.DisableClientMetrics(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10*time.Millisecond))
-	g.check(err)
+	suite.NoError(g.t, err)
 	g.t.Cleanup(client.Close)
 	g.client = client
 }
@@ -122,8 +118,8 @@ func (g *shareGroup) heartbeat(epoch int32) {
 	g.t.Helper()
 	response, err := (&kmsg.ShareGroupHeartbeatRequest{GroupID: "g", MemberID: "m", MemberEpoch: epoch,
 		SubscribedTopicNames: []string{"jobs"}}).RequestWith(g.ctx, g.client)
-	g.check(err)
-	g.check(kerr.ErrorForCode(response.ErrorCode))
+	suite.NoError(g.t, err)
+	suite.NoError(g.t, kerr.ErrorForCode(response.ErrorCode))
 }
 
 // reset sets the group's start offset in partition i to offsets[i].

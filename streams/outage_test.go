@@ -20,7 +20,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -75,28 +74,21 @@ func startWatched(t *testing.T, cluster *nodetest.Cluster, config streams.Config
 	var err error
 	w.client, err = kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...), kgo.DisableClientMetrics(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	w.check(err)
+	suite.NoError(w.t, err)
 	t.Cleanup(w.client.Close)
 	w.App, err = streams.NewApp(topology, config)
-	w.check(err)
+	suite.NoError(w.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	result := make(chan error)
 	go func() { result <- w.Run(ctx) }()
 	w.stop = sync.OnceValue(func() error { cancel(); return <-result })
-	t.Cleanup(func() { w.check(w.stop()) })
+	t.Cleanup(func() { suite.NoError(w.t, w.stop()) })
 	w.await(streams.StateRunning, http.StatusOK, "ready")
 	return w
 }
 
-func (w *watchedApp) check(err error) {
-	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 func (w *watchedApp) produce() {
-	w.check(w.client.ProduceSync(w.t.Context(), &kgo.Record{Topic: "in"}).FirstErr())
+	suite.NoError(w.t, w.client.ProduceSync(w.t.Context(), &kgo.Record{Topic: "in"}).FirstErr())
 }
 
 func get(handler http.Handler) (int, string) {
@@ -107,23 +99,23 @@ func get(handler http.Handler) (int, string) {
 
 func (w *watchedApp) await(state streams.State, status int, reason string) {
 	w.t.Helper()
-	w.check(wait.For(w.t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(w.t, time.Minute, func() error {
 		code, body := get(w.ReadinessHandler())
 		if m := w.Metrics(); m.State != state || code != status || !strings.Contains(body, reason) {
 			return fmt.Errorf("got %d %q and %+v, want %d %q and %s", code, body, m, status, reason, state)
 		}
 		return nil
-	}))
+	})
 }
 
 func (w *watchedApp) awaitProcessed(n int64) {
 	w.t.Helper()
-	w.check(wait.For(w.t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(w.t, time.Minute, func() error {
 		if m := w.Metrics(); m.Processed != n {
 			return fmt.Errorf("got %+v, want %d processed records", m, n)
 		}
 		return nil
-	}))
+	})
 }
 
 func TestSlowStateListener(t *testing.T) {
@@ -146,7 +138,7 @@ func TestSlowStateListener(t *testing.T) {
 	w.produce()
 	w.awaitProcessed(1)
 	unblock()
-	w.check(w.stop())
+	suite.NoError(w.t, w.stop())
 	if want := []streams.State{streams.StateStarting, streams.StateRestoring, streams.StateRunning,
 		streams.StateStopped}; !slices.Equal(states, want) {
 		t.Errorf("the states are %v, want %v", states, want)
@@ -239,7 +231,7 @@ func failingCommits(w *watchedApp) {
 
 func (w *watchedApp) coordinator() int32 {
 	found := kadm.NewClient(w.client).FindGroupCoordinators(w.t.Context(), "app")["app"]
-	w.check(found.Err)
+	suite.NoError(w.t, found.Err)
 	return found.NodeID
 }
 
@@ -250,7 +242,7 @@ func silentLeader(w *watchedApp) {
 	}
 	w.hidden.Store(w.cluster.Addr(leader), true)
 	w.await(streams.StateDisconnected, http.StatusServiceUnavailable, "the leader of in-")
-	w.check(wait.For(w.t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(w.t, time.Minute, func() error {
 		for _, task := range w.Metrics().Tasks {
 			cutOff := w.cluster.Leader("in", task.Partition) == leader
 			if cutOff != (task.State == streams.StateDisconnected) {
@@ -258,7 +250,7 @@ func silentLeader(w *watchedApp) {
 			}
 		}
 		return nil
-	}))
+	})
 }
 
 func silentCoordinator(w *watchedApp) {

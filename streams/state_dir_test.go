@@ -4,32 +4,28 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestSuccessorInheritsTheIdentity(t *testing.T) {
 	root := t.TempDir()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	lock := func() *stateDir {
 		d, err := lockStateDir(root, "app")
-		check(err)
-		t.Cleanup(func() { check(d.Unlock()) })
+		suite.NoError(t, err)
+		t.Cleanup(func() { suite.NoError(t, d.Unlock()) })
 		return d
 	}
 	first, second := lock(), lock()
 	if first.Path == second.Path || first.InstanceID == second.InstanceID {
 		t.Fatalf("two instances got %v and %v", first, second)
 	}
-	check(first.Unlock())
+	suite.NoError(t, first.Unlock())
 	if next := lock(); next.Path != first.Path || next.InstanceID != first.InstanceID {
 		t.Errorf("the successor of %v is %v", first, next)
 	}
-	check(second.Unlock())
-	check(os.Truncate(filepath.Join(second.Path, "instance-id"), 4))
+	suite.NoError(t, second.Unlock())
+	suite.NoError(t, os.Truncate(filepath.Join(second.Path, "instance-id"), 4))
 	if id := lock().InstanceID; len(id) != 2*instanceIDBytes {
 		t.Errorf("a truncated ID became %q", id)
 	}

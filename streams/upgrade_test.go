@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -124,7 +125,7 @@ func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
 	command.Env = append(os.Environ(), "ODRADEK_BOOTSTRAP="+u.bootstrap)
 	log := filepath.Join(u.t.TempDir(), "log")
 	p, err := process.Start(command, process.Options{LogPath: log})
-	u.check(err)
+	suite.NoError(u.t, err)
 	u.running = append(u.running, p)
 	u.t.Cleanup(func() {
 		if p.Kill(); u.t.Failed() {
@@ -136,7 +137,7 @@ func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
 		u.await(false)
 		u.sendRound()
 		output, err := os.ReadFile(log)
-		if u.check(err); strings.Contains(string(output), "the instance has committed") {
+		if suite.NoError(u.t, err); strings.Contains(string(output), "the instance has committed") {
 			remaining--
 		} else if time.Now().After(deadline) {
 			u.t.Fatal("the instance receives no task")
@@ -152,7 +153,7 @@ func (u *upgrade) stop(p *process.Process, kill bool) {
 		u.poll() // after the first output, repartitioned records are still in flight
 		p.Kill()
 	} else {
-		u.check(p.Stop(syscall.SIGTERM, upgradeTimeout))
+		suite.NoError(u.t, p.Stop(syscall.SIGTERM, upgradeTimeout))
 	}
 }
 
@@ -162,7 +163,7 @@ func (u *upgrade) finish(instances ...*process.Process) {
 	for _, p := range instances {
 		u.stop(p, false)
 	}
-	u.check(u.client.ProduceSync(u.t.Context(), &kgo.Record{Topic: "out"}).FirstErr())
+	suite.NoError(u.t, u.client.ProduceSync(u.t.Context(), &kgo.Record{Topic: "out"}).FirstErr())
 	u.want[""] = []string{""}
 	u.await(true)
 	if diff := cmp.Diff(u.want, u.got); diff != "" {
@@ -206,7 +207,7 @@ func (u *upgrade) sendRound() {
 			expect(true, "shipping/order-"+ofRound(round), r)
 		}
 	}
-	u.check(u.client.ProduceSync(u.t.Context(), records...).FirstErr())
+	suite.NoError(u.t, u.client.ProduceSync(u.t.Context(), records...).FirstErr())
 }
 
 // await reads committed output until none is missing.
@@ -230,7 +231,7 @@ func (u *upgrade) await(withWallTimers bool) {
 		for _, p := range u.running {
 			select {
 			case <-p.Exited():
-				u.check(p.Err())
+				suite.NoError(u.t, p.Err())
 			default:
 			}
 		}
@@ -245,11 +246,4 @@ func (u *upgrade) poll() {
 	u.client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
 		u.got[string(r.Key)] = append(u.got[string(r.Key)], string(r.Value))
 	})
-}
-
-func (u *upgrade) check(err error) {
-	u.t.Helper()
-	if err != nil {
-		u.t.Fatal(err)
-	}
 }

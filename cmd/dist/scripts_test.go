@@ -100,7 +100,7 @@ func (m machine) set(state string) {
 	m.write("active", fields[0]+"\n")
 	m.write("enabled", fields[1]+"\n")
 	m.write("starts", "")
-	m.check(os.RemoveAll(m.root + "/usr/sbin/policy-rc.d"))
+	suite.NoError(m.t, os.RemoveAll(m.root+"/usr/sbin/policy-rc.d"))
 	if len(fields) > 2 {
 		m.write("usr/sbin/policy-rc.d", "#!/bin/sh\nexit "+fields[2])
 	}
@@ -137,18 +137,12 @@ func (m machine) dpkg(args ...string) string {
 
 func (m machine) read(path string) string {
 	text, err := os.ReadFile(path)
-	m.check(err)
+	suite.NoError(m.t, err)
 	return string(text)
 }
 
 func (m machine) write(name, text string) {
 	path := filepath.Join(m.root, name)
-	m.check(os.MkdirAll(filepath.Dir(path), 0o755))
-	m.check(os.WriteFile(path, []byte(text), 0o755))
-}
-
-func (m machine) check(err error) {
-	if m.t.Helper(); err != nil {
-		m.t.Fatal(err)
-	}
+	suite.NoError(m.t, os.MkdirAll(filepath.Dir(path), 0o755))
+	suite.NoError(m.t, os.WriteFile(path, []byte(text), 0o755))
 }

@@ -87,6 +87,7 @@ const importOrder = `
 	connect, streams/schemas, streams/streamstest < examples;
 
 	# Test support.
+	internal/base/wait < internal/testing/suite;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	core/assert, internal/testing/script < core/assert/golden;

@@ -22,10 +22,12 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror"
 	"odradek/connect/worker"
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
+
+const testTimeout = 2 * time.Minute
 
 const identity = "replication.policy.class=" +
 	"org.apache.kafka.connect.mirror.IdentityReplicationPolicy"
@@ -81,7 +83,7 @@ func startSite(t *testing.T, alias string, options ...nodetest.Option) *site {
 }
 
 func siteAt(t *testing.T, alias, broker string) *site {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	s := &site{T: t, ctx: ctx, alias: alias, broker: broker}
 	s.client = s.newClient()
@@ -109,9 +111,7 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 // await polls until condition is true, because the cluster sends no notifications.
 func (s *site) await(what string, condition func() bool) {
 	s.Helper()
-	if !wait.Until(s.ctx, 20*time.Millisecond, condition) {
-		s.Fatalf("%s: timed out waiting for %s", s.alias, what)
-	}
+	suite.Await(s, testTimeout, what+" on "+s.alias, condition)
 }
 
 // produce writes space-separated values. It uses a new client, in case the topic was recreated.

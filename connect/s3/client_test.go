@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/internal/security/awsauth"
+	"odradek/internal/testing/suite"
 )
 
 func TestInvalidSettings(t *testing.T) {
@@ -49,7 +50,7 @@ func TestEndpointMustBeAllowed(t *testing.T) {
 func TestCredentials(t *testing.T) {
 	f, dir := newFixture(t), t.TempDir()
 	t.Chdir(dir)
-	check(t, os.WriteFile("keys", []byte("[default]\r\naws_access_key_id = first\r\n"+
+	suite.NoError(t, os.WriteFile("keys", []byte("[default]\r\naws_access_key_id = first\r\n"+
 		"aws_secret_access_key = s\r\n[b]\naws_access_key_id=second\naws_secret_access_key=s"), 0o600))
 	var authorization atomic.Value
 	f.settings = f.with("aws.access.key.id= aws.secret.access.key= store.url=" +
@@ -84,7 +85,7 @@ func TestCredentials(t *testing.T) {
 func TestRoleAssumedWithWebIdentity(t *testing.T) {
 	f := newFixture(t)
 	t.Chdir(t.TempDir())
-	check(t, os.WriteFile("token", []byte("jwt\n"), 0o600))
+	suite.NoError(t, os.WriteFile("token", []byte("jwt\n"), 0o600))
 	var got []string
 	endpoint := f.serve(func(w http.ResponseWriter, r *http.Request) {
 		_, key, _ := strings.Cut(strings.Split(r.Header.Get("Authorization"), "/")[0], "=")
@@ -110,15 +111,15 @@ func TestPrivateAuthority(t *testing.T) {
 	defer server.Close()
 	t.Chdir(t.TempDir())
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	check(t, os.WriteFile("ca.pem", authority, 0o600))
+	suite.NoError(t, os.WriteFile("ca.pem", authority, 0o600))
 	f.settings["store.url"] = server.URL
 	if _, err := open(t.Context(), f.task("")); !strings.Contains(fmt.Sprint(err), "private CA") {
 		t.Errorf("got %v", err)
 	}
 	_, err := open(t.Context(), f.task("s3.ssl.truststore.location=ca.pem", "."))
-	check(t, err)
+	suite.NoError(t, err)
 	t.Setenv("AWS_CA_BUNDLE", "ca.pem")
-	check(t, f.open("flush.size=1").consume(0, 1))
+	suite.NoError(t, f.open("flush.size=1").consume(0, 1))
 	f.expectEachOnce(1)
 }
 
@@ -139,7 +140,8 @@ func TestAttributesThroughAProxy(t *testing.T) {
 			f.backend.ServeHTTP(w, r)
 		}
 	})
-	check(t, f.open("flush.size=2 s3.acl.canned=private s3.object.tagging=true "+tagPairs+"=a:b "+
+	suite.NoError(t, f.open("flush.size=2 s3.acl.canned=private s3.object.tagging=true "+
+		tagPairs+"=a:b "+
 		"s3.ssea.name=AES256 s3.sse.customer.key="+strings.Repeat("A", 43)+"= s3.proxy.user=u "+
 		"s3.proxy.password=p s3.proxy.url="+endpoint+" store.url="+endpoint).consume(0, 2))
 	if want := "private a=b&endOffset=1&recordCount=2&startOffset=0 *"; got != want {

@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/testing/suite"
 )
 
 func TestFieldsKeysHeadersAndTombstones(t *testing.T) {
@@ -18,7 +19,7 @@ func TestFieldsKeysHeadersAndTombstones(t *testing.T) {
 	s := f.open("partitioner.class=FieldPartitioner partition.field.name=c flush.size=4 " +
 		"store.kafka.keys=true keys.format.class=JsonFormat behavior.on.null.values=write " +
 		"store.kafka.headers=true headers.format.class=JsonFormat filename.offset.zero.pad.width=0")
-	check(t, s.consume(0, 4, func(r *connect.SinkRecord) {
+	suite.NoError(t, s.consume(0, 4, func(r *connect.SinkRecord) {
 		r.Key, r.Value = r.Value, data.Value{}
 		if i := r.Origin.Offset; i < 3 {
 			r.Value.Data = data.Map{{Key: "c", Value: []any{"é /", nil}[i%2]}}
@@ -36,9 +37,9 @@ func TestFieldsKeysHeadersAndTombstones(t *testing.T) {
 	} {
 		body, _, _, err := f.reader.client.GetObject(
 			t.Context(), f.reader.bucket, f.settings["topics.dir"]+"/t/"+key, minio.GetObjectOptions{})
-		check(t, err)
+		suite.NoError(t, err)
 		got, err := io.ReadAll(body)
-		if check(t, body.Close()); strings.ReplaceAll(string(got), "\n", ";") != want {
+		if suite.NoError(t, body.Close()); strings.ReplaceAll(string(got), "\n", ";") != want {
 			t.Errorf("%s: got %s, %v", key, got, err)
 		}
 	}

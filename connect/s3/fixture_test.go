@@ -30,6 +30,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -50,13 +51,6 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // fixture is a directory in a bucket, and a consumer group for the topic t.
 type fixture struct {
 	*testing.T
@@ -75,11 +69,11 @@ func newFixture(t *testing.T) *fixture {
 	server := cmp.Or(seaweed, &testserver.S3Server{Bucket: "archive", AccessKey: "a", SecretKey: "s"})
 	if seaweed == nil {
 		memory := s3mem.New()
-		check(t, memory.CreateBucket(server.Bucket))
+		suite.NoError(t, memory.CreateBucket(server.Bucket))
 		f.backend = gofakes3.New(memory).Server()
 	} else {
 		target, err := url.Parse(server.Endpoint)
-		check(t, err)
+		suite.NoError(t, err)
 		f.backend = httputil.NewSingleHostReverseProxy(target)
 	}
 	f.settings = map[string]string{"s3.bucket.name": server.Bucket, "topics.dir": rand.Text(),
@@ -113,9 +107,9 @@ func storeAccess(settings map[string]string, dirs ...string) (connect.Access, er
 // task returns a task of a new group generation, which fences the commits of earlier tasks.
 func (f *fixture) task(settings string, dirs ...string) *connect.Task {
 	task, err := Sink().NewTask("archive", f.with(settings))
-	check(f, err)
+	suite.NoError(f, err)
 	task.Access, err = storeAccess(f.with(settings), dirs...)
-	check(f, err)
+	suite.NoError(f, err)
 	f.generation++
 	generation := f.generation
 	task.Commit = func(offsets []connect.SinkOffset) error {
@@ -139,14 +133,14 @@ type session struct {
 
 func (f *fixture) open(settings string) *session {
 	s, err := f.tryOpen(settings)
-	check(f, err)
+	suite.NoError(f, err)
 	return s
 }
 
 func (f *fixture) tryOpen(settings string) (*session, error) {
 	opened, err := open(f.Context(), f.task(settings))
-	check(f, err)
-	f.Cleanup(func() { check(f, opened.Close()) })
+	suite.NoError(f, err)
+	f.Cleanup(func() { suite.NoError(f, opened.Close()) })
 	s := &session{opened.(*sink), f, f.committed}
 	s.now = func() time.Time { return f.now }
 	for i := range s.positions {
@@ -188,15 +182,15 @@ func (f *fixture) objects() map[string][]int64 {
 	objects, prefix := map[string][]int64{}, f.settings["topics.dir"]+"/"
 	options := minio.ListObjectsOptions{Prefix: prefix, Recursive: true}
 	for info := range f.reader.client.Client.ListObjects(f.Context(), f.reader.bucket, options) {
-		if check(f, info.Err); strings.Contains(info.Key, manifestDirectory) {
+		if suite.NoError(f, info.Err); strings.Contains(info.Key, manifestDirectory) {
 			objects[info.Key] = nil
 			continue
 		}
 		body, _, _, err := f.reader.client.GetObject(
 			f.Context(), f.reader.bucket, info.Key, minio.GetObjectOptions{})
-		check(f, err)
+		suite.NoError(f, err)
 		objects[strings.TrimPrefix(info.Key, prefix)] = f.numbers(filepath.Ext(info.Key), body)
-		check(f, body.Close())
+		suite.NoError(f, body.Close())
 	}
 	return objects
 }
@@ -209,14 +203,14 @@ func (f *fixture) numbers(extension string, body io.Reader) (numbers []int64) {
 	case ".zst":
 		body, err = zstd.NewReader(body, zstd.WithDecoderConcurrency(1))
 	}
-	check(f, err)
+	suite.NoError(f, err)
 	contents, err := io.ReadAll(body)
-	check(f, err)
+	suite.NoError(f, err)
 	if extension == ".parquet" {
 		rows, err := parquet.Read[struct {
 			Value int64 `parquet:"value"`
 		}](bytes.NewReader(contents), int64(len(contents)))
-		check(f, err)
+		suite.NoError(f, err)
 		for _, row := range rows {
 			numbers = append(numbers, row.Value)
 		}
@@ -224,7 +218,7 @@ func (f *fixture) numbers(extension string, body io.Reader) (numbers []int64) {
 	}
 	for line := range strings.Lines(string(contents)) {
 		n, err := strconv.ParseInt(line[:len(line)-1], 10, 64)
-		check(f, err)
+		suite.NoError(f, err)
 		numbers = append(numbers, n)
 	}
 	return numbers

@@ -16,6 +16,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -45,13 +46,13 @@ func TestKilledWorkers(t *testing.T) {
 	f := newFixture(t)
 	broker := nodetest.Start(t, nodetest.Topic("t", 3)).Addr(1)
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker))
-	check(t, err)
+	suite.NoError(t, err)
 	defer client.Close()
 	var batch []*kgo.Record
 	for i := range records {
 		batch = append(batch, &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: fmt.Append(nil, i)})
 	}
-	check(t, client.ProduceSync(t.Context(), batch...).FirstErr())
+	suite.NoError(t, client.ProduceSync(t.Context(), batch...).FirstErr())
 
 	formats := []string{"s3.compression.type=gzip", "format.class=ParquetFormat",
 		"partitioner.class=HourlyPartitioner"}
@@ -75,7 +76,7 @@ func TestKilledWorkers(t *testing.T) {
 	defer worker.Kill()
 	for sum := int64(0); sum < records; {
 		offsets, err := kadm.NewClient(client).FetchOffsets(t.Context(), "connect-archive")
-		check(t, cmp.Or(err, worker.Err()))
+		suite.NoError(t, cmp.Or(err, worker.Err()))
 		sum = 0
 		offsets.Each(func(o kadm.OffsetResponse) { sum += o.At })
 	}
@@ -85,10 +86,10 @@ func TestKilledWorkers(t *testing.T) {
 func (f *fixture) startWorker(broker, settings string) *process.Process {
 	encoded, err := json.Marshal(f.with(settings + " name=archive connector.class=s3-sink topics=t " +
 		`value.converter.schema.content={"type":"int64"}`))
-	check(f, err)
+	suite.NoError(f, err)
 	command := exec.Command(os.Args[0], broker)
 	command.Env = []string{workerVariable + "=" + string(encoded)}
 	worker, err := process.Start(command, process.Options{Name: "the worker"})
-	check(f, err)
+	suite.NoError(f, err)
 	return worker
 }

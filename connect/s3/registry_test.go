@@ -2,7 +2,6 @@ package s3
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -22,9 +21,9 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres"
 	"odradek/connect/worker"
-	"odradek/internal/base/wait"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
@@ -41,7 +40,7 @@ type deployment struct {
 func (d *deployment) query(database, sql string) string {
 	d.Helper()
 	rows, err := d.postgres.Query(d.Context(), database, sql)
-	check(d, err)
+	suite.NoError(d, err)
 	return fmt.Sprint(rows)
 }
 
@@ -94,22 +93,21 @@ func (d *deployment) replicate(name, converter, target, sourceSettings string) *
 
 func (d *deployment) await(what, want string, get func() string) {
 	d.Helper()
-	ctx, cancel := context.WithTimeout(d.Context(), time.Minute)
-	defer cancel()
-	var got string
-	wait.Until(ctx, 50*time.Millisecond, func() bool { got = get(); return got == want })
-	if got != want {
-		d.Fatalf("%s:\ngot  %s\nwant %s\nlatest error: %v", what, got, want, d.problem.Load())
-	}
+	suite.Eventually(d, time.Minute, func() error {
+		if got := get(); got != want {
+			return fmt.Errorf("%s:\ngot  %s\nwant %s\nlatest error: %v", what, got, want, d.problem.Load())
+		}
+		return nil
+	})
 }
 
 // parquetRows returns each row in a directory as text, with the schema of its file.
 func (f *fixture) parquetRows() (rows []string) {
 	options := minio.ListObjectsOptions{Prefix: f.settings["topics.dir"], Recursive: true}
 	for object := range seaweed.Client.ListObjects(f.Context(), seaweed.Bucket, options) {
-		check(f, object.Err)
+		suite.NoError(f, object.Err)
 		content, err := seaweed.ReadAll(f.Context(), object.Key)
-		check(f, err)
+		suite.NoError(f, err)
 		reader := parquet.NewReader(bytes.NewReader(content))
 		_, columns, _ := strings.Cut(reader.Schema().String(), "{")
 		for row := make([]parquet.Row, 1); err == nil; {
@@ -129,7 +127,7 @@ func (f *fixture) parquetRows() (rows []string) {
 // to 5, and expressions that compare equal in a table that the sink has created.
 func allTypes(t *testing.T) (columns, fill string, expressions []string) {
 	file, err := os.ReadFile("../postgres/testdata/types.txt")
-	check(t, err)
+	suite.NoError(t, err)
 	for i, line := range strings.Split(strings.TrimSpace(string(file)), "\n") {
 		parts := strings.Split(line, "|")
 		columns += fmt.Sprintf(", v%d %s, a%[1]d %s[]", i, parts[0])
@@ -169,8 +167,8 @@ func TestSchemaRegistryFormatsKeepAllData(t *testing.T) {
 		func(e string) bool { return e[0] == 'a' || e == "v26" })
 	// An update omits unchanged TOAST columns, and no JSON Schema can both lose and gain properties.
 	registry, err := client.New(client.Config{URLs: d.registry})
-	check(t, err)
-	check(t, registry.SetLevel(t.Context(), "json.public.t-value", "NONE"))
+	suite.NoError(t, err)
+	suite.NoError(t, registry.SetLevel(t.Context(), "json.public.t-value", "NONE"))
 	plain := d.replicate("plain", "JsonConverter", "", "")
 	archives := []*fixture{d.replicate("avro", "AvroConverter", "", ""),
 		d.replicate("json", "JsonSchemaConverter", "", "")}

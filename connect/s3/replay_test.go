@@ -13,6 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 func expectError(t *testing.T, err error, halt bool, text string) {
@@ -31,11 +32,11 @@ func TestResetOffsetsSkipTheArchive(t *testing.T) {
 	for _, size := range []string{"1", "4", "100"} {
 		for directories := 1; directories <= 2; directories++ {
 			f := newFixture(t)
-			check(t, f.open(interleaved+"flush.size=3").consume(0, 6, spread(directories)))
+			suite.NoError(t, f.open(interleaved+"flush.size=3").consume(0, 6, spread(directories)))
 			f.committed[0] = connect.SinkOffset{}
 			for _, end := range []int64{5, 8} { // the first stops within an archived range
 				s := f.open(interleaved + "flush.size=" + size)
-				check(t, errors.Join(s.consume(0, end, spread(directories)), s.checkpoint(true)))
+				suite.NoError(t, s.consume(0, end, spread(directories)), s.checkpoint(true))
 			}
 			f.expectEachOnce(8)
 		}
@@ -44,15 +45,15 @@ func TestResetOffsetsSkipTheArchive(t *testing.T) {
 
 func TestRestoredTopicHalts(t *testing.T) {
 	f := newFixture(t)
-	check(t, f.open("flush.size=3").consume(0, 3))
+	suite.NoError(t, f.open("flush.size=3").consume(0, 3))
 	f.committed[0] = connect.SinkOffset{}
 	for range 2 {
 		s := f.open("flush.size=1")
 		var stalled error
 		s.task.OnPart = func(_ string, cause error) { stalled = cause }
-		check(t, s.consume(0, 2))
+		suite.NoError(t, s.consume(0, 2))
 		f.now = f.now.Add(2 * replayTimeout)
-		if check(t, s.checkpoint(false)); stalled == nil {
+		if suite.NoError(t, s.checkpoint(false)); stalled == nil {
 			t.Error("a partition that is shorter than its archive was not reported")
 		}
 		err := s.consume(0, 3, func(r *connect.SinkRecord) { r.Value.Data = int64(7) })
@@ -65,9 +66,9 @@ func TestSecondDeployment(t *testing.T) {
 	f := newFixture(t)
 	other := *f
 	slow := other.open("flush.size=2")
-	check(t, errors.Join(slow.consume(0, 1), f.open("flush.size=3").consume(0, 3)))
+	suite.NoError(t, slow.consume(0, 1), f.open("flush.size=3").consume(0, 3))
 	expectError(t, slow.consume(0, 2), false, "two connectors")
-	check(t, other.open("flush.size=2").consume(0, 5))
+	suite.NoError(t, other.open("flush.size=2").consume(0, 5))
 	f.expectEachOnce(5)
 }
 
@@ -84,7 +85,7 @@ func TestKeyTakenDuringAnUpload(t *testing.T) {
 			return isCompletion(r) && (winner.consume(0, 3) != nil || crash)
 		}))
 		expectError(t, s.consume(0, 2), false, "complete the upload")
-		check(t, f.open("flush.size=2").consume(0, 2))
+		suite.NoError(t, f.open("flush.size=2").consume(0, 2))
 		f.expect("t+0+0." + strings.Repeat("0", 32) + ".json:[0 1] t+0+0.json:[0 1 2]")
 	}
 }
@@ -94,13 +95,13 @@ func TestExpiredUploadOfABatchHalts(t *testing.T) {
 	s := f.open(interleaved + "flush.size=4 store.url=" + f.deny(isCompletion))
 	expectError(t, s.consume(0, 4, spread(2)), false, "complete the upload")
 	var in intent
-	check(t, json.Unmarshal([]byte(f.committed[0].Metadata), &in))
-	check(t, f.reader.abort(t.Context(), in.Group[1]))
+	suite.NoError(t, json.Unmarshal([]byte(f.committed[0].Metadata), &in))
+	suite.NoError(t, f.reader.abort(t.Context(), in.Group[1]))
 	_, err := f.tryOpen("")
 	expectError(t, err, true, "offsets from 0 to 3")
-	check(t, f.reader.client.RemoveObject(
+	suite.NoError(t, f.reader.client.RemoveObject(
 		t.Context(), in.Bucket, in.Group[0].Key, minio.RemoveObjectOptions{}))
-	check(t, f.open("flush.size=4").consume(0, 4))
+	suite.NoError(t, f.open("flush.size=4").consume(0, 4))
 	f.expectEachOnce(4)
 }
 
@@ -109,7 +110,7 @@ func TestManifestsAreDeleted(t *testing.T) {
 	s := f.open(interleaved + "flush.size=24 store.url=" + f.deny(isCompletion))
 	expectError(t, s.consume(0, 24, spread(24)), false, "complete the upload")
 	before := len(f.objects())
-	check(t, f.open(interleaved+"flush.size=24").consume(0, 48, spread(24)))
+	suite.NoError(t, f.open(interleaved+"flush.size=24").consume(0, 48, spread(24)))
 	if f.expectEachOnce(48); before != 1 || len(f.objects()) != 48 {
 		t.Errorf("%d objects, then %v", before, f.objects())
 	}
@@ -122,13 +123,13 @@ func TestStateOfTheReleasedVersion(t *testing.T) {
 	var err error
 	u.UploadID, err = f.reader.client.NewMultipartUpload(t.Context(), u.Bucket, u.Key,
 		minio.PutObjectOptions{UserMetadata: map[string]string{"Kafka-Range": topicID + "/0-2"}})
-	check(t, err)
+	suite.NoError(t, err)
 	_, err = f.reader.putPart(t.Context(), u, []byte("0\n1\n"))
-	check(t, err)
+	suite.NoError(t, err)
 	f.committed[0].Metadata = fmt.Sprintf(
 		`{"bucket":%q,"key":%q,"upload":%q,"topic":%q,"start":0,"end":2}`,
 		u.Bucket, u.Key, u.UploadID, topicID)
-	check(t, f.open("flush.size=1").consume(0, 3))
+	suite.NoError(t, f.open("flush.size=1").consume(0, 3))
 	f.committed[0] = connect.SinkOffset{}
 	err = f.open("").consume(0, 3, func(r *connect.SinkRecord) { r.Value.Data = int64(7) })
 	expectError(t, err, true, "offsets 0 to 1 differs")

@@ -37,7 +37,7 @@ func TestRotation(t *testing.T) {
 	} {
 		f := newFixture(t)
 		s := f.open(c.settings)
-		check(t, errors.Join(s.consume(0, 4), s.checkpoint(true)))
+		suite.NoError(t, s.consume(0, 4), s.checkpoint(true))
 		f.expect(c.want)
 	}
 }
@@ -45,11 +45,11 @@ func TestRotation(t *testing.T) {
 func TestOffsetsWaitForTheScheduledUpload(t *testing.T) {
 	f := newFixture(t)
 	s := f.open("flush.size=2")
-	check(t, errors.Join(s.consume(0, 3), s.consume(1, 1), s.checkpoint(false)))
+	suite.NoError(t, s.consume(0, 3), s.consume(1, 1), s.checkpoint(false))
 	f.expect("t+0+0.json:[0 1]")
 	before := f.committed[0]
 	f.now = f.now.Add(10 * time.Minute)
-	check(t, s.checkpoint(false))
+	suite.NoError(t, s.checkpoint(false))
 	f.expect("t+0+0.json:[0 1] t+0+2.json:[2] t+1+0.json:[0]")
 	if after := f.committed[0]; before.Offset != 2 || after.Offset != 3 ||
 		after.Metadata != "s3-sink 3" {
@@ -60,7 +60,7 @@ func TestOffsetsWaitForTheScheduledUpload(t *testing.T) {
 func TestFullBufferUploadsTheLargestObject(t *testing.T) {
 	f := newFixture(t)
 	s := f.open("buffer.memory=8")
-	check(t, errors.Join(s.consume(0, 3), s.consume(1, 4)))
+	suite.NoError(t, s.consume(0, 3), s.consume(1, 4))
 	f.expect("t+0+0.json:[0 1 2]")
 }
 
@@ -72,7 +72,7 @@ func TestSchemaChangesAndBadRecords(t *testing.T) {
 		rejected = append(rejected, r.Origin.Offset)
 		return nil
 	}
-	check(t, s.consume(0, 6, func(r *connect.SinkRecord) {
+	suite.NoError(t, s.consume(0, 6, func(r *connect.SinkRecord) {
 		r.Value.Schema = &data.Schema{Type: data.TypeInt64, Optional: r.Origin.Offset > 3}
 		switch r.Origin.Offset {
 		case 1:
@@ -81,7 +81,7 @@ func TestSchemaChangesAndBadRecords(t *testing.T) {
 			r.Value.Data = nil
 		}
 	}))
-	check(t, s.checkpoint(true))
+	suite.NoError(t, s.checkpoint(true))
 	f.expect("t+0+0.parquet:[0 3] t+0+4.parquet:[4 5]")
 	if !slices.Equal(rejected, []int64{1, 2}) {
 		t.Errorf("rejected %v", rejected)
@@ -91,7 +91,7 @@ func TestSchemaChangesAndBadRecords(t *testing.T) {
 func TestRawLinesSkipTombstones(t *testing.T) {
 	f := newFixture(t)
 	s := f.open("format.class=ByteArrayFormat behavior.on.null.values=ignore flush.size=2")
-	check(t, s.consume(0, 3, func(r *connect.SinkRecord) {
+	suite.NoError(t, s.consume(0, 3, func(r *connect.SinkRecord) {
 		r.Value = data.Value{Data: []any{[]byte("7"), nil, "8"}[r.Origin.Offset]}
 	}))
 	f.expect("t+0+0.bin:[7 8]")
@@ -100,7 +100,7 @@ func TestRawLinesSkipTombstones(t *testing.T) {
 func TestTransformedTopicIsOnePathSegment(t *testing.T) {
 	f := newFixture(t)
 	s := f.open("flush.size=1")
-	check(t, s.consume(0, 2, func(r *connect.SinkRecord) {
+	suite.NoError(t, s.consume(0, 2, func(r *connect.SinkRecord) {
 		r.Topic = []string{"..", "../a?b"}[r.Origin.Offset]
 	}))
 	f.expect("%2E%2E/partition=0/t+0+0.json:[0] ..%2Fa%3Fb/partition=0/t+0+1.json:[1]")
@@ -108,9 +108,9 @@ func TestTransformedTopicIsOnePathSegment(t *testing.T) {
 
 func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
 	f := newFixture(t)
-	check(t, f.open("flush.size=2").consume(0, 2))
+	suite.NoError(t, f.open("flush.size=2").consume(0, 2))
 	f.topicID = 0xab
-	check(t, f.open("flush.size=1").consume(0, 1))
+	suite.NoError(t, f.open("flush.size=1").consume(0, 1))
 	f.expect("t+0+0.ab" + strings.Repeat("0", 30) + ".json:[0] t+0+0.json:[0 1]")
 }
 
@@ -160,7 +160,7 @@ func testTakeover(t *testing.T, step int, zombie bool, objects int) {
 	f.open("") // a successor that crashes after resolving the upload
 	second := f.open(fmt.Sprint(
 		"format.class=ParquetFormat partitioner.class=DailyPartitioner flush.size=", 4*objects))
-	check(t, errors.Join(second.consume(0, int64(9*objects)), second.checkpoint(true)))
+	suite.NoError(t, second.consume(0, int64(9*objects)), second.checkpoint(true))
 	resume()
 	if <-done == nil {
 		t.Error("the first task was not fenced")
@@ -223,6 +223,6 @@ func TestProjectionHalts(t *testing.T) {
 	for mode, want := range map[string]string{"FORWARD": "offset 2", "BACKWARD": "offset 3"} {
 		expectError(t, f.open("schema.compatibility="+mode).consume(0, 4, versions), true, want)
 	}
-	check(t, f.open("flush.size=4").consume(0, 4, versions))
+	suite.NoError(t, f.open("flush.size=4").consume(0, 4, versions))
 	f.expectEachOnce(4)
 }

@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -10,13 +9,14 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 // archive runs a sink until partition 0 is archived up to end.
 func (f *fixture) archive(settings string, end int64) {
 	f.Helper()
 	s := f.open(settings)
-	check(f, errors.Join(s.consume(0, end), s.checkpoint(true)))
+	suite.NoError(f, s.consume(0, end), s.checkpoint(true))
 }
 
 func TestRewindOnAnotherDay(t *testing.T) {
@@ -35,10 +35,10 @@ func TestRewindOnAnotherDay(t *testing.T) {
 func TestRewindRestoresADeletedObject(t *testing.T) {
 	f := newFixture(t)
 	f.archive("flush.size=3", 9)
-	check(t, f.reader.client.RemoveObject(t.Context(), f.reader.bucket,
+	suite.NoError(t, f.reader.client.RemoveObject(t.Context(), f.reader.bucket,
 		f.settings["topics.dir"]+"/t/partition=0/t+0+0000000003.json", minio.RemoveObjectOptions{}))
 	f.committed[0] = connect.SinkOffset{}
-	check(t, f.open("flush.size=2").consume(0, 5)) // leaves an intent
+	suite.NoError(t, f.open("flush.size=2").consume(0, 5)) // leaves an intent
 	f.archive("", 10)
 	f.expectEachOnce(10)
 }
@@ -61,7 +61,7 @@ func TestAnotherConnectorWritesItsOwnFormat(t *testing.T) {
 	f.archive("", 2)
 	s := other.open("flush.size=2 s3.compression.type=gzip")
 	s.store.writer = "other"
-	check(t, s.consume(0, 2))
+	suite.NoError(t, s.consume(0, 2))
 	f.expect("t+0+0.json:[0 1] t+0+0.json.gz:[0 1]")
 }
 
@@ -72,7 +72,7 @@ func TestRestartsListNothing(t *testing.T) {
 	f.archive("", 1)
 	settings := "flush.size=1 store.url=" +
 		f.deny(func(r *http.Request) bool { return r.URL.Query().Has("prefix") })
-	check(t, f.open(settings).consume(0, 2)) // leaves an intent
+	suite.NoError(t, f.open(settings).consume(0, 2)) // leaves an intent
 	f.archive(settings, 3)
 	f.committed[0].Offset = 0
 	expectError(t, f.open(settings).consume(0, 1), false, "list s3://")

@@ -18,8 +18,8 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway/franz"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -88,7 +88,7 @@ func (f *fixture) spawn(run func(context.Context) error) process {
 
 func (f *fixture) start(config Config) process {
 	w, err := New(config)
-	f.check(err)
+	suite.NoError(f, err)
 	p := f.spawn(w.Run)
 	p.Operations = w.operations
 	return p
@@ -98,15 +98,9 @@ func (f *fixture) worker(id string) process { return f.start(f.config(id, 3*time
 
 func (f *fixture) gateway(ctx context.Context) *franz.Gateway {
 	g, err := franz.New(ctx, slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.broker.Addrs()...))
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(g.Close)
 	return g
-}
-
-func (f *fixture) check(err error) {
-	if f.Helper(); err != nil {
-		f.Fatal(err)
-	}
 }
 
 func (f *fixture) fails(err error, text string) {
@@ -123,14 +117,12 @@ func (f *fixture) equal(got, want any) {
 
 func (f *fixture) await(want any, get func() any) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-	defer cancel()
-	var got any
-	wait.Until(ctx, 10*time.Millisecond, func() bool {
-		got = get()
-		return fmt.Sprint(got) == fmt.Sprint(want)
+	suite.Eventually(f, waitTimeout, func() error {
+		if got := get(); fmt.Sprint(got) != fmt.Sprint(want) {
+			return fmt.Errorf("got %v, want %v", got, want)
+		}
+		return nil
 	})
-	f.equal(got, want)
 }
 
 // settings parses "class key=value ...".
@@ -150,13 +142,13 @@ func replaceWith(text string) control.Edit {
 func (f *fixture) put(p process, name, text string) {
 	f.Helper()
 	_, _, err := p.Put(f.Context(), name, "", replaceWith(text))
-	f.check(err)
+	suite.NoError(f, err)
 }
 
 func (f *fixture) get(p process, name string) control.Connector {
 	f.Helper()
 	c, err := p.Get(f.Context(), name)
-	f.check(err)
+	suite.NoError(f, err)
 	return c
 }
 
@@ -178,14 +170,14 @@ func (f *fixture) produceUpTo(connector string, limit int64) {
 	f.limit.Store(limit)
 	client, err := kgo.NewClient(kgo.SeedBrokers(f.broker.Addrs()...), kgo.ConsumeTopics("numbers"),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	f.check(err)
+	suite.NoError(f, err)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
 	var next [shards]int64
 	for remaining := shards * limit; remaining > 0; {
 		fetches := client.PollFetches(ctx)
-		f.check(fetches.Err())
+		suite.NoError(f, fetches.Err())
 		for r := range fetches.RecordsAll() {
 			var shard, number int64
 			if n, _ := fmt.Sscanf(string(r.Value), connector+"/%d/%d", &shard, &number); n == 2 {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func (f *fixture) runConnector(text string, progress func(Progress)) process {
@@ -22,10 +24,10 @@ func TestASecondRunTakesOverASource(t *testing.T) {
 	successor := f.runConnector("counter name=in", func(p Progress) { second = p })
 	f.equal(errors.Is(replaced.wait(), ErrReplaced), true)
 	f.produceUpTo("in", 51)
-	f.check(successor.stop())
+	suite.NoError(f, successor.stop())
 	f.equal(first.Records+second.Records, 51*shards)
 	f.produceUpTo("other", 60)
-	f.check(unrelated.stop())
+	suite.NoError(f, unrelated.stop())
 	f.equal(f.opened.Load(), 2+1+1)
 }
 

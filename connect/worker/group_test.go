@@ -12,6 +12,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 )
 
 func TestOnlyMovedTasksRestart(t *testing.T) {
@@ -23,7 +24,7 @@ func TestOnlyMovedTasksRestart(t *testing.T) {
 	b := f.worker("b")
 	f.awaitTasks(b, "in", "RUNNING@a:2 RUNNING@b:2")
 	f.put(b, "in", "counter tasks.max=4")
-	f.check(a.stop())
+	suite.NoError(f, a.stop())
 	f.awaitTasks(b, "in", "RUNNING@b:4")
 	f.produceUpTo("in", 101)
 	f.equal(f.opened.Load(), 4+2+2)
@@ -107,7 +108,7 @@ func (f *fixture) startZombie(onStop func(*herder.Task)) (*herder.Store, *herder
 	})
 	store := herder.OpenStore(f.gateway(f.Context()), config.layout())
 	f.Cleanup(store.Close)
-	f.check(resize(store, 2))
+	suite.NoError(f, resize(store, 2))
 	<-spawned
 	return store, <-spawned
 }
@@ -139,10 +140,10 @@ func TestEarlierTasksAreFenced(t *testing.T) {
 			g := f.gateway(t.Context())
 			producer, err := g.NewProducer(
 				gateway.ProducerConfig{TransactionalID: zombie.TransactionalID, Timeout: waitTimeout})
-			f.check(err)
+			suite.NoError(f, err)
 			defer producer.Close()
-			f.check(zombie.Confirm(g))
-			f.check(c.change(store))
+			suite.NoError(f, zombie.Confirm(g))
+			suite.NoError(f, c.change(store))
 			f.await(true, func() any {
 				got, _ := store.Get("in")
 				return c.tasks == 0 || got.Tasks[0].State == control.Running
@@ -158,15 +159,15 @@ func TestARevokedTaskIsNeverConfirmed(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	store, zombie := f.startZombie(func(*herder.Task) { stop() })
-	f.check(resize(store, 1))
+	suite.NoError(f, resize(store, 1))
 	f.equal(zombie.Confirm(f.gateway(ctx)), gateway.ErrStopped)
 }
 
 func (f *fixture) produce(records ...*kgo.Record) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(f.broker.Addrs()...))
-	f.check(err)
+	suite.NoError(f, err)
 	defer client.Close()
-	f.check(client.ProduceSync(f.Context(), records...).FirstErr())
+	suite.NoError(f, client.ProduceSync(f.Context(), records...).FirstErr())
 }
 
 func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
@@ -192,7 +193,7 @@ func TestForeignGroupsAndTopicsAreRejected(t *testing.T) {
 	}
 	ends, err := g.ListOffsets(gateway.HighWatermark,
 		[]gateway.TopicPartition{{Topic: "java1-configs"}, {Topic: "java3-configs"}})
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(ends, "[1 0]")
 }
 
@@ -205,7 +206,7 @@ func (f *fixture) joinGroup(group, protocolType, instance string) gateway.Member
 		Assign: func([]gateway.MemberMetadata) ([][]byte, error) {
 			return [][]byte{{}}, nil
 		}})
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(member.Leave)
 	f.await(nil, func() any {
 		_, err := member.Join(nil)

@@ -38,8 +38,8 @@ func (f *fixture) awaitHalt(p process, name string) control.Task {
 func (f *fixture) deleteTopic(name string) {
 	g := f.gateway(f.Context())
 	topics, err := g.DescribeTopics([]string{name})
-	f.check(err)
-	f.check(g.DeleteTopics([][16]byte{topics[0].ID}))
+	suite.NoError(f, err)
+	suite.NoError(f, g.DeleteTopics([][16]byte{topics[0].ID}))
 }
 
 func TestHaltLastsUntilAnOperatorActs(t *testing.T) {
@@ -48,7 +48,7 @@ func TestHaltLastsUntilAnOperatorActs(t *testing.T) {
 	a := f.start(f.endangered("a", danger))
 	f.put(a, "in", "counter user=admin pin=sesame77")
 	f.equal(f.awaitHalt(a, "in").Error, "restored [hidden]")
-	f.check(a.stop())
+	suite.NoError(f, a.stop())
 
 	b := f.start(f.endangered("b", danger))
 	f.put(b, "other", "counter")
@@ -58,7 +58,7 @@ func TestHaltLastsUntilAnOperatorActs(t *testing.T) {
 
 	danger.Store(true)
 	_, err := b.Restart(f.Context(), "in", control.AllTasks, true)
-	f.check(err)
+	suite.NoError(f, err)
 	f.awaitHalt(b, "in")
 	f.equal(danger.Load(), false)
 	f.put(b, "in", "counter")
@@ -92,7 +92,7 @@ func TestStatusShowsFailedPartsAndLosses(t *testing.T) {
 	a := f.start(config)
 	f.put(a, "in", "counter user=admin pin=sesame77 tasks.max=2")
 	task := <-tasks
-	f.check(kgo.ValidateOpts(task.ClientOptions...))
+	suite.NoError(f, kgo.ValidateOpts(task.ClientOptions...))
 	task.ReportLoss("file x", errors.New("deleted"))
 	task.FailPart("file y", errors.New("wrong sesame77"))
 	f.awaitTasks(a, "in", "FAILED@a:1 RUNNING@a:1")
@@ -113,12 +113,12 @@ func TestSourceHaltsAfterLosingItsOffsetTopic(t *testing.T) {
 	f.broker.CreateTopic("odradek-connect-offsets", 1)
 	for range 2 {
 		_, err := a.Restart(f.Context(), "in", 0, false)
-		f.check(err)
+		suite.NoError(f, err)
 		f.fails(errors.New(f.awaitHalt(a, "in").Error), "with it the source's offsets")
 	}
-	f.check(a.SetState(f.Context(), "in", control.Stopped))
-	f.check(a.ResetOffsets(f.Context(), "in"))
-	f.check(a.SetState(f.Context(), "in", control.Running))
+	suite.NoError(f, a.SetState(f.Context(), "in", control.Stopped))
+	suite.NoError(f, a.ResetOffsets(f.Context(), "in"))
+	suite.NoError(f, a.SetState(f.Context(), "in", control.Running))
 	f.awaitTasks(a, "in", "RUNNING@a:1")
 }
 
@@ -136,7 +136,7 @@ func TestWorkerSurvivesItsStatusTopicButNotItsConfigTopic(t *testing.T) {
 	defer idle.Close()
 	records := func() any {
 		c, err := idle.Get("in")
-		f.check(err)
+		suite.NoError(f, err)
 		return c.Tasks[0].Records
 	}
 	f.await(0, records)

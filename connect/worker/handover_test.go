@@ -44,8 +44,8 @@ func (f *fixture) awaitLog(text string) {
 
 // storeOffset writes the offset of shard 0 of the connector "in", as another program would.
 func (f *fixture) storeOffset(topic string, next int, at time.Time) {
-	f.check(f.gateway(f.Context()).CreateTopics([]gateway.TopicSpec{{Name: topic, Partitions: 1,
-		Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}}}))
+	suite.NoError(f, f.gateway(f.Context()).CreateTopics([]gateway.TopicSpec{{Name: topic,
+		Partitions: 1, Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}}}))
 	f.produce(&kgo.Record{Topic: topic, Key: []byte(`["in",{"shard":0}]`),
 		Value: fmt.Appendf(nil, `{"next":%d}`, next), Timestamp: at})
 }
@@ -69,10 +69,10 @@ func TestASourceMovesBetweenRunsAndWorkers(t *testing.T) {
 			f.equal(errors.Is(run.wait(), ErrReplaced), true)
 			f.produceUpTo("in", 201)
 			f.fails(f.runConnector("counter name=in", nil).wait(), "connect stop in")
-			f.check(a.Delete(t.Context(), "in"))
+			suite.NoError(f, a.Delete(t.Context(), "in"))
 			run = f.runConnector("counter name=in", nil)
 			f.produceUpTo("in", 300)
-			f.check(run.stop())
+			suite.NoError(f, run.stop())
 			f.put(a, "in", "counter")
 			f.produceUpTo("in", 301)
 		})
@@ -91,14 +91,14 @@ func TestASinkMovesBetweenRunsAndWorkers(t *testing.T) {
 	f.produceValues("b")
 	f.awaitCollected("ab")
 	f.fails(f.runConnector(sink, nil).wait(), "connect stop out")
-	f.check(a.SetState(t.Context(), "out", control.Stopped))
+	suite.NoError(f, a.SetState(t.Context(), "out", control.Stopped))
 	g := f.gateway(t.Context())
 	f.await(true, func() any {
 		committed, err := g.FetchOffsets("custom", []gateway.TopicPartition{{Topic: "numbers"}})
 		return err == nil && committed[0].Offset == 2
 	})
 	f.fails(f.runOffsets("out").Reset(t.Context()), "the connector's file")
-	f.check(RunOffsets{f.config("", longSession), settings(sink)}.Reset(t.Context()))
+	suite.NoError(f, RunOffsets{f.config("", longSession), settings(sink)}.Reset(t.Context()))
 	f.runConnector(sink, nil)
 	f.awaitCollected("abab")
 }
@@ -110,15 +110,15 @@ func TestAWorkerShowsAndResetsTheOffsetsOfARun(t *testing.T) {
 	offsets := f.runOffsets("in")
 	f.fails(f.runOffsets("typo").Reset(ctx), "no run of connector")
 	f.fails(offsets.Alter(ctx, shardAt(9, 7)), "the connector's file")
-	f.check(offsets.Alter(ctx, shardAt(0, 7)))
+	suite.NoError(f, offsets.Alter(ctx, shardAt(0, 7)))
 	f.equal(errors.Is(run.wait(), ErrReplaced), true)
 	a := f.worker("a")
 	_, _, err := a.Put(ctx, "in", control.Stopped, replaceWith("counter"))
-	f.check(err)
+	suite.NoError(f, err)
 	shown, err := a.Offsets(ctx, "in")
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(shown[:2], append(shardAt(0, 7), shardAt(1, 2)...))
-	f.check(a.ResetOffsets(ctx, "in"))
+	suite.NoError(f, a.ResetOffsets(ctx, "in"))
 	f.equal(fmt.Sprint(offsets.Read(ctx)), "[] <nil>")
 }
 
@@ -127,21 +127,22 @@ func TestStaleOffsetsOfTheReleasedVersionHalt(t *testing.T) {
 	f.storeOffset(foregroundGroup+"-offsets-in", 1, time.Now().Add(-2*time.Hour))
 	f.storeOffset(groupDefault+"-offsets", 5, time.Now().Add(-time.Hour))
 	f.fails(f.runConnector("counter name=in", nil).wait(), "more recent ones")
-	f.check(f.runOffsets("in").Alter(t.Context(), shardAt(0, 0)))
+	suite.NoError(f, f.runOffsets("in").Alter(t.Context(), shardAt(0, 0)))
 	f.runConnector("counter name=in", nil)
 	f.produceUpTo("in", 2)
 }
 
 func TestASourceDoesNotStartWhileItsOffsetsAreLost(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
-	f.check(RunOffsets{f.config("", 0), settings("counter name=in")}.Alter(ctx, shardAt(0, 1)))
+	suite.NoError(f,
+		RunOffsets{f.config("", 0), settings("counter name=in")}.Alter(ctx, shardAt(0, 1)))
 	successor := f.runWith(f.withProperties("group.id=g"), "counter name=in")
 	f.await(1, func() any { return f.opened.Load() })
-	f.check(successor.stop())
+	suite.NoError(f, successor.stop())
 	g := f.gateway(ctx)
 	topics, err := g.DescribeTopics([]string{"g-run-offsets-in"})
-	f.check(err)
-	f.check(g.DeleteTopics([][16]byte{topics[0].ID}))
+	suite.NoError(f, err)
+	suite.NoError(f, g.DeleteTopics([][16]byte{topics[0].ID}))
 	f.runConnector("counter name=in", nil)
 	f.awaitLog("cannot be taken back")
 	f.equal(f.opened.Load(), 1)
@@ -157,7 +158,7 @@ func TestJavaOffsetsAreImportedOnce(t *testing.T) {
 			f.runWith(f.withProperties(property), "counter name=in")
 			f.await(1, func() any { return f.opened.Load() })
 			f.equal(fmt.Sprint(f.runOffsets("in").Read(ctx)), fmt.Sprint(shardAt(0, 2), nil))
-			f.check(f.runOffsets("in").Reset(ctx))
+			suite.NoError(f, f.runOffsets("in").Reset(ctx))
 			f.runWith(f.withProperties(property), "counter name=in")
 			f.await(1, func() any { return f.closed.Load() })
 			f.produceUpTo("in", 3)
@@ -179,7 +180,7 @@ func TestRunsOfSimilarNamesAreIndependent(t *testing.T) {
 	// Version 0.3 used this ID for all runs.
 	shared, err := g.NewProducer(
 		gateway.ProducerConfig{TransactionalID: foregroundGroup + ":configs", Timeout: time.Minute})
-	f.check(err)
+	suite.NoError(f, err)
 	defer shared.Close()
 	f.runConnector("counter name=a.b", nil)
 	f.produceUpTo("a.b", 1)
@@ -190,9 +191,9 @@ func TestRunsOfSimilarNamesAreIndependent(t *testing.T) {
 	for limit := range int64(2) {
 		run := f.runConnector("counter name=a_b", nil)
 		f.produceUpTo("a_b", limit+2)
-		f.check(run.stop())
+		suite.NoError(f, run.stop())
 	}
-	f.check(shared.Commit(gateway.Generation{}, nil).Err)
+	suite.NoError(f, shared.Commit(gateway.Generation{}, nil).Err)
 	f.put(f.worker("a"), "a_b", "counter")
 	f.produceUpTo("a_b", 4)
 }
@@ -223,7 +224,7 @@ func TestRetriesKeepTheDeploymentAndRepeatNoNotice(t *testing.T) {
 		}
 		run := f.runWith(config, "counter name=in plugin.path=x")
 		f.await(true, func() any { return len(deployments.all()) > 1 })
-		f.check(run.stop())
+		suite.NoError(f, run.stop())
 		seen[deployments.all()[0]], seen[deployments.all()[1]] = true, true
 	}
 	f.equal(len(seen), 2)
@@ -242,7 +243,7 @@ func TestOnlyOneOfTwoOverlappingMovesCommits(t *testing.T) {
 		})
 	}
 	f.fails(move(func() error {
-		f.check(move(func() error { return nil }))
+		suite.NoError(f, move(func() error { return nil }))
 		return nil
 	}), "has changed meanwhile")
 }
@@ -266,7 +267,7 @@ func TestAWorkerLeavesATrialRunAlone(t *testing.T) {
 	trial := f.runTrial()
 	f.put(f.worker("a"), "in", "counter")
 	f.produceUpTo("in", 3)
-	f.check(trial.stop())
+	suite.NoError(f, trial.stop())
 	f.fails(f.runConnector("counter name=in", nil).wait(), "those for its current topics")
 	f.awaitLog("connector halted")
 }
@@ -275,11 +276,11 @@ func TestATrialRunLeavesTheOffsetsOfWorkersAlone(t *testing.T) {
 	f := newFixture(t)
 	run := f.runConnector("counter name=in", nil)
 	f.produceUpTo("in", 1)
-	f.check(run.stop())
+	suite.NoError(f, run.stop())
 	a := f.worker("a")
 	f.put(a, "in", "counter")
 	f.produceUpTo("in", 2)
-	f.check(a.Delete(t.Context(), "in"))
+	suite.NoError(f, a.Delete(t.Context(), "in"))
 	f.await(f.opened.Load(), func() any { return f.closed.Load() })
 	f.limit.Store(4)
 	f.runTrial()
@@ -303,11 +304,11 @@ func TestAMovedSourceNoticesARecreatedTopic(t *testing.T) {
 	f.put(a, "in", "counter")
 	f.produceUpTo("in", 1)
 	f.await("[numbers]", func() any { return f.get(a, "in").Topics })
-	f.check(a.SetState(t.Context(), "in", control.Stopped))
-	f.check(a.stop())
+	suite.NoError(f, a.SetState(t.Context(), "in", control.Stopped))
+	suite.NoError(f, a.stop())
 	topics, err := g.DescribeTopics([]string{"numbers"})
-	f.check(err)
-	f.check(g.DeleteTopics([][16]byte{topics[0].ID}))
+	suite.NoError(f, err)
+	suite.NoError(f, g.DeleteTopics([][16]byte{topics[0].ID}))
 	f.limit.Store(2)
 	f.runConnector("counter name=in", nil)
 	f.awaitLog("data was lost")
@@ -318,11 +319,11 @@ func TestASourceHaltsWithAnotherOffsetTopic(t *testing.T) {
 	a := f.worker("a")
 	f.put(a, "in", "counter")
 	f.produceUpTo("in", 1)
-	f.check(a.stop())
+	suite.NoError(f, a.stop())
 	a = f.start(f.withProperties("offset.storage.topic=other"))
 	f.awaitLog("offset.storage.topic has changed")
-	f.check(a.stop())
+	suite.NoError(f, a.stop())
 	_, err := f.worker("a").Restart(t.Context(), "in", control.AllTasks, false)
-	f.check(err)
+	suite.NoError(f, err)
 	f.produceUpTo("in", 2)
 }

@@ -11,39 +11,40 @@ import (
 
 	"odradek/connect/internal/control"
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 )
 
 func TestLifecycle(t *testing.T) {
 	f, ctx := newFixture(t), t.Context()
 	a := f.worker("a")
 	_, created, err := a.Put(ctx, "in", control.Paused, replaceWith("counter tasks.max=2"))
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(created, true)
 	f.awaitTasks(a, "in", "PAUSED@a:2")
 	f.equal(f.opened.Load(), 0)
 
-	f.check(a.SetState(ctx, "in", control.Running))
+	suite.NoError(f, a.SetState(ctx, "in", control.Running))
 	f.produceUpTo("in", 1)
 	topics := func() any { return f.get(a, "in").Topics }
 	f.await("[numbers]", topics)
-	f.check(a.SetState(ctx, "in", control.Paused))
+	suite.NoError(f, a.SetState(ctx, "in", control.Paused))
 	f.awaitTasks(a, "in", "PAUSED@a:2")
 	f.equal(f.get(a, "in").Tasks[0].Records, 2)
-	f.check(a.ResetTopics(ctx, "in"))
+	suite.NoError(f, a.ResetTopics(ctx, "in"))
 	f.equal(topics(), "[]")
 
-	f.check(a.SetState(ctx, "in", control.Running))
+	suite.NoError(f, a.SetState(ctx, "in", control.Running))
 	f.produceUpTo("in", 2)
 	f.await("[numbers]", topics)
 	_, err = a.Restart(ctx, "in", control.AllTasks, true)
-	f.check(err)
+	suite.NoError(f, err)
 	restarted, err := a.Restart(ctx, "in", 1, false)
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(restarted.Tasks[1].State, control.Restarting)
 	f.awaitTasks(a, "in", "RUNNING@a:2")
 	f.equal(f.opened.Load(), 2+2+1)
 
-	f.check(a.Delete(ctx, "in"))
+	suite.NoError(f, a.Delete(ctx, "in"))
 	f.fails(a.Delete(ctx, "in"), "Connector in not found")
 	f.await(5, func() any { return f.closed.Load() })
 	f.put(a, "in", "counter tasks.max=3")
@@ -64,20 +65,20 @@ func TestInvalidConfigsAreNotStored(t *testing.T) {
 		f.fails(err, c.want)
 	}
 	all, err := a.List(t.Context())
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(all, "[]")
 }
 
 func TestAFailedTaskRestartsWithARotatedSecret(t *testing.T) {
 	f, dir := newFixture(t), t.TempDir()
-	f.check(os.WriteFile(filepath.Join(dir, "user"), []byte("s3cret-user"), 0o600))
+	suite.NoError(f, os.WriteFile(filepath.Join(dir, "user"), []byte("s3cret-user"), 0o600))
 	config := f.config("a", longSession)
 	config.SecretDirs = []string{dir}
 	a, reference := f.start(config), "${directory:"+dir+":user}"
 	f.put(a, "in", "counter pin=s3cret-pin user="+reference)
 	f.await(true, func() any { return f.get(a, "in").Tasks[0].Failures >= 2 })
 	f.awaitTasks(a, "in", "FAILED@a:1")
-	f.check(os.WriteFile(filepath.Join(dir, "user"), []byte("admin"), 0o600))
+	suite.NoError(f, os.WriteFile(filepath.Join(dir, "user"), []byte("admin"), 0o600))
 	f.awaitTasks(a, "in", "RUNNING@a:1")
 	c := f.get(a, "in")
 	f.equal(c.Config["user"], reference)
@@ -89,13 +90,13 @@ func (f *fixture) alter(p process, name, partition, offset string) error {
 	var change control.Offset
 	d := json.NewDecoder(strings.NewReader(`{"partition":` + partition + `,"offset":` + offset + `}`))
 	d.UseNumber()
-	f.check(d.Decode(&change))
+	suite.NoError(f, d.Decode(&change))
 	return p.AlterOffsets(f.Context(), name, []control.Offset{change})
 }
 
 func (f *fixture) offsets(p process, name string) (values []map[string]any) {
 	all, err := p.Offsets(f.Context(), name)
-	f.check(err)
+	suite.NoError(f, err)
 	for _, o := range all {
 		values = append(values, o.Offset)
 	}
@@ -108,11 +109,11 @@ func TestSourceOffsets(t *testing.T) {
 	f.put(a, "in", "counter")
 	f.produceUpTo("in", 2)
 	f.fails(a.ResetOffsets(t.Context(), "in"), "STOPPED")
-	f.check(a.SetState(t.Context(), "in", control.Stopped))
+	suite.NoError(f, a.SetState(t.Context(), "in", control.Stopped))
 	f.fails(f.alter(a, "in", `{"shard":1}`, `{"next":"x"}`), "next must be an integer")
-	f.check(f.alter(a, "in", `{"shard":1}`, `{"next":9007199254740993}`))
+	suite.NoError(f, f.alter(a, "in", `{"shard":1}`, `{"next":9007199254740993}`))
 	f.equal(f.offsets(a, "in"), "[map[next:2] map[next:9007199254740993] map[next:2] map[next:2]]")
-	f.check(a.ResetOffsets(t.Context(), "in"))
+	suite.NoError(f, a.ResetOffsets(t.Context(), "in"))
 	f.equal(f.offsets(a, "in"), "[]")
 }
 
@@ -133,25 +134,25 @@ func TestSinkOffsets(t *testing.T) {
 	f.produceValues("a", "b", "c")
 	a := f.worker("a")
 	_, _, err := a.Put(ctx, "out", control.Stopped, replaceWith("collector topics=numbers"))
-	f.check(err)
+	suite.NoError(f, err)
 	f.equal(f.offsets(a, "out"), "[]")
-	f.check(a.ResetOffsets(ctx, "out"))
+	suite.NoError(f, a.ResetOffsets(ctx, "out"))
 	f.fails(f.alter(a, "out", partition, `{"kafka_offset":-5}`), "non-negative")
 	f.fails(f.alter(a, "out", `{"kafka_topic":"numbers","kafka_partition":1}`, "null"), "not exist")
 	runUntil := func(collected string) {
-		f.check(a.SetState(ctx, "out", control.Running))
+		suite.NoError(f, a.SetState(ctx, "out", control.Running))
 		f.awaitCollected(collected)
-		f.check(a.SetState(ctx, "out", control.Stopped))
+		suite.NoError(f, a.SetState(ctx, "out", control.Stopped))
 	}
-	f.check(f.alter(a, "out", partition, `{"kafka_offset":2}`))
+	suite.NoError(f, f.alter(a, "out", partition, `{"kafka_offset":2}`))
 	f.equal(f.offsets(a, "out"), "[map[kafka_offset:2]]")
 	runUntil("c")
-	f.check(f.alter(a, "out", partition, "null"))
+	suite.NoError(f, f.alter(a, "out", partition, "null"))
 	runUntil("cabc")
 
 	// The task of a dead worker is still a member.
 	dead := f.joinGroup("connect-out", "consumer", groupDefault+":out:7")
-	f.check(a.ResetOffsets(ctx, "out"))
+	suite.NoError(f, a.ResetOffsets(ctx, "out"))
 	f.await(gateway.Lost, func() any { return dead.Status() })
 	runUntil("cabcabc")
 	f.equal(f.altered.all(), "[0 1 1 0]")

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/suite"
 )
 
 // registryFixture is a worker whose schema registry a test can replace.
@@ -34,9 +35,9 @@ func newRegistryFixture(t *testing.T) *registryFixture {
 	config := f.config("a", longSession)
 	var err error
 	config.Access, err = connect.NewAccess(nil, []string{server.Listener.Addr().String()})
-	f.check(err)
+	suite.NoError(f, err)
 	f.client, err = client.New(client.Config{URLs: server.URL})
-	f.check(err)
+	suite.NoError(f, err)
 	f.process = f.start(config)
 	f.settings = " errors.tolerance=all value.converter=AvroConverter " +
 		"value.converter.basic.auth.user.info=user:hunter2 " +
@@ -53,7 +54,7 @@ func (f *registryFixture) respond(status int) {
 
 func (f *registryFixture) register(text string) {
 	_, err := f.client.Register(f.Context(), "numbers-value", schema.Definition{Text: text}, false)
-	f.check(err)
+	suite.NoError(f, err)
 }
 
 // awaitStatus waits until the only task of a connector has a state, an error and a record count.
@@ -123,7 +124,7 @@ func TestStopInterruptsARequestToTheRegistry(t *testing.T) {
 	f.put(f.process, "source",
 		"counter value.converter.http.read.timeout.ms=600000"+f.settings+useLatest)
 	f.await(1, func() any { return waiting.Load() })
-	f.check(f.stop())
+	suite.NoError(f, f.stop())
 	f.await(0, func() any { return waiting.Load() })
 	f.equal(f.closed.Load(), 1)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/batch"
+	"odradek/internal/testing/suite"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
@@ -61,31 +62,26 @@ func TestCodecsReuseDoesNotAffectOutput(t *testing.T) {
 // otherWriters compresses plain in formats that other clients send but this package does not write.
 func otherWriters(t testing.TB, plain []byte) map[string][]byte {
 	t.Helper()
-	must := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	var twoMembers, large, streamed bytes.Buffer
 	half := len(plain) / 2
 	for _, part := range [][]byte{plain[:half], plain[half:]} {
 		w := gzip.NewWriter(&twoMembers)
 		_, err := w.Write(part)
-		must(err)
-		must(w.Close())
+		suite.NoError(t, err)
+		suite.NoError(t, w.Close())
 	}
 	l := lz4.NewWriter(&large)
-	must(l.Apply(lz4.BlockSizeOption(lz4.Block4Mb), lz4.ChecksumOption(true),
+	suite.NoError(t, l.Apply(lz4.BlockSizeOption(lz4.Block4Mb), lz4.ChecksumOption(true),
 		lz4.BlockChecksumOption(true), lz4.SizeOption(uint64(len(plain)))))
 	_, err := l.Write(plain)
-	must(err)
-	must(l.Close())
+	suite.NoError(t, err)
+	suite.NoError(t, l.Close())
 	z, err := zstd.NewWriter(&streamed, zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(8<<20))
-	must(err)
+	suite.NoError(t, err)
 	_, err = z.Write(plain)
-	must(err)
-	must(z.Close())
+	suite.NoError(t, err)
+	suite.NoError(t, z.Close())
 	return map[string][]byte{
 		"gzip of two members": twoMembers.Bytes(),
 		"snappy, bare":        snappy.Encode(nil, plain),

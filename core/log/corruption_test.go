@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // corruptible is a replicated log of 12 batches of 3 records, in leader epochs 1 to 3.
@@ -33,29 +34,22 @@ func withCorruptible(t *testing.T, body func(r *corruptible)) {
 			r.batches = append(r.batches, records(3, 60, kafka.Timestamp(1000+10*i)))
 			mustAppend(t, l, r.batches[i], kafka.LeaderEpoch(1+i/4))
 		}
-		r.must(l.Checkpoint(tt))
+		suite.NoError(r, l.Checkpoint(tt))
 		body(r)
 	})
-}
-
-func (r *corruptible) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
 }
 
 // edit changes a file in place, and returns its new content.
 func (r *corruptible) edit(name string, change func([]byte)) []byte {
 	file, err := r.disk.Open(name)
-	r.must(err)
+	suite.NoError(r, err)
 	defer file.Close()
 	content := make([]byte, file.Size())
 	_, err = file.ReadAt(r.task, content, 0)
-	r.must(err)
+	suite.NoError(r, err)
 	if change != nil {
 		change(content)
-		r.must(file.WriteAt(content, 0))
+		suite.NoError(r, file.WriteAt(content, 0))
 	}
 	return content
 }
@@ -67,7 +61,7 @@ func (r *corruptible) flip(number, bit int) {
 func (r *corruptible) scrub() (indexes []string) {
 	for scrub := r.log.NewScrub(0); !scrub.Done(); {
 		done, err := scrub.Step(r.task, 500)
-		r.must(err)
+		suite.NoError(r, err)
 		indexes = append(indexes, done.Indexes...)
 	}
 	return indexes
@@ -87,7 +81,7 @@ func (r *corruptible) expectOnly(what string, first, last int) {
 			r.Fatalf("%s: batch %d reads up to %d: %v", what, i, got.NextOffset, err)
 		}
 	}
-	r.must(r.log.Repair(r.task, all[0], r.batches[first:last+1]))
+	suite.NoError(r, r.log.Repair(r.task, all[0], r.batches[first:last+1]))
 	if !bytes.Equal(r.edit(firstSegment, nil), slices.Concat(r.batches...)) {
 		r.Fatalf("%s: the repaired file differs", what)
 	}
@@ -103,7 +97,7 @@ func TestEveryFlippedBitIsLocatedAndRepaired(t *testing.T) {
 				r.expectOnly("scrub: "+what, number, number)
 				r.flip(number, bit)
 				_, err := r.log.Verify(r.task, kafka.Offset(3*number+2), 1)
-				r.must(err)
+				suite.NoError(r, err)
 				r.expectOnly("read: "+what, number, number)
 			}
 		}
@@ -144,11 +138,11 @@ func TestTruncationSurvivesCorruption(t *testing.T) {
 			t.Fatalf("after the corrupt batch: %v, failed: %v", err, r.log.Failed())
 		}
 		r.scrub()
-		r.must(r.log.Truncate(r.task, 15))
+		suite.NoError(r, r.log.Truncate(r.task, 15))
 		r.flip(0, 8*16)
-		r.must(r.log.DeleteRecords(3))
+		suite.NoError(r, r.log.DeleteRecords(3))
 		r.scrub()
-		r.must(r.log.Truncate(r.task, 9))
+		suite.NoError(r, r.log.Truncate(r.task, 9))
 		if left, err := contents(r.task, r.log); len(left) != 2 || len(r.log.Corruptions()) > 0 {
 			t.Errorf("%d batches, %v, %v", len(left), err, r.log.Corruptions())
 		}
@@ -163,7 +157,7 @@ func TestTruncationReplaySurvivesCorruption(t *testing.T) {
 		for _, at := range []int{offsetAt, lengthAt, magicAt} {
 			var crashed *corruptible
 			withCorruptible(t, func(r *corruptible) {
-				r.must(r.log.Truncate(r.task, 21))
+				suite.NoError(r, r.log.Truncate(r.task, 21))
 				r.flip(number, 8*at)
 				crashed = &corruptible{T: t, disk: r.disk.Kill(), batches: r.batches[:7]}
 			})
@@ -172,13 +166,13 @@ func TestTruncationReplaySurvivesCorruption(t *testing.T) {
 			withLog(t, crashed.disk, config, func(tt *task.Task, _ *node, l *log.Log) {
 				r := crashed
 				r.task, r.log = tt, l
-				r.must(l.Failed())
+				suite.NoError(r, l.Failed())
 				r.scrub()
 				all := l.Corruptions()
 				if l.LogEndOffset() != 21 || len(all) != 1 {
 					t.Fatalf("batch %d, byte %d: ends at %d, with %v", number, at, l.LogEndOffset(), all)
 				}
-				r.must(l.Repair(tt, all[0], r.batches[number:number+1]))
+				suite.NoError(r, l.Repair(tt, all[0], r.batches[number:number+1]))
 			})
 		}
 	}

@@ -12,25 +12,19 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
-
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // createDeferred creates logs, and flushes a number of batches to each.
 func createDeferred(t *testing.T, tt *task.Task, n *node, count, batches int) (logs []*log.Log) {
 	t.Helper()
 	for i := range count {
 		l, err := log.CreateDeferred(tt, n.home, "orders", partition(i), log.DefaultConfig())
-		noError(t, err)
+		suite.NoError(t, err)
 		for range batches {
 			mustAppend(t, l, records(1, 100, 1), 0)
 		}
-		noError(t, l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never))
+		suite.NoError(t, l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never))
 		logs = append(logs, l)
 	}
 	return logs
@@ -52,14 +46,14 @@ func TestUnusedDeferredLogNeedsNoFiles(t *testing.T) {
 	withNode(t, disk, func(tt *task.Task, n *node) {
 		l := createDeferred(t, tt, n, 1, 0)[0]
 		l.BeginEpoch(3)
-		noError(t, l.Checkpoint(tt))
+		suite.NoError(t, l.Checkpoint(tt))
 	})
 	disk = forbidWrites(t, disk.Kill(), "orders")
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
-		noError(t, n.close(tt, l))
+		suite.NoError(t, n.close(tt, l))
 	})
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
-		noError(t, l.Remove(tt))
+		suite.NoError(t, l.Remove(tt))
 	})
 	withNode(t, disk.Kill(), func(_ *task.Task, n *node) {
 		if len(n.recovered.Logs)+len(n.recovered.Missing) > 0 {
@@ -71,8 +65,8 @@ func TestUnusedDeferredLogNeedsNoFiles(t *testing.T) {
 func TestLostDirectoryIsRestoredOnlyBeforeTheFirstCheckpoint(t *testing.T) {
 	disk := disktest.New()
 	withNode(t, disk, func(tt *task.Task, n *node) {
-		noError(t, createDeferred(t, tt, n, 2, 3)[1].Checkpoint(tt))
-		noError(t, n.home.Journal.Await(tt, n.home.Journal.Appended(), kafka.Never))
+		suite.NoError(t, createDeferred(t, tt, n, 2, 3)[1].Checkpoint(tt))
+		suite.NoError(t, n.home.Journal.Await(tt, n.home.Journal.Appended(), kafka.Never))
 	})
 	disk = disk.Kill()
 	removeDirectory(t, disk, "orders-0")
@@ -128,14 +122,14 @@ func TestDirtyLogsAreCheckpointedToCloseTheirFiles(t *testing.T) {
 func TestClosingAnIdleLogWritesNothingAfterEpochChanges(t *testing.T) {
 	disk := disktest.New()
 	withNode(t, disk, func(tt *task.Task, n *node) {
-		noError(t, n.close(tt, createDeferred(t, tt, n, 1, 3)...))
+		suite.NoError(t, n.close(tt, createDeferred(t, tt, n, 1, 3)...))
 	})
 	forbidWrites(t, disk, "orders")
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		l.BeginEpoch(1)
-		noError(t, l.Truncate(tt, l.LogEndOffset()))
+		suite.NoError(t, l.Truncate(tt, l.LogEndOffset()))
 		l.BeginEpoch(3)
-		noError(t, l.Close(tt))
+		suite.NoError(t, l.Close(tt))
 		if entries := n.home.Journal.Appended(); entries > 0 {
 			t.Errorf("%d entries were journaled", entries)
 		}
@@ -149,7 +143,7 @@ func TestPaceSpreadsFirstAppendsOverTurns(t *testing.T) {
 		n.loop.AtTurnEnd(func() { inTurn = 0 })
 		for _, l := range logs {
 			n.home.Pace(tt)
-			noError(t, l.TakeRoom(100))
+			suite.NoError(t, l.TakeRoom(100))
 			inTurn++
 			most = max(most, inTurn)
 		}

@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // foreignSegment returns the first size bytes of another partition's segment, whose batches have
@@ -36,7 +37,7 @@ func TestForeignBatchesAtTheStartOfASegmentAreCorrupt(t *testing.T) {
 		withCorruptible(t, func(r *corruptible) {
 			r.edit(firstSegment, func(b []byte) { copy(b, c.foreign) })
 			_, err := r.log.Verify(r.task, 0, 1)
-			r.must(err)
+			suite.NoError(r, err)
 			all := r.log.Corruptions()
 			if len(all) == 0 {
 				t.Fatalf("%s: the first batch passes verification", c.name)
@@ -115,7 +116,7 @@ func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
 	withCorruptible(t, func(r *corruptible) {
 		confirmed := r.replaceSegment()
 		r.scrub()
-		r.must(r.log.Repair(r.task, r.log.Corruptions()[0], confirmed))
+		suite.NoError(r, r.log.Repair(r.task, r.log.Corruptions()[0], confirmed))
 		r.scrub()
 		if rebuilt := r.scrub(); len(rebuilt) > 0 || len(r.log.Corruptions()) > 0 {
 			t.Fatalf("the scrub still rebuilds %q and finds %v", rebuilt, r.log.Corruptions())
@@ -128,15 +129,15 @@ func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
 		confirmed := r.replaceSegment()
 		for range 700 { // the repair's scan must take more reads than loading the indexes
 			b := records(3, 12<<10, 500)
-			r.must(r.log.AwaitReady(r.task, len(b), kafka.Never))
+			suite.NoError(r, r.log.AwaitReady(r.task, len(b), kafka.Never))
 			mustAppend(t, r.log, b, 3)
 			confirmed = append(confirmed, b)
 		}
-		r.must(r.log.Checkpoint(r.task))
+		suite.NoError(r, r.log.Checkpoint(r.task))
 		r.scrub()
 		task.Each(r.task, "repair and scrub", 2, 2, func(tt *task.Task, i int) {
 			if i == 0 {
-				r.must(r.log.Repair(tt, r.log.Corruptions()[0], confirmed))
+				suite.NoError(r, r.log.Repair(tt, r.log.Corruptions()[0], confirmed))
 				return
 			}
 			for len(r.log.Corruptions()) > 0 {
@@ -144,7 +145,7 @@ func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
 			}
 			for scrub := r.log.NewScrub(0); !scrub.Done(); {
 				_, err := scrub.Step(tt, 500)
-				r.must(err)
+				suite.NoError(r, err)
 			}
 		})
 		if found := r.log.Corruptions(); len(found) > 0 {

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // scarceDisk records the peak of open log files, and can be out of descriptors or inodes.
@@ -73,16 +74,16 @@ func appendWaiting(t *testing.T, tt *task.Task, l *log.Log, size int) {
 	for {
 		_, _, err := l.Append(b, 0)
 		if !errors.Is(err, journal.ErrCongested) {
-			noError(t, err)
+			suite.NoError(t, err)
 			return
 		}
-		noError(t, l.AwaitReady(tt, len(b), kafka.Never))
+		suite.NoError(t, l.AwaitReady(tt, len(b), kafka.Never))
 	}
 }
 
 func writeToMany(t *testing.T, tt *task.Task, n *node, count int) []*log.Log {
 	logs, err := n.openAll(tt, count, tiny())
-	noError(t, err)
+	suite.NoError(t, err)
 	for _, l := range logs {
 		appendWaiting(t, tt, l, 100)
 	}
@@ -109,10 +110,10 @@ func TestReadersAndWritersShareOneBound(t *testing.T) {
 			case 3:
 				appendWaiting(t, tt, l, 100)
 			}
-			noError(t, err)
+			suite.NoError(t, err)
 		})
 		disk.checkPeak(t, "concurrent clients", 2*limit)
-		noError(t, n.close(tt, logs...))
+		suite.NoError(t, n.close(tt, logs...))
 	})
 }
 
@@ -124,7 +125,7 @@ func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
 		lend := func(logs []*log.Log) (pinned []env.File) {
 			for _, l := range logs {
 				r, err := l.ReadCold(tt, 0, 1, 1000, true)
-				if noError(t, err); r.Lend() {
+				if suite.NoError(t, err); r.Lend() {
 					r.File.Pin()
 					pinned = append(pinned, r.File)
 				}
@@ -136,7 +137,7 @@ func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
 		if len(pinned) != limit/2 {
 			t.Fatalf("%d files were lent", len(pinned))
 		}
-		noError(t, logs[0].Close(tt)) // a closed file keeps its descriptor while it is pinned
+		suite.NoError(t, logs[0].Close(tt)) // a closed file keeps its descriptor while it is pinned
 		if more := lend(logs[limit/2:]); len(more) > 0 {
 			t.Errorf("%d further files were lent", len(more))
 		}
@@ -157,11 +158,11 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 		withNode(t, disk, func(tt *task.Task, n *node) {
 			scarce := n.limit(limit)
 			l, err := n.openOne(tt, 0, config)
-			noError(t, err)
+			suite.NoError(t, err)
 			for range generations {
-				noError(t, l.AwaitReady(tt, 4000, kafka.Never))
+				suite.NoError(t, l.AwaitReady(tt, 4000, kafka.Never))
 				fillCompacted(t, tt, l, 1)
-				noError(t, l.Checkpoint(tt))
+				suite.NoError(t, l.Checkpoint(tt))
 			}
 			mustClean(t, tt, n, l)
 			scarce.checkPeak(t, "compaction", 2*limit)
@@ -175,7 +176,7 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 			}
 			drive(task.NewLoop(0), 0, func(tt *task.Task) {
 				found, err := log.RecoverWithin(tt, scarce, limit)
-				if noError(t, err); found.Logs[0].Err != nil ||
+				if suite.NoError(t, err); found.Logs[0].Err != nil ||
 					found.Logs[0].LogEndOffset() != 3*(generations+3) {
 					t.Errorf("recovered up to %d: %v", found.Logs[0].LogEndOffset(), found.Logs[0].Err)
 				}
@@ -192,25 +193,25 @@ func TestRunningOutOfDescriptorsIsTransient(t *testing.T) {
 		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
 			disk := n.limit(2)
 			logs, err := n.openAll(tt, 2, compacted())
-			noError(t, err)
+			suite.NoError(t, err)
 			l := logs[0]
 			for range 12 {
 				appendWaiting(t, tt, l, 700)
 			}
 			flush(t, tt, l)
 			calls, disk.exhausted = 0, func() bool { calls++; return calls > first && calls <= first+3 }
-			noError(t, l.Truncate(tt, 9))
+			suite.NoError(t, l.Truncate(tt, 9))
 			_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
 			if errors.Is(err, log.ErrUncleanable) || err != nil && !errors.Is(err, env.ErrNoSpace) {
 				t.Errorf("call %d: %v", first, err)
 			}
 			for scrub := l.NewScrub(0); !scrub.Done(); {
 				_, err := scrub.Step(tt, 1000)
-				noError(t, err)
+				suite.NoError(t, err)
 			}
-			noError(t, logs[1].Remove(tt))
+			suite.NoError(t, logs[1].Remove(tt))
 			tt.Sleep(time.Second)
-			noError(t, l.Close(tt))
+			suite.NoError(t, l.Close(tt))
 			if err := n.home.Journal.Failed(); err != nil || len(l.Corruptions()) > 0 {
 				t.Errorf("call %d: %v, %v", first, err, l.Corruptions())
 			}
@@ -230,7 +231,7 @@ func TestAppendsDoNotUseReservedInodes(t *testing.T) {
 			return nil
 		}
 		deferred, err := log.CreateDeferred(tt, n.home, "orders", partition(1), tiny())
-		noError(t, err)
+		suite.NoError(t, err)
 		_, createErr := log.Create(tt, n.home, "orders", partition(2), tiny())
 		_, _, firstErr := deferred.Append(records(1, 100, 1000), 0)
 		_, _, rollErr := written.Append(records(1, int(tiny().SegmentBytes)-100, 1000), 0)
@@ -240,7 +241,7 @@ func TestAppendsDoNotUseReservedInodes(t *testing.T) {
 			}
 		}
 		offsets, err := log.Create(tt, n.home, kafka.ConsumerOffsetsTopic, partition(3), tiny())
-		noError(t, err)
-		noError(t, n.close(tt, written, deferred, offsets))
+		suite.NoError(t, err)
+		suite.NoError(t, n.close(tt, written, deferred, offsets))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // Remove does not wait for a checkpoint to sync the log's files, of which there may be thousands.
@@ -61,26 +62,21 @@ func TestRemoveDoesNotWaitForACheckpoint(t *testing.T) {
 // A reset gives a log a new incarnation, but the base file keeps the old one.
 func TestLogThatWasResetStaysDeleted(t *testing.T) {
 	disk := disktest.New()
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
-		must(l.StartAt(tt, 100))
-		must(n.close(tt, l))
+		suite.NoError(t, l.StartAt(tt, 100))
+		suite.NoError(t, n.close(tt, l))
 	})
 	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
-		must(l.StartAt(tt, 0))
-		must(l.Remove(tt))
+		suite.NoError(t, l.StartAt(tt, 0))
+		suite.NoError(t, l.Remove(tt))
 		tt.Sleep(kafka.Milliseconds(2 * log.DefaultConfig().FileDeleteDelayMs))
 		other, err := n.openOne(tt, 1, log.DefaultConfig())
-		must(err)
+		suite.NoError(t, err)
 		for range 1000 { // recycles every journal file
 			b := records(1, 2000, 0)
-			must(other.AwaitReady(tt, len(b), kafka.Never))
+			suite.NoError(t, other.AwaitReady(tt, len(b), kafka.Never))
 			mustAppend(t, other, b, 0)
-			must(other.AwaitFlushed(tt, other.LogEndOffset(), kafka.Never))
+			suite.NoError(t, other.AwaitFlushed(tt, other.LogEndOffset(), kafka.Never))
 		}
 		disk = disk.Kill()
 	})

@@ -15,6 +15,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
 )
@@ -49,18 +50,12 @@ func run(t *testing.T, body func(f *fixture)) {
 	defer loop.Close()
 	loop.Spawn("test", func(t *task.Task) {
 		f.task = t
-		f.must(f.bucket().SwapTopic(t, &remote.Topic{ID: remote.ID(first.Topic), Name: "events",
-			State: remote.Live, Partitions: 2}))
+		suite.NoError(f.test, f.bucket().SwapTopic(t, &remote.Topic{ID: remote.ID(first.Topic),
+			Name: "events", State: remote.Live, Partitions: 2}))
 		body(f)
 	})
 	for loop.NextDeadline() != kafka.Never {
 		loop.Turn(loop.NextDeadline())
-	}
-}
-
-func (f *fixture) must(err error) {
-	if f.test.Helper(); err != nil {
-		f.test.Fatal(err)
 	}
 }
 
@@ -79,31 +74,31 @@ func (f *fixture) bucket() *remote.Bucket {
 func (f *fixture) commit(edit func(*remote.Manifest), segments ...remote.Segment) *remote.Manifest {
 	t, b := f.task, f.bucket()
 	m, err := b.ManifestOrNew(t, first)
-	f.must(err)
+	suite.NoError(f.test, err)
 	if m = m.Next(m.Writer); edit != nil {
 		edit(m)
 	}
 	for _, s := range segments {
 		u, err := b.Prepare(t, s, m.End, m.Writer, 0)
-		f.must(err)
+		suite.NoError(f.test, err)
 		_, err = b.Put(t, m, u)
-		f.must(errors.Join(err, b.Append(t, m, u)))
+		suite.NoError(f.test, err, b.Append(t, m, u))
 	}
-	f.must(b.Commit(t, m))
+	suite.NoError(f.test, b.Commit(t, m))
 	m, _, err = b.DeleteOrphans(t, m, m.Writer, m.End)
-	f.must(err)
+	suite.NoError(f.test, err)
 	return m
 }
 
 func (f *fixture) trim(start kafka.Offset) {
-	f.commit(func(m *remote.Manifest) { f.must(f.bucket().Trim(f.task, m, start)) })
+	f.commit(func(m *remote.Manifest) { suite.NoError(f.test, f.bucket().Trim(f.task, m, start)) })
 }
 
 func (f *fixture) read() (Directory, []Partition) {
 	all, err := Directories(f.task, f.bucket())
-	f.must(err)
+	suite.NoError(f.test, err)
 	partitions, err := Partitions(f.task, f.bucket(), all[0])
-	f.must(err)
+	suite.NoError(f.test, err)
 	return all[0], partitions
 }
 
@@ -129,7 +124,7 @@ func segments(base kafka.Offset, count int) (all []remote.Segment) {
 func (f *fixture) verify() string {
 	_, partitions := f.read()
 	verdicts, err := (&Reader{Bucket: f.bucket()}).Verify(f.task, partitions)
-	f.must(err)
+	suite.NoError(f.test, err)
 	f.expect(len(verdicts[1].Faults), 0)
 	text := fmt.Sprint(verdicts[0].Segments, " intact")
 	for _, fault := range verdicts[0].Faults {
@@ -187,14 +182,14 @@ func (f *fixture) download(to Target) (d Downloaded, lines []string) {
 	to.Name = "events"
 	_, partitions := f.read()
 	plan, err := to.Plan(partitions)
-	f.must(err)
-	f.must((&Reader{Bucket: f.bucket()}).Download(f.task, partitions, plan))
+	suite.NoError(f.test, err)
+	suite.NoError(f.test, (&Reader{Bucket: f.bucket()}).Download(f.task, partitions, plan))
 	files, _ := filepath.Glob(filepath.Join(plan[0].Path, "*.log"))
 	for _, file := range files {
 		data, err := os.ReadFile(file)
-		f.must(err)
+		suite.NoError(f.test, err)
 		lines = append(lines, filepath.Base(file))
-		f.must((&remote.Segment{Batches: data}).Each(func(b batch.Batch) error {
+		suite.NoError(f.test, (&remote.Segment{Batches: data}).Each(func(b batch.Batch) error {
 			line := fmt.Sprintf("epoch %d producer %d:", b.LeaderEpoch(), b.ProducerID())
 			for r := b.Records(batch.Limits{}); r.Next(); {
 				line += fmt.Sprint(" ", b.Offset(r.Record()))
@@ -266,7 +261,7 @@ func TestDownloadIsAtomicAndNeverOverwrites(t *testing.T) {
 
 		_, partitions := f.read()
 		foreign := t.TempDir()
-		f.must(os.Mkdir(filepath.Join(foreign, "events-1"), 0o777))
+		suite.NoError(f.test, os.Mkdir(filepath.Join(foreign, "events-1"), 0o777))
 		for _, to := range []Target{{to.Dir, "events", true}, {foreign, "events", false},
 			{t.TempDir(), "../events", false}, {t.TempDir(), "", false}} {
 			if _, err := to.Plan(partitions); err == nil {
@@ -292,10 +287,10 @@ func TestPurgeDeletesManifestsFirstAndTheTopicLast(t *testing.T) {
 			}
 			steps = append(steps, step)
 		})
-		f.must(Purge(f.task, f.bucket(), d, true, func(int) {}))
+		suite.NoError(f.test, Purge(f.task, f.bucket(), d, true, func(int) {}))
 		d, _ = f.read()
 		f.expect(d.Topic.State, remote.Purging)
-		f.must(Purge(f.task, f.bucket(), d, false, func(int) {}))
+		suite.NoError(f.test, Purge(f.task, f.bucket(), d, false, func(int) {}))
 		f.expect(slices.Compact(steps),
 			[]string{"topic true", "manifest false", "records", "topic false"})
 		f.expect(f.Keys(""), []string{"topics/other"})
@@ -308,7 +303,7 @@ func TestPurgeStopsIfTheDirectoryIsTaken(t *testing.T) {
 		take := func(int) {
 			d, _ := f.read()
 			d.Topic.State = remote.Live
-			f.must(f.bucket().SwapTopic(f.task, &d.Topic))
+			suite.NoError(f.test, f.bucket().SwapTopic(f.task, &d.Topic))
 		}
 		d, _ := f.read()
 		take(0)
@@ -328,7 +323,7 @@ func TestUnreadableTopicKeepsItsPartitions(t *testing.T) {
 		d, partitions := f.read()
 		f.expect([]any{errors.Is(d.Err, remote.ErrCorrupt), len(partitions), partitions[0].Manifest.End},
 			[]any{true, 1, kafka.Offset(3)})
-		f.must(Purge(f.task, f.bucket(), d, false, func(int) {}))
+		suite.NoError(f.test, Purge(f.task, f.bucket(), d, false, func(int) {}))
 		f.expect(len(f.Keys("")), 0)
 	})
 }
@@ -352,7 +347,7 @@ func TestDirectoryWithoutObjectsDoesNotCount(t *testing.T) {
 		f.Tamper(remote.ManifestKey(kafka.TopicPartition{Topic: kafka.TopicID{2}}), []byte("x"))
 		store := lingering{f, remote.TopicPrefix(kafka.TopicID{3})}
 		all, err := Directories(f.task, &remote.Bucket{Store: store, Random: f})
-		f.must(err)
+		suite.NoError(f.test, err)
 		var ids []kafka.TopicID
 		for _, d := range all {
 			ids = append(ids, d.ID())

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 )
 
@@ -58,11 +59,11 @@ func TestFullDisk(t *testing.T) {
 	}
 	d := newFullDisk(t)
 	ballast := filepath.Join(*smallDisk, "ballast")
-	d.must(os.WriteFile(ballast, make([]byte, ballastBytes), 0o600))
+	suite.NoError(d, os.WriteFile(ballast, make([]byte, ballastBytes), 0o600))
 	d.start()
 	for _, name := range []string{"kept", "cut", "dropped", "late"} {
 		d.create(name)
-		d.must(d.produce(name, largeBytes, 150))
+		suite.NoError(d, d.produce(name, largeBytes, 150))
 	}
 	t.Log("records fill the disk")
 	d.fill()
@@ -95,7 +96,7 @@ func TestFullDisk(t *testing.T) {
 
 	t.Log("space is freed")
 	for _, name := range []string{hog, hog + "2", hog + "3", ballast} {
-		d.must(os.RemoveAll(name))
+		suite.NoError(d, os.RemoveAll(name))
 	}
 	d.awaitWritable()
 	d.process.Kill()
@@ -107,11 +108,11 @@ func newFullDisk(t *testing.T) *fullDisk {
 	d := &fullDisk{T: t, acknowledged: map[string]map[int64]check.Hash{}, first: map[string]int64{}}
 	// Only the data directory goes on the small disk, so that broker.log stays writable.
 	data := filepath.Join(*smallDisk, "data")
-	d.must(os.Mkdir(data, 0o755))
+	suite.NoError(d, os.Mkdir(data, 0o755))
 	d.process = &Process{Binary: buildBroker(t), Dir: t.TempDir(),
 		Settings: []string{"--shards", "2", "--log.segment.bytes", "16777216",
 			"--log.segment.delete.delay.ms", "1000"}}
-	d.must(os.Symlink(data, d.process.DataDir()))
+	suite.NoError(d, os.Symlink(data, d.process.DataDir()))
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(d.process.Said())
@@ -119,16 +120,9 @@ func newFullDisk(t *testing.T) *fullDisk {
 		if d.client != nil {
 			d.client.Close()
 		}
-		d.must(d.process.Close())
+		suite.NoError(d, d.process.Close())
 	})
 	return d
-}
-
-func (d *fullDisk) must(err error) {
-	d.Helper()
-	if err != nil {
-		d.Fatal(err)
-	}
 }
 
 func (d *fullDisk) stepContext() context.Context {
@@ -141,7 +135,7 @@ func (d *fullDisk) stepContext() context.Context {
 func (d *fullDisk) start() {
 	d.Helper()
 	took, err := d.process.Start(d.stepContext())
-	d.must(err)
+	suite.NoError(d, err)
 	d.Logf("started in %v", took.Round(time.Millisecond))
 	if d.client != nil {
 		return
@@ -149,7 +143,7 @@ func (d *fullDisk) start() {
 	// Disable retries so that the test sees errors.
 	d.client, err = kgo.NewClient(clientOptions(target{seeds: []string{d.process.Self.Clients}},
 		kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ProducerLinger(0))...)
-	d.must(err)
+	suite.NoError(d, err)
 	d.admin = kadm.NewClient(d.client)
 }
 
@@ -157,17 +151,17 @@ func (d *fullDisk) start() {
 // log that it is waiting for space and then start once the given file is deleted.
 func (d *fullDisk) startWithoutSpace(file string) {
 	d.Helper()
-	d.must(d.process.Launch())
+	suite.NoError(d, d.process.Launch())
 	for ctx := d.stepContext(); wait.Sleep(ctx, retryBackoff); {
 		if ping(d.process.Self.Clients) == nil {
 			d.Log("started without free space")
 			return
 		}
-		d.must(d.process.Ended())
+		suite.NoError(d, d.process.Ended())
 		if strings.Contains(d.process.Said(), "starts as soon as") {
 			d.Log("startup is waiting for free space")
-			d.must(os.Remove(file))
-			d.must(d.process.Await(d.stepContext()))
+			suite.NoError(d, os.Remove(file))
+			suite.NoError(d, d.process.Await(d.stepContext()))
 			return
 		}
 	}
@@ -178,7 +172,7 @@ func (d *fullDisk) startWithoutSpace(file string) {
 func (d *fullDisk) stop() {
 	d.Helper()
 	began := time.Now()
-	d.must(d.process.child.Stop(syscall.SIGTERM, stepTimeout))
+	suite.NoError(d, d.process.child.Stop(syscall.SIGTERM, stepTimeout))
 	d.process.child = nil
 	d.Logf("stopped in %v", time.Since(began).Round(time.Millisecond))
 }
@@ -186,7 +180,7 @@ func (d *fullDisk) stop() {
 func (d *fullDisk) create(name string) {
 	d.Helper()
 	_, err := d.admin.CreateTopic(d.stepContext(), 1, 1, nil, name)
-	d.must(err)
+	suite.NoError(d, err)
 	d.acknowledged[name] = map[int64]check.Hash{}
 }
 
@@ -226,7 +220,7 @@ func (d *fullDisk) fill() {
 func (d *fullDisk) exhaust(name string) {
 	d.Helper()
 	f, err := os.Create(name)
-	d.must(err)
+	suite.NoError(d, err)
 	total, noise := 0, make([]byte, 1<<20)
 	_, _ = rand.Read(noise) // it never fails
 	for size := len(noise); size > 0; {
@@ -237,7 +231,7 @@ func (d *fullDisk) exhaust(name string) {
 		}
 	}
 	err = f.Sync()
-	d.must(f.Close())
+	suite.NoError(d, f.Close())
 	d.Logf("another program took %d KiB (%v)", total>>10, err)
 }
 
@@ -250,17 +244,17 @@ func (d *fullDisk) checkOtherRequests(topic string) {
 		offsets := kadm.Offsets{}
 		offsets.AddOffset("kept", 0, d.committed, -1)
 		committed, err := d.admin.CommitOffsets(d.stepContext(), "group", offsets)
-		d.must(err)
-		d.must(committed.Error())
+		suite.NoError(d, err)
+		suite.NoError(d, committed.Error())
 	}
 	d.first["cut"] += 3
 	cut := kadm.Offsets{}
 	cut.AddOffset("cut", 0, d.first["cut"], -1)
 	deleted, err := d.admin.DeleteRecords(d.stepContext(), cut)
-	d.must(err)
-	d.must(deleted.Error())
+	suite.NoError(d, err)
+	suite.NoError(d, deleted.Error())
 	_, err = d.admin.DeleteTopic(d.stepContext(), topic)
-	d.must(err)
+	suite.NoError(d, err)
 	delete(d.acknowledged, topic)
 	d.check()
 }
@@ -274,7 +268,7 @@ func (d *fullDisk) awaitWritable() {
 		d.Fatalf("records are rejected although there is free space: %v", err)
 	}
 	d.Logf("records are accepted again after %v", time.Since(began).Round(time.Millisecond))
-	d.must(d.produce("kept", largeBytes, 20))
+	suite.NoError(d, d.produce("kept", largeBytes, 20))
 }
 
 // check verifies all acknowledged records and the group's committed offset.
@@ -282,7 +276,7 @@ func (d *fullDisk) check() {
 	d.Helper()
 	for name, want := range d.acknowledged {
 		r := &recorder{}
-		d.must(scan(d.stepContext(), 1, &topic{name: name, partitions: 1}, r,
+		suite.NoError(d, scan(d.stepContext(), 1, &topic{name: name, partitions: 1}, r,
 			target{seeds: []string{d.process.Self.Clients}}))
 		got := r.history.Scans[0]
 		if int64(got.LogStart) != d.first[name] {
@@ -302,7 +296,7 @@ func (d *fullDisk) check() {
 		return
 	}
 	offsets, err := d.admin.FetchOffsets(d.stepContext(), "group")
-	d.must(err)
+	suite.NoError(d, err)
 	if at, _ := offsets.Lookup("kept", 0); at.At != d.committed {
 		d.Errorf("the group committed offset %d, but OffsetFetch returned %d", d.committed, at.At)
 	}

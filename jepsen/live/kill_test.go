@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 )
 
@@ -54,20 +55,14 @@ func killRounds(t *testing.T, k Kill) {
 func TestTakeoverWaitsForFullISR(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	brokers, err := newCluster(3, buildBroker(t), t.TempDir(), nil)
-	must(err)
-	defer func() { must(brokers.close()) }()
+	suite.NoError(t, err)
+	defer func() { suite.NoError(t, brokers.close()) }()
 	r := &killRun{Kill: Kill{Partitions: 1}, cluster: brokers}
-	must(r.setUp(ctx))
+	suite.NoError(t, r.setUp(ctx))
 	defer r.admin.Close()
 	defer r.probe.stop()
-	must(brokers.awaitFullISR(ctx, r.admin))
+	suite.NoError(t, brokers.awaitFullISR(ctx, r.admin))
 
 	brokers.processes[2].Kill()
 	short, cancel := context.WithTimeout(ctx, time.Second)
@@ -77,9 +72,9 @@ func TestTakeoverWaitsForFullISR(t *testing.T) {
 		t.Errorf("with a node down: got %v, want %s", err, want)
 	}
 
-	must(brokers.start(ctx))
+	suite.NoError(t, brokers.start(ctx))
 	_, err = r.replaceableLeader(ctx)
-	must(err)
+	suite.NoError(t, err)
 }
 
 // The recovery line is found among other log lines.

@@ -19,6 +19,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 )
 
@@ -65,23 +66,23 @@ func (c *tieredCluster) groups() map[string]*topic {
 func (c *tieredCluster) loseAllDisks(ctx context.Context) lostCluster {
 	lost := lostCluster{records: c.scanned(), committed: map[string]map[partitionName]int64{}}
 	// From here on, only their size rolls segments.
-	c.must(c.configure(ctx, "segment.ms=86400000", "local.retention.ms=-2"))
+	suite.NoError(c.t, c.configure(ctx, "segment.ms=86400000", "local.retention.ms=-2"))
 	aborted, _ := c.beginTransaction(ctx, "aborted", 1, 100)
 	committed, records := c.beginTransaction(ctx, "committed", fillerRecords, fillerBytes)
-	c.must(aborted.EndTransaction(ctx, kgo.TryAbort))
-	c.must(committed.EndTransaction(ctx, kgo.TryCommit))
+	suite.NoError(c.t, aborted.EndTransaction(ctx, kgo.TryAbort))
+	suite.NoError(c.t, committed.EndTransaction(ctx, kgo.TryCommit))
 	lost.records.add(records...)
 	c.beginTransaction(ctx, "open", 1, 100)
 
 	admin := kadm.NewClient(c.admin)
 	ends, err := admin.ListEndOffsets(ctx, c.topic.name)
-	c.must(cmp.Or(err, ends.Error()))
-	c.must(admin.CommitAllOffsets(ctx, aheadGroup, ends.Offsets()))
+	suite.NoError(c.t, cmp.Or(err, ends.Error()))
+	suite.NoError(c.t, admin.CommitAllOffsets(ctx, aheadGroup, ends.Offsets()))
 	for group := range c.groups() {
 		lost.committed[group] = c.committedOffsets(ctx, group)
 	}
 	// The outages of a long run leave a backlog of small segments.
-	c.must(wait.For(ctx, tieredPoll, stepTimeout+*tieredTime, func() (err error) {
+	suite.NoError(c.t, wait.For(ctx, tieredPoll, stepTimeout+*tieredTime, func() (err error) {
 		lost.uploaded, err = c.offsets(ctx, (*kadm.Client).ListLatestRemoteOffsets, c.topics()...)
 		for p := range lost.uploaded {
 			lost.uploaded[p]++
@@ -91,10 +92,10 @@ func (c *tieredCluster) loseAllDisks(ctx context.Context) lostCluster {
 		}
 		return cmp.Or(err, c.checkMirror(ctx))
 	}))
-	c.must(c.cluster.exitError())
+	suite.NoError(c.t, c.cluster.exitError())
 	kill(c.cluster.processes)
 	for _, p := range c.cluster.processes {
-		c.must(os.RemoveAll(p.DataDir()))
+		suite.NoError(c.t, os.RemoveAll(p.DataDir()))
 	}
 	return lost
 }
@@ -157,9 +158,9 @@ func (c *tieredCluster) beginTransaction(ctx context.Context, id string,
 	count, valueBytes int) (*kgo.Client, []*kgo.Record) {
 	client, err := kgo.NewClient(transactionalOptions(c.cluster.bootstrap(), id,
 		kgo.ProducerBatchMaxBytes(2*fillerBytes))...)
-	c.must(err)
+	suite.NoError(c.t, err)
 	c.t.Cleanup(client.Close)
-	c.must(client.BeginTransaction())
+	suite.NoError(c.t, client.BeginTransaction())
 	var records []*kgo.Record
 	for _, t := range c.topics() {
 		for i := range t.partitions * int32(count) {
@@ -170,14 +171,14 @@ func (c *tieredCluster) beginTransaction(ctx context.Context, id string,
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	c.must(client.ProduceSync(ctx, records...).FirstErr())
+	suite.NoError(c.t, client.ProduceSync(ctx, records...).FirstErr())
 	return client, records
 }
 
 func (c *tieredCluster) committedOffsets(ctx context.Context,
 	group string) map[partitionName]int64 {
 	all := map[partitionName]int64{}
-	c.must(wait.For(ctx, tieredPoll, stepTimeout, func() error {
+	suite.NoError(c.t, wait.For(ctx, tieredPoll, stepTimeout, func() error {
 		offsets, err := kadm.NewClient(c.admin).FetchOffsets(kadm.RequireStable(ctx), group)
 		offsets.Each(func(o kadm.OffsetResponse) { all[partitionName{o.Topic, o.Partition}] = o.At })
 		return cmp.Or(err, offsets.Error())
@@ -193,22 +194,22 @@ func (c *tieredCluster) startNewCluster(ctx context.Context) {
 	var err error
 	c.cluster, err = newCluster(c.Nodes, c.Binary, filepath.Join(c.Dir, "restored"),
 		append(c.settings(), "--remote.storage.s3.endpoint", c.store.Endpoint))
-	c.must(err)
+	suite.NoError(c.t, err)
 	c.stopAtEnd()
-	c.must(c.cluster.start(ctx))
+	suite.NoError(c.t, c.cluster.start(ctx))
 	c.admin, err = kgo.NewClient(clientOptions(c.cluster.bootstrap())...)
-	c.must(err)
+	suite.NoError(c.t, err)
 	c.t.Cleanup(c.admin.Close)
-	c.must(c.cluster.awaitFullISR(ctx, c.admin))
+	suite.NoError(c.t, c.cluster.awaitFullISR(ctx, c.admin))
 }
 
 // checkRestore restores the cluster, and checks its records, transactions and groups.
 func (c *tieredCluster) checkRestore(ctx context.Context, lost lostCluster) {
 	ends, err := c.remote(ctx, "restore", "--all", "--dry-run")
-	c.must(err)
+	suite.NoError(c.t, err)
 	began := time.Now()
 	reported, err := c.remote(ctx, "restore", "--all", "--yes")
-	c.must(err)
+	suite.NoError(c.t, err)
 	took := time.Since(began)
 
 	want, restored := contents{}, 0
@@ -224,9 +225,9 @@ func (c *tieredCluster) checkRestore(ctx context.Context, lost lostCluster) {
 		restored += len(want[p])
 	}
 	aborted, _ := c.beginTransaction(ctx, "aborted", 1, 100)
-	c.must(aborted.EndTransaction(ctx, kgo.TryAbort))
+	suite.NoError(c.t, aborted.EndTransaction(ctx, kgo.TryAbort))
 	committed, records := c.beginTransaction(ctx, "committed", 2, 100)
-	c.must(committed.EndTransaction(ctx, kgo.TryCommit))
+	suite.NoError(c.t, committed.EndTransaction(ctx, kgo.TryCommit))
 	want.add(records...)
 
 	// A hanging transaction would hide the new records from these consumers.
@@ -246,7 +247,7 @@ func (c *tieredCluster) checkRestore(ctx context.Context, lost lostCluster) {
 	}
 	for _, t := range c.topics() {
 		_, err := c.remote(ctx, "verify", t.name)
-		c.must(err)
+		suite.NoError(c.t, err)
 	}
 	c.t.Logf("restored %d committed records and %d groups in %.1f s", restored, len(c.groups()),
 		took.Seconds())
@@ -257,7 +258,7 @@ func (c *tieredCluster) checkConsumer(ctx context.Context, t *topic, all content
 	starts map[partitionName]int64, options ...kgo.Opt) {
 	client, err := kgo.NewClient(clientOptions(c.cluster.bootstrap(), append(options,
 		kgo.ConsumeTopics(t.name), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)...)
-	c.must(err)
+	suite.NoError(c.t, err)
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

@@ -22,6 +22,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/jepsen/check"
 )
@@ -58,9 +59,9 @@ type tieredCluster struct {
 // After the loss of all disks, a new cluster is restored from the bucket alone.
 func TestTieredStorage(t *testing.T) {
 	c, ctx := newTieredCluster(t), t.Context()
-	c.must(c.setUp(ctx))
+	suite.NoError(c.t, c.setUp(ctx))
 	defer c.admin.Close()
-	c.must(c.underLoad(ctx))
+	suite.NoError(c.t, c.underLoad(ctx))
 	acknowledged, _ := c.recorder.counts()
 	ended, downloaded := c.recorder.ended(), c.sum(c.cluster.processes, "remotefetchbytes_total")
 	t.Logf("%d rounds: %d nodes killed, 1 disk lost, %d outages for %.0f s in total",
@@ -89,7 +90,7 @@ func newTieredCluster(t *testing.T) *tieredCluster {
 	// The nodes would take ODRADEK_TEST_SERVERS for a setting.
 	for _, name := range []string{"AWS_SESSION_TOKEN", "ODRADEK_TEST_SERVERS"} {
 		t.Setenv(name, "") // restores the value afterwards
-		c.must(os.Unsetenv(name))
+		suite.NoError(c.t, os.Unsetenv(name))
 	}
 	var err error
 	c.killRun, err = Kill{Nodes: 3, Binary: buildBroker(t), Dir: t.ArtifactDir(), Rounds: math.MaxInt,
@@ -100,26 +101,19 @@ func newTieredCluster(t *testing.T) *tieredCluster {
 			"--remote.storage.s3.credentials.source", "keys",
 			"--remote.log.manager.task.interval.ms", "300", "--log.segment.delete.delay.ms", "100"},
 	}.newRun()
-	c.must(err)
+	suite.NoError(c.t, err)
 	c.cluster.pace, c.inject = 100*time.Millisecond, c.injectRound
 	c.connect()
 	c.stopAtEnd()
 	return c
 }
 
-func (c *tieredCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 // connect gives each node a relay and a metrics listener.
 func (c *tieredCluster) connect() {
 	for _, p := range c.cluster.processes {
 		relay, err := startStoreRelay(strings.TrimPrefix(c.store.Endpoint, "http://"))
-		c.must(err)
-		c.t.Cleanup(func() { c.must(relay.close()) })
+		suite.NoError(c.t, err)
+		c.t.Cleanup(func() { suite.NoError(c.t, relay.close()) })
 		c.relays[p], c.metrics[p] = relay, loopback.MustFreeAddress(c.t)
 		p.Settings = slices.Concat(p.Settings, []string{"--metrics.listener", c.metrics[p],
 			"--remote.storage.s3.endpoint", "http://" + relay.address})

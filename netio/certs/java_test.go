@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
 
 func TestStoresThatKafkaReads(t *testing.T) {
@@ -47,15 +48,15 @@ func TestStoresThatKafkaReads(t *testing.T) {
 
 func TestExpiredCertificatesAreNotChosen(t *testing.T) {
 	ca := newAuthority()
-	node := sure(ca.Issue("a", "a"))
+	node := suite.Must(ca.Issue("a", "a"))
 	expire := func(i *Issued) string {
 		old := *i.parsed
 		old.NotAfter = time.Now().Add(-time.Minute)
 		return encodePEM("CERTIFICATE",
-			sure(x509.CreateCertificate(rand.Reader, &old, ca.parsed, i.signer.Public(), ca.signer)))
+			suite.Must(x509.CreateCertificate(rand.Reader, &old, ca.parsed, i.signer.Public(), ca.signer)))
 	}
-	former := sure(ca.Issue("a", "a"))
-	p := sure(loadListener(config.TLS{InlineTrust: ca.Certificate, InlineChain: former.Key +
+	former := suite.Must(ca.Issue("a", "a"))
+	p := suite.Must(loadListener(config.TLS{InlineTrust: ca.Certificate, InlineChain: former.Key +
 		expire(former) + node.Key + expire(node) + expire(ca) + node.Certificate + ca.Certificate}))
 	expect(t, handshake(p.server, p.Client("a")), "")
 	l := &listener{name: "SSL"}

@@ -12,16 +12,10 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
 
-func sure[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
-func contents(path string) string { return string(sure(os.ReadFile(path))) }
+func contents(path string) string { return string(suite.Must(os.ReadFile(path))) }
 
 // expect checks that err contains want, or is nil if want is empty.
 func expect(t *testing.T, err error, want string) {
@@ -33,16 +27,16 @@ func expect(t *testing.T, err error, want string) {
 
 // handshake returns the client's error, or else the server's.
 func handshake(server, client *tls.Config) error {
-	l := sure(net.Listen("tcp", "127.0.0.1:0"))
+	l := suite.Must(net.Listen("tcp", "127.0.0.1:0"))
 	defer l.Close()
 	accepted := make(chan error)
 	go func() {
-		raw := sure(l.Accept())
+		raw := suite.Must(l.Accept())
 		defer raw.Close()
 		accepted <- tls.Server(raw, server).Handshake()
 		_, _ = io.Copy(io.Discard, raw)
 	}()
-	raw := sure(net.Dial("tcp", l.Addr().String()))
+	raw := suite.Must(net.Dial("tcp", l.Addr().String()))
 	defer raw.Close()
 	err := tls.Client(raw, client).Handshake()
 	return cmp.Or(err, <-accepted)
@@ -60,7 +54,7 @@ func TestFormats(t *testing.T) {
 	} {
 		settings.KeystorePassword, settings.TruststorePassword = "secret", "secret"
 		settings.KeyPassword, settings.ClientAuth = "key-secret", "required"
-		p := sure(loadListener(settings))
+		p := suite.Must(loadListener(settings))
 		issued := func() time.Time { return p.server.Certificates[0].Leaf.NotBefore }
 		p.server.Time = issued // verify at the time of issue, so the certificates never expire
 		expect(t, handshake(p.server, p.Client("broker")), "")
@@ -97,7 +91,7 @@ func TestErrorsNameTheSetting(t *testing.T) {
 func TestPeerVerification(t *testing.T) {
 	ca, other := newAuthority(), newAuthority()
 	both := issued(ca, "a", "a") + issued(ca, "b", "b")
-	const suite = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"
+	const cipher = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"
 	type settings = config.TLS
 	for _, c := range []struct {
 		server, client settings
@@ -115,12 +109,12 @@ func TestPeerVerification(t *testing.T) {
 		{server: settings{ClientAuth: "requested"}, client: settings{InlineChain: issued(other, "c")},
 			want: "unknown authority"},
 		{server: settings{Protocols: "TLSv1.3"}, client: settings{Protocols: "TLSv1.2"}, want: "version"},
-		{server: settings{CipherSuites: suite}},
-		{server: settings{CipherSuites: suite}, client: settings{Protocols: "TLSv1.3"}, want: "version"},
+		{server: settings{CipherSuites: cipher}},
+		{server: settings{CipherSuites: cipher}, client: settings{Protocols: "TLSv1.3"}, want: "version"},
 	} {
 		c.server.InlineChain, c.server.InlineTrust = cmp.Or(c.server.InlineChain, both), ca.Certificate
 		c.client.InlineTrust = cmp.Or(c.client.InlineTrust, ca.Certificate)
-		client := sure(Load(c.client)).Client(cmp.Or(c.host, "a"))
-		expect(t, handshake(sure(loadListener(c.server)).server, client), c.want)
+		client := suite.Must(Load(c.client)).Client(cmp.Or(c.host, "a"))
+		expect(t, handshake(suite.Must(loadListener(c.server)).server, client), c.want)
 	}
 }

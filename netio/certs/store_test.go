@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
 
-func newAuthority() *Issued { return sure(NewAuthority("ca", time.Now().Add(time.Hour))) }
+func newAuthority() *Issued { return suite.Must(NewAuthority("ca", time.Now().Add(time.Hour))) }
 
 func issued(authority *Issued, name string, hosts ...string) string {
-	one := sure(authority.Issue(name, hosts...))
+	one := suite.Must(authority.Issue(name, hosts...))
 	return one.Key + one.Certificate
 }
 
@@ -24,27 +25,27 @@ func TestReload(t *testing.T) {
 	write("node.pem", issued(ca, "node", "a"))
 	static, _, err := config.Load(config.Sources{File: "listeners=SSL://a:1\n" +
 		"ssl.keystore.location=node.pem\nssl.truststore.location=ca.pem"})
-	layers := config.StaticLayers(sure(static, err))
-	node := sure(layers.Node())
+	layers := config.StaticLayers(suite.Must(static, err))
+	node := suite.Must(layers.Node())
 	node.Cluster = &config.Cluster{Brokers: "SSL"}
 	var logged error
-	s := sure(Open(&node, layers, func(message error) { logged = errors.Join(logged, message) }))
+	s := suite.Must(Open(&node, layers, func(message error) { logged = errors.Join(logged, message) }))
 	poll := func(want string) {
 		t.Helper()
-		before := sure(s.Server("SSL"))
+		before := suite.Must(s.Server("SSL"))
 		logged = nil
 		s.poll()
 		expect(t, logged, want)
-		if changed := sure(s.Server("SSL")) != before; changed != (want == "reloaded") {
+		if changed := suite.Must(s.Server("SSL")) != before; changed != (want == "reloaded") {
 			t.Errorf("%q: changed is %v", want, changed)
 		}
 	}
-	if s.poll(); sure(s.Server("SSL")) != nil {
+	if s.poll(); suite.Must(s.Server("SSL")) != nil {
 		t.Error("clients are served before Start")
 	}
 	s.Start()
 	s.poll()
-	expired := sure(NewAuthority("ca", time.Now().Add(-time.Minute)))
+	expired := suite.Must(NewAuthority("ca", time.Now().Add(-time.Minute)))
 	for _, c := range [][2]string{
 		{"", "the store is empty"},
 		{issued(ca, "node", "a")[:400], "truncated"},
@@ -61,5 +62,5 @@ func TestReload(t *testing.T) {
 	}
 	expect(t, os.Remove("ca.pem"), "")
 	poll("no such file")
-	expect(t, handshake(sure(s.Server("SSL")), sure(s.Client("SSL", "b"))), "")
+	expect(t, handshake(suite.Must(s.Server("SSL")), suite.Must(s.Client("SSL", "b"))), "")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -24,14 +25,9 @@ func TestDeadLettersAcrossNodes(t *testing.T) {
 		nodetest.Setting(config.ShareTopicPartitions, "1"))
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	check := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.ConsumeTopics("dlq.jobs"),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	check(err)
+	suite.NoError(t, err)
 	defer client.Close()
 	_, err = client.Request(ctx, &kmsg.IncrementalAlterConfigsRequest{
 		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
@@ -40,26 +36,26 @@ func TestDeadLettersAcrossNodes(t *testing.T) {
 				{Name: "share.auto.offset.reset", Value: kmsg.StringPtr("earliest")},
 				{Name: config.GroupDeadLetterTopic, Value: kmsg.StringPtr("dlq.jobs")},
 				{Name: config.GroupDeadLetterCopyRecord, Value: kmsg.StringPtr("true")}}}}})
-	check(err)
+	suite.NoError(t, err)
 	// CreateTopic waits until every node has the new topic, and so has also applied the earlier change
 	// to the group's settings.
 	c.CreateTopic("barrier", 3)
 	for p, value := range []string{"a", "b", "c"} {
 		job := &kgo.Record{Topic: "jobs", Partition: int32(p), Value: []byte(value)}
-		check(client.ProduceSync(ctx, job).FirstErr())
+		suite.NoError(t, client.ProduceSync(ctx, job).FirstErr())
 	}
 
 	worker, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.ShareGroup("mail"),
 		kgo.ConsumeTopics("jobs"), kgo.FetchMaxWait(50*time.Millisecond))
-	check(err)
+	suite.NoError(t, err)
 	defer worker.Close()
-	for rejected := map[int32]bool{}; len(rejected) < 3; check(ctx.Err()) {
+	for rejected := map[int32]bool{}; len(rejected) < 3; suite.NoError(t, ctx.Err()) {
 		for _, job := range worker.PollFetches(ctx).Records() {
 			job.Ack(kgo.AckReject)
 			rejected[job.Partition] = true
 		}
 	}
-	check(worker.FlushAcks(ctx))
+	suite.NoError(t, worker.FlushAcks(ctx))
 
 	got, want := map[string]string{}, map[string]string{"0": "a", "1": "b", "2": "c"}
 	for len(got) < len(want) && ctx.Err() == nil {

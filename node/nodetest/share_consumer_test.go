@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -33,7 +34,7 @@ func startQueue(t *testing.T, partitions int32, opts ...nodetest.Option) *queue 
 	q.client = q.newClient()
 	q.admin = kadm.NewClient(q.client)
 	topics, err := q.admin.ListTopics(t.Context(), "jobs")
-	q.check(err)
+	suite.NoError(q.t, err)
 	q.topic = topics["jobs"]
 	q.reset(0)
 	return q
@@ -43,22 +44,15 @@ func (q *queue) newClient(opts ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(opts, kgo.SeedBrokers(q.Addrs()...), kgo.ProducerLinger(0),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("jobs"),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))...)
-	q.check(err)
+	suite.NoError(q.t, err)
 	q.t.Cleanup(client.Close)
 	return client
-}
-
-func (q *queue) check(err error) {
-	q.t.Helper()
-	if err != nil {
-		q.t.Fatal(err)
-	}
 }
 
 // produce appends a batch of one record.
 func (q *queue) produce(partition int32, bytes int) {
 	record := &kgo.Record{Partition: partition, Value: make([]byte, bytes)}
-	q.check(q.client.ProduceSync(q.t.Context(), record).FirstErr())
+	suite.NoError(q.t, q.client.ProduceSync(q.t.Context(), record).FirstErr())
 }
 
 func (q *queue) reset(offset int64) {
@@ -69,7 +63,7 @@ func (q *queue) reset(offset int64) {
 	}
 	_, err := q.client.Request(q.t.Context(), &kmsg.AlterShareGroupOffsetsRequest{GroupID: "mail",
 		Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{topic}})
-	q.check(err)
+	suite.NoError(q.t, err)
 }
 
 func (q *queue) configure(name, value string) {
@@ -77,7 +71,7 @@ func (q *queue) configure(name, value string) {
 		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "mail",
 			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}})
-	q.check(err)
+	suite.NoError(q.t, err)
 }
 
 // shareConsumer sends ShareFetch requests on its own connection.
@@ -91,9 +85,9 @@ type shareConsumer struct {
 // consumer connects to the leader of partition 0. Its fetches wait for records.
 func (q *queue) consumer(member string) *shareConsumer {
 	conn, err := net.Dial("tcp", q.Addr(q.Leader("jobs", 0)))
-	q.check(err)
+	suite.NoError(q.t, err)
 	q.t.Cleanup(func() { _ = conn.Close() })
-	q.check(conn.SetDeadline(time.Now().Add(time.Minute)))
+	suite.NoError(q.t, conn.SetDeadline(time.Now().Add(time.Minute)))
 	topic := kmsg.ShareFetchRequestTopic{TopicID: q.topic.ID}
 	for p := range int32(len(q.topic.Partitions)) {
 		topic.Partitions = append(topic.Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
@@ -113,7 +107,7 @@ func (c *shareConsumer) ack(offset int64, kind int8) *shareConsumer {
 
 func (c *shareConsumer) send() *shareConsumer {
 	_, err := c.conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &c.next, 1))
-	c.check(err)
+	suite.NoError(c.t, err)
 	c.next.ShareSessionEpoch++
 	c.next.Topics[0].Partitions[0].AcknowledgementBatches = nil
 	return c
@@ -130,11 +124,11 @@ func (c *shareConsumer) sendNow() *shareConsumer {
 // "0:3-5x2": partition 0, offsets 3 to 5, delivery count 2.
 func (c *shareConsumer) receive() (results []string) {
 	var size int32
-	c.check(binary.Read(c.conn, binary.BigEndian, &size))
+	suite.NoError(c.t, binary.Read(c.conn, binary.BigEndian, &size))
 	frame, response := make([]byte, size), kmsg.ShareFetchResponse{Version: 2}
 	_, err := io.ReadFull(c.conn, frame)
-	c.check(err)
-	c.check(response.ReadFrom(frame[5:]))
+	suite.NoError(c.t, err)
+	suite.NoError(c.t, response.ReadFrom(frame[5:]))
 	addError := func(code int16) {
 		if code != 0 {
 			results = append(results, fmt.Sprint(kafka.ErrorCode(code)))

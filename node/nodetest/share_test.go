@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/sharepartition"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -28,13 +29,13 @@ func TestShareSessionLifecycle(t *testing.T) {
 	// the old connection no longer affects them.
 	a.sendNow().expect()
 	old.send().expect("SHARE_SESSION_NOT_FOUND")
-	q.check(old.conn.Close())
+	suite.NoError(q.t, old.conn.Close())
 	b.ack(0, sharepartition.Accept).sendNow().expect("INVALID_RECORD_STATE")
 	a.ack(0, sharepartition.Accept).sendNow().expect()
 
 	// A disconnect during a long poll releases the locks and the session's slot.
 	a.next.MaxWaitMillis = 600_000
-	q.check(a.send().conn.Close())
+	suite.NoError(q.t, a.send().conn.Close())
 	b.send().expect("0:1-1x2")
 	q.consumer("c").sendNow().expect()
 }
@@ -106,11 +107,11 @@ func TestShareFetchSkipsAbortedRecords(t *testing.T) {
 	q := startQueue(t, 1, nodetest.Setting("transaction.state.log.num.partitions", "1"))
 	q.configure("share.isolation.level", "read_committed")
 	producer := q.newClient(kgo.TransactionalID("producer"))
-	q.check(producer.BeginTransaction())
-	q.check(producer.ProduceSync(t.Context(), kgo.StringRecord("aborted")).FirstErr())
+	suite.NoError(q.t, producer.BeginTransaction())
+	suite.NoError(q.t, producer.ProduceSync(t.Context(), kgo.StringRecord("aborted")).FirstErr())
 	q.produce(0, 1)
 	a := q.consumer("a").send()
-	q.check(producer.EndTransaction(t.Context(), kgo.TryAbort))
+	suite.NoError(q.t, producer.EndTransaction(t.Context(), kgo.TryAbort))
 	a.expect("0:1-2x1") // offset 0 is aborted; 2 is the abort marker
 }
 
@@ -121,19 +122,19 @@ func TestShareFetchIsAuthorizedAndThrottled(t *testing.T) {
 	deny := func(b *kadm.ACLBuilder) {
 		_, err := q.admin.CreateACLs(t.Context(), b.Deny("User:ANONYMOUS").DenyHosts("*").
 			Operations(kadm.OpRead).ResourcePatternType(kadm.ACLPatternLiteral))
-		q.check(err)
+		suite.NoError(q.t, err)
 	}
 	q.produce(0, 500_000)
 	_, err := q.admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
 		Entity: kadm.ClientQuotaEntity{{Type: "user"}},
 		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Value: 1000}}}})
-	q.check(err)
+	suite.NoError(q.t, err)
 	a, b := q.consumer("a"), q.consumer("b")
 	a.send().expect("throttled", "0:0-0x1")
 	_, err = q.admin.AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
 		Entity: kadm.ClientQuotaEntity{{Type: "user"}},
 		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Remove: true}}}})
-	q.check(err)
+	suite.NoError(q.t, err)
 	deny(kadm.NewACLs().Topics("jobs"))
 	a.ack(0, sharepartition.Accept).send().
 		expect("TOPIC_AUTHORIZATION_FAILED", "TOPIC_AUTHORIZATION_FAILED")
@@ -157,7 +158,7 @@ func TestShareConsumerRetriesThenDeadLetters(t *testing.T) {
 			t.Fatalf("delivery %d has records %v", want, records)
 		}
 		records[0].Ack(kgo.AckRelease)
-		q.check(consumer.FlushAcks(ctx))
+		suite.NoError(q.t, consumer.FlushAcks(ctx))
 	}
 	// The broker retries writing the dead letter until the dead-letter topic exists.
 	q.CreateTopic("dlq.jobs", 1, "errors.deadletterqueue.group.enable=true")
@@ -178,7 +179,7 @@ func TestDeposedLeaderDeliversNothing(t *testing.T) {
 		_, err := q.client.Broker(id).Request(t.Context(), &kmsg.ReadShareGroupStateRequest{
 			GroupID: "mail", Topics: []kmsg.ReadShareGroupStateRequestTopic{{TopicID: q.topic.ID,
 				Partitions: []kmsg.ReadShareGroupStateRequestTopicPartition{{LeaderEpoch: 100}}}}})
-		q.check(err)
+		suite.NoError(q.t, err)
 	}
 	a.send().expect("NOT_LEADER_OR_FOLLOWER")
 }

@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/sim/fault"
 
@@ -92,17 +93,17 @@ func (h *history) apply(t *task.Task, f env.File, s step) {
 		for i := range p {
 			p[i] = s.fill
 		}
-		must(f.WriteAt(p, kafka.Position(s.position)))
+		suite.MustSucceed(f.WriteAt(p, kafka.Position(s.position)))
 		now := grown(h.now, s.position+s.length)
 		copy(now[s.position:], p)
 		h.changed(now)
 	case 2:
 		size := min(s.position, len(h.now))
-		must(f.Truncate(int64(size)))
+		suite.MustSucceed(f.Truncate(int64(size)))
 		h.changed(append([]byte(nil), h.now[:size]...))
 	case 3:
 		version := len(h.versions) - 1
-		must(f.Sync(t))
+		suite.MustSucceed(f.Sync(t))
 		h.synced(version)
 	case 4:
 		f.StartWriteback(kafka.Position(s.position), int64(s.length))
@@ -122,7 +123,7 @@ func TestPowerLossLeavesOnlyWrittenVersions(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		l := always(t, rapid.Uint64().Draw(r, "seed"), kinds[:rapid.IntRange(0, 2).Draw(r, "kinds")]...)
 		h := &history{versions: [][]byte{nil}}
-		l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", "").Close()) })
+		l.do(func(t *task.Task, d env.Disk) { suite.MustSucceed(createDurable(t, d, "a", "").Close()) })
 		for range 3 {
 			steps := drawSteps(r)
 			l.start(func(t *task.Task, d env.Disk) {

@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/fault"
 )
@@ -72,15 +73,9 @@ func (l *fixture) end() {
 	}
 }
 
-func must(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
 func open(d env.Disk, name string) env.File {
 	f, err := d.Open(name)
-	must(err)
+	suite.MustSucceed(err)
 	return f
 }
 
@@ -90,17 +85,17 @@ func content(t *task.Task, d env.Disk, name string) []byte {
 	defer f.Close()
 	p := make([]byte, f.Size())
 	n, err := f.ReadAt(t, p, 0)
-	must(err)
+	suite.MustSucceed(err)
 	return p[:n]
 }
 
 // createDurable creates a file whose name and contents are durable.
 func createDurable(t *task.Task, d env.Disk, name, text string) env.File {
 	f, err := d.Create(name)
-	must(err)
-	must(f.WriteAt([]byte(text), 0))
-	must(f.Sync(t))
-	must(d.SyncDir(t, ""))
+	suite.MustSucceed(err)
+	suite.MustSucceed(f.WriteAt([]byte(text), 0))
+	suite.MustSucceed(f.Sync(t))
+	suite.MustSucceed(d.SyncDir(t, ""))
 	return f
 }
 
@@ -111,8 +106,8 @@ func TestKillKeepsThePageCache(t *testing.T) {
 	l := always(t, 1, losses...)
 	l.do(func(_ *task.Task, d env.Disk) {
 		f, err := d.Create("a")
-		must(err)
-		must(f.WriteAt([]byte("never synced"), 0))
+		suite.MustSucceed(err)
+		suite.MustSucceed(f.WriteAt([]byte("never synced"), 0))
 	})
 	l.node.Kill()
 	l.do(func(t *task.Task, d env.Disk) {
@@ -127,8 +122,8 @@ func TestPowerLossWithoutFaultsKeepsEverything(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(_ *task.Task, d env.Disk) {
 		f, err := d.Create("a")
-		must(err)
-		must(f.WriteAt([]byte("never synced"), 0))
+		suite.MustSucceed(err)
+		suite.MustSucceed(f.WriteAt([]byte("never synced"), 0))
 	})
 	l.node.PowerLoss()
 	l.do(func(t *task.Task, d env.Disk) {
@@ -149,7 +144,7 @@ func TestPowerLossLosesOnlyUnsyncedData(t *testing.T) {
 		l := always(t, seed, fault.DiskLostPages, fault.DiskTornPages)
 		l.do(func(t *task.Task, d env.Disk) {
 			f := createDurable(t, d, "a", string(before))
-			must(f.WriteAt(after, old))
+			suite.MustSucceed(f.WriteAt(after, old))
 		})
 		l.node.PowerLoss()
 		l.do(func(t *task.Task, d env.Disk) {
@@ -199,7 +194,7 @@ func TestPowerLossRevertsOverwrittenPages(t *testing.T) {
 		l := always(t, seed, fault.DiskLostPages)
 		l.do(func(t *task.Task, d env.Disk) {
 			f := createDurable(t, d, "a", strings.Repeat("o", 4096*8))
-			must(f.WriteAt(bytes.Repeat([]byte("n"), 4096*8), 0))
+			suite.MustSucceed(f.WriteAt(bytes.Repeat([]byte("n"), 4096*8), 0))
 		})
 		l.node.PowerLoss()
 		l.do(func(t *task.Task, d env.Disk) {
@@ -226,9 +221,9 @@ func TestSyncDoesNotCoverLaterWrites(t *testing.T) {
 		l := always(t, seed, fault.DiskLostPages)
 		l.do(func(t *task.Task, d env.Disk) {
 			f := createDurable(t, d, "a", "before ")
-			must(f.WriteAt([]byte("early "), 7))
-			t.Loop().Spawn("writer", func(*task.Task) { must(f.WriteAt([]byte("late"), 13)) })
-			must(f.Sync(t))
+			suite.MustSucceed(f.WriteAt([]byte("early "), 7))
+			t.Loop().Spawn("writer", func(*task.Task) { suite.MustSucceed(f.WriteAt([]byte("late"), 13)) })
+			suite.MustSucceed(f.Sync(t))
 		})
 		l.node.PowerLoss()
 		l.do(func(t *task.Task, d env.Disk) {
@@ -251,18 +246,18 @@ func TestFailedSyncDropsItsPages(t *testing.T) {
 	l := always(t, 3, fault.DiskSyncError)
 	l.do(func(t *task.Task, d env.Disk) {
 		f, err := d.Create("a")
-		must(err)
-		must(d.SyncDir(t, ""))
-		must(f.Preallocate(4096))
-		must(f.Sync(t)) // no page is dirty, so this sync cannot fail
-		must(f.WriteAt([]byte("lost"), 0))
+		suite.MustSucceed(err)
+		suite.MustSucceed(d.SyncDir(t, ""))
+		suite.MustSucceed(f.Preallocate(4096))
+		suite.MustSucceed(f.Sync(t)) // no page is dirty, so this sync cannot fail
+		suite.MustSucceed(f.WriteAt([]byte("lost"), 0))
 		if err := f.Sync(t); !errors.Is(err, env.ErrIO) {
 			l.t.Errorf("sync: %v", err)
 		}
 		if got := content(t, d, "a"); string(got[:4]) != "lost" {
 			l.t.Errorf("the page cache shows %q", got[:4])
 		}
-		must(f.Sync(t))
+		suite.MustSucceed(f.Sync(t))
 	})
 	l.node.PowerLoss()
 	l.do(func(t *task.Task, d env.Disk) {
@@ -277,9 +272,9 @@ func TestEveryHandleReportsFailedSyncOnce(t *testing.T) {
 	l := always(t, 3, fault.DiskSyncError)
 	l.do(func(t *task.Task, d env.Disk) {
 		f, err := d.Create("a")
-		must(err)
+		suite.MustSucceed(err)
 		g := open(d, "a")
-		must(f.WriteAt([]byte("x"), 0))
+		suite.MustSucceed(f.WriteAt([]byte("x"), 0))
 		for i, want := range []struct {
 			file env.File
 			err  error
@@ -288,7 +283,7 @@ func TestEveryHandleReportsFailedSyncOnce(t *testing.T) {
 				l.t.Errorf("sync %d: %v, want %v", i, err, want.err)
 			}
 		}
-		must(open(d, "a").Sync(t)) // a handle opened after the failure does not report it
+		suite.MustSucceed(open(d, "a").Sync(t)) // a handle opened after the failure does not report it
 	})
 	l.end()
 }
@@ -297,13 +292,13 @@ func TestSyncReportsFailedWriteBehind(t *testing.T) {
 	l := always(t, 3, fault.DiskWritebackError)
 	l.do(func(t *task.Task, d env.Disk) {
 		f, err := d.Create("a")
-		must(err)
-		must(f.WriteAt(make([]byte, 10000), 0))
+		suite.MustSucceed(err)
+		suite.MustSucceed(f.WriteAt(make([]byte, 10000), 0))
 		f.StartWriteback(0, 10000)
 		if err := f.Sync(t); !errors.Is(err, env.ErrIO) {
 			l.t.Errorf("sync: %v", err)
 		}
-		must(f.Sync(t))
+		suite.MustSucceed(f.Sync(t))
 	})
 	l.end()
 }
@@ -313,17 +308,17 @@ func TestEntriesNeedADirectorySync(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, fault.DiskLostEntries)
 		l.do(func(t *task.Task, d env.Disk) {
-			must(createDurable(t, d, "kept", "k").Close())
-			must(createDurable(t, d, "old", "o").Close())
-			must(d.Rename("old", "new"))
+			suite.MustSucceed(createDurable(t, d, "kept", "k").Close())
+			suite.MustSucceed(createDurable(t, d, "old", "o").Close())
+			suite.MustSucceed(d.Rename("old", "new"))
 			f, err := d.Create("fresh")
-			must(err)
-			must(f.Sync(t))
+			suite.MustSucceed(err)
+			suite.MustSucceed(f.Sync(t))
 		})
 		l.node.PowerLoss()
 		l.do(func(t *task.Task, d env.Disk) {
 			entries, err := d.List("")
-			must(err)
+			suite.MustSucceed(err)
 			var names []string
 			for _, e := range entries {
 				names = append(names, e.Name)
@@ -349,15 +344,15 @@ func TestSyncedEntriesSurvivePowerLoss(t *testing.T) {
 	for seed := range uint64(seedsMax) {
 		l := always(t, seed, losses...)
 		l.do(func(t *task.Task, d env.Disk) {
-			must(d.MakeDir("d"))
-			must(d.SyncDir(t, ""))
+			suite.MustSucceed(d.MakeDir("d"))
+			suite.MustSucceed(d.SyncDir(t, ""))
 			f, err := d.Create("d/tmp")
-			must(err)
-			must(f.WriteAt([]byte("whole"), 0))
-			must(f.Sync(t))
-			must(d.Rename("d/tmp", "e"))
-			must(d.SyncDir(t, "d"))
-			must(d.SyncDir(t, ""))
+			suite.MustSucceed(err)
+			suite.MustSucceed(f.WriteAt([]byte("whole"), 0))
+			suite.MustSucceed(f.Sync(t))
+			suite.MustSucceed(d.Rename("d/tmp", "e"))
+			suite.MustSucceed(d.SyncDir(t, "d"))
+			suite.MustSucceed(d.SyncDir(t, ""))
 		})
 		l.node.PowerLoss()
 		l.do(func(t *task.Task, d env.Disk) {
@@ -381,12 +376,12 @@ func TestWriteThroughTearsBetweenBlocks(t *testing.T) {
 			f := createDurable(t, d, "j", strings.Repeat("o", 4*4096))
 			p = d.Buffer(2 * 4096)
 			copy(p, bytes.Repeat([]byte("d"), len(p)))
-			must(f.WriteThrough(t, p, 0))
+			suite.MustSucceed(f.WriteThrough(t, p, 0))
 		})
 		l.start(func(t *task.Task, d env.Disk) {
 			p := d.Buffer(2 * 4096)
 			copy(p, bytes.Repeat([]byte("n"), len(p)))
-			must(open(d, "j").WriteThrough(t, p, 2*4096))
+			suite.MustSucceed(open(d, "j").WriteThrough(t, p, 2*4096))
 		})
 		l.world.RunFor(50 * time.Microsecond)
 		if seed%2 == 0 {
@@ -422,17 +417,19 @@ func TestFullDisk(t *testing.T) {
 	began := l.world.Now()
 	l.do(func(t *task.Task, d env.Disk) {
 		f := createDurable(t, d, "a", "x")
-		must(f.Preallocate(3 * 4096))
+		suite.MustSucceed(f.Preallocate(3 * 4096))
 		l.node.Disk().Squeeze(2 * 4096)
-		must(f.WriteAt(make([]byte, 2*4096), 4096)) // succeeds because the range is preallocated
+		// This succeeds because the range is preallocated.
+		suite.MustSucceed(f.WriteAt(make([]byte, 2*4096), 4096))
 		if free, _ := d.Space(); free != 2*4096 || !d.Full() {
 			l.t.Errorf("free %d", free)
 		}
 		if err := f.Reserve(1, 6*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("reserve: %v", err)
 		}
-		must(f.WriteAt(make([]byte, 3*4096), 3*4096)) // succeeds by using the disk's emergency reserve
-		must(f.Truncate(3 * 4096))
+		// This succeeds by using the disk's emergency reserve.
+		suite.MustSucceed(f.WriteAt(make([]byte, 3*4096), 3*4096))
+		suite.MustSucceed(f.Truncate(3 * 4096))
 		l.node.Disk().TakeAll()
 		if err := f.WriteAt(make([]byte, 3*4096), 3*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("write: %v", err)
@@ -444,7 +441,7 @@ func TestFullDisk(t *testing.T) {
 		if disk := l.node.Disk(); !disk.HasAside() || disk.HadAside(began) {
 			l.t.Error("what is kept aside was there all the time")
 		}
-		must(f.WriteAt(make([]byte, 5*4096), 3*4096))
+		suite.MustSucceed(f.WriteAt(make([]byte, 5*4096), 3*4096))
 	})
 	l.end()
 }
@@ -457,18 +454,18 @@ func TestReservedSpace(t *testing.T) {
 		if err := f.Reserve(1, 5*4096); !errors.Is(err, env.ErrNoSpace) {
 			l.t.Errorf("reserve: %v", err)
 		}
-		must(f.Reserve(1, 4*4096))
-		must(f.Reserve(1, 4096)) // needs no more space: the range is already reserved
+		suite.MustSucceed(f.Reserve(1, 4*4096))
+		suite.MustSucceed(f.Reserve(1, 4096)) // needs no more space: the range is already reserved
 		if free, _ := d.Space(); free != 0 || f.Size() != 1 {
 			l.t.Errorf("free %d, size %d", free, f.Size())
 		}
-		must(f.WriteAt(make([]byte, 4*4096), 1))
-		must(f.Truncate(4097))
+		suite.MustSucceed(f.WriteAt(make([]byte, 4*4096), 1))
+		suite.MustSucceed(f.Truncate(4097))
 		if free, _ := d.Space(); free != 3*4096 {
 			l.t.Errorf("free %d after a truncation", free)
 		}
-		must(f.Reserve(4097, 2*4096))
-		must(f.Truncate(4097)) // same size: only releases the reservation
+		suite.MustSucceed(f.Reserve(4097, 2*4096))
+		suite.MustSucceed(f.Truncate(4097)) // same size: only releases the reservation
 		if free, _ := d.Space(); free != 3*4096 {
 			l.t.Errorf("free %d after the room was given back", free)
 		}
@@ -484,14 +481,14 @@ func TestSpaceIsReclaimed(t *testing.T) {
 		before, _ = d.Space()
 		for i := range 10 {
 			f := createDurable(t, d, fmt.Sprint("f", i), strings.Repeat("x", 10000*i))
-			must(f.Preallocate(1 << 20))
-			must(f.Truncate(int64(5000 * i)))
-			must(f.Close())
+			suite.MustSucceed(f.Preallocate(1 << 20))
+			suite.MustSucceed(f.Truncate(int64(5000 * i)))
+			suite.MustSucceed(f.Close())
 		}
 		for i := range 10 {
-			must(d.Remove(fmt.Sprint("f", i)))
+			suite.MustSucceed(d.Remove(fmt.Sprint("f", i)))
 		}
-		must(d.SyncDir(t, ""))
+		suite.MustSucceed(d.SyncDir(t, ""))
 		after, _ = d.Space()
 	})
 	l.node.PowerLoss()
@@ -524,7 +521,9 @@ func TestReadErrors(t *testing.T) {
 
 func TestPagesAreColdAfterAPowerLoss(t *testing.T) {
 	l := always(t, 1)
-	l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", "text").Close()) })
+	l.do(func(t *task.Task, d env.Disk) {
+		suite.MustSucceed(createDurable(t, d, "a", "text").Close())
+	})
 	l.node.PowerLoss()
 	l.do(func(t *task.Task, d env.Disk) {
 		f := open(d, "a")
@@ -532,7 +531,7 @@ func TestPagesAreColdAfterAPowerLoss(t *testing.T) {
 		if _, err := f.ReadNow(p, 0); !errors.Is(err, env.ErrCold) || f.Resident(0, 4) {
 			l.t.Errorf("a page is warm after a power loss: %v", err)
 		}
-		must(f.Prefetch(t, 0, 4))
+		suite.MustSucceed(f.Prefetch(t, 0, 4))
 		if _, err := f.ReadNow(p, 0); err != nil || string(p) != "text" {
 			l.t.Errorf("%q, %v", p, err)
 		}
@@ -543,7 +542,7 @@ func TestPagesAreColdAfterAPowerLoss(t *testing.T) {
 func TestBitRotShowsAfterAPowerLoss(t *testing.T) {
 	l := always(t, 1)
 	want := strings.Repeat("text", 5000)
-	l.do(func(t *task.Task, d env.Disk) { must(createDurable(t, d, "a", want).Close()) })
+	l.do(func(t *task.Task, d env.Disk) { suite.MustSucceed(createDurable(t, d, "a", want).Close()) })
 	if !l.node.Disk().FlipBit(12345) {
 		t.Fatal("nothing flipped")
 	}
@@ -571,10 +570,10 @@ func TestStalledDiskFinishesNothing(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(t *task.Task, d env.Disk) {
 		f := createDurable(t, d, "a", "x")
-		must(f.WriteAt([]byte("y"), 0))
+		suite.MustSucceed(f.WriteAt([]byte("y"), 0))
 		before := t.Now()
 		l.node.Disk().StallUntil(l.world.Now().Plus(3 * time.Second))
-		must(f.Sync(t))
+		suite.MustSucceed(f.Sync(t))
 		if took := t.Now().Since(before); took < 3*time.Second {
 			l.t.Errorf("a sync on a stalled disk took %v", took)
 		}
@@ -586,7 +585,7 @@ func TestHealingEndsAStall(t *testing.T) {
 	l := always(t, 1)
 	l.do(func(t *task.Task, d env.Disk) {
 		f := createDurable(t, d, "a", "x")
-		must(f.WriteAt([]byte("y"), 0))
+		suite.MustSucceed(f.WriteAt([]byte("y"), 0))
 		before := t.Now()
 		disk := l.node.Disk()
 		disk.StallUntil(l.world.Now().Plus(time.Hour))
@@ -594,9 +593,9 @@ func TestHealingEndsAStall(t *testing.T) {
 			t.Sleep(time.Second)
 			disk.Heal()
 		})
-		must(f.Sync(t)) // started before Heal
-		must(f.WriteAt([]byte("z"), 0))
-		must(f.Sync(t)) // started after Heal
+		suite.MustSucceed(f.Sync(t)) // started before Heal
+		suite.MustSucceed(f.WriteAt([]byte("z"), 0))
+		suite.MustSucceed(f.Sync(t)) // started after Heal
 		if took := t.Now().Since(before); took < time.Second || took > 2*time.Second {
 			l.t.Errorf("two syncs around the healing took %v", took)
 		}
@@ -611,8 +610,8 @@ func TestTruncatingPinnedRangeIsCaught(t *testing.T) {
 		f.(interface {
 			PinRange(kafka.Position, int64)
 		}).PinRange(5, 3)
-		must(f.Truncate(8))
-		must(f.Truncate(7))
+		suite.MustSucceed(f.Truncate(8))
+		suite.MustSucceed(f.Truncate(7))
 	})
 	l.world.RunFor(time.Second)
 	f := l.world.Failure()
@@ -632,7 +631,7 @@ func TestAimedCrashHitsTheNthOperation(t *testing.T) {
 				if crashed != (i >= count) {
 					l.t.Errorf("aimed at %d: before operation %d crashed is %v", count, i, crashed)
 				}
-				must(d.MakeDir(fmt.Sprint("d", i)))
+				suite.MustSucceed(d.MakeDir(fmt.Sprint("d", i)))
 			}
 		})
 		l.end()

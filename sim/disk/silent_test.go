@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim/fault"
 )
 
@@ -40,8 +41,8 @@ func TestPageCacheHidesALostWrite(t *testing.T) {
 		l.do(func(t *task.Task, d env.Disk) {
 			f := createDurable(t, d, "a", "old")
 			l.failNextWrite(fault.DiskLostWrite, 1)
-			must(f.WriteAt([]byte("new"), 0))
-			must(f.Sync(t))
+			suite.MustSucceed(f.WriteAt([]byte("new"), 0))
+			suite.MustSucceed(f.Sync(t))
 		})
 		d := l.node.Disk()
 		bad := d.BadBlocks()[0]
@@ -69,7 +70,7 @@ func TestLostWriteThroughIsVisibleAtOnce(t *testing.T) {
 		f, p := createDurable(t, d, "j", block("o")), d.Buffer(4096)
 		copy(p, block("n"))
 		l.failNextWrite(fault.DiskLostWrite, 1)
-		must(f.WriteThrough(t, p, 0))
+		suite.MustSucceed(f.WriteThrough(t, p, 0))
 	})
 	last, _ := l.node.Disk().LastThrough("j")
 	if got := l.firstLetters("j"); got != "o" || !l.node.Disk().BadBlocks()[0].InLastThrough(last) {
@@ -89,7 +90,7 @@ func TestOutcomesOfSilentFaults(t *testing.T) {
 			l := always(t, seed)
 			l.do(func(t *task.Task, d env.Disk) {
 				createDurable(t, d, "1.log", block("d")).Close()
-				must(d.Remove("1.log"))
+				suite.MustSucceed(d.Remove("1.log"))
 				createDurable(t, d, "2.log", block("o"))
 				l.failNextWrite(kind, seed)
 				createDurable(t, d, "3.log", block("n"))

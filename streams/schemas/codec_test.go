@@ -13,16 +13,10 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 // expect checks that err contains want, or is nil if want is empty.
 func expect(t *testing.T, err error, want string) {
@@ -36,16 +30,16 @@ func second[T any](_ T, err error) error { return err }
 
 func checkEncoding[T any](t *testing.T, codec streams.Codec[T], value T, want string) {
 	t.Helper()
-	data := must(codec.Append([]byte(">"), value))
+	data := suite.Must(codec.Append([]byte(">"), value))
 	if want != "" && string(data) != ">"+want {
 		t.Errorf("Append(%v) = %q, want %q", value, data, ">"+want)
 	}
 	for range 20 {
-		if again := must(codec.Append([]byte(">"), value)); string(again) != string(data) {
+		if again := suite.Must(codec.Append([]byte(">"), value)); string(again) != string(data) {
 			t.Fatalf("%v was encoded as %q and as %q", value, data, again)
 		}
 	}
-	got := must(codec.Decode(data[1:]))
+	got := suite.Must(codec.Decode(data[1:]))
 	clear(data) // detects a value that points into data
 	if m, ok := any(got).(proto.Message); ok && !proto.Equal(m, any(value).(proto.Message)) ||
 		!ok && !reflect.DeepEqual(got, value) {
@@ -65,7 +59,7 @@ func TestEncodings(t *testing.T) {
 		"\x00\x00\x00\x00\x04\x02\x0e\x0a\x01x")
 	checkEncoding(t, schemas.Protobuf[*apipb.Api](r, "e"), &apipb.Api{Name: "x"}, "")
 	checkEncoding(t, schemas.Protobuf[*structpb.Struct](r, "f"),
-		must(structpb.NewStruct(map[string]any{"a": 1, "b": "x", "c": nil})), "")
+		suite.Must(structpb.NewStruct(map[string]any{"a": 1, "b": "x", "c": nil})), "")
 	checkEncoding(t, schemas.Avro[*Order](r, "a", orderSchema), &Order{"x", 2}, "")
 
 	type rich struct {
@@ -90,13 +84,13 @@ func TestWriterSchemas(t *testing.T) {
 	r, subjects := schemas.InMemory(), 0
 	subject := func() string { subjects++; return fmt.Sprint("s", subjects) }
 	avro := func(text string, value any) []byte {
-		return must(schemas.Avro[any](r, subject(), text).Append(nil, value))
+		return suite.Must(schemas.Avro[any](r, subject(), text).Append(nil, value))
 	}
 	const item = `{"name":"item","type":"string"}`
 	orders := schemas.Avro[Order](r, "orders", orderSchema)
 	newer := avro(record(`{"name":"quantity","type":"int"}`, `{"name":"z","type":"int"}`, item),
 		map[string]any{"quantity": 3, "z": 9, "item": "x"})
-	if got := must(orders.Decode(newer)); got != (Order{"x", 3}) {
+	if got := suite.Must(orders.Decode(newer)); got != (Order{"x", 3}) {
 		t.Errorf("got %v", got)
 	}
 	expect(t, second(orders.Decode(append(newer, 0))), "the value ends at byte")
@@ -113,25 +107,26 @@ func TestWriterSchemas(t *testing.T) {
 	lines := schemas.JSON[[]line](r, "lines",
 		`{"items":{"properties":{"N":{"maximum":9,"default":7}},"required":["N"]}}`)
 	lax := schemas.JSON[[]map[string]int](r, subject(), `{}`)
-	got := must(lines.Decode(must(lax.Append(nil, []map[string]int{{}, {"N": 0}}))))
+	got := suite.Must(lines.Decode(suite.Must(lax.Append(nil, []map[string]int{{}, {"N": 0}}))))
 	if fmt.Sprint(got) != "[{7} {0}]" {
 		t.Errorf("got %v", got)
 	}
-	expect(t, second(lines.Decode(must(lax.Append(nil, []map[string]int{{"N": 10}})))), "$[0].N")
+	expect(t, second(lines.Decode(suite.Must(lax.Append(nil, []map[string]int{{"N": 10}})))), "$[0].N")
 	expect(t, second(lines.Append(nil, []line{{10}})), "$[0].N")
 	expect(t, second(lines.Decode(newer)), "its type is AVRO, not JSON")
 
-	text := must(schemas.Protobuf[*wrapperspb.StringValue](r, "p").Append(nil, wrapperspb.String("")))
+	stringCodec := schemas.Protobuf[*wrapperspb.StringValue](r, "p")
+	text := suite.Must(stringCodec.Append(nil, wrapperspb.String("")))
 	expect(t, second(schemas.Protobuf[*wrapperspb.BytesValue](r, "p").Decode(text)), "StringValue")
 }
 
 func TestReferences(t *testing.T) {
 	r := schemas.InMemory().WithOutages(2)
-	must(schemas.Avro[Order](r, "order", orderSchema).Register(t.Context()))
+	suite.Must(schemas.Avro[Order](r, "order", orderSchema).Register(t.Context()))
 	baskets := schemas.Avro[[]Order](r, "basket", `{"type":"array","items":"Order"}`,
 		schemas.Reference("Order", "order", 1))
-	must(baskets.Register(t.Context()))
-	data := must(baskets.Append(nil, []Order{{"x", 1}}))
+	suite.Must(baskets.Register(t.Context()))
+	data := suite.Must(baskets.Append(nil, []Order{{"x", 1}}))
 	if string(data) != "\x00\x00\x00\x00\x02\x02\x02x\x02\x00" {
 		t.Errorf("got %q", data)
 	}

@@ -50,8 +50,8 @@ func TestOutagesUnderFaults(t *testing.T) {
 	r := schemas.InMemory()
 	keys, orders := stringKeys(r, 1, false), schemas.Avro[Order](r, "orders", orderSchema)
 	older := schemas.Avro[map[string]any](r, "orders", record(`{"name":"item","type":"string"}`))
-	must(older.Register(background))
-	must(orders.Register(background))
+	suite.Must(older.Register(background))
+	suite.Must(orders.Register(background))
 	simulation := streamstest.Simulation{
 		Topology: func() *streams.Topology { return shop(r.WithOutages(2)) },
 		OnError:  impatient, Seeds: suite.Size(2, 8),
@@ -102,12 +102,12 @@ func TestDeadLetterOfAnUpdateWaitsForItsValue(t *testing.T) {
 }
 
 func TestWrongRegistryStops(t *testing.T) {
-	data := must(schemas.Avro[Order](schemas.InMemory(), "s", "").Append(nil, Order{"tea", 1}))
+	data := suite.Must(schemas.Avro[Order](schemas.InMemory(), "s", "").Append(nil, Order{"tea", 1}))
 	for want, register := range map[string]func(*schemas.Registry){
 		"not found":    func(*schemas.Registry) {},
 		"does not fit": func(r *schemas.Registry) { stringKeys(r, 1, false) },
 		"indexes": func(r *schemas.Registry) {
-			must(schemas.Protobuf[*emptypb.Empty](r, "s").Register(background))
+			suite.Must(schemas.Protobuf[*emptypb.Empty](r, "s").Register(background))
 		},
 	} {
 		r, topology := schemas.InMemory(), streams.NewTopology("app")
@@ -138,7 +138,7 @@ func TestOnlyTheRecordsFaultsAreSkipped(t *testing.T) {
 	streamstest.Input(d, "in", streams.String, streams.String).Pipe("a", "\x00\x00\x00\x00\x09")
 	in := streamstest.Input(d, "in", streams.String, orders)
 	in.Pipe("a", Order{})
-	must(schemas.Avro[string](r, "taken", `"string"`).Register(background))
+	suite.Must(schemas.Avro[string](r, "taken", `"string"`).Register(background))
 	for _, c := range []struct {
 		codec     streams.Codec[Order]
 		key, want string

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
 	"odradek/streams/streamstest"
@@ -34,8 +35,8 @@ func TestIDsInHeaders(t *testing.T) {
 		return t
 	}
 	// The payload of this order begins with a zero byte, like a prefix.
-	record := withIDInHeader("a", must(orders.Append(nil, Order{"", 1 << 40})))
-	row := withIDInHeader("a", must(orders.Append(nil, Order{"tea", 2})))
+	record := withIDInHeader("a", suite.Must(orders.Append(nil, Order{"", 1 << 40})))
+	row := withIDInHeader("a", suite.Must(orders.Append(nil, Order{"tea", 2})))
 	streamstest.Simulate(t, streamstest.Simulation{
 		Topology: topology, Seeds: 1,
 		Input: func(run *streamstest.Run) {
@@ -60,7 +61,7 @@ func TestIDsInHeaders(t *testing.T) {
 
 func TestKeyIDInHeader(t *testing.T) {
 	r := schemas.InMemory()
-	key := must(stringKeys(r, 1, false).Append(nil, "a"))
+	key := suite.Must(stringKeys(r, 1, false).Append(nil, "a"))
 	record := rawRecord{Key: key[5:], Value: []byte{},
 		Headers: []streams.Header{{Key: "__key_schema_id", Value: key[:5]}}}
 	d := streamstest.NewDriver(t, counting(stringKeys(r, 1, false)), skipping)

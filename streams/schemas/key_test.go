@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
 	"odradek/streams/streamstest"
@@ -15,11 +16,11 @@ import (
 // stringKeys registers a version of a key's schema. All versions have the same payloads.
 func stringKeys(r *schemas.Registry, version int, mixed bool) streams.Codec[string] {
 	codec := schemas.Avro[string](r, "key", fmt.Sprintf(`{"type":"string","v":%d}`, version))
-	id := must(codec.Register(background))
+	id := suite.Must(codec.Register(background))
 	if mixed {
-		return must(schemas.MixedKeys(background, codec, id))
+		return suite.Must(schemas.MixedKeys(background, codec, id))
 	}
-	return must(schemas.Key(background, codec, id))
+	return suite.Must(schemas.Key(background, codec, id))
 }
 
 func counting(keys streams.Codec[string]) *streams.Topology {
@@ -39,7 +40,8 @@ func TestKeyChecksTheID(t *testing.T) {
 	expect(t, second(schemas.Key(background, schemas.JSON[string](r, "k", `{}`), 1)), "is AVRO")
 	expect(t, second(schemas.Key(background, schemas.JSON[string](r, "k", `{}`), 7)), "schema 7")
 	codec := schemas.Protobuf[*wrapperspb.StringValue](r, "k")
-	checkEncoding(t, must(schemas.Key(background, codec, must(codec.Register(background)))),
+	registered := suite.Must(codec.Register(background))
+	checkEncoding(t, suite.Must(schemas.Key(background, codec, registered)),
 		wrapperspb.String("x"), "\x00\x00\x00\x00\x02\x02\x0e\x0a\x01x")
 }
 
@@ -84,7 +86,7 @@ func TestChangedKeyIDIsIncompatible(t *testing.T) {
 	expect(t, d.TryUpgrade(counting(stringKeys(r, 1, false))), "")
 
 	replaced := schemas.Avro[string](schemas.InMemory(), "key", `["null","string"]`)
-	sameID := must(schemas.Key(background, replaced, must(replaced.Register(background))))
+	sameID := suite.Must(schemas.Key(background, replaced, suite.Must(replaced.Register(background))))
 	for _, keys := range []streams.Codec[string]{stringKeys(r, 2, false), sameID} {
 		next := counting(keys)
 		next.Keep("counts", "it must not help")

@@ -14,7 +14,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
@@ -44,7 +43,7 @@ func TestConnect(t *testing.T) {
 	var down atomic.Int64
 	config := serve(t, &down)
 	register := func(ctx context.Context) error {
-		return second(schemas.Avro[Order](must(schemas.Connect(config)), "s", "").Register(ctx))
+		return second(schemas.Avro[Order](suite.Must(schemas.Connect(config)), "s", "").Register(ctx))
 	}
 	down.Store(1)
 	expect(t, register(t.Context()), "")
@@ -68,14 +67,14 @@ type deployment struct {
 func deploy(t *testing.T) deployment {
 	suite.LongOnly(t)
 	addrs := nodetest.Start(t, nodetest.Topic("in", 1), nodetest.Topic("rows", 1)).Addrs()
-	client := must(kgo.NewClient(kgo.SeedBrokers(addrs...)))
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(addrs...)))
 	t.Cleanup(client.Close)
 	return deployment{t, streams.Config{Bootstrap: addrs, StateDir: t.TempDir(), OnError: impatient,
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}, client}
 }
 
 func (d deployment) start(topology *streams.Topology) (app *streams.App, stop func()) {
-	app = must(streams.NewApp(topology, d.config))
+	app = suite.Must(streams.NewApp(topology, d.config))
 	ctx, cancel := context.WithCancel(background)
 	result := make(chan error)
 	go func() { result <- app.Run(ctx) }()
@@ -91,27 +90,25 @@ func (d deployment) produce(topic string, key, value []byte) {
 
 func (d deployment) await(condition func() (bool, any)) {
 	d.t.Helper()
-	if err := wait.For(d.t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(d.t, time.Minute, func() error {
 		if ok, state := condition(); !ok {
 			return fmt.Errorf("got %+v", state)
 		}
 		return nil
-	}); err != nil {
-		d.t.Fatal(err)
-	}
+	})
 }
 
 func TestRestartDuringAnOutage(t *testing.T) {
 	d := deploy(t)
 	var down atomic.Int64
-	r := must(schemas.Connect(serve(t, &down)))
+	r := suite.Must(schemas.Connect(serve(t, &down)))
 	start := func() (*streams.App, *streams.StoreView[string, Order], func()) {
 		topology := streams.NewTopology("app")
 		streams.FromTable(topology, "in", "t", streams.String, schemas.Avro[Order](r, "s", ""))
 		app, stop := d.start(topology)
-		return app, must(streams.QueryStore[string, Order](app, "t")), stop
+		return app, suite.Must(streams.QueryStore[string, Order](app, "t")), stop
 	}
-	value := must(schemas.Avro[Order](r, "s", "").Append(nil, Order{"tea", 1}))
+	value := suite.Must(schemas.Avro[Order](r, "s", "").Append(nil, Order{"tea", 1}))
 	d.produce("in", []byte("a"), value)
 	_, view, stop := start()
 	d.await(func() (bool, any) { _, found, err := view.Get("a"); return found, err })
@@ -141,9 +138,9 @@ func TestGlobalTableAfterAChangeOfID(t *testing.T) {
 		return topology
 	}
 	keys := stringKeys(r, 1, false)
-	d.produce("rows", must(keys.Append(nil, "a")), []byte("row"))
+	d.produce("rows", suite.Must(keys.Append(nil, "a")), []byte("row"))
 	app, stop := d.start(joining(keys))
-	view := must(streams.QueryStore[string, string](app, "rows"))
+	view := suite.Must(streams.QueryStore[string, string](app, "rows"))
 	d.await(func() (bool, any) { _, found, err := view.Get("a"); return found, err })
 	stop()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

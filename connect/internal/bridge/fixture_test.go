@@ -18,10 +18,12 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
-	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
+
+const testTimeout = 2 * time.Minute
 
 // fixture holds a broker, and acts as the task.Config.Owner of the tasks that a test runs against
 // it.
@@ -74,7 +76,7 @@ func (f *fixture) Add(records, rejected int64) {
 
 func newFixture(t *testing.T, options ...nodetest.Option) *fixture {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	f := &fixture{T: t, ctx: ctx, cluster: nodetest.Start(t, append(options,
 		nodetest.Topic("offsets", 2, "cleanup.policy=compact"),
@@ -85,7 +87,7 @@ func newFixture(t *testing.T, options ...nodetest.Option) *fixture {
 }
 
 func (f *fixture) newClient(options ...kgo.Opt) *kgo.Client {
-	client := must(kgo.NewClient(append(options, kgo.SeedBrokers(f.cluster.Addrs()...))...))
+	client := suite.Must(kgo.NewClient(append(options, kgo.SeedBrokers(f.cluster.Addrs()...))...))
 	f.Cleanup(client.Close)
 	return client
 }
@@ -99,7 +101,7 @@ func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop f
 		key, value, _ := strings.Cut(s, "=")
 		values[key] = value
 	}
-	config := task.Config{Spec: must(pipeline.Parse(plugin, values, nil)), Owner: f,
+	config := task.Config{Spec: suite.Must(pipeline.Parse(plugin, values, nil)), Owner: f,
 		OffsetTopic: "offsets", TransactionalID: "c-0", InstanceID: "c-0",
 		SessionTimeout: 2 * time.Second,
 		Task: connect.Task{Connector: "c", Count: 1,
@@ -164,9 +166,8 @@ func (f *fixture) expect(events <-chan string, want ...string) {
 
 func (f *fixture) await(what string, done func() bool) {
 	f.Helper()
-	if wait.Until(f.ctx, 5*time.Millisecond, done); f.ctx.Err() != nil {
-		f.Fatal("timed out waiting for " + what)
-	}
+	suite.Await(f, testTimeout, what, done)
+	suite.NoError(f, f.ctx.Err())
 }
 
 func (f *fixture) failedPart(name string) (part control.Part) {
@@ -177,11 +178,4 @@ func (f *fixture) failedPart(name string) (part control.Part) {
 		return failed
 	})
 	return part
-}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
 }

@@ -79,8 +79,8 @@ func newACLFixture(t *testing.T, options ...nodetest.Option) *fixture {
 func (f *fixture) allowOnly(topic string, operation kadm.ACLOperation) (lift func()) {
 	acl := kadm.NewACLs().Topics(topic).Allow("User:ANONYMOUS").AllowHosts("*").
 		Operations(operation).ResourcePatternType(kadm.ACLPatternLiteral)
-	f.equal(must(f.admin.CreateACLs(f.ctx, acl))[0].Err, "<nil>")
-	return func() { must(f.admin.DeleteACLs(f.ctx, acl)) }
+	f.equal(suite.Must(f.admin.CreateACLs(f.ctx, acl))[0].Err, "<nil>")
+	return func() { suite.Must(f.admin.DeleteACLs(f.ctx, acl)) }
 }
 
 func TestRetriesOfATopicNeitherRepeatNorStarveOthers(t *testing.T) {

@@ -19,7 +19,7 @@ func (f *fixture) halts(err error, text string) {
 }
 
 func (f *fixture) recreate(topic string) {
-	must(f.admin.DeleteTopic(f.ctx, topic))
+	suite.Must(f.admin.DeleteTopic(f.ctx, topic))
 	f.cluster.CreateTopic(topic, 1)
 }
 
@@ -70,7 +70,7 @@ func TestExpiredOffsetsReplayWithAWarning(t *testing.T) {
 		f.awaitOffset(1)
 		f.equal(stop(), "<nil>")
 		f.equal(f.warned("is read again"), warned)
-		must(f.admin.DeleteGroup(f.ctx, "connect-c"))
+		suite.Must(f.admin.DeleteGroup(f.ctx, "connect-c"))
 	}
 }
 
@@ -85,7 +85,7 @@ func TestLatestSkipsOnlyWhatPrecedesTheFirstStart(t *testing.T) {
 	}
 	f.produce("in", 0, "1")
 	run(1)
-	must(f.admin.CreatePartitions(f.ctx, 1, "in"))
+	suite.Must(f.admin.CreatePartitions(f.ctx, 1, "in"))
 	f.cluster.WaitForISR("in")
 	f.produce("in", 1, "2")
 	run(1, "2")
@@ -129,7 +129,7 @@ func TestTargetAheadOfTheGroupMustMatchTheLog(t *testing.T) {
 		_, stop := f.start(plugin, "topics=in")
 		f.expect(flushed, "3")
 		f.equal(stop(), "<nil>")
-		must(f.admin.DeleteRecords(f.ctx, at(2)))
+		suite.Must(f.admin.DeleteRecords(f.ctx, at(2)))
 	}
 }
 
@@ -140,7 +140,7 @@ func TestRestoredTargetHaltsOnlyIfItsRecordsAreGone(t *testing.T) {
 	_, stop := f.start(plugin, "topics=in", "errors.tolerance=all")
 	f.awaitOffset(2)
 	f.equal(stop(), "<nil>")
-	must(f.admin.DeleteRecords(f.ctx, at(2)))
+	suite.Must(f.admin.DeleteRecords(f.ctx, at(2)))
 	f.produce("in", 0, "2")
 	for range 2 {
 		wait, _ := f.start(plugin, "topics=in")
@@ -159,7 +159,7 @@ func TestDeletedTopicIsFlushedAndFailsUntilItExists(t *testing.T) {
 	f.produce("in", 0, "1")
 	f.start(plugin, "topics=in")
 	f.await("a write", func() bool { return f.TopicID("in") != [16]byte{} })
-	must(f.admin.DeleteTopic(f.ctx, "in"))
+	suite.Must(f.admin.DeleteTopic(f.ctx, "in"))
 	f.expect(flushed, "1")
 	f.contains(f.failedPart("topic in"), "does not exist")
 	f.cluster.CreateTopic("in", 1)

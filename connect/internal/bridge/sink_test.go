@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -59,7 +60,7 @@ func TestSinkFollowsItsTopics(t *testing.T) {
 	f.start(plugin, `topics.regex=in\d`)
 	f.expect(flushed, "1")
 
-	must(f.admin.CreatePartitions(f.ctx, 1, "in1"))
+	suite.Must(f.admin.CreatePartitions(f.ctx, 1, "in1"))
 	f.cluster.WaitForISR("in1")
 	f.produce("in1", 1, "2")
 	f.expect(flushed, "2")
@@ -67,10 +68,10 @@ func TestSinkFollowsItsTopics(t *testing.T) {
 	f.cluster.CreateTopic("in2", 1)
 	f.produce("in2", 0, "3")
 	f.expect(flushed, "3")
-	group := must(f.admin.DescribeGroups(f.ctx, "connect-c"))["connect-c"]
+	group := suite.Must(f.admin.DescribeGroups(f.ctx, "connect-c"))["connect-c"]
 	f.equal(group.AssignedPartitions().Sorted(), "[{in1 [0 1]} {in2 [0]}]")
 
-	must(f.admin.DeleteTopic(f.ctx, "in1"))
+	suite.Must(f.admin.DeleteTopic(f.ctx, "in1"))
 	f.cluster.CreateTopic("in1", 1)
 	f.produce("in1", 0, "4", "5")
 	f.expect(flushed, "4", "5")
@@ -116,7 +117,7 @@ func TestHungSinkFailsAndDeletedRecordsFollowTheResetPolicy(t *testing.T) {
 	wait, _ := f.start(plugin, "topics=in", "consumer.override.max.poll.interval.ms=200")
 	f.contains(wait(), "the sink took more than 200ms")
 
-	must(f.admin.DeleteRecords(f.ctx, kadm.Offsets{"in": {0: {Topic: "in", At: 2}}}))
+	suite.Must(f.admin.DeleteRecords(f.ctx, kadm.Offsets{"in": {0: {Topic: "in", At: 2}}}))
 	wait, _ = f.start(plugin, "topics=in", "consumer.override.auto.offset.reset=none")
 	f.contains(wait(), "in-0: offset out of range")
 	f.start(plugin, "topics=in")

@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -74,7 +75,7 @@ func TestSourceCreatesItsTopicSkipsBadRecordsAndResumes(t *testing.T) {
 	f.equal([]any{stop(), f.records.Load(), f.rejected.Load()}, "[<nil> 2 2]")
 	r := f.consume("out", 2)[1]
 	f.equal([]any{string(r.Key), string(r.Value), r.Timestamp.UnixMilli()}, `[k "b" 400000000000]`)
-	f.equal(len(must(f.admin.ListTopics(f.ctx, "out"))["out"].Partitions), "3")
+	f.equal(len(suite.Must(f.admin.ListTopics(f.ctx, "out"))["out"].Partitions), "3")
 
 	f.start(s.plugin())
 	f.expect(s.events, "closed", "resumed at map[n:4]")

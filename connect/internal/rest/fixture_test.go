@@ -16,6 +16,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/worker"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -27,11 +28,11 @@ type fixture struct {
 
 func startWorker(t *testing.T, plugins ...connect.Plugin) fixture {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	suite.NoError(t, err)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
+	suite.NoError(t, err)
 	access, err := connect.NewAccess([]string{dir}, nil)
-	must(t, err)
+	suite.NoError(t, err)
 	var level slog.LevelVar
 	level.Set(slog.LevelWarn)
 	config := worker.Config{Plugins: plugins, ID: "$WORKER", Access: access,
@@ -39,27 +40,20 @@ func startWorker(t *testing.T, plugins ...connect.Plugin) fixture {
 		Logger:        slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: &level}))}
 	done, api := make(chan error), worker.API{SetLogLevel: level.Set}
 	go func() { done <- worker.Serve(t.Context(), listener, config, api) }()
-	t.Cleanup(func() { must(t, <-done) })
+	t.Cleanup(func() { suite.NoError(t, <-done) })
 	return fixture{t, "http://" + listener.Addr().String(), dir}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // send sends "METHOD PATH BODY" and returns "STATUS BODY".
 func (f fixture) send(line string) string {
 	parts := strings.SplitN(strings.ReplaceAll(line, "$DIR", f.dir)+" ", " ", 3)
 	request, err := http.NewRequest(parts[0], f.url+parts[1], strings.NewReader(parts[2]))
-	must(f.T, err)
+	suite.NoError(f.T, err)
 	response, err := http.DefaultClient.Do(request)
-	must(f.T, err)
+	suite.NoError(f.T, err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	must(f.T, err)
+	suite.NoError(f.T, err)
 	text := fmt.Sprintf("%d %s", response.StatusCode, body)
 	return strings.TrimSpace(strings.ReplaceAll(text, f.dir, "$DIR"))
 }

@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/internal/client/connectapi"
+	"odradek/internal/testing/suite"
 )
 
 // carelessPlugin returns a plugin that quotes its secrets in errors. A task whose step setting is
@@ -82,11 +83,11 @@ func TestNamesStayText(t *testing.T) {
 	t.Parallel()
 	client := connectapi.Client{URL: startWorker(t, carelessPlugin(nil)).url}
 	for _, name := range []string{"a/config", "..", "50% ?#é"} {
-		must(t, client.Create(t.Context(), connectapi.CreateRequest{Name: name,
+		suite.NoError(t, client.Create(t.Context(), connectapi.CreateRequest{Name: name,
 			InitialState: connectapi.Stopped, Config: connectapi.Config{"connector.class": "careless"}}))
 		if status, err := client.Status(t.Context(), name); err != nil || status.Name != name {
 			t.Errorf("status of %q: %+v, %v", name, status, err)
 		}
-		must(t, client.Delete(t.Context(), name))
+		suite.NoError(t, client.Delete(t.Context(), name))
 	}
 }

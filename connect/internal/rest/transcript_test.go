@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"odradek/connect/file"
+	"odradek/internal/testing/suite"
 )
 
 // TestKafkaTranscript replays the requests in testdata/kafka.txt, which records the responses of
@@ -17,9 +18,9 @@ import (
 func TestKafkaTranscript(t *testing.T) {
 	t.Parallel()
 	f := startWorker(t, file.Sink(), file.Source())
-	must(t, os.WriteFile(filepath.Join(f.dir, "in.txt"), []byte("one\ntwo\n"), 0o600))
+	suite.NoError(t, os.WriteFile(filepath.Join(f.dir, "in.txt"), []byte("one\ntwo\n"), 0o600))
 	text, err := os.ReadFile("testdata/kafka.txt")
-	must(t, err)
+	suite.NoError(t, err)
 	for _, exchange := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
 		lines := strings.Split(exchange, "\n")
 		request, kafka, want := lines[0], lines[1], lines[len(lines)-1]
@@ -34,7 +35,7 @@ func TestKafkaTranscript(t *testing.T) {
 
 func responseMatches(t *testing.T, got, want string) bool {
 	parse := func(response string) (parsed any) {
-		must(t, json.Unmarshal([]byte("["+strings.Replace(response, " ", ",", 1)+"]"), &parsed))
+		suite.NoError(t, json.Unmarshal([]byte("["+strings.Replace(response, " ", ",", 1)+"]"), &parsed))
 		return parsed
 	}
 	return matches(parse(got), parse(want))

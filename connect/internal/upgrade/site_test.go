@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
@@ -52,29 +53,23 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(s.endpoint.Close)
 	var err error
 	s.log, err = os.Create(filepath.Join(s.dir, "app.log"))
-	s.must(err)
+	suite.NoError(s.t, err)
 	t.Cleanup(func() { s.log.Close() })
 	s.sql("CREATE DATABASE copy")
 	s.sql("CREATE TABLE numbers (n int PRIMARY KEY)")
 	return s
 }
 
-func (s *site) must(err error) {
-	if s.t.Helper(); err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 func (s *site) client(cluster *nodetest.Cluster) *kgo.Client {
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...))
-	s.must(err)
+	suite.NoError(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
 
 func (s *site) sql(statement string) {
 	_, err := s.postgres.Query(s.t.Context(), "postgres", statement)
-	s.must(err)
+	suite.NoError(s.t, err)
 }
 
 func (s *site) serve(_ http.ResponseWriter, r *http.Request) {
@@ -120,21 +115,21 @@ func (s *site) write() {
 		s.written = append(s.written, n)
 		records = append(records, &kgo.Record{Topic: "events", Value: []byte(n)})
 		_, err := fmt.Fprintln(s.log, n)
-		s.must(err)
+		suite.NoError(s.t, err)
 	}
 	last := len(s.written)
 	s.sql(fmt.Sprintf("INSERT INTO numbers SELECT generate_series(%d, %d)", last-count+1, last))
-	s.must(s.producer.ProduceSync(s.t.Context(), records...).FirstErr())
+	suite.NoError(s.t, s.producer.ProduceSync(s.t.Context(), records...).FirstErr())
 	var offsets kadm.Offsets
 	offsets.AddOffset("events", 0, int64(last), -1)
-	s.must(kadm.NewClient(s.producer).CommitAllOffsets(s.t.Context(), "readers", offsets))
+	suite.NoError(s.t, kadm.NewClient(s.producer).CommitAllOffsets(s.t.Context(), "readers", offsets))
 }
 
 // verify waits until every target has each number once, and the group has been translated.
 func (s *site) verify() {
 	s.t.Helper()
 	ctx := s.t.Context()
-	s.must(wait.For(ctx, pollInterval, timeout, func() error {
+	suite.NoError(s.t, wait.For(ctx, pollInterval, timeout, func() error {
 		rows, tableErr := s.postgres.Query(ctx, "copy", "SELECT n FROM numbers ORDER BY n")
 		var table []byte
 		for _, row := range rows {

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/client/connectapi"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 )
 
 const (
@@ -35,9 +36,9 @@ func upgradeRuns(t *testing.T, end func(*site, *process.Process)) {
 	args := []string{"run"}
 	for name, config := range s.connectors() {
 		text, err := json.Marshal(map[string]any{"name": name, "config": config})
-		s.must(err)
+		suite.NoError(s.t, err)
 		path := filepath.Join(s.dir, name+".json")
-		s.must(os.WriteFile(path, text, 0o600))
+		suite.NoError(s.t, os.WriteFile(path, text, 0o600))
 		args = append(args, path)
 	}
 	for _, binary := range []string{released, current, current} {
@@ -57,7 +58,7 @@ func TestWorkersUpgradedOneByOne(t *testing.T) {
 	a, api := s.startWorker(released, "a")
 	b, _ := s.startWorker(released, "b")
 	for name, config := range s.connectors() {
-		s.must(api.Put(t.Context(), name, config))
+		suite.NoError(s.t, api.Put(t.Context(), name, config))
 	}
 	s.verify()
 
@@ -85,7 +86,7 @@ func (s *site) start(binary string, args ...string) *process.Process {
 	command.Args = append(command.Args, "--bootstrap", s.local.Addr(1))
 	log := filepath.Join(s.t.TempDir(), "log")
 	p, err := process.Start(command, process.Options{LogPath: log})
-	s.must(err)
+	suite.NoError(s.t, err)
 	s.t.Cleanup(func() {
 		if p.Kill(); s.t.Failed() {
 			text, err := os.ReadFile(log)
@@ -95,15 +96,15 @@ func (s *site) start(binary string, args ...string) *process.Process {
 	return p
 }
 
-func (s *site) stop(p *process.Process) { s.must(p.Stop(syscall.SIGTERM, timeout)) }
+func (s *site) stop(p *process.Process) { suite.NoError(s.t, p.Stop(syscall.SIGTERM, timeout)) }
 
 func (s *site) startWorker(binary, id string) (*process.Process, *connectapi.Client) {
 	address, err := loopback.FreeAddress()
-	s.must(err)
+	suite.NoError(s.t, err)
 	p := s.start(binary, "worker", "--id", id, "--listen", address,
 		"--allow-dir", s.dir, "--allow-host", "127.0.0.1")
 	api := &connectapi.Client{URL: "http://" + address}
-	s.must(p.Await(s.t.Context(), pollInterval, timeout, func(ctx context.Context) error {
+	suite.NoError(s.t, p.Await(s.t.Context(), pollInterval, timeout, func(ctx context.Context) error {
 		_, err := api.Connectors(ctx)
 		return err
 	}))

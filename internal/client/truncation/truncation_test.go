@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/truncation"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -33,43 +34,37 @@ func TestAbortedTransactionInALaterEpochIsNoTruncation(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("t", 1))
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	connect := func(options ...kgo.Opt) *kgo.Client {
 		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(cluster.Addrs()...),
 			kgo.DefaultProduceTopic("t"), kgo.MetadataMinAge(50*time.Millisecond))...)
-		must(err)
+		suite.NoError(t, err)
 		t.Cleanup(client.Close)
 		return client
 	}
 
-	must(connect().ProduceSync(ctx, kgo.StringRecord("first")).FirstErr())
+	suite.NoError(t, connect().ProduceSync(ctx, kgo.StringRecord("first")).FirstErr())
 	leader := cluster.Leader("t", 0)
 	cluster.Stop(leader)
 	cluster.Restart(leader)
 	cluster.WaitForISR("t")
 	producer := connect(kgo.TransactionalID("x"))
-	must(producer.BeginTransaction())
-	must(producer.ProduceSync(ctx, kgo.StringRecord("aborted")).FirstErr())
-	must(producer.EndTransaction(ctx, kgo.TryAbort))
+	suite.NoError(t, producer.BeginTransaction())
+	suite.NoError(t, producer.ProduceSync(ctx, kgo.StringRecord("aborted")).FirstErr())
+	suite.NoError(t, producer.EndTransaction(ctx, kgo.TryAbort))
 	for stable := int64(0); stable < 3; {
 		listed, err := kadm.NewClient(producer).ListCommittedOffsets(ctx, "t")
-		must(err)
+		suite.NoError(t, err)
 		stable = listed["t"][0].Offset
 	}
 	consumer := connect(kgo.ConsumeTopics("t"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	must(consumer.PollFetches(ctx).Err())
+	suite.NoError(t, consumer.PollFetches(ctx).Err())
 
 	cluster.Stop(cluster.Leader("t", 0))
-	must(connect().ProduceSync(ctx, kgo.StringRecord("second")).FirstErr())
+	suite.NoError(t, connect().ProduceSync(ctx, kgo.StringRecord("second")).FirstErr())
 	var records []*kgo.Record
 	for len(records) == 0 && ctx.Err() == nil {
 		fetches := consumer.PollFetches(ctx)
-		must(fetches.Err())
+		suite.NoError(t, fetches.Err())
 		records = fetches.Records()
 	}
 	if len(records) != 1 || string(records[0].Value) != "second" {

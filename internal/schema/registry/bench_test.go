@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/internal/schema/registry/state"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -38,7 +39,7 @@ func BenchmarkLoad(b *testing.B) {
 	for b.Loop() {
 		before := liveBytes(b)
 		r := s.open()
-		if loaded := must(r.Current(b.Context())).Len(); loaded != versions {
+		if loaded := suite.Must(r.Current(b.Context())).Len(); loaded != versions {
 			b.Fatalf("loaded %d versions", loaded)
 		}
 		b.ReportMetric(float64(liveBytes(b)-before)/1e6, "live-MB")
@@ -63,7 +64,7 @@ func BenchmarkRegister(b *testing.B) {
 			var instances []*Registry
 			for range c.instances {
 				instances = append(instances, s.open())
-				must(instances[len(instances)-1].Current(b.Context()))
+				suite.Must(instances[len(instances)-1].Current(b.Context()))
 			}
 			var next atomic.Int64
 			var clients sync.WaitGroup
@@ -73,7 +74,7 @@ func BenchmarkRegister(b *testing.B) {
 				clients.Go(func() {
 					for n := int(next.Add(1)); n <= b.N; n = int(next.Add(1)) {
 						start := time.Now()
-						must(instances[i%c.instances].Register(b.Context(), fmt.Sprint(n), numbered(n), false))
+						suite.Must(instances[i%c.instances].Register(b.Context(), fmt.Sprint(n), numbered(n), false))
 						slowest[i] = max(slowest[i], time.Since(start))
 					}
 				})
@@ -91,12 +92,12 @@ func BenchmarkLookup(b *testing.B) {
 	id := s.register(r, "a", 1)
 	b.Run("id", func(b *testing.B) {
 		for b.Loop() {
-			must(r.ByID(b.Context(), "a", id))
+			suite.Must(r.ByID(b.Context(), "a", id))
 		}
 	})
 	b.Run("schema", func(b *testing.B) {
 		for b.Loop() {
-			must(r.Lookup(b.Context(), "a", numbered(1), false))
+			suite.Must(r.Lookup(b.Context(), "a", numbered(1), false))
 		}
 	})
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
 	"odradek/internal/schema"
@@ -38,7 +37,7 @@ func newSite(t testing.TB, options ...nodetest.Option) *site {
 	if _, ok := t.(*testing.T); ok {
 		s.timeout = 3 * time.Second
 	}
-	s.admin = must(s.connect(t.Context())).(*franz.Gateway)
+	s.admin = suite.Must(s.connect(t.Context())).(*franz.Gateway)
 	t.Cleanup(s.admin.Close)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -53,22 +52,15 @@ func (s *site) connect(ctx context.Context) (gateway.Gateway, error) {
 }
 
 func (s *site) open() *Registry {
-	r := must(Open(Config{Connect: s.connect, timeout: s.timeout,
+	r := suite.Must(Open(Config{Connect: s.connect, timeout: s.timeout,
 		Logger: slog.New(slog.NewTextHandler(&s.log, nil))}))
 	s.Cleanup(r.Close)
 	return r
 }
 
-func (s *site) await(check func() error) {
-	s.Helper()
-	if err := wait.For(s.Context(), 10*time.Millisecond, time.Minute, check); err != nil {
-		s.Fatal(err)
-	}
-}
-
 func (s *site) awaitLog(text string) {
 	s.Helper()
-	s.await(func() error {
+	suite.Eventually(s, time.Minute, func() error {
 		if !strings.Contains(s.log.String(), text) {
 			return fmt.Errorf("the log lacks %q", text)
 		}
@@ -79,9 +71,9 @@ func (s *site) awaitLog(text string) {
 // register retries while the registry is unavailable, as a client does.
 func (s *site) register(r *Registry, subject string, n int) (id int) {
 	s.Helper()
-	s.await(func() (err error) {
+	suite.Eventually(s, time.Minute, func() (err error) {
 		if id, err = r.Register(s.Context(), subject, numbered(n), false); !schema.Outage(err) {
-			check(err)
+			suite.MustSucceed(err)
 		}
 		return err
 	})
@@ -89,23 +81,23 @@ func (s *site) register(r *Registry, subject string, n int) (id int) {
 }
 
 func (s *site) deleteTopics(names ...string) {
-	for _, t := range must(s.admin.DescribeTopics(names)) {
-		check(s.admin.DeleteTopics([][16]byte{t.ID}))
+	for _, t := range suite.Must(s.admin.DescribeTopics(names)) {
+		suite.MustSucceed(s.admin.DeleteTopics([][16]byte{t.ID}))
 	}
 }
 
 func (s *site) produce(records ...state.Record) {
-	p := must(s.admin.NewProducer(gateway.ProducerConfig{Timeout: time.Minute}))
+	p := suite.Must(s.admin.NewProducer(gateway.ProducerConfig{Timeout: time.Minute}))
 	defer p.Close()
 	for _, r := range records {
 		p.Send(gateway.TopicPartition{Topic: DefaultTopic},
 			gateway.Record{Key: r.Key, Value: r.Value, Timestamp: time.Now().UnixMilli()})
 	}
-	check(p.Commit(gateway.Generation{}, nil).Err)
+	suite.MustSucceed(p.Commit(gateway.Generation{}, nil).Err)
 }
 
 func (s *site) end() int64 {
-	return must(s.admin.ListOffsets(gateway.HighWatermark,
+	return suite.Must(s.admin.ListOffsets(gateway.HighWatermark,
 		[]gateway.TopicPartition{{Topic: DefaultTopic}}))[0]
 }
 
@@ -113,17 +105,6 @@ func (s *site) end() int64 {
 func numbered(n int) schema.Definition {
 	return schema.Definition{Text: fmt.Sprintf(
 		`{"type":"record","name":"R","fields":[{"name":"f%d","type":"int","default":0}]}`, n)}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
-}
-
-func check(err error) {
-	if err != nil {
-		panic(err)
-	}
 }
 
 func wantError(t testing.TB, err error, code int, text string) {
@@ -150,16 +131,16 @@ func TestInstancesShareTheTopic(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	if v := must(instances[0].ByVersion(ctx, "s0", schema.Latest)); v.Version != count/5 {
+	if v := suite.Must(instances[0].ByVersion(ctx, "s0", schema.Latest)); v.Version != count/5 {
 		t.Errorf("the latest version is %d, want %d", v.Version, count/5)
 	}
 	// Each deletion of the latest version must take effect exactly once, although they fence each
 	// other.
 	for n := range 9 {
-		clients.Go(func() { must(instances[n%3].DeleteVersion(ctx, "s0", schema.Latest, false)) })
+		clients.Go(func() { suite.Must(instances[n%3].DeleteVersion(ctx, "s0", schema.Latest, false)) })
 	}
 	clients.Wait()
-	if v := must(s.open().ByVersion(ctx, "s0", schema.Latest)); v.Version != count/5-9 {
+	if v := suite.Must(s.open().ByVersion(ctx, "s0", schema.Latest)); v.Version != count/5-9 {
 		t.Errorf("the latest version is %d after 9 deletions, want %d", v.Version, count/5-9)
 	}
 }
@@ -179,8 +160,8 @@ func TestOutage(t *testing.T) {
 		t.Errorf("an instance that has loaded nothing returns %v, and is ready: %v", err, late.Ready())
 	}
 	// The context has ended, so these cannot wait for anything.
-	must(r.ByID(ctx, "", id))
-	must(r.ByVersion(ctx, "a", 1))
+	suite.Must(r.ByID(ctx, "", id))
+	suite.Must(r.ByVersion(ctx, "a", 1))
 	s.Restart(1)
 	if a, b := s.register(late, "a", 2), s.register(r, "a", 3); a != id+1 || b != id+2 {
 		t.Errorf("the next IDs are %d and %d", a, b)
@@ -190,7 +171,7 @@ func TestOutage(t *testing.T) {
 func TestLostTopic(t *testing.T) {
 	t.Parallel()
 	truncate := func(s *site) {
-		check(s.admin.DeleteRecords([]gateway.Offset{
+		suite.MustSucceed(s.admin.DeleteRecords([]gateway.Offset{
 			{TopicPartition: gateway.TopicPartition{Topic: DefaultTopic}, Offset: s.end()}}))
 	}
 	for _, c := range []struct {
@@ -234,9 +215,9 @@ func TestLostTopic(t *testing.T) {
 			if a, b := s.register(r, "a", 2), s.register(s.open(), ":.other:b", 2); a != 2 || b != 2 {
 				t.Errorf("the new IDs are %d and %d, want 2 and 2", a, b)
 			}
-			check(r.SetMode(ctx, "a", state.Import, true))
-			must(r.Add(ctx, state.Registration{Subject: "a", Definition: numbered(1), ID: 1}))
-			if v := must(r.ByID(ctx, "", 1)); v.Text != numbered(1).Text {
+			suite.MustSucceed(r.SetMode(ctx, "a", state.Import, true))
+			suite.Must(r.Add(ctx, state.Registration{Subject: "a", Definition: numbered(1), ID: 1}))
+			if v := suite.Must(r.ByID(ctx, "", 1)); v.Text != numbered(1).Text {
 				t.Errorf("after the import, ID 1 is %s", v.Text)
 			}
 		})
@@ -270,16 +251,16 @@ func TestTakeover(t *testing.T) {
 		nodetest.Setting("group.initial.rebalance.delay.ms", "0"))
 	s.produce(state.Record{Key: []byte(`{"subject":"a","version":1,"magic":1,"keytype":"SCHEMA"}`),
 		Value: []byte(`{"subject":"a","version":1,"id":41,"schema":"{\"type\": \"int\"}"}`)})
-	old := must(s.admin.NewMember(gateway.MemberConfig{Group: "schema-registry", ProtocolType: "sr",
-		Protocol: "v0", SessionTimeout: time.Minute, RebalanceTimeout: time.Minute,
+	old := suite.Must(s.admin.NewMember(gateway.MemberConfig{Group: "schema-registry",
+		ProtocolType: "sr", Protocol: "v0", SessionTimeout: time.Minute, RebalanceTimeout: time.Minute,
 		HeartbeatInterval: time.Second,
 		Assign: func([]gateway.MemberMetadata) ([][]byte, error) {
 			return [][]byte{{}}, nil
 		}}))
-	s.await(func() error { _, err := old.Join(nil); return err })
+	suite.Eventually(s, time.Minute, func() error { _, err := old.Join(nil); return err })
 
 	r, ctx := s.open(), t.Context()
-	if id := must(r.Register(ctx, "a", schema.Definition{Text: `"int"`}, false)); id != 41 {
+	if id := suite.Must(r.Register(ctx, "a", schema.Definition{Text: `"int"`}, false)); id != 41 {
 		t.Errorf("the known schema has ID %d", id)
 	}
 	_, err := r.Register(ctx, "b", numbered(1), false)
@@ -290,7 +271,7 @@ func TestTakeover(t *testing.T) {
 	old.Leave()
 
 	// Without any request, the instance saves the highest ID and ends the topic with a record.
-	s.await(func() error {
+	suite.Eventually(s, time.Minute, func() error {
 		if end := s.end(); end < 5 || !endsInRecord(s, end) {
 			return errors.New("the topic does not end in a record")
 		}
@@ -304,34 +285,34 @@ func TestTakeover(t *testing.T) {
 }
 
 func endsInRecord(s *site, end int64) bool {
-	reader := must(s.admin.NewReader(gateway.ReaderConfig{}))
+	reader := suite.Must(s.admin.NewReader(gateway.ReaderConfig{}))
 	defer reader.Close()
 	reader.Assign(gateway.TopicPartition{Topic: DefaultTopic}, end-1)
 	for {
-		for _, b := range must(reader.Poll(time.Second)) {
+		for _, b := range suite.Must(reader.Poll(time.Second)) {
 			return len(b.Records) > 0 && b.Records[0].Offset == end-1
 		}
 	}
 }
 
 func setPolicy(s *site, policy string) {
-	client := must(kgo.NewClient(kgo.SeedBrokers(s.Addrs()...)))
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(s.Addrs()...)))
 	defer client.Close()
-	responses := must(kadm.NewClient(client).AlterTopicConfigs(s.Context(),
+	responses := suite.Must(kadm.NewClient(client).AlterTopicConfigs(s.Context(),
 		[]kadm.AlterConfig{{Name: "cleanup.policy", Value: &policy}}, DefaultTopic))
-	check(responses[0].Err)
+	suite.MustSucceed(responses[0].Err)
 }
 
 // backUp copies the broker's files. The topics keep their IDs when the copy is restored.
 func (s *site) backUp() (restore func()) {
 	backup := s.TempDir()
 	s.Stop(1)
-	check(os.CopyFS(backup, os.DirFS(s.Dir(1))))
+	suite.MustSucceed(os.CopyFS(backup, os.DirFS(s.Dir(1))))
 	s.Restart(1)
 	return func() {
 		s.Stop(1)
-		check(os.RemoveAll(s.Dir(1)))
-		check(os.CopyFS(s.Dir(1), os.DirFS(backup)))
+		suite.MustSucceed(os.RemoveAll(s.Dir(1)))
+		suite.MustSucceed(os.CopyFS(s.Dir(1), os.DirFS(backup)))
 		s.Restart(1)
 	}
 }
@@ -378,7 +359,7 @@ func TestRestoreDuringPause(t *testing.T) {
 	follower := instance.NewFollower(g, instance.Config{})
 	defer follower.Close()
 	subjects := func() (text string) {
-		s.await(func() error {
+		suite.Eventually(s, time.Minute, func() error {
 			snapshot, err := follower.CatchUp(instance.Offsets{})
 			if err == nil {
 				text = fmt.Sprint(snapshot.State.Subjects(state.Filter{}))
@@ -420,8 +401,11 @@ func TestLoadOfATopicThatEndsEarly(t *testing.T) {
 	follower := instance.NewFollower(&staleGateway{Gateway: s.admin},
 		instance.Config{Timeout: s.timeout})
 	defer follower.Close()
-	s.await(func() error { _, err := follower.CatchUp(instance.Offsets{}); return err })
-	must(follower.Snapshot().State.ByID("", 1))
+	suite.Eventually(s, time.Minute, func() error {
+		_, err := follower.CatchUp(instance.Offsets{})
+		return err
+	})
+	suite.Must(follower.Snapshot().State.ByID("", 1))
 }
 
 // TestRestoreWithARestartedInstance lets an instance without memory write to the restored topics.
@@ -439,21 +423,21 @@ func TestRestoreWithARestartedInstance(t *testing.T) {
 	survivor := instance.NewFollower(g, config)
 	defer survivor.Close()
 	catchUp := func() error { _, err := survivor.CatchUp(instance.Offsets{}); return err }
-	s.await(catchUp)
+	suite.Eventually(s, time.Minute, catchUp)
 	restore()
 	r = s.open()
 	s.register(r, "new", 9)
 	g.pause = time.Minute
-	s.await(catchUp)
+	suite.Eventually(s, time.Minute, catchUp)
 	s.awaitLog(`decoded wrongly" topic=_schemas id=1 old_subject=lost`)
 	s.register(r, "new", 8) // after the survivor's load
-	s.await(catchUp)
+	suite.Eventually(s, time.Minute, catchUp)
 	s.awaitLog(`decoded wrongly" topic=_schemas id=2 old_subject=lost`)
 
 	// The survivor does not wait for a quiet interval.
 	writer := instance.NewWriter(g, survivor, config)
 	defer writer.Close()
-	check(writer.Maintain(survivor.Snapshot()))
+	suite.MustSucceed(writer.Maintain(survivor.Snapshot()))
 	if id := s.register(r, "new", 10); id != 4 {
 		t.Errorf("the next ID is %d, want 4", id)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
 )
 
 func TestCacheKeepsWhatIsUsed(t *testing.T) {
@@ -25,15 +26,15 @@ func TestReusedVersion(t *testing.T) {
 	outer := schema.Definition{Text: `{"type":"array","items":"R"}`,
 		References: []schema.Reference{{Name: "R", Subject: "inner", Version: 1}}}
 	for n, want := range []string{`[{"f0":0}]`, `[{"f1":0}]`} {
-		must(r.Register(ctx, "inner", numbered(n), false))
-		must(r.Register(ctx, "outer", outer, false))
-		message := must(must(must(r.Current(ctx)).Parse("outer", outer)).Message(""))
-		if got := must(message.Decode(nil, []byte{2, 0, 0})); string(got) != want {
+		suite.Must(r.Register(ctx, "inner", numbered(n), false))
+		suite.Must(r.Register(ctx, "outer", outer, false))
+		message := suite.Must(suite.Must(suite.Must(r.Current(ctx)).Parse("outer", outer)).Message(""))
+		if got := suite.Must(message.Decode(nil, []byte{2, 0, 0})); string(got) != want {
 			t.Errorf("the record is %s, want %s", got, want)
 		}
 		for _, subject := range []string{"outer", "inner"} {
-			must(r.DeleteSubject(ctx, subject, false))
-			must(r.DeleteSubject(ctx, subject, true))
+			suite.Must(r.DeleteSubject(ctx, subject, false))
+			suite.Must(r.DeleteSubject(ctx, subject, true))
 		}
 	}
 }

@@ -23,14 +23,8 @@ import (
 	"github.com/youmark/pkcs8"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 func unsigned(id int, left time.Duration) string {
 	return "e30." + base64.RawURLEncoding.EncodeToString(
@@ -82,7 +76,7 @@ func TestResponses(t *testing.T) {
 			fmt.Fprint(w, c.body)
 		})
 		login.Extensions = map[string]string{"zone": "a"}
-		_, first, err := must(New(login)).Mechanism().Authenticate(t.Context(), "")
+		_, first, err := suite.Must(New(login)).Mechanism().Authenticate(t.Context(), "")
 		got := fmt.Sprint(string(first), err)
 		if !strings.Contains(got, c.want) || strings.Contains(got, "hunter2") {
 			t.Errorf("%d %.50s: got %q, want %q", c.status, c.body, got, c.want)
@@ -102,8 +96,9 @@ func TestCredentialsAreURLEncodedOnRequest(t *testing.T) {
 			{Name: "clientSecret", Value: "c+/"}}}
 		settings := map[string]string{"sasl.oauthbearer.token.endpoint.url": endpoint,
 			"sasl.oauthbearer.header.urlencode": encode}
-		login := must(config.ParseOAuthLogin(module, func(name string) string { return settings[name] }))
-		if _, _, err := must(New(login)).Mechanism().Authenticate(t.Context(), ""); err != nil {
+		lookUp := func(name string) string { return settings[name] }
+		login := suite.Must(config.ParseOAuthLogin(module, lookUp))
+		if _, _, err := suite.Must(New(login)).Mechanism().Authenticate(t.Context(), ""); err != nil {
 			t.Error(err)
 		}
 	}
@@ -131,8 +126,9 @@ func TestTheModuleMayNameATruststore(t *testing.T) {
 				config.Entry{Name: config.SSLTruststoreLocation, Value: write(t, string(trust))})
 		}
 		settings := map[string]string{"sasl.oauthbearer.token.endpoint.url": server.URL}
-		login := must(config.ParseOAuthLogin(module, func(name string) string { return settings[name] }))
-		if _, err := must(New(login)).Token(t.Context()); (err == nil) != trusted {
+		lookUp := func(name string) string { return settings[name] }
+		login := suite.Must(config.ParseOAuthLogin(module, lookUp))
+		if _, err := suite.Must(New(login)).Token(t.Context()); (err == nil) != trusted {
 			t.Errorf("trusted: %v, error: %v", trusted, err)
 		}
 	}
@@ -142,7 +138,7 @@ func TestTheModuleMayNameATruststore(t *testing.T) {
 func TestRenewal(t *testing.T) {
 	var requests atomic.Int32
 	hanging, release := make(chan struct{}), make(chan struct{})
-	s := must(New(serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	s := suite.Must(New(serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		n := requests.Add(1)
 		if n == 2 {
 			close(hanging)
@@ -158,13 +154,13 @@ func TestRenewal(t *testing.T) {
 	results := make(chan error, 3)
 	running.Go(func() { s.Renew(ctx, func(err error) { results <- err }) })
 	<-results
-	first := must(s.Token(ctx))
+	first := suite.Must(s.Token(ctx))
 	s.Rejected("")
 	<-hanging
-	during := must(s.Token(ctx))
+	during := suite.Must(s.Token(ctx))
 	close(release)
 	failure, success := <-results, <-results
-	if during != first || failure == nil || success != nil || must(s.Token(ctx)) == first ||
+	if during != first || failure == nil || success != nil || suite.Must(s.Token(ctx)) == first ||
 		requests.Load() != 3 {
 		t.Errorf("%d requests, with the results %v and %v", requests.Load(), failure, success)
 	}
@@ -172,7 +168,7 @@ func TestRenewal(t *testing.T) {
 
 func TestATokenFileIsReadAgain(t *testing.T) {
 	path := write(t, "")
-	s := must(New(loginAt("file:" + path)))
+	s := suite.Must(New(loginAt("file:" + path)))
 	if _, err := s.Token(t.Context()); err == nil {
 		t.Error("an empty file has a token")
 	}
@@ -188,13 +184,14 @@ func TestATokenFileIsReadAgain(t *testing.T) {
 }
 
 func TestAssertions(t *testing.T) {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	key := suite.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	sealed := pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY",
-		Bytes: must(pkcs8.MarshalPrivateKey(key, []byte("phrase"), nil))})
+		Bytes: suite.Must(pkcs8.MarshalPrivateKey(key, []byte("phrase"), nil))})
 	for field, grant := range map[string]bool{"client_assertion": false, "assertion": true} {
 		login := serve(t, func(w http.ResponseWriter, q *http.Request) {
 			var claims jwt.Claims
-			signed := must(jwt.ParseSigned(q.PostFormValue(field), []jose.SignatureAlgorithm{jose.ES256}))
+			algorithms := []jose.SignatureAlgorithm{jose.ES256}
+			signed := suite.Must(jwt.ParseSigned(q.PostFormValue(field), algorithms))
 			if signed.Claims(key.Public(), &claims) != nil || signed.Headers[0].KeyID != "k1" ||
 				claims.Validate(jwt.Expected{Issuer: "me", Subject: "file"}) != nil || claims.ID == "" ||
 				q.Header.Get("Authorization") != "" ||
@@ -206,7 +203,7 @@ func TestAssertions(t *testing.T) {
 		login.Assertion = &config.OAuthAssertion{Grant: grant, Algorithm: "ES256", Issuer: "me",
 			Subject: "setting", KeyFile: write(t, string(sealed)), Passphrase: "phrase", IncludeID: true,
 			TemplateFile: write(t, `{"header":{"kid":"k1"},"payload":{"sub":"file"}}`), Lifetime: time.Hour}
-		if _, err := must(New(login)).Token(t.Context()); err != nil {
+		if _, err := suite.Must(New(login)).Token(t.Context()); err != nil {
 			t.Error(err)
 		}
 		login.Assertion.Algorithm = "RS256"

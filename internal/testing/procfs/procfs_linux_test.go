@@ -10,26 +10,21 @@ import (
 	"syscall"
 	"testing"
 	"time"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"odradek/internal/testing/suite"
+)
 
 func TestCPUTime(t *testing.T) {
 	var used syscall.Rusage
 	for used.Utime.Nano() < int64(30*time.Millisecond) {
-		must(t, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+		suite.NoError(t, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
 	}
 	threads, err := ThreadCPUTime(os.Getpid(), "")
-	must(t, err)
+	suite.NoError(t, err)
 	none, err := ThreadCPUTime(os.Getpid(), "no such thread")
-	must(t, err)
+	suite.NoError(t, err)
 	total, err := CPUTime(os.Getpid())
-	must(t, err)
+	suite.NoError(t, err)
 	if total < 30*time.Millisecond || threads <= 0 || threads > total || none != 0 {
 		t.Fatalf("process %v, all threads %v, no threads %v", total, threads, none)
 	}
@@ -39,17 +34,17 @@ func TestMemory(t *testing.T) {
 	const size = 64 << 20
 	read := func() Memory {
 		m, err := ReadMemory(os.Getpid())
-		must(t, err)
+		suite.NoError(t, err)
 		return m
 	}
 	before := read()
 	mapping, err := syscall.Mmap(-1, 0, size, syscall.PROT_WRITE,
 		syscall.MAP_PRIVATE|syscall.MAP_ANON|syscall.MAP_POPULATE)
-	must(t, err)
+	suite.NoError(t, err)
 	during := read()
-	must(t, syscall.Munmap(mapping))
+	suite.NoError(t, syscall.Munmap(mapping))
 	after := read()
-	must(t, ResetPeak(os.Getpid()))
+	suite.NoError(t, ResetPeak(os.Getpid()))
 	if reset := read(); during.Anonymous < before.Anonymous+size/2 ||
 		during.Resident < during.Anonymous || after.Peak < after.Resident+size/2 ||
 		reset.Peak > after.Peak-size/2 {
@@ -59,9 +54,9 @@ func TestMemory(t *testing.T) {
 
 func TestOpenFiles(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
+	suite.NoError(t, err)
 	file, err := os.Open(dir)
-	must(t, err)
+	suite.NoError(t, err)
 	defer file.Close()
 	if files := OpenFiles(os.Getpid()); !slices.Contains(files, dir) {
 		t.Fatalf("%s is not among %q", dir, files)
@@ -70,7 +65,7 @@ func TestOpenFiles(t *testing.T) {
 
 func TestExitedProcess(t *testing.T) {
 	command := exec.Command("true")
-	must(t, command.Run())
+	suite.NoError(t, command.Run())
 	pid := command.Process.Pid
 	if _, err := ReadMemory(pid); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("ReadMemory: %v", err)

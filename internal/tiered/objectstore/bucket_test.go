@@ -19,6 +19,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/security/awsauth"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -112,13 +113,13 @@ func TestLostResponseIsAnUnknownOutcome(t *testing.T) {
 		}
 		backend.ServeHTTP(w, r)
 	})))
-	check(t, do(t, s, "list")) // the HTTP client retries some requests on a reused connection
+	suite.NoError(t, do(t, s, "list")) // the HTTP client retries some requests on a reused connection
 	run(t, s, func(main *task.Task, objects env.ObjectStore) {
 		_, err := objects.Put(main,
 			env.PutRequest{Key: "a/b", Data: []byte("x"), IfAbsent: true, Deadline: kafka.Never})
 		expect(t, err, env.ErrUnavailable, "")
 	})
-	check(t, do(t, s, "get"))
+	suite.NoError(t, do(t, s, "get"))
 }
 
 // A purge would never finish if it listed an object that it cannot delete.
@@ -168,7 +169,7 @@ func TestSettingsShapeRequests(t *testing.T) {
 	clearEnvironment(t)
 	t.Chdir(t.TempDir())
 	const keys = "[b]\naws_access_key_id=file\naws_secret_access_key=s"
-	check(t, os.WriteFile("keys", []byte(keys), 0o600))
+	suite.NoError(t, os.WriteFile("keys", []byte(keys), 0o600))
 	var headers atomic.Value
 	base := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		headers.Store(fmt.Sprint(r.URL.Path, r.Header))
@@ -188,7 +189,7 @@ func TestSettingsShapeRequests(t *testing.T) {
 		"Content-Md5:[jhP/yf2damdhIxp2S98Qaw==]": {},
 	} {
 		settings.Endpoint = base.S3.Endpoint
-		check(t, do(t, open(t, config.RemoteStorage{URL: base.URL, S3: settings}), "put"))
+		suite.NoError(t, do(t, open(t, config.RemoteStorage{URL: base.URL, S3: settings}), "put"))
 		if got := headers.Load().(string); !strings.Contains(got, want) {
 			t.Errorf("%s is missing from %s", want, got)
 		}
@@ -244,15 +245,15 @@ func TestPrivateAuthority(t *testing.T) {
 	defer server.Close()
 	file := t.TempDir() + "/ca.pem"
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	check(t, os.WriteFile(file, authority, 0o600))
+	suite.NoError(t, os.WriteFile(file, authority, 0o600))
 	settings := config.RemoteStorage{URL: "s3://bucket",
 		S3: config.RemoteS3{Endpoint: server.URL, CredentialsSource: "none"}}
 	expect(t, do(t, open(t, settings), "put"), env.ErrDenied, "private CA")
 	t.Setenv("AWS_CA_BUNDLE", file)
-	check(t, do(t, open(t, settings), "put"))
+	suite.NoError(t, do(t, open(t, settings), "put"))
 	t.Setenv("AWS_CA_BUNDLE", "missing")
 	settings.S3.CAFile = file
-	check(t, do(t, open(t, settings), "get"))
+	suite.NoError(t, do(t, open(t, settings), "get"))
 }
 
 // corruptingTransport flips a bit of each request's body.
@@ -283,7 +284,7 @@ func TestSeaweedFSErrors(t *testing.T) {
 	s := open(t, settings)
 	b := s.backend.(*bucket)
 	client, err := b.newClient(corruptingTransport{b.transport})
-	check(t, err)
+	suite.NoError(t, err)
 	b.client = client
 	expect(t, do(t, s, "put"), env.ErrUnavailable, "BadDigest")
 	expect(t, do(t, open(t, settings), "get"), env.ErrNotExist, "")
@@ -294,7 +295,7 @@ func TestSeaweedFSParallelSegments(t *testing.T) {
 	const count, size = 16, 9 << 20
 	s := open(t, settingsOf(testserver.S3(t)))
 	// For its first 15 seconds the server delays a single write, and fails concurrent ones.
-	check(t, do(t, s, "put"))
+	suite.NoError(t, do(t, s, "put"))
 	run(t, s, func(main *task.Task, objects env.ObjectStore) {
 		task.Each(main, "segment", count, count, func(own *task.Task, i int) {
 			key, data := fmt.Sprint(i), bytes.Repeat([]byte{byte(i)}, size)

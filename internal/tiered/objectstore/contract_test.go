@@ -18,6 +18,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/internal/tiered/objectstore/objecttest"
 )
@@ -49,7 +50,7 @@ func settingsOf(server *testserver.S3Server) config.RemoteStorage {
 
 func fakeS3(t *testing.T) http.Handler {
 	backend := s3mem.New()
-	check(t, backend.CreateBucket("bucket"))
+	suite.NoError(t, backend.CreateBucket("bucket"))
 	return gofakes3.New(backend).Server()
 }
 
@@ -64,7 +65,7 @@ func serve(t *testing.T, handler http.Handler) config.RemoteStorage {
 func open(t *testing.T, settings config.RemoteStorage) *Store {
 	t.Helper()
 	s, err := Open(settings)
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(s.Close)
 	return s
 }
@@ -74,17 +75,10 @@ func openPath(t *testing.T, path string) *Store {
 }
 
 func run(t *testing.T, s *Store, body objecttest.Body) {
-	check(t, Run(context.Background(), s, func(t *task.Task, objects *Client) error {
+	suite.NoError(t, Run(context.Background(), s, func(t *task.Task, objects *Client) error {
 		body(t, objects)
 		return nil
 	}))
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // expect checks that err wraps want, and no other error of the contract, and contains text.

@@ -15,12 +15,13 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // files returns the names below dir.
 func files(t *testing.T, dir string) string {
 	var names []string
-	check(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+	suite.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
 		names = append(names, name)
 		return err
 	}))
@@ -39,18 +40,18 @@ func TestOnlyAPutCreatesTheRoot(t *testing.T) {
 	s := openPath(t, dir+"/s")
 	expect(t, do(t, s, "get"), env.ErrNotExist, "get file://"+dir+"/s/a/b")
 	expect(t, do(t, s, "swap"), env.ErrConflict, "")
-	check(t, errors.Join(do(t, s, "list"), do(t, s, "delete")))
+	suite.NoError(t, do(t, s, "list"), do(t, s, "delete"))
 	expectFiles(t, dir, "[]")
-	check(t, do(t, s, "put"))
+	suite.NoError(t, do(t, s, "put"))
 	expect(t, do(t, s, "swap"), env.ErrConflict, "")
 	expectFiles(t, dir, "[s s/.lock s/.tmp s/a s/a/b]")
-	check(t, do(t, s, "delete"))
+	suite.NoError(t, do(t, s, "delete"))
 	expectFiles(t, dir, "[s s/.lock s/.tmp]")
 }
 
 func TestUnusableRootIsDenied(t *testing.T) {
 	dir := t.TempDir()
-	check(t, errors.Join(os.WriteFile(dir+"/file", nil, 0o600), os.Symlink("unmounted", dir+"/link")))
+	suite.NoError(t, os.WriteFile(dir+"/file", nil, 0o600), os.Symlink("unmounted", dir+"/link"))
 	for _, verb := range verbs {
 		expect(t, do(t, openPath(t, dir+"/link"), verb), env.ErrDenied, "unmounted does not exist")
 		expect(t, do(t, openPath(t, dir+"/unmounted/s"), verb), env.ErrDenied, "create or mount it")
@@ -61,7 +62,7 @@ func TestUnusableRootIsDenied(t *testing.T) {
 
 func TestKeysStayInsideTheRoot(t *testing.T) {
 	dir := t.TempDir()
-	check(t, errors.Join(os.Mkdir(dir+"/s", 0o700), os.Mkdir(dir+"/outside", 0o700),
+	suite.NoError(t, errors.Join(os.Mkdir(dir+"/s", 0o700), os.Mkdir(dir+"/outside", 0o700),
 		os.WriteFile(dir+"/outside/b", nil, 0o600), os.Symlink("../outside", dir+"/s/link")))
 	s := openPath(t, dir+"/s")
 	for _, verb := range verbs {
@@ -81,7 +82,7 @@ func TestKeysStayInsideTheRoot(t *testing.T) {
 
 func TestRemainsOfACrash(t *testing.T) {
 	dir, old := t.TempDir(), time.Now().Add(-2*temporaryAgeMax)
-	check(t, errors.Join(os.MkdirAll(dir+"/a/empty", 0o700), os.Mkdir(dir+"/.tmp", 0o700),
+	suite.NoError(t, errors.Join(os.MkdirAll(dir+"/a/empty", 0o700), os.Mkdir(dir+"/.tmp", 0o700),
 		os.WriteFile(dir+"/.tmp/new", nil, 0o600), os.WriteFile(dir+"/.tmp/old", nil, 0o600),
 		os.Chtimes(dir+"/.tmp/old", old, old)))
 	s := openPath(t, dir)
@@ -95,23 +96,23 @@ func TestRemainsOfACrash(t *testing.T) {
 		}
 	})
 	expect(t, doKey(t, s, "get", "a/empty"), env.ErrNotExist, "")
-	check(t, do(t, s, "put"))
+	suite.NoError(t, do(t, s, "put"))
 	expectFiles(t, dir, "[.lock .tmp .tmp/new a a/b a/empty]")
 }
 
 func TestHeldLockBlocksOnlyWrites(t *testing.T) {
 	dir := t.TempDir()
 	s := openPath(t, dir)
-	check(t, do(t, s, "put"))
+	suite.NoError(t, do(t, s, "put"))
 	lock, err := os.Open(filepath.Join(dir, lockName))
-	check(t, err)
+	suite.NoError(t, err)
 	defer lock.Close()
-	check(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
+	suite.NoError(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
 	run(t, s, func(main *task.Task, objects env.ObjectStore) {
 		_, err := objects.Put(main, env.PutRequest{Key: "c", Deadline: soon(main)})
 		expect(t, err, env.ErrUnavailable, "no response")
 	})
-	check(t, errors.Join(do(t, s, "get"), do(t, s, "list")))
+	suite.NoError(t, do(t, s, "get"), do(t, s, "list"))
 	for range directoryRequestsMax {
 		s.slots <- struct{}{} // the abandoned Put returns although the lock is still held
 	}
@@ -127,7 +128,7 @@ func TestFullDiskIsThrottled(t *testing.T) {
 func TestProcessesShareADirectory(t *testing.T) {
 	const variable, processes, increments = "OBJECTSTORE_TEST_DIRECTORY", 3, 20
 	if dir := os.Getenv(variable); dir != "" {
-		check(t, Run(t.Context(), openPath(t, dir), func(t *task.Task, c *Client) error {
+		suite.NoError(t, Run(t.Context(), openPath(t, dir), func(t *task.Task, c *Client) error {
 			return increment(t, c, increments)
 		}))
 		return
@@ -137,11 +138,11 @@ func TestProcessesShareADirectory(t *testing.T) {
 	for range processes {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		child.Env, child.Stdout = append(os.Environ(), variable+"="+dir), t.Output()
-		check(t, child.Start())
+		suite.NoError(t, child.Start())
 		children = append(children, child)
 	}
 	for _, child := range children {
-		check(t, child.Wait())
+		suite.NoError(t, child.Wait())
 	}
 	if data, _ := os.ReadFile(dir + "/counter"); string(data) != fmt.Sprint(processes*increments) {
 		t.Errorf("the counter is %s", data)

@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/simobjects"
 )
 
@@ -40,7 +41,7 @@ func TestSwapRecognizesItsOwnWrite(t *testing.T) {
 				if t.Sleep(time.Second); c.rival {
 					version, _ := w.direct().Read(t, "key", new(string))
 					_, err := w.direct().Swap(t, "key", version, "value")
-					w.must(err)
+					suite.NoError(w, err)
 				}
 			})
 		})
@@ -87,9 +88,9 @@ func TestProbeSurvivesFaultsAndRunsOnce(t *testing.T) {
 	w := newWorld(t)
 	w.run(func(t *task.Task) {
 		b := w.faulty(scripted(served, served, responseLost))
-		w.must(b.Probe(t, "1"))
+		suite.NoError(w, b.Probe(t, "1"))
 		before := w.store.Requests
-		if w.must(b.Probe(t, "1")); w.store.Requests != before {
+		if suite.NoError(w, b.Probe(t, "1")); w.store.Requests != before {
 			w.Fatalf("the second probe made requests")
 		}
 	})

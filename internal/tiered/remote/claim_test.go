@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/simobjects"
 )
 
@@ -37,14 +38,14 @@ func TestClaimGivesOpenTransactionsTheirOutcome(t *testing.T) {
 	w.run(func(t *task.Task) {
 		b, old := w.direct(), w.commit(t, openTransactions())
 		m, err := b.Claim(t, restored(1), 2, 6000)
-		w.must(err)
+		suite.NoError(w, err)
 		if m.ID() != restored(1) || m.Writer != (Writer{2, 1}) || m.End != 8 || m.RestoredEnd != 8 {
 			w.Fatalf("got %+v", m)
 		}
 		s, err := b.Download(t, m, m.Entries[1], nil)
-		w.must(err)
+		suite.NoError(w, err)
 		var got []string
-		w.must(s.Each(func(b batch.Batch) error {
+		suite.NoError(w, s.Each(func(b batch.Batch) error {
 			marker, kind, _ := batch.ReadEnd(b)
 			got = append(got, fmt.Sprint(b.BaseOffset(), b.LeaderEpoch(), b.ProducerID(),
 				b.ProducerEpoch(), marker.CoordinatorEpoch, kind == batch.Commit))
@@ -69,11 +70,11 @@ func TestClaimAddsMarkersOnce(t *testing.T) {
 				w.commit(t, openTransactions())
 				b := w.faulty(scripted(append(slices.Repeat([]simobjects.Fate{served}, at), fate)...))
 				first, err := b.Claim(t, restored(1), 2, 6000)
-				w.must(err)
+				suite.NoError(w, err)
 				again, err := b.Claim(t, restored(1), 2, 7000)
-				w.must(err)
+				suite.NoError(w, err)
 				other, err := b.Claim(t, restored(2), 3, 8000)
-				w.must(err)
+				suite.NoError(w, err)
 				if !again.SameCommit(first) || other.ID() != restored(2) || other.End != 8 {
 					w.Fatalf("got %+v, then %+v, then %+v", first, again, other)
 				}

@@ -17,6 +17,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/storage/textsum"
+	"odradek/internal/testing/suite"
 )
 
 // formatFile has a key and an object on each line. Buckets outlive releases: a change may add
@@ -40,16 +41,16 @@ func TestFormatIsWrittenUnchanged(t *testing.T) {
 		b := w.direct()
 		w.commit(t, openTransactions())
 		_, err := b.Claim(t, restored(1), 2, 6000)
-		w.must(err)
+		suite.NoError(w, err)
 		m, err := b.Manifest(t, testPartition)
-		w.must(err)
+		suite.NoError(w, err)
 		m = m.Next(Writer{2, 2})
-		w.must(change(t, b, m, new(model), 2))
-		w.must(b.Trim(t, m, 1))
+		suite.NoError(w, change(t, b, m, new(model), 2))
+		suite.NoError(w, b.Trim(t, m, 1))
 		m.Mirror = true
-		w.must(b.Commit(t, m))
-		w.must(b.SwapOwner(t, new(sampleOwner())))
-		w.must(b.SwapTopic(t, new(sampleTopic())))
+		suite.NoError(w, b.Commit(t, m))
+		suite.NoError(w, b.SwapOwner(t, new(sampleOwner())))
+		suite.NoError(w, b.SwapTopic(t, new(sampleTopic())))
 	})
 	var text strings.Builder
 	for _, key := range w.store.Keys("") {
@@ -66,12 +67,12 @@ func TestFormatIsWrittenUnchanged(t *testing.T) {
 func frozenWorld(t tester) *world {
 	w := newWorld(t)
 	text, err := os.ReadFile(formatFile)
-	w.must(err)
+	suite.NoError(w, err)
 	for line := range bytes.Lines(text) {
 		key, data, _ := bytes.Cut(line, []byte(" "))
 		if bytes.HasSuffix(key, []byte(".segment")) {
 			data, err = hex.AppendDecode(nil, bytes.TrimSpace(data))
-			w.must(err)
+			suite.NoError(w, err)
 		}
 		w.store.Tamper(string(key), data)
 	}
@@ -83,17 +84,17 @@ func TestFormatIsRead(t *testing.T) {
 	w.run(func(t *task.Task) {
 		b := w.direct()
 		owner, err := b.Owner(t)
-		w.must(err)
+		suite.NoError(w, err)
 		topic, err := b.Topic(t, TopicPrefix(testPartition.Topic))
-		w.must(err)
+		suite.NoError(w, err)
 		m, err := b.Manifest(t, testPartition)
-		w.must(err)
+		suite.NoError(w, err)
 		entries, err := b.Segments(t, m, 0, 10)
-		w.must(err)
+		suite.NoError(w, err)
 		var segments []Segment
 		for _, e := range entries {
 			s, err := b.Download(t, m, e, nil)
-			w.must(err)
+			suite.NoError(w, err)
 			segments = append(segments, s)
 		}
 		owner.Version, topic.Version = "", ""
@@ -199,7 +200,7 @@ func FuzzManifest(f *testing.F) {
 				_, _ = b.Download(t, m, e, nil)
 			}
 			if next := m.Next(m.Writer); b.Trim(t, next, kafka.Offset(offset)) == nil {
-				w.must(next.check())
+				suite.NoError(w, next.check())
 			}
 			_, _ = b.Claim(t, restored(2), 3, 0)
 		})

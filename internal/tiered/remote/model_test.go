@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/internal/tiered/simobjects"
 )
@@ -53,7 +54,7 @@ func (w *world) reachable(m *Manifest, entries []Entry) (keys []string, segments
 			continue
 		}
 		var inner []Entry
-		w.must(wrap("read", key, DecodeDocument(key, w.store.Peek(key), &inner)))
+		suite.NoError(w, wrap("read", key, DecodeDocument(key, w.store.Peek(key), &inner)))
 		moreKeys, more := w.reachable(m, inner)
 		keys, segments = append(keys, moreKeys...), append(segments, more...)
 	}
@@ -89,7 +90,7 @@ func (w *world) checkModel(t *task.Task, m *Manifest, want *model) {
 // checkNoOrphans deletes the orphans, and checks that exactly the committed objects remain.
 func (w *world) checkNoOrphans(t *task.Task, m *Manifest, writer Writer) {
 	m, _, err := w.direct().DeleteOrphans(t, m, writer, 1<<40)
-	w.must(err)
+	suite.NoError(w, err)
 	want, _ := w.reachable(m, m.Entries)
 	if m.IsStored() {
 		want = append(want, ManifestKey(testPartition))
@@ -108,10 +109,10 @@ func TestManifestMatchesAListOfSegments(t *testing.T) {
 		for i, op := range rapid.SliceOfN(rapid.IntRange(-6, 9), 1, 15).Draw(t, "changes") {
 			w.run(func(t *task.Task) {
 				m = m.Next(Writer{1, kafka.LeaderEpoch(i / 2)})
-				w.must(change(t, b, m, want, op))
-				w.must(b.Commit(t, m))
+				suite.NoError(w, change(t, b, m, want, op))
+				suite.NoError(w, b.Commit(t, m))
 				read, err := w.direct().Manifest(t, testPartition)
-				w.must(err)
+				suite.NoError(w, err)
 				w.checkModel(t, read, want)
 			})
 		}
@@ -125,8 +126,8 @@ func TestManifestStaysSmall(t *testing.T) {
 		b, m := w.direct(), NewManifest(testPartition)
 		b.PageEntries = 4
 		for range 300 {
-			w.must(change(t, b, m, new(model), 3))
-			w.must(b.Trim(t, m, m.End/3))
+			suite.NoError(w, change(t, b, m, new(model), 3))
+			suite.NoError(w, b.Trim(t, m, m.End/3))
 			// Each of the 5 levels has one partial run at each end.
 			if len(m.Entries) > 2*5*b.PageEntries {
 				w.Fatalf("%d segments take %d entries", m.Total().Segments, len(m.Entries))
@@ -176,7 +177,7 @@ func TestCompetingWritersLoseNoCommittedObject(t *testing.T) {
 		w.store.Observe(func(c simobjects.Change) {
 			if c.Key == key {
 				m := new(Manifest)
-				w.must(DecodeDocument(key, c.New, m))
+				suite.NoError(w, DecodeDocument(key, c.New, m))
 				if m.Writer.Compare(last.Writer) < 0 || m.Start < last.Start || m.End < last.End {
 					t.Fatalf("%+v replaces %+v", m, last)
 				}
@@ -201,7 +202,7 @@ func TestCompetingWritersLoseNoCommittedObject(t *testing.T) {
 			if errors.Is(err, env.ErrNotExist) {
 				m, err = NewManifest(testPartition), nil
 			}
-			w.must(err)
+			suite.NoError(w, err)
 			w.checkNoOrphans(t, m, Writer{Generation: 2})
 		})
 	})
@@ -212,8 +213,8 @@ func TestDeleteOrphansFencesEarlierWritersAndSparesLaterOnes(t *testing.T) {
 	w.run(func(t *task.Task) {
 		b, m := w.direct(), w.commit(t, Segment{Batches: plain(0, 1, 1)})
 		earlier, later := m.Next(Writer{1, 1}), m.Next(Writer{1, 3})
-		w.must(change(t, b, earlier, new(model), 1))
-		w.must(change(t, b, later, new(model), 1))
+		suite.NoError(w, change(t, b, earlier, new(model), 1))
+		suite.NoError(w, change(t, b, later, new(model), 1))
 		if _, deleted, err := b.DeleteOrphans(t, m, Writer{1, 2}, 0); deleted != 0 || err != nil {
 			w.Fatalf("deleted %d objects through offset 0: %v", deleted, err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 func TestRebuild(t *testing.T) {
@@ -48,16 +49,16 @@ func TestRebuild(t *testing.T) {
 				if s.closes {
 					segment.Producers = snapshot()
 				}
-				w.must(upload(t, b, m, segment))
+				suite.NoError(w, upload(t, b, m, segment))
 			}
-			w.must(b.Rebuild(t, testPartition, c.compacted, 6000))
+			suite.NoError(w, b.Rebuild(t, testPartition, c.compacted, 6000))
 			m, err := b.Claim(t, restored(1), 2, 6000)
-			w.must(err)
+			suite.NoError(w, err)
 			entries, err := b.Segments(t, m, 0, -1)
-			w.must(err)
+			suite.NoError(w, err)
 			for _, e := range entries {
 				_, err := b.Download(t, m, e, nil)
-				w.must(err)
+				suite.NoError(w, err)
 				got += fmt.Sprintf("%d-%d@%d ", e.Base, e.End, m.EpochAt(e.Base))
 			}
 		})
@@ -78,12 +79,12 @@ func TestRebuildShortensAnIntactManifest(t *testing.T) {
 		segments[4].Producers = nil
 		b, old := w.direct(), w.commit(t, segments...)
 		entries, err := b.Segments(t, old, 0, 6)
-		w.must(err)
+		suite.NoError(w, err)
 		// A lost segment in the middle must not cost the earlier ones.
-		w.must(b.DeleteAll(t, []string{old.Key(entries[1].Name), old.Key(entries[5].Name)}))
-		w.must(b.Rebuild(t, testPartition, false, 6000))
+		suite.NoError(w, b.DeleteAll(t, []string{old.Key(entries[1].Name), old.Key(entries[5].Name)}))
+		suite.NoError(w, b.Rebuild(t, testPartition, false, 6000))
 		m, err := b.Claim(t, restored(1), 2, 6000)
-		if w.must(err); m.Start != 0 || m.End != 4 || len(m.Epochs) != 1 {
+		if suite.NoError(w, err); m.Start != 0 || m.End != 4 || len(m.Epochs) != 1 {
 			w.Fatalf("got %+v", m)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/simobjects"
 )
 
@@ -38,12 +39,6 @@ func (w *world) Uint64() uint64                     { w.random++; return w.rando
 func (w *world) Fork(string) env.Random             { return w }
 func (w *world) Event(string, string, int64, int64) {}
 func (w *world) Sometimes(string, bool)             {}
-
-func (w *world) must(err error) {
-	if w.Helper(); err != nil {
-		w.Fatalf("%v", err)
-	}
-}
 
 // direct returns a client without latency, faults or cached pages.
 func (w *world) direct() *Bucket { return &Bucket{Store: w.store, Random: w, PageEntries: 2} }
@@ -137,11 +132,11 @@ func (w *world) commit(t *task.Task, segments ...Segment) *Manifest {
 	w.Helper()
 	b := w.direct()
 	m, err := b.ManifestOrNew(t, testPartition)
-	w.must(err)
+	suite.NoError(w, err)
 	m = m.Next(Writer{1, 1})
 	for _, s := range segments {
-		w.must(upload(t, b, m, s))
+		suite.NoError(w, upload(t, b, m, s))
 	}
-	w.must(b.Commit(t, m))
+	suite.NoError(w, b.Commit(t, m))
 	return m
 }

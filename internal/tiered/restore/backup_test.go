@@ -31,22 +31,22 @@ func withACLs() []nodetest.Option {
 func (s *site) setPassword(user, password string, mechanism kadm.ScramMechanism) {
 	results, err := s.admin.AlterUserSCRAMs(s.Context(), nil, []kadm.UpsertSCRAM{{User: user,
 		Mechanism: mechanism, Iterations: 4096, Password: password}})
-	s.must(errors.Join(err, results.Error()))
+	suite.NoError(s, err, results.Error())
 }
 
 func (s *site) setQuota(user string, rate float64) {
 	results, err := s.admin.AlterClientQuotas(s.Context(), []kadm.AlterClientQuotaEntry{{
 		Entity: kadm.ClientQuotaEntity{{Type: "user", Name: &user}},
 		Ops:    []kadm.AlterClientQuotaOp{{Key: "consumer_byte_rate", Value: rate}}}})
-	s.must(err)
-	s.must(results[0].Err)
+	suite.NoError(s, err)
+	suite.NoError(s, results[0].Err)
 }
 
 func (s *site) setDefault(name, value string) {
 	results, err := s.admin.AlterBrokerConfigs(s.Context(),
 		[]kadm.AlterConfig{{Name: name, Value: &value}})
-	s.must(err)
-	s.must(results[0].Err)
+	suite.NoError(s, err)
+	suite.NoError(s, results[0].Err)
 }
 
 // lostSecuredCluster returns the store of a cluster with every kind of metadata. Its secrets are
@@ -65,14 +65,14 @@ func lostSecuredCluster(t *testing.T) string {
 	_, err := old.admin.CreateACLs(t.Context(),
 		kadm.NewACLs().Allow("User:ann").Topics("events").Clusters().Operations(kadm.OpDescribe).
 			ResourcePatternType(kadm.ACLPatternLiteral))
-	old.must(err)
+	suite.NoError(old, err)
 	old.createTiered("events", 2)
 	old.produce(old.client, "events", 0, "a", "b")
 	old.commit("g", "events", 0, 1)
 	old.awaitUploads("events", offsetsTopic)
 	old.eventually(func() error { return old.read(remote.BackupKey(1), new(remote.Backup)) })
 	old.Kill()
-	old.must(old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+	suite.NoError(old, old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
 		backup, err := c.Bucket.Backup(t, 1)
 		if err != nil {
 			return err
@@ -93,20 +93,20 @@ func (s *site) describe() string {
 	s.Helper()
 	acls, err := s.admin.DescribeACLs(s.Context(), kadm.NewACLs().AnyResource().Allow().AllowHosts().
 		Operations().ResourcePatternType(kadm.ACLPatternAny))
-	s.must(err)
+	suite.NoError(s, err)
 	users, err := s.admin.DescribeUserSCRAMs(s.Context())
-	s.must(err)
+	suite.NoError(s, err)
 	text := fmt.Sprintf("acls=%d ann=%d bob=%d", len(acls[0].Described),
 		len(users["ann"].CredInfos), len(users["bob"].CredInfos))
 	for _, user := range []string{"ann", "bob"} {
 		quotas, err := s.admin.DescribeClientQuotas(s.Context(), true,
 			[]kadm.DescribeClientQuotaComponent{{Type: "user", MatchName: &user}})
-		for s.must(err); len(quotas) > 0; quotas = nil {
+		for suite.NoError(s, err); len(quotas) > 0; quotas = nil {
 			text += fmt.Sprintf(" quota=%.0f", quotas[0].Values[0].Value)
 		}
 	}
 	configs, err := s.admin.DescribeTopicConfigs(s.Context(), "plain")
-	s.must(err)
+	suite.NoError(s, err)
 	for _, name := range []string{"retention.ms", "segment.bytes", "max.message.bytes"} {
 		for _, c := range configs[0].Configs {
 			if c.Key == name {
@@ -142,7 +142,7 @@ func testExistingMetadata(t *testing.T, store string) {
 	// A later run adds the secrets, but not what has been deleted since.
 	_, err := s.admin.DeleteACLs(t.Context(), kadm.NewACLs().Clusters().Allow().AllowHosts().
 		Operations().ResourcePatternType(kadm.ACLPatternAny))
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(s.restore(restore.Options{Passphrase: passphrase}).Warnings, "user bob exists")
 	s.expectText(s.describe(), "acls=1 ann=2 bob=1")
 	if plan := s.restore(restore.Options{Passphrase: passphrase}); plan.HasWork() {
@@ -163,7 +163,7 @@ func testFailedUntieredTopic(t *testing.T, store string) {
 	s.expectText(s.describe(), "acls=2")
 	_, err = s.admin.DeleteACLs(t.Context(), kadm.NewACLs().AnyResource().Allow().AllowHosts().
 		Operations().ResourcePatternType(kadm.ACLPatternAny))
-	s.must(err)
+	suite.NoError(s, err)
 	s.intercept = nil
 	s.restore(restore.Options{BackupGeneration: 1})
 	s.expectText(s.describe(), "acls=0", "12345678")
@@ -189,7 +189,7 @@ func testInterruptions(t *testing.T, store string) {
 			}
 			_, err := s.try(ctx, options)
 			if finished, s.wrote = !errors.Is(err, context.Canceled), nil; finished {
-				s.must(err)
+				suite.NoError(s, err)
 			}
 			if plan := s.restore(options); plan.Generation != 2 {
 				t.Errorf("the second run has generation %d", plan.Generation)
@@ -205,17 +205,17 @@ func testInterruptions(t *testing.T, store string) {
 func testWithoutAuthorizer(t *testing.T, store string) {
 	s := start(t, store)
 	plan, err := s.plan(named("events"))
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Risks, "a restore by name restores none")
 	s.expectText(s.restore(restore.Options{}).Objections, "no authorizer")
 	plan, err = s.plan(restore.Options{})
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Objections, "no authorizer") // the ACLs are still to be restored
 	s.eventually(func() error { return s.read(remote.BackupKey(2), new(remote.Backup)) })
 	s.Kill()
 
 	plan, err = start(t, store, withACLs()...).plan(restore.Options{})
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Warnings, "--backup-generation 1")
 }
 
@@ -229,7 +229,7 @@ func testUnrelatedBackup(t *testing.T, store string) {
 
 	s := start(t, store, withACLs()...)
 	plan, err := s.plan(restore.Options{})
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Objections, "topic events is from generation 1")
 	if plan = s.restore(restore.Options{BackupGeneration: 1}); len(plan.Objections) > 0 {
 		t.Errorf("got %q", plan.Objections)
@@ -252,7 +252,7 @@ func testLockout(t *testing.T, store string) {
 	s.expectText(err, "TOPIC_AUTHORIZATION_FAILED", "grant yourself the missing permissions")
 	_, err = kadm.NewClient(s.client).CreateACLs(t.Context(), kadm.NewACLs().Allow("User:eve").
 		Topics("events").Operations(kadm.OpAll).ResourcePatternType(kadm.ACLPatternLiteral))
-	s.must(err)
+	suite.NoError(s, err)
 	s.eventually(func() error { // a broker may not have the ACL yet
 		_, err := s.try(t.Context(), options)
 		return err

@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 )
@@ -23,7 +24,7 @@ func (s *site) remove(pattern string) {
 		s.Fatalf("nothing matches %s", pattern)
 	}
 	for _, path := range paths {
-		s.must(os.RemoveAll(path))
+		suite.NoError(s, os.RemoveAll(path))
 	}
 }
 
@@ -67,7 +68,7 @@ func TestLostPartitionDirectory(t *testing.T) {
 	s.awaitUploads("events")
 	s.deleteTopic("events")
 	plan, err := s.plan(named("events"))
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Warnings, "no records of partition 0", "EMPTY")
 
 	s.remove(directory) // which the first restore is known to have created
@@ -88,7 +89,7 @@ func TestLostBackupOfTheLatestGeneration(t *testing.T) {
 	s := start(t, store)
 	objections := func(options restore.Options) []string {
 		plan, err := s.plan(options)
-		s.must(err)
+		suite.NoError(s, err)
 		return plan.Objections
 	}
 	intact := objections(restore.Options{})
@@ -123,7 +124,7 @@ func TestAdviceForADisabledTopic(t *testing.T) {
 	s.expectText(s.restore(restore.Options{}).Warnings, "delete the EMPTY untiered topic",
 		"restore events --id "+id.String())
 	_, err := s.admin.DeleteTopic(t.Context(), "events")
-	s.must(err)
+	suite.NoError(s, err)
 	s.restore(restore.Options{Topics: []string{"events"}, ID: id})
 	s.expect("events", 0, "0:a")
 }
@@ -197,7 +198,7 @@ func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
 	second := start(t, store)
 	second.remove(remote.BackupKey(1))
 	plan, err := second.plan(named("events"))
-	second.must(err)
+	suite.NoError(second, err)
 	second.expectText(plan.Risks, "may be unprotected", "backups/1")
 	second.claim()
 	second.createTiered("other", 1)
@@ -212,7 +213,7 @@ func TestLostBackupIsNotReplacedByALaterOne(t *testing.T) {
 	s := start(t, store)
 	for _, generation := range []int64{0, 2} {
 		plan, err = s.plan(restore.Options{BackupGeneration: generation})
-		s.must(err)
+		suite.NoError(s, err)
 		s.expectText(plan.Objections, "backups/1 is missing", "unprotected")
 	}
 }
@@ -228,7 +229,7 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	id := kafka.TopicPartition{Topic: old.topicID("events")}
 	old.Kill()
 	var entries []remote.Entry
-	old.must(old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+	suite.NoError(old, old.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
 		m, err := c.Bucket.Manifest(t, id)
 		if err != nil {
 			return err
@@ -245,7 +246,7 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	s := start(t, copyStore(t, old.store))
 	s.remove(directory + entries[1].Name.String())
 	plan, err := s.plan(named("events"))
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Risks, "LACKS at least the offsets 1 to 1")
 
 	s = start(t, old.store)

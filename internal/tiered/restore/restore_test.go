@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/node/nodetest"
@@ -41,7 +42,7 @@ func lostCluster(t *testing.T) (store string, id kafka.TopicID) {
 
 func (s *site) begin(id string) *kgo.Client {
 	client := s.connect(kgo.TransactionalID(id))
-	s.must(client.BeginTransaction())
+	suite.NoError(s, client.BeginTransaction())
 	return client
 }
 
@@ -58,8 +59,8 @@ func TestLostClusterWithOpenTransactions(t *testing.T) {
 		return err
 	})
 	old.setConfig("events", "segment.ms", "3600000") // so the markers are never uploaded
-	old.must(committed.EndTransaction(t.Context(), kgo.TryCommit))
-	old.must(aborted.EndTransaction(t.Context(), kgo.TryAbort))
+	suite.NoError(old, committed.EndTransaction(t.Context(), kgo.TryCommit))
+	suite.NoError(old, aborted.EndTransaction(t.Context(), kgo.TryAbort))
 	old.produce(old.client, "events", 0, "lost", "lost", "lost")
 	old.commit("behind", "events", 0, 1)
 	old.commit("ahead", "events", 0, 8)
@@ -101,7 +102,7 @@ func TestLostClusterWithOpenTransactions(t *testing.T) {
 
 func checkNewProducer(s *site, address string, old int64) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address))
-	s.must(err)
+	suite.NoError(s, err)
 	defer client.Close()
 	r, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(s.Context(), client.SeedBrokers()[0])
 	if err == nil && r.ErrorCode == 0 && r.ProducerID < old+remote.StaleProducerIDs {
@@ -161,10 +162,10 @@ func TestCompactedTopicKeepsItsPolicy(t *testing.T) {
 	old.produce(old.client, "table", 0, "a=1")
 	aborted := old.begin("aborted")
 	old.produce(aborted, "table", 0, "a=aborted")
-	old.must(aborted.EndTransaction(t.Context(), kgo.TryAbort))
-	old.must(aborted.BeginTransaction())
+	suite.NoError(old, aborted.EndTransaction(t.Context(), kgo.TryAbort))
+	suite.NoError(old, aborted.BeginTransaction())
 	old.produce(aborted, "table", 0, "b=2")
-	old.must(aborted.EndTransaction(t.Context(), kgo.TryCommit))
+	suite.NoError(old, aborted.EndTransaction(t.Context(), kgo.TryCommit))
 	old.eventually(func() error { return old.checkUploaded(old.topicID("table"), 0, 5) })
 	old.Kill()
 
@@ -189,9 +190,9 @@ func TestCompactedTopicWithALostSegment(t *testing.T) {
 	prefix := remote.PartitionPrefix(kafka.TopicPartition{Topic: s.deleteTopic("table")})
 	segments, _ := filepath.Glob(s.path(prefix + "*1-2-1-*.segment"))
 	for _, path := range segments {
-		s.must(os.Remove(path))
+		suite.NoError(s, os.Remove(path))
 		s.expectRejected(named("table"), filepath.Base(path), "--accept-loss")
-		s.must(os.WriteFile(path, []byte("corrupt"), 0o600)) // which only the leader notices
+		suite.NoError(s, os.WriteFile(path, []byte("corrupt"), 0o600)) // which only the leader notices
 	}
 	_, err := s.try(t.Context(), restore.Options{Topics: []string{"table"}, Wait: time.Second / 4})
 	s.expectText(err, "does not serve", "--accept-loss")
@@ -240,7 +241,7 @@ func TestRestoreOfARestoredCluster(t *testing.T) {
 	third.commit("g", "events", 0, 4)
 	third.commit("deleted", "events", 0, 1)
 	_, err := third.admin.DeleteGroup(t.Context(), "deleted")
-	third.must(err)
+	suite.NoError(third, err)
 	third.awaitUploads("events", offsetsTopic)
 	third.Kill()
 
@@ -263,9 +264,9 @@ func TestOffsetsOfOtherTopicsAndTransactions(t *testing.T) {
 	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(old.Addrs()...),
 		kgo.TransactionalID("x"), kgo.ConsumerGroup("g"), kgo.ConsumeTopics("events"),
 		kgo.FetchMaxWait(50*time.Millisecond))
-	old.must(err)
-	old.must(session.Begin())
-	old.must(session.PollRecords(t.Context(), 1).Err())
+	suite.NoError(old, err)
+	suite.NoError(old, session.Begin())
+	suite.NoError(old, session.PollRecords(t.Context(), 1).Err())
 	if committed, err := session.End(t.Context(), kgo.TryCommit); !committed {
 		t.Fatal(err)
 	}
@@ -277,7 +278,7 @@ func TestOffsetsOfOtherTopicsAndTransactions(t *testing.T) {
 	s := start(t, old.store)
 	s.restore(restore.Options{})
 	offsets, err := s.admin.FetchOffsets(t.Context(), "g")
-	s.must(err)
+	suite.NoError(s, err)
 	if all := offsets.Sorted(); len(all) != 1 || all[0].At != 1 || all[0].LeaderEpoch != -1 {
 		t.Errorf("got %+v", all)
 	}
@@ -289,20 +290,20 @@ func abortCommit(s *site, group, topic string, offset int64) {
 		init := kmsg.NewPtrInitProducerIDRequest()
 		init.TransactionalID, init.TransactionTimeoutMillis = kmsg.StringPtr("aborts"), 60_000
 		producer, err := init.RequestWith(s.Context(), s.client)
-		s.must(err)
+		suite.NoError(s, err)
 		q := kmsg.NewPtrTxnOffsetCommitRequest()
 		q.TransactionalID, q.Group = "aborts", group
 		q.ProducerID, q.ProducerEpoch = producer.ProducerID, producer.ProducerEpoch
 		q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic, TopicID: s.topicID(topic),
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}}
 		r, err := q.RequestWith(s.Context(), s.client)
-		s.must(err)
+		suite.NoError(s, err)
 		if code := r.Topics[0].Partitions[0].ErrorCode; code != 0 {
 			return kafka.ErrorCode(code)
 		}
 		end, err := (&kmsg.EndTxnRequest{TransactionalID: "aborts", ProducerID: q.ProducerID,
 			ProducerEpoch: q.ProducerEpoch}).RequestWith(s.Context(), s.client)
-		if s.must(err); end.ErrorCode != 0 {
+		if suite.NoError(s, err); end.ErrorCode != 0 {
 			return kafka.ErrorCode(end.ErrorCode)
 		}
 		return nil
@@ -339,7 +340,7 @@ func TestRejectedBeforeTheFirstWrite(t *testing.T) {
 	s.expectRejected(named("events"), "group g has members")
 	plan, err := s.plan(restore.Options{Topics: []string{"events"}, SkipOffsets: true,
 		Configs: map[string]string{"retention.ms": "1"}})
-	s.must(err)
+	suite.NoError(s, err)
 	s.expectText(plan.Warnings, "will be deleted from the store")
 
 	s.store = t.TempDir()
@@ -350,7 +351,7 @@ func TestShorterDefaultRetentionDeletesNothing(t *testing.T) {
 	t.Parallel()
 	old := start(t, t.TempDir(), nodetest.Setting("log.retention.ms", "-1"))
 	old.createTiered("events", 1)
-	old.must(old.client.ProduceSync(t.Context(), &kgo.Record{Topic: "events",
+	suite.NoError(old, old.client.ProduceSync(t.Context(), &kgo.Record{Topic: "events",
 		Timestamp: time.Now().AddDate(-1, 0, 0)}).FirstErr())
 	old.awaitUploads("events")
 	old.Kill()
@@ -404,7 +405,7 @@ func TestLaterRunKeepsNewerCommits(t *testing.T) {
 		t.Error("the topic of an earlier run counts as restored")
 	}
 	_, err := s.admin.DeleteGroup(t.Context(), "g")
-	s.must(err)
+	suite.NoError(s, err)
 	s.restore(named("events"))
 	s.expectOffsets("g")
 }
@@ -417,7 +418,7 @@ func TestDamage(t *testing.T) {
 	for name, damage := range map[string]func(string) error{"lost": os.Remove, "corrupt": corrupt} {
 		t.Run(name+" manifest", func(t *testing.T) {
 			s := start(t, copyStore(t, store))
-			s.must(damage(s.path(manifest)))
+			suite.NoError(s, damage(s.path(manifest)))
 			s.expectRejected(named("events"), "partition 0", "--accept-loss")
 			plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
 			if p := plan.Topics[0].Partitions[0]; !p.Rebuilt || p.End != 3 ||
@@ -430,7 +431,7 @@ func TestDamage(t *testing.T) {
 	t.Run("last segment", func(t *testing.T) {
 		s := start(t, copyStore(t, store))
 		segments, _ := filepath.Glob(filepath.Join(filepath.Dir(s.path(manifest)), "*.segment"))
-		s.must(corrupt(segments[len(segments)-1]))
+		suite.NoError(s, corrupt(segments[len(segments)-1]))
 		s.expectRejected(named("events"), "--accept-loss")
 		plan := s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
 		s.expectText(plan.Risks, "LOSES at least the offsets 2 to 2")
@@ -439,10 +440,10 @@ func TestDamage(t *testing.T) {
 	})
 	t.Run("topic and owner", func(t *testing.T) {
 		s := start(t, copyStore(t, store))
-		s.must(errors.Join(corrupt(s.path(remote.TopicKey(remote.TopicPrefix(id)))),
+		suite.NoError(s, errors.Join(corrupt(s.path(remote.TopicKey(remote.TopicPrefix(id)))),
 			os.Remove(s.path(remote.OwnerKey))))
 		plan, err := s.plan(restore.Options{})
-		s.must(err)
+		suite.NoError(s, err)
 		s.expectText(plan.Err(), "restore NAME --id")
 		plan = s.restore(restore.Options{Topics: []string{"events"}, ID: id})
 		s.expectText(plan.Risks, "unknown owner", "settings of topic events are lost")
@@ -454,7 +455,7 @@ func TestDamage(t *testing.T) {
 		segments, _ := filepath.Glob(s.path("topics/*/*/*.segment"))
 		for _, path := range segments {
 			if filepath.Dir(path) != filepath.Dir(s.path(manifest)) {
-				s.must(os.Remove(path))
+				suite.NoError(s, os.Remove(path))
 			}
 		}
 		s.expectRejected(named("events"), "read its committed offsets", "--accept-loss")
@@ -474,7 +475,7 @@ func TestAllContinuesAfterAFailedTopic(t *testing.T) {
 	old.deleteTopic("deleted")
 	manifest := remote.ManifestKey(kafka.TopicPartition{Topic: old.topicID("damaged")})
 	old.Kill()
-	old.must(os.Remove(old.path(manifest)))
+	suite.NoError(old, os.Remove(old.path(manifest)))
 
 	s := start(t, old.store)
 	s.CreateTopic("taken", 1)
@@ -483,7 +484,7 @@ func TestAllContinuesAfterAFailedTopic(t *testing.T) {
 	s.expectText(plan.Warnings, "topic deleted", "is not restored")
 	s.expect("intact", 0, "0:a")
 	topics, err := s.admin.ListTopics(t.Context())
-	if s.must(err); !slices.Equal(topics.Names(), []string{"intact", "taken"}) {
+	if suite.NoError(s, err); !slices.Equal(topics.Names(), []string{"intact", "taken"}) {
 		t.Errorf("got %q", topics.Names())
 	}
 }
@@ -503,7 +504,7 @@ func TestPurgeThatStartsAfterThePlan(t *testing.T) {
 	})
 	s.expectText(err, "its objects are being deleted")
 	topics, err := kadm.NewClient(s.client).ListTopics(t.Context())
-	if s.must(err); topics.Has("events") {
+	if suite.NoError(s, err); topics.Has("events") {
 		t.Error("the topic was created")
 	}
 }

@@ -21,7 +21,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/objectstore"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
@@ -58,20 +58,14 @@ func (s *site) connect(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Addrs()...),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(10*time.Millisecond),
 		kgo.FetchMaxWait(50*time.Millisecond))...)
-	s.must(err)
+	suite.NoError(s, err)
 	s.Cleanup(client.Close)
 	return client
 }
 
-func (s *site) must(err error) {
-	if s.Helper(); err != nil {
-		s.Fatal(err)
-	}
-}
-
 func (s *site) eventually(check func() error) {
 	s.Helper()
-	s.must(wait.For(s.Context(), 10*time.Millisecond, time.Minute, check))
+	suite.Eventually(s, time.Minute, check)
 }
 
 func (s *site) createTiered(topic string, partitions int32, configs ...string) {
@@ -82,8 +76,8 @@ func (s *site) setConfig(topic, name, value string) {
 	s.Helper()
 	results, err := s.admin.AlterTopicConfigs(s.Context(),
 		[]kadm.AlterConfig{{Name: name, Value: &value}}, topic)
-	s.must(err)
-	s.must(results[0].Err)
+	suite.NoError(s, err)
+	suite.NoError(s, results[0].Err)
 }
 
 // produce writes a batch for each text, which is "value" or "key=value".
@@ -94,7 +88,7 @@ func (s *site) produce(client *kgo.Client, topic string, partition int32, texts 
 		if key, _, keyed := strings.Cut(text, "="); keyed {
 			r.Key = []byte(key)
 		}
-		s.must(client.ProduceSync(s.Context(), r).FirstErr())
+		suite.NoError(s, client.ProduceSync(s.Context(), r).FirstErr())
 	}
 }
 
@@ -103,7 +97,7 @@ func (s *site) topicID(topic string) kafka.TopicID {
 	q := kmsg.NewPtrMetadataRequest()
 	q.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	r, err := q.RequestWith(s.Context(), s.client)
-	s.must(err)
+	suite.NoError(s, err)
 	return r.Topics[0].TopicID
 }
 
@@ -156,7 +150,7 @@ func (s *site) deleteTopic(topic string) kafka.TopicID {
 	s.Helper()
 	id := s.topicID(topic)
 	_, err := s.admin.DeleteTopic(s.Context(), topic)
-	s.must(err)
+	suite.NoError(s, err)
 	s.eventually(func() error { return s.checkState(id, remote.Deleted) })
 	s.client.PurgeTopicsFromClient(topic)
 	return id
@@ -182,7 +176,7 @@ func (s *site) consume(client *kgo.Client) (got []string) {
 	defer cancel()
 	for {
 		fetches := client.PollFetches(ctx)
-		s.must(fetches.Err())
+		suite.NoError(s, fetches.Err())
 		for _, r := range fetches.Records() {
 			if string(r.Key) == "end" {
 				return got
@@ -220,7 +214,7 @@ func (s *site) expectOffsets(group string, want ...string) {
 
 func (s *site) inTask(ctx context.Context, body func(*task.Task, *restore.Client) error) error {
 	store, err := objectstore.Open(config.RemoteStorage{URL: "file://" + s.store})
-	s.must(err)
+	suite.NoError(s, err)
 	defer store.Close()
 	return objectstore.Run(ctx, store, func(t *task.Task, objects *objectstore.Client) error {
 		l := link{objects, s}
@@ -244,13 +238,13 @@ func (s *site) try(ctx context.Context, options restore.Options) (plan *restore.
 func (s *site) restore(options restore.Options) *restore.Plan {
 	s.Helper()
 	plan, err := s.try(s.Context(), options)
-	s.must(err)
+	suite.NoError(s, err)
 	return plan
 }
 
 func (s *site) claim() {
 	s.Helper()
-	s.must(s.inTask(s.Context(), func(t *task.Task, c *restore.Client) error {
+	suite.NoError(s, s.inTask(s.Context(), func(t *task.Task, c *restore.Client) error {
 		o, err := c.Ownership(t)
 		if err != nil {
 			return err

@@ -129,7 +129,7 @@ func (f *fixture) produceKeys(topic string, partition func([]byte, int32) int32)
 			&kgo.Record{Topic: topic, Partition: partition(key, 2), Key: key, Value: key})
 	}
 	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	f.check(client.ProduceSync(f.Context(), records...).FirstErr())
+	suite.NoError(f, client.ProduceSync(f.Context(), records...).FirstErr())
 	return keys
 }
 

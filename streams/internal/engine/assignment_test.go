@@ -13,6 +13,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"
@@ -146,7 +147,7 @@ func revokedAtLeastOnce(f *fixture) {
 	leader.serve()
 	in.awaitTasks(0, 0)
 	ends, err := f.admin.ListEndOffsets(f.Context(), changelog)
-	f.check(err)
+	suite.NoError(f, err)
 	if n := ends[changelog][0].Offset + ends[changelog][1].Offset; n != 0 {
 		f.Errorf("the former owner wrote %d changelog records", n)
 	}
@@ -169,10 +170,10 @@ func deploymentDuringJoin(f *fixture) {
 	f.start(t, streams.Config{})
 	s.until("the join", func(v *engine.View) bool { return !v.Assigned })
 	s.skew += time.Hour // makes the next step read the manifest
-	f.check(s.engine.Step())
+	suite.NoError(f, s.engine.Step())
 	leader.serve()
 	s.until("the assignment", func(v *engine.View) bool { return v.Assigned })
-	f.check(s.engine.Step())
+	suite.NoError(f, s.engine.Step())
 	if topics, err := f.admin.ListTopics(f.Context()); err != nil || !topics.Has("app-b-changelog") {
 		f.Errorf("the changelog was deleted, or the request failed: %v", err)
 	}

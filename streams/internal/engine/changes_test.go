@@ -91,7 +91,7 @@ func (f *fixture) recreate(topic string, partitions int32) {
 func (f *fixture) produceTo(topic string, partition int32, value string) {
 	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	r := &kgo.Record{Topic: topic, Partition: partition, Key: []byte("k"), Value: []byte(value)}
-	f.check(client.ProduceSync(f.Context(), r).FirstErr())
+	suite.NoError(f, client.ProduceSync(f.Context(), r).FirstErr())
 }
 
 func (f *fixture) awaitDeleted(topic string) {
@@ -305,7 +305,7 @@ func startPositions(f *fixture) {
 	noon := time.Now().Add(-time.Hour)
 	send := func(topic, value string, at time.Time) {
 		r := &kgo.Record{Topic: topic, Key: []byte("k"), Value: []byte(value), Timestamp: at}
-		f.check(f.client.ProduceSync(f.Context(), r).FirstErr())
+		suite.NoError(f, f.client.ProduceSync(f.Context(), r).FirstErr())
 	}
 	for _, topic := range []string{"latest", "timed", "table"} {
 		f.cluster.CreateTopic(topic, 1)
@@ -374,12 +374,12 @@ func lostFirstOffsets(f *fixture) {
 	f.runUntil(counting("a"), "a-out", "1")
 	log := manifest.LogTopic("app")
 	var first manifest.Manifest
-	f.check(json.Unmarshal(f.read(log, 1)[0].Value, &first))
+	suite.NoError(f, json.Unmarshal(f.read(log, 1)[0].Value, &first))
 	ends, err := f.admin.ListEndOffsets(f.Context(), log)
-	f.check(err)
+	suite.NoError(f, err)
 	first.Revision = ends[log][0].Offset
 	data, err := json.Marshal(first)
-	f.check(err)
+	suite.NoError(f, err)
 	f.produce(log, "again", string(data))
 	f.succeed(f.admin.DeleteGroup(f.Context(), "app"))
 	f.start(counting("a"), streams.Config{}).expectIncompatible("has expired or was deleted")

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/state"
 )
@@ -141,10 +142,10 @@ func offsetsOutOfRange(f *fixture) {
 	f.cluster.CreateTopic("in", 1)
 	f.produce("in", "k", "deleted")
 	f.produce("in", "k", "kept")
-	f.check(f.admin.CommitAllOffsets(f.Context(), "app", at(9)))
+	suite.NoError(f, f.admin.CommitAllOffsets(f.Context(), "app", at(9)))
 	f.start(copyTopic("in"), streams.Config{}).expectError("ends at 2, before the committed offset 9")
 
-	f.check(f.admin.CommitAllOffsets(f.Context(), "app", at(0)))
+	suite.NoError(f, f.admin.CommitAllOffsets(f.Context(), "app", at(0)))
 	f.succeed(f.admin.DeleteRecords(f.Context(), at(1)))
 	f.start(copyTopic("in"), streams.Config{}).awaitLog("deleted before it was processed")
 	f.read("out", 1)
@@ -197,7 +198,7 @@ func invalidConfigurations(f *fixture) {
 	expect("100ns; use 1ms")(streams.NewApp(wordCount(), streams.Config{CommitInterval: 100}))
 
 	file := filepath.Join(f.TempDir(), "file")
-	f.check(os.WriteFile(file, nil, 0o600))
+	suite.NoError(f, os.WriteFile(file, nil, 0o600))
 	in := f.start(wordCount(), streams.Config{StateDir: file})
 	in.expectError("set Config.StateDir")
 	expect("already been run")(nil, in.Run(f.Context()))

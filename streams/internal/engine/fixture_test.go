@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
@@ -65,37 +64,26 @@ func scenarios(t *testing.T, all map[string]func(*fixture)) {
 func (f *fixture) newClient(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(f.cluster.Addrs()...),
 		kgo.MetadataMinAge(10*time.Millisecond))...)
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(client.Close)
 	return client
 }
 
-func (f *fixture) check(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
-}
-
 func (f *fixture) succeed(_ any, err error) {
 	f.Helper()
-	f.check(err)
+	suite.NoError(f, err)
 }
 
 // await polls until done returns true.
 func (f *fixture) await(what string, done func() bool) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), waitMax)
-	defer cancel()
-	if !wait.Until(ctx, 5*time.Millisecond, done) {
-		f.Fatalf("timed out waiting for %s", what)
-	}
+	suite.Await(f, waitMax, what, done)
 }
 
 func (f *fixture) produce(topic, key, value string) {
 	f.Helper()
 	r := &kgo.Record{Topic: topic, Key: []byte(key), Value: []byte(value)}
-	f.check(f.client.ProduceSync(f.Context(), r).FirstErr())
+	suite.NoError(f, f.client.ProduceSync(f.Context(), r).FirstErr())
 }
 
 // write produces a line of the words "0" to "n-1".
@@ -185,7 +173,7 @@ func (f *fixture) start(t *streams.Topology, c streams.Config) *instance {
 	}
 	c.ClientOptions = append(c.ClientOptions, kgo.Dialer(dial))
 	in.App, in.err = streams.NewApp(t, c)
-	f.check(in.err)
+	suite.NoError(f, in.err)
 	go func() {
 		defer close(in.done)
 		in.err = in.Run(ctx)
@@ -229,7 +217,7 @@ func (in *instance) wait() error {
 func (in *instance) stop() {
 	in.f.Helper()
 	in.cancel()
-	in.f.check(in.wait())
+	suite.NoError(in.f, in.wait())
 }
 
 func (in *instance) expectError(text string) {
@@ -241,7 +229,7 @@ func (in *instance) expectError(text string) {
 
 func (in *instance) counts() *streams.StoreView[string, int64] {
 	view, err := streams.QueryStore[string, int64](in.App, "counts")
-	in.f.check(err)
+	suite.NoError(in.f, err)
 	return view
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
@@ -44,7 +45,7 @@ func scaleOutAndIn(f *fixture) {
 	all := map[string]int64{}
 	var inRange []string
 	for home, view := range views {
-		f.check(view.All(func(word string, count int64) bool {
+		suite.NoError(f, view.All(func(word string, count int64) bool {
 			all[word] += count
 			for address, view := range views {
 				local := address == home
@@ -59,7 +60,7 @@ func scaleOutAndIn(f *fixture) {
 			}
 			return true
 		}))
-		f.check(view.Range("990", "993", func(word string, _ int64) bool {
+		suite.NoError(f, view.Range("990", "993", func(word string, _ int64) bool {
 			inRange = append(inRange, word)
 			return true
 		}))
@@ -121,7 +122,7 @@ func restartFences(f *fixture) {
 		return strings.Fields(line)
 	}), streams.Config{StateDir: dir, Address: "old"})
 	f.await("the handler", func() bool { return len(hung) > 0 })
-	f.check(os.CopyFS(copied, os.DirFS(dir)))
+	suite.NoError(f, os.CopyFS(copied, os.DirFS(dir)))
 	f.start(wordCount(), streams.Config{StateDir: copied, Address: "new"})
 	f.expectCounts()
 	resume <- true
@@ -145,7 +146,7 @@ func localStateIsReused(f *fixture) {
 	other.start(wordCount(), config).awaitLog("another cluster")
 	other.expectCounts()
 	topics, err := other.admin.ListTopics(f.Context(), changelog)
-	f.check(err)
+	suite.NoError(f, err)
 	if n := topics[changelog].Partitions.NumReplicas(); n != 3 {
 		f.Errorf("the changelog has %d replicas on 3 brokers", n)
 	}
@@ -207,11 +208,11 @@ func globalTable(f *fixture) {
 	in = f.start(t, config)
 	in.awaitTasks(2, 0)
 	view, err := streams.QueryStore[string, string](in.App, "names")
-	f.check(err)
+	suite.NoError(f, err)
 	f.produce("names", "c", "new")
 	f.await("the update", func() bool { name, _, _ := view.Get("c"); return name == "new" })
 	var rows string
-	f.check(view.All(func(k, v string) bool { rows += k + v[:1] + " "; return true }))
+	suite.NoError(f, view.All(func(k, v string) bool { rows += k + v[:1] + " "; return true }))
 	if in.stop(); rows != "ao bo cn do eo fo " || in.Metrics().Restored != 1 {
 		f.Errorf("rows are %q after restoring %d records", rows, in.Metrics().Restored)
 	}

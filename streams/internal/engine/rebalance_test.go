@@ -16,6 +16,7 @@ import (
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/assign"
 	"odradek/streams/internal/engine"
@@ -47,12 +48,12 @@ func (f *fixture) newLeader(
 ) *peer {
 	g, err := franz.New(
 		f.Context(), slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.cluster.Addrs()...))
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(g.Close)
 	member, err := g.NewMember(gateway.MemberConfig{
 		Group: "app", ProtocolType: assign.ProtocolType, Protocol: assign.Protocol, Assign: distribute,
 		SessionTimeout: 2 * waitMax, RebalanceTimeout: 2 * waitMax, HeartbeatInterval: waitMax / 1000})
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(member.Leave)
 	p := &peer{member, f, s}
 	f.await("the first join", func() bool { _, err := p.Join(s.Encode()); return err == nil })
@@ -181,9 +182,9 @@ func reorderedPipelines(f *fixture) {
 		var addresses []string
 		for _, in := range []*instance{a, b} {
 			view, err := streams.QueryStore[string, int64](in.App, "other")
-			f.check(err)
+			suite.NoError(f, err)
 			owner, err := view.Owner(strconv.Itoa(i))
-			f.check(err)
+			suite.NoError(f, err)
 			addresses = append(addresses, owner.Address)
 		}
 		if addresses[0] != addresses[1] {

@@ -116,7 +116,7 @@ func (f *fixture) feed(values ...string) {
 		records = append(records,
 			&kgo.Record{Topic: "in", Key: fmt.Append(nil, "k", i), Value: []byte(value)})
 	}
-	f.check(f.client.ProduceSync(f.Context(), records...).FirstErr())
+	suite.NoError(f, f.client.ProduceSync(f.Context(), records...).FirstErr())
 }
 
 // expectNumbers checks that the output is the numbers from 1 to n.
@@ -277,7 +277,7 @@ func TestRejectedOutputOfEachOperator(t *testing.T) {
 				records = append(records, &kgo.Record{Topic: "in", Key: fmt.Append(nil, "k", i),
 					Value: []byte(size), Timestamp: time.Unix(int64(1000+i), 0)})
 			}
-			f.check(f.client.ProduceSync(f.Context(), records...).FirstErr())
+			suite.NoError(f, f.client.ProduceSync(f.Context(), records...).FirstErr())
 			topology, config := streams.NewTopology("app"), rejectedToDeadLetters()
 			build(from(topology, "in")).Filter(func(key, _ string) bool { return key != "k5" }).
 				To("out", streams.String, streams.String)
@@ -317,7 +317,7 @@ func TestDeadLettersAreRepaired(t *testing.T) {
 		f.createLimited("dead", "max.message.bytes=2000", "cleanup.policy=compact",
 			"message.timestamp.before.max.ms=3600000")
 		large := []byte(strings.Repeat("x", 5000))
-		f.check(f.client.ProduceSync(f.Context(),
+		suite.NoError(f, f.client.ProduceSync(f.Context(),
 			&kgo.Record{Topic: "in", Key: []byte("k"), Value: large},
 			&kgo.Record{Topic: "in", Value: large, Timestamp: time.UnixMilli(7)},
 			&kgo.Record{Topic: "in", Key: []byte("k"), Value: []byte("x")},

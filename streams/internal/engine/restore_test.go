@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
@@ -67,7 +68,7 @@ func topicsOfTables(f *fixture) {
 	for topic, want := range map[string]string{"global": "compact 0", "table": "compact 0",
 		"both": "compact 604800000", "stream": "delete 0"} {
 		described, err := f.admin.DescribeTopicConfigs(f.Context(), topic)
-		f.check(err)
+		suite.NoError(f, err)
 		values := map[string]string{}
 		for _, c := range described[0].Configs {
 			values[c.Key] = c.MaybeValue()
@@ -86,7 +87,7 @@ func deletedChangelogRecords(f *fixture) {
 	f.expectCounts()
 	in.stop()
 	ends, err := f.admin.ListEndOffsets(f.Context(), changelog)
-	f.check(err)
+	suite.NoError(f, err)
 	f.succeed(f.admin.DeleteRecords(f.Context(), ends.Offsets()))
 
 	in = f.start(wordCount(), config)
@@ -163,7 +164,7 @@ func TestGlobalTableMissesTombstone(t *testing.T) {
 	if got := admitted("revoked", 1); got != "ada" {
 		t.Fatalf("the token belongs to %s", got)
 	}
-	f.check(f.client.ProduceSync(f.Context(),
+	suite.NoError(f, f.client.ProduceSync(f.Context(),
 		&kgo.Record{Topic: "tokens", Key: []byte("revoked")}).FirstErr())
 	f.await("the removal of the tombstone", func() bool {
 		f.produce("tokens", "valid", "bob")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 )
@@ -39,7 +40,7 @@ func routedTopicChanges(f *fixture) {
 	s.process(1)
 	f.succeed(f.admin.CreatePartitions(f.Context(), 2, "eu"))
 	s.skew += time.Minute
-	f.check(s.engine.Step())
+	suite.NoError(f, s.engine.Step())
 	f.produce("lines", "b", "eu")
 	s.process(2)
 	f.expectPlaced("eu", "a@1", "b@3")
@@ -47,7 +48,7 @@ func routedTopicChanges(f *fixture) {
 	f.succeed(f.admin.DeleteTopic(f.Context(), "eu"))
 	f.cluster.CreateTopic("eu", 1)
 	s.skew += time.Minute
-	f.check(s.engine.Step())
+	suite.NoError(f, s.engine.Step())
 	f.produce("lines", "c", "eu")
 	s.process(3)
 	f.expectPlaced("eu", "c@0")

@@ -10,6 +10,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
@@ -30,23 +31,23 @@ type steppedEngine struct {
 
 func (s *steppedEngine) start(f *fixture, t *streams.Topology) {
 	g, err := graph.Of(t).Build()
-	f.check(err)
+	suite.NoError(f, err)
 	cluster, err := franz.New(
 		f.Context(), slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.cluster.Addrs()...))
-	f.check(err)
+	suite.NoError(f, err)
 	f.Cleanup(cluster.Close)
 	s.f, s.Gateway = f, cluster
 	c := s.config
 	c.Graph, c.Gateway, c.InstanceID, c.CommitInterval = g, s, "1", time.Millisecond
 	s.engine, err = engine.New(c)
-	f.check(err)
-	f.Cleanup(func() { f.check(s.engine.Close()) })
+	suite.NoError(f, err)
+	f.Cleanup(func() { suite.NoError(f, s.engine.Close()) })
 }
 
 func (s *steppedEngine) until(what string, done func(*engine.View) bool) {
 	s.f.Helper()
 	s.f.await(what, func() bool {
-		s.f.check(s.engine.Step())
+		suite.NoError(s.f, s.engine.Step())
 		return done(s.engine.View())
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/streams/internal/engine"
 )
 
@@ -42,14 +43,14 @@ func timersBehindAnOpenTransaction(f *fixture) {
 	f.produce("lines", "silent", "1")
 	s.process(1)
 	producer := f.newClient(kgo.TransactionalID("producer"))
-	f.check(producer.BeginTransaction())
+	suite.NoError(f, producer.BeginTransaction())
 	record := &kgo.Record{Topic: "lines", Key: []byte("silent")}
-	f.check(producer.ProduceSync(f.Context(), record).FirstErr())
+	suite.NoError(f, producer.ProduceSync(f.Context(), record).FirstErr())
 	s.skew += 2 * time.Hour
 	s.until("a warning", func(*engine.View) bool {
 		return strings.Contains(log.String(), "timers are waiting for earlier input")
 	})
-	f.check(producer.EndTransaction(f.Context(), kgo.TryAbort))
+	suite.NoError(f, producer.EndTransaction(f.Context(), kgo.TryAbort))
 	s.until("the alarm", func(v *engine.View) bool { return v.Produced == 1 })
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams/internal/graph"
 	"odradek/streams/state"
 )
@@ -28,18 +29,18 @@ func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
 			var err error
 			spec := &graph.Store{Changelog: "log", Global: true, Schema: schema}
 			m.store, err = Open(m, state.Location{}, spec, m.restorer.Topics())
-			m.check(err)
-			m.check(m.restorer.Follow(m.store))
-			for progress := true; progress; m.check(err) {
+			suite.NoError(m.t, err)
+			suite.NoError(m.t, m.restorer.Follow(m.store))
+			for progress := true; progress; suite.NoError(m.t, err) {
 				progress, err = m.restorer.Poll(0)
 			}
-			m.check(m.restorer.Follow(m.store))
+			suite.NoError(m.t, m.restorer.Follow(m.store))
 		}
 		m.write(key, "1")
 		run(nil)
 		// The first release writes keys as they are, and does not know the mark.
 		unmark := []state.Change{{Key: checkpointKey(normalizedMark)}}
-		m.check(m.files.Apply(unmark, m.files.Checkpoint()))
+		suite.NoError(m.t, m.files.Apply(unmark, m.files.Checkpoint()))
 		for i := range 2 * overlapOffsets {
 			m.write(strconv.Itoa(i), "2")
 		}
@@ -53,7 +54,7 @@ func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
 		}
 		later := m.files.Checkpoint()
 		later.Time++
-		m.check(m.files.Apply(nil, later))
+		suite.NoError(m.t, m.files.Apply(nil, later))
 		if run(lowerCase{&calls}); m.discards != wantDiscards+1 {
 			t.Errorf("%s: the store is kept after the first release has written to it", key)
 		}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestStateFromAnotherHistoryIsDiscarded(t *testing.T) {
@@ -32,13 +34,13 @@ func TestStateFromAnotherHistoryIsDiscarded(t *testing.T) {
 			for _, w := range lost {
 				m.write(w.key, w.value)
 			}
-			m.check(m.catchUp(0))
+			suite.NoError(m.t, m.catchUp(0))
 			m.records, m.end, m.rows = m.records[:end], end, rows
 			for _, w := range c.instead {
 				m.write(w.key, w.value)
 			}
 			m.restart()
-			if m.check(m.catchUp(0)); m.discards != c.discards {
+			if suite.NoError(m.t, m.catchUp(0)); m.discards != c.discards {
 				t.Errorf("%s, global %v: %d discards, want %d", c.name, global, m.discards, c.discards)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
@@ -54,12 +55,6 @@ func newModel(t rapid.TB) *model {
 		Topics: func() *topics.Set { return set }, Active: func(*Store) bool { return m.active }}
 	m.restart()
 	return m
-}
-
-func (m *model) check(err error) {
-	if m.t.Helper(); err != nil {
-		m.t.Fatal(err)
-	}
 }
 
 func (m *model) Lock()                                    {}
@@ -159,7 +154,7 @@ func (m *model) restart() {
 	var err error
 	spec := &graph.Store{Changelog: "log", Global: m.global}
 	m.store, err = Open(m, state.Location{}, spec, m.restorer.Topics())
-	m.check(err)
+	suite.NoError(m.t, err)
 }
 
 // step does what the engine does for a restoring task, and then lets time pass.
@@ -210,13 +205,13 @@ func TestStoreNeverKeepsADeletedKey(t *testing.T) {
 				m.write(rapid.SampledFrom([]string{"a", "b", "c", "d", "e"}).Draw(t, "key"),
 					rapid.SampledFrom([]string{"", "1", "2"}).Draw(t, "value"))
 			case 's':
-				m.check(m.step(durations.Draw(t, "elapsed")))
+				suite.NoError(m.t, m.step(durations.Draw(t, "elapsed")))
 			case 'c':
 				m.compact()
 			case 'x':
 				m.restart()
 			case 'r':
-				m.check(m.catchUp(durations.Draw(t, "elapsed")))
+				suite.NoError(m.t, m.catchUp(durations.Draw(t, "elapsed")))
 			}
 		}
 	})
@@ -230,14 +225,14 @@ func TestOldStateIsKeptUnlessOffsetsWereCompacted(t *testing.T) {
 	}{{9 * retention, false, 0}, {retention / 3, true, 0}, {retention / 2, true, 1}} {
 		m := newModel(t)
 		m.write("a", "1")
-		m.check(m.catchUp(0))
+		suite.NoError(m.t, m.catchUp(0))
 		m.write("a", "2")
 		m.write("a", "")
 		if m.now = m.now.Add(c.age); c.compacted {
 			m.compact()
 		}
 		m.restart()
-		if m.check(m.catchUp(0)); m.discards != c.discards {
+		if suite.NoError(m.t, m.catchUp(0)); m.discards != c.discards {
 			t.Errorf("%+v: %d discards", c, m.discards)
 		}
 	}
@@ -250,7 +245,7 @@ func TestStandbyStopsRepeatingAndIsRestoredWhenPromoted(t *testing.T) {
 		m.write("a", "1")
 		m.write(strconv.Itoa(i), "1")
 		m.compact()
-		m.check(m.step(retention))
+		suite.NoError(m.t, m.step(retention))
 		if m.store.repeats > repeatsMax {
 			break
 		}
@@ -259,8 +254,8 @@ func TestStandbyStopsRepeatingAndIsRestoredWhenPromoted(t *testing.T) {
 		t.Fatalf("restored: %v, after %d discards", m.store.Restored(), m.discards)
 	}
 	m.active = true
-	m.check(m.restorer.Follow(m.store))
-	if m.check(m.catchUp(retention)); m.discards == repeatsMax {
+	suite.NoError(m.t, m.restorer.Follow(m.store))
+	if suite.NoError(m.t, m.catchUp(retention)); m.discards == repeatsMax {
 		t.Error("the promoted store was not restored again")
 	}
 }
@@ -275,23 +270,23 @@ func TestGlobalStoreDropsDeletedKeysWhenNoTwoRestoresAgree(t *testing.T) {
 		m.write(strconv.Itoa(i), "1")
 	}
 	for i := 0; m.store.repeats <= repeatsMax; i++ {
-		m.check(m.step(0))
-		m.check(m.step(retention))
+		suite.NoError(m.t, m.step(0))
+		suite.NoError(m.t, m.step(retention))
 		m.write(strconv.Itoa(i), "")
 		m.write("last", strconv.Itoa(i))
 		m.compact()
 		m.now = m.now.Add(retention)
 		m.compact()
 		for m.store.Following() && m.position < m.end {
-			m.check(m.step(retention))
+			suite.NoError(m.t, m.step(retention))
 		}
 	}
-	if m.check(m.catchUp(retention)); m.readers != 0 {
+	if suite.NoError(m.t, m.catchUp(retention)); m.readers != 0 {
 		t.Errorf("%d readers are open", m.readers)
 	}
 	discards := m.discards
 	m.restart()
-	if m.check(m.catchUp(0)); m.discards != discards {
+	if suite.NoError(m.t, m.catchUp(0)); m.discards != discards {
 		t.Error("the audited store was discarded after a restart")
 	}
 }
@@ -313,7 +308,7 @@ func TestMissingRecords(t *testing.T) {
 		m := newModel(t)
 		for i, key := range []string{"a", "b", "c", "d"} {
 			if m.write(key, "1"); int64(i+1) == c.local {
-				m.check(m.catchUp(0))
+				suite.NoError(m.t, m.catchUp(0))
 			}
 		}
 		m.restart()

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/store"
@@ -71,7 +72,7 @@ func unmarkResponses(n *network) {
 	for p, records := range n.queues {
 		for i := 0; p.Topic == "app-j-responses-repartition" && i < len(records); i++ {
 			response, err := foreignkey.ParseResponse(records[i].Value)
-			n.check(err)
+			suite.NoError(n.t, err)
 			response.Partition = p.Partition
 			records[i].Value = response.Append(nil)
 		}
@@ -96,7 +97,7 @@ func TestForeignKeyJoinConvergesAcrossEncodings(t *testing.T) {
 		}
 		step := func() bool {
 			more, err := n.step(func(queues int) int { return rapid.IntRange(0, queues-1).Draw(t, "queue") })
-			n.check(err)
+			suite.NoError(n.t, err)
 			return more
 		}
 		for range 80 {
@@ -163,7 +164,7 @@ func TestForeignKeyJoinDoesNotConfirmSupersededResponses(t *testing.T) {
 		n.send(gateway.TopicPartition{Topic: "l"},
 			gateway.Record{Key: []byte("k"), Value: fmt.Append(nil, "a", i), Timestamp: i})
 	}
-	n.check(n.drain())
+	suite.NoError(n.t, n.drain())
 	var produced int64
 	for _, task := range n.tasks {
 		produced += task.Counters().Produced

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
@@ -45,14 +46,14 @@ func (n *network) offsets() (offsets []gateway.Offset) {
 // deploy replaces the tasks, and keeps the stores and the queued records.
 func (n *network) deploy(topology *streams.Topology, partitions int32, offsets []gateway.Offset) {
 	g, err := graph.Of(topology).Build()
-	n.check(err)
+	suite.NoError(n.t, err)
 	counts := graph.Partitions{}
 	for _, topic := range g.Topics {
 		counts[topic.Name] = partitions
 	}
 	counts["out"] = 1
 	counts, err = g.Resolve(counts)
-	n.check(err)
+	suite.NoError(n.t, err)
 	n.tasks = nil
 	for _, sub := range g.Subtopologies {
 		for p := range counts.Tasks(sub) {
@@ -63,17 +64,11 @@ func (n *network) deploy(topology *streams.Topology, partitions int32, offsets [
 				Warn: func(message string, args ...any) {
 					n.warnings = append(n.warnings, fmt.Sprintln(message, args))
 				},
-				OnFailure: func(f *task.Failure) { n.check(f) },
+				OnFailure: func(f *task.Failure) { suite.NoError(n.t, f) },
 			})
-			n.check(err)
+			suite.NoError(n.t, err)
 			n.tasks = append(n.tasks, t)
 		}
-	}
-}
-
-func (n *network) check(err error) {
-	if err != nil {
-		n.t.Fatalf("%v", err)
 	}
 }
 
@@ -135,6 +130,6 @@ func (n *network) drain() error {
 func (n *network) flush() {
 	for _, t := range n.tasks {
 		_, err := t.Flush(0)
-		n.check(err)
+		suite.NoError(n.t, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/task"
 )
@@ -130,7 +131,7 @@ func (n *network) expectJoined(err error, warns bool) {
 }
 
 func (n *network) expectWarning(err error, parts ...string) {
-	n.check(err)
+	suite.NoError(n.t, err)
 	n.flush()
 	for _, part := range append(parts, "may not be co-partitioned", "AssumeCopartitioned") {
 		if !strings.Contains(fmt.Sprint(n.warnings), part) {
@@ -172,7 +173,7 @@ func TestDifferentPartitionersAreFoundInEveryJoinUntilRepartitioned(t *testing.T
 					n.deploy(joined(kind, asProduced), placedPartitions, n.offsets())
 					expectStop(t, n.drain())
 					n.deploy(joined(kind, assumed), placedPartitions, n.offsets())
-					n.check(n.drain())
+					suite.NoError(n.t, n.drain())
 				} else {
 					n.expectWarning(err, "topic r ", "Repartition", c.want)
 				}
@@ -198,7 +199,7 @@ func TestFewKeysNeverMissTheirPartnersSilently(t *testing.T) {
 						joinTopics(topology, kind, numbers(topology, "l", l), numbers(topology, "r", r))
 						n, first := newNetwork(t, topology, count), 100*keys*int(count)
 						n.write("r", producers[r], first, first+keys)
-						n.check(n.drain())
+						suite.NoError(n.t, n.drain())
 						n.write("l", producers[l], first, first+keys)
 						err := n.drain()
 						if n.flush(); err == nil && len(n.out) < keys && len(n.warnings) == 0 {
@@ -251,7 +252,7 @@ func TestCorrectProgramsWithUnusualPlacementsKeepWorking(t *testing.T) {
 				for i, read := range []func(string, *textRecords) *textRecords{asProduced, assumed} {
 					n := newNetwork(t, joined(kind, read), placedPartitions)
 					for _, p := range c.r {
-						n.check(n.produce("r", p))
+						suite.NoError(n.t, n.produce("r", p))
 					}
 					n.expectJoined(n.produce("l", c.l), i == 0)
 				}
@@ -294,7 +295,7 @@ func TestRowsThatWereStoredWithoutTheCheckAreFound(t *testing.T) {
 	for _, kind := range joinKinds()[1:] {
 		t.Run(kind, func(t *testing.T) {
 			n := newNetwork(t, load, placedPartitions)
-			n.check(n.produce("r", librdkafka()))
+			suite.NoError(n.t, n.produce("r", librdkafka()))
 			n.deploy(joined(kind, asProduced), placedPartitions, nil)
 			expectStop(t, n.produce("l", java("%d")), "CRC-32")
 			n.deploy(joined(kind, repartitioned), placedPartitions, n.offsets())
@@ -305,7 +306,7 @@ func TestRowsThatWereStoredWithoutTheCheckAreFound(t *testing.T) {
 
 func TestEvidenceSurvivesARestart(t *testing.T) {
 	n := newNetwork(t, joined("streams", asProduced), placedPartitions)
-	n.check(n.produce("r", librdkafka()))
+	suite.NoError(n.t, n.produce("r", librdkafka()))
 	n.deploy(joined("streams", asProduced), placedPartitions, n.offsets())
 	expectStop(t, n.produce("l", java("%d")), "CRC-32")
 }
@@ -412,11 +413,11 @@ func benchmarkJoin(b *testing.B, n *network) {
 	for id := range 4000 {
 		if key, partition := java(`{"A":%d}`)(id); partition == 0 {
 			r := gateway.Record{Key: key, Value: key, Offset: int64(10_000 + len(steps))}
-			n.check(n.tasks[0].Apply(task.Step{Topic: "r", Record: r}))
+			suite.NoError(n.t, n.tasks[0].Apply(task.Step{Topic: "r", Record: r}))
 			steps = append(steps, task.Step{Topic: "l", Record: r})
 		}
 	}
 	for i := 0; b.Loop(); i++ {
-		n.check(n.tasks[0].Apply(steps[i%len(steps)]))
+		suite.NoError(n.t, n.tasks[0].Apply(steps[i%len(steps)]))
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	_ "odradek/internal/testing/suite/fixedseed"
+
+	"odradek/internal/testing/suite"
 )
 
 type cell struct {
@@ -179,24 +181,24 @@ func checkAggregation(t *rapid.T, spec Spec) {
 			d.commit(t)
 			checkQueries(t, m, d, key, Window{time - 20, time})
 		case 6:
-			must(t, a.Advance(time))
+			suite.NoError(t, a.Advance(time))
 			m.observed = max(m.observed, time)
 		case 7:
 			output := maps.Clone(c.output)
 			_, err := a.Process([]byte(key), time)
-			must(t, err)
+			suite.NoError(t, err)
 			d.Rollback()
 			c.output = output
 		default:
 			late, err := a.Process([]byte(key), time)
-			must(t, err)
+			suite.NoError(t, err)
 			equal(t, "late", m.add(key, c.id, time), late)
 		}
 		if want := m.output(); !maps.Equal(want, c.output) {
 			equal(t, fmt.Sprintf("output after %q at %d", key, time), want, c.output)
 		}
 	}
-	must(t, a.Advance(farFuture))
+	suite.NoError(t, a.Advance(farFuture))
 	equal(t, "final output", m.windows, c.output)
 	d.restore(t)
 	equal(t, "entries after expiry", 1, d.entries())
@@ -211,7 +213,7 @@ func checkQueries(t *rapid.T, m *model, d *loggedStore, key string, interval Win
 		got := grid{}
 		q := Query{Spec: m.Spec, Key: key, Interval: interval, PageEntriesMax: 3, PageBytesMax: 9}
 		for !q.Done {
-			must(t, q.Next(d.Committed()))
+			suite.NoError(t, q.Next(d.Committed()))
 			for _, r := range q.Page {
 				got.add(r)
 			}

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams/internal/store"
 	"odradek/streams/state"
 )
@@ -50,7 +51,7 @@ func benchmark(b *testing.B, s *store.Store, process func([]byte, int64) (bool, 
 			b.Fatal(err)
 		}
 		if i%20_000 == 0 {
-			must(b, s.Commit(state.Checkpoint{}))
+			suite.NoError(b, s.Commit(state.Checkpoint{}))
 		}
 	}
 }

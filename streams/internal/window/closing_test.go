@@ -6,13 +6,15 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"odradek/internal/testing/suite"
 )
 
 // forgetClosing leaves a store as the first release would have written it.
 func forgetClosing(t rapid.TB, d *loggedStore, kind Kind) {
 	o := operator{store: d.Store}
 	_, err := o.begin(kind, 0)
-	must(t, err)
+	suite.NoError(t, err)
 	if o.observed = o.previous.observed; kind != joined {
 		o.stored, o.trigger, o.expired[1] = [2]int64{}, never, 0
 	}
@@ -58,7 +60,7 @@ func checkChangesOfGrace(t *rapid.T, spec Spec) {
 		}
 		c.key, c.id = key, string(rune('0'+step))
 		late, err := NewAggregation(spec, d.Store, c).Process([]byte(key), time)
-		must(t, err) // the collector has checked that no window has a second final result
+		suite.NoError(t, err) // the collector has checked that no window has a second final result
 		wantLate := m.add(key, c.id, time)
 		if closeWindows(); exact && (late != wantLate || !maps.Equal(m.output(), c.output)) {
 			equal(t, "late", wantLate, late)
@@ -75,7 +77,7 @@ func TestUnmatchedRecordStaysUnmatchedWhenGraceIsRaised(t *testing.T) {
 				spec := JoinSpec{Reach: [2]int64{10, 10}, Outer: [2]bool{Left: true}, Grace: grace}
 				p.id = id
 				late, err := NewJoin(spec, d.Store, p).Process(side, []byte(key), []byte{id}, time)
-				must(t, err)
+				suite.NoError(t, err)
 				return late
 			}
 			process(2, 'a', Left, "closed", 1000)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"odradek/internal/testing/suite"
 )
 
 // pairer is a Joiner for values whose first byte identifies the record.
@@ -86,7 +88,7 @@ func TestJoinMatchesModel(t *testing.T) {
 			*p = pairer{id: id, unmatched: p.unmatched}
 			saved := *p
 			_, err := j.Process(in.side, []byte(in.key), bytes.Repeat([]byte{id}, size), in.time)
-			must(t, err)
+			suite.NoError(t, err)
 			switch rapid.IntRange(0, 12).Draw(t, "action") {
 			case 4:
 				d.restore(t)
@@ -101,10 +103,10 @@ func TestJoinMatchesModel(t *testing.T) {
 			early := bytes.Trim([]byte(p.unmatched), m.unmatched(observed))
 			equal(t, "emitted too early", "", string(early))
 		}
-		must(t, j.Advance(observed))
+		suite.NoError(t, j.Advance(observed))
 		overdue := bytes.Trim([]byte(m.unmatched(observed-m.Grace)), p.unmatched)
 		equal(t, "not emitted on idle input", "", string(overdue))
-		must(t, j.Advance(farFuture))
+		suite.NoError(t, j.Advance(farFuture))
 		equal(t, "unmatched", m.unmatched(farFuture), sorted(p.unmatched))
 		d.restore(t)
 		equal(t, "entries after expiry", 2, d.entries())

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams/internal/store"
 	"odradek/streams/state"
 )
@@ -31,26 +32,19 @@ func (d *loggedStore) commit(t rapid.TB) {
 		r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
 		d.changelog = append(d.changelog, r)
 	}
-	must(t, d.Commit(state.Checkpoint{}))
+	suite.NoError(t, d.Commit(state.Checkpoint{}))
 }
 
 // restore commits, and replaces the store with one built from the changelog.
 func (d *loggedStore) restore(t rapid.TB) {
 	d.commit(t)
 	d.Store = store.NewMemory(store.Options{})
-	must(t, d.Restore(d.changelog, state.Checkpoint{}))
+	suite.NoError(t, d.Restore(d.changelog, state.Checkpoint{}))
 }
 
 func (d *loggedStore) entries() (n int) {
 	d.Range(nil, nil, func(_, _ []byte, _ int64) bool { n++; return true })
 	return n
-}
-
-func must(t rapid.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func equal[T any](t rapid.TB, what string, want, got T) {
@@ -72,11 +66,11 @@ func TestExpiryIsSpreadOverSteps(t *testing.T) {
 		a := NewAggregation(spec, d.Store, newCollector(t))
 		for key := range 2*expiriesPerStepMax + 10 {
 			_, err := a.Process(fmt.Append(nil, key), 100)
-			must(t, err)
+			suite.NoError(t, err)
 		}
 		steps := 0
 		for ; d.entries() > 1 && steps < 10; steps++ {
-			must(t, NewAggregation(spec, d.Store, nil).Advance(farFuture))
+			suite.NoError(t, NewAggregation(spec, d.Store, nil).Advance(farFuture))
 			d.restore(t)
 		}
 		equal(t, "steps", 3, steps)
@@ -85,8 +79,8 @@ func TestExpiryIsSpreadOverSteps(t *testing.T) {
 
 func TestIncompatibleStore(t *testing.T) {
 	d := newLoggedStore()
-	must(t, NewJoin(JoinSpec{Reach: [2]int64{5, 5}}, d.Store, nil).Advance(1))
-	must(t, NewJoin(JoinSpec{Reach: [2]int64{50, 50}}, d.Store, nil).Advance(1))
+	suite.NoError(t, NewJoin(JoinSpec{Reach: [2]int64{5, 5}}, d.Store, nil).Advance(1))
+	suite.NoError(t, NewJoin(JoinSpec{Reach: [2]int64{50, 50}}, d.Store, nil).Advance(1))
 	for _, err := range []error{
 		NewJoin(JoinSpec{Reach: [2]int64{5000, 5000}}, d.Store, nil).Advance(1),
 		NewAggregation(Spec{Kind: Session, Size: 5}, d.Store, nil).Advance(1),

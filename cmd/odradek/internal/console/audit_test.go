@@ -18,6 +18,7 @@ import (
 	"odradek/cmd/odradek/internal/console/schemas"
 	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -120,13 +121,13 @@ func TestPartlyAppliedChangesAreNotRefusals(t *testing.T) {
 		nodetest.Setting("allow.everyone.if.no.acl.found", "true"), nodetest.Setting(
 			"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
 	f.createQueue("jobs", "orders", "locked")
-	f.check(queue.NewClient(f.client).Reset(t.Context(), "jobs.odradek-redrive",
+	suite.NoError(f.t, queue.NewClient(f.client).Reset(t.Context(), "jobs.odradek-redrive",
 		[]admin.OffsetReset{{Topic: "orders"}})) // creates the group that holds the redrive progress
 	c := startConsole(t, Config{}, f.cluster.Addrs()...)
 	_, err := kadm.NewClient(f.client).CreateACLs(t.Context(), kadm.NewACLs().
 		Topics("locked").Groups("jobs.odradek-redrive").ResourcePatternType(kadm.ACLPatternLiteral).
 		Allow("User:*").Operations(kadm.OpDescribe))
-	f.check(err)
+	suite.NoError(f.t, err)
 	f.await("/acls", "locked", "jobs.odradek-redrive")
 
 	const partial, hint = "outcome=partial", "Part of the change was applied."

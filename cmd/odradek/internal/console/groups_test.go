@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -46,17 +47,10 @@ func newGroupsFixture(t *testing.T, options ...nodetest.Option) groupsFixture {
 	return f
 }
 
-func (f groupsFixture) check(err error) {
-	f.t.Helper()
-	if err != nil {
-		f.t.Fatal(err)
-	}
-}
-
 func (f groupsFixture) newClient(options ...kgo.Opt) *kgo.Client {
 	options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	client, err := f.session.NewClient(append(queue.ClientOptions(), options...)...)
-	f.check(err)
+	suite.NoError(f.t, err)
 	f.t.Cleanup(client.Close)
 	return client
 }
@@ -64,20 +58,20 @@ func (f groupsFixture) newClient(options ...kgo.Opt) *kgo.Client {
 func (f groupsFixture) createQueue(name string, topics ...string) {
 	changes, err := queue.NewClient(f.client).Plan(f.t.Context(),
 		queue.Spec{Name: name, Topics: topics})
-	f.check(err)
+	suite.NoError(f.t, err)
 	for _, change := range changes {
-		f.check(change.Apply(f.t.Context()))
+		suite.NoError(f.t, change.Apply(f.t.Context()))
 	}
 }
 
 func (f groupsFixture) produce(records ...*kgo.Record) {
-	f.check(f.client.ProduceSync(f.t.Context(), records...).FirstErr())
+	suite.NoError(f.t, f.client.ProduceSync(f.t.Context(), records...).FirstErr())
 }
 
 func (f groupsFixture) commit(group string, partition int32, offset int64) {
 	offsets := kadm.Offsets{}
 	offsets.AddOffset("orders", partition, offset, -1)
-	f.check(kadm.NewClient(f.client).CommitAllOffsets(f.t.Context(), group, offsets))
+	suite.NoError(f.t, kadm.NewClient(f.client).CommitAllOffsets(f.t.Context(), group, offsets))
 }
 
 // open requests a page like a browser's initial load, without the live update header.
@@ -107,13 +101,13 @@ func TestGroupLag(t *testing.T) {
 
 	deleted, err := kadm.NewClient(f.client).DeleteRecords(t.Context(),
 		kadm.Offsets{"orders": {0: {Topic: "orders", At: 7}}})
-	f.check(cmp.Or(err, deleted.Error()))
+	suite.NoError(f.t, cmp.Or(err, deleted.Error()))
 	f.await("/groups/billing", "Lag 3 Time lag 3 d", "removed 3 offsets")
 
 	producer := f.newClient(kgo.TransactionalID("writer"))
-	f.check(producer.BeginTransaction())
-	f.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
-	f.check(producer.EndTransaction(t.Context(), kgo.TryCommit))
+	suite.NoError(f.t, producer.BeginTransaction())
+	suite.NoError(f.t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	suite.NoError(f.t, producer.EndTransaction(t.Context(), kgo.TryCommit))
 	f.commit("billing", 0, 11)
 	f.await("/groups/billing", "Lag 0 Time lag 0 s", "orders 0 11 12 0 Caught up")
 	f.produce(&kgo.Record{Topic: "orders", Timestamp: time.Now().Add(-48 * time.Hour)})
@@ -130,7 +124,7 @@ func TestGroupLagWithoutRead(t *testing.T) {
 		kadm.NewACLs().Groups("private").Allow("User:other")} {
 		_, err := kadm.NewClient(f.client).CreateACLs(t.Context(),
 			acl.Operations(kadm.OpDescribe).ResourcePatternType(kadm.ACLPatternLiteral))
-		f.check(err)
+		suite.NoError(f.t, err)
 	}
 	f.await("/groups/billing", "Lag 6 Time lag –", "requires the Read permission on topic orders")
 	f.await("/groups", "billing Empty Classic orders 0 6 –", "private Empty Classic – – –", "denied")
@@ -190,9 +184,9 @@ func TestQueuePages(t *testing.T) {
 	f := newGroupsFixture(t)
 	changes, err := queue.NewClient(f.client).Plan(t.Context(),
 		queue.Spec{Name: "mail", Topics: []string{"orders"}})
-	f.check(err)
+	suite.NoError(f.t, err)
 	for _, change := range changes {
-		f.check(change.Apply(t.Context()))
+		suite.NoError(f.t, change.Apply(t.Context()))
 	}
 	const mail = "/queues/mail"
 	f.await("/queues", "mail No workers orders 0 10 10 d")

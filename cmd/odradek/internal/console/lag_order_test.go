@@ -10,14 +10,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/testing/suite"
 )
 
 func TestLagOrderCoversAllPages(t *testing.T) {
 	f := newGroupsFixture(t)
 	producer := f.newClient(kgo.TransactionalID("writer"))
-	f.check(producer.BeginTransaction())
-	f.check(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: 1}).FirstErr())
-	f.check(producer.EndTransaction(t.Context(), kgo.TryCommit))
+	suite.NoError(f.t, producer.BeginTransaction())
+	record := &kgo.Record{Topic: "orders", Partition: 1}
+	suite.NoError(f.t, producer.ProduceSync(t.Context(), record).FirstErr())
+	suite.NoError(f.t, producer.EndTransaction(t.Context(), kgo.TryCommit))
 	var middle []string
 	for i := range web.PageSize {
 		middle = append(middle, fmt.Sprintf("app-m%02d", i))

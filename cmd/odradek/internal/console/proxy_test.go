@@ -23,6 +23,7 @@ import (
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/telemetry/logging"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -134,7 +135,7 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 	f.commit("billing", 0, 4)
 	f.createQueue("jobs", "orders")
 	_, _, err := f.newClient(kgo.TransactionalID("payments")).ProducerID(t.Context())
-	f.check(err)
+	suite.NoError(f.t, err)
 	f.post("/new/user", "name", "ann", "password", "p", "repeat", "p").expect(303)
 	f.post("/new/quota", "user", "ann", "producer_byte_rate", "1MiB/s").expect(303)
 	f.post("/new/acl", "principal", "ann", "topic", "orders", "confirm", "yes").expect(303)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -52,7 +53,7 @@ func (v *recordsTopic) paging() {
 		records = append(records, &kgo.Record{Partition: int32(i % 3), Value: []byte(want[i]),
 			Timestamp: time.UnixMilli(base + int64(i))})
 	}
-	v.must(v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
+	suite.NoError(v.t, v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
 	v.lists(v.path+"?from=oldest", want...)
 	v.lists(fmt.Sprintf("%s?time=%d", v.path, base+7), want[7:]...)
 	v.lists(v.path + "?time=2999-01-01")
@@ -71,11 +72,11 @@ func (v *recordsTopic) paging() {
 func (v *recordsTopic) transactions() {
 	v.newProducer(kgo.TransactionalID("t"), kgo.TransactionTimeout(10*time.Minute))
 	for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit, kgo.TryAbort} {
-		v.must(v.producer.BeginTransaction())
+		suite.NoError(v.t, v.producer.BeginTransaction())
 		v.write(fmt.Sprintf("value-%d", i))
-		v.must(v.producer.EndTransaction(v.t.Context(), end))
+		suite.NoError(v.t, v.producer.EndTransaction(v.t.Context(), end))
 	}
-	v.must(v.producer.BeginTransaction())
+	suite.NoError(v.t, v.producer.BeginTransaction())
 	v.write("value-3")
 	v.await(v.path, "Open transactions hide the last 1 offset")
 	v.lists(v.path, "value-1")
@@ -149,17 +150,10 @@ func (v *recordsTopic) invalidInput() {
 	}
 }
 
-func (v *recordsTopic) must(err error) {
-	v.t.Helper()
-	if err != nil {
-		v.t.Fatal(err)
-	}
-}
-
 func (v *recordsTopic) newProducer(options ...kgo.Opt) {
 	client, err := v.session.NewClient(append(options, kgo.DefaultProduceTopic(v.name),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
-	v.must(err)
+	suite.NoError(v.t, err)
 	v.t.Cleanup(client.Close)
 	v.producer = client
 }
@@ -169,15 +163,15 @@ func (v *recordsTopic) write(values ...string) {
 	for _, value := range values {
 		records = append(records, kgo.StringRecord(value))
 	}
-	v.must(v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
+	suite.NoError(v.t, v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
 }
 
 func (v *recordsTopic) deleteBefore(offset int64) {
 	var offsets kadm.Offsets
 	offsets.AddOffset(v.name, 0, offset, -1)
 	results, err := kadm.NewClient(v.producer).DeleteRecords(v.t.Context(), offsets)
-	v.must(err)
-	v.must(results.Error())
+	suite.NoError(v.t, err)
+	suite.NoError(v.t, results.Error())
 }
 
 // link returns the value of the first attribute="value" in the page's HTML, or "". attribute may

@@ -16,6 +16,7 @@ import (
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -54,7 +55,7 @@ func prefixed(id int, payload ...byte) string {
 func order(id int64) string { return prefixed(1, binary.AppendVarint(nil, id)...) }
 
 func (v schemaTopic) writeRecords(records ...*kgo.Record) {
-	v.must(v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
+	suite.NoError(v.t, v.producer.ProduceSync(v.t.Context(), records...).FirstErr())
 }
 
 // newSession discards the connection to the registry and its cache.
@@ -65,9 +66,9 @@ func (v schemaTopic) newSession() {
 func (v schemaTopic) decode() {
 	poll := v.link(v.get(v.path+"?filter=value.id>7"), "data-tail")
 	latest, err := v.registry.ByVersion(v.t.Context(), v.name+"-value", schema.Latest)
-	v.must(err)
+	suite.NoError(v.t, err)
 	guid, err := hex.DecodeString("01" + strings.ReplaceAll(latest.GUID, "-", ""))
-	v.must(err)
+	suite.NoError(v.t, err)
 	key := v.registry.add("elsewhere", schema.JSON, `{"type":"object"}`)
 	v.write(order(7), order(9007199254740993), order(70_000)) // the last one has 8 bytes
 	v.writeRecords(&kgo.Record{Key: []byte(prefixed(key, []byte(`{"k":"<b>"}`)...)), Value: []byte{10},

@@ -12,6 +12,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/testing/suite"
 )
 
 // fixture runs a sink for one partition, in which each record's value equals its offset.
@@ -30,24 +31,18 @@ func newFixture(t *testing.T) *fixture {
 	f := &fixture{T: t, group: connect.SinkOffset{Offset: connect.NoOffset}, deployment: "a",
 		path: "out"}
 	f.restart()
-	t.Cleanup(func() { f.must(f.sink.Close()) })
+	t.Cleanup(func() { suite.NoError(f, f.sink.Close()) })
 	return f
-}
-
-func (f *fixture) must(errs ...error) {
-	if f.Helper(); errors.Join(errs...) != nil {
-		f.Fatal(errs)
-	}
 }
 
 func (f *fixture) restart() {
 	f.Helper()
-	f.must(f.tryRestart())
+	suite.NoError(f, f.tryRestart())
 }
 
 func (f *fixture) tryRestart() error {
 	if f.sink != nil {
-		f.must(f.sink.Close())
+		suite.NoError(f, f.sink.Close())
 	}
 	opened, err := Open(&connect.Task{
 		Access: connect.UnrestrictedAccess(), Logger: slog.New(slog.DiscardHandler),
@@ -57,7 +52,7 @@ func (f *fixture) tryRestart() error {
 			return nil
 		},
 	}, f.path)
-	f.must(err)
+	suite.NoError(f, err)
 	f.sink = opened.(*sink)
 	offsets := []connect.SinkOffset{f.group}
 	err = f.sink.Resume(f.Context(), offsets)
@@ -68,13 +63,13 @@ func (f *fixture) tryRestart() error {
 func (f *fixture) commit() {
 	f.group.Offset = f.next
 	offsets, err := f.sink.Checkpoint(f.Context(), []connect.SinkOffset{f.group}, false)
-	f.must(err)
+	suite.NoError(f, err)
 	f.group = offsets[0]
 }
 
 func (f *fixture) shell(script string) {
 	f.Helper()
-	f.must(exec.Command("sh", "-ec", script).Run())
+	suite.NoError(f, exec.Command("sh", "-ec", script).Run())
 }
 
 // expectHalt checks that each restart halts.
@@ -94,19 +89,19 @@ func (f *fixture) interrupt() {
 	e := f.sink.last
 	e.Position, e.text = 2, []byte("1\n2\n")
 	e.Offsets = []progress{{Offset: 3, Token: e.Offsets[0].Token}}
-	f.must(f.sink.journal.write(pendingSlot, e))
+	suite.NoError(f, f.sink.journal.write(pendingSlot, e))
 }
 
 // writeUntil flushes the records before end without committing them, and checks the file.
 func (f *fixture) writeUntil(end int64, want string) {
 	f.Helper()
 	for ; f.next < end; f.next++ {
-		f.must(f.sink.Write(f.Context(), []connect.SinkRecord{{
+		suite.NoError(f, f.sink.Write(f.Context(), []connect.SinkRecord{{
 			Record: connect.Record{Value: data.Value{Data: f.next}},
 			Origin: connect.Origin{Offset: f.next, Time: time.UnixMilli(100 + f.next)},
 		}}))
 	}
-	f.must(f.sink.Flush(f.Context()))
+	suite.NoError(f, f.sink.Flush(f.Context()))
 	if got, err := os.ReadFile(f.path); string(got) != want {
 		f.Fatalf("got %q, %v, want %q", got, err, want)
 	}
@@ -126,10 +121,10 @@ func TestCrashDuringAppend(t *testing.T) {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			f := newFixture(t)
 			f.interrupt()
-			f.must(os.WriteFile("out", []byte(c.file), 0))
+			suite.NoError(f, os.WriteFile("out", []byte(c.file), 0))
 			if c.torn > 0 {
 				_, err := f.sink.journal.file.WriteAt([]byte{0}, c.torn)
-				f.must(err)
+				suite.NoError(f, err)
 			}
 			f.restart()
 			f.restart()
@@ -141,7 +136,7 @@ func TestCrashDuringAppend(t *testing.T) {
 func TestJournalAppliesOnlyToItsOwnOffsets(t *testing.T) {
 	f := newFixture(t)
 	f.writeUntil(2, "0\n1\n")
-	f.must(os.Rename("out", "out.1"))
+	suite.NoError(f, os.Rename("out", "out.1"))
 	f.restart()
 	f.writeUntil(3, "2\n")
 
@@ -243,7 +238,7 @@ func TestSecondDeployment(t *testing.T) {
 func TestJournalKeepsUnassignedPartitions(t *testing.T) {
 	f := newFixture(t)
 	other := progress{Topic: "failed", Offset: 7, Token: "t"}
-	f.must(f.sink.journal.finish(entry{Offsets: []progress{other}}))
+	suite.NoError(f, f.sink.journal.finish(entry{Offsets: []progress{other}}))
 	f.restart()
 	f.writeUntil(1, "0\n")
 	if f.restart(); f.sink.last.byPartition()[other.partition()] != other {
@@ -255,7 +250,8 @@ func TestJournalWithoutVersionIsAdopted(t *testing.T) {
 	f := newFixture(t)
 	f.group.Offset, f.group.Metadata = 0, strings.Repeat("0", 32)+"/TOKEN"
 	f.shell("echo 0 >out")
-	f.must(f.sink.journal.finish(entry{Offsets: []progress{{Offset: 1, Token: f.group.Metadata}}}))
+	offsets := []progress{{Offset: 1, Token: f.group.Metadata}}
+	suite.NoError(f, f.sink.journal.finish(entry{Offsets: offsets}))
 	f.restart()
 	f.shell("echo x >out")
 	f.expectHalt("lacks the last records")
@@ -290,11 +286,12 @@ func TestTaskMovesToVersion03AndBack(t *testing.T) {
 	f.commit()
 	f.writeUntil(2, "0\n1\n")
 	e, err := f.sink.journal.read(doneSlot)
-	if f.must(err); e.Offsets[0].Token != f.group.Metadata {
+	if suite.NoError(f, err); e.Offsets[0].Token != f.group.Metadata {
 		t.Fatalf("version 0.3 would ignore %+v, since the group has %q", e, f.group.Metadata)
 	}
 	f.shell("echo 2 >>out")
-	f.must(f.sink.journal.finish(entry{Offsets: []progress{{Offset: 3, Token: f.group.Metadata}}}))
+	offsets := []progress{{Offset: 3, Token: f.group.Metadata}}
+	suite.NoError(f, f.sink.journal.finish(entry{Offsets: offsets}))
 	f.restart()
 	f.writeUntil(4, "0\n1\n2\n3\n")
 }

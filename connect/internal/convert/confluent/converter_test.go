@@ -16,6 +16,7 @@ import (
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
 )
 
 var text = data.Value{Schema: &data.Schema{Type: data.TypeString}, Data: "x"}
@@ -35,10 +36,10 @@ func TestSubjects(t *testing.T) {
 			for _, register := range []string{"true", "false"} {
 				source := f.open(kind, convert.Role{Key: c.key}, c.settings+" auto.register.schemas="+register)
 				_, err := source.Append(t.Context(), []byte{}, "t", changeEvent(t))
-				f.check(err)
+				suite.NoError(f, err)
 			}
 			_, err := f.client.ByVersion(t.Context(), c.want, 1)
-			f.check(err)
+			suite.NoError(f, err)
 		}
 	}
 }
@@ -49,7 +50,7 @@ func TestEqualSchemasAreRegisteredOnce(t *testing.T) {
 	source := f.open(schema.Avro, convert.Role{}, "")
 	for range 3 {
 		_, err := source.Append(t.Context(), []byte{}, "t", changeEvent(t))
-		f.check(err)
+		suite.NoError(f, err)
 	}
 	if requests != 1 {
 		t.Errorf("%d requests", requests)
@@ -68,11 +69,11 @@ func TestTombstonesNeedNoRegistry(t *testing.T) {
 func TestSchemaInHeader(t *testing.T) {
 	f := newFixture(t)
 	raw, err := f.encode(schema.Avro, "", text)
-	f.check(err)
+	suite.NoError(f, err)
 	v, err := f.client.ByVersion(t.Context(), "t-value", 1)
-	f.check(err)
+	suite.NoError(f, err)
 	guid, err := hex.DecodeString("01" + strings.ReplaceAll(v.GUID, "-", ""))
-	f.check(err)
+	suite.NoError(f, err)
 	headers := []connect.Header{{Key: serde.ValueHeader}, {Key: serde.ValueHeader, Value: guid},
 		{Key: serde.KeyHeader, Value: []byte("other")}}
 	sink := f.open(schema.Avro, convert.Role{Sink: true}, "")
@@ -103,7 +104,7 @@ func TestErrorClasses(t *testing.T) {
 	f := newFixture(t)
 	f.register(schema.Avro, `"long"`)
 	f.register(schema.JSON, `{}`)
-	f.check(f.client.SetLevel(t.Context(), "", "BACKWARD"))
+	suite.NoError(f, f.client.SetLevel(t.Context(), "", "BACKWARD"))
 	const tolerate = tolerateSchema + "=true"
 	for _, c := range []struct {
 		status              int
@@ -162,7 +163,7 @@ func TestCredentials(t *testing.T) {
 func TestURLMustBeAllowed(t *testing.T) {
 	f := newFixture(t)
 	c, err := f.configure(schema.Avro, convert.Role{}, "")
-	if f.check(err); !errors.Is(c.Open(connect.Access{}), connect.ErrNotAllowed) {
+	if suite.NoError(f, err); !errors.Is(c.Open(connect.Access{}), connect.ErrNotAllowed) {
 		t.Error("the host is allowed")
 	}
 }

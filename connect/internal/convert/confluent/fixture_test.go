@@ -16,6 +16,7 @@ import (
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
 )
 
 var kinds = []schema.Type{schema.Avro, schema.Protobuf, schema.JSON} // in the order of Classes
@@ -42,15 +43,9 @@ func newFixture(t testing.TB) *fixture {
 	var err error
 	f.url = server.URL
 	f.client, err = client.New(client.Config{URLs: f.url})
-	f.check(err)
-	f.check(f.client.SetLevel(t.Context(), "", "NONE"))
+	suite.NoError(f, err)
+	suite.NoError(f, f.client.SetLevel(t.Context(), "", "NONE"))
 	return f
-}
-
-func (f *fixture) check(err error) {
-	if f.Helper(); err != nil {
-		f.Fatal(err)
-	}
 }
 
 // configure returns a converter for settings of the form "a=1 b=2".
@@ -73,10 +68,10 @@ func (f *fixture) configure(
 func (f *fixture) open(t schema.Type, role convert.Role, settings string) convert.Remote {
 	f.Helper()
 	c, err := f.configure(t, role, settings)
-	f.check(err)
+	suite.NoError(f, err)
 	access, err := connect.NewAccess(nil, []string{strings.TrimPrefix(f.url, "http://")})
-	f.check(err)
-	f.check(c.Open(access))
+	suite.NoError(f, err)
+	suite.NoError(f, c.Open(access))
 	f.Cleanup(c.Close)
 	return c
 }
@@ -96,9 +91,9 @@ func (f *fixture) register(
 	f.Helper()
 	id, err := f.client.Register(f.Context(), "t-value",
 		schema.Definition{Type: t, Text: text, References: references}, false)
-	f.check(err)
+	suite.NoError(f, err)
 	entry, err := serde.New(f.client, serde.Options{}).ByID(f.Context(), "", id)
-	f.check(err)
+	suite.NoError(f, err)
 	return entry
 }
 
@@ -106,9 +101,9 @@ func (f *fixture) register(
 func (f *fixture) produce(entry *serde.Entry, document string) []byte {
 	f.Helper()
 	message, err := entry.Schema.Message("")
-	f.check(err)
+	suite.NoError(f, err)
 	raw, err := entry.Encode(nil, message, []byte(document))
-	f.check(err)
+	suite.NoError(f, err)
 	return raw
 }
 
@@ -116,9 +111,9 @@ func (f *fixture) produce(entry *serde.Entry, document string) []byte {
 func (f *fixture) consume(raw []byte) string {
 	f.Helper()
 	payload, err := serde.New(f.client, serde.Options{}).Open(f.Context(), "", raw, nil)
-	f.check(err)
+	suite.NoError(f, err)
 	document, err := payload.AppendJSON(nil)
-	f.check(err)
+	suite.NoError(f, err)
 	return string(document)
 }
 
@@ -126,9 +121,9 @@ func (f *fixture) consume(raw []byte) string {
 func (f *fixture) expectSchema(t schema.Type, text string) {
 	f.Helper()
 	got, err := f.client.ByVersion(f.Context(), "t-value", schema.Latest)
-	f.check(err)
+	suite.NoError(f, err)
 	want, err := formats.Parse(schema.Source{Type: t, Text: text})
-	if f.check(err); got.Text != want.Text() {
+	if suite.NoError(f, err); got.Text != want.Text() {
 		f.Errorf("got  %s\nwant %s", got.Text, want.Text())
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"odradek/connect/internal/exact"
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
 )
 
 // record returns an Avro record with the fields a, b and so on.
@@ -328,7 +329,7 @@ func TestOmittedColumnsStayUnchanged(t *testing.T) {
 		f.register(kind, text)
 		raw, err := f.encode(kind, selectLatest,
 			envelope(t, `{"type":"struct","fields":[{"field":"id","type":"int32"}]}`, `{"id":1}`))
-		f.check(err)
+		suite.NoError(f, err)
 		for _, settings := range []string{"", selectLatest} {
 			row, err := f.decode(kind, settings, raw)
 			if got := notes.Unchanged(row, exact.Value); len(got) != len(columns) {

@@ -11,6 +11,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
 )
 
 // rowOf returns an event whose row has a column for each letter, with the letter as its value.
@@ -29,9 +30,9 @@ var columnDeclaration = regexp.MustCompile(`string (.) = (\d+)`)
 
 // numbersOf returns the columns in the schema of a record, such as "a1 c3".
 func (f *fixture) numbersOf(raw []byte, err error) string {
-	f.check(err)
+	suite.NoError(f, err)
 	payload, err := serde.New(f.client, serde.Options{}).Open(f.Context(), "", raw, nil)
-	f.check(err)
+	suite.NoError(f, err)
 	var columns []string
 	for _, m := range columnDeclaration.FindAllStringSubmatch(payload.Text, -1) {
 		columns = append(columns, m[1]+m[2])
@@ -42,7 +43,7 @@ func (f *fixture) numbersOf(raw []byte, err error) string {
 func TestProtobufFieldsKeepTheirNumbers(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		f := newFixture(t)
-		f.check(f.client.SetLevel(t.Context(), "", "FULL_TRANSITIVE"))
+		suite.NoError(f, f.client.SetLevel(t.Context(), "", "FULL_TRANSITIVE"))
 		source := f.open(schema.Protobuf, convert.Role{}, "")
 		for _, step := range [][2]string{{"abc", "a1 b2 c3"}, {"ac", "a1 c3"}, {"abc", "a1 b2 c3"},
 			{"ad", "a1 d4"}, {"eac", "e5 a1 c3"}, {"ac", "a1 c3"}} {
@@ -74,7 +75,7 @@ func TestNumbersOfAnotherProgramsVersions(t *testing.T) {
 		f.register(schema.Protobuf, `syntax = "proto3"; package db;
 			message Envelope { .db.Envelope.Value after = 1; message Value { `+fields+` } }`)
 	}
-	f.check(f.client.DeleteVersion(t.Context(), "t-value", 3, false))
+	suite.NoError(f, f.client.DeleteVersion(t.Context(), "t-value", 3, false))
 	source := f.open(schema.Protobuf, convert.Role{}, "")
 	f.intercept = func(_ http.ResponseWriter, r *http.Request) bool { return r.Method != "GET" }
 	_, err := source.Append(t.Context(), []byte{}, "t", rowOf(t, "abc"))

@@ -75,7 +75,7 @@ func TestChangeEventsHaveConfluentsSchemas(t *testing.T) {
 	} {
 		f := newFixture(t)
 		_, err := f.encode(kind, "", changeEvent(t))
-		f.check(err)
+		suite.NoError(f, err)
 		f.expectSchema(kind, want)
 	}
 }
@@ -88,7 +88,7 @@ func TestNullAndDefault(t *testing.T) {
 		for ignore, want := range map[bool]string{
 			false: `{a int32?} {"a":5}`, true: `{a int32?} {"a":null}`} {
 			raw, err := f.encode(kind, fmt.Sprint("ignore.default.for.nullables=", ignore), v)
-			if f.check(err); show(f.decode(kind, "", raw)) != want {
+			if suite.NoError(f, err); show(f.decode(kind, "", raw)) != want {
 				t.Errorf("%s: got %s, want %s", kind, show(f.decode(kind, "", raw)), want)
 			}
 		}
@@ -120,9 +120,9 @@ func TestAvroDefaultsAreValid(t *testing.T) {
 			s.Values[0] = nil // it stands for the member's own default
 		}
 		raw, err := f.encode(schema.Avro, "", v)
-		f.check(err)
+		suite.NoError(f, err)
 		got, err := f.decode(schema.Avro, "", raw)
-		f.check(err)
+		suite.NoError(f, err)
 		if show(got, nil) != show(v, nil) || (got.Schema.Fields[0].Schema.Default != nil) != c.kept {
 			t.Errorf("%+v: got %s, default %v", c, show(got, nil), got.Schema.Fields[0].Schema.Default)
 		}
@@ -181,9 +181,9 @@ func TestRepeatedRecordKeepsItsOwnParameters(t *testing.T) {
 		`{"a":{"x":1},"b":{"x":2},"c":{"x":3}}`)
 	f := newFixture(t)
 	raw, err := f.encode(schema.Avro, "", v)
-	f.check(err)
+	suite.NoError(f, err)
 	got, err := f.decode(schema.Avro, "", raw)
-	if f.check(err); !got.Schema.Equal(v.Schema) {
+	if suite.NoError(f, err); !got.Schema.Equal(v.Schema) {
 		text, _ := jsonConverter(t).Append(nil, got)
 		t.Errorf("got %s", text)
 	}
@@ -304,7 +304,7 @@ func BenchmarkChangeEvent(b *testing.B) {
 				err = decode(raw)
 			}
 		})
-		f.check(err)
+		suite.NoError(f, err)
 	}
 	plain := jsonConverter(b)
 	measure("JsonConverter", func(dst []byte) ([]byte, error) { return plain.Append(dst, v) },

@@ -16,6 +16,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/core/metadata/config"
 	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/suite"
 	"odradek/netio/certs"
 )
 
@@ -25,7 +26,7 @@ const stores = "../../../../netio/certs/testdata"
 // serveTLS starts a registry that requires TLS 1.3 and a client certificate from one of the CAs.
 func (f *fixture) serveTLS(identity config.TLS, authorities string) string {
 	profile, err := certs.Load(identity)
-	f.check(err)
+	suite.NoError(f, err)
 	server := httptest.NewUnstartedServer(registrytest.Handler())
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.TLS = &tls.Config{Certificates: profile.Client("").Certificates,
@@ -45,9 +46,9 @@ func (f *fixture) writeTLS(access connect.Access, url string, settings []string)
 		values[clientPrefix+"ssl."+name] = value
 	}
 	config, err := connect.NewConfig(Classes[0].Settings, values)
-	f.check(err)
+	suite.NoError(f, err)
 	c, err := Classes[0].NewRemote(config, convert.Role{})
-	f.check(err)
+	suite.NoError(f, err)
 	defer c.Close()
 	if err := c.Open(access); err != nil {
 		return "error: open: " + err.Error()
@@ -60,18 +61,18 @@ func (f *fixture) writeTLS(access connect.Access, url string, settings []string)
 func TestTLS(t *testing.T) {
 	f, dir, outside := &fixture{TB: t}, t.TempDir(), t.TempDir()
 	ca, err := certs.NewAuthority("ca", time.Now().Add(time.Hour))
-	f.check(err)
+	suite.NoError(f, err)
 	node, err := ca.Issue("node", "127.0.0.1")
-	f.check(err)
+	suite.NoError(f, err)
 	root, err := os.ReadFile(stores + "/root.pem")
-	f.check(err)
-	f.check(os.CopyFS(dir, os.DirFS(stores)))
-	f.check(os.WriteFile(dir+"/ca.pem", []byte(ca.Certificate), 0o600))
-	f.check(os.WriteFile(outside+"/ca.pem", []byte(ca.Certificate), 0o600))
-	f.check(os.Symlink(outside+"/ca.pem", dir+"/link.pem"))
-	f.check(os.WriteFile(dir+"/node.pem", []byte(node.Key+node.Certificate), 0o600))
+	suite.NoError(f, err)
+	suite.NoError(f, os.CopyFS(dir, os.DirFS(stores)))
+	suite.NoError(f, os.WriteFile(dir+"/ca.pem", []byte(ca.Certificate), 0o600))
+	suite.NoError(f, os.WriteFile(outside+"/ca.pem", []byte(ca.Certificate), 0o600))
+	suite.NoError(f, os.Symlink(outside+"/ca.pem", dir+"/link.pem"))
+	suite.NoError(f, os.WriteFile(dir+"/node.pem", []byte(node.Key+node.Certificate), 0o600))
 	access, err := connect.NewAccess([]string{dir}, []string{"127.0.0.1"})
-	f.check(err)
+	suite.NoError(f, err)
 	both := ca.Certificate + string(root)
 	named := f.serveTLS(config.TLS{Keystore: dir + "/node.pem"}, both)
 	misnamed := f.serveTLS(config.TLS{Keystore: dir + "/keys.p12", KeystorePassword: "secret"}, both)

@@ -13,19 +13,13 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestEnvironmentHasNoEffect(t *testing.T) {
 	home := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(home, ".pgpass"), []byte("*:*:*:*:worker"), 0o600),
+	suite.NoError(t, os.WriteFile(filepath.Join(home, ".pgpass"), []byte("*:*:*:*:worker"), 0o600),
 		os.WriteFile(filepath.Join(home, ".pg_service.conf"), []byte("[worker]\nrole=worker"), 0o600))
 	t.Setenv("HOME", home)
 	for name := range strings.FieldsSeq(`HOST PORT DATABASE USER PASSWORD SERVICE OPTIONS SSLMODE
@@ -35,7 +29,7 @@ func TestEnvironmentHasNoEffect(t *testing.T) {
 	}
 	o := Options{Host: "db.invalid", Port: 1, Database: "d", User: "u"}
 	c, err := o.config(connect.Access{})
-	must(t, err)
+	suite.NoError(t, err)
 	if c.Host != o.Host || c.User != "u" || c.Password != "" ||
 		c.TLSConfig.GetClientCertificate != nil {
 		t.Errorf("got %+v", c)
@@ -62,7 +56,7 @@ func TestTLS(t *testing.T) {
 	root := filepath.Join(dir, "root.pem")
 	outside, writeErr := server.WriteFile("server.pem",
 		append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), certificate...))
-	must(t, err, accessErr, writeErr, os.WriteFile(root, certificate, 0o600))
+	suite.NoError(t, err, accessErr, writeErr, os.WriteFile(root, certificate, 0o600))
 	expect := func(mode, root, want string) {
 		t.Helper()
 		conn, err := Open(t.Context(), Options{Host: "127.0.0.1", Port: server.Port, Database: "postgres",
@@ -70,7 +64,7 @@ func TestTLS(t *testing.T) {
 		if err == nil {
 			results, queryErr := conn.Exec(t.Context(),
 				"SELECT 'ssl=' || ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()").ReadAll()
-			must(t, queryErr, Close(conn))
+			suite.NoError(t, queryErr, Close(conn))
 			err = errors.New(string(results[0].Rows[0][0]))
 		}
 		if !strings.Contains(err.Error(), want) {
@@ -79,7 +73,7 @@ func TestTLS(t *testing.T) {
 	}
 	expect("", "", "ssl=false")
 	expect("require", "", "server refused TLS")
-	must(t, server.Restart("ssl=on", "ssl_cert_file="+outside, "ssl_key_file="+outside))
+	suite.NoError(t, server.Restart("ssl=on", "ssl_cert_file="+outside, "ssl_key_file="+outside))
 	expect("", "", "ssl=true")
 	expect("disable", "", "ssl=false")
 	expect("verify-full", root, "ssl=true")

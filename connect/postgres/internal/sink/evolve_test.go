@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestValuesAreNeverNarrowed(t *testing.T) {
@@ -49,7 +51,7 @@ func TestValuesAreNeverNarrowed(t *testing.T) {
 			evolving.expectStop(err, false, "would lose")
 			d.expect("SELECT count(*) FROM "+table, "[2]")
 		} else {
-			d.must(err)
+			suite.NoError(d, err)
 			d.expect("SELECT v FROM "+table+" ORDER BY id DESC LIMIT 1", "["+c.widened+"]")
 		}
 	}
@@ -96,7 +98,7 @@ func TestCollidingNames(t *testing.T) {
 		s := d.open("auto.create=true " + c.settings)
 		s.write(from(c.first))
 		if err := s.expectRestartAt(1).try(from(c.second)); c.stop == "" {
-			d.must(err)
+			suite.NoError(d, err)
 		} else {
 			s.expectStop(err, false, c.stop)
 		}
@@ -126,9 +128,9 @@ func TestLockedTableStopsItsTopic(t *testing.T) {
 	d := newDatabase(t, simpleTable)
 	s, holder := d.open(replicate), d.connect("")
 	s.write(flat(1, "{}"))
-	d.must(s.sink.writer.exec(t.Context(), "SET lock_timeout = 10"))
-	d.must(holder.sink.writer.exec(t.Context(), "BEGIN; LOCK t"))
-	d.must(s.checkpoint())
+	suite.NoError(d, s.sink.writer.exec(t.Context(), "SET lock_timeout = 10"))
+	suite.NoError(d, holder.sink.writer.exec(t.Context(), "BEGIN; LOCK t"))
+	suite.NoError(d, s.checkpoint())
 	s.expectStop(s.try(flat(1, "{}")), false, "lock timeout")
 }
 
@@ -136,7 +138,7 @@ func TestJSONKeys(t *testing.T) {
 	r := newReplica(t, `CREATE EXTENSION hstore;
 		CREATE TABLE t (j jsonb, h hstore, a jsonb[] DEFAULT '{1}', PRIMARY KEY (j, h, a));
 		INSERT INTO t VALUES ('{"a":1}', 'k=>v'), ('2', ''), ('3', '')`, "", "")
-	r.must(r.change("DELETE FROM t WHERE j = '2'; UPDATE t SET h = 'x=>y' WHERE j = '3'"))
+	suite.NoError(r, r.change("DELETE FROM t WHERE j = '2'; UPDATE t SET h = 'x=>y' WHERE j = '3'"))
 	r.expectSame("SELECT j, h::jsonb, a FROM t ORDER BY j")
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -49,17 +50,10 @@ func newDatabase(t *testing.T, setup string) database {
 	return d
 }
 
-func (d database) must(err error) {
-	d.Helper()
-	if err != nil {
-		d.Fatal(err)
-	}
-}
-
 func (d database) rows(sql string) [][]string {
 	d.Helper()
 	rows, err := server.Query(d.Context(), d.name, sql)
-	d.must(err)
+	suite.NoError(d, err)
 	return rows
 }
 
@@ -113,7 +107,7 @@ func (d database) open(settings string) *runningSink {
 func (d database) openAt(settings string, topicID byte, groupOffset int64) *runningSink {
 	d.Helper()
 	r := d.connect(settings)
-	d.must(r.resume(
+	suite.NoError(d, r.resume(
 		connect.SinkOffset{TopicPartition: partition, TopicID: [16]byte{topicID}, Offset: groupOffset}))
 	return r
 }
@@ -123,7 +117,7 @@ func (r *runningSink) sibling(partition int32) *runningSink {
 	r.Helper()
 	other, group := r.connect(r.settings), connect.SinkOffset{TopicID: r.group.TopicID}
 	group.Topic, group.Partition = "t", partition
-	r.must(other.resume(group))
+	suite.NoError(r, other.resume(group))
 	return other
 }
 
@@ -136,12 +130,12 @@ func (d database) connect(settings string) *runningSink {
 		value.converter.replace.null.with.default=false connection.url=` + server.URL(d.name))
 	maps.Copy(values, properties(settings))
 	spec, err := pipeline.Parse(Plugin(), values, nil)
-	d.must(err)
+	suite.NoError(d, err)
 	task, err := connect.Plugin{}.NewTask(spec.Name, nil)
-	d.must(err)
+	suite.NoError(d, err)
 	task.Config, task.Tolerant = spec.Config, spec.Errors.Tolerate
 	opened, err := open(d.Context(), task)
-	d.must(err)
+	suite.NoError(d, err)
 	d.Cleanup(func() { opened.Close() })
 	r := &runningSink{database: d, sink: opened.(*sink), pipeline: spec.New(), settings: settings}
 	task.Reject = func(record connect.SinkRecord, cause error) error {
@@ -215,7 +209,7 @@ func (r *runningSink) try(messages ...message) error {
 			Time: r.now, Headers: []connect.Header{{Key: m.header, Value: []byte(m.headerValue)}}}
 		r.next++
 		_, err := r.pipeline.Decode(r.Context(), &records[i])
-		r.must(err)
+		suite.NoError(r, err)
 		if m.topic != "" {
 			records[i].Topic = m.topic
 		}
@@ -225,7 +219,7 @@ func (r *runningSink) try(messages ...message) error {
 
 func (r *runningSink) write(messages ...message) {
 	r.Helper()
-	r.must(r.try(messages...))
+	suite.NoError(r, r.try(messages...))
 }
 
 func flat(id int, value string) message {

@@ -12,6 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/postgres/internal/source"
+	"odradek/internal/testing/suite"
 )
 
 // replica feeds a sink with the events of postgres-source.
@@ -32,15 +33,15 @@ func newReplica(t *testing.T, sourceSetup, targetSetup, sourceSettings string) *
 		database.hostname=127.0.0.1 database.port=%d database.user=%s database.password=%s
 		database.dbname=%s slot.name=%[4]s %s`,
 		server.Port, server.User, server.Password, r.origin.name, sourceSettings)), nil)
-	r.must(err)
+	suite.NoError(r, err)
 	task, err := connect.Plugin{}.NewTask(spec.Name, nil)
-	r.must(err)
+	suite.NoError(r, err)
 	task.Config, r.encoder = spec.Config, spec.New()
 	r.source, err = spec.Plugin.OpenSource(t.Context(), task)
-	r.must(err)
+	suite.NoError(r, err)
 	t.Cleanup(func() { r.source.Close() })
 	r.poll()
-	r.must(r.deliver())
+	suite.NoError(r, r.deliver())
 	return r
 }
 
@@ -50,10 +51,10 @@ func (r *replica) poll() {
 	defer cancel()
 	for done := false; !done; {
 		batch, err := r.source.Poll(ctx)
-		r.must(err)
+		suite.NoError(r, err)
 		for _, record := range batch.Records {
 			key, value, _, err := r.encoder.Encode(r.Context(), &record)
-			r.must(err)
+			suite.NoError(r, err)
 			headers := slices.Clone(record.Headers) // the next Poll reuses them
 			for i := range headers {
 				headers[i].Value = slices.Clone(headers[i].Value)
@@ -71,7 +72,7 @@ func (r *replica) deliver() error {
 	for ; len(r.pending) > 0; r.pending, r.next = r.pending[1:], r.next+1 {
 		records := []connect.SinkRecord{{Origin: r.pending[0]}}
 		_, err := r.pipeline.Decode(r.Context(), &records[0])
-		r.must(err)
+		suite.NoError(r, err)
 		if err := r.sink.Write(r.Context(), records); err != nil {
 			return err
 		}
@@ -145,7 +146,8 @@ func TestBuiltInTypesSurviveTheRoundTrip(t *testing.T) {
 				target = ""
 			}
 			r := newReplica(t, create+");"+fill, target, c.settings)
-			r.must(r.change("CREATE TEMP TABLE c AS TABLE t; UPDATE c SET id = -id; INSERT INTO t TABLE c"))
+			suite.NoError(r,
+				r.change("CREATE TEMP TABLE c AS TABLE t; UPDATE c SET id = -id; INSERT INTO t TABLE c"))
 			for _, query := range queries {
 				r.expectSame(query)
 			}
@@ -180,7 +182,7 @@ func TestSourceMigrations(t *testing.T) {
 			r.rows(c.remedy)
 			err = r.deliver()
 		}
-		r.must(err)
+		suite.NoError(r, err)
 		r.expectSame("SELECT to_jsonb(t) - 'a', md5(a::text) FROM t ORDER BY id")
 	}
 }

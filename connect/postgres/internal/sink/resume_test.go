@@ -2,30 +2,30 @@ package sink
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 // backUp returns a function that restores the database's present contents.
 func (d database) backUp() func() {
 	dump, err := server.Tool("pg_dump", "-d", server.URL(d.name)).Output()
-	d.must(err)
+	suite.NoError(d, err)
 	return func() {
 		d.rows("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
 		psql := server.Tool("psql", "-v", "ON_ERROR_STOP=1", "-d", server.URL(d.name))
 		psql.Stdin = bytes.NewReader(dump)
-		d.must(psql.Run())
+		suite.NoError(d, psql.Run())
 	}
 }
 
 func (r *runningSink) expectRestartAt(offset int64) *runningSink {
 	r.Helper()
 	next, err := r.restart()
-	if r.must(err); next.next != offset {
+	if suite.NoError(r, err); next.next != offset {
 		r.Fatalf("resumed at %d, want %d", next.next, offset)
 	}
 	return next
@@ -42,7 +42,7 @@ func TestRestores(t *testing.T) {
 	s.write(flat(5, "{}"))
 	for i, restore := range []func(){d.backUp(), beforeRecords, beforePartition, beforeOffsetsTable} {
 		s.write(flat(6, "{}"), flat(7, "{}"))
-		d.must(s.checkpoint())
+		suite.NoError(d, s.checkpoint())
 		restore()
 		expectError(t, s.checkpoint(), offsetsTable)
 		s = s.expectRestartAt(max(6-int64(i), 5))
@@ -50,7 +50,7 @@ func TestRestores(t *testing.T) {
 
 	d.rows("INSERT INTO t VALUES (5)") // as if the backup had omitted only the sink's tables
 	for range 2 {
-		d.must(s.checkpoint())
+		suite.NoError(d, s.checkpoint())
 		s.expectStop(s.try(flat(5, "{}")), true, "may repeat the rows")
 		s = s.expectRestartAt(5)
 	}
@@ -101,11 +101,11 @@ func TestResumeNamesTheLastRecordUntilOffsetsAreAltered(t *testing.T) {
 	s.write(flat(2, "{}"), flat(3, "{}"))
 	for _, want := range []connect.SinkOffset{{LastOffset: 2, LastTime: s.now}, {}} {
 		got := []connect.SinkOffset{s.group}
-		d.must(d.connect(replicate).sink.Resume(t.Context(), got))
+		suite.NoError(d, d.connect(replicate).sink.Resume(t.Context(), got))
 		if got[0].LastOffset != want.LastOffset || !got[0].LastTime.Equal(want.LastTime) {
 			t.Fatalf("got offset %d at %v", got[0].LastOffset, got[0].LastTime)
 		}
-		d.must(alterOffsets(t.Context(), s.sink.task, got))
+		suite.NoError(d, alterOffsets(t.Context(), s.sink.task, got))
 	}
 }
 
@@ -117,17 +117,17 @@ func TestSecondDeployment(t *testing.T) {
 		return s, s.resume(connect.SinkOffset{TopicPartition: partition, TopicID: [16]byte{topicID}})
 	}
 	first, err := deploy("run", 1)
-	d.must(err)
+	suite.NoError(d, err)
 	first.write(flat(1, "{}"))
 	second, err := deploy("elsewhere", 2)
 	second.expectStop(err, true, "another Kafka cluster")
 	first.write(flat(2, "{}"))
 	_, moved := deploy("worker", 1)
 	_, recreated := deploy("worker", 3)
-	d.must(errors.Join(moved, recreated))
-	d.must(alterOffsets(t.Context(), second.sink.task, []connect.SinkOffset{second.group}))
+	suite.NoError(d, moved, recreated)
+	suite.NoError(d, alterOffsets(t.Context(), second.sink.task, []connect.SinkOffset{second.group}))
 	_, err = deploy("elsewhere", 2)
-	d.must(err)
+	suite.NoError(d, err)
 }
 
 const detectAll = "table.loss.detection.enabled=true"
@@ -140,13 +140,13 @@ func TestEmptiedTables(t *testing.T) {
 		staging, replica := d.open(replicate+"name=staging"), d.open(replicate)
 		replica.write(event("c", 1, "{}"), event("d", 1, "null"), flat(1, ""))
 		d.rows("VACUUM FULL t")
-		d.must(replica.checkpoint())
+		suite.NoError(d, replica.checkpoint())
 		staging.write(flat(2, "{}"))
 		replica.write(event("c", 3, "{}"))
 		d.rows("ANALYZE t")
 		d.rows("TRUNCATE t")
 		staging.write(flat(4, "{}"))
-		d.must(staging.checkpoint())
+		suite.NoError(d, staging.checkpoint())
 		expectError(t, replica.checkpoint(), errRewound.Error())
 	}
 }
@@ -157,7 +157,7 @@ func TestWaitingRowDoesNotHideATruncation(t *testing.T) {
 	s.write(event("c", 1, "{}"), event("c", 2, `{"p":1}`))
 	d.rows("TRUNCATE t; INSERT INTO p VALUES (1)")
 	s.sink.retrier.next = time.Time{}
-	d.must(s.sink.retrier.retry(t.Context()))
+	suite.NoError(d, s.sink.retrier.retry(t.Context()))
 	expectError(t, s.checkpoint(), errRewound.Error())
 }
 
@@ -179,7 +179,7 @@ func TestLostTablesAreReplayed(t *testing.T) {
 		s.write(flat(1, "{}"))
 		other.write(flat(2, "{}"))
 		d.rows("VACUUM FULL")
-		d.must(s.checkpoint())
+		suite.NoError(d, s.checkpoint())
 		s.write(flat(1, "{}"))
 		d.rows(loss)
 		expectError(t, s.try(flat(3, "{}")), errRewound.Error())
@@ -189,7 +189,7 @@ func TestLostTablesAreReplayed(t *testing.T) {
 		other = other.expectRestartAt(0)
 	}
 	other.write(event("t", 0, "null"))
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	d.rows("DROP TABLE t")
 	s.expectRestartAt(0)
 }
@@ -198,13 +198,13 @@ func TestLostTableHaltsInserts(t *testing.T) {
 	d := newDatabase(t, simpleTable)
 	s := d.open("pk.mode=record_key " + detectAll)
 	s.write(flat(1, "{}"))
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	d.rows("TRUNCATE t")
 	s.expectStop(s.checkpoint(), true, "only upserts are replayed")
 	d.rows("INSERT INTO t VALUES (2)")
 	s, err := s.restart()
 	s.expectStop(err, true, "offsets alter test FILE")
-	d.must(alterOffsets(t.Context(), s.sink.task, []connect.SinkOffset{s.group}))
+	suite.NoError(d, alterOffsets(t.Context(), s.sink.task, []connect.SinkOffset{s.group}))
 	s.expectRestartAt(1).write(flat(3, "{}"))
 	d.rows("DROP TABLE t;" + simpleTable)
 	d.open("pk.mode=record_key table.loss.detection.enabled=false").write(flat(2, "{}"))
@@ -216,7 +216,7 @@ func TestRetiredTableIsNotALoss(t *testing.T) {
 	monday, tuesday := on("monday", flat(1, `{"v":1}`)), on("tuesday", flat(1, `{"v":1}`))
 	s.write(monday, tuesday)
 	d.rows("DROP TABLE monday")
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	s.write(tuesday)
 	s.expectStop(s.try(monday), true, "was dropped")
 }
@@ -234,6 +234,6 @@ func TestUserWithOnlyTheTablesOfRelease03(t *testing.T) {
 	s.write(flat(1, `{"id":1}`), other)
 	d.expect("SELECT next_offset FROM "+offsetsTable, "[6]")
 	d.rows("REVOKE USAGE ON SCHEMA other FROM " + d.name)
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	s.expectStop(s.try(other), false, "permission denied")
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 const simpleTable = "CREATE TABLE t (id int PRIMARY KEY, v text); "
@@ -122,7 +123,7 @@ func TestDatabaseFaultsRejectNothing(t *testing.T) {
 	expectError(t, s.try(flat(1, "{}")), "does not exist; create it")
 	d.rows("CREATE TABLE t (id int)")
 	expectError(t, s.try(flat(1, "{}")), "upserts need a primary key")
-	d.must(server.Restart())
+	suite.NoError(d, server.Restart())
 	expectError(t, s.try(flat(1, "{}")), "lost the database connection")
 	d.expect("SELECT next_offset FROM "+offsetsTable, "[-1]")
 }
@@ -132,7 +133,7 @@ func TestReadOnlyHostsAreSkipped(t *testing.T) {
 	host := fmt.Sprint("127.0.0.1:", server.Port)
 	task, err := Plugin().NewTask("test", map[string]string{"connection.url": strings.Replace(
 		server.URL(d.name), host, host+","+host, 1) + "&options=-cdefault_transaction_read_only=on"})
-	d.must(err)
+	suite.NoError(d, err)
 	if _, err = open(t.Context(), task); strings.Count(fmt.Sprint(err), "is read-only") != 2 {
 		t.Error(err)
 	}
@@ -200,12 +201,12 @@ func TestOffsets(t *testing.T) {
 		return []connect.SinkOffset{{TopicPartition: partition, Offset: offset}}
 	}
 	_, err := s.sink.Checkpoint(t.Context(), at(8), true)
-	d.must(err)
+	suite.NoError(d, err)
 	resume(1, 5, 8) // two records were filtered
 	resume(2, 8, 0) // the topic was recreated
-	d.must(alterOffsets(t.Context(), s.sink.task, at(3)))
+	suite.NoError(d, alterOffsets(t.Context(), s.sink.task, at(3)))
 	resume(2, 8, 3)
-	d.must(alterOffsets(t.Context(), s.sink.task, nil))
+	suite.NoError(d, alterOffsets(t.Context(), s.sink.task, nil))
 	resume(2, connect.NoOffset, 0)
 }
 

@@ -18,7 +18,7 @@ func on(table string, m message) message {
 func (r *runningSink) settle() {
 	r.Helper()
 	for range 3 {
-		r.must(r.checkpoint())
+		suite.NoError(r, r.checkpoint())
 	}
 	r.expect("SELECT target, change, cause FROM "+waitingTable, "")
 }
@@ -102,11 +102,11 @@ func TestOrphansWaitAndAreReported(t *testing.T) {
 	creation.header, creation.headerValue = oldKeyHeader, deletion.key
 	s.write(event("c", 1, `{"p":1,"v":"big"}`), event("u", 1, `{"p":1}`), deletion, creation)
 	d.rows("UPDATE " + waitingTable + " SET since = since - interval '1 hour'")
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	expectError(t, failure, "t-0 offset 3 is waiting")
 	s.write(on("p", flat(1, "{}")))
 	s.settle()
-	d.must(failure)
+	suite.NoError(d, failure)
 	d.expect("TABLE t", "[2 1 big]")
 
 	d.rows(fmt.Sprintf(`INSERT INTO %s SELECT 'test', '"public"."t"', generate_series(1, %d)`,
@@ -149,7 +149,7 @@ func TestOneRetryResolvesAChainOfTables(t *testing.T) {
 	orphan := on("a", flat(9, "{}")) // which keeps the rows from being applied in one statement
 	s.write(orphan, on("a", flat(1, "{}")), on("b", flat(1, "{}")), flat(1, `{"p":1}`),
 		on("p", flat(1, "{}")))
-	d.must(s.checkpoint())
+	suite.NoError(d, s.checkpoint())
 	d.expect("TABLE a", "[1]")
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/exact"
+	"odradek/internal/testing/suite"
 )
 
 // expectNotes checks the operation and the notes of all remaining records.
@@ -16,7 +17,7 @@ func (h *harness) expectNotes(want ...string) {
 	var got []string
 	h.drain(func(r connect.Record) {
 		notes, err := exact.Read(r.Headers)
-		h.check(err)
+		suite.NoError(h, err)
 		summary := fmt.Sprint(get(r.Value, "op").Data)
 		for _, n := range notes {
 			root := r.Value
@@ -92,6 +93,6 @@ func TestEntriesThatMatchNoColumnAreNamed(t *testing.T) {
 	h.contains(h.log, "setting=column.exclude.list entry=t.card")
 	h.equal(strings.Contains(h.log.String(), "public.t.pin"), false)
 	h.sql("ALTER TABLE t RENAME pin TO code")
-	h.check(h.source.survey(t.Context()))
+	suite.NoError(h, h.source.survey(t.Context()))
 	h.contains(h.log, "setting=column.mask.hash.* entry=public.t.pin")
 }

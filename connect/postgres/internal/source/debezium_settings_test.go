@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/internal/testing/suite"
 )
 
 func TestOlderSettings(t *testing.T) {
@@ -14,7 +15,7 @@ func TestOlderSettings(t *testing.T) {
 			database.history.kafka.topic=h toasted.value.placeholder=hex:3f truncate.handling.mode=include
 			provide.transaction.metadata=true transaction.topic=tx.${database.server.name}`)...)
 		h := harness{TB: t}
-		h.check(err)
+		suite.NoError(h, err)
 		c, _ := parseConfig(values)
 		other, e := catalog.Name{Schema: "s", Table: "b"}, c.events
 		h.equal([]any{e.Prefix, e.TransactionTopic, e.Modes.Placeholder, e.Naming.Fields.Field("a b"),

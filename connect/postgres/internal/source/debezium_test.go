@@ -16,6 +16,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
+	"odradek/internal/testing/suite"
 )
 
 type object = map[string]any
@@ -69,16 +70,16 @@ func (h *harness) jsonConverter(schemas string) convert.Converter {
 	class := convert.Classes[0]
 	h.equal(class.Name, convert.JSONClass)
 	config, err := connect.NewConfig(class.Settings, map[string]string{"schemas.enable": schemas})
-	h.check(err)
+	suite.NoError(h, err)
 	converter, err := class.New(config)
-	h.check(err)
+	suite.NoError(h, err)
 	return converter
 }
 
 func (h *harness) parse(text []byte) (o object) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
-	h.check(decoder.Decode(&o))
+	suite.NoError(h, decoder.Decode(&o))
 	return o
 }
 
@@ -88,7 +89,7 @@ func (h *harness) event(r connect.Record, converter convert.Converter, schemas o
 	event := object{"topic": r.Topic}
 	for name, value := range map[string]data.Value{"key": r.Key, "value": r.Value} {
 		text, err := converter.Append([]byte{}, value)
-		if h.check(err); text == nil {
+		if suite.NoError(h, err); text == nil {
 			continue
 		}
 		parsed := h.parse(text)

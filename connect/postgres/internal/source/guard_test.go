@@ -3,6 +3,8 @@ package source
 import (
 	"bytes"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 const (
@@ -71,9 +73,9 @@ func TestGuardCausesASnapshotOnlyIfChangesMayBeMissing(t *testing.T) {
 func TestGuardNeverFailsAMigration(t *testing.T) {
 	h := started(t, createItems+createParts+"CREATE PUBLICATION other FOR TABLE items")
 	concurrent := h.session()
-	h.check(concurrent.Exec(h.ctx, "BEGIN;"+dropKey).Close())
+	suite.NoError(h, concurrent.Exec(h.ctx, "BEGIN;"+dropKey).Close())
 	h.sql("ALTER TABLE one REPLICA IDENTITY NOTHING") // while the publication is locked
-	h.check(concurrent.Exec(h.ctx, "COMMIT").Close())
+	suite.NoError(h, concurrent.Exec(h.ctx, "COMMIT").Close())
 	h.equal(h.sql("SELECT pubname FROM pg_publication_tables WHERE tablename = 'items'"), "other")
 	h.survey()
 	h.sql("DELETE FROM one; DROP FUNCTION odradek_guard.repair;" + addKey)
@@ -108,12 +110,12 @@ func TestGuardSurvivesADump(t *testing.T) {
 	h := started(t, createItems)
 	h.close()
 	dump, err := h.server.Tool("pg_dump", "--format=custom", h.server.URL(h.name)).Output()
-	h.check(err)
+	suite.NoError(h, err)
 	restore := h.server.Tool("pg_restore", "--clean", "--if-exists", "--dbname", h.server.URL(h.name))
 	restore.Stdin = bytes.NewReader(dump)
 	output, err := restore.CombinedOutput()
 	h.equal(string(output), "")
-	h.check(err)
+	suite.NoError(h, err)
 	h.equal(h.sql("SELECT count(*) FROM pg_publication_rel"), "1")
 	h.sql(dropKey + "DELETE FROM items")
 }

@@ -19,7 +19,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
@@ -86,7 +85,7 @@ func newHarnessOn(
 	h.deployment, h.log = "first", new(suite.Log)
 	h.set(settings...)
 	_, err := server.Query(ctx, "postgres", "CREATE DATABASE "+h.name)
-	h.check(err)
+	suite.NoError(h, err)
 	h.admin = h.session()
 	t.Cleanup(func() {
 		if h.close(); t.Failed() {
@@ -98,13 +97,6 @@ func newHarnessOn(
 	})
 	h.sql(setup)
 	return h
-}
-
-func (h *harness) check(err error) {
-	h.Helper()
-	if err != nil {
-		h.Fatal(err)
-	}
 }
 
 func (h *harness) equal(got, want any) {
@@ -130,7 +122,7 @@ func (h *harness) set(settings ...string) {
 
 func (h *harness) session() *pgconn.PgConn {
 	conn, err := pgconn.Connect(h.ctx, h.server.URL(h.name))
-	h.check(err)
+	suite.NoError(h, err)
 	h.Cleanup(func() { conn.Close(h.ctx) })
 	return conn
 }
@@ -139,7 +131,7 @@ func (h *harness) session() *pgconn.PgConn {
 func (h *harness) sql(statements string) (value string) {
 	h.Helper()
 	results, err := h.admin.Exec(h.ctx, strings.ReplaceAll(statements, "@", h.name)).ReadAll()
-	h.check(err)
+	suite.NoError(h, err)
 	for _, result := range results {
 		for _, row := range result.Rows {
 			value = string(row[0])
@@ -158,9 +150,7 @@ func (h *harness) slotHas(condition string) bool {
 
 func (h *harness) awaitSlot(condition string) {
 	h.Helper()
-	if !wait.Until(h.ctx, releaseInterval, func() bool { return h.slotHas(condition) }) {
-		h.check(h.ctx.Err())
-	}
+	suite.Await(h, hangTimeout, "a slot with "+condition, func() bool { return h.slotHas(condition) })
 }
 
 // tryOpen replaces the source with one that starts at the committed offsets.
@@ -168,7 +158,7 @@ func (h *harness) tryOpen(settings ...string) error {
 	h.close()
 	h.set(settings...)
 	task, err := Plugin().NewTask("test", h.settings)
-	h.check(err)
+	suite.NoError(h, err)
 	task.Offsets, task.Access = h.offsets, connect.UnrestrictedAccess()
 	task.Logger = slog.New(slog.NewTextHandler(h.log, nil))
 	task.Deployment, task.Suspended, task.ClientOptions = h.deployment, h.suspended, h.client
@@ -187,7 +177,7 @@ func (h *harness) tryOpen(settings ...string) error {
 
 func (h *harness) open(settings ...string) {
 	h.Helper()
-	h.check(h.tryOpen(settings...))
+	suite.NoError(h, h.tryOpen(settings...))
 }
 
 func (h *harness) close() {
@@ -200,7 +190,7 @@ func (h *harness) close() {
 func (h *harness) poll() connect.Batch {
 	h.Helper()
 	batch, err := h.source.Poll(h.ctx)
-	h.check(err)
+	suite.NoError(h, err)
 	return batch
 }
 
@@ -210,7 +200,7 @@ func (h *harness) next() []connect.Record {
 	batch := h.poll()
 	if batch.Offsets != nil {
 		h.store(batch.Offsets)
-		h.check(h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
+		suite.NoError(h, h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
 	}
 	return batch.Records
 }
@@ -235,7 +225,7 @@ func (h *harness) faults() (text string) {
 // survey makes the source inspect the catalog and retry its jobs now.
 func (h *harness) survey() {
 	h.Helper()
-	h.check(h.source.survey(h.ctx))
+	suite.NoError(h, h.source.survey(h.ctx))
 	for _, t := range h.source.tracked {
 		t.retryAt = time.Time{}
 	}
@@ -305,7 +295,7 @@ func (h *harness) summary(r connect.Record) string {
 // text returns JSON without quotes, with the null handling of the default converter.
 func (h *harness) text(v data.Value) string {
 	text, err := data.JSONFormat{NumericDecimals: true, ReplaceNull: true}.Append(nil, v)
-	h.check(err)
+	suite.NoError(h, err)
 	return strings.ReplaceAll(string(text), `"`, "")
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
 )
@@ -57,7 +58,7 @@ func (c replica) applyNext(h *harness) {
 func (c replica) check(h *harness, query string) {
 	h.Helper()
 	rows, err := h.server.Query(h.ctx, h.name, query)
-	h.check(err)
+	suite.NoError(h, err)
 	want := replica{}
 	for _, row := range rows {
 		want[row[0]] = strings.Fields(row[1])
@@ -102,7 +103,7 @@ func TestIncrementalSnapshotConverges(t *testing.T) {
 				apply(r)
 			}
 		}
-		h.check(writes.Close())
+		suite.NoError(h, writes.Close())
 	}
 	h.drain(apply)
 	copied.check(h, "SELECT id, concat_ws(' ', id, g, n, left(body, 8)) FROM t")
@@ -112,10 +113,10 @@ func TestChunkWaitsForAWriterThatPredatesThePublication(t *testing.T) {
 	h := started(t, createParts)
 	h.sql(createItems)
 	writer := h.session()
-	h.check(writer.Exec(h.ctx, "BEGIN; INSERT INTO items VALUES (1, 'a')").Close())
+	suite.NoError(h, writer.Exec(h.ctx, "BEGIN; INSERT INTO items VALUES (1, 'a')").Close())
 	h.survey()
 	h.drainStream(func(r connect.Record) { t.Error(h.summary(r)) })
-	h.check(writer.Exec(h.ctx, "COMMIT").Close())
+	suite.NoError(h, writer.Exec(h.ctx, "COMMIT").Close())
 	h.expect(threeReads[0])
 }
 
@@ -137,7 +138,7 @@ func TestChunkWaitsUntilAStreamedCommitIsVisible(t *testing.T) {
 		h.open()
 	}
 	h.sql(fmt.Sprintf("SELECT pg_cancel_backend(%d)", writer.PID()))
-	h.check(commit.Close())
+	suite.NoError(h, commit.Close())
 	h.expect("items r {id:3,v:x}")
 }
 
@@ -197,10 +198,10 @@ func TestSignalTopicIsObeyedOnce(t *testing.T) {
 	h := newHarness(t, threeItems, "snapshot.mode=no_data", "signal.enabled.channels=kafka")
 	h.client = []kgo.Opt{kgo.SeedBrokers(nodetest.Start(t, nodetest.Topic("db-signal", 1)).Addrs()...)}
 	client, err := kgo.NewClient(append(h.client, kgo.DefaultProduceTopic("db-signal"))...)
-	h.check(err)
+	suite.NoError(h, err)
 	defer client.Close()
 	for i, key := range []string{"db", "another", "db"} {
-		h.check(client.ProduceSync(h.ctx, kgo.KeyStringRecord(key, fmt.Sprintf(`{
+		suite.NoError(h, client.ProduceSync(h.ctx, kgo.KeyStringRecord(key, fmt.Sprintf(`{
 			"type": "execute-snapshot",
 			"data": {"data-collections": [".*"], "additional-condition": "id = %d"}}`, i+1))).FirstErr())
 		if h.open(); key == "db" {

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
-	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -26,15 +26,15 @@ func (h *harness) halts(err error, cause string) {
 // alterOffset replaces the server's offset with one that has only an LSN.
 func (h *harness) alterOffset(lsn string) {
 	n, err := strconv.ParseInt(lsn, 10, 64)
-	h.check(err)
+	suite.NoError(h, err)
 	h.store([]connect.SourceOffset{{Partition: partition("db"), Offset: object{"lsn": n}}})
 }
 
 func (h *harness) copyServer(settings ...string) *testserver.PostgresServer {
 	h.close()
 	other, err := h.server.Copy(settings...)
-	h.check(err)
-	h.Cleanup(func() { h.check(other.Close()) })
+	suite.NoError(h, err)
+	h.Cleanup(func() { suite.NoError(h, other.Close()) })
 	h.admin = h.session()
 	return other
 }
@@ -48,8 +48,7 @@ func (h *harness) switchTo(server *testserver.PostgresServer) {
 
 func (h *harness) await(query string) {
 	h.Helper()
-	wait.Until(h.ctx, releaseInterval, func() bool { return h.sql(query) == "t" })
-	h.check(h.ctx.Err())
+	suite.Await(h, hangTimeout, query, func() bool { return h.sql(query) == "t" })
 }
 
 func TestRestoredDiskIsDetectedHoweverLongItsWAL(t *testing.T) {
@@ -84,7 +83,7 @@ func TestPromotionContinuesOnlyWithASynchronizedSlot(t *testing.T) {
 		"hot_standby_feedback=on")
 	h.open()
 	onStandby, err := pgconn.Connect(h.ctx, standby.URL(h.name))
-	h.check(err)
+	suite.NoError(h, err)
 	defer onStandby.Close(h.ctx)
 	for synced := false; !synced; {
 		h.sql("SELECT pg_log_standby_snapshot()")
@@ -92,7 +91,7 @@ func TestPromotionContinuesOnlyWithASynchronizedSlot(t *testing.T) {
 		h.await(replayed)
 		results, err := onStandby.Exec(h.ctx, "SELECT pg_sync_replication_slots();"+
 			"SELECT FROM pg_replication_slots WHERE synced AND NOT temporary").ReadAll()
-		h.check(err)
+		suite.NoError(h, err)
 		synced = len(results[1].Rows) > 0
 	}
 	h.sql("INSERT INTO items VALUES (1)")
@@ -100,7 +99,7 @@ func TestPromotionContinuesOnlyWithASynchronizedSlot(t *testing.T) {
 	replicated := h.offsets
 	h.sql("INSERT INTO items VALUES (2)")
 	h.await(replayed)
-	h.check(onStandby.Exec(h.ctx, "SELECT pg_promote()").Close())
+	suite.NoError(h, onStandby.Exec(h.ctx, "SELECT pg_promote()").Close())
 	h.sql("INSERT INTO items VALUES (3)")
 	h.expect("items c {id:2,v:null}", "items c {id:3,v:null}")
 
@@ -199,6 +198,6 @@ func TestHeartbeatQuery(t *testing.T) {
 	h.open()
 	h.expectNext("items c {id:1,v:null}")
 	h.open()
-	wait.Until(h.ctx, releaseInterval, func() bool { return h.faults() != "" })
+	suite.Await(h, hangTimeout, "a fault", func() bool { return h.faults() != "" })
 	h.contains(h.faults(), "duplicate key")
 }

@@ -1,6 +1,10 @@
 package source
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/internal/testing/suite"
+)
 
 const createParts = `CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY LIST (id);
 	CREATE TABLE one PARTITION OF parts FOR VALUES IN (1); INSERT INTO parts VALUES (1);`
@@ -46,9 +50,9 @@ func TestStateOfTheReleasedVersionIsAdoptedAndRepaired(t *testing.T) {
 	h.alterOffset(h.sql("SELECT lsn - '0/0' FROM pg_create_logical_replication_slot('@', 'pgoutput')"))
 	h.sql("INSERT INTO items VALUES (4)")
 	open := h.session()
-	h.check(open.Exec(h.ctx, "BEGIN; INSERT INTO items VALUES (5)").Close())
+	suite.NoError(h, open.Exec(h.ctx, "BEGIN; INSERT INTO items VALUES (5)").Close())
 	h.open("publication.autocreate.mode=all_tables")
-	h.check(open.Exec(h.ctx, "INSERT INTO items VALUES (6); COMMIT").Close())
+	suite.NoError(h, open.Exec(h.ctx, "INSERT INTO items VALUES (6); COMMIT").Close())
 	h.expect("items c {id:4,v:null}", "items c {id:5,v:null}", "items c {id:6,v:null}")
 	h.equal(h.offsets[0].Offset["system_id"],
 		h.sql("SELECT system_identifier FROM pg_control_system()"))
@@ -80,11 +84,11 @@ func TestLockedTableDelaysOnlyItself(t *testing.T) {
 	h := started(t, createItems)
 	h.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
 	migration := h.session()
-	h.check(migration.Exec(h.ctx, "BEGIN; LOCK t").Close())
+	suite.NoError(h, migration.Exec(h.ctx, "BEGIN; LOCK t").Close())
 	h.survey()
 	h.sql("INSERT INTO items VALUES (1)")
 	h.expect("items c {id:1,v:null}")
-	h.check(migration.Exec(h.ctx, "COMMIT").Close())
+	suite.NoError(h, migration.Exec(h.ctx, "COMMIT").Close())
 	h.expectNext("t r {id:1}")
 }
 

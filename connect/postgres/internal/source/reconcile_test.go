@@ -6,6 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/pipeline"
+	"odradek/internal/testing/suite"
 )
 
 // started returns a harness whose source has finished its snapshot.
@@ -218,7 +219,7 @@ func TestMigrationsRepeatNoOutboxMessage(t *testing.T) {
 		"transforms.o.type=EventRouter", "transforms.o.predicate=p",
 		"predicates.p.type=TopicNameMatches", "predicates.p.pattern=out")
 	spec, err := pipeline.Parse(Plugin(), h.settings, nil)
-	h.check(err)
+	suite.NoError(h, err)
 	h.source.task.IsOutbox = spec.IsOutbox
 	h.sql("ALTER TABLE items ADD n serial; ALTER TABLE parts ADD n serial")
 	h.survey()

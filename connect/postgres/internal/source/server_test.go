@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 	"odradek/netio/certs"
 )
@@ -32,7 +33,7 @@ func TestServerRestarts(t *testing.T) {
 }
 
 func (h *harness) restart(settings ...string) {
-	h.check(h.server.Restart(settings...))
+	suite.NoError(h, h.server.Restart(settings...))
 	h.admin = h.session()
 }
 
@@ -64,13 +65,13 @@ func (h *harness) checkLostWAL() {
 func (h *harness) checkTLS() {
 	write := func(name, content string) string {
 		path, err := h.server.WriteFile(name, []byte(content))
-		h.check(err)
+		suite.NoError(h, err)
 		return path
 	}
 	authority, err := certs.NewAuthority("ca", time.Now().Add(time.Hour))
-	h.check(err)
+	suite.NoError(h, err)
 	issued, err := authority.Issue("postgres", "127.0.0.1")
-	h.check(err)
+	suite.NoError(h, err)
 	ca, pair := write("ca", authority.Certificate), write("pair", issued.Key+issued.Certificate)
 	h.contains(h.tryOpen("database.sslmode=require"), "TLS")
 	h.restart("ssl=on", "ssl_ca_file="+ca, "ssl_cert_file="+pair, "ssl_key_file="+pair,
@@ -90,15 +91,15 @@ func (h *harness) checkShutdownIsNotBlocked() {
 	h.expect()
 	h.sql("CREATE TABLE unpublished ()")
 	pid, err := strconv.Atoi(h.sql(`SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)`))
-	h.check(err)
+	suite.NoError(h, err)
 	postmaster, err := os.FindProcess(pid)
-	h.check(err)
+	suite.NoError(h, err)
 	h.postponeSurvey()
-	h.check(postmaster.Signal(os.Interrupt))
+	suite.NoError(h, postmaster.Signal(os.Interrupt))
 	for err == nil {
 		var batch connect.Batch
 		batch, err = h.source.Poll(h.ctx)
-		h.check(h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
+		suite.NoError(h, h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
 	}
 	h.contains(err, "read replication slot")
 }

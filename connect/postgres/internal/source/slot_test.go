@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func (h *harness) release() {
@@ -76,7 +78,7 @@ func TestZombieIsTerminatedButAnotherConnectorIsNot(t *testing.T) {
 	h.expect(threeReads...)
 	h.sql("TRUNCATE items") // the zombie's snapshot no longer locks the table
 	zombie.pollUntilError()
-	h.check(h.ctx.Err())
+	suite.NoError(h, h.ctx.Err())
 }
 
 func TestSlotOfAnotherKindIsRejected(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 const threeItems = createItems + "INSERT INTO items VALUES (1, 'a'), (2, 'b'), (3, 'c');"
@@ -98,7 +99,7 @@ func TestReplicaConverges(t *testing.T) {
 				apply(r)
 			}
 		}
-		h.check(writes.Close())
+		suite.NoError(h, writes.Close())
 	}
 	h.drain(apply)
 	h.equal(fmt.Sprint(replica),

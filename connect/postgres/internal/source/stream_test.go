@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 func TestResumesAfterEveryChangeDespiteUnorderedAndEqualRowLSNs(t *testing.T) {
@@ -13,11 +14,11 @@ func TestResumesAfterEveryChangeDespiteUnorderedAndEqualRowLSNs(t *testing.T) {
 	h.open()
 	h.expect()
 	early := h.session()
-	h.check(early.Exec(h.ctx, "BEGIN").Close())
+	suite.NoError(h, early.Exec(h.ctx, "BEGIN").Close())
 	_, err := early.CopyFrom(h.ctx, strings.NewReader("2\n3\n4\n"), "COPY items (id) FROM STDIN")
-	h.check(err) // COPY writes the three rows in one WAL record, so they share an LSN
+	suite.NoError(h, err) // COPY writes the three rows in one WAL record, so they share an LSN
 	h.sql("INSERT INTO items VALUES (1)")
-	h.check(early.Exec(h.ctx, "COMMIT").Close())
+	suite.NoError(h, early.Exec(h.ctx, "COMMIT").Close())
 	h.sql("SELECT pg_logical_emit_message(false, 'alone', ''); UPDATE items SET id = 5 WHERE id = 1")
 	for _, batch := range [][]string{
 		{"items c {id:1,v:null}"}, {"items c {id:2,v:null}"}, {"items c {id:3,v:null}"},

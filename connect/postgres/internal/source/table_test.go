@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 )
 
 func TestOddIdentifiers(t *testing.T) {
@@ -39,7 +40,7 @@ func TestKeysAreEqualInSnapshotAndStream(t *testing.T) {
 	converter := h.jsonConverter("true")
 	encodedKey := func(r connect.Record) string {
 		key, err := converter.Append([]byte{}, r.Key)
-		h.check(err)
+		suite.NoError(h, err)
 		return string(key)
 	}
 	var rows []string

@@ -15,6 +15,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -28,7 +29,7 @@ func wantText(t *testing.T, what string, err error, want string) {
 // listen passes each connection to serve, closes it afterwards, and returns the address.
 func listen(t *testing.T, serve func(*net.TCPConn)) []string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
 	go func() {
 		for {

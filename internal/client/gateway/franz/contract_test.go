@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/gatewaytest"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -29,7 +30,7 @@ func TestContract(t *testing.T) {
 	var cases sync.WaitGroup // the cases mostly wait, so avoid t.Parallel's GOMAXPROCS limit
 	for _, c := range gatewaytest.Cases() {
 		cases.Go(func() {
-			t.Run(c.Name, func(t *testing.T) { check(t, c.Run(newEnv(t, seeds))) })
+			t.Run(c.Name, func(t *testing.T) { suite.NoError(t, c.Run(newEnv(t, seeds))) })
 		})
 	}
 	cases.Wait()
@@ -54,14 +55,7 @@ func open(ctx context.Context, t testing.TB, seeds []string, options ...kgo.Opt)
 	t.Helper()
 	logger := slog.New(slog.NewTextHandler(t.Output(), nil))
 	g, err := New(ctx, logger, append(options, kgo.SeedBrokers(seeds...))...)
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(g.Close)
 	return g
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -20,7 +21,7 @@ var events = at("events", 0)
 func newProducer(t testing.TB, g *Gateway, id string) *producer {
 	t.Helper()
 	p, err := g.NewProducer(gateway.ProducerConfig{TransactionalID: id, Timeout: time.Minute})
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(p.Close)
 	return p.(*producer)
 }
@@ -28,7 +29,7 @@ func newProducer(t testing.TB, g *Gateway, id string) *producer {
 func newReader(t testing.TB, g *Gateway) gateway.Reader {
 	t.Helper()
 	r, err := g.NewReader(gateway.ReaderConfig{})
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(r.Close)
 	r.Assign(events, 0)
 	return r
@@ -67,7 +68,7 @@ func TestLeaderKilledDuringTransaction(t *testing.T) {
 	p, r := newProducer(t, g, "id"), newReader(t, g)
 	for known := false; !known; _, known = r.Lag(events) {
 		_, err := r.Poll(time.Second)
-		check(t, err)
+		suite.NoError(t, err)
 	}
 	for i := range sendRecordsMax {
 		if i == sendRecordsMax/4 {
@@ -75,10 +76,10 @@ func TestLeaderKilledDuringTransaction(t *testing.T) {
 		}
 		p.Send(events, gateway.Record{Value: fmt.Append(nil, i)})
 	}
-	check(t, p.Commit(gateway.Generation{}, nil).Err)
+	suite.NoError(t, p.Commit(gateway.Generation{}, nil).Err)
 	for i := 0; i < sendRecordsMax; {
 		records, err := next(r)
-		check(t, err)
+		suite.NoError(t, err)
 		for _, record := range records {
 			if string(record.Value) != fmt.Sprint(i) {
 				t.Fatalf("record %d is %q", i, record.Value)
@@ -119,13 +120,13 @@ func TestDeletedTopic(t *testing.T) {
 	g := open(t.Context(), t, cluster.Addrs(), kgo.MetadataMinAge(10*time.Millisecond),
 		kgo.ConsiderMissingTopicDeletedAfter(time.Millisecond))
 	p, early, late := newProducer(t, g, ""), newReader(t, g), newReader(t, g)
-	check(t, writeOne(p))
+	suite.NoError(t, writeOne(p))
 	for _, r := range []gateway.Reader{early, late} {
 		_, err := next(r)
-		check(t, err)
+		suite.NoError(t, err)
 	}
 	_, err := kadm.NewClient(g.admin).DeleteTopic(t.Context(), "events")
-	check(t, err)
+	suite.NoError(t, err)
 
 	_, err = next(early)
 	wantError(t, "read", err, gateway.ErrUnknownTopic)
@@ -150,7 +151,7 @@ func TestCommitAfterStop(t *testing.T) {
 	_, err = g.CountBrokers()
 	wantError(t, "CountBrokers", err, gateway.ErrStopped)
 	wantError(t, "Sleep", g.Sleep(time.Hour), gateway.ErrStopped)
-	check(t, writeOne(p))
+	suite.NoError(t, writeOne(p))
 }
 
 func TestConflictingOptions(t *testing.T) {
@@ -176,10 +177,10 @@ func BenchmarkRoundTrip(b *testing.B) {
 	for range b.N {
 		p.Send(events, record)
 	}
-	check(b, p.Commit(gateway.Generation{}, nil).Err)
+	suite.NoError(b, p.Commit(gateway.Generation{}, nil).Err)
 	for read := 0; read < b.N; {
 		records, err := next(r)
-		check(b, err)
+		suite.NoError(b, err)
 		read += len(records)
 	}
 }

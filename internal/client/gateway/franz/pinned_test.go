@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -17,11 +18,11 @@ func TestPinnedTopicSurvivesStaleMetadataOnly(t *testing.T) {
 	cluster := nodetest.Start(t, nodetest.Topic("events", 1))
 	g := open(t.Context(), t, cluster.Addrs(), kgo.ConsiderMissingTopicDeletedAfter(time.Hour))
 	topics, err := g.DescribeTopics([]string{events.Topic})
-	check(t, err)
+	suite.NoError(t, err)
 	r, err := g.NewReader(gateway.ReaderConfig{TopicID: func(string) [16]byte { return topics[0].ID }})
-	check(t, err)
+	suite.NoError(t, err)
 	t.Cleanup(r.Close)
-	check(t, writeOne(newProducer(t, g, "")))
+	suite.NoError(t, writeOne(newProducer(t, g, "")))
 
 	for _, stale := range []kmsg.MetadataResponseTopic{
 		{ErrorCode: kerr.UnknownTopicOrPartition.Code},
@@ -35,10 +36,10 @@ func TestPinnedTopicSurvivesStaleMetadataOnly(t *testing.T) {
 		r.(*reader).confirmDeleted([]kmsg.MetadataResponseBroker{{NodeID: 1}},
 			[]string{events.Topic}, map[string][]*cursor{events.Topic: {c}})
 		_, err = next(r)
-		check(t, err)
+		suite.NoError(t, err)
 	}
 
-	check(t, g.DeleteTopics([][16]byte{topics[0].ID}))
+	suite.NoError(t, g.DeleteTopics([][16]byte{topics[0].ID}))
 	_, err = next(r)
 	wantError(t, "read the deleted topic", err, gateway.ErrUnknownTopic)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -19,7 +20,7 @@ func TestHungCoordinatorIsReplaced(t *testing.T) {
 	t.Parallel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("events", 1))
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	suite.NoError(t, err)
 	defer silent.Close()
 	var hung atomic.Value
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -33,18 +34,18 @@ func TestHungCoordinatorIsReplaced(t *testing.T) {
 	g.callTimeout = 30 * time.Second
 	fetchOffsets := func() {
 		_, err := g.FetchOffsets("group", []gateway.TopicPartition{events})
-		check(t, err)
+		suite.NoError(t, err)
 	}
 	fetchOffsets()
 	coordinator := kadm.NewClient(g.admin).FindGroupCoordinators(t.Context(), "group")["group"]
-	check(t, coordinator.Err)
+	suite.NoError(t, coordinator.Err)
 	hung.Store(cluster.Addr(coordinator.NodeID))
 	cluster.Kill(coordinator.NodeID)
 	fetchOffsets()
 
 	hung.Store("")
 	cluster.Restart(coordinator.NodeID)
-	check(t, g.call("reach the recovered broker", func(ctx context.Context) error {
+	suite.NoError(t, g.call("reach the recovered broker", func(ctx context.Context) error {
 		_, err := g.admin.Broker(int(coordinator.NodeID)).Request(ctx, metadataRequest(nil))
 		return err
 	}))

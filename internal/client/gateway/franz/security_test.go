@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/netio/certs"
 	"odradek/node/nodetest"
 )
@@ -19,9 +20,9 @@ import (
 // startSecure starts a SASL_SSL broker whose user "guest" has no permissions.
 func startSecure(t *testing.T) (seeds []string, trust, guest kgo.Opt) {
 	authority, err := certs.NewAuthority("test", time.Now().Add(time.Hour))
-	check(t, err)
+	suite.NoError(t, err)
 	server, err := authority.Issue("node", "127.0.0.1")
-	check(t, err)
+	suite.NoError(t, err)
 	cluster := nodetest.Start(t, nodetest.Topic("events", 1), nodetest.SecurityProtocol("SASL_SSL"),
 		nodetest.Setting("ssl.keystore.type", "PEM"), nodetest.Setting("ssl.keystore.key", server.Key),
 		nodetest.Setting("ssl.keystore.certificate.chain", server.Certificate),
@@ -87,7 +88,7 @@ func TestMissingPermissionsArePermanent(t *testing.T) {
 	denied(g.NewProducer(gateway.ProducerConfig{Timeout: time.Minute}))
 	denied(next(newReader(t, g)))
 	member, err := g.NewMember(gateway.MemberConfig{Group: "group"})
-	check(t, err)
+	suite.NoError(t, err)
 	defer member.Leave()
 	denied(member.Join(nil))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -23,15 +24,15 @@ func TestExtremeTimestampsInACompressedBatch(t *testing.T) {
 	for _, millis := range want {
 		producer.Send(events, gateway.Record{Value: make([]byte, 1000), Timestamp: millis})
 	}
-	check(t, producer.Commit(gateway.Generation{}, nil).Err)
+	suite.NoError(t, producer.Commit(gateway.Generation{}, nil).Err)
 	r, err := g.NewReader(gateway.ReaderConfig{})
-	check(t, err)
+	suite.NoError(t, err)
 	defer r.Close()
 	r.Assign(events, 0)
 	var got []int64
 	for len(got) < len(want) {
 		records, err := next(r)
-		check(t, err)
+		suite.NoError(t, err)
 		for _, record := range records {
 			got = append(got, record.Timestamp)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
 )
 
 // topic is a state with its log.
@@ -64,7 +65,7 @@ func (l *topic) register(r Registration) (Version, error) {
 func (l *topic) add(subject string, d schema.Definition) Version {
 	l.t.Helper()
 	v, err := l.register(Registration{Subject: subject, Definition: d})
-	l.ok(err)
+	suite.NoError(l.t, err)
 	return v
 }
 
@@ -80,13 +81,6 @@ func (l *topic) deleteSubject(subject string, permanent bool) error {
 
 func (l *topic) set(scope, field, value string) error {
 	return l.write(l.SetConfig(scope, Config{field: []byte(value)}))
-}
-
-func (l *topic) ok(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
 }
 
 // fails checks the code of the last result, which is an error.
@@ -198,7 +192,7 @@ func TestNormalize(t *testing.T) {
 	l.add("s", one)
 	l.fails(CodeSchemaNotFound)(l.Lookup("s", other, false, false))
 	l.equal(value(l.Lookup("s", other, true, false)).ID, "1")
-	l.ok(l.set("", fieldNormalize, "true"))
+	suite.NoError(l.t, l.set("", fieldNormalize, "true"))
 	l.equal(l.add("s", other).ID, "1")
 	l.equal(l.add("t", one).Text, other.Text)
 }
@@ -256,16 +250,16 @@ func TestLevels(t *testing.T) {
 		for _, level := range []Level{None, Backward, BackwardTransitive, Forward, ForwardTransitive,
 			Full, FullTransitive} {
 			l := newTopic(t)
-			l.ok(l.set("", fieldLevel, `"none"`))
+			suite.NoError(l.t, l.set("", fieldLevel, `"none"`))
 			first := record("R", strings.Fields(c.first)...)
 			first.Text = `{"doc":"first",` + first.Text[1:]
 			l.add("s", first)
 			l.add("s", record("R", "a", "b"))
-			l.ok(l.set("s", fieldLevel, `"`+string(level)+`"`))
+			suite.NoError(l.t, l.set("s", fieldLevel, `"`+string(level)+`"`))
 			candidate := record("R", strings.Fields(c.candidate)...)
 			messages := value(l.Check("s", 0, candidate))
 			if _, err := l.register(Registration{Subject: "s", Definition: candidate}); messages == nil {
-				l.ok(err)
+				suite.NoError(l.t, err)
 				accepting = append(accepting, string(level))
 			} else {
 				l.fails(CodeIncompatible)(err)
@@ -290,7 +284,7 @@ func TestCheck(t *testing.T) {
 	l.equal(len(value(l.Check("s", 0, schema.Definition{Type: schema.JSON, Text: "{}"}))), "1")
 	l.fails(CodeVersionNotFound)(l.Check("s", 3, record("R")))
 	l.fails(CodeInvalidSchema)(l.Check("new", 0, avro("{")))
-	l.ok(l.deleteVersion("s", 2, false))
+	suite.NoError(l.t, l.deleteVersion("s", 2, false))
 	l.equal(l.add("s", record("R", "price")).Version.Version, "3")
 }
 
@@ -305,22 +299,22 @@ func TestInvalidDefaultsOnlyInStoredSchemas(t *testing.T) {
 	l.fails(CodeInvalidSchema)(l.Check("s", 0, invalid))
 	l.fails(CodeInvalidSchema)(l.Check("s", 1, invalid))
 
-	l.ok(l.set(":.lax:", fieldValidateNew, "false"))
+	suite.NoError(l.t, l.set(":.lax:", fieldValidateNew, "false"))
 	l.add(":.lax:s", invalid)
 
-	l.ok(l.write(l.SetMode("s", "IMPORT", true)))
+	suite.NoError(l.t, l.write(l.SetMode("s", "IMPORT", true)))
 	_, err = l.Check("s", 0, invalid)
-	l.ok(err)
+	suite.NoError(l.t, err)
 	_, err = l.register(Registration{Subject: "s", Definition: invalid, ID: 7})
-	l.ok(err)
-	l.ok(l.write(l.SetMode("s", "READWRITE", false)))
+	suite.NoError(l.t, err)
+	suite.NoError(l.t, l.write(l.SetMode("s", "READWRITE", false)))
 
 	l = l.compacted(0)
 	invalid.Text += " " // so that it has to be parsed
 	l.equal(l.add("s", invalid).ID, "7")
 	l.equal(value(l.Lookup("s", invalid, false, false)).ID, "7")
 	_, err = l.Check("s", schema.Latest, invalid)
-	l.ok(err)
+	suite.NoError(l.t, err)
 	l.add("s", record("R", "a"))
 }
 
@@ -328,10 +322,10 @@ func TestDeletion(t *testing.T) {
 	l := newTopic(t)
 	l.add("s", avro(`"int"`))
 	l.add("s", avro(`"long"`))
-	l.ok(l.set("s", fieldLevel, `"NONE"`))
+	suite.NoError(l.t, l.set("s", fieldLevel, `"NONE"`))
 	l.fails(CodeVersionNotSoftDeleted)(l.deleteVersion("s", 2, true))
 	l.fails(CodeSubjectNotSoftDeleted)(l.deleteSubject("s", true))
-	l.ok(l.deleteVersion("s", schema.Latest, false))
+	suite.NoError(l.t, l.deleteVersion("s", schema.Latest, false))
 	l.fails(CodeVersionSoftDeleted)(l.deleteVersion("s", 2, false))
 	l.fails(CodeSchemaNotFound)(l.Lookup("s", avro(`"long"`), false, false))
 	l.equal(value(l.Lookup("s", avro(`"long"`), false, true)).Deleted, "true")
@@ -339,11 +333,11 @@ func TestDeletion(t *testing.T) {
 	l.equal(value(l.Versions("s", Filter{DeletedOnly: true})), "[2]")
 	l.add("s", avro(`"long"`))
 	l.equal(l.summary(), "s/1=1 s/2=2- s/3=2")
-	l.ok(l.deleteSubject("s", false))
+	suite.NoError(l.t, l.deleteSubject("s", false))
 	l.fails(CodeSubjectSoftDeleted)(l.deleteSubject("s", false))
 	l.fails(CodeNoConfig)(l.Config("s", false))
 	l.equal(fmt.Sprint(l.Subjects(Filter{}), l.Subjects(Filter{DeletedOnly: true})), "[] [s]")
-	l.ok(l.deleteSubject("s", true))
+	suite.NoError(l.t, l.deleteSubject("s", true))
 	l.fails(CodeSchemaNotFound)(l.ByID("", 2))
 	l = l.compacted(len(l.log))
 	l.add("s", avro(`"string"`))
@@ -367,13 +361,13 @@ func TestReferences(t *testing.T) {
 	lost.append(l.log[4:]...)
 	lost.equal(lost.add(":.x:inner", record("Inner", "other")).Version.Version, "2")
 
-	l.ok(l.deleteSubject(":.x:outer", false))
-	l.ok(l.deleteSubject(":.x:inner", false))
+	suite.NoError(l.t, l.deleteSubject(":.x:outer", false))
+	suite.NoError(l.t, l.deleteSubject(":.x:inner", false))
 	outer.References[0].Version = 1
 	l.fails(CodeInvalidSchema)(l.register(Registration{Subject: ":.x:new", Definition: outer}))
 	l.fails(CodeReferenced)(l.deleteSubject(":.x:inner", true)) // ID 2 can still be read
-	l.ok(l.deleteSubject(":.x:outer", true))
-	l.ok(l.deleteSubject(":.x:inner", true))
+	suite.NoError(l.t, l.deleteSubject(":.x:outer", true))
+	suite.NoError(l.t, l.deleteSubject(":.x:inner", true))
 }
 
 func TestConfig(t *testing.T) {
@@ -382,17 +376,17 @@ func TestConfig(t *testing.T) {
 		return string(encode(value(l.Config(scope, inherit))))
 	}
 	l.equal(show("", false), `{"compatibilityLevel":"BACKWARD"}`)
-	l.ok(l.set("", fieldLevel, `"FULL"`))
-	l.ok(l.set("", "compatibilityGroup", `"major"`))
-	l.ok(l.set(":.x:", fieldLevel, `"NONE"`))
-	l.ok(l.set(":.x:a", fieldAlias, `"b"`))
+	suite.NoError(l.t, l.set("", fieldLevel, `"FULL"`))
+	suite.NoError(l.t, l.set("", "compatibilityGroup", `"major"`))
+	suite.NoError(l.t, l.set(":.x:", fieldLevel, `"NONE"`))
+	suite.NoError(l.t, l.set(":.x:a", fieldAlias, `"b"`))
 	l.equal(show("a", true), `{"compatibilityGroup":"major","compatibilityLevel":"FULL"}`)
 	l.equal(show(":.x:a", false), `{"alias":"b","compatibilityLevel":"NONE"}`)
 	l.equal(l.Alias(":.x:a")+" "+l.Alias("a"), ":.x:b a")
 	l.fails(CodeNoConfig)(l.Config("a", false))
 	l.fails(CodeSubjectNotFound)(l.DeleteConfig("a"))
 	_, records, err := l.DeleteConfig(":.x")
-	l.ok(l.write(records, err))
+	suite.NoError(l.t, l.write(records, err))
 	l.equal(l.level(":.x:a"), "FULL")
 	l.survivesCompaction()
 }
@@ -400,14 +394,14 @@ func TestConfig(t *testing.T) {
 func TestModes(t *testing.T) {
 	l := newTopic(t)
 	l.add("a", avro(`"int"`))
-	l.ok(l.write(l.SetMode("", "readonly", false)))
+	suite.NoError(l.t, l.write(l.SetMode("", "readonly", false)))
 	l.add("a", avro(`"int"`))
 	l.fails(CodeNotPermitted)(l.register(Registration{Subject: ":.x:a", Definition: avro(`"int"`)}))
 	l.fails(CodeNotPermitted)(l.deleteSubject("a", false))
 	l.fails(CodeNotPermitted)(l.set("a", fieldLevel, `"NONE"`))
-	l.ok(l.write(l.SetMode("a", ReadWrite, false)))
+	suite.NoError(l.t, l.write(l.SetMode("a", ReadWrite, false)))
 	l.add("a", avro(`"long"`))
-	l.ok(l.write(l.SetMode("", ReadOnlyOverride, false)))
+	suite.NoError(l.t, l.write(l.SetMode("", ReadOnlyOverride, false)))
 	l.fails(CodeNotPermitted)(l.deleteSubject("a", false))
 	l.equal(fmt.Sprint(value(l.Mode("a", false)), " ", value(l.Mode("a", true))),
 		"READWRITE READONLY_OVERRIDE")
@@ -419,17 +413,17 @@ func TestImport(t *testing.T) {
 	l := newTopic(t)
 	l.add("a", avro(`"int"`))
 	l.fails(CodeNotPermitted)(l.SetMode("", Import, false))
-	l.ok(l.write(l.SetMode(":.x:", Import, false)))
-	l.ok(l.write(l.SetMode("", Import, true)))
+	suite.NoError(l.t, l.write(l.SetMode(":.x:", Import, false)))
+	suite.NoError(l.t, l.write(l.SetMode("", Import, true)))
 	put := func(subject string, version, id int, text string) error {
 		_, err := l.register(
 			Registration{Subject: subject, Definition: avro(text), ID: id, Version: version})
 		return err
 	}
-	l.ok(put("a", 5, 50, `{"type": "string"}`))
-	l.ok(put("a", 5, 50, `{"type": "string"}`))
-	l.ok(put("a", 3, 30, `{"type":"only another parser accepts this"}`))
-	l.ok(put("b", 0, 50, `"string"`))
+	suite.NoError(l.t, put("a", 5, 50, `{"type": "string"}`))
+	suite.NoError(l.t, put("a", 5, 50, `{"type": "string"}`))
+	suite.NoError(l.t, put("a", 3, 30, `{"type":"only another parser accepts this"}`))
+	suite.NoError(l.t, put("b", 0, 50, `"string"`))
 	l.fails(CodeNotPermitted)(put("b", 2, 50, `"long"`))
 	l.fails(CodeNotPermitted)(put("b", 2, 0, `"long"`))
 	l.fails(CodeNotPermitted)(put("b", 2, 1<<31, `"long"`))
@@ -437,7 +431,7 @@ func TestImport(t *testing.T) {
 	l.fails(CodeInvalidSchema)(put("b", 2, 51, `{`))
 	l.equal(value(l.ByID("", 50)).Text, `{"type": "string"}`)
 	_, records, err := l.DeleteMode("")
-	l.ok(l.write(records, err))
+	suite.NoError(l.t, l.write(records, err))
 	l.add("c", avro(`"long"`))
 	l.equal(l.summary(), "a/1=1 a/3=30 a/5=50 b/1=50 c/1=51")
 	l.survivesCompaction()
@@ -447,10 +441,10 @@ func TestForkLeavesTheOriginal(t *testing.T) {
 	l := newTopic(t).lines(karapaceRecords)
 	original, before := *l, l.dump()
 	l.State = l.Fork()
-	l.ok(l.deleteSubject("orders-value", false))
-	l.ok(l.deleteSubject("orders-value", true))
+	suite.NoError(l.t, l.deleteSubject("orders-value", false))
+	suite.NoError(l.t, l.deleteSubject("orders-value", true))
 	l.add("new", avro(`"bytes"`))
-	l.ok(l.write(l.SetMode("", ReadOnly, false)))
+	suite.NoError(l.t, l.write(l.SetMode("", ReadOnly, false)))
 	l.equal(original.dump(), before)
 	l.equal(len(original.put(key{keySchema, "orders-value", 1}, nil)), "2")
 }

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -56,8 +57,8 @@ func TestConfluent(t *testing.T) {
 	l.equal(l.add("broken", avro(`{"type":"nonsense"}`)).ID, "2")
 	l.fails(CodeIncompatible)(l.register(Registration{Subject: "broken", Definition: avro(`"int"`)}))
 	for _, subject := range []string{"a", "other"} {
-		l.ok(l.deleteVersion(subject, 1, false))
-		l.ok(l.deleteVersion(subject, 1, true))
+		suite.NoError(l.t, l.deleteVersion(subject, 1, false))
+		suite.NoError(l.t, l.deleteVersion(subject, 1, true))
 	}
 	l.survivesCompaction() // or else the zombie's record would take ID 1
 }
@@ -80,10 +81,10 @@ func TestKarapace(t *testing.T) {
 	l.add("copy", order)
 	l.add("json", schema.Definition{Type: schema.JSON, Text: `{"type": "object", "properties": {}}`})
 	l.equal(l.summary(), "copy/1=1 json/1=2 orders-value/1=1 soft/1=3-")
-	l.ok(l.deleteSubject("json", false))
-	l.ok(l.deleteSubject("json", true))
-	l.ok(l.deleteVersion("soft", 1, true))
-	l.ok(l.deleteVersion("copy", 1, false))
+	suite.NoError(l.t, l.deleteSubject("json", false))
+	suite.NoError(l.t, l.deleteSubject("json", true))
+	suite.NoError(l.t, l.deleteVersion("soft", 1, true))
+	suite.NoError(l.t, l.deleteVersion("copy", 1, false))
 	l.survivesCompaction()
 }
 
@@ -118,10 +119,10 @@ func TestRedpanda(t *testing.T) {
 			if c.name == "copied twice" {
 				return // compaction can reorder duplicates
 			}
-			l.ok(l.write(nil, nil))
+			suite.NoError(l.t, l.write(nil, nil))
 			for _, subject := range l.Subjects(Filter{Deleted: true}) {
 				_ = l.deleteSubject(subject, false)
-				l.ok(l.deleteSubject(subject, true))
+				suite.NoError(l.t, l.deleteSubject(subject, true))
 				l.survivesCompaction()
 			}
 		})
@@ -135,7 +136,7 @@ func TestCompaction(t *testing.T) {
 		l := newTopic(t).lines(line(redpandaKey(0), "a", 1, 1, `"int"`) +
 			line(karapaceKey, "a", 2, 2, `"long"`) + line(karapaceKey, "b", 1, 2, `"long"`) +
 			`{"subject":"a","magic":0,"keytype":"CONFIG"} {"compatibilityLevel":"NONE"}`)
-		l.ok(l.write(nil, nil))
+		suite.NoError(l.t, l.write(nil, nil))
 		meanings := map[string]string{}
 		for range rapid.IntRange(1, 20).Draw(r, "steps") {
 			subject := rapid.SampledFrom([]string{"a", "b", ":.x:a"}).Draw(r, "subject")

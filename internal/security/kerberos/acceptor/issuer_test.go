@@ -21,16 +21,10 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/sasl"
 	"odradek/internal/security/kerberos"
+	"odradek/internal/testing/suite"
 )
 
 const aes128, aes256, aes128sha2, aes256sha2, des3, rc4 = 17, 18, 19, 20, 16, 23
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 // newKey derives a key from a text.
 func newKey(enctype int32, text string) types.EncryptionKey {
@@ -65,7 +59,7 @@ func (f *fixture) send(token []byte) (*sasl.Ticket, error) {
 	return f.accept(token, time.Now(), f.replays)
 }
 
-func write(path string, data []byte) { must(0, os.WriteFile(path, data, 0o600)) }
+func write(path string, data []byte) { suite.MustSucceed(os.WriteFile(path, data, 0o600)) }
 
 func encodeKeytab(keys ...key) []byte {
 	counted := func(to []byte, text string) []byte {
@@ -105,13 +99,13 @@ func newRequest(service key) *request {
 func (r *request) mutual() { r.proof.Cksum.Checksum[20] = 2 }
 
 func (r *request) token() []byte {
-	plain := asn1tools.AddASNAppTag(must(asn1.Marshal(r.ticket)), asnAppTag.EncTicketPart)
+	plain := asn1tools.AddASNAppTag(suite.Must(asn1.Marshal(r.ticket)), asnAppTag.EncTicketPart)
 	ticket := messages.Ticket{TktVNO: 5, Realm: r.service.realm,
 		SName: types.NewPrincipalName(2, r.service.name),
-		EncPart: must(crypto.GetEncryptedData(plain, r.service.EncryptionKey, keyusage.KDC_REP_TICKET,
-			int(r.service.version)))}
-	message := must(messages.NewAPReq(ticket, r.ticket.Key, r.proof))
-	return kerberos.Frame(kerberos.TokenAPReq, must(message.Marshal()))
+		EncPart: suite.Must(crypto.GetEncryptedData(plain, r.service.EncryptionKey,
+			keyusage.KDC_REP_TICKET, int(r.service.version)))}
+	message := suite.Must(messages.NewAPReq(ticket, r.ticket.Key, r.proof))
+	return kerberos.Frame(kerberos.TokenAPReq, suite.Must(message.Marshal()))
 }
 
 // context returns the client's security context, given the broker's reply.
@@ -124,8 +118,8 @@ func (r *request) context(t *testing.T, reply []byte) kerberos.Context {
 	var message messages.APRep
 	var part messages.EncAPRepPart
 	_, body, _ := kerberos.Unframe(reply)
-	must(0, message.Unmarshal(body))
-	must(0, part.Unmarshal(must(crypto.DecryptEncPart(message.EncPart, r.ticket.Key,
+	suite.MustSucceed(message.Unmarshal(body))
+	suite.MustSucceed(part.Unmarshal(suite.Must(crypto.DecryptEncPart(message.EncPart, r.ticket.Key,
 		keyusage.AP_REP_ENCPART))))
 	if part.CTime.Unix() != r.proof.CTime.Unix() || part.Cusec != r.proof.Cusec {
 		t.Errorf("the AP-REP has the time %s and %d µs", part.CTime, part.Cusec)

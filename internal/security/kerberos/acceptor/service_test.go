@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
 
 func TestStartupWithoutKeytab(t *testing.T) {
@@ -26,7 +27,7 @@ func TestStartupWithoutKeytab(t *testing.T) {
 	expect(t, "only GSSAPI", err, "listener L: read keytab")
 
 	settings.Mechanisms = append(settings.Mechanisms, config.MechanismPlain)
-	a := must(Watch(ctx, &running, node, warn))
+	a := suite.Must(Watch(ctx, &running, node, warn))
 	expect(t, "with another mechanism", warnings, "rejected until the file is repaired")
 	write(f.settings.Keytab, encodeKeytab(broker))
 	r := newRequest(broker)
@@ -49,7 +50,7 @@ func TestRotation(t *testing.T) {
 	try("a half-written key", next, "truncated; the client may retry")
 	expect(t, "a half-written keytab", f.poll(), "truncated")
 	expect(t, "the same problem again", f.poll(), "")
-	must(0, os.Remove(f.settings.Keytab))
+	suite.MustSucceed(os.Remove(f.settings.Keytab))
 	expect(t, "a missing keytab", f.poll(), "no such file")
 	try("the last good key", broker, "")
 

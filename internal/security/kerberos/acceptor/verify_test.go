@@ -12,6 +12,7 @@ import (
 
 	"odradek/core/sasl"
 	"odradek/internal/security/kerberos"
+	"odradek/internal/testing/suite"
 )
 
 var broker = serviceKey("kafka/h", 2, aes256)
@@ -99,8 +100,9 @@ func TestSecurityContext(t *testing.T) {
 				t.Fatalf("type %d, variant %d: %+v, %v", enctype, variant, ticket, err)
 			}
 			client := r.context(t, ticket.Reply)
-			offer := must(client.Unwrap(must(ticket.Context.Wrap([]byte("offer")))))
-			if echo := must(ticket.Context.Unwrap(must(client.Wrap(offer)))); string(echo) != "offer" ||
+			offer := suite.Must(client.Unwrap(suite.Must(ticket.Context.Wrap([]byte("offer")))))
+			wrapped := suite.Must(client.Wrap(offer))
+			if echo := suite.Must(ticket.Context.Unwrap(wrapped)); string(echo) != "offer" ||
 				!kerberos.Strong(client.Key.KeyType) {
 				t.Errorf("type %d, variant %d: got %q with type %d", enctype, variant, echo,
 					client.Key.KeyType)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 )
 
 // encodeCache returns a version 4 ticket cache.
@@ -32,7 +33,7 @@ func encodeCache(owner principal, tickets ...*ticket) []byte {
 			number(at)
 		}
 		file = append(file, make([]byte, 13)...)
-		data(must(t.sealed.Marshal()))
+		data(suite.Must(t.sealed.Marshal()))
 		data(nil)
 	}
 	return file
@@ -42,7 +43,7 @@ func TestTicketCacheIsReadAgain(t *testing.T) {
 	k := startFakeKDC(t)
 	kinit, path := k.client(""), filepath.Join(k.dir, "cache")
 	write := func(data []byte) {
-		check(os.WriteFile(path, data, 0o600))
+		suite.MustSucceed(os.WriteFile(path, data, 0o600))
 		k.takeRequests()
 		k.advance(retryPause)
 	}
@@ -57,25 +58,25 @@ func TestTicketCacheIsReadAgain(t *testing.T) {
 	}
 	_, err := newClient("KCM:")
 	expectError(t, err, "set KRB5CCNAME=FILE:")
-	c := must(newClient("FILE:" + path))
+	c := suite.Must(newClient("FILE:" + path))
 	k.expect(t, c, "does not exist: run kinit", "")
 	write([]byte("text"))
 	k.expect(t, c, "is not a ticket cache", "")
 
-	service := must(kinit.fetch(t.Context(), "broker"))
+	service := suite.Must(kinit.fetch(t.Context(), "broker"))
 	whole := encodeCache(kinit.self(), kinit.tgt, service)
 	write(whole[:len(whole)-9]) // as while another program appends
 	k.expect(t, c, "<nil>", ticketRequest)
 	write(whole)
 	k.down.Store(true)
-	k.expect(t, must(newClient(path)), "<nil>", "")
+	k.expect(t, suite.Must(newClient(path)), "<nil>", "")
 	k.down.Store(false)
 
 	k.advance(2 * time.Hour)
 	k.expect(t, c, "expired at", "")
 	write(encodeCache(newPrincipal(1, "A", "bob")))
 	k.expect(t, c, "belongs to bob@A, not alice@A", "")
-	write(encodeCache(kinit.self(), must(kinit.logIn(t.Context()))))
+	write(encodeCache(kinit.self(), suite.Must(kinit.logIn(t.Context()))))
 	k.expect(t, c, "<nil>", ticketRequest)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/security/kerberos"
+	"odradek/internal/testing/suite"
 )
 
 const login, ticketRequest = "krbtgt/A@A", "kafka/broker@A"
@@ -98,7 +99,7 @@ func TestRenewReplacesTicketsAndReportsFailures(t *testing.T) {
 	reports := make(chan error, 100)
 	m := c.RenewingMechanism(func(err error) { reports <- err }).(*renewing)
 	defer m.Close()
-	check(authenticate(t.Context(), m, "broker", k.keytab()))
+	suite.MustSucceed(authenticate(t.Context(), m, "broker", k.keytab()))
 	first, _ := c.held("broker")
 	k.advance(31 * time.Minute)
 	wait.Until(t.Context(), time.Millisecond, func() bool {
@@ -108,7 +109,7 @@ func TestRenewReplacesTicketsAndReportsFailures(t *testing.T) {
 	})
 	k.down.Store(true)
 	k.advance(50 * time.Minute) // The first ticket has expired.
-	check(authenticate(t.Context(), m, "broker", k.keytab()))
+	suite.MustSucceed(authenticate(t.Context(), m, "broker", k.keytab()))
 	if err := <-reports; !errors.Is(err, ErrUnreachable) {
 		t.Error(err)
 	}
@@ -119,12 +120,12 @@ func TestRenewReplacesTicketsAndReportsFailures(t *testing.T) {
 
 func TestSilentKDC(t *testing.T) {
 	t.Parallel()
-	silent := must(net.Listen("tcp", "127.0.0.1:0"))
+	silent := suite.Must(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
 	k := startFakeKDC(t)
 	c := k.client("[realms]\nA={\nkdc=" + silent.Addr().String() + "\n}")
 	k.expect(t, c, "<nil>", login+" "+ticketRequest)
-	if got := must(c.endpoints(t.Context(), "A", 100))[0].address; got != k.address {
+	if got := suite.Must(c.endpoints(t.Context(), "A", 100))[0].address; got != k.address {
 		t.Errorf("the next request goes to %s first", got)
 	}
 	k.down.Store(true)
@@ -154,7 +155,7 @@ func TestTheDefaultKeytabIsThatOfAListener(t *testing.T) {
 	settings.Keytab, settings.UseDefaultKeytab = "", true
 	t.Setenv("HOME", k.dir)
 	t.Setenv("KRB5_KTNAME", "")
-	check(os.Rename(k.keytab(), k.dir+"/krb5.keytab"))
+	suite.MustSucceed(os.Rename(k.keytab(), k.dir+"/krb5.keytab"))
 	if _, err := New(settings); err != nil {
 		t.Error(err)
 	}
@@ -199,15 +200,15 @@ func TestTheBrokerMustProveItsIdentity(t *testing.T) {
 	c := k.client("")
 	start := func() (s *session, token, reply []byte, broker kerberos.Context) {
 		started, token, err := c.Mechanism().Authenticate(t.Context(), "broker")
-		check(err)
+		suite.MustSucceed(err)
 		reply, broker, err = brokerReply(token, k.keytab())
-		check(err)
+		suite.MustSucceed(err)
 		return started.(*session), token, reply, broker
 	}
 	_, _, earlier, earlierBroker := start()
 	s, token, reply, broker := start()
 	offer := []byte{noSecurityLayer, 0, 0, 0}
-	wrong := [][]byte{earlier, token, must(broker.Wrap(offer))}
+	wrong := [][]byte{earlier, token, suite.Must(broker.Wrap(offer))}
 	for i := range reply {
 		wrong = append(wrong, reply[:i])
 	}
@@ -217,9 +218,9 @@ func TestTheBrokerMustProveItsIdentity(t *testing.T) {
 		}
 	}
 	_, _, err := s.Challenge(reply)
-	check(err)
-	for _, token := range [][]byte{nil, must(earlierBroker.Wrap(offer)),
-		must(s.established.Wrap(offer)), must(broker.Wrap([]byte{4, 1, 0, 0}))} {
+	suite.MustSucceed(err)
+	for _, token := range [][]byte{nil, suite.Must(earlierBroker.Wrap(offer)),
+		suite.Must(s.established.Wrap(offer)), suite.Must(broker.Wrap([]byte{4, 1, 0, 0}))} {
 		if _, _, err := s.Challenge(token); err == nil {
 			t.Fatalf("accepted the offer %x", token)
 		}

@@ -32,19 +32,8 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/internal/security/kerberos"
+	"odradek/internal/testing/suite"
 )
-
-// must is for fixtures, which also run outside the test's goroutine.
-func must[T any](value T, err error) T {
-	check(err)
-	return value
-}
-
-func check(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
 
 func expectError(t *testing.T, err error, want string) {
 	t.Helper()
@@ -65,7 +54,7 @@ type fakeKDC struct {
 }
 
 func startFakeKDC(t *testing.T, principals ...string) *fakeKDC {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	listener := suite.Must(net.Listen("tcp", "127.0.0.1:0"))
 	k := &fakeKDC{dir: t.TempDir(), address: listener.Addr().String(), keys: keytab.New()}
 	for _, name := range append(principals, "alice@A", "krbtgt/A@A", "kafka/broker@A") {
 		k.setKey(name, 1)
@@ -102,7 +91,7 @@ func (k *fakeKDC) setKey(principal string, version uint8) {
 			k.keys.Entries = slices.Delete(k.keys.Entries, i, i+1)
 		}
 	}
-	check(k.keys.AddEntry(name, realm, "", time.Now(), version, etypeID.RC4_HMAC))
+	suite.MustSucceed(k.keys.AddEntry(name, realm, "", time.Now(), version, etypeID.RC4_HMAC))
 	secret := sha256.Sum256(fmt.Append(nil, principal, version))
 	k.keys.Entries[len(k.keys.Entries)-1].Key = types.EncryptionKey{
 		KeyType: etypeID.AES256_CTS_HMAC_SHA1_96, KeyValue: secret[:]}
@@ -114,7 +103,7 @@ func (k *fakeKDC) keytab() string { return filepath.Join(k.dir, "keytab") }
 func (k *fakeKDC) exportKeys() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	check(os.WriteFile(k.keytab(), must(k.keys.Marshal()), 0o600))
+	suite.MustSucceed(os.WriteFile(k.keytab(), suite.Must(k.keys.Marshal()), 0o600))
 }
 
 // takeRequests returns the servers requested since the last call.
@@ -132,9 +121,9 @@ func (k *fakeKDC) client(settings string) *Client {
 		text += realm + "={\nkdc=" + k.address + "\n}\n"
 	}
 	path := filepath.Join(k.dir, "krb5.conf")
-	check(os.WriteFile(path, []byte(text), 0o600))
-	c := must(New(config.KerberosLogin{Principal: "alice", Keytab: k.keytab(), ServiceName: "kafka",
-		ConfigFile: path}))
+	suite.MustSucceed(os.WriteFile(path, []byte(text), 0o600))
+	c := suite.Must(New(config.KerberosLogin{Principal: "alice", Keytab: k.keytab(),
+		ServiceName: "kafka", ConfigFile: path}))
 	c.now, c.resolver = k.now, fakeDNS{}
 	return c
 }
@@ -161,13 +150,13 @@ func (k *fakeKDC) reply(request []byte) []byte {
 	isLogin := login.Unmarshal(request) == nil
 	body := login.ReqBody
 	if !isLogin {
-		check(further.Unmarshal(request))
+		suite.MustSucceed(further.Unmarshal(request))
 		body = further.ReqBody
 	}
 	k.requests = append(k.requests, principal{body.SName, body.Realm}.String())
 	reject := func(code int32) []byte {
 		message := messages.NewKRBError(body.SName, body.Realm, code, "")
-		return must(message.Marshal())
+		return suite.Must(message.Marshal())
 	}
 	const aes = etypeID.AES256_CTS_HMAC_SHA1_96
 	client, usage := principal{body.CName, body.Realm}, uint32(keyusage.AS_REP_ENCPART)
@@ -192,20 +181,20 @@ func (k *fakeKDC) reply(request []byte) []byte {
 		AuthTime: now, EndTime: end, SRealm: body.Realm, SName: body.SName}
 	reply := messages.KDCRepFields{PVNO: 5, MsgType: msgtype.KRB_AS_REP, CRealm: client.realm,
 		CName: client.PrincipalName, Ticket: sealed,
-		EncPart: must(crypto.GetEncryptedData(must(secret.Marshal()), key, usage, 0))}
+		EncPart: suite.Must(crypto.GetEncryptedData(suite.Must(secret.Marshal()), key, usage, 0))}
 	if isLogin {
-		return must((&messages.ASRep{KDCRepFields: reply}).Marshal())
+		return suite.Must((&messages.ASRep{KDCRepFields: reply}).Marshal())
 	}
 	reply.MsgType = msgtype.KRB_TGS_REP
-	return must((&messages.TGSRep{KDCRepFields: reply}).Marshal())
+	return suite.Must((&messages.TGSRep{KDCRepFields: reply}).Marshal())
 }
 
 func openAPReq(message []byte, keys *keytab.Keytab) (r messages.APReq, err error) {
-	check(r.Unmarshal(message))
+	suite.MustSucceed(r.Unmarshal(message))
 	if err := r.Ticket.DecryptEncPart(keys, nil); err != nil {
 		return r, errors.New("the ticket is for another key")
 	}
-	check(r.DecryptAuthenticator(r.Ticket.DecryptedEncPart.Key))
+	suite.MustSucceed(r.DecryptAuthenticator(r.Ticket.DecryptedEncPart.Key))
 	if r.Authenticator.CRealm != r.Ticket.DecryptedEncPart.CRealm {
 		return r, errors.New("the authenticator names another realm")
 	}
@@ -215,16 +204,17 @@ func openAPReq(message []byte, keys *keytab.Keytab) (r messages.APReq, err error
 // brokerReply returns a broker's AP-REP for a token, and its security context.
 func brokerReply(token []byte, keytabPath string) ([]byte, kerberos.Context, error) {
 	_, message, err := kerberos.Unframe(token)
-	check(err)
-	r, err := openAPReq(message, must(kerberos.ReadKeytab(keytabPath)))
+	suite.MustSucceed(err)
+	r, err := openAPReq(message, suite.Must(kerberos.ReadKeytab(keytabPath)))
 	if err != nil {
 		return nil, kerberos.Context{}, err
 	}
-	proof := must(asn1.Marshal(
+	proof := suite.Must(asn1.Marshal(
 		messages.EncAPRepPart{CTime: r.Authenticator.CTime, Cusec: r.Authenticator.Cusec}))
-	sealed := must(crypto.GetEncryptedData(asn1tools.AddASNAppTag(proof, asnAppTag.EncAPRepPart),
+	sealed := suite.Must(crypto.GetEncryptedData(asn1tools.AddASNAppTag(proof, asnAppTag.EncAPRepPart),
 		r.Ticket.DecryptedEncPart.Key, keyusage.AP_REP_ENCPART, 0))
-	reply := must(asn1.Marshal(messages.APRep{PVNO: 5, MsgType: msgtype.KRB_AP_REP, EncPart: sealed}))
+	apRep := messages.APRep{PVNO: 5, MsgType: msgtype.KRB_AP_REP, EncPart: sealed}
+	reply := suite.Must(asn1.Marshal(apRep))
 	return kerberos.Frame(kerberos.TokenAPRep, asn1tools.AddASNAppTag(reply, asnAppTag.APREP)),
 		kerberos.Context{Key: r.Authenticator.SubKey, Acceptor: true}, nil
 }
@@ -242,8 +232,8 @@ func authenticate(ctx context.Context, m sasl.Mechanism, host, keytabPath string
 	if done, token, err := session.Challenge(reply); err != nil || done || len(token) > 0 {
 		return fmt.Errorf("after the AP-REP: %t, %x, %w", done, token, err)
 	}
-	done, token, err := session.Challenge(must(broker.Wrap([]byte{7, 1, 0, 0})))
-	if err != nil || !done || string(must(broker.Unwrap(token))) != "\x01\x00\x00\x00" {
+	done, token, err := session.Challenge(suite.Must(broker.Wrap([]byte{7, 1, 0, 0})))
+	if err != nil || !done || string(suite.Must(broker.Unwrap(token))) != "\x01\x00\x00\x00" {
 		return fmt.Errorf("after the offer: %t, %x, %w", done, token, err)
 	}
 	return nil
@@ -264,7 +254,7 @@ func (d fakeDNS) LookupSRV(_ context.Context, service, proto, name string) (
 	_ string, records []*net.SRV, _ error,
 ) {
 	for address := range strings.FieldsSeq(d["_"+service+"._"+proto+"."+name]) {
-		at := must(net.ResolveTCPAddr("tcp", address))
+		at := suite.Must(net.ResolveTCPAddr("tcp", address))
 		records = append(records, &net.SRV{Target: at.IP.String(), Port: uint16(at.Port)})
 	}
 	return "", records, nil

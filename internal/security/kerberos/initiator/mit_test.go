@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
 func clientOf(kdc *testserver.KDCServer, login config.KerberosLogin) *Client {
 	login.ServiceName, login.ConfigFile = "kafka", kdc.Config
-	c := must(New(login))
+	c := suite.Must(New(login))
 	c.resolver = fakeDNS{}
 	return c
 }
@@ -20,53 +21,53 @@ func clientOf(kdc *testserver.KDCServer, login config.KerberosLogin) *Client {
 func TestKeytabsWithMITKDC(t *testing.T) {
 	t.Parallel()
 	kdc := testserver.KDC(t)
-	broker := must(kdc.NewKeytab("kafka/broker"))
+	broker := suite.Must(kdc.NewKeytab("kafka/broker"))
 	try := func(name, keytab, host, brokerKeytab string) error {
 		c := clientOf(kdc, config.KerberosLogin{Principal: name, Keytab: keytab})
 		return authenticate(t.Context(), c.Mechanism(), host, brokerKeytab)
 	}
 	for _, enctype := range []string{"aes128-sha1", "aes256-sha1", "aes128-sha2", "aes256-sha2"} {
-		service := must(kdc.NewKeytab("kafka/"+enctype, "-e", enctype+":normal"))
-		must(kdc.Admin("setstr", "kafka/"+enctype, "session_enctypes", enctype))
-		keytab := must(kdc.NewKeytab(enctype, "-e", enctype+":special")) // a random salt
+		service := suite.Must(kdc.NewKeytab("kafka/"+enctype, "-e", enctype+":normal"))
+		suite.Must(kdc.Admin("setstr", "kafka/"+enctype, "session_enctypes", enctype))
+		keytab := suite.Must(kdc.NewKeytab(enctype, "-e", enctype+":special")) // a random salt
 		expectError(t, try(enctype, keytab, enctype, service), "<nil>")
 	}
-	weak := must(kdc.NewKeytab("weak", "-e", "rc4-hmac:normal"))
+	weak := suite.Must(kdc.NewKeytab("weak", "-e", "rc4-hmac:normal"))
 	_, err := New(config.KerberosLogin{Principal: "weak", Keytab: weak, ServiceName: "kafka",
 		ConfigFile: kdc.Config})
 	expectError(t, err, "export AES keys")
 
-	keytab := must(kdc.NewKeytab("alice"))
+	keytab := suite.Must(kdc.NewKeytab("alice"))
 	expectError(t, try("alice", keytab, "other", ""), "kafka/other@"+kdc.Realm)
-	must(kdc.Admin("modprinc", "-kvno", "255", "alice"))
-	must(kdc.Admin("cpw", "-randkey", "alice"))
+	suite.Must(kdc.Admin("modprinc", "-kvno", "255", "alice"))
+	suite.Must(kdc.Admin("cpw", "-randkey", "alice"))
 	c := clientOf(kdc, config.KerberosLogin{Principal: "alice", Keytab: keytab})
 	_, err = c.logIn(t.Context())
 	expectError(t, err, "export the keytab again")
 	kdc.Kill() // The same keys are not sent again.
 	_, err = c.logIn(t.Context())
 	expectError(t, err, "export the keytab again")
-	check(kdc.Restart())
-	check(kdc.RotateKeytab(keytab, "alice"))
-	must(c.logIn(t.Context()))
-	must(kdc.Admin("modprinc", "-requires_preauth", "alice"))
-	must(kdc.Admin("modprinc", "-requires_preauth", "kafka/broker"))
+	suite.MustSucceed(kdc.Restart())
+	suite.MustSucceed(kdc.RotateKeytab(keytab, "alice"))
+	suite.Must(c.logIn(t.Context()))
+	suite.Must(kdc.Admin("modprinc", "-requires_preauth", "alice"))
+	suite.Must(kdc.Admin("modprinc", "-requires_preauth", "kafka/broker"))
 	expectError(t, try("alice", keytab, "broker", broker), "<nil>")
-	must(kdc.Admin("modprinc", "-allow_tix", "alice"))
+	suite.Must(kdc.Admin("modprinc", "-allow_tix", "alice"))
 	expectError(t, try("alice", keytab, "broker", broker), "is locked")
-	must(kdc.Admin("delprinc", "-force", "alice"))
+	suite.Must(kdc.Admin("delprinc", "-force", "alice"))
 	expectError(t, try("alice", keytab, "broker", broker), "does not know the principal")
 }
 
 func TestTicketCachesWithMITKDC(t *testing.T) {
 	t.Parallel()
 	kdc := testserver.KDC(t, "udp_preference_limit = 1")
-	broker, dir := must(kdc.NewKeytab("kafka/broker")), t.TempDir()
+	broker, dir := suite.Must(kdc.NewKeytab("kafka/broker")), t.TempDir()
 	for _, name := range []string{"alice", "bob"} {
-		check(kdc.Kinit(filepath.Join(dir, "tkt"+name), must(kdc.NewKeytab(name)), name,
+		suite.MustSucceed(kdc.Kinit(filepath.Join(dir, "tkt"+name), suite.Must(kdc.NewKeytab(name)), name,
 			"-l", "1h", "-r", "1d"))
 	}
-	check(os.WriteFile(filepath.Join(dir, "primary"), []byte("tktbob\n"), 0o600))
+	suite.MustSucceed(os.WriteFile(filepath.Join(dir, "primary"), []byte("tktbob\n"), 0o600))
 	for _, test := range []struct{ cache, principal, want string }{
 		{dir + "/tktalice", "", "alice"},
 		{"DIR::" + dir + "/tktalice", "", "alice"},
@@ -85,6 +86,6 @@ func TestTicketCachesWithMITKDC(t *testing.T) {
 		if c.tgt == first || !c.tgt.renewTill.Equal(first.renewTill) {
 			t.Errorf("%v: the TGT was not renewed", test)
 		}
-		must(c.fetch(t.Context(), "broker"))
+		suite.Must(c.fetch(t.Context(), "broker"))
 	}
 }

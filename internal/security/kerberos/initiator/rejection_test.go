@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/testing/suite"
 )
 
 type cannedConn struct {
@@ -31,12 +33,12 @@ func retriesAfter(t *testing.T, c *Client, mechanism string, version, code int16
 		header = append(header, 0)
 	}
 	sent := response.AppendTo(header)
-	conn := must(c.Dialer(func(context.Context, string, string) (net.Conn, error) {
+	conn := suite.Must(c.Dialer(func(context.Context, string, string) (net.Conn, error) {
 		return cannedConn{response: iotest.OneByteReader(bytes.NewReader(sent))}, nil
 	})(t.Context(), "tcp", "broker:9092"))
 	for _, request := range []kmsg.Request{&kmsg.SASLHandshakeRequest{Mechanism: mechanism},
 		&kmsg.SASLAuthenticateRequest{Version: version}} {
-		must(conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)))
+		suite.Must(conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)))
 	}
 	received, err := io.ReadAll(conn)
 	if (err == nil) != bytes.Equal(received, sent) {
