@@ -49,6 +49,8 @@ func NewCoder[T any](op *task.Operator, what string, codec Codec[T]) *Coder[T] {
 }
 
 // Coders returns new coders for the key and the value.
+//
+//go:noinline
 func (c Codecs[K, V]) Coders(op *task.Operator) (*Coder[K], *Coder[V]) {
 	return NewCoder(op, "key", c.Key), NewCoder(op, "value", c.Value)
 }

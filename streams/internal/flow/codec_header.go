@@ -12,11 +12,11 @@ type Prefixed interface{ SchemaHeader(key bool) string }
 // idHeaders are the names of those headers. A name is empty unless the codec is Prefixed.
 type idHeaders struct{ key, value string }
 
-func (c Codecs[K, V]) idHeaders() (names idHeaders) {
-	if prefixed, ok := As[Prefixed](c.Key); ok {
+func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
+	if prefixed, ok := As[Prefixed](keyCodec); ok {
 		names.key = prefixed.SchemaHeader(true)
 	}
-	if prefixed, ok := As[Prefixed](c.Value); ok {
+	if prefixed, ok := As[Prefixed](valueCodec); ok {
 		names.value = prefixed.SchemaHeader(false)
 	}
 	return names
@@ -24,7 +24,7 @@ func (c Codecs[K, V]) idHeaders() (names idHeaders) {
 
 // InlineIDs returns the record with the schema IDs of its headers in front of its key and value.
 func (c Codecs[K, V]) InlineIDs(r gateway.Record) gateway.Record {
-	names := c.idHeaders()
+	names := idHeadersOf(c.Key, c.Value)
 	r.Key, r.Value = inline(names.key, r.Headers, r.Key), inline(names.value, r.Headers, r.Value)
 	return r
 }

@@ -32,7 +32,7 @@ func KeyedRecords[K, V any](in *Port[Record[K, V]], codec Codec[K]) Keyed[K, Rec
 // placement describes the check.
 func Copartitioned[K, L, R any](left Keyed[K, L], right Keyed[K, R]) (*Port[L], *Port[R]) {
 	join := new(int)
-	return left.checked(join, "left"), right.checked(join, "right")
+	return checked(left, join, "left"), checked(right, join, "right")
 }
 
 // LookingUp is Copartitioned for a join that reads its right input only through lookups.
@@ -52,19 +52,19 @@ func Sharing[K, V any](
 ) *Port[Record[K, V]] {
 	for _, s := range stores {
 		keyed, b := KeyedRecords(in, codec), in.Node.Builder
-		in = in.intercept(func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
+		in = intercept(in, func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
 			if len(b.Feeders(s)) < 2 {
 				return consume
 			}
-			return keyed.open(op, s, processorRole, consume)
+			return openChecked(keyed, op, s, processorRole, consume)
 		})
 	}
 	return in
 }
 
-func (k Keyed[K, T]) checked(group any, role string) *Port[T] {
-	return k.Port.intercept(func(op *task.Operator, consume func(T)) func(T) {
-		return k.open(op, group, role, consume)
+func checked[K, T any](k Keyed[K, T], group any, role string) *Port[T] {
+	return intercept(k.Port, func(op *task.Operator, consume func(T)) func(T) {
+		return openChecked(k, op, group, role, consume)
 	})
 }
 
@@ -78,29 +78,17 @@ type placementKey[K any] struct{ group any }
 // which would exhaust the offset metadata.
 const durableSourcesMax = 16
 
-// open adds the input's origins to the placement of its group, and returns consume with the check.
-func (k Keyed[K, T]) open(op *task.Operator, group any, role string, consume func(T)) func(T) {
+// openChecked adds an input to the placement of its group, and returns consume with the check.
+func openChecked[K, T any](
+	k Keyed[K, T], op *task.Operator, group any, role string, consume func(T),
+) func(T) {
 	origins := k.Port.Node.Origins()
-	count, sole := op.PartitionCount(origins[0].Topic.Name), len(origins) == 1
-	if slices.ContainsFunc(origins, isAssumed) {
-		origins, k.Stores = slices.DeleteFunc(origins, isAssumed), nil
-	}
-	if count < 2 || k.Codec == nil || len(origins) == 0 {
+	sole := len(origins) == 1
+	keys := inputKeys[K]{codec: k.Codec, stores: k.Stores, requests: k.Key == nil}
+	p, inputs := keys.place(op, origins, group, role)
+	if p == nil {
 		return consume
 	}
-	p := task.Shared(op, placementKey[K]{group}, func() *placement[K] {
-		p := &placement[K]{op: op, partition: op.Partition(), count: count}
-		op.OnFlush(p.warnOfDoubts)
-		return p
-	})
-	var inputs []*placedInput[K]
-	for _, origin := range origins {
-		inputs = append(inputs, k.newInput(op, origin, role, count))
-	}
-	// Stored keys have no origin. They are attributed to one that can have misplaced them.
-	uncertain := slices.IndexFunc(inputs, func(in *placedInput[K]) bool { return !in.certain })
-	inputs[max(uncertain, 0)].stores = k.openStores(op)
-	p.inputs = append(p.inputs, inputs...)
 	return func(item T) {
 		in := inputs[0]
 		if !sole {
@@ -117,15 +105,49 @@ func (k Keyed[K, T]) open(op *task.Operator, group any, role string, consume fun
 	}
 }
 
+// inputKeys is the part of a Keyed that does not depend on the type of its items.
+type inputKeys[K any] struct {
+	codec    Codec[K]
+	stores   []*graph.Store
+	requests bool // the items are the requests of a foreign-key join
+}
+
+// place adds the origins to the placement of a group. It returns nil if there is nothing to check.
+func (k *inputKeys[K]) place(
+	op *task.Operator, origins []graph.Origin, group any, role string,
+) (*placement[K], []*placedInput[K]) {
+	count := op.PartitionCount(origins[0].Topic.Name)
+	if slices.ContainsFunc(origins, isAssumed) {
+		origins, k.stores = slices.DeleteFunc(origins, isAssumed), nil
+	}
+	if count < 2 || k.codec == nil || len(origins) == 0 {
+		return nil, nil
+	}
+	p := task.Shared(op, placementKey[K]{group}, func() *placement[K] {
+		p := &placement[K]{op: op, partition: op.Partition(), count: count}
+		op.OnFlush(p.warnOfDoubts)
+		return p
+	})
+	var inputs []*placedInput[K]
+	for _, origin := range origins {
+		inputs = append(inputs, k.newInput(op, origin, role, count))
+	}
+	// Stored keys have no origin. They are attributed to one that can have misplaced them.
+	uncertain := slices.IndexFunc(inputs, func(in *placedInput[K]) bool { return !in.certain })
+	inputs[max(uncertain, 0)].stores = k.openStores(op)
+	p.inputs = append(p.inputs, inputs...)
+	return p, inputs
+}
+
 func isAssumed(o graph.Origin) bool { return o.Assumed }
 
-func (k Keyed[K, T]) newInput(
+func (k *inputKeys[K]) newInput(
 	op *task.Operator, origin graph.Origin, role string, count int32,
 ) *placedInput[K] {
-	name := CodecName(k.Codec, true)
+	name := CodecName(k.codec, true)
 	in := &placedInput[K]{
-		Origin: origin, role: role, codec: k.Codec, codecName: name, keysMin: keysToEstablish(count),
-		json: strings.Contains(name, "JSON "), certain: k.Key == nil || repartitionedWith(origin, name),
+		Origin: origin, role: role, codec: k.codec, codecName: name, keysMin: keysToEstablish(count),
+		json: strings.Contains(name, "JSON "), certain: k.requests || repartitionedWith(origin, name),
 	}
 	var ruledOut int64
 	if in.certain {
@@ -141,7 +163,7 @@ func (k Keyed[K, T]) newInput(
 	for _, t := range origin.Placed {
 		id += fmt.Sprint(op.TopicID(t.Name))
 	}
-	for _, s := range k.Stores {
+	for _, s := range k.stores {
 		id += fmt.Sprint(op.TopicID(s.Changelog))
 	}
 	in.evidence = (*evidence)(op.Durable(id, ruledOut))
@@ -149,8 +171,8 @@ func (k Keyed[K, T]) newInput(
 }
 
 // openStores opens those of the stores that are key-value stores with keys of type K.
-func (k Keyed[K, T]) openStores(op *task.Operator) (stores []keyStore[K]) {
-	for _, spec := range k.Stores {
+func (k *inputKeys[K]) openStores(op *task.Operator) (stores []keyStore[K]) {
+	for _, spec := range k.stores {
 		if schema, ok := spec.Schema.(interface{ keyCodec() Codec[K] }); ok {
 			stores = append(stores, keyStore[K]{op.Store(spec), schema.keyCodec()})
 		}

@@ -11,11 +11,11 @@ import (
 // the topics may have no keys in common.
 func Aggregating[K, V any](in *Port[Record[K, V]], codec Codec[K]) *Port[Record[K, V]] {
 	group := new(int)
-	return in.intercept(func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
+	return intercept(in, func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
 		if !mergesTopics(in.Node) {
 			return consume
 		}
-		return KeyedRecords(in, codec).open(op, group, processorRole, consume)
+		return openChecked(KeyedRecords(in, codec), op, group, processorRole, consume)
 	})
 }
 

@@ -38,6 +38,8 @@ type Port[T any] struct {
 func NewPort[T any](node *graph.Node) *Port[T] { return &Port[T]{Node: node} }
 
 // Connect adds a consumer, which is a child of the port's node. Each task calls open once.
+//
+//go:noinline
 func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 	if node.Builder != p.Node.Builder {
 		return // AddNode has reported the error
@@ -51,13 +53,17 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 
 // intercept returns a port that stands for p, but wraps each of its consumers. It adds no node, and
 // wrap receives the consumer's operator.
-func (p *Port[T]) intercept(wrap func(op *task.Operator, consume func(T)) func(T)) *Port[T] {
+//
+//go:noinline
+func intercept[T any](p *Port[T], wrap func(op *task.Operator, consume func(T)) func(T)) *Port[T] {
 	return &Port[T]{Node: p.Node, redirect: func(node *graph.Node, open func(*task.Operator) func(T)) {
 		p.Connect(node, func(op *task.Operator) func(T) { return wrap(op, open(op)) })
 	}}
 }
 
 // Open returns the function that calls the port's consumers in op's task, in order of connection.
+//
+//go:noinline
 func (p *Port[T]) Open(op *task.Operator) func(T) {
 	return task.Shared(op, p, func() func(T) {
 		var consumers []func(T)
@@ -76,6 +82,8 @@ func (p *Port[T]) Open(op *task.Operator) func(T) {
 }
 
 // Then adds an operator with one input. Each task calls open once.
+//
+//go:noinline
 func Then[In, Out any](
 	in *Port[In], kind string,
 	open func(op *task.Operator, emit func(Out)) func(In), stores ...*graph.Store,

@@ -31,7 +31,7 @@ func SinkTo[K, V any](in *Port[Record[K, V]], to Target[K, V], codecs Codecs[K, 
 	node.Writes = to.Topic
 	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
 		keys, values := codecs.Coders(op)
-		ids := codecs.idHeaders()
+		ids := idHeadersOf(codecs.Key, codecs.Value)
 		var out *task.Sink
 		if to.Topic != nil {
 			out = op.Sink()
@@ -67,7 +67,7 @@ func sink[K, V any](
 	keyer, _ := codecs.Key.(PartitionKeyer)
 	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
 		keys, values := codecs.Coders(op)
-		out, ids := op.Sink(), codecs.idHeaders()
+		out, ids := op.Sink(), idHeadersOf(codecs.Key, codecs.Value)
 		return func(r Record[K, V]) {
 			if r.NullKey && dropNullKeys {
 				op.CountDropped()

@@ -23,7 +23,7 @@ func Source[K, V any](
 		s := &source[K, V]{op: op, eventTime: eventTime, emit: out.Open(op)}
 		s.keys, s.values = codecs.Coders(op)
 		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
-		s.ids, s.mixed = codecs.idHeaders(), MixesIDs(codecs.Key)
+		s.ids, s.mixed = idHeadersOf(codecs.Key, codecs.Value), MixesIDs(codecs.Key)
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
 		return s
 	})

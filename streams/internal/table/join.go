@@ -87,7 +87,7 @@ func Join[K, L, R, Out any](
 	if j.leftOptional {
 		right.Need(OldRows)
 	}
-	lefts, rights := flow.Copartitioned(left.keyed(), right.keyed())
+	lefts, rights := flow.Copartitioned(keyed(left), keyed(right))
 	out.Port = flow.Join(lefts, rights, j.Kind,
 		func(op *task.Operator, emit func(Change[K, Out])) (func(Change[K, L]), func(Change[K, R])) {
 			return joinChanges(j, right.OpenLookup(op), needs, emit),
@@ -118,7 +118,7 @@ func JoinByKey[K, L, R, Out any](
 	in *flow.Port[flow.Record[K, L]], codec flow.Codec[K], right Table[K, R], j *Joiner[L, R, Out],
 ) *flow.Port[flow.Record[K, Out]] {
 	records := flow.KeyedRecords(in, codec)
-	return JoinStream(flow.LookingUp(records, right.keyed()), right, records.Key, j)
+	return JoinStream(flow.LookingUp(records, keyed(right)), right, records.Key, j)
 }
 
 // JoinStream joins each record with the current row of the key that selectKey returns.

@@ -35,6 +35,8 @@ func Materialize[K, V any](in Table[K, V], to Storage[K, V]) Table[K, V] {
 }
 
 // ReadOnly returns a table without a port, for lookups in a store that no operator writes.
+//
+//go:noinline
 func ReadOnly[K, V any](from Storage[K, V]) Table[K, V] {
 	return Table[K, V]{
 		Codecs: from.Codecs, Stores: []*graph.Store{from.Store}, Need: func(Needs) {},
@@ -43,6 +45,8 @@ func ReadOnly[K, V any](from Storage[K, V]) Table[K, V] {
 }
 
 // stored adds an operator that writes its rows to a store.
+//
+//go:noinline
 func stored[In, K, V any](
 	in *flow.Port[In], kind string, to Storage[K, V], open func(*writer[K, V]) func(In),
 ) Table[K, V] {

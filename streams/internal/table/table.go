@@ -66,7 +66,7 @@ type Table[K, V any] struct {
 }
 
 // keyed returns the table as an input of a join by key.
-func (t Table[K, V]) keyed() flow.Keyed[K, Change[K, V]] {
+func keyed[K, V any](t Table[K, V]) flow.Keyed[K, Change[K, V]] {
 	return flow.Keyed[K, Change[K, V]]{
 		Port: t.Port, Codec: t.Codecs.Key, Stores: t.Stores,
 		Key: func(c Change[K, V]) (K, bool) { return c.Key, false },
