@@ -33,8 +33,11 @@ func AcceptUnits(command *cobra.Command) {
 type converter func(text string) (string, error)
 
 func converterOf(f *pflag.Flag) converter {
-	placeholder, _ := pflag.UnquoteUsage(f)
 	kind := f.Value.Type()
+	if kind == "string" || kind == "bool" {
+		return nil // saves searching the usage of most flags
+	}
+	placeholder, _ := pflag.UnquoteUsage(f)
 	switch isInteger := strings.HasPrefix(kind, "int"); {
 	case kind == "duration":
 		return convertDuration

@@ -12,8 +12,9 @@ import (
 
 // Apply adds the aliases of commands and flags to a complete command tree.
 func Apply(command *cobra.Command) {
-	aliasFlags(command)
-	if slices.Contains(ownSpellings, path(command)) {
+	at := path(command)
+	aliasFlags(command, at)
+	if slices.Contains(ownSpellings, at) {
 		cmdline.DocumentHidden(command)
 	}
 	for _, sub := range command.Commands() {
@@ -26,8 +27,8 @@ func Apply(command *cobra.Command) {
 	}
 }
 
-func aliasFlags(command *cobra.Command) {
-	names, at := map[string]string{}, path(command)
+func aliasFlags(command *cobra.Command, at string) {
+	names := map[string]string{}
 	for _, a := range flagAliases {
 		applies := (a.only == nil || slices.Contains(a.only, at)) && !slices.Contains(a.except, at)
 		if applies && lookup(command, a.flag) != nil && lookup(command, a.alias) == nil {
@@ -63,14 +64,16 @@ func child(command *cobra.Command, name string) *cobra.Command {
 }
 
 // lookup returns a command's own or inherited flag by its name, alias or shorthand, or nil.
+// It avoids Command.Flag, which merges all inherited flags on each call.
 func lookup(command *cobra.Command, name string) *pflag.Flag {
-	flags := command.Flags()
+	flags, find := command.Flags(), (*pflag.FlagSet).ShorthandLookup
 	if len(name) != 1 {
-		return command.Flag(string(flags.GetNormalizeFunc()(flags, name)))
+		name = string(flags.GetNormalizeFunc()(flags, name))
+		find = (*pflag.FlagSet).Lookup
 	}
-	flag := flags.ShorthandLookup(name)
+	flag := find(flags, name)
 	for ; flag == nil && command != nil; command = command.Parent() {
-		flag = command.PersistentFlags().ShorthandLookup(name)
+		flag = find(command.PersistentFlags(), name)
 	}
 	return flag
 }
