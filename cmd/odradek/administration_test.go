@@ -9,22 +9,18 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 )
 
 // eventually repeats a command until its output matches a pattern.
 func (b *testBroker) eventually(t *testing.T, line, want string) {
 	t.Helper()
-	err := wait.For(t.Context(), 0, time.Minute, func() error {
+	suite.Eventually(t, time.Minute, func() error {
 		if got := b.runLine(t, line); !regexp.MustCompile(want).MatchString(got) {
 			return fmt.Errorf("%s: got %s, want %s", line, got, want)
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestReassignToAStoppedBrokerAndCancel(t *testing.T) {

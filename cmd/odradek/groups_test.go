@@ -11,7 +11,6 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 )
 
@@ -156,7 +155,7 @@ func linesModulo(text string, p int) string {
 // awaitAssignments polls until the members of group g have the given partition counts.
 func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 	t.Helper()
-	err := wait.For(t.Context(), 0, 30*time.Second, func() error {
+	suite.Eventually(t, 30*time.Second, func() error {
 		var got []int
 		rows := b.mustRun(t, "", "groups", "describe", "g", "--members")
 		for _, row := range strings.Split(strings.TrimSpace(rows), "\n") {
@@ -170,9 +169,6 @@ func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // A waiting consumer misses no records when its broker restarts.

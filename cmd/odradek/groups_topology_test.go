@@ -10,19 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
-	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 )
 
 func TestDescribeTopology(t *testing.T) {
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	expect := func(flags, want string) {
 		t.Helper()
 		if got := b.runLine(t, "odradek groups describe "+flags); !strings.Contains(got, want) {
@@ -30,11 +24,11 @@ func TestDescribeTopology(t *testing.T) {
 		}
 	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.address))
-	check(err)
+	suite.NoError(t, err)
 	defer client.Close()
-	check(admin.AwaitCoordinator(t.Context(), client, "app"))
+	suite.NoError(t, admin.AwaitCoordinator(t.Context(), client, "app"))
 	broker, none := client.SeedBrokers()[0], []kmsg.TaskIDs{}
-	check(wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(t, time.Minute, func() error {
 		r, err := (&kmsg.StreamsGroupHeartbeatRequest{Group: "app", MemberID: "m",
 			ActiveTasks: none, StandbyTasks: none, WarmupTasks: none,
 			Topology: &kmsg.StreamsGroupHeartbeatRequestTopology{}}).RequestWith(t.Context(), broker)
@@ -42,7 +36,7 @@ func TestDescribeTopology(t *testing.T) {
 			err = fmt.Errorf("no description is requested: %+v", r)
 		}
 		return err
-	}))
+	})
 	expect("app --state", "\tsticky\t")
 	expect("app --topology", "the coordinator has no description")
 
@@ -55,7 +49,7 @@ func TestDescribeTopology(t *testing.T) {
 				SourceTopics: []string{"rates"}, Successors: []string{"load"}},
 			Processor: kmsg.TopologyDescriptionNode{Name: "load", NodeType: 2, Stores: []string{"s"}}}}}
 	_, err = update.RequestWith(t.Context(), broker)
-	check(err)
+	suite.NoError(t, err)
 	expect("--all --topology", "app\t0\tout\tsink\ttotals\t\t\n"+
 		"app\tglobal\tin\tsource\trates\t\tload\napp\tglobal\tload\tprocessor\t\ts")
 	expect("app --topology --state", "cannot be combined")

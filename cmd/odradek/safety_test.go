@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 )
 
 // harmless lists the commands that need no safety.Guard, by reason.
@@ -138,15 +139,12 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 		} else {
 			expect(piped(line), true)
 		}
-		err := wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+		suite.Eventually(t, time.Minute, func() error {
 			if observe() == before {
-				return io.ErrNoProgress
+				return fmt.Errorf("%s was confirmed, but did not change\n%s", line, before)
 			}
 			return nil
 		})
-		if err != nil {
-			t.Fatalf("%s was confirmed, but did not change\n%s", line, before)
-		}
 	}
 }
 

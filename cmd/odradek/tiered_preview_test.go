@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 )
 
 func TestPreviewsOfATieredTopic(t *testing.T) {
@@ -21,14 +21,14 @@ func TestPreviewsOfATieredTopic(t *testing.T) {
 		return b.runLine(t, "odradek topics alter t --dry-run "+configs)
 	}
 	var got string
-	err := wait.For(t.Context(), 10*time.Millisecond, time.Minute, func() error {
+	suite.Eventually(t, time.Minute, func() error {
 		got = preview("-c remote.storage.enable=false -c remote.log.delete.on.disable=true")
 		if !strings.Contains(got, "expire up to 3 records") {
 			return errors.New(got)
 		}
 		return nil
 	})
-	if err != nil || !strings.Contains(got, "lose 2 records that group g has not read") {
+	if !strings.Contains(got, "lose 2 records that group g has not read") {
 		t.Fatalf("disabling: %s", got)
 	}
 	for configs, loses := range map[string]bool{

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -18,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/connect"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -42,15 +42,9 @@ func newFixture(t rapid.TB, pattern string) *fixture {
 	}
 }
 
-func (f *fixture) must(err error) {
-	if f.Helper(); err != nil {
-		f.Fatal(err)
-	}
-}
-
 func (f *fixture) stop() {
 	if f.source != nil {
-		f.must(f.source.Close())
+		suite.NoError(f, f.source.Close())
 		f.source = nil
 	}
 }
@@ -58,7 +52,7 @@ func (f *fixture) stop() {
 func (f *fixture) scan() {
 	if f.source == nil {
 		access, err := connect.NewAccess([]string{"."}, nil)
-		f.must(err)
+		suite.NoError(f, err)
 		f.source, err = open(&connect.Task{
 			Access: access, Logger: slog.New(slog.NewTextHandler(&f.log, nil)),
 			Offsets:   slices.Collect(maps.Values(f.offsets)),
@@ -69,12 +63,12 @@ func (f *fixture) scan() {
 				}
 			},
 		}, f.options, func() time.Time { return f.clock })
-		f.must(err)
+		suite.NoError(f, err)
 		f.failed = map[string]error{}
 	}
 	f.clock = f.clock.Add(time.Millisecond)
 	f.source.nextScan = f.clock
-	f.must(f.source.scan(context.Background()))
+	suite.NoError(f, f.source.scan(context.Background()))
 }
 
 // read commits one batch, and reports whether any offset changed.
@@ -122,19 +116,19 @@ func (f *fixture) expect(want ...string) {
 }
 
 func (f *fixture) write(path, text string, flag int) {
-	f.must(os.MkdirAll(filepath.Dir(path), 0o700))
+	suite.NoError(f, os.MkdirAll(filepath.Dir(path), 0o700))
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|flag, 0o600)
-	f.must(err)
+	suite.NoError(f, err)
 	_, err = file.WriteString(text)
-	f.must(err)
-	f.must(file.Close())
+	suite.NoError(f, err)
+	suite.NoError(f, file.Close())
 	f.clock = f.clock.Add(10 * time.Millisecond)
-	f.must(os.Chtimes(path, f.clock, f.clock))
+	suite.NoError(f, os.Chtimes(path, f.clock, f.clock))
 }
 
 func (f *fixture) contents(path string) string {
 	text, err := os.ReadFile(path)
-	f.must(err)
+	suite.NoError(f, err)
 	return string(text)
 }
 
@@ -142,9 +136,9 @@ func (f *fixture) contents(path string) string {
 func (f *fixture) compress(path string, midway func()) {
 	f.pack(path, path+".gz", midway)
 	info, err := os.Stat(path)
-	f.must(err)
-	f.must(os.Chtimes(path+".gz", info.ModTime(), info.ModTime()))
-	f.must(os.Remove(path))
+	suite.NoError(f, err)
+	suite.NoError(f, os.Chtimes(path+".gz", info.ModTime(), info.ModTime()))
+	suite.NoError(f, os.Remove(path))
 }
 
 // pack writes an archive with a new time.
@@ -154,26 +148,26 @@ func (f *fixture) pack(from, to string, midway func()) {
 		archive := zip.NewWriter(&packed)
 		writer, _ := archive.CreateHeader(&zip.FileHeader{Name: "log"})
 		_, _ = writer.Write([]byte(f.contents(from)))
-		f.must(archive.Close())
+		suite.NoError(f, archive.Close())
 	} else {
 		writer, _ := gzip.NewWriterLevel(&packed, gzip.HuffmanOnly)
 		_, _ = writer.Write([]byte(f.contents(from)))
-		f.must(writer.Close())
+		suite.NoError(f, writer.Close())
 	}
 	f.writeSlowly(to, packed.String(), midway)
 }
 
 func (f *fixture) writeAt(path, text string, position int) {
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
-	f.must(err)
+	suite.NoError(f, err)
 	_, err = file.WriteAt([]byte(text), int64(position))
-	f.must(errors.Join(err, file.Close()))
+	suite.NoError(f, err, file.Close())
 	f.write(path, "", 0)
 }
 
 func (f *fixture) link(target, path string) {
-	f.must(os.MkdirAll(filepath.Dir(path), 0o700))
-	f.must(errors.Join(os.RemoveAll(path), os.Symlink(target, path)))
+	suite.NoError(f, os.MkdirAll(filepath.Dir(path), 0o700))
+	suite.NoError(f, os.RemoveAll(path), os.Symlink(target, path))
 }
 
 func (f *fixture) writeSlowly(path, text string, midway func()) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
 
@@ -49,7 +50,7 @@ func checkLogrotate(t *testing.T, directives, pattern string) {
 			f.stop()
 		}
 	}
-	f.must(<-done)
+	suite.NoError(f, <-done)
 	var want []string
 	for i := range rotations {
 		want = append(want, "header")

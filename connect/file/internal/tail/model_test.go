@@ -44,7 +44,7 @@ var schemes = map[string]func(*model){
 		m.shift("d/a.log.%d")
 		m.renameLive("d/a.log.tmp")
 		m.writeSlowly("d/a.log.1", m.contents("d/a.log.tmp"), m.worker)
-		m.must(os.Remove("d/a.log.tmp"))
+		suite.NoError(m, os.Remove("d/a.log.tmp"))
 	},
 	"dateext":     func(m *model) { m.renameAndPack("d/a.log-202601%02d") },
 	"log4j":       func(m *model) { m.renameAndPack("d/a-%d.log") },
@@ -54,7 +54,7 @@ var schemes = map[string]func(*model){
 		name := fmt.Sprintf("d/a.2026-01-31.%d.log", m.generation)
 		m.renameLive(name + "123456789012.tmp")
 		m.pack(name+"123456789012.tmp", name+m.choose("format", ".zip", ".gz"), m.worker)
-		m.must(os.Remove(name + "123456789012.tmp"))
+		suite.NoError(m, os.Remove(name+"123456789012.tmp"))
 	},
 	"docker": func(m *model) {
 		m.shift("d/a.log.%d")
@@ -132,7 +132,7 @@ func (m *model) renameAndPack(format string) {
 }
 
 func (m *model) renameLive(to string) {
-	m.must(os.Rename(m.live, to))
+	suite.NoError(m, os.Rename(m.live, to))
 	m.worker()
 	m.create()
 }
@@ -140,9 +140,9 @@ func (m *model) renameLive(to string) {
 func (m *model) archive(path, extension string) {
 	if _, err := os.Stat(path); err == nil && m.packs {
 		m.pack(path, path+extension, m.worker)
-		m.must(os.Rename(path+extension, path+".gz"))
+		suite.NoError(m, os.Rename(path+extension, path+".gz"))
 		m.worker()
-		m.must(os.Remove(path))
+		suite.NoError(m, os.Remove(path))
 	}
 }
 
@@ -172,7 +172,7 @@ func (m *model) expire() {
 	names, _ := filepath.Glob("d/*")
 	for _, name := range names {
 		if name != m.live {
-			m.must(os.Remove(name))
+			suite.NoError(m, os.Remove(name))
 			m.worker()
 		}
 	}
@@ -197,7 +197,7 @@ func (m *model) fill(header string) {
 func checkScheme(t *rapid.T, scheme string) {
 	m := &model{fixture: newFixture(t, "links/*"), t: t, live: "d/0.log"}
 	defer m.stop()
-	m.must(os.RemoveAll("d"))
+	suite.NoError(m, os.RemoveAll("d"))
 	if scheme != "retarget" {
 		m.live, m.options.Pattern = "d/a.log", m.choose("pattern", "d/a.log", "d/*", "d/*.log", "links/*")
 	}

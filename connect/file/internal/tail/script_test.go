@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"odradek/internal/testing/suite"
 )
 
 // runScript runs a script in an empty directory. Each loss and failure must be expected by it.
@@ -87,19 +89,19 @@ func (f *fixture) change(command string, args []string) {
 	case "cp":
 		f.write(args[1], f.contents(args[0]), os.O_TRUNC)
 	case "mv":
-		f.must(os.Rename(args[0], args[1]))
+		suite.NoError(f, os.Rename(args[0], args[1]))
 	case "rm":
-		f.must(os.RemoveAll(args[0]))
+		suite.NoError(f, os.RemoveAll(args[0]))
 	case "ln":
 		f.link(args[0], args[1])
 	case "mkfifo":
-		f.must(syscall.Mkfifo(args[0], 0o600))
+		suite.NoError(f, syscall.Mkfifo(args[0], 0o600))
 	case "gzip":
 		f.compress(args[0], func() {})
 	case "pack":
 		f.pack(args[0], args[1], func() {})
 	case "sh":
-		f.must(exec.Command("sh", "-c", strings.Join(args, " ")).Run())
+		suite.NoError(f, exec.Command("sh", "-c", strings.Join(args, " ")).Run())
 	default:
 		f.Fatal("unknown command")
 	}

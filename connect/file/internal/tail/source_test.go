@@ -10,6 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/content"
+	"odradek/internal/testing/suite"
 )
 
 func TestRotation(t *testing.T) {
@@ -212,7 +213,7 @@ func TestOffsetsWithoutTheSeenField(t *testing.T) {
 		f.write("d/a", text, 0)
 		f.link("d/a", "a")
 		info, err := os.Stat("a")
-		f.must(err)
+		suite.NoError(f, err)
 		e := newEntry("a", info)
 		f.offsets["map[filename:a]"] = connect.SourceOffset{Partition: map[string]any{"filename": "a"},
 			Offset: map[string]any{"position": e.size, "identity": fmt.Sprintf("%d:1:%d:%d:0:2:%x:%x",
@@ -232,9 +233,10 @@ func TestDescriptorLimit(t *testing.T) {
 		f.write(want[i]+".log", want[i]+"\n", 0)
 	}
 	var limit syscall.Rlimit
-	f.must(syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
+	suite.NoError(f, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	setLimit := func(n uint64) {
-		f.must(syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: n, Max: limit.Max}))
+		changed := syscall.Rlimit{Cur: n, Max: limit.Max}
+		suite.NoError(f, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &changed))
 	}
 	defer setLimit(limit.Cur)
 	setLimit(40)
