@@ -157,6 +157,7 @@ func TestConfirmationDoesNotApplyToAChangedConnector(t *testing.T) {
 }
 
 func TestScriptsDoNotDependOnOtherClients(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustSucceed(t, "odradek topics create a", produceTwo)

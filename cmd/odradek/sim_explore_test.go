@@ -9,9 +9,11 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/internal/testing/suite"
 )
 
 func TestExploreContinuesItsCorpus(t *testing.T) {
+	suite.LongOnly(t)
 	args := []string{"sim", "explore", "--dir", t.TempDir(), "--workload", "model", "--runs", "1"}
 	output, _, status := runCommand(false, "", append(args, "--json")...)
 	var summary struct {

@@ -119,7 +119,7 @@ func TestRecreatedTopicKeepsTheOldArchive(t *testing.T) {
 // as a zombie.
 func TestTakeover(t *testing.T) {
 	const steps = (2 + 2*4) * 2 // a listing, a probe and 2 objects of 4 requests
-	for step := range steps {
+	for step := 0; step < steps; step += suite.Size(3, 1) {
 		for _, zombie := range []bool{false, true} {
 			t.Run(fmt.Sprint(step, zombie), func(t *testing.T) { testTakeover(t, step, zombie, 1) })
 		}

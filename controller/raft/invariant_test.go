@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 
 	"pgregory.net/rapid"
 )
@@ -12,6 +13,7 @@ import (
 // The invariants hold despite delays, message loss and crashes. Once the faults are healed, a
 // leader is elected and its records are committed on every node.
 func TestNothingCommittedIsLost(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		voters := rapid.SampledFrom([]int{3, 3, 3, 1, 2, 4, 5}).Draw(t, "voters")
 		observers := rapid.IntRange(0, 2).Draw(t, "observers")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 
 	"pgregory.net/rapid"
 )
@@ -36,6 +37,7 @@ func (m *machine) corrupt(voters int, log, vote, exact bool) {
 
 // No invariant breaks if a voter loses its log or its vote at any time, and the voter recovers.
 func TestALossBreaksNoInvariant(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		voters := rapid.SampledFrom([]int{3, 3, 5}).Draw(t, "voters")
 		w := newWorld(voters, 0, rapid.Uint64().Draw(t, "seed"))

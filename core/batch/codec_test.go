@@ -123,6 +123,7 @@ func allocated(f func()) uint64 {
 
 // The limit bounds the memory used for a decompression bomb.
 func TestBombsAreBounded(t *testing.T) {
+	suite.LongOnly(t)
 	const limit, allocatedMax = 1 << 20, 16 << 20
 	zeros := make([]byte, 64<<20)
 	var codecs batch.Codecs

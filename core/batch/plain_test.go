@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
@@ -53,6 +54,7 @@ func longBatches() map[string]Batch {
 }
 
 func TestLongRecordsAreReadThroughAWindow(t *testing.T) {
+	suite.LongOnly(t)
 	want := long(Uncompressed, many()...).Build()
 	for name, b := range longBatches() {
 		r := rules(func(r *Rules) { r.MaxMessageBytes = len(b) })
@@ -164,6 +166,7 @@ func TestZstdWindowLimit(t *testing.T) {
 // Keeping every other record fills the Selection after runsMax records. All records after that
 // point are retained.
 func TestASelectionIsBounded(t *testing.T) {
+	suite.LongOnly(t)
 	const count = 2*runsMax + 1000
 	b := NewBuilder().Compress(LZ4, DefaultLevel)
 	for range count {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/snappy"
@@ -164,6 +165,7 @@ func outlinesOf(b Batch, codecs *Codecs, each func(*Outline)) (list []string, o 
 
 // Records, Outlines, Thin and Find return the same results for every window size.
 func TestRecordsAreIndependentOfWindowSize(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		b := drawLong(t)
 		codecs := drawWindow(t)

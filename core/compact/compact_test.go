@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 
 	"pgregory.net/rapid"
@@ -93,6 +94,7 @@ func checkKeyMap(t *rapid.T, m *KeyMap, distinct, step int64) {
 // the cleaned offset, and later records are unchanged. Order is preserved, and repeating a pass
 // changes nothing.
 func TestThinningKeepsTheLastValues(t *testing.T) {
+	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		log := drawLog(t)
 		end := log[len(log)-1].NextOffset()

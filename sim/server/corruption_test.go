@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -117,6 +118,7 @@ func (r *corruptionTest) count(text string) int { return strings.Count(r.logged.
 func (r *corruptionTest) follower() *server.Node { return r.nodes[int(r.leader().ID)%3] }
 
 func TestNewFollowerOfCorruptLeader(t *testing.T) {
+	suite.LongOnly(t)
 	for field, at := range map[string]int{"base offset": 7, "high base offset": 1, "length": 10,
 		"leader epoch": 15, "magic": 16, "record": 200} {
 		t.Run(field, func(t *testing.T) {
@@ -265,6 +267,7 @@ func TestNewVoterOfCorruptMetadata(t *testing.T) {
 // The leader sends new batches to ISR followers without verifying them. Here a batch is corrupted
 // before the followers fetch it, and they must reject it.
 func TestFollowersRejectACorruptResponse(t *testing.T) {
+	suite.LongOnly(t)
 	for _, at := range []int{0, 7, 8, 11, 12, 15, 16, 17, 65} {
 		t.Run(fmt.Sprint("byte ", at), func(t *testing.T) {
 			r := newCorruptionTest(t)

@@ -11,6 +11,7 @@ import (
 	"odradek/broker"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -106,6 +107,7 @@ func TestBrokersWithSnapshotsBeyondTheForkKeepTheirPartitions(t *testing.T) {
 // The cases vary whether the recovered controller's snapshot ends after, at or before the last
 // metadata record that the brokers have applied. The brokers must never keep the lost history.
 func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
+	suite.LongOnly(t)
 	for lost := range 9 {
 		t.Run(fmt.Sprint(lost, " lost changes"), func(t *testing.T) {
 			s := newReplicaSetWithControllers(t, config.FlushDurable, "2")

@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/replica"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -105,6 +106,7 @@ func TestFollowerCatchesUpOverASlowLink(t *testing.T) {
 }
 
 func TestBackpressureKeepsFollowersInTheISR(t *testing.T) {
+	suite.LongOnly(t)
 	for _, acks := range []int16{-1, 0, 1} {
 		l := newLinkTest(t)
 		l.limitAll(4 * floodBatchBytes)

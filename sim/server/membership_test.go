@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -148,6 +149,7 @@ func TestMemberDoesNotStartAlone(t *testing.T) {
 // fork). The two voters that it declared lost then restart, without knowing a high watermark. They
 // must not merge with the fork.
 func TestForkAndOriginalStayApart(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)
 		m.node[1].Lost = nodeIDs(2, 3)

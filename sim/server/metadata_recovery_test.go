@@ -76,6 +76,7 @@ func (m *members) failsToStart(id kafka.BrokerID, remedy string) string {
 }
 
 func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
+	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		for i, name := range []string{metadataSegment, quorumState, metadataDir + "/partition.metadata"} {
 			for j, kind := range corruptionKinds() {

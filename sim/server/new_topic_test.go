@@ -8,6 +8,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,6 +17,7 @@ import (
 // After a client creates a topic through any node, the topic's leader serves it immediately,
 // without a retry.
 func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
+	suite.LongOnly(t)
 	c, done := newCluster(t, 3, false), false
 	c.world.RunFor(5 * time.Second)
 	c.world.AddClient("hasty", func(w *env.World) {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/storage/dirstate"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/disk"
@@ -157,6 +158,7 @@ func TestSlowDiskDoesNotFlap(t *testing.T) {
 }
 
 func TestBrokerThatCannotStoreMetadataIsFenced(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	s.addDataDisk(s.first)
 	s.first.Disk().KeepFull()
@@ -175,6 +177,7 @@ func TestBrokerThatCannotStoreMetadataIsFenced(t *testing.T) {
 }
 
 func TestStalledLeaderRequestsFencingFromKafka(t *testing.T) {
+	suite.LongOnly(t)
 	s := newReplicaSetAmongKafka(t)
 	d := s.addDataDisk(s.first)
 	d.Stall()

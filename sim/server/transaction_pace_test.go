@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,6 +19,7 @@ import (
 // than that, even if the coordinator is not on the partition leader's broker. The times are
 // simulated and deterministic.
 func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
+	suite.LongOnly(t)
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
 	// longest holds the highest mean transaction time, keyed by whether the coordinator was remote.

@@ -15,6 +15,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/client"
@@ -188,6 +189,7 @@ func TestUncleanRestartWaitsForTheELR(t *testing.T) {
 }
 
 func TestWholeClusterCrashElectsTheLongestLog(t *testing.T) {
+	suite.LongOnly(t)
 	for complete := range 3 {
 		for _, minISR := range []string{"1", "2"} {
 			t.Run(fmt.Sprint(complete, "/", minISR), func(t *testing.T) {

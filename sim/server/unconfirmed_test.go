@@ -4,12 +4,14 @@ import (
 	"testing"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 )
 
 // The last ISR member restarts with an outdated copy of the partition, and without the disk that
 // holds the current copy. It must not be elected.
 func TestOutdatedCopyOfTheLastISRMemberIsNotElected(t *testing.T) {
+	suite.LongOnly(t)
 	for _, returns := range []bool{true, false} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 		n := s.first

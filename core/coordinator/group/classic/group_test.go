@@ -10,6 +10,7 @@ import (
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 )
 
 // counting is an env.Random that returns consecutive numbers.
@@ -20,6 +21,7 @@ func (c *counting) Fork(string) env.Random { return c }
 
 // Once the limit of pending member IDs is reached, no more are issued until some expire.
 func TestPendingMemberLimit(t *testing.T) {
+	suite.LongOnly(t)
 	timers := timer.NewQueue()
 	g := New("g", timers, 0)
 	random := &counting{}

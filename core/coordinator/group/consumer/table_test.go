@@ -14,6 +14,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 )
 
 // Group overrides are clamped to the broker's current bounds.
@@ -126,6 +127,7 @@ func TestPartitionMetadataIsRemoved(t *testing.T) {
 // Matching regular expressions against many topics takes several steps, and the result is written
 // at the end.
 func TestResolutionTakesManySteps(t *testing.T) {
+	suite.LongOnly(t)
 	w := newWorld()
 	sizes := map[string]int32{}
 	for i := range 25_000 {

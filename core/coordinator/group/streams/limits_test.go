@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/coordinator/group/streams/internal/topology"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 )
 
 func TestMalformedAndOversizedTopologies(t *testing.T) {
@@ -37,6 +38,7 @@ func TestMalformedAndOversizedTopologies(t *testing.T) {
 // The topology is a chain of subtopologies listed in reverse order. This is the worst case for
 // deriving the partition counts, which then takes the most passes.
 func TestLargestTopology(t *testing.T) {
+	suite.LongOnly(t)
 	const length, partitions = 2000, topology.TasksMax / 2000
 	var words []string
 	for i := range length - 1 {
