@@ -1,4 +1,4 @@
-package client
+package client_test
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/client"
 )
 
 // instance starts a server with one response, and records the requests.
@@ -25,8 +26,8 @@ func instance(t *testing.T, requests *[]string, status int, body string) string 
 	return server.URL
 }
 
-func mustNew(t *testing.T, urls ...string) *Client {
-	c, err := New(Config{URLs: strings.Join(urls, ", ")})
+func mustNew(t *testing.T, urls ...string) *client.Client {
+	c, err := client.New(client.Config{URLs: strings.Join(urls, ", ")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,7 @@ func TestFailoverKeepsTheInstanceThatResponded(t *testing.T) {
 func TestErrorsOmitThePassword(t *testing.T) {
 	url := strings.Replace(instance(t, new([]string), 500, ""), "//", "//ann:hunter2@", 1)
 	_, requestErr := mustNew(t, url).ByID(t.Context(), "", 1)
-	_, parseErr := New(Config{URLs: url + ":x"})
+	_, parseErr := client.New(client.Config{URLs: url + ":x"})
 	for _, err := range []error{requestErr, parseErr} {
 		if err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("got %v", err)

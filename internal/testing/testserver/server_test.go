@@ -1,4 +1,4 @@
-package testserver
+package testserver_test
 
 import (
 	"errors"
@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/minio/minio-go/v7"
+
+	"odradek/internal/testing/testserver"
 )
 
 func TestPostgresKeepsCommittedRowsAcrossKill(t *testing.T) {
-	s := Postgres(t)
+	s := testserver.Postgres(t)
 	if _, err := s.Query(t.Context(), "postgres", "CREATE TABLE t AS SELECT 7, NULL n"); err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +29,7 @@ func TestPostgresKeepsCommittedRowsAcrossKill(t *testing.T) {
 }
 
 func TestS3StartsEmptyAndRequiresCredentials(t *testing.T) {
-	s := S3(t)
+	s := testserver.S3(t)
 	for object := range s.Client.ListObjects(t.Context(), s.Bucket, minio.ListObjectsOptions{}) {
 		t.Errorf("listed %+v", object)
 	}
@@ -41,7 +43,7 @@ func TestS3StartsEmptyAndRequiresCredentials(t *testing.T) {
 }
 
 func TestKDCAcceptsOnlyCurrentKeysAcrossKill(t *testing.T) {
-	s, dir := KDC(t), t.TempDir()
+	s, dir := testserver.KDC(t), t.TempDir()
 	cache, rotated := filepath.Join(dir, "cache"), filepath.Join(dir, "keytab")
 	first, err := s.NewKeytab("alice/admin")
 	if err := errors.Join(err, s.Kinit(cache, first, "alice/admin")); err != nil {

@@ -1,8 +1,10 @@
-package flow
+package flow_test
 
 import (
 	"encoding/json"
 	"testing"
+
+	"odradek/streams/internal/flow"
 )
 
 func TestNull(t *testing.T) {
@@ -18,7 +20,7 @@ func TestNull(t *testing.T) {
 func checkNull[T any](t *testing.T, zeroIsNull bool, notNull T) {
 	t.Helper()
 	var zero T
-	null := NullOf[T]()
+	null := flow.NullOf[T]()
 	if null.Is(zero) != zeroIsNull || null.Is(notNull) {
 		t.Errorf("%T: Is(zero) = %t, Is(%[1]v) = %[3]t", notNull, null.Is(zero), null.Is(notNull))
 	}

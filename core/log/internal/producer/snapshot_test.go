@@ -1,10 +1,11 @@
-package producer
+package producer_test
 
 import (
 	"testing"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/producer"
 	_ "odradek/internal/testing/suite/fixedseed"
 
 	"github.com/google/go-cmp/cmp"
@@ -13,7 +14,7 @@ import (
 
 func TestSnapshotRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var table Table
+		var table producer.Table
 		for range rapid.IntRange(0, 20).Draw(t, "batches") {
 			id := rapid.IntRange(1, 3).Draw(t, "producer")
 			b := batch.NewBuilder().Producer(kafka.ProducerID(id), 0, 0)
@@ -21,7 +22,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 			table.Apply(b.Build())
 		}
 		encoded := table.EncodeSnapshot()
-		var decoded Table
+		var decoded producer.Table
 		if err := decoded.DecodeSnapshot(encoded); err != nil {
 			t.Fatal(err)
 		}
@@ -30,7 +31,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		}
 		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
 		encoded[at] ^= 1
-		if err := new(Table).DecodeSnapshot(encoded); err == nil {
+		if err := new(producer.Table).DecodeSnapshot(encoded); err == nil {
 			t.Fatal("a corrupt snapshot was accepted")
 		}
 	})
@@ -39,8 +40,8 @@ func TestSnapshotRoundTrip(t *testing.T) {
 func TestContradicts(t *testing.T) {
 	// state applies one batch per character: a and b are idempotent producers, T is a transactional
 	// one, and a dot is a batch without a producer.
-	state := func(log string) *Table {
-		var table Table
+	state := func(log string) *producer.Table {
+		var table producer.Table
 		for offset, c := range log {
 			b := batch.NewBuilder().At(kafka.Offset(offset), 0)
 			if c != '.' {

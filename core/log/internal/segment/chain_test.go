@@ -1,4 +1,4 @@
-package segment
+package segment_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 )
 
 func TestReplaceAssertsActiveSegmentIsKept(t *testing.T) {
@@ -14,9 +15,9 @@ func TestReplaceAssertsActiveSegmentIsKept(t *testing.T) {
 	if err := disk.MakeDir("orders-0"); err != nil {
 		t.Fatal(err)
 	}
-	c := NewChain(NewPool(disk, 0), "orders-0")
+	c := segment.NewChain(segment.NewPool(disk, 0), "orders-0")
 	for range 3 {
-		if _, err := c.Add(c.nextBase()); err != nil {
+		if _, err := c.Add(nextBase(&c)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -24,7 +25,7 @@ func TestReplaceAssertsActiveSegmentIsKept(t *testing.T) {
 }
 
 // nextBase returns a base offset for the next segment.
-func (c *Chain) nextBase() (base kafka.Offset) {
+func nextBase(c *segment.Chain) (base kafka.Offset) {
 	if len(c.Segments) > 0 {
 		base = c.Active().Base + 10
 	}

@@ -1,4 +1,4 @@
-package segment
+package segment_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 )
 
 // trackedFile is tracked from Track until a test resets the field.
@@ -20,7 +21,7 @@ func (f *trackedFile) Tracked() bool { return f.tracked }
 // The segment gets offset n, of 100 bytes, at second n. It is tracked after offset 2.
 func TestWhichOffsetsNeedVerification(t *testing.T) {
 	file := &trackedFile{}
-	s := &Segment{File: file}
+	s := &segment.Segment{File: file}
 	at := func(seconds int) kafka.Instant { return kafka.Instant(seconds * int(time.Second)) }
 	for s.Next < 8 {
 		s.Next, s.Size = s.Next+1, s.Size+100

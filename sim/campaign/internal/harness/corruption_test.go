@@ -1,4 +1,4 @@
-package harness
+package harness_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
 )
 
 // Only the base offset and leader epoch of each batch are outside the checksum.
@@ -17,12 +18,12 @@ func TestOutsideChecksum(t *testing.T) {
 	for at := range two {
 		in := at % len(one)
 		want := in < 8 || in >= 12 && in < 16
-		if OutsideChecksum("t-0/0.log", two, kafka.Position(at)) != want {
+		if harness.OutsideChecksum("t-0/0.log", two, kafka.Position(at)) != want {
 			t.Errorf("byte %d: want %v", at, want)
 		}
 	}
-	if OutsideChecksum("t-0/0.index", two, 0) ||
-		OutsideChecksum("t-0/0.log", two, kafka.Position(len(two))) {
+	if harness.OutsideChecksum("t-0/0.index", two, 0) ||
+		harness.OutsideChecksum("t-0/0.log", two, kafka.Position(len(two))) {
 		t.Error("a byte outside of batches is spared")
 	}
 }

@@ -1,19 +1,20 @@
-package event
+package event_test
 
 import (
 	"testing"
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/column"
+	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
 // numericReader returns a function that adds a row with one unscaled numeric to a batch.
 func numericReader(tb testing.TB, text string) func() {
-	b := NewBuilder(Options{ContextHeaders: true})
+	b := event.NewBuilder(event.Options{ContextHeaders: true})
 	codec, _ := column.Modes{}.Codec(catalog.Type{Name: "numeric", Kind: catalog.Base, Modifier: -1})
 	table, err := b.NewTable(catalog.Name{},
-		[]Column{{Codec: codec, Name: "price", Type: "numeric", InValue: true}}, nil)
+		[]event.Column{{Codec: codec, Name: "price", Type: "numeric", InValue: true}}, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -22,7 +23,7 @@ func numericReader(tb testing.TB, text string) func() {
 		if len(b.Records) == 1000 {
 			b.Reset()
 		}
-		if err := b.Read(table, row, 1, Middle); err != nil {
+		if err := b.Read(table, row, 1, event.Middle); err != nil {
 			tb.Fatal(err)
 		}
 	}
