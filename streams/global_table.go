@@ -25,7 +25,7 @@ func FromGlobalTable[K, V any](
 			"From(...).To(...) in another application, and read the copy with schemas.Key", topic)
 	}
 	spec := t.builder.AddStore(graph.Store{Name: name, Changelog: topic, Global: true,
-		Schema: codecs, Format: codecs.Format(manifest.KeyValue)})
+		Schema: codecs, Format: flow.Format(manifest.KeyValue, codecs.Key, codecs.Value)})
 	return &GlobalTable[K, V]{table.ReadOnly(table.Storage[K, V]{Store: spec, Codecs: codecs})}
 }
 

@@ -29,7 +29,8 @@ func addStorage[K, V any](
 	t *Topology, name string, key flow.Codec[K], value flow.Codec[V], options []StoreOption,
 ) table.Storage[K, V] {
 	codecs := flow.Codecs[K, V]{Key: key, Value: value}
-	spec := graph.Store{Name: name, Schema: codecs, Format: codecs.Format(manifest.KeyValue)}
+	format := flow.Format(manifest.KeyValue, key, value)
+	spec := graph.Store{Name: name, Schema: codecs, Format: format}
 	for _, o := range options {
 		if spec.TTLMillis = o.ttl.Milliseconds(); spec.TTLMillis <= 0 {
 			t.builder.Errorf("store %q: the TTL is %v; pass at least 1ms", name, o.ttl)

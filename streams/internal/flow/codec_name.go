@@ -34,9 +34,9 @@ func CodecName(codec any, key bool) string {
 }
 
 // Format returns the format of state of the given kind that is written with these codecs.
-func (c Codecs[K, V]) Format(kind string) manifest.Format {
-	return manifest.Format{Kind: kind, Key: CodecName(c.Key, true), Value: CodecName(c.Value, false),
-		Fields: Fields(c.Value)}
+func Format(kind string, key, value any) manifest.Format {
+	return manifest.Format{Kind: kind, Key: CodecName(key, true), Value: CodecName(value, false),
+		Fields: Fields(value)}
 }
 
 // Structured is a codec of this library that may encode its values as JSON.

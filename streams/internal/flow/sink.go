@@ -90,7 +90,7 @@ func sink[K, V any](
 func Repartition[K, V any](
 	in *Port[Record[K, V]], name string, codecs Codecs[K, V], dropNullKeys bool,
 ) *Port[Record[K, V]] {
-	topic := in.Node.Builder.AddRepartition(name, codecs.Format(manifest.Records))
+	topic := in.Node.Builder.AddRepartition(name, Format(manifest.Records, codecs.Key, codecs.Value))
 	sink(in, topic, codecs, dropNullKeys)
 	return Source(in.Node.Builder, topic, codecs, nil)
 }

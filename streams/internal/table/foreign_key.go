@@ -35,7 +35,8 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) Build() Table[K, Out] {
 	b, name := j.Left.Port.Node.Builder, j.Result.Store.Name
 	raw := flow.Codecs[[]byte, []byte]{Key: borrowedBytes{}, Value: borrowedBytes{}}
 
-	leftKey, rightKey := j.Left.Codecs.Format("").Key, j.Right.Codecs.Format("").Key
+	leftKey := flow.CodecName(j.Left.Codecs.Key, true)
+	rightKey := flow.CodecName(j.Right.Codecs.Key, true)
 	subscribed := manifest.Format{Kind: manifest.Subscriptions, Key: rightKey + " and " + leftKey}
 
 	subscribe := b.AddNode("Subscribe", j.Left.Port.Node)
@@ -57,7 +58,7 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) Build() Table[K, Out] {
 		}, subscriptions).Node
 	respond.Use(j.Right.Stores...)
 	respond.Writes = b.AddRepartition(name+"-responses", manifest.Format{
-		Kind: manifest.Responses, Key: leftKey, Value: j.Right.Codecs.Format("").Value})
+		Kind: manifest.Responses, Key: leftKey, Value: flow.CodecName(j.Right.Codecs.Value, false)})
 
 	out := stored(flow.Source(b, respond.Writes, raw, nil), j.Joiner.Kind, j.Result,
 		func(w *writer[K, Out]) func(message) { return j.openResolve(w, w.op.For(subscribe)) })
